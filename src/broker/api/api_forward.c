@@ -8,6 +8,7 @@
 #include "base/memory.h"
 #include "broker/api/api.h"
 #include "broker/api/request_table.h"
+#include "broker/connection/client.h"
 #include "broker/connection/nested_request.h"
 #include "broker/controller/controller.h"
 #include "broker/peer/peer_dial.h"
@@ -54,12 +55,46 @@ static bool may_be_forwarded(const struct request_configuration *configuration, 
            version >= configuration->version_min && version <= configuration->version_max;
 }
 
+static bool read_address(struct io_address *address, struct wire_bytes bytes, uint16_t port)
+{
+    if (bytes.length != 4 && bytes.length != 16) {
+        return false;
+    }
+    address->family = bytes.length == 4 ? 4 : 6;
+    address->port = port;
+    memcpy(address->bytes, bytes.data, (size_t)bytes.length);
+    return true;
+}
+
+/* Refuses a zero byte, which would cut one name down to another. */
+static bool read_name(char *name, size_t name_size, struct wire_string text)
+{
+    size_t length = (size_t)text.length;
+    if (length >= name_size || memchr(text.data, '\0', length) != NULL) {
+        return false;
+    }
+    memcpy(name, text.data, length);
+    return true;
+}
+
+static bool read_client(struct client *client, const struct forward_request *forward)
+{
+    *client = (struct client){.is_broker = forward->is_broker};
+    return client->is_broker ||
+           (read_name(client->principal, sizeof client->principal, forward->principal) &&
+            read_name(client->listener, sizeof client->listener, forward->listener) &&
+            read_address(&client->address, forward->address, forward->port) &&
+            read_address(&client->local_address, forward->local_address, forward->local_port));
+}
+
 void api_forward(struct request *request)
 {
     struct forward_request forward;
+    struct client client;
     struct wire_cursor cursor = request_cursor(request);
     if (!forward_request_decode(&forward, request->version, &cursor) ||
-        !request_body_ends(request, &cursor) || forward.body.length < 0) {
+        !request_body_ends(request, &cursor) || forward.body.length < 0 ||
+        !read_client(&client, &forward)) {
         request_malformed(request, &cursor);
         return;
     }
@@ -80,6 +115,7 @@ void api_forward(struct request *request)
         .frame = request->frame,
         .body = forward.body.data,
         .body_length = (size_t)forward.body.length,
+        .client = &client,
         .peer_broker_id = configuration->class == REQUEST_CONTROLLER ? request->peer_broker_id : 0,
         .done = inner_done,
         .context = request,

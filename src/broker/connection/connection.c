@@ -160,6 +160,25 @@ static void deadline_passed(struct io_timer *timer)
 
 /* ---- Life ---- */
 
+static struct shared_client *shared_client_new(const struct io_stream *stream, bool is_peer)
+{
+    struct shared_client *shared = memory_allocate(sizeof *shared);
+    shared->references = 1;
+    shared->client = (struct client){
+        .is_broker = is_peer,
+        .address = *io_stream_peer_address(stream),
+        .principal = CLIENT_ANONYMOUS,
+    };
+    return shared;
+}
+
+void shared_client_release(struct shared_client *shared)
+{
+    if (--shared->references == 0) {
+        memory_free(shared);
+    }
+}
+
 static void on_data(struct io_stream *stream)
 {
     connection_read_frames(io_stream_owner(stream));
@@ -197,6 +216,7 @@ static void on_close(struct io_stream *stream, const char *reason)
     counter_set(&connection->shard->stats.connections_open,
                 counter_read(&connection->shard->stats.connections_open) - 1);
     buf_release(connection->heads);
+    shared_client_release(connection->sender);
     memory_free(connection);
 }
 
@@ -212,6 +232,7 @@ void connection_accept(struct broker_shard *shard, struct io_stream *stream, boo
     struct connection *connection = memory_allocate_zeroed(sizeof *connection);
     connection->shard = shard;
     connection->stream = stream;
+    connection->sender = shared_client_new(stream, is_peer);
     connection->is_peer = is_peer;
     connection->slot = slot;
     connection->opened_ns = io_now_ns(shard->loop);

@@ -12,6 +12,7 @@
 #ifndef BROKER_CONNECTION_CONNECTION_INTERNAL_H
 #define BROKER_CONNECTION_CONNECTION_INTERNAL_H
 
+#include "broker/connection/client.h"
 #include "broker/connection/connection.h"
 #include "broker/connection/request.h"
 #include "broker/state/line_limit.h"
@@ -37,11 +38,18 @@ struct connection_table {
     struct io_timer partial_timer;
 };
 
+/* The client of a connection.  Requests may outlive their connection, so each holds a reference. */
+struct shared_client {
+    uint32_t references;
+    struct client client;
+};
+
 struct connection {
     struct list_node node;
     struct list_node resuming;
     struct broker_shard *shard;
     struct io_stream *stream;
+    struct shared_client *sender;
     struct list exchanges; /* requests whose response is not sent yet, in their order */
     uint32_t exchange_count;
     size_t unanswered_bytes; /* size of the requests without a response, in bytes */
@@ -69,6 +77,7 @@ struct connection {
 struct exchange {
     struct request request;
     struct connection *connection;
+    struct shared_client *sender;
     size_t frame_bytes;
     bool is_answered;
     bool has_answer;
@@ -78,6 +87,7 @@ struct exchange {
 
 /* ---- connection.c ---- */
 
+void shared_client_release(struct shared_client *shared);
 /* Checks the deadlines of the connection at this time or earlier. */
 void connection_watch(struct connection *connection, uint64_t deadline_ns);
 void connection_close_now(struct connection *connection);

@@ -70,11 +70,14 @@ static struct exchange *exchange_begin(struct connection *connection,
 {
     struct exchange *exchange = exchange_new(connection->shard->connections);
     exchange->connection = connection;
+    exchange->sender = connection->sender;
+    exchange->sender->references++;
     exchange->frame_bytes = frame_length;
     struct request *request = &exchange->request;
     list_node_init(&request->node);
     request->shard = connection->shard;
     request->configuration = configuration;
+    request->client = &exchange->sender->client;
     request->frame = buf_reference(buf);
     request->peer_broker_id = connection->peer.broker_id;
     request->received_ns = io_now_ns(connection->shard->loop);

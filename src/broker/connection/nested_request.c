@@ -6,6 +6,7 @@
 
 #include "base/assert.h"
 #include "base/memory.h"
+#include "broker/connection/client.h"
 #include "broker/state/broker_shard.h"
 
 /* Memory for decoding one request, beyond a multiple of its size. */
@@ -14,6 +15,7 @@
 
 struct nested_run {
     struct request request;
+    struct client client;
     void (*done)(void *context, struct wire_writer *body, const char *reason);
     void *context;
 };
@@ -34,7 +36,9 @@ static void finish(struct request *request, struct wire_writer *body, bool close
 void nested_request_run(struct broker_shard *shard, const struct nested_request *nested)
 {
     require(nested->configuration != NULL && nested->done != NULL);
+    require(nested->client != NULL || nested->peer_broker_id != 0);
     struct nested_run *run = memory_allocate_zeroed(sizeof *run);
+    run->client = nested->client != NULL ? *nested->client : (struct client){.is_broker = true};
     run->done = nested->done;
     run->context = nested->context;
 
@@ -43,6 +47,7 @@ void nested_request_run(struct broker_shard *shard, const struct nested_request 
     request->shard = shard;
     request->configuration = nested->configuration;
     request->version = nested->version;
+    request->client = &run->client;
     request->client_id = nested->client_id;
     request->frame = buf_reference(nested->frame);
     request->body = (uint8_t *)nested->body;

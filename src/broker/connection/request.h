@@ -24,6 +24,7 @@
 #include <stdint.h>
 
 struct broker_shard; /* broker/state/broker_shard.h */
+struct client;       /* broker/connection/client.h */
 struct io_address;   /* io/stream.h */
 struct request;
 
@@ -55,7 +56,8 @@ struct request {
     const struct request_configuration *configuration;
     int16_t version;
     int32_t correlation_id;
-    struct wire_string client_id;            /* bytes as sent; points into frame */
+    struct wire_string client_id; /* bytes as sent; points into frame */
+    const struct client *client;  /* the sender; never NULL, lives as long as the request */
     const struct io_address *client_address; /* of its connection; NULL: it came by none */
     struct buf *frame;                       /* holds the body; a reference */
     uint8_t *body;                           /* writable: the log stamps batches in it */

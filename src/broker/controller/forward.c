@@ -23,6 +23,7 @@
 
 #include "base/assert.h"
 #include "base/memory.h"
+#include "broker/connection/client.h"
 #include "broker/connection/nested_request.h"
 #include "broker/controller/controller.h"
 #include "broker/peer/peer_dial.h"
@@ -69,9 +70,9 @@ struct forward {
     struct buf *client_id; /* NULL: none */
     struct buf *body;
     uint64_t deadline_ns;
-    /* Sent by a client.  Then the deadline only limits the search for a leader, and without a
-     * leader the request is run here. */
-    bool is_from_client;
+    /* The sender.  Unless it is this broker, the deadline only limits the search for a leader, and
+     * without a leader the request is run here. */
+    struct client client;
     enum wire_error error;
     struct buf *response;
     size_t response_position;
@@ -155,6 +156,7 @@ static void run_here(struct forwarder *forwarder, struct forward *forward)
         .frame = forward->body,
         .body = forward->body->data,
         .body_length = forward->body->length_bytes,
+        .client = &forward->client,
         .peer_broker_id = is_ours ? forwarder->shard->broker_id : 0,
         .done = ran_here,
         .context = forward,
@@ -358,6 +360,22 @@ static bool link_to(struct forwarder *forwarder, uint32_t leader)
     return true;
 }
 
+static struct wire_bytes address_bytes(const struct io_address *address)
+{
+    return (struct wire_bytes){address->bytes, address->family == 6 ? 16 : 4};
+}
+
+static void describe_client(struct forward_request *request, const struct client *client)
+{
+    request->is_broker = client->is_broker;
+    request->principal = wire_string_from(client->principal);
+    request->listener = wire_string_from(client->listener);
+    request->address = address_bytes(&client->address);
+    request->port = client->address.port;
+    request->local_address = address_bytes(&client->local_address);
+    request->local_port = client->local_address.port;
+}
+
 static void ask_leader(struct forwarder *forwarder, struct forward *forward)
 {
     struct forward_request request;
@@ -365,6 +383,7 @@ static void ask_leader(struct forwarder *forwarder, struct forward *forward)
     request.request_type = forward->configuration->type;
     request.request_version = forward->version;
     request.client_id = client_id_of(forward);
+    describe_client(&request, &forward->client);
     request.body.data = forward->body->data;
     request.body.length = (int32_t)forward->body->length_bytes;
 
@@ -375,7 +394,7 @@ static void ask_leader(struct forwarder *forwarder, struct forward *forward)
     ask->link = forwarder->link;
     ask->forward = forward;
     io_timer_init(&ask->timer, ask_timed_out);
-    if (!forward->is_from_client) {
+    if (forward->client.is_broker) {
         io_timer_start(forwarder->shard->loop, &ask->timer, forward->deadline_ns);
     }
     peer_client_ask(forwarder->link->client, &writer, leader_answered, ask);
@@ -389,7 +408,7 @@ static void forward_try(struct forwarder *forwarder, struct forward *forward)
         return;
     }
     if (forwarder->is_stopping || io_now_ns(shard->loop) >= forward->deadline_ns) {
-        if (forward->is_from_client) {
+        if (!forward->client.is_broker) {
             run_here(forwarder, forward);
         } else {
             go_home(forward, WIRE_ERROR_NOT_CONTROLLER);
@@ -440,6 +459,7 @@ void forward_to_controller(struct broker_shard *shard, int16_t type, int16_t ver
                            void *context)
 {
     struct forward *forward = forward_new(shard, type, version, body, timeout_ms);
+    forward->client.is_broker = true;
     forward->done = done;
     forward->context = context;
     shard_post(shard->shard, 0, &forward->message);
@@ -453,7 +473,7 @@ void forward_request(struct broker_shard *shard, const struct request *request,
 {
     struct forward *forward =
         forward_new(shard, request->configuration->type, request->version, body, timeout_ms);
-    forward->is_from_client = true;
+    forward->client = *request->client;
     forward->done = done;
     forward->context = context;
     if (request->client_id.length >= 0) {
