@@ -1,0 +1,4 @@
+# Quotas of clients.
+broker_sources += files(
+  'quota_ledger.c',
+)
