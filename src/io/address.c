@@ -94,3 +94,14 @@ bool io_address_from_kernel(struct io_address *address, const struct sockaddr *k
     *address = read;
     return true;
 }
+
+struct io_address io_address_of_socket(int fd)
+{
+    struct io_address address = {.family = 4};
+    struct sockaddr_storage storage = {0};
+    socklen_t length = sizeof storage;
+    if (getsockname(fd, (struct sockaddr *)&storage, &length) == 0) {
+        io_address_from_kernel(&address, (const struct sockaddr *)&storage);
+    }
+    return address;
+}

@@ -19,4 +19,7 @@ socklen_t io_address_to_kernel(const struct io_address *address, struct sockaddr
 /* Returns false for a family other than IPv4 and IPv6. */
 bool io_address_from_kernel(struct io_address *address, const struct sockaddr *kernel);
 
+/* Returns the address of this side of a socket, or 0.0.0.0:0 when the kernel tells none. */
+struct io_address io_address_of_socket(int fd);
+
 #endif

@@ -207,17 +207,6 @@ static int listener_bind(const struct io_listener_options *options)
     return fd;
 }
 
-static struct io_address listener_bound_address(int fd, const struct io_address *asked)
-{
-    struct io_address bound = *asked;
-    struct sockaddr_storage storage;
-    socklen_t length = sizeof storage;
-    if (getsockname(fd, (struct sockaddr *)&storage, &length) == 0) {
-        io_address_from_kernel(&bound, (const struct sockaddr *)&storage);
-    }
-    return bound;
-}
-
 static void listener_explain(const struct io_listener_options *options, int error_number,
                              char *error, size_t error_size)
 {
@@ -248,7 +237,7 @@ struct io_listener *io_listener_open(struct io_loop *loop,
     struct io_listener *listener = memory_allocate_zeroed(sizeof *listener);
     listener->loop = loop;
     listener->options = *options;
-    listener->bound = listener_bound_address(fd, &options->address);
+    listener->bound = io_address_of_socket(fd);
     listener->watch.ready = listener_ready;
     io_timer_init(&listener->rest, listener_rested);
     int result = io_watch_add(loop, &listener->watch, fd, EPOLLIN);

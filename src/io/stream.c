@@ -14,6 +14,7 @@
 
 #include "base/assert.h"
 #include "base/memory.h"
+#include "io/address.h"
 #include "io/stream_internal.h"
 
 #include <errno.h>
@@ -424,6 +425,21 @@ void *io_stream_owner(const struct io_stream *stream)
 const struct io_address *io_stream_peer_address(const struct io_stream *stream)
 {
     return &stream->peer;
+}
+
+struct io_address io_stream_local_address(const struct io_stream *stream)
+{
+    return io_address_of_socket(stream->watch.fd);
+}
+
+const char *io_stream_peer_subject(const struct io_stream *stream)
+{
+    return stream->session != NULL ? io_tls_session_subject(stream->session) : NULL;
+}
+
+const char *io_stream_server_name(const struct io_stream *stream)
+{
+    return stream->session != NULL ? io_tls_session_server_name(stream->session) : NULL;
 }
 
 size_t io_stream_peer_uri_count(const struct io_stream *stream)

@@ -111,6 +111,15 @@ void io_stream_adopt(struct io_stream *stream, const struct io_stream_handler *h
                      void *owner);
 void *io_stream_owner(const struct io_stream *stream);
 const struct io_address *io_stream_peer_address(const struct io_stream *stream);
+/* Returns the address of this side of an open stream.  Asks the kernel. */
+struct io_address io_stream_local_address(const struct io_stream *stream);
+
+/* Returns the subject of the peer's verified certificate as RFC 2253 and Java write it
+ * ("CN=ann,O=Example"), or NULL without one.  Borrowed until the stream closes. */
+const char *io_stream_peer_subject(const struct io_stream *stream);
+/* Returns the host name that a TLS client has dialled (SNI), or NULL unless this side's certificate
+ * is valid for that name.  At most 255 bytes; borrowed until the stream closes. */
+const char *io_stream_server_name(const struct io_stream *stream);
 
 /* Return the URIs (subject alternative names) of the peer's verified certificate; count 0 on a
  * plain stream.  Borrowed until the stream closes. */

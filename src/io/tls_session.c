@@ -16,6 +16,7 @@
 #include "base/memory.h"
 #include "io/tls_internal.h"
 #include "io/tls_outgoing.h"
+#include "io/tls_subject.h"
 
 #include <arpa/inet.h>
 #include <errno.h>
@@ -35,6 +36,7 @@ struct io_tls_session {
     struct io_tls_outgoing outgoing;
     char *uris[URIS_MAX];
     size_t uri_count;
+    char *subject; /* NULL: no verified certificate */
     char reason[REASON_SIZE];
 };
 
@@ -75,6 +77,7 @@ void io_tls_session_free(struct io_tls_session *session)
     for (size_t i = 0; i < session->uri_count; i++) {
         memory_free(session->uris[i]);
     }
+    memory_free(session->subject);
     SSL_free(session->ssl);
     io_tls_outgoing_free(&session->outgoing);
     memory_free(session);
@@ -155,13 +158,14 @@ static void session_keep_uri(struct io_tls_session *session, const GENERAL_NAME 
 }
 
 /* Names count only when the certificate was verified. */
-static void session_keep_uris(struct io_tls_session *session)
+static void session_keep_names(struct io_tls_session *session)
 {
     X509 *certificate = SSL_get0_peer_certificate(session->ssl);
     if (certificate == NULL || (SSL_get_verify_mode(session->ssl) & SSL_VERIFY_PEER) == 0 ||
         SSL_get_verify_result(session->ssl) != X509_V_OK) {
         return;
     }
+    session->subject = io_tls_subject_format(X509_get_subject_name(certificate));
     GENERAL_NAMES *names = X509_get_ext_d2i(certificate, NID_subject_alt_name, NULL, NULL);
     for (int i = 0; i < sk_GENERAL_NAME_num(names); i++) {
         session_keep_uri(session, sk_GENERAL_NAME_value(names, i));
@@ -189,7 +193,7 @@ enum io_tls_result io_tls_session_handshake(struct io_tls_session *session)
         return sent; /* and the handshake is asked again, finished or not */
     }
     if (outcome == IO_TLS_DONE) {
-        session_keep_uris(session);
+        session_keep_names(session);
     }
     return outcome;
 }
@@ -278,4 +282,19 @@ const char *io_tls_session_uri(const struct io_tls_session *session, size_t posi
 {
     require(position < session->uri_count);
     return session->uris[position];
+}
+
+const char *io_tls_session_subject(const struct io_tls_session *session)
+{
+    return session->subject;
+}
+
+const char *io_tls_session_server_name(const struct io_tls_session *session)
+{
+    const char *name = SSL_get_servername(session->ssl, TLSEXT_NAMETYPE_host_name);
+    X509 *own = SSL_get_certificate(session->ssl);
+    /* X509_check_host() takes a leading dot for "any name below". */
+    bool is_ours = name != NULL && name[0] != '.' && own != NULL &&
+                   X509_check_host(own, name, 0, 0, NULL) == 1;
+    return is_ours ? name : NULL;
 }

@@ -49,5 +49,8 @@ const char *io_tls_session_reason(const struct io_tls_session *session);
 /* Return the URIs of the peer's verified certificate; complete after the handshake. */
 size_t io_tls_session_uri_count(const struct io_tls_session *session);
 const char *io_tls_session_uri(const struct io_tls_session *session, size_t position);
+/* See io_stream_peer_subject() and io_stream_server_name(). */
+const char *io_tls_session_subject(const struct io_tls_session *session);
+const char *io_tls_session_server_name(const struct io_tls_session *session);
 
 #endif

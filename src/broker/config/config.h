@@ -8,6 +8,7 @@
 #ifndef BROKER_CONFIG_CONFIG_H
 #define BROKER_CONFIG_CONFIG_H
 
+#include "broker/config/listener_config.h"
 #include "cluster/topic_config.h"
 
 #include <stdbool.h>
@@ -27,6 +28,13 @@ struct broker_config {
     char *data_directory;
     uint32_t shards; /* 0: one for each processor */
 
+    /* broker_config_finish() completes and sorts the list: first the listeners for clients, then
+     * the one for brokers, last the one for admin. */
+    struct listener_config listeners[LISTENERS_MAX];
+    size_t listener_count;
+    size_t client_listener_count;
+
+    /* These and peer_tls_... equal the first listener of each purpose. */
     char *kafka_host; /* listen address */
     uint16_t kafka_port;
     char *advertised_host; /* address for clients; default: kafka_host */
@@ -47,6 +55,23 @@ struct broker_config {
     char **peer_allow; /* CIDR blocks from which brokers may connect */
     size_t peer_allow_count;
     bool allow_insecure;
+    bool sandbox;
+
+    bool authorization;
+    char **super_users; /* "User:name"; broker_config_finish() adds first_admin */
+    size_t super_user_count;
+    char *first_admin; /* a user name; "": none */
+    char *first_admin_password_file;
+    char *admin_tokens_file;
+    uint32_t authentication_timeout_ms;
+    uint32_t reauthentication_ms; /* 0: only the end of a token ends a session */
+    char *oauth_jwks;             /* a path, or an address that begins with https:// or http:// */
+    char *oauth_jwks_ca;
+    uint32_t oauth_jwks_refresh_ms;
+    char *oauth_issuer;
+    char *oauth_audience;
+    char *oauth_principal_claim;
+    uint32_t oauth_clock_skew_ms;
 
     bool auto_create_topics;
     int32_t default_partitions;
@@ -72,6 +97,12 @@ struct broker_config {
     uint64_t request_bytes_max; /* a frame larger than this closes the connection */
     uint32_t connections_max;
     uint32_t connections_per_address_max;
+    uint32_t connections_per_second_max;
+    uint32_t connections_per_address_per_second_max;
+    uint32_t tls_handshakes_max;        /* in progress, of all listeners for clients */
+    uint64_t unauthenticated_bytes_max; /* memory of all connections before authentication */
+    uint64_t requests_bytes_max;        /* memory for unanswered requests, of all connections */
+    uint32_t response_stall_ms;
     uint32_t connection_idle_ms;
     uint32_t request_partial_ms;         /* time from a request's first byte to its last */
     uint64_t requests_partial_bytes_max; /* memory for incomplete requests, of all connections */
@@ -89,5 +120,12 @@ struct broker_config {
     uint64_t scrub_interval_ms;           /* shortest time between the starts of two searches */
     char *log_level;
 };
+
+/* Returns the listener for admin of a finished config.  Its port is 0 when there is no server. */
+static inline const struct listener_config *
+broker_config_admin_listener(const struct broker_config *config)
+{
+    return &config->listeners[config->client_listener_count + 1];
+}
 
 #endif

@@ -645,6 +645,24 @@ const struct io_address *io_stream_peer_address(const struct io_stream *stream)
     return &stream->peer;
 }
 
+/* Simulated brokers advertise fixed addresses, so none of them needs this one. */
+struct io_address io_stream_local_address(const struct io_stream *stream)
+{
+    return (struct io_address){.family = stream->peer.family};
+}
+
+const char *io_stream_peer_subject(const struct io_stream *stream)
+{
+    (void)stream;
+    return NULL;
+}
+
+const char *io_stream_server_name(const struct io_stream *stream)
+{
+    (void)stream;
+    return NULL;
+}
+
 size_t io_stream_peer_uri_count(const struct io_stream *stream)
 {
     (void)stream;
