@@ -9,6 +9,7 @@
 #ifndef BROKER_CONNECTION_CLIENT_H
 #define BROKER_CONNECTION_CLIENT_H
 
+#include "broker/config/listener_config.h"
 #include "io/stream.h"
 
 #include <stdbool.h>
@@ -16,7 +17,7 @@
 #define CLIENT_PRINCIPAL_TYPE "User:"
 #define CLIENT_ANONYMOUS CLIENT_PRINCIPAL_TYPE "ANONYMOUS"
 #define CLIENT_USER_BYTES_MAX 1024
-#define CLIENT_LISTENER_BYTES_MAX 64
+#define CLIENT_HOST_BYTES_MAX 255
 
 struct client {
     /* A broker sends the request for its own needs, with every right.  The other fields then mean
@@ -24,7 +25,8 @@ struct client {
     bool is_broker;
     struct io_address address;                    /* the client's end of the connection */
     struct io_address local_address;              /* the broker's end */
-    char listener[CLIENT_LISTENER_BYTES_MAX + 1]; /* the name in the config */
+    char listener[LISTENER_NAME_BYTES_MAX + 1];   /* the name in the config */
+    char dialled_host[CLIENT_HOST_BYTES_MAX + 1]; /* for advertised: auto; "" behind a forward */
     char principal[sizeof CLIENT_PRINCIPAL_TYPE + CLIENT_USER_BYTES_MAX]; /* "User:name" */
 };
 

@@ -21,6 +21,7 @@
 #include "broker/state/broker_shard.h"
 
 #include <inttypes.h>
+#include <stdio.h>
 
 #define STALL_NS 30000000000ull /* a client that reads nothing for this long is disconnected */
 
@@ -226,8 +227,8 @@ static const struct io_stream_handler connection_handler = {
     .on_close = on_close,
 };
 
-void connection_accept(struct broker_shard *shard, struct io_stream *stream, bool is_peer,
-                       uint32_t slot)
+static struct connection *connection_new(struct broker_shard *shard, struct io_stream *stream,
+                                         bool is_peer, uint32_t slot)
 {
     struct connection *connection = memory_allocate_zeroed(sizeof *connection);
     connection->shard = shard;
@@ -249,6 +250,28 @@ void connection_accept(struct broker_shard *shard, struct io_stream *stream, boo
     counter_add(&shard->stats.connections_accepted, 1);
     counter_add(&shard->stats.connections_open, 1);
     io_stream_adopt(stream, &connection_handler, connection);
+    return connection;
+}
+
+void connection_accept(struct broker_shard *shard, struct io_stream *stream, bool is_peer,
+                       uint32_t slot)
+{
+    (void)connection_new(shard, stream, is_peer, slot);
+}
+
+void connection_accept_peer(struct broker_shard *shard, struct io_stream *stream, uint32_t slot)
+{
+    (void)connection_new(shard, stream, true, slot);
+}
+
+void connection_accept_client(struct broker_shard *shard, struct io_stream *stream,
+                              const struct listener_config *listener, uint32_t slot)
+{
+    struct connection *connection = connection_new(shard, stream, false, slot);
+    struct client *client = &connection->sender->client;
+    connection->listener = listener;
+    client->local_address = io_stream_local_address(stream);
+    snprintf(client->listener, sizeof client->listener, "%s", listener->name);
 }
 
 struct connection *connection_of(const struct request *request)

@@ -21,6 +21,7 @@
 
 struct connection;
 struct connection_table;
+struct listener_config;
 
 /* Called once per shard, before the shard makes its replica manager.  The replica manager then
  * handles in the same turn what the connections have read. */
@@ -35,6 +36,9 @@ bool connection_table_is_empty(const struct connection_table *table);
 /* Takes over an open stream. slot: the counter of its address (listener.c). */
 void connection_accept(struct broker_shard *shard, struct io_stream *stream, bool is_peer,
                        uint32_t slot);
+void connection_accept_client(struct broker_shard *shard, struct io_stream *stream,
+                              const struct listener_config *listener, uint32_t slot);
+void connection_accept_peer(struct broker_shard *shard, struct io_stream *stream, uint32_t slot);
 
 /* Returns NULL when the request came by no connection, or when its connection is gone. */
 struct connection *connection_of(const struct request *request);

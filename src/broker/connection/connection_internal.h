@@ -49,6 +49,7 @@ struct connection {
     struct list_node resuming;
     struct broker_shard *shard;
     struct io_stream *stream;
+    const struct listener_config *listener; /* NULL: the listener for brokers */
     struct shared_client *sender;
     struct list exchanges; /* requests whose response is not sent yet, in their order */
     uint32_t exchange_count;

@@ -16,6 +16,7 @@
 #include "base/arena.h"
 #include "base/buf.h"
 #include "base/list.h"
+#include "broker/quota/quota.h"
 #include "broker/state/request_type.h"
 #include "wire/cursor.h"
 #include "wire/writer.h"
@@ -65,6 +66,7 @@ struct request {
     struct arena arena;      /* for all that lives as long as the request */
     uint32_t peer_broker_id; /* the authenticated broker that sent it; 0: a client */
     uint64_t received_ns;
+    struct quota_use quota;
     bool wants_no_response;  /* Produce with acks=0: request_respond() sends nothing */
     bool connection_is_gone; /* the client is gone; handlers that wait may stop early */
     void *state;             /* the handler's own; the handler frees it before it responds */
