@@ -85,6 +85,7 @@ struct broker_shard {
     struct peer_presence *presence; /* brokers connected to this one */
     struct raft_group_flows *flows;
     struct registration *registration;
+    struct quota_stopwatch quota_stopwatch;
     struct line_limit unauthorized_lines;
     uint64_t
         creation_logged_ns; /* when the log last explained why a topic was not created; 0: never */

@@ -7,6 +7,7 @@
 
 #include "base/crc32c.h"
 #include "broker/api/api.h"
+#include "broker/connection/client.h"
 #include "io/file.h"
 #include "log/log.h"
 #include "wire/produce.h"
@@ -86,10 +87,12 @@ static void finish(struct request *request, struct wire_writer *body, bool close
 void exchange_run(struct exchange *exchange, struct broker_shard *shard, request_handler handler,
                   int16_t version, struct wire_writer *body)
 {
+    static const struct client anonymous = {.principal = CLIENT_ANONYMOUS};
     memset(exchange, 0, sizeof(*exchange));
     struct request *request = &exchange->request;
     shard_turn(shard); /* updates the shard's time */
     request->shard = shard;
+    request->client = &anonymous;
     request->configuration = &exchange->configuration;
     request->version = version;
     request->frame = body->buf;
