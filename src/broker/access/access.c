@@ -1,0 +1,167 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * access.c -- see access.h.
+ */
+#include "broker/access/access.h"
+
+#include "broker/access/denial.h"
+#include "broker/connection/client.h"
+#include "broker/connection/request.h"
+#include "broker/state/broker_shard.h"
+#include "cluster/acl.h"
+
+#include <string.h>
+
+static const struct wire_string cluster_name = {ACL_CLUSTER_NAME, sizeof ACL_CLUSTER_NAME - 1};
+
+static const enum acl_resource_type resource_types[ACCESS_TARGETS] = {
+    [ACCESS_CLUSTER] = ACL_RESOURCE_CLUSTER,
+    [ACCESS_TOPIC] = ACL_RESOURCE_TOPIC,
+    [ACCESS_NEW_TOPIC] = ACL_RESOURCE_TOPIC,
+    [ACCESS_TOPIC_DETAILS] = ACL_RESOURCE_TOPIC,
+    [ACCESS_GROUP] = ACL_RESOURCE_GROUP,
+    [ACCESS_TRANSACTIONAL_ID] = ACL_RESOURCE_TRANSACTIONAL_ID,
+};
+
+bool access_is_unrestricted(const struct request *request)
+{
+    const struct broker_config *config = request->shard->config;
+    if (!config->authorization || request->client->is_broker) {
+        return true;
+    }
+    for (size_t i = 0; i < config->super_user_count; i++) {
+        if (strcmp(config->super_users[i], request->client->principal) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+bool access_depends_on_acls(const struct request *request)
+{
+    enum request_class class = request->configuration->class;
+    return class != REQUEST_INTER_BROKER && class != REQUEST_CONTROLLER &&
+           !access_rights_of(request->configuration->type)->is_open &&
+           !access_is_unrestricted(request);
+}
+
+/* ---- Decisions ---- */
+
+static struct access_right right_on(const struct request *request, enum access_target target)
+{
+    return access_rights_of(request->configuration->type)->on[target];
+}
+
+static struct acl_question question_about(const struct request *request, enum access_target target,
+                                          struct wire_string name)
+{
+    const struct client *client = request->client;
+    return (struct acl_question){
+        .principal = wire_string_from(client->principal),
+        .address = cluster_address_from(client->address.family, client->address.bytes),
+        .operation = right_on(request, target).operation,
+        .resource_type = resource_types[target],
+        .resource_name = name.length > 0 ? name : wire_string_from(""),
+    };
+}
+
+static struct acl_decision decide(const struct request *request, enum access_target target,
+                                  struct wire_string name)
+{
+    if (access_is_unrestricted(request)) {
+        return (struct acl_decision){.is_allowed = true};
+    }
+    struct access_right right = right_on(request, target);
+    if (right.operation == 0) {
+        return (struct acl_decision){.is_allowed = false};
+    }
+    const struct acl_table *acls = cluster_acls(request->shard->metadata);
+    struct acl_question question = question_about(request, target, name);
+    struct acl_decision decision = acl_decide(acls, &question);
+    if (decision.is_allowed || right.or_on_cluster == 0) {
+        return decision;
+    }
+    question = question_about(request, ACCESS_CLUSTER, cluster_name);
+    question.operation = right.or_on_cluster;
+    struct acl_decision on_cluster = acl_decide(acls, &question);
+    return on_cluster.is_allowed ? on_cluster : decision;
+}
+
+bool access_allows(const struct request *request, enum access_target target,
+                   struct wire_string name)
+{
+    return decide(request, target, name).is_allowed;
+}
+
+enum wire_error access_check(const struct request *request, enum access_target target,
+                             struct wire_string name)
+{
+    struct acl_decision decision = decide(request, target, name);
+    if (decision.is_allowed) {
+        return WIRE_ERROR_NONE;
+    }
+    struct acl_question question = question_about(request, target, name);
+    return denial_report(request, &question, decision.reason);
+}
+
+enum wire_error access_check_cluster(const struct request *request)
+{
+    return access_check(request, ACCESS_CLUSTER, cluster_name);
+}
+
+enum wire_error access_check_some_topic(const struct request *request)
+{
+    if (access_allows(request, ACCESS_CLUSTER, cluster_name)) {
+        return WIRE_ERROR_NONE;
+    }
+    struct acl_question question = question_about(request, ACCESS_TOPIC, wire_string_from(""));
+    if (acl_decide_any(cluster_acls(request->shard->metadata), &question).is_allowed) {
+        return WIRE_ERROR_NONE;
+    }
+    return access_check_cluster(request);
+}
+
+/* ---- Authorized operations ---- */
+
+#define BIT(operation) (1u << ACL_OPERATION_##operation)
+#define COMMON_BITS (BIT(DESCRIBE) | BIT(DESCRIBE_CONFIGS) | BIT(ALTER_CONFIGS))
+
+/* bits: the operations that exist for the target. */
+static int32_t allowed_among(const struct request *request, enum access_target target,
+                             struct wire_string name, uint32_t bits)
+{
+    if (access_is_unrestricted(request)) {
+        return (int32_t)bits;
+    }
+    const struct acl_table *acls = cluster_acls(request->shard->metadata);
+    struct acl_question question = question_about(request, target, name);
+    for (uint32_t operation = ACL_OPERATION_READ; operation < ACL_OPERATION_END; operation++) {
+        question.operation = operation;
+        if ((bits & 1u << operation) != 0 && !acl_decide(acls, &question).is_allowed) {
+            bits &= ~(1u << operation);
+        }
+    }
+    return (int32_t)bits;
+}
+
+int32_t access_topic_operations(const struct request *request, struct wire_string name)
+{
+    return allowed_among(request, ACCESS_TOPIC, name,
+                         COMMON_BITS | BIT(READ) | BIT(WRITE) | BIT(CREATE) | BIT(DELETE) |
+                             BIT(ALTER));
+}
+
+int32_t access_group_operations(const struct request *request, struct wire_string name)
+{
+    return allowed_among(request, ACCESS_GROUP, name, COMMON_BITS | BIT(READ) | BIT(DELETE));
+}
+
+int32_t access_cluster_operations(const struct request *request)
+{
+    if (!access_allows(request, ACCESS_CLUSTER, cluster_name)) {
+        return 0;
+    }
+    return allowed_among(request, ACCESS_CLUSTER, cluster_name,
+                         COMMON_BITS | BIT(CREATE) | BIT(ALTER) | BIT(CLUSTER_ACTION) |
+                             BIT(IDEMPOTENT_WRITE));
+}

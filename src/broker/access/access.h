@@ -1,0 +1,51 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * access.h -- decides whether the sender of a request has the right that the request needs.
+ *
+ * Brokers and super users have every right, and so has every client while authorization is off.
+ * Other clients have only the rights that ACLs grant.  Nothing is cached, so a change of the ACLs
+ * holds for open connections at once.
+ *
+ * Invariant: a decision sees all ACLs that were committed before this broker started.
+ * request_dispatch() holds requests back until then, and a controller leader has them anyway.
+ *
+ * Locality: the shard of the request.
+ */
+#ifndef BROKER_ACCESS_ACCESS_H
+#define BROKER_ACCESS_ACCESS_H
+
+#include "broker/access/rights_table.h"
+#include "wire/cursor.h"
+#include "wire/error.h"
+
+#include <stdbool.h>
+#include <stdint.h>
+
+struct request;
+
+/* For responses that have a message beside the error. */
+#define ACCESS_DENIAL_MESSAGE "Authorization failed: the broker's log names the missing right."
+
+/* Returns true when the sender has every right. */
+bool access_is_unrestricted(const struct request *request);
+/* Returns true when ACLs can change the response. */
+bool access_depends_on_acls(const struct request *request);
+
+/* Checks the right on a target that the request names.  Returns NONE, or the authorization error
+ * of the target's type; a denial is counted and logged. */
+enum wire_error access_check(const struct request *request, enum access_target target,
+                             struct wire_string name);
+enum wire_error access_check_cluster(const struct request *request);
+/* Checks the right on the cluster, unless the sender has the right on at least one topic. */
+enum wire_error access_check_some_topic(const struct request *request);
+/* Decides as access_check() does, but neither counts nor logs.  For lists that leave out what the
+ * client may not see. */
+bool access_allows(const struct request *request, enum access_target target,
+                   struct wire_string name);
+
+/* Return the "authorized operations" of a response: one bit for each enum acl_operation. */
+int32_t access_topic_operations(const struct request *request, struct wire_string name);
+int32_t access_group_operations(const struct request *request, struct wire_string name);
+int32_t access_cluster_operations(const struct request *request);
+
+#endif
