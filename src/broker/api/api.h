@@ -52,6 +52,15 @@ void api_list_config_resources(struct request *request);
 void api_list_groups(struct request *request);
 void api_delete_groups(struct request *request);
 void api_init_producer_id(struct request *request);
+void api_sasl_handshake(struct request *request);
+void api_sasl_authenticate(struct request *request);
+void api_describe_acls(struct request *request);
+void api_create_acls(struct request *request);
+void api_delete_acls(struct request *request);
+void api_describe_user_scram_credentials(struct request *request);
+void api_alter_user_scram_credentials(struct request *request);
+void api_describe_client_quotas(struct request *request);
+void api_alter_client_quotas(struct request *request);
 
 /* Between brokers, always on shard 0. */
 void api_peer_hello(struct request *request);
