@@ -15,12 +15,11 @@
 struct jwks;
 
 /* Returns a set with one reference, or NULL with the cause in error.  The set holds the RSA keys of
- * 2,048 to 8,192 bits and the EC keys that may verify signatures.  A text without any such key is
- * refused. */
+ * 2,048 to 8,192 bits and the EC keys that may verify signatures.  The set may be empty. */
 struct jwks *jwks_parse(const char *text, size_t length, char *error, size_t error_size);
 struct jwks *jwks_reference(struct jwks *keys); /* returns keys; accepts NULL */
 void jwks_release(struct jwks *keys);           /* accepts NULL */
-size_t jwks_count(const struct jwks *keys);
+size_t jwks_count(const struct jwks *keys);     /* accepts NULL */
 
 enum jwks_verdict {
     JWKS_SIGNED,

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * user_name.h -- the names that a password, a token or a certificate can give to a client.
+ * user_name.h -- the names that a password or a token can give to a client.
  *
  * Locality: any thread.
  */
