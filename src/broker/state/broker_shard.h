@@ -38,6 +38,7 @@ struct founding;
 struct leader_balance;
 struct leader_feed;
 struct leader_table;
+struct listeners;
 struct metadata_waits;
 struct peer_links;
 struct peer_presence;
@@ -70,6 +71,7 @@ struct broker_shard {
         *leader_feed; /* leader changes to announce (broker/partition/leader_feed.h) */
     struct connection_table *connections;
     struct fetch_session_table *fetch_sessions; /* sessions of its connections */
+    struct listeners *listeners;
     struct io_listener *client_listener;
     struct io_listener *peer_listener; /* shard 0 only */
     struct peer_links *links;          /* connections to the other brokers */
@@ -86,6 +88,7 @@ struct broker_shard {
     struct raft_group_flows *flows;
     struct registration *registration;
     struct quota_stopwatch quota_stopwatch;
+    struct line_limit denial_lines;
     struct line_limit unauthorized_lines;
     uint64_t
         creation_logged_ns; /* when the log last explained why a topic was not created; 0: never */

@@ -7,6 +7,7 @@
 
 #include "base/crc32c.h"
 #include "broker/api/api.h"
+#include "broker/api/request_table.h"
 #include "broker/connection/client.h"
 #include "io/file.h"
 #include "log/log.h"
@@ -93,6 +94,11 @@ void exchange_run(struct exchange *exchange, struct broker_shard *shard, request
     shard_turn(shard); /* updates the shard's time */
     request->shard = shard;
     request->client = &anonymous;
+    for (size_t i = 0; i < request_configuration_count(); i++) {
+        if (request_configuration_at(i)->handler == handler) {
+            exchange->configuration = *request_configuration_at(i);
+        }
+    }
     request->configuration = &exchange->configuration;
     request->version = version;
     request->frame = body->buf;
