@@ -37,6 +37,7 @@ struct wire_writer {
     size_t splice_count;
     size_t splice_capacity;
     size_t spliced_bytes; /* sum of the splices' lengths */
+    size_t throttle_end;  /* position behind a response's throttle_time_ms; 0: no such field */
 };
 
 void wire_writer_init(struct wire_writer *writer, size_t capacity_hint);

@@ -321,6 +321,8 @@ class SourceEmitter:
             out.add("}")
         else:
             self.encode_value(struct, field, source, self.nullable(struct, field))
+        if field.name == "ThrottleTimeMs":
+            out.add("writer->throttle_end = wire_writer_length(writer);")
 
     def encode_value(self, struct, field, source, nullable):
         if field.struct is not None:
