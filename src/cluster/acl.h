@@ -16,7 +16,7 @@
 
 #include "cluster/address.h"
 
-#define ACL_NAME_BYTES_MAX 1024 /* of a resource name, and of a principal */
+#define ACL_NAME_BYTES_MAX 2048 /* of a resource name, and of a principal */
 #define ACL_HOST_BYTES_MAX 255
 #define ACL_CLUSTER_NAME "kafka-cluster" /* the only resource of type CLUSTER */
 #define ACL_WILDCARD "*"                 /* as literal name: every resource; as host: every host */

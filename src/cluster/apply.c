@@ -53,6 +53,37 @@ static bool take_text(char *text, struct wire_string from)
     return strlen(text) == (size_t)from.length;
 }
 
+bool cluster_broker_add_endpoint(struct cluster_broker *broker, struct wire_string listener,
+                                 struct wire_string host, uint16_t port)
+{
+    struct cluster_endpoint endpoint = {.port = port};
+    if (broker->endpoint_count == CLUSTER_ENDPOINTS_MAX || port == 0 || host.length < 1 ||
+        listener.length < 1 || listener.length > CLUSTER_LISTENER_BYTES_MAX ||
+        !take_text(endpoint.listener, listener) || !take_text(endpoint.host, host)) {
+        return false;
+    }
+    broker->endpoints[broker->endpoint_count++] = endpoint;
+    return true;
+}
+
+static bool take_endpoints(struct cluster_broker *broker,
+                           const struct broker_registered_record *record)
+{
+    if (record->endpoints_count == 0) {
+        broker->endpoint_count = 1;
+        broker->endpoints[0] = (struct cluster_endpoint){.listener = CLUSTER_DEFAULT_LISTENER,
+                                                         .port = record->kafka_port};
+        return take_text(broker->endpoints[0].host, record->kafka_host);
+    }
+    for (int32_t i = 0; i < record->endpoints_count; i++) {
+        const struct broker_registered_record_endpoint *from = &record->endpoints[i];
+        if (!cluster_broker_add_endpoint(broker, from->listener, from->host, from->port)) {
+            return false;
+        }
+    }
+    return true;
+}
+
 static bool read_broker(struct cluster_broker *broker, struct uuid *cluster_id,
                         struct wire_cursor *cursor, int16_t version)
 {
@@ -70,7 +101,7 @@ static bool read_broker(struct cluster_broker *broker, struct uuid *cluster_id,
         .first_founded_group_id = (uint64_t)record.first_founded_group_id,
         .replicas_max = record.replicas_max,
     };
-    return take_text(broker->kafka_host, record.kafka_host) &&
+    return take_text(broker->kafka_host, record.kafka_host) && take_endpoints(broker, &record) &&
            take_text(broker->peer_host, record.peer_host) && take_text(broker->rack, record.rack) &&
            cluster_directory_take(&broker->directory, &record.directory_id, record.first_start,
                                   record.directory_starts, record.directory_starts_count);
@@ -531,6 +562,12 @@ static apply_function function_of_kind(uint16_t kind)
         return apply_directory_given_up;
     case CLUSTER_RECORD_BROKER_CONFIG_CHANGED:
         return apply_broker_config_changed;
+    case CLUSTER_RECORD_ACLS_CHANGED:
+        return acls_apply;
+    case CLUSTER_RECORD_CREDENTIALS_CHANGED:
+        return credentials_apply;
+    case CLUSTER_RECORD_QUOTAS_CHANGED:
+        return quotas_apply;
     default:
         return NULL; /* kinds of a newer version, and those for snapshots only */
     }

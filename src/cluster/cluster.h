@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * cluster.h -- the cluster's metadata as a state machine: brokers, topics, partitions and their
- * Raft groups, configs, producer id blocks.
+ * Raft groups, configs, producer id blocks.  acl.h, credential.h and quota.h read its other parts.
  *
  * cluster_apply() takes the records of the controller log in order, and queries read the result.
  * The same records give the same state on every broker.  Each shard keeps its own copy, so shards
@@ -22,6 +22,7 @@
 #include "base/map.h"
 #include "base/uuid.h"
 #include "cluster/topic_config.h"
+#include "wire/cursor.h"
 #include "wire/error.h"
 #include "wire/writer.h"
 
@@ -40,6 +41,13 @@
 #define CLUSTER_BROKERS_MAX 1000
 #define CLUSTER_DIRECTORY_STARTS_MAX 16
 #define CLUSTER_PRODUCER_IDS_PER_BLOCK_MAX 1000000
+#define CLUSTER_ENDPOINTS_MAX 32 /* of one broker */
+#define CLUSTER_LISTENER_BYTES_MAX 32
+#define CLUSTER_DEFAULT_LISTENER "PLAINTEXT"
+#define CLUSTER_ACLS_MAX 200000
+#define CLUSTER_CREDENTIALS_MAX 100000
+#define CLUSTER_QUOTAS_MAX 100000           /* entities */
+#define CLUSTER_NAMES_BYTES_MAX (32u << 20) /* of all ACLs, and of all entities */
 
 /* The data directory of a broker, as the broker describes it (docs/design/identity.md). */
 struct cluster_directory {
@@ -52,6 +60,13 @@ struct cluster_directory {
     uint64_t first_start; /* the number of starts[0] */
     uint32_t start_count;
     struct uuid starts[CLUSTER_DIRECTORY_STARTS_MAX];
+};
+
+/* An address at which clients reach a listener.  A listener may have several. */
+struct cluster_endpoint {
+    char listener[CLUSTER_LISTENER_BYTES_MAX + 1];
+    char host[CLUSTER_HOST_BYTES_MAX + 1];
+    uint16_t port;
 };
 
 struct cluster_broker {
@@ -70,7 +85,15 @@ struct cluster_broker {
      * broker. */
     uint64_t first_founded_group_id;
     uint32_t replicas_max; /* number of replicas whose files the broker may open; 0: unknown */
+    /* A registered broker has at least one endpoint.  If its registration named none, this is
+     * kafka_host and kafka_port under the name CLUSTER_DEFAULT_LISTENER. */
+    uint32_t endpoint_count;
+    struct cluster_endpoint endpoints[CLUSTER_ENDPOINTS_MAX];
 };
+
+/* Appends an endpoint.  Returns false when there are too many, or a part is empty or too long. */
+bool cluster_broker_add_endpoint(struct cluster_broker *broker, struct wire_string listener,
+                                 struct wire_string host, uint16_t port);
 
 /* State of a replica in a reassignment: whether it held the partition before, and whether it is in
  * the target. */

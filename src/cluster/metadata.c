@@ -23,6 +23,9 @@ static void metadata_init(struct cluster_metadata *metadata)
     map_init(&metadata->topics_by_id);
     map_init(&metadata->topics_by_likeness);
     map_init(&metadata->groups);
+    metadata->acls = acl_table_new();
+    credential_table_init(&metadata->credentials);
+    quota_table_init(&metadata->quotas);
 }
 
 struct cluster_metadata *cluster_metadata_new(void)
@@ -48,12 +51,18 @@ static void metadata_clear(struct cluster_metadata *metadata)
     map_free(&metadata->topics_by_id);
     map_free(&metadata->topics_by_likeness);
     map_free(&metadata->groups);
+    acl_table_free(metadata->acls);
+    credential_table_clear(&metadata->credentials);
+    ordered_set_clear(&metadata->quotas.entries);
 }
 
 void cluster_reset(struct cluster_metadata *metadata)
 {
+    struct security_changes changes = metadata->changes;
     metadata_clear(metadata);
     metadata_init(metadata);
+    metadata->changes = changes;
+    metadata->changes.resets++;
 }
 
 void cluster_metadata_free(struct cluster_metadata *metadata)

@@ -2,8 +2,8 @@
  *
  * metadata.h -- the state behind cluster.h, for the files of this module.
  *
- * Only apply.c and snapshot.c change the state.  They use the functions below, which keep all
- * indexes consistent.
+ * Only apply.c and snapshot.c change the state.  They use the functions below and those of
+ * security.h, which keep all indexes consistent.
  *
  * Invariants: brokers ascend by id; topics ascend by name; no two topics have an equal likeness
  * (topic_name.h); inside a topic the group ids ascend with the partition number, and all are below
@@ -16,6 +16,7 @@
 #define CLUSTER_METADATA_H
 
 #include "cluster/cluster.h"
+#include "cluster/security.h"
 #include "cluster/topic_entry.h"
 
 struct broker_config_entry {
@@ -48,6 +49,10 @@ struct cluster_metadata {
     uint64_t partition_count; /* of all topics */
     uint64_t next_group_id;
     int64_t next_producer_id;
+    struct acl_table *acls;
+    struct credential_table credentials;
+    struct quota_table quotas;
+    struct security_changes changes;
     struct topic_entry
         *departed; /* deleted by the last record; kept for the code that reacts to the change */
 };

@@ -15,6 +15,10 @@
 
 #define PLAN_QUOTE_BYTES 72
 
+/* Turns a limit into a string literal for a message. */
+#define PLAN_TEXT(limit) PLAN_TEXT_OF(limit)
+#define PLAN_TEXT_OF(number) #number
+
 void plan_accept(struct cluster_problem *problem);
 void plan_refuse(struct cluster_problem *problem, enum wire_error error, const char *format, ...)
     __attribute__((format(printf, 3, 4)));

@@ -13,6 +13,7 @@
 
 #define CLUSTER_QUOTA_NAME_BYTES_MAX 1024
 
+/* Records store the numbers of these two enums, so new members go last. */
 enum cluster_quota_key {
     CLUSTER_QUOTA_PRODUCER_BYTE_RATE,
     CLUSTER_QUOTA_CONSUMER_BYTE_RATE,

@@ -6,6 +6,7 @@
  */
 #include "cluster/record.h"
 
+#include "base/assert.h"
 #include "wire/broker_leaving.h"
 #include "wire/broker_registered.h"
 
@@ -23,15 +24,46 @@ void cluster_record_begin(struct wire_writer *writer, enum cluster_record_kind k
     cluster_record_begin_version(writer, kind, CLUSTER_RECORD_VERSION);
 }
 
+size_t cluster_record_frame_begin(struct wire_writer *writer)
+{
+    size_t position = wire_writer_length(writer);
+    wire_write_uint32(writer, 0);
+    return position;
+}
+
+void cluster_record_frame_end(struct wire_writer *writer, size_t position)
+{
+    size_t length = wire_writer_length(writer) - position - sizeof(uint32_t);
+    ensure(length <= INT32_MAX);
+    wire_patch_int32(writer, position, (int32_t)length);
+}
+
 struct wire_string cluster_record_string(const char *text)
 {
     return (struct wire_string){.data = text, .length = text == NULL ? -1 : (int32_t)strlen(text)};
+}
+
+/* Returns true when kafka_host and kafka_port do not tell all about the broker's listeners. */
+static bool has_named_listeners(const struct cluster_broker *broker)
+{
+    const struct cluster_endpoint *first = &broker->endpoints[0];
+    if (broker->endpoint_count != 1) {
+        return broker->endpoint_count > 1;
+    }
+    return strcmp(first->listener, CLUSTER_DEFAULT_LISTENER) != 0 ||
+           strcmp(first->host, broker->kafka_host) != 0 || first->port != broker->kafka_port;
 }
 
 void cluster_record_write_broker(struct wire_writer *writer, const struct cluster_broker *broker,
                                  const struct uuid *cluster_id)
 {
     struct cluster_directory directory = broker->directory;
+    struct broker_registered_record_endpoint endpoints[CLUSTER_ENDPOINTS_MAX];
+    for (uint32_t i = 0; i < broker->endpoint_count; i++) {
+        endpoints[i].listener = cluster_record_string(broker->endpoints[i].listener);
+        endpoints[i].host = cluster_record_string(broker->endpoints[i].host);
+        endpoints[i].port = broker->endpoints[i].port;
+    }
     struct broker_registered_record record = {
         .broker_id = broker->id,
         .incarnation = broker->incarnation,
@@ -47,10 +79,13 @@ void cluster_record_write_broker(struct wire_writer *writer, const struct cluste
         .first_founded_group_id = (int64_t)broker->first_founded_group_id,
         .replicas_max = broker->replicas_max,
         .cluster_id = *cluster_id,
+        .endpoints = endpoints,
+        .endpoints_count = (int32_t)broker->endpoint_count,
     };
-    cluster_record_begin_version(writer, CLUSTER_RECORD_BROKER_REGISTERED,
-                                 CLUSTER_RECORD_BROKER_REGISTERED_VERSION);
-    broker_registered_record_encode(&record, CLUSTER_RECORD_BROKER_REGISTERED_VERSION, writer);
+    int16_t version = has_named_listeners(broker) ? CLUSTER_RECORD_BROKER_ENDPOINTS_VERSION
+                                                  : CLUSTER_RECORD_BROKER_REGISTERED_VERSION;
+    cluster_record_begin_version(writer, CLUSTER_RECORD_BROKER_REGISTERED, version);
+    broker_registered_record_encode(&record, version, writer);
 }
 
 void cluster_record_write_leaving(struct wire_writer *writer, uint32_t broker_id, bool is_leaving)

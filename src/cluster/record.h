@@ -30,7 +30,10 @@
     X(BROKER_LEAVING, 11, broker_leaving, LOG_AND_SNAPSHOT)                                        \
     X(BROKER_UNREGISTERED, 12, broker_unregistered, LOG)                                           \
     X(BROKER_CONFIG_CHANGED, 13, broker_config_changed, LOG_AND_SNAPSHOT)                          \
-    X(DIRECTORY_GIVEN_UP, 14, directory_given_up, LOG_AND_SNAPSHOT)
+    X(DIRECTORY_GIVEN_UP, 14, directory_given_up, LOG_AND_SNAPSHOT)                                \
+    X(ACLS_CHANGED, 15, acls_changed, LOG_AND_SNAPSHOT)                                            \
+    X(CREDENTIALS_CHANGED, 16, credentials_changed, LOG_AND_SNAPSHOT)                              \
+    X(QUOTAS_CHANGED, 17, quotas_changed, LOG_AND_SNAPSHOT)
 
 enum cluster_record_kind {
 #define X(name, number, schema, place) CLUSTER_RECORD_##name = number,
@@ -49,6 +52,8 @@ enum cluster_record_place {
 #define CLUSTER_RECORD_VERSION 0
 #define CLUSTER_RECORD_TOPIC_STATE_VERSION 2
 #define CLUSTER_RECORD_BROKER_REGISTERED_VERSION 3
+/* Only for brokers with named listeners, so that older brokers can read all other registrations. */
+#define CLUSTER_RECORD_BROKER_ENDPOINTS_VERSION 4
 
 /* Maximum memory for the arrays of a decoded record. */
 #define CLUSTER_RECORD_DECODED_BYTES(length) (4096 + (size_t)(length)*32)
@@ -57,6 +62,10 @@ enum cluster_record_place {
 void cluster_record_begin(struct wire_writer *writer, enum cluster_record_kind kind);
 void cluster_record_begin_version(struct wire_writer *writer, enum cluster_record_kind kind,
                                   int16_t version);
+
+/* Enclose a record of a snapshot: begin reserves space for the length, which end fills in. */
+size_t cluster_record_frame_begin(struct wire_writer *writer);
+void cluster_record_frame_end(struct wire_writer *writer, size_t position);
 
 /* Writes a whole BROKER_REGISTERED record, which logs and snapshots share. */
 void cluster_record_write_broker(struct wire_writer *writer, const struct cluster_broker *broker,

@@ -6,7 +6,9 @@
  *     then for each record: uint32 length | record (record.h)
  *
  * The order is fixed, so that equal states give equal bytes: counters, given-up data directories,
- * brokers by id (a leaving one with its BROKER_LEAVING record), dynamic configs, topics by name.
+ * brokers by id (a leaving one with its BROKER_LEAVING record), dynamic configs, topics by name,
+ * credentials, ACLs, quotas.
+ *
  * Restoring checks all bytes like any input, because a snapshot may be damaged or forged.
  *
  * Locality: the shard that owns the copy.
@@ -30,31 +32,16 @@
 
 /* ---- Writing ---- */
 
-/* Reserves space for a record's length, which end_record() fills in. */
-static size_t begin_record(struct wire_writer *writer)
-{
-    size_t position = wire_writer_length(writer);
-    wire_write_uint32(writer, 0);
-    return position;
-}
-
-static void end_record(struct wire_writer *writer, size_t position)
-{
-    size_t length = wire_writer_length(writer) - position - sizeof(uint32_t);
-    ensure(length <= INT32_MAX);
-    wire_patch_int32(writer, position, (int32_t)length);
-}
-
 static void write_counters(struct wire_writer *writer, const struct cluster_metadata *metadata)
 {
     struct cluster_counters_record record = {
         .next_group_id = (int64_t)metadata->next_group_id,
         .next_producer_id = metadata->next_producer_id,
     };
-    size_t position = begin_record(writer);
+    size_t position = cluster_record_frame_begin(writer);
     cluster_record_begin(writer, CLUSTER_RECORD_CLUSTER_COUNTERS);
     cluster_counters_record_encode(&record, CLUSTER_RECORD_VERSION, writer);
-    end_record(writer, position);
+    cluster_record_frame_end(writer, position);
 }
 
 static void describe_partition(struct cluster_partition *partition,
@@ -89,11 +76,11 @@ static void write_topic(struct wire_writer *writer, const struct cluster_topic *
         record.configs[i].name = cluster_record_string(topic->config.overrides[i].row->name);
         record.configs[i].value = cluster_record_string(topic->config.overrides[i].value);
     }
-    size_t position = begin_record(writer);
+    size_t position = cluster_record_frame_begin(writer);
     cluster_record_begin_version(writer, CLUSTER_RECORD_TOPIC_STATE,
                                  CLUSTER_RECORD_TOPIC_STATE_VERSION);
     topic_state_record_encode(&record, CLUSTER_RECORD_TOPIC_STATE_VERSION, writer);
-    end_record(writer, position);
+    cluster_record_frame_end(writer, position);
     memory_free(record.partitions);
     memory_free(record.configs);
 }
@@ -110,13 +97,13 @@ static size_t leaving_count(const struct cluster_metadata *metadata)
 static void write_broker(struct wire_writer *writer, const struct cluster_metadata *metadata,
                          const struct cluster_broker *broker)
 {
-    size_t position = begin_record(writer);
+    size_t position = cluster_record_frame_begin(writer);
     cluster_record_write_broker(writer, broker, &metadata->id);
-    end_record(writer, position);
+    cluster_record_frame_end(writer, position);
     if (broker->is_leaving) {
-        position = begin_record(writer);
+        position = cluster_record_frame_begin(writer);
         cluster_record_write_leaving(writer, broker->id, true);
-        end_record(writer, position);
+        cluster_record_frame_end(writer, position);
     }
 }
 
@@ -126,10 +113,10 @@ static void write_given_up(struct wire_writer *writer, const struct given_up_dir
         .broker_id = given_up->broker_id,
         .directory_id = given_up->directory_id,
     };
-    size_t position = begin_record(writer);
+    size_t position = cluster_record_frame_begin(writer);
     cluster_record_begin(writer, CLUSTER_RECORD_DIRECTORY_GIVEN_UP);
     directory_given_up_record_encode(&record, CLUSTER_RECORD_VERSION, writer);
-    end_record(writer, position);
+    cluster_record_frame_end(writer, position);
 }
 
 static size_t configured_count(const struct cluster_metadata *metadata)
@@ -156,10 +143,10 @@ static void write_broker_config(struct wire_writer *writer, const struct broker_
         record.changes[i].name = cluster_record_string(entry->config.overrides[i].row->broker_name);
         record.changes[i].value = cluster_record_string(entry->config.overrides[i].value);
     }
-    size_t position = begin_record(writer);
+    size_t position = cluster_record_frame_begin(writer);
     cluster_record_begin(writer, CLUSTER_RECORD_BROKER_CONFIG_CHANGED);
     broker_config_changed_record_encode(&record, CLUSTER_RECORD_VERSION, writer);
-    end_record(writer, position);
+    cluster_record_frame_end(writer, position);
     memory_free(record.changes);
 }
 
@@ -169,9 +156,10 @@ void cluster_snapshot_write(const struct cluster_metadata *metadata, struct buf 
     wire_writer_init(&writer, 4096);
     wire_write_int16(&writer, FORMAT_VERSION);
     wire_write_uint32(&writer, 0);
-    wire_write_uint32(&writer, (uint32_t)(1 + metadata->given_up_count + metadata->broker_count +
-                                          leaving_count(metadata) + configured_count(metadata) +
-                                          metadata->topic_count));
+    size_t count_position = wire_writer_length(&writer);
+    wire_write_uint32(&writer, 0);
+    size_t count = 1 + metadata->given_up_count + metadata->broker_count + leaving_count(metadata) +
+                   configured_count(metadata) + metadata->topic_count;
     write_counters(&writer, metadata);
     for (size_t i = 0; i < metadata->given_up_count; i++) {
         write_given_up(&writer, &metadata->given_up[i]);
@@ -185,6 +173,10 @@ void cluster_snapshot_write(const struct cluster_metadata *metadata, struct buf 
     for (size_t i = 0; i < metadata->topic_count; i++) {
         write_topic(&writer, &metadata->topics[i]->topic);
     }
+    count += credentials_write_snapshot(&writer, metadata);
+    count += acls_write_snapshot(&writer, metadata);
+    count += quotas_write_snapshot(&writer, metadata);
+    wire_patch_int32(&writer, count_position, (int32_t)count);
     uint32_t checksum = crc32c(0, writer.buf->data + CHECKED_POSITION,
                                wire_writer_length(&writer) - CHECKED_POSITION);
     wire_patch_int32(&writer, CHECKSUM_POSITION, (int32_t)checksum);
@@ -316,8 +308,11 @@ static bool restore_record(struct cluster_metadata *metadata, const uint8_t *rec
     bool good = cursor.error == NULL;
     if (good && kind == CLUSTER_RECORD_CLUSTER_COUNTERS) {
         good = restore_counters(metadata, &cursor, version);
-    } else if (good && (kind == CLUSTER_RECORD_BROKER_REGISTERED ||
-                        kind == CLUSTER_RECORD_BROKER_CONFIG_CHANGED)) {
+    } else if (good &&
+               (kind == CLUSTER_RECORD_BROKER_REGISTERED ||
+                kind == CLUSTER_RECORD_BROKER_CONFIG_CHANGED ||
+                kind == CLUSTER_RECORD_ACLS_CHANGED || kind == CLUSTER_RECORD_CREDENTIALS_CHANGED ||
+                kind == CLUSTER_RECORD_QUOTAS_CHANGED)) {
         good = restore_change(metadata, record, length);
     } else if (good && kind == CLUSTER_RECORD_BROKER_LEAVING) {
         good = restore_leaving(metadata, &cursor, version);

@@ -1,5 +1,6 @@
 # One line a message: src/wire/schemas/<name>.schema becomes "wire/<name>.h".
 wire_messages = [
+  'acls_changed',
   'allocate_producer_ids',
   'alter_client_quotas',
   'alter_configs',
@@ -18,6 +19,7 @@ wire_messages = [
   'create_acls',
   'create_partitions',
   'create_topics',
+  'credentials_changed',
   'delete_acls',
   'delete_groups',
   'delete_records',
@@ -66,6 +68,7 @@ wire_messages = [
   'peer_ping',
   'produce',
   'producer_ids_allocated',
+  'quotas_changed',
   'readmit_replica',
   'reassignment_completed',
   'recommission_broker',
