@@ -17,6 +17,7 @@
 #include "broker/peer/certificate_watch.h"
 #include "broker/peer/given_up_directories.h"
 #include "broker/peer/peer_guard.h"
+#include "broker/quota/quota_ledger.h"
 #include "broker/shard_parts.h"
 #include "broker/state/broker_hooks.h"
 #include "broker/state/broker_process.h"
@@ -95,6 +96,9 @@ static bool prepare(struct broker *broker, char *error, size_t error_size)
     }
     struct io_loop *loop = shard_loop(shards_get(broker->shards, 0));
     broker->incarnation = random_uuid(loop);
+    uint64_t secret = 0;
+    io_random_secure(loop, &secret, sizeof secret);
+    broker->quota_ledger = quota_ledger_new(secret);
     struct uuid fresh_directory_id = random_uuid(loop);
     if (!data_directory_open(&broker->directory, config, &fresh_directory_id, &broker->incarnation,
                              error, error_size)) {
@@ -155,6 +159,7 @@ void broker_free(struct broker *broker)
     }
     peer_guard_policy_free(broker->guard);
     given_up_directories_free(broker->given_up);
+    quota_ledger_free(broker->quota_ledger);
     memory_free(broker->guard);
     memory_free(broker->given_up);
     memory_free(broker->certificates);

@@ -66,6 +66,9 @@ static void job_thread_deliver(struct io_source *source)
 static void *job_thread_main(void *argument)
 {
     struct io_job_thread *jobs = argument;
+    if (jobs->kind->gives_way) {
+        io_thread_give_way();
+    }
     pthread_mutex_lock(&jobs->mutex);
     for (;;) {
         struct list_node *job = list_take_first(&jobs->waiting);

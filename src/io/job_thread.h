@@ -19,6 +19,7 @@ struct io_job_thread;
 
 struct io_job_thread_kind {
     size_t stack_bytes;
+    bool gives_way; /* see io_thread_give_way() */
     /* Executes a job, whose memory belongs to the thread from submit to done. */
     void (*run)(void *owner, struct list_node *job);
     /* Called on the loop's thread; may free the job and submit others. */

@@ -89,6 +89,7 @@ static struct io_loop *loop_new(uint64_t seed, struct io_names *names)
     loop->flusher = io_flusher_new(loop);
     loop->worker = io_worker_new(loop, "worker");
     loop->long_worker = io_worker_new(loop, "long-worker");
+    loop->compute_worker = io_compute_worker_new(loop, "compute");
     io_dials_begin(loop, names);
     loop_take_time(loop);
     return loop;
@@ -108,6 +109,7 @@ void io_loop_free(struct io_loop *loop)
 {
     io_job_thread_free(loop->worker);
     io_job_thread_free(loop->long_worker);
+    io_job_thread_free(loop->compute_worker);
     io_flusher_free(loop->flusher);
     io_streams_free(loop);
     io_dials_end(loop);

@@ -5,6 +5,7 @@
 #include "io/process.h"
 
 #include <fcntl.h>
+#include <malloc.h>
 #include <stdbool.h>
 #include <stdlib.h>
 #include <sys/resource.h>
@@ -32,6 +33,11 @@ uint32_t io_process_descriptors_left(void)
     close(descriptor);
     uint32_t in_use = (uint32_t)descriptor;
     return in_use < max - reserve ? max - reserve - in_use : 0;
+}
+
+void io_process_trim_memory(void)
+{
+    (void)malloc_trim(0);
 }
 
 _Noreturn void io_process_end(int status)

@@ -133,6 +133,9 @@ void io_stream_consume(struct io_stream *stream, size_t length);
 /* Tells the stream that on_data needs length bytes, counted from the first unconsumed one.  The
  * next buf is made large enough.  The caller has limited length. */
 void io_stream_expect(struct io_stream *stream, size_t length);
+/* Keeps the bufs of the input at this size, unless more is expected or left unconsumed.  0 lifts
+ * the limit. */
+void io_stream_limit_input(struct io_stream *stream, size_t bytes);
 /* Stops reading, so that TCP slows the peer down. */
 void io_stream_pause(struct io_stream *stream);
 void io_stream_resume(struct io_stream *stream);

@@ -66,8 +66,9 @@ struct io_stream {
     bool is_closing;               /* no handler but on_close any more */
     bool is_closing_after_sending; /* nothing more is queued */
     bool is_paused;
-    bool is_input_due;    /* on_data is to be called, or TLS to be asked, without an event */
-    bool is_send_blocked; /* the socket is full: wait until it is writable */
+    bool is_input_limited; /* receive_size stays as it is */
+    bool is_input_due;     /* on_data is to be called, or TLS to be asked, without an event */
+    bool is_send_blocked;  /* the socket is full: wait until it is writable */
     bool is_above_high_water;
     bool is_drained_due;
 

@@ -86,7 +86,8 @@ static void receive_make_room(struct io_stream *stream)
     if (capacity_bytes < stream->expected_bytes) {
         capacity_bytes = stream->expected_bytes;
     }
-    while (capacity_bytes < unread_bytes + RECEIVE_TAIL_MIN_BYTES) {
+    while (stream->expected_bytes <= unread_bytes &&
+           capacity_bytes < unread_bytes + RECEIVE_TAIL_MIN_BYTES) {
         capacity_bytes *= 2;
     }
     struct buf *buf = receive_take_buf(stream->loop, capacity_bytes);
@@ -103,6 +104,9 @@ static void receive_make_room(struct io_stream *stream)
  * down. */
 static void receive_adapt(struct io_stream *stream, size_t room_bytes, size_t got_bytes)
 {
+    if (stream->is_input_limited) {
+        return;
+    }
     if (got_bytes == room_bytes && stream->receive_size < IO_RECEIVE_MAX_BYTES) {
         stream->receive_size *= 2;
     } else if (got_bytes < stream->receive_size / 4 &&
@@ -234,4 +238,10 @@ void io_stream_consume(struct io_stream *stream, size_t length)
 void io_stream_expect(struct io_stream *stream, size_t length)
 {
     stream->expected_bytes = length;
+}
+
+void io_stream_limit_input(struct io_stream *stream, size_t bytes)
+{
+    stream->is_input_limited = bytes > 0;
+    stream->receive_size = bytes > 0 ? bytes : IO_RECEIVE_MIN_BYTES;
 }

@@ -5,7 +5,11 @@
 #define _GNU_SOURCE
 #include "io/thread.h"
 
+#include <sched.h>
 #include <signal.h>
+#include <sys/resource.h>
+
+#define NICENESS 5 /* a quarter of a processor beside a busy shard */
 
 int io_thread_start(pthread_t *thread, const char *name, size_t stack_bytes,
                     void *(*run)(void *argument), void *argument)
@@ -24,4 +28,11 @@ int io_thread_start(pthread_t *thread, const char *name, size_t stack_bytes,
         pthread_setname_np(*thread, name);
     }
     return -error;
+}
+
+/* Linux keeps policy and niceness for each thread.  A refusal costs latency, not correctness. */
+void io_thread_give_way(void)
+{
+    (void)sched_setscheduler(0, SCHED_BATCH, &(struct sched_param){0});
+    (void)setpriority(PRIO_PROCESS, 0, getpriority(PRIO_PROCESS, 0) + NICENESS);
 }

@@ -14,5 +14,7 @@
  * them.  Returns 0, or a negative errno when the system refuses.  name: at most 15 characters. */
 int io_thread_start(pthread_t *thread, const char *name, size_t stack_bytes,
                     void *(*run)(void *argument), void *argument);
+/* Lowers the priority of the calling thread, which then displaces no other when it wakes up. */
+void io_thread_give_way(void);
 
 #endif

@@ -30,9 +30,34 @@ static const struct io_job_thread_kind worker_kind = {
     .done = worker_done,
 };
 
+static const struct io_job_thread_kind compute_kind = {
+    .stack_bytes = WORKER_STACK_BYTES,
+    .gives_way = true,
+    .run = worker_run,
+    .done = worker_done,
+};
+
 struct io_job_thread *io_worker_new(struct io_loop *loop, const char *name)
 {
     return io_job_thread_new(loop, name, &worker_kind, NULL);
+}
+
+struct io_job_thread *io_compute_worker_new(struct io_loop *loop, const char *name)
+{
+    return io_job_thread_new(loop, name, &compute_kind, NULL);
+}
+
+void io_compute_worker_submit(struct io_loop *loop, struct io_job_thread *worker,
+                              struct io_work *work)
+{
+    require(work->run != NULL && work->done != NULL);
+    io_job_thread_submit(io_job_thread_begin(worker) == 0 ? worker : loop->long_worker,
+                         &work->node);
+}
+
+void io_compute_submit(struct io_loop *loop, struct io_work *work)
+{
+    io_compute_worker_submit(loop, loop->compute_worker, work);
 }
 
 void io_work_submit(struct io_loop *loop, struct io_work *work)

@@ -13,5 +13,11 @@
 #include "io/job_thread.h"
 
 struct io_job_thread *io_worker_new(struct io_loop *loop, const char *name);
+/* Returns a worker of low priority. */
+struct io_job_thread *io_compute_worker_new(struct io_loop *loop, const char *name);
+/* Starts the worker if need be.  The long worker stands in when the system refuses the thread,
+ * because a client must not be able to end the process. */
+void io_compute_worker_submit(struct io_loop *loop, struct io_job_thread *worker,
+                              struct io_work *work);
 
 #endif

@@ -18,6 +18,7 @@ struct certificate_watch;
 struct given_up_directories;
 struct io_tls;
 struct peer_guard_policy;
+struct quota_ledger;
 struct vote_watch;
 
 struct broker {
@@ -30,6 +31,7 @@ struct broker {
     struct io_tls *peer_tls; /* NULL: no TLS between brokers */
     struct certificate_watch *certificates;
     struct admission *admission; /* limits of connections */
+    struct quota_ledger *quota_ledger;
     uint16_t kafka_port;
     uint16_t peer_port;
     struct shards *shards;

@@ -194,6 +194,11 @@ void io_long_work_submit(struct io_loop *loop, struct io_work *work)
     worker_submit(&loop->long_worker, work);
 }
 
+void io_compute_submit(struct io_loop *loop, struct io_work *work)
+{
+    worker_submit(&loop->long_worker, work);
+}
+
 /* Runs the items one after another.  Any order of their ends is correct, so the world may choose
  * one. */
 void io_run_side_by_side(void (*run)(void *item), void *const *items, uint32_t count)

@@ -159,6 +159,10 @@ uint32_t io_process_descriptors_left(void)
     return UINT32_MAX;
 }
 
+void io_process_trim_memory(void)
+{
+}
+
 _Noreturn void io_process_end(int status)
 {
     struct sim_process *process = the_world->process;

@@ -685,6 +685,13 @@ const uint8_t *io_stream_input(struct io_stream *stream, size_t *length, struct 
     return stream->receive != NULL ? stream->receive->data + stream->receive_begin : NULL;
 }
 
+/* Simulated clients do not authenticate, and the size of bufs changes nothing that they see. */
+void io_stream_limit_input(struct io_stream *stream, size_t bytes)
+{
+    (void)stream;
+    (void)bytes;
+}
+
 void io_stream_consume(struct io_stream *stream, size_t length)
 {
     require(length <= unread_bytes(stream));
