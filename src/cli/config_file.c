@@ -9,6 +9,8 @@
 
 #include "base/memory.h"
 #include "broker/config/config_table.h"
+#include "broker/config/listener_rules.h"
+#include "broker/config/listener_table.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -21,10 +23,21 @@
 struct reader {
     struct broker_config *config;
     const char *path;
+    bool (*read_root)(struct reader *reader, const yaml_node_t *root);
     yaml_document_t *document;
     char *error;
     size_t error_size;
 };
+
+/* The keys that a mapping may have. */
+struct keys {
+    size_t (*count)(void);
+    const struct config_row *(*at)(size_t position);
+    const struct config_row *(*find)(const char *name);
+};
+
+static const struct keys broker_keys = {config_row_count, config_row_at, config_row_find};
+static const struct keys listener_keys = {listener_row_count, listener_row_at, listener_row_find};
 
 static bool refuse(struct reader *reader, const yaml_node_t *node, const char *what)
 {
@@ -33,15 +46,15 @@ static bool refuse(struct reader *reader, const yaml_node_t *node, const char *w
     return false;
 }
 
-static bool refuse_unknown_key(struct reader *reader, const yaml_node_t *node, const char *key)
+static bool refuse_unknown_key(struct reader *reader, const struct keys *keys,
+                               const yaml_node_t *node, const char *key)
 {
     int used =
         snprintf(reader->error, reader->error_size, "%s:%zu: unknown key '%.60s'; allowed are",
                  reader->path, node->start_mark.line + 1, key);
-    for (size_t i = 0; i < config_row_count() && used > 0 && (size_t)used < reader->error_size;
-         i++) {
+    for (size_t i = 0; i < keys->count() && used > 0 && (size_t)used < reader->error_size; i++) {
         used += snprintf(reader->error + used, reader->error_size - (size_t)used, "%s %s",
-                         i == 0 ? "" : ",", config_row_at(i)->name);
+                         i == 0 ? "" : ",", keys->at(i)->name);
     }
     return false;
 }
@@ -59,8 +72,9 @@ static bool is_null(const yaml_node_t *node)
     return false;
 }
 
-/* Joins the items of a sequence with commas. */
-static bool join_sequence(struct reader *reader, const yaml_node_t *node, char *text, size_t size)
+/* Joins the items of a sequence into one text. */
+static bool join_sequence(struct reader *reader, const yaml_node_t *node, char separator,
+                          char *text, size_t size)
 {
     size_t used = 0;
     text[0] = 0;
@@ -68,10 +82,13 @@ static bool join_sequence(struct reader *reader, const yaml_node_t *node, char *
          item < node->data.sequence.items.top; item++) {
         const yaml_node_t *value = yaml_document_get_node(reader->document, *item);
         if (value->type != YAML_SCALAR_NODE ||
-            strchr((const char *)value->data.scalar.value, ',') != NULL) {
-            return refuse(reader, value, "a list takes plain values without commas");
+            strchr((const char *)value->data.scalar.value, separator) != NULL ||
+            strlen((const char *)value->data.scalar.value) != value->data.scalar.length) {
+            return refuse(reader, value,
+                          separator == ',' ? "a list takes plain values without commas"
+                                           : "this list takes plain values without semicolons");
         }
-        int written = snprintf(text + used, size - used, "%s%s", used == 0 ? "" : ",",
+        int written = snprintf(text + used, size - used, "%.*s%s", used == 0 ? 0 : 1, &separator,
                                is_null(value) ? "" : (const char *)value->data.scalar.value);
         used += (size_t)written;
         if (used >= size) {
@@ -85,9 +102,9 @@ static bool join_sequence(struct reader *reader, const yaml_node_t *node, char *
 static bool take_text(struct reader *reader, const struct config_row *row, const yaml_node_t *value,
                       char *text, size_t size)
 {
-    bool is_list = row->type == CONFIG_TEXT_LIST || row->type == CONFIG_MEMBER_LIST;
-    if (value->type == YAML_SEQUENCE_NODE && is_list) {
-        return join_sequence(reader, value, text, size);
+    char separator = config_row_separator(row);
+    if (value->type == YAML_SEQUENCE_NODE && separator != 0) {
+        return join_sequence(reader, value, separator, text, size);
     }
     if (value->type != YAML_SCALAR_NODE) {
         char message[256];
@@ -108,22 +125,6 @@ static bool take_text(struct reader *reader, const struct config_row *row, const
     return true;
 }
 
-static bool read_pair(struct reader *reader, const yaml_node_t *key, const yaml_node_t *value)
-{
-    if (key->type != YAML_SCALAR_NODE) {
-        return refuse(reader, key, "a key must be a plain word");
-    }
-    const struct config_row *row = config_row_find((const char *)key->data.scalar.value);
-    if (row == NULL) {
-        return refuse_unknown_key(reader, key, (const char *)key->data.scalar.value);
-    }
-    char text[LIST_TEXT_BYTES_MAX];
-    char message[512];
-    return take_text(reader, row, value, text, sizeof text) &&
-           (broker_config_set(reader->config, row, text, message, sizeof message) ||
-            refuse(reader, value, message));
-}
-
 static bool check_first(struct reader *reader, const yaml_node_t *root, const yaml_node_t *key,
                         const yaml_node_pair_t *pair)
 {
@@ -141,6 +142,79 @@ static bool check_first(struct reader *reader, const yaml_node_t *root, const ya
     return true;
 }
 
+/* Returns the row of the pair's key, or NULL after a message. */
+static const struct config_row *take_key(struct reader *reader, const struct keys *keys,
+                                         const yaml_node_t *mapping, const yaml_node_pair_t *pair)
+{
+    const yaml_node_t *key = yaml_document_get_node(reader->document, pair->key);
+    if (key->type != YAML_SCALAR_NODE) {
+        refuse(reader, key, "a key must be a plain word");
+        return NULL;
+    }
+    const struct config_row *row = keys->find((const char *)key->data.scalar.value);
+    if (row == NULL) {
+        refuse_unknown_key(reader, keys, key, (const char *)key->data.scalar.value);
+        return NULL;
+    }
+    return check_first(reader, mapping, key, pair) ? row : NULL;
+}
+
+static bool read_listener(struct reader *reader, const yaml_node_t *node)
+{
+    char text[LIST_TEXT_BYTES_MAX];
+    char message[512];
+    if (node->type != YAML_MAPPING_NODE) {
+        return refuse(reader, node, "a listener is a mapping with name and address");
+    }
+    struct listener_config *listener = listener_config_add(reader->config);
+    if (listener == NULL) {
+        return refuse(reader, node, "the list has too many listeners");
+    }
+    for (yaml_node_pair_t *pair = node->data.mapping.pairs.start;
+         pair < node->data.mapping.pairs.top; pair++) {
+        const struct config_row *row = take_key(reader, &listener_keys, node, pair);
+        const yaml_node_t *value = yaml_document_get_node(reader->document, pair->value);
+        if (row == NULL || !take_text(reader, row, value, text, sizeof text)) {
+            return false;
+        }
+        if (!listener_config_set(listener, row, text, message, sizeof message)) {
+            return refuse(reader, value, message);
+        }
+    }
+    return listener_rules_check_last(reader->config, message, sizeof message) ||
+           refuse(reader, node, message);
+}
+
+static bool read_listeners(struct reader *reader, const yaml_node_t *node)
+{
+    if (node->type != YAML_SEQUENCE_NODE) {
+        return is_null(node) ||
+               refuse(
+                   reader, node,
+                   "listeners takes a list, such as [{name: inside, address: \"127.0.0.1:9092\"}]");
+    }
+    for (yaml_node_item_t *item = node->data.sequence.items.start;
+         item < node->data.sequence.items.top; item++) {
+        if (!read_listener(reader, yaml_document_get_node(reader->document, *item))) {
+            return false;
+        }
+    }
+    return true;
+}
+
+static bool read_value(struct reader *reader, const struct config_row *row,
+                       const yaml_node_t *value)
+{
+    if (row->type == CONFIG_LISTENER_LIST) {
+        return read_listeners(reader, value);
+    }
+    char text[LIST_TEXT_BYTES_MAX];
+    char message[512];
+    return take_text(reader, row, value, text, sizeof text) &&
+           (broker_config_set(reader->config, row, text, message, sizeof message) ||
+            refuse(reader, value, message));
+}
+
 static bool read_mapping(struct reader *reader, const yaml_node_t *root)
 {
     if (root->type != YAML_MAPPING_NODE) {
@@ -148,9 +222,9 @@ static bool read_mapping(struct reader *reader, const yaml_node_t *root)
     }
     for (yaml_node_pair_t *pair = root->data.mapping.pairs.start;
          pair < root->data.mapping.pairs.top; pair++) {
-        const yaml_node_t *key = yaml_document_get_node(reader->document, pair->key);
-        if (!check_first(reader, root, key, pair) ||
-            !read_pair(reader, key, yaml_document_get_node(reader->document, pair->value))) {
+        const struct config_row *row = take_key(reader, &broker_keys, root, pair);
+        if (row == NULL ||
+            !read_value(reader, row, yaml_document_get_node(reader->document, pair->value))) {
             return false;
         }
     }
@@ -233,7 +307,7 @@ static bool read_documents(struct reader *reader, yaml_parser_t *parser, const c
         if (!is_end && !is_null(root)) { /* an empty file sets nothing */
             good = is_read
                        ? refuse(reader, root, "a second YAML document begins; only one is allowed")
-                       : read_mapping(reader, root);
+                       : reader->read_root(reader, root);
             is_read = true;
         }
         yaml_document_delete(&document);
@@ -241,6 +315,19 @@ static bool read_documents(struct reader *reader, yaml_parser_t *parser, const c
             return good;
         }
     }
+}
+
+static bool read_yaml(struct reader *reader, const char *content, size_t length)
+{
+    yaml_parser_t parser;
+    if (yaml_parser_initialize(&parser) == 0) {
+        snprintf(reader->error, reader->error_size, "%s: out of memory", reader->path);
+        return false;
+    }
+    yaml_parser_set_input_string(&parser, (const unsigned char *)content, length);
+    bool good = read_documents(reader, &parser, content);
+    yaml_parser_delete(&parser);
+    return good;
 }
 
 /* Returns the whole file with a zero byte at its end, or NULL after a message. */
@@ -266,22 +353,22 @@ bool config_file_read(struct broker_config *config, const char *path, char *erro
         snprintf(error, error_size, "%s: %s", path, strerror(errno));
         return false;
     }
-    struct reader reader = {config, path, NULL, error, error_size};
+    struct reader reader = {config, path, read_mapping, NULL, error, error_size};
     size_t length = 0;
     char *content = read_content(&reader, file, &length);
     fclose(file);
-    yaml_parser_t parser;
-    if (content == NULL) {
-        return false;
-    }
-    if (yaml_parser_initialize(&parser) == 0) {
-        snprintf(error, error_size, "%s: out of memory", path);
-        memory_free(content);
-        return false;
-    }
-    yaml_parser_set_input_string(&parser, (const unsigned char *)content, length);
-    bool good = read_documents(&reader, &parser, content);
-    yaml_parser_delete(&parser);
+    bool good = content != NULL && read_yaml(&reader, content, length);
     memory_free(content);
     return good;
+}
+
+bool config_flag_read(struct broker_config *config, const struct config_row *row, const char *text,
+                      char *error, size_t error_size)
+{
+    if (row->type != CONFIG_LISTENER_LIST) {
+        return broker_config_set(config, row, text, error, error_size);
+    }
+    struct reader reader = {config, "--listeners", read_listeners, NULL, error, error_size};
+    listener_config_clear(config);
+    return read_yaml(&reader, text, strlen(text));
 }

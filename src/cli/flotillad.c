@@ -11,6 +11,7 @@
 #include "base/trace.h"
 #include "broker/broker.h"
 #include "broker/config/config_table.h"
+#include "broker/config/listener_table.h"
 #include "broker/state/broker_end.h"
 #include "cli/config_file.h"
 #include "cli/kafka_config_page.h"
@@ -54,6 +55,19 @@ static void print_help(FILE *out)
     }
 }
 
+static void print_markdown_row(const struct config_row *row, const char *subject)
+{
+    char allowed[96];
+    if (subject != NULL) {
+        printf("\n## %s\n\n"
+               "| key | takes | default | Kafka's name | meaning |\n|---|---|---|---|---|\n",
+               subject);
+    }
+    printf("| `%s` | %s | %s%s%s | %s | %s |\n", row->name,
+           config_row_allowed(row, allowed, sizeof allowed), *row->default_text != 0 ? "`" : "",
+           row->default_text, *row->default_text != 0 ? "`" : "", row->kafka_name, row->text);
+}
+
 /* Prints docs/CONFIG.md; a test compares them. */
 static void print_markdown(void)
 {
@@ -67,16 +81,10 @@ static void print_markdown(void)
         "`build/flotillad --help-markdown` prints this page.\n");
     for (size_t i = 0; i < config_row_count(); i++) {
         const struct config_row *row = config_row_at(i);
-        const char *subject = config_row_subject(row);
-        char allowed[96];
-        if (subject != NULL) {
-            printf("\n## %s\n\n"
-                   "| key | takes | default | Kafka's name | meaning |\n|---|---|---|---|---|\n",
-                   subject);
-        }
-        printf("| `%s` | %s | %s%s%s | %s | %s |\n", row->name,
-               config_row_allowed(row, allowed, sizeof allowed), *row->default_text != 0 ? "`" : "",
-               row->default_text, *row->default_text != 0 ? "`" : "", row->kafka_name, row->text);
+        print_markdown_row(row, config_row_subject(row));
+    }
+    for (size_t i = 0; i < listener_row_count(); i++) {
+        print_markdown_row(listener_row_at(i), i == 0 ? "An entry of `listeners`" : NULL);
     }
 }
 
@@ -111,7 +119,7 @@ static bool set_flag(struct broker_config *config, const char *flag, const char 
         snprintf(error, error_size, "%s needs a value", flag);
         return false;
     }
-    return broker_config_set(config, row, value, error, error_size);
+    return config_flag_read(config, row, value, error, error_size);
 }
 
 /* Reads the config file first, so that flags win over the file in any order. */

@@ -43,6 +43,8 @@ static void print_keys(FILE *out)
         if (row->reason == KAFKA_CONFIG_ALIAS) {
             fprintf(out, "| `%s` | `%s` | after a restart | Another name of `%s`. |\n", row->name,
                     row->key, config_row_find(row->key)->kafka_name);
+        } else if (row->reason == KAFKA_CONFIG_DERIVED) {
+            fprintf(out, "| `%s` | | after a restart | %s |\n", row->name, kafka_config_text(row));
         }
     }
 }
@@ -76,7 +78,8 @@ static void print_names_without_effect(FILE *out)
     width = 0;
     fprintf(out, "\n\nBrokers report these broker configs and refuse to change them:\n");
     for (size_t i = 0; i < kafka_config_row_count(); i++) {
-        if (kafka_config_row(i)->reason != KAFKA_CONFIG_ALIAS) {
+        enum kafka_config_reason reason = kafka_config_row(i)->reason;
+        if (reason != KAFKA_CONFIG_ALIAS && reason != KAFKA_CONFIG_DERIVED) {
             print_name(out, kafka_config_row(i)->name, &width);
         }
     }

@@ -15,7 +15,7 @@ if get_option('fuzz')
   fuzz_rooms = static_library('fuzz_rooms',
     base_sources, io_sources, wire_sources, wire_generated, raft_sources, log_sources, replica_sources,
     cluster_sources,
-    '../../src/broker/peer/cidr.c', '../../src/broker/config/config_rules.c', '../../src/broker/config/config_table.c',
+    '../../src/broker/peer/cidr.c', config_sources,
     '../../src/cli/config_file.c',
     include_directories: source_include,
     dependencies: [wire_compression_dependencies, openssl_dependency, dependency('yaml-0.1'),

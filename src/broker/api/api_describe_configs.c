@@ -15,6 +15,7 @@
 #include "broker/api/config_alteration.h"
 #include "broker/config/config_table.h"
 #include "broker/config/kafka_config_table.h"
+#include "broker/config/kafka_config_value.h"
 #include "broker/partition/topic_place.h"
 #include "broker/state/broker_shard.h"
 #include "broker/state/effective_config.h"
@@ -188,8 +189,13 @@ static enum kafka_config_type described_broker_type(const struct config_row *row
         return row->max <= INT32_MAX ? KAFKA_CONFIG_INT : KAFKA_CONFIG_LONG;
     case CONFIG_TEXT:
     case CONFIG_PATH:
+    case CONFIG_WORD:
+    case CONFIG_PRINCIPAL_LIST:
         return KAFKA_CONFIG_STRING;
     case CONFIG_ADDRESS: /* Kafka allows several */
+    case CONFIG_ADVERTISED:
+    case CONFIG_LISTENER_LIST:
+    case CONFIG_WORD_LIST:
     case CONFIG_TEXT_LIST:
     case CONFIG_MEMBER_LIST:
         return KAFKA_CONFIG_LIST;
@@ -197,23 +203,15 @@ static enum kafka_config_type described_broker_type(const struct config_row *row
     return KAFKA_CONFIG_STRING;
 }
 
-/* Returns the value from the start of the broker as text, or NULL when the arena is exhausted.
- * Kafka's listeners include their protocol. */
+/* Returns the value from the start of the broker as text, or NULL when the arena is exhausted. */
 static char *started_with(struct description *description, const struct config_row *row)
 {
-    static const char protocol[] = "PLAINTEXT://";
+    const struct broker_config *config = description->request->shard->config;
     char *value = allocate(description, VALUE_BYTES_MAX, 1);
-    if (value == NULL) {
-        return NULL;
+    if (value != NULL && !kafka_config_value(config, row->kafka_name, value, VALUE_BYTES_MAX)) {
+        broker_config_format(config, row, value, VALUE_BYTES_MAX);
     }
-    size_t begin = 0;
-    if (row->type == CONFIG_ADDRESS && row->kafka_name[0] != '\0') {
-        memcpy(value, protocol, sizeof protocol);
-        begin = sizeof protocol - 1;
-    }
-    return broker_config_format(description->request->shard->config, row, value + begin,
-                                VALUE_BYTES_MAX - begin) -
-           begin;
+    return value;
 }
 
 /* Describes a key of the config file under this name. */
@@ -264,6 +262,14 @@ static void describe_kafka_row(struct description *description, const struct kaf
                                   .is_read_only = true};
     described_config *entry = add_entry(description, result, &traits);
     set_value(entry, row->default_text, CONFIG_SOURCE_DEFAULT);
+    char *value =
+        row->reason == KAFKA_CONFIG_DERIVED ? allocate(description, VALUE_BYTES_MAX, 1) : NULL;
+    if (value != NULL &&
+        kafka_config_value(description->request->shard->config, row->name, value,
+                           VALUE_BYTES_MAX) &&
+        strcmp(value, row->default_text) != 0) {
+        set_value(entry, value, CONFIG_SOURCE_STATIC_BROKER);
+    }
     entry->is_sensitive = row->type == KAFKA_CONFIG_PASSWORD;
     if (begin_synonyms(description, entry, 1)) {
         add_synonym(entry, row->name, row->default_text, CONFIG_SOURCE_DEFAULT);

@@ -21,6 +21,8 @@ struct broker_config_member {
     uint16_t port;
 };
 
+enum config_sandbox { CONFIG_SANDBOX_OFF, CONFIG_SANDBOX_BASIC, CONFIG_SANDBOX_STRICT };
+
 struct broker_config {
     uint32_t broker_id;
     char *cluster_name; /* every broker derives the cluster id from this name */
@@ -33,6 +35,7 @@ struct broker_config {
     struct listener_config listeners[LISTENERS_MAX];
     size_t listener_count;
     size_t client_listener_count;
+    const char *displaced_key; /* a key that was set in vain, because of the list; or NULL */
 
     /* These and peer_tls_... equal the first listener of each purpose. */
     char *kafka_host; /* listen address */
@@ -55,7 +58,8 @@ struct broker_config {
     char **peer_allow; /* CIDR blocks from which brokers may connect */
     size_t peer_allow_count;
     bool allow_insecure;
-    bool sandbox;
+    enum config_sandbox sandbox;
+    char *run_as;
 
     bool authorization;
     char **super_users; /* "User:name"; broker_config_finish() adds first_admin */
@@ -99,7 +103,7 @@ struct broker_config {
     uint32_t connections_per_address_max;
     uint32_t connections_per_second_max;
     uint32_t connections_per_address_per_second_max;
-    uint32_t tls_handshakes_max;        /* in progress, of all listeners for clients */
+    uint32_t tls_handshakes_max;        /* in progress, on each listener for clients */
     uint64_t unauthenticated_bytes_max; /* memory of all connections before authentication */
     uint64_t requests_bytes_max;        /* memory for unanswered requests, of all connections */
     uint32_t response_stall_ms;

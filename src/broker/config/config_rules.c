@@ -7,20 +7,11 @@
 #include "base/memory.h"
 #include "base/trace.h"
 #include "broker/config/identity.h"
+#include "broker/config/listener_rules.h"
 #include "cluster/cluster.h"
-#include "io/stream.h"
 
 #include <stdio.h>
 #include <string.h>
-
-static bool is_loopback(const char *host)
-{
-    struct io_address address;
-    if (io_address_parse(&address, host, 0)) {
-        return io_address_is_loopback(&address);
-    }
-    return strcmp(host, "localhost") == 0;
-}
 
 /* Other brokers reach this broker at the address that the controllers list states. */
 static void derive_peer_advertised(struct broker_config *config)
@@ -40,11 +31,6 @@ static void derive_peer_advertised(struct broker_config *config)
 
 static void derive(struct broker_config *config)
 {
-    if (*config->advertised_host == 0) {
-        memory_free(config->advertised_host);
-        config->advertised_host = memory_duplicate_string(config->kafka_host);
-        config->advertised_port = config->kafka_port;
-    }
     if (*config->peer_advertised_host == 0) {
         derive_peer_advertised(config);
     }
@@ -67,14 +53,6 @@ static bool check_tls(const struct broker_config *config, char *error, size_t er
                  "peer_tls_ca, peer_tls_certificate and peer_tls_key go together: set all or none");
         return false;
     }
-    if (given == 0 && !is_loopback(config->peer_host) && !config->allow_insecure) {
-        snprintf(
-            error, error_size,
-            "peer_listener %s is not a loopback address, and there is no TLS between brokers: set "
-            "peer_tls_ca, peer_tls_certificate and peer_tls_key, or set allow_insecure: true",
-            config->peer_host);
-        return false;
-    }
     return true;
 }
 
@@ -92,21 +70,12 @@ static bool check_levels(const struct broker_config *config, char *error, size_t
     return false;
 }
 
-/* Returns true for an address that means "every address of this machine".  Other machines cannot
- * connect to it. */
-static bool is_wildcard(const char *host)
-{
-    static const uint8_t zeros[16];
-    struct io_address address;
-    return io_address_parse(&address, host, 0) && memcmp(address.bytes, zeros, sizeof zeros) == 0;
-}
-
 /* Checks the list of the config file, before derive() adds to it. */
 static bool check_controllers(const struct broker_config *config, char *error, size_t error_size)
 {
     for (size_t i = 0; i < config->controller_count; i++) {
         const struct broker_config_member *member = &config->controllers[i];
-        if (is_wildcard(member->host)) {
+        if (listener_host_is_wildcard(member->host)) {
             snprintf(
                 error, error_size,
                 "controllers: other brokers cannot connect to broker %u at %s; name its address",
@@ -137,17 +106,10 @@ static bool check_rack(const struct broker_config *config, char *error, size_t e
     return true;
 }
 
-static bool check_advertised_addresses(const struct broker_config *config, char *error,
-                                       size_t error_size)
+static bool check_peer_advertised(const struct broker_config *config, char *error,
+                                  size_t error_size)
 {
-    if (is_wildcard(config->advertised_host)) {
-        snprintf(error, error_size,
-                 "kafka_advertised: clients cannot connect to %s; set an address or a host name "
-                 "that leads to this broker",
-                 config->advertised_host);
-        return false;
-    }
-    if (is_wildcard(config->peer_advertised_host)) {
+    if (listener_host_is_wildcard(config->peer_advertised_host)) {
         snprintf(error, error_size,
                  "peer_advertised: other brokers cannot connect to %s; set an address or a host "
                  "name that leads to this broker",
@@ -157,22 +119,26 @@ static bool check_advertised_addresses(const struct broker_config *config, char 
     return true;
 }
 
-static bool check_listeners(const struct broker_config *config, char *error, size_t error_size)
+static bool take_first_admin(struct broker_config *config, char *error, size_t error_size)
 {
-    if (!is_loopback(config->kafka_host) && !config->allow_insecure) {
+    if ((*config->first_admin == 0) != (*config->first_admin_password_file == 0)) {
         snprintf(error, error_size,
-                 "kafka_listener %s is not a loopback address, and clients are not authenticated: "
-                 "use a loopback address, or set allow_insecure: true",
-                 config->kafka_host);
+                 "first_admin and first_admin_password_file go together: set both or none");
         return false;
     }
-    if (config->admin_port != 0 && !is_loopback(config->admin_host) && !config->allow_insecure) {
-        snprintf(
-            error, error_size,
-            "admin_listener %s is not a loopback address: use one, or set allow_insecure: true",
-            config->admin_host);
-        return false;
+    if (*config->first_admin != 0) {
+        size_t size = sizeof "User:" + strlen(config->first_admin);
+        char *principal = memory_allocate(size);
+        snprintf(principal, size, "User:%s", config->first_admin);
+        config->super_users =
+            memory_reallocate(config->super_users, (config->super_user_count + 1) * sizeof(char *));
+        config->super_users[config->super_user_count++] = principal;
     }
+    return true;
+}
+
+static bool check_consensus(const struct broker_config *config, char *error, size_t error_size)
+{
     if (config->controller_count > 7) {
         snprintf(error, error_size, "controllers: %zu brokers are named; up to 7 are allowed",
                  config->controller_count);
@@ -247,20 +213,22 @@ bool broker_config_finish(struct broker_config *config, char *error, size_t erro
                  config->cluster_name);
         return false;
     }
-    if (!check_controllers(config, error, error_size)) {
+    if (!check_tls(config, error, error_size) ||
+        !listener_rules_finish(config, error, error_size) ||
+        !check_controllers(config, error, error_size)) {
         return false;
     }
     derive(config);
     return take_topic_defaults(config, error, error_size) &&
-           check_levels(config, error, error_size) && check_tls(config, error, error_size) &&
-           check_listeners(config, error, error_size) && check_rack(config, error, error_size) &&
-           check_advertised_addresses(config, error, error_size);
+           check_levels(config, error, error_size) && take_first_admin(config, error, error_size) &&
+           check_consensus(config, error, error_size) && check_rack(config, error, error_size) &&
+           check_peer_advertised(config, error, error_size);
 }
 
 static bool spans_machines(const struct broker_config *config)
 {
     for (size_t i = 0; i < config->controller_count; i++) {
-        if (!is_loopback(config->controllers[i].host)) {
+        if (!listener_host_is_loopback(config->controllers[i].host)) {
             return true;
         }
     }
@@ -269,7 +237,7 @@ static bool spans_machines(const struct broker_config *config)
 
 static void warn_of_loopback(const char *who, const char *host, const char *key)
 {
-    if (is_loopback(host)) {
+    if (listener_host_is_loopback(host)) {
         trace_warn("The cluster spans machines, but this broker's address for %s is %s, a loopback "
                    "address: set %s",
                    who, host, key);
@@ -281,6 +249,19 @@ void broker_config_warn(const struct broker_config *config)
 {
     if (spans_machines(config)) {
         warn_of_loopback("brokers", config->peer_advertised_host, "peer_advertised");
-        warn_of_loopback("clients", config->advertised_host, "kafka_advertised");
+        if (config->client_listener_count == 1) {
+            warn_of_loopback("clients", config->advertised_host,
+                             config->listeners[0].is_implied ? "kafka_advertised" : "advertised");
+        }
+    }
+    if (config->displaced_key != NULL) {
+        trace_warn("The key %s has no effect, because listeners has an entry of the same purpose: "
+                   "remove the key",
+                   config->displaced_key);
+    }
+    if (config->authorization && *config->peer_tls_ca == 0) {
+        trace_warn("Authorization is on, but brokers use no TLS, so every process at an address of "
+                   "peer_allow can act as a broker: set peer_tls_ca, peer_tls_certificate and "
+                   "peer_tls_key");
     }
 }

@@ -1,43 +1,21 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * config_table.c -- the rows of the table, and the conversion between texts and values.
+ * config_table.c -- the rows of the table.
  *
- * Not here: YAML and flags (src/cli), rules between keys (config_rules.c).
+ * Not here: YAML and flags (src/cli), rules between keys (config_rules.c), the conversion
+ * between texts and values (config_value.c).
  */
 #include "broker/config/config_table.h"
 
 #include "base/assert.h"
-#include "base/memory.h"
+#include "broker/config/config_value.h"
+#include "broker/config/listener_table.h"
 
-#include <errno.h>
-#include <inttypes.h>
-#include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
-#include <strings.h>
 
-#define FIELD(member) offsetof(struct broker_config, member)
-#define WIDTH(member) sizeof(((struct broker_config *)NULL)->member)
-#define UINT(name, member, default_text, min, max, kafka, text)                                    \
-    {                                                                                              \
-        name, CONFIG_UINT, default_text, min, max, kafka, text, FIELD(member), 0, WIDTH(member)    \
-    }
-#define TEXT(name, member, default_text, kafka, text)                                              \
-    {                                                                                              \
-        name, CONFIG_TEXT, default_text, 0, 0, kafka, text, FIELD(member), 0, 0                    \
-    }
-#define PATH(name, member, default_text, kafka, text)                                              \
-    {                                                                                              \
-        name, CONFIG_PATH, default_text, 0, 0, kafka, text, FIELD(member), 0, 0                    \
-    }
-#define BOOLEAN(name, member, default_text, kafka, text)                                           \
-    {                                                                                              \
-        name, CONFIG_BOOLEAN, default_text, 0, 0, kafka, text, FIELD(member), 0, 0                 \
-    }
-#define ADDRESS(name, host, port, default_text, kafka, text)                                       \
-    {                                                                                              \
-        name, CONFIG_ADDRESS, default_text, 0, 0, kafka, text, FIELD(host), FIELD(port), 0         \
-    }
+#define CONFIG_OBJECT struct broker_config
+
+static const char *const sandboxes[] = {"off", "basic", "strict", NULL};
 
 static const struct config_row rows[] = {
     UINT("broker_id", broker_id, "1", 1, INT32_MAX, "broker.id",
@@ -45,10 +23,11 @@ static const struct config_row rows[] = {
     TEXT("cluster_name", cluster_name, "flotilla", "",
          "Name of the cluster, part of every broker's certificate. Brokers refuse brokers of "
          "another cluster."),
-    {"controllers", CONFIG_MEMBER_LIST, "", 0, 0, "controller.quorum.voters",
-     "Brokers that found the cluster, as id@host:port of their peer_listener. Each founder has the "
-     "same list; a broker that joins later names any running brokers. Empty: this broker alone.",
-     FIELD(controllers), FIELD(controller_count), 0},
+    LIST("controllers", MEMBER, controllers, controller_count, "", "controller.quorum.voters",
+         "Brokers that found the cluster, as id@host:port of their peer_listener. Each founder has "
+         "the "
+         "same list; a broker that joins later names any running brokers. Empty: this broker "
+         "alone."),
     TEXT("rack", rack, "", "broker.rack",
          "Rack or zone of this broker. The replicas of a partition are spread over racks."),
     PATH("data_directory", data_directory, "./flotilla-data", "log.dirs",
@@ -59,10 +38,14 @@ static const struct config_row rows[] = {
     TEXT("log_level", log_level, "info", "",
          "Lowest level of log lines that the broker writes: debug, info, warn or error."),
 
-    ADDRESS("kafka_listener", kafka_host, kafka_port, "127.0.0.1:9092", "listeners",
+    LIST("listeners", LISTENER, listeners, listener_count, "", "listeners",
+         "Named listeners (security/listeners.md). The next five keys give the listener of each "
+         "purpose that this list lacks. As a flag: '[{name: a, address: \"127.0.0.1:9093\"}]'."),
+    ADDRESS("kafka_listener", kafka_host, kafka_port, "127.0.0.1:9092", "",
             "Address on which the broker listens for Kafka clients."),
-    ADDRESS("kafka_advertised", advertised_host, advertised_port, "", "advertised.listeners",
-            "Address that the broker gives to clients. Empty: kafka_listener."),
+    ADVERTISED("kafka_advertised", advertised_host, advertised_port, "", "advertised.listeners",
+               "Address that the broker gives to clients. Empty: kafka_listener. auto: the address "
+               "by which each client came."),
     ADDRESS("peer_listener", peer_host, peer_port, "127.0.0.1:19092", "",
             "Address on which the broker listens for the other brokers."),
     ADDRESS("peer_advertised", peer_advertised_host, peer_advertised_port, "", "",
@@ -81,16 +64,64 @@ static const struct config_row rows[] = {
          "flotilla://<cluster_name>/broker/<id>. The broker loads changed files while it runs."),
     PATH("peer_tls_key", peer_tls_key, "", "",
          "PEM file with the certificate's private key, readable by its owner and group alone."),
-    {"peer_allow", CONFIG_TEXT_LIST, "127.0.0.0/8,::1/128,controllers", 0, 0, "",
-     "Address blocks (CIDR) from which brokers may connect. The word controllers stands for the "
-     "hosts in that key and for all brokers that these know.",
-     FIELD(peer_allow), FIELD(peer_allow_count), 0},
+    LIST(
+        "peer_allow", TEXT, peer_allow, peer_allow_count, "127.0.0.0/8,::1/128,controllers", "",
+        "Address blocks (CIDR) from which brokers may connect. The word controllers stands for the "
+        "hosts in that key and for all brokers that these know."),
+    BOOLEAN("authorization", authorization, "false", "",
+            "Allows clients nothing but what ACLs grant. Set the same value on every broker."),
+    LIST("super_users", PRINCIPAL, super_users, super_user_count, "", "super.users",
+         "Principals that need no ACL. In a flag, semicolons separate them."),
+    TEXT("first_admin", first_admin, "", "",
+         "Name of a SCRAM user that the cluster creates once, and that is a super user."),
+    PATH("first_admin_password_file", first_admin_password_file, "", "",
+         "File with the first password of first_admin."),
+    PATH("admin_tokens_file", admin_tokens_file, "", "",
+         "File with bearer tokens for the admin port (security/admin-port.md)."),
+    UINT("authentication_timeout_ms", authentication_timeout_ms, "10000", 100, INT32_MAX, "",
+         "Time that a new connection has for SASL. Its TLS handshake has as long, but at most five "
+         "seconds."),
+    UINT("reauthentication_ms", reauthentication_ms, "0", 0, INT32_MAX, "connections.max.reauth.ms",
+         "Time after which a SASL client must authenticate again. 0: only when its token expires."),
+    TEXT("oauth_jwks", oauth_jwks, "", "sasl.oauthbearer.jwks.endpoint.url",
+         "File or https address with the public keys (JWKS) of the issuer of OAUTHBEARER tokens."),
+    PATH("oauth_jwks_ca", oauth_jwks_ca, "", "",
+         "PEM file with the certificate authority of the address in oauth_jwks. Empty: those of "
+         "the system."),
+    UINT("oauth_jwks_refresh_ms", oauth_jwks_refresh_ms, "3600000", 100, INT32_MAX,
+         "sasl.oauthbearer.jwks.endpoint.refresh.ms", "Time between two readings of oauth_jwks."),
+    TEXT("oauth_issuer", oauth_issuer, "", "sasl.oauthbearer.expected.issuer",
+         "Issuer (iss) that a token must name."),
+    TEXT("oauth_audience", oauth_audience, "", "sasl.oauthbearer.expected.audience",
+         "Audience (aud) that a token must name."),
+    TEXT("oauth_principal_claim", oauth_principal_claim, "sub", "sasl.oauthbearer.sub.claim.name",
+         "Claim of a token that holds the user's name."),
+    UINT("oauth_clock_skew_ms", oauth_clock_skew_ms, "30000", 0, 3600000, "",
+         "Time by which the clocks of issuer and broker may differ."),
+    WORD("sandbox", sandbox, sandboxes, "basic", "",
+         "Rights that the process gives up (security/sandbox.md). basic: no new privileges, no "
+         "programs started, no core dumps of secrets. strict: also only the configured files and "
+         "known system calls."),
+    TEXT("run_as", run_as, "", "",
+         "User that a broker started by root becomes before it opens any file or port."),
 
     UINT("connections_max", connections_max, "10000", 10, 1000000, "max.connections",
          "Client connections that the broker holds at the same time."),
     UINT("connections_per_address_max", connections_per_address_max, "1000", 1, 1000000,
          "max.connections.per.ip",
          "Client connections that the broker holds from one address at the same time."),
+    UINT("connections_per_second_max", connections_per_second_max, "2147483647", 1, INT32_MAX,
+         "max.connection.creation.rate",
+         "New client connections that the broker accepts in a second. More connections wait."),
+    UINT("connections_per_address_per_second_max", connections_per_address_per_second_max,
+         "2147483647", 1, INT32_MAX, "",
+         "New client connections that the broker accepts from one address in a second. The broker "
+         "closes those beyond."),
+    UINT("tls_handshakes_max", tls_handshakes_max, "512", 1, 1000000, "",
+         "TLS handshakes in progress on each listener for clients. More handshakes wait, and "
+         "displace those whose clients have fallen silent."),
+    UINT("unauthenticated_bytes_max", unauthenticated_bytes_max, "67108864", 65536, 1099511627776,
+         "", "Memory for all connections that have not finished SASL."),
     UINT("connection_idle_ms", connection_idle_ms, "600000", 1000, INT32_MAX,
          "connections.max.idle.ms",
          "Time without a request after which the broker closes a connection."),
@@ -104,6 +135,11 @@ static const struct config_row rows[] = {
          1099511627776, "queued.max.request.bytes",
          "Memory for large requests that have not arrived completely, for all clients together. "
          "Beyond this limit the broker reads them one after another."),
+    UINT("requests_bytes_max", requests_bytes_max, "1073741824", 1048576, 1099511627776, "",
+         "Memory for the unanswered requests of all clients. Beyond this limit the broker pauses "
+         "reading."),
+    UINT("response_stall_ms", response_stall_ms, "30000", 100, INT32_MAX, "",
+         "Time after which the broker closes a connection whose client reads none of its answers."),
     UINT("requests_in_flight_max", requests_in_flight_max, "1000", 1, 100000, "",
          "Unanswered requests of a connection at which the broker pauses reading from it."),
     UINT("fetch_sessions_max", fetch_sessions_max, "1000", 0, 1000000,
@@ -118,10 +154,9 @@ static const struct config_row rows[] = {
     UINT("default_replication_factor", default_replication_factor, "1", 1, 15,
          "default.replication.factor",
          "Replicas of each partition of a new topic when the request names no number."),
-    {"topic_defaults", CONFIG_TEXT_LIST, "", 0, 0, "",
-     "Topic configs for topics that do not set them, as name=value: retention.ms=86400000, ... "
-     "(see KAFKA_CONFIGS.md).",
-     FIELD(topic_default_texts), FIELD(topic_default_text_count), 0},
+    LIST("topic_defaults", TEXT, topic_default_texts, topic_default_text_count, "", "",
+         "Topic configs for topics that do not set them, as name=value: retention.ms=86400000, ... "
+         "(see KAFKA_CONFIGS.md)."),
     BOOLEAN("check_compressed_batches", check_compressed_batches, "true", "",
             "Makes the leader unpack compressed batches and refuse those that consumers could not "
             "read. false saves this work."),
@@ -201,7 +236,7 @@ static const struct {
     const char *name;
 } subjects[] = {
     {"broker_id", "The broker and its cluster"},
-    {"kafka_listener", "Addresses"},
+    {"listeners", "Addresses"},
     {"allow_insecure", "Security"},
     {"connections_max", "Client connections"},
     {"auto_create_topics", "Topics"},
@@ -241,349 +276,32 @@ const struct config_row *config_row_find(const char *name)
     return NULL;
 }
 
-static void *field(struct broker_config *config, size_t offset)
-{
-    return (uint8_t *)config + offset;
-}
-
-static const void *field_const(const struct broker_config *config, size_t offset)
-{
-    return (const uint8_t *)config + offset;
-}
-
-static void set_text(char **target, const char *text)
-{
-    char *copy = memory_duplicate_string(text);
-    memory_free(*target);
-    *target = copy;
-}
-
-/* Returns a new copy without the blanks around the text. */
-static char *copy_trimmed(const char *text, size_t length)
-{
-    static const char blanks[] = " \t\r\n";
-    while (length > 0 && strchr(blanks, *text) != NULL) {
-        text++;
-        length--;
-    }
-    while (length > 0 && strchr(blanks, text[length - 1]) != NULL) {
-        length--;
-    }
-    char *copy = memory_allocate(length + 1);
-    memcpy(copy, text, length);
-    copy[length] = 0;
-    return copy;
-}
-
-char *config_row_allowed(const struct config_row *row, char *text, size_t size)
-{
-    switch (row->type) {
-    case CONFIG_BOOLEAN:
-        snprintf(text, size, "true or false");
-        break;
-    case CONFIG_UINT:
-        snprintf(text, size, "a number from %" PRIu64 " to %" PRIu64, row->min, row->max);
-        break;
-    case CONFIG_TEXT:
-        snprintf(text, size, "a text");
-        break;
-    case CONFIG_PATH:
-        snprintf(text, size, "a path");
-        break;
-    case CONFIG_ADDRESS:
-        snprintf(text, size, "host:port or [ipv6]:port");
-        break;
-    case CONFIG_TEXT_LIST:
-        snprintf(text, size, "a list of texts");
-        break;
-    case CONFIG_MEMBER_LIST:
-        snprintf(text, size, "a list of id@host:port, each id once");
-        break;
-    }
-    return text;
-}
-
-/* Accepts digits only, so "-1", "0x10" and "1k" are refused. */
-static bool parse_number(const char *text, uint64_t min, uint64_t max, uint64_t *number)
-{
-    size_t length = strlen(text);
-    if (length == 0 || length > 19 || strspn(text, "0123456789") != length) {
-        return false;
-    }
-    *number = strtoull(text, NULL, 10);
-    return *number >= min && *number <= max;
-}
-
-static bool set_uint(struct broker_config *config, const struct config_row *row, const char *text)
-{
-    uint64_t number;
-    if (!parse_number(text, row->min, row->max, &number)) {
-        return false;
-    }
-    void *target = field(config, row->offset);
-    if (row->width_bytes == sizeof(uint32_t)) {
-        *(uint32_t *)target = (uint32_t)number;
-    } else {
-        ensure(row->width_bytes == sizeof(uint64_t));
-        *(uint64_t *)target = number;
-    }
-    return true;
-}
-
-static bool set_boolean(struct broker_config *config, const struct config_row *row,
-                        const char *text)
-{
-    bool *target = field(config, row->offset);
-    *target = strcasecmp(text, "true") == 0;
-    return *target || strcasecmp(text, "false") == 0;
-}
-
-/* Parses "host:port" or "[ipv6]:port" into a new string and a number. */
-static bool parse_address(const char *text, char **host, uint16_t *port)
-{
-    const char *colon = strrchr(text, ':');
-    uint64_t number;
-    if (colon == NULL || colon == text || !parse_number(colon + 1, 0, UINT16_MAX, &number)) {
-        return false;
-    }
-    const char *begin = text;
-    const char *end = colon;
-    if (*begin == '[') {
-        begin++;
-        end--;
-        if (end <= begin || *end != ']') {
-            return false;
-        }
-    } else if (memchr(begin, ':', (size_t)(end - begin)) != NULL) {
-        return false;
-    }
-    size_t length = (size_t)(end - begin);
-    if (length == 0 || length > 255) {
-        return false;
-    }
-    char *copy = memory_allocate(length + 1);
-    memcpy(copy, begin, length);
-    copy[length] = 0;
-    memory_free(*host);
-    *host = copy;
-    *port = (uint16_t)number;
-    return true;
-}
-
-static bool set_address(struct broker_config *config, const struct config_row *row,
-                        const char *text)
-{
-    char **host = field(config, row->offset);
-    uint16_t *port = field(config, row->second_offset);
-    if (*text == 0) {
-        if (*row->default_text != 0) {
-            return false;
-        }
-        set_text(host, "");
-        *port = 0;
-        return true;
-    }
-    return parse_address(text, host, port);
-}
-
-static void free_texts(char **texts, size_t count)
-{
-    for (size_t i = 0; i < count; i++) {
-        memory_free(texts[i]);
-    }
-    memory_free(texts);
-}
-
-/* Returns the parts between commas, without surrounding blanks.  Empty parts are left out. */
-static char **split(const char *text, size_t *count)
-{
-    char **parts = memory_allocate(0);
-    *count = 0;
-    while (*text != 0) {
-        size_t length = strcspn(text, ",");
-        char *part = copy_trimmed(text, length);
-        if (*part != 0) {
-            parts = memory_reallocate(parts, (*count + 1) * sizeof *parts);
-            parts[(*count)++] = part;
-        } else {
-            memory_free(part);
-        }
-        text += length;
-        text += *text == ',';
-    }
-    return parts;
-}
-
-static bool set_text_list(struct broker_config *config, const struct config_row *row,
-                          const char *text)
-{
-    char ***list = field(config, row->offset);
-    size_t *count = field(config, row->second_offset);
-    free_texts(*list, *count);
-    *list = split(text, count);
-    return true;
-}
-
-static void free_members(struct broker_config_member *members, size_t count)
-{
-    for (size_t i = 0; i < count; i++) {
-        memory_free(members[i].host);
-    }
-    memory_free(members);
-}
-
-/* Parses "id@host:port". */
-static bool parse_member(char *text, struct broker_config_member *member)
-{
-    char *at = strchr(text, '@');
-    if (at == NULL) {
-        return false;
-    }
-    *at = 0;
-    uint64_t id;
-    if (!parse_number(text, 1, INT32_MAX, &id)) {
-        return false;
-    }
-    member->id = (uint32_t)id;
-    return parse_address(at + 1, &member->host, &member->port) && member->port != 0;
-}
-
-static bool set_member_list(struct broker_config *config, const struct config_row *row,
-                            const char *text)
-{
-    size_t count;
-    char **parts = split(text, &count);
-    struct broker_config_member *members = memory_allocate_zeroed(count * sizeof *members);
-    bool good = true;
-    for (size_t i = 0; i < count && good; i++) {
-        good = parse_member(parts[i], &members[i]);
-        for (size_t j = 0; j < i; j++) {
-            good = good && members[j].id != members[i].id;
-        }
-    }
-    free_texts(parts, count);
-    if (!good) {
-        free_members(members, count);
-        return false;
-    }
-    struct broker_config_member **target = field(config, row->offset);
-    size_t *target_count = field(config, row->second_offset);
-    free_members(*target, *target_count);
-    *target = members;
-    *target_count = count;
-    return true;
-}
-
-static bool set_value(struct broker_config *config, const struct config_row *row, const char *text)
-{
-    switch (row->type) {
-    case CONFIG_BOOLEAN:
-        return set_boolean(config, row, text);
-    case CONFIG_UINT:
-        return set_uint(config, row, text);
-    case CONFIG_TEXT:
-    case CONFIG_PATH:
-        set_text(field(config, row->offset), text);
-        return true;
-    case CONFIG_ADDRESS:
-        return set_address(config, row, text);
-    case CONFIG_TEXT_LIST:
-        return set_text_list(config, row, text);
-    case CONFIG_MEMBER_LIST:
-        return set_member_list(config, row, text);
-    }
-    unreachable_code();
-}
-
-bool broker_config_set(struct broker_config *config, const struct config_row *row, const char *text,
-                       char *error, size_t error_size)
-{
-    char *trimmed = copy_trimmed(text, strlen(text));
-    bool good = set_value(config, row, row->type == CONFIG_PATH ? text : trimmed);
-    memory_free(trimmed);
-    if (!good) {
-        char allowed[96];
-        snprintf(error, error_size, "%s: '%.100s' is not allowed; it takes %s", row->name, text,
-                 config_row_allowed(row, allowed, sizeof allowed));
-    }
-    return good;
-}
-
 void broker_config_init(struct broker_config *config)
 {
     memset(config, 0, sizeof *config);
     for (size_t i = 0; i < config_row_count(); i++) {
-        char error[256];
-        bool good = broker_config_set(config, &rows[i], rows[i].default_text, error, sizeof error);
-        ensure(good);
+        config_value_init(config, &rows[i]);
     }
 }
 
 void broker_config_free(struct broker_config *config)
 {
     for (size_t i = 0; i < config_row_count(); i++) {
-        const struct config_row *row = &rows[i];
-        if (row->type == CONFIG_TEXT || row->type == CONFIG_PATH || row->type == CONFIG_ADDRESS) {
-            char **text = field(config, row->offset);
-            memory_free(*text);
-            *text = NULL;
-        }
+        config_value_free(config, &rows[i]);
     }
-    free_texts(config->peer_allow, config->peer_allow_count);
-    free_texts(config->topic_default_texts, config->topic_default_text_count);
+    listener_config_clear(config);
     topic_config_clear(&config->topic_defaults);
-    free_members(config->controllers, config->controller_count);
     memset(config, 0, sizeof *config);
 }
 
-static void format_list(const struct broker_config *config, const struct config_row *row,
-                        char *text, size_t size)
+bool broker_config_set(struct broker_config *config, const struct config_row *row, const char *text,
+                       char *error, size_t error_size)
 {
-    size_t used = 0;
-    text[0] = 0;
-    size_t count = *(const size_t *)field_const(config, row->second_offset);
-    for (size_t i = 0; i < count && used < size; i++) {
-        const char *comma = i == 0 ? "" : ",";
-        int written;
-        if (row->type == CONFIG_MEMBER_LIST) {
-            const struct broker_config_member *member = &config->controllers[i];
-            written = snprintf(text + used, size - used, "%s%u@%s:%u", comma, member->id,
-                               member->host, member->port);
-        } else {
-            char *const *const *list = field_const(config, row->offset);
-            written = snprintf(text + used, size - used, "%s%s", comma, (*list)[i]);
-        }
-        used += written > 0 ? (size_t)written : 0;
-    }
+    return config_value_set(config, row, text, error, error_size);
 }
 
 char *broker_config_format(const struct broker_config *config, const struct config_row *row,
                            char *text, size_t size)
 {
-    const void *value = field_const(config, row->offset);
-    switch (row->type) {
-    case CONFIG_BOOLEAN:
-        snprintf(text, size, "%s", *(const bool *)value ? "true" : "false");
-        break;
-    case CONFIG_UINT:
-        snprintf(text, size, "%" PRIu64,
-                 row->width_bytes == sizeof(uint32_t) ? (uint64_t) * (const uint32_t *)value
-                                                      : *(const uint64_t *)value);
-        break;
-    case CONFIG_TEXT:
-    case CONFIG_PATH:
-        snprintf(text, size, "%s", *(char *const *)value);
-        break;
-    case CONFIG_ADDRESS: {
-        const char *host = *(char *const *)value;
-        const uint16_t *port = field_const(config, row->second_offset);
-        snprintf(text, size, strchr(host, ':') != NULL ? "[%s]:%u" : "%s:%u", host, *port);
-        break;
-    }
-    case CONFIG_TEXT_LIST:
-    case CONFIG_MEMBER_LIST:
-        format_list(config, row, text, size);
-        break;
-    }
-    return text;
+    return config_value_format(config, row, text, size);
 }

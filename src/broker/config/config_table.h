@@ -18,13 +18,18 @@
 #include <stdint.h>
 
 enum config_type {
-    CONFIG_BOOLEAN,     /* true, false */
-    CONFIG_UINT,        /* a number in [min, max]; the unit stands in the name */
-    CONFIG_TEXT,        /* without the blanks around it */
-    CONFIG_PATH,        /* with its blanks */
-    CONFIG_ADDRESS,     /* host:port, [ipv6]:port */
-    CONFIG_TEXT_LIST,   /* a YAML sequence, or texts separated by commas */
-    CONFIG_MEMBER_LIST, /* a list of id@host:port */
+    CONFIG_BOOLEAN,        /* true, false */
+    CONFIG_UINT,           /* a number in [min, max]; the unit stands in the name */
+    CONFIG_TEXT,           /* without the blanks around it */
+    CONFIG_PATH,           /* with its blanks */
+    CONFIG_ADDRESS,        /* host:port, [ipv6]:port */
+    CONFIG_TEXT_LIST,      /* a YAML sequence, or texts separated by commas */
+    CONFIG_MEMBER_LIST,    /* a list of id@host:port */
+    CONFIG_ADVERTISED,     /* an address, or auto */
+    CONFIG_WORD,           /* one of the row's words; the field is an enum of their positions */
+    CONFIG_WORD_LIST,      /* some of the row's words; the field has a bit for each position */
+    CONFIG_PRINCIPAL_LIST, /* a YAML sequence, or principals separated by semicolons */
+    CONFIG_LISTENER_LIST,  /* a YAML sequence of mappings (listener_table.h) */
 };
 
 struct config_row {
@@ -35,10 +40,11 @@ struct config_row {
     uint64_t max;
     const char *
         kafka_name; /* the Kafka broker config of the same meaning, for DescribeConfigs; "": none */
-    const char *text;     /* its meaning */
-    size_t offset;        /* in struct broker_config */
-    size_t second_offset; /* ADDRESS: the port; lists: the count */
-    size_t width_bytes;   /* UINT: of the field */
+    const char *text;         /* its meaning */
+    size_t offset;            /* in the struct that the table fills */
+    size_t second_offset;     /* ADDRESS: the port; lists: the count */
+    size_t width_bytes;       /* UINT: of the field */
+    const char *const *words; /* WORD, WORD_LIST; NULL ends them */
 };
 
 size_t config_row_count(void);
@@ -68,5 +74,7 @@ char *broker_config_format(const struct broker_config *config, const struct conf
                            char *text, size_t size);
 /* Writes which values are allowed ("a number from 1 to 16"), and returns text. */
 char *config_row_allowed(const struct config_row *row, char *text, size_t size);
+/* Returns the character between the items of a list in one text, or 0 for other keys. */
+char config_row_separator(const struct config_row *row);
 
 #endif

@@ -43,6 +43,7 @@ enum kafka_config_reason {
     KAFKA_CONFIG_TIERED,
     KAFKA_CONFIG_UNITS,
     KAFKA_CONFIG_FIXED,
+    KAFKA_CONFIG_DERIVED, /* kafka_config_value.h has the value */
     KAFKA_CONFIG_ALIAS,
 };
 

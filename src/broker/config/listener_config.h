@@ -14,6 +14,7 @@
 #define CLIENT_LISTENERS_MAX 8
 #define LISTENERS_MAX (CLIENT_LISTENERS_MAX + 2) /* with those for brokers and for admin */
 #define LISTENER_NAME_BYTES_MAX 32
+#define LISTENER_ADVERTISED_AUTO "auto"
 #define LISTENER_DEFAULT_NAME "PLAINTEXT" /* of kafka_listener, as in Kafka */
 
 enum listener_purpose { LISTENER_FOR_CLIENTS, LISTENER_FOR_BROKERS, LISTENER_FOR_ADMIN };

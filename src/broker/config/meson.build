@@ -1,6 +1,11 @@
 # Config keys and Kafka's configs.
-broker_sources += files(
+config_sources = files(
   'config_rules.c',
   'config_table.c',
+  'config_value.c',
   'kafka_config_table.c',
+  'kafka_config_value.c',
+  'listener_rules.c',
+  'listener_table.c',
 )
+broker_sources += config_sources

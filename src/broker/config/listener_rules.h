@@ -1,0 +1,25 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * listener_rules.h -- the rules of listeners.  A config that would leave one open by mistake is
+ * refused.
+ *
+ * Locality: main thread.
+ */
+#ifndef BROKER_CONFIG_LISTENER_RULES_H
+#define BROKER_CONFIG_LISTENER_RULES_H
+
+#include "broker/config/config.h"
+
+bool listener_host_is_loopback(const char *host);
+/* Returns true for an address that means "every address of this machine".  Other machines cannot
+ * connect to it. */
+bool listener_host_is_wildcard(const char *host);
+
+/* Checks the last listener of the list, alone and against those before.  Call this for each added
+ * listener.  Returns false with a message in error. */
+bool listener_rules_check_last(const struct broker_config *config, char *error, size_t error_size);
+/* For broker_config_finish(): completes and sorts the list, and checks it against the other keys.
+ */
+bool listener_rules_finish(struct broker_config *config, char *error, size_t error_size);
+
+#endif
