@@ -91,9 +91,11 @@ void wire_batch_set_create_time(uint8_t *data, size_t length);
 /* Returns a new buf with one reference: a batch with the same records in another compression.
  * Decompresses at most output_bytes_max and checks the records like wire_batch_validate().  Returns
  * NULL with a reason when the records are invalid.  Returns NULL without a reason when the library
- * refuses; the batch should then stay as it is. level: in the codec's own numbers. */
+ * refuses; the batch should then stay as it is. level: in the codec's own numbers.  Adds the
+ * decompressed bytes to *unpacked_bytes, also when it fails. */
 struct buf *wire_batch_recompress(const struct wire_batch *batch, enum wire_compression compression,
-                                  int level, size_t output_bytes_max, const char **reason);
+                                  int level, size_t output_bytes_max, size_t *unpacked_bytes,
+                                  const char **reason);
 
 /* One record, in place.  A key or value of length -1 is null. */
 struct wire_record {

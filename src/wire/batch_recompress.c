@@ -33,7 +33,7 @@ static struct buf *grow(struct buf *buf)
 
 /* Returns the header with the uncompressed records behind it, or NULL with the reason. */
 static struct buf *expand(const struct wire_batch *batch, size_t output_bytes_max,
-                          const char **reason)
+                          size_t *unpacked_bytes, const char **reason)
 {
     const uint8_t *body = batch->data + WIRE_BATCH_HEAD_BYTES;
     size_t body_bytes = batch->total_bytes - WIRE_BATCH_HEAD_BYTES;
@@ -52,6 +52,7 @@ static struct buf *expand(const struct wire_batch *batch, size_t output_bytes_ma
         plain->length_bytes += count;
     } while (count > 0);
     *reason = wire_decompressor_error(decompressor);
+    *unpacked_bytes += wire_decompressor_bytes(decompressor);
     wire_decompressor_close(decompressor);
     if (*reason != NULL) {
         buf_release(plain);
@@ -91,14 +92,15 @@ static struct buf *pack(const uint8_t *plain, size_t plain_bytes, enum wire_comp
 }
 
 struct buf *wire_batch_recompress(const struct wire_batch *batch, enum wire_compression compression,
-                                  int level, size_t output_bytes_max, const char **reason)
+                                  int level, size_t output_bytes_max, size_t *unpacked_bytes,
+                                  const char **reason)
 {
     require(batch->data != NULL && wire_batch_compression(batch) != (int)compression);
     *reason = NULL;
     if (wire_batch_compression(batch) == WIRE_COMPRESSION_NONE) {
         return pack(batch->data, batch->total_bytes, compression, level);
     }
-    struct buf *plain = expand(batch, output_bytes_max, reason);
+    struct buf *plain = expand(batch, output_bytes_max, unpacked_bytes, reason);
     if (plain == NULL) {
         return NULL;
     }

@@ -24,6 +24,9 @@
 #define WAIT_MS_MAX (5 * 60 * 1000)
 /* Limit for decompressing a batch on the event loop.  Records beyond it are not checked. */
 #define DECOMPRESSED_BYTES_MAX (16u * 1024 * 1024)
+/* After this many decompressed bytes of a request, its later compressed batches are not searched
+ * for records without a key. */
+#define REQUEST_DECOMPRESSED_BYTES_MAX (64u * 1024 * 1024)
 
 struct produce_work {
     struct request *request;
@@ -31,6 +34,7 @@ struct produce_work {
     struct produce_item *items; /* of all topics, in the order of the request */
     uint32_t item_count;
     uint32_t asks_away;
+    size_t unpacked_bytes; /* decompressed in the search for records without a key */
 };
 
 /* ---- The answer ---- */
@@ -121,7 +125,7 @@ static void produce_ask_answered(struct ask *ask)
 /* Counts the records without a key: a compacted topic keeps the newest record of each key, so every
  * record needs one.  Writes the positions of the first ones, as many as room allows.  *is_read: all
  * records were read. */
-static int32_t find_null_keys(const struct wire_batch *batch,
+static int32_t find_null_keys(struct produce_work *work, const struct wire_batch *batch,
                               struct produce_response_batch_index_and_error_message *found,
                               int32_t room, bool *is_read)
 {
@@ -139,6 +143,7 @@ static int32_t find_null_keys(const struct wire_batch *batch,
         count++;
     }
     *is_read = wire_record_reader_error(reader) == NULL;
+    work->unpacked_bytes += wire_record_reader_bytes(reader);
     wire_record_reader_close(reader);
     return count;
 }
@@ -146,9 +151,13 @@ static int32_t find_null_keys(const struct wire_batch *batch,
 /* Lists the records without a key in the item, so that the producer knows which records of the
  * batch were at fault.  Without memory for the list, the response has only the error of the
  * batch. */
-static bool has_null_keys(const struct produce_work *work, struct produce_item *item)
+static bool has_null_keys(struct produce_work *work, struct produce_item *item)
 {
-    int32_t count = find_null_keys(&item->batch, NULL, 0, &item->is_read);
+    if (work->unpacked_bytes >= REQUEST_DECOMPRESSED_BYTES_MAX &&
+        wire_batch_compression(&item->batch) != WIRE_COMPRESSION_NONE) {
+        return false;
+    }
+    int32_t count = find_null_keys(work, &item->batch, NULL, 0, &item->is_read);
     if (count == 0) {
         return false;
     }
@@ -156,14 +165,14 @@ static bool has_null_keys(const struct produce_work *work, struct produce_item *
         arena_allocate_array(&work->request->arena, (size_t)count, sizeof(*item->record_errors));
     if (item->record_errors != NULL) {
         item->record_error_count = count;
-        int32_t again = find_null_keys(&item->batch, item->record_errors, count, &item->is_read);
+        int32_t again =
+            find_null_keys(work, &item->batch, item->record_errors, count, &item->is_read);
         ensure(again == count);
     }
     return true;
 }
 
-static enum wire_error check_batch(const struct produce_work *work,
-                                   const struct cluster_topic *topic,
+static enum wire_error check_batch(struct produce_work *work, const struct cluster_topic *topic,
                                    const struct wire_records *records, struct produce_item *item)
 {
     if (records->data == NULL || records->length <= 0) {
@@ -201,7 +210,7 @@ static enum wire_error check_batch(const struct produce_work *work,
     return WIRE_ERROR_NONE;
 }
 
-static void check_partition(const struct produce_work *work, const struct cluster_topic *topic,
+static void check_partition(struct produce_work *work, const struct cluster_topic *topic,
                             const struct produce_request_partition_produce_data *partition,
                             struct produce_item *item)
 {
@@ -290,6 +299,7 @@ static void make_ask(struct produce_work *work, const struct ask_share *share,
     ask->frame = request->frame;
     ask->acks = work->body.acks;
     ask->unpacked_bytes = 0;
+    ask->repacked_bytes = 0;
     ask->deadline_ns = request->received_ns + (uint64_t)timeout_ms * 1000000u;
 }
 

@@ -58,6 +58,7 @@ struct produce_ask {
     struct buf *frame;
     int16_t acks;          /* -1, 0, 1 */
     size_t unpacked_bytes; /* size of its compressed batches when decompressed for the check */
+    size_t repacked_bytes; /* the same for those that got another compression */
     uint64_t deadline_ns;
     struct io_timer timer;
 };

@@ -15,7 +15,8 @@
 #include "broker/state/broker_shard.h"
 #include "wire/batch.h"
 
-/* Memory limit for the records of a batch that is being recompressed. */
+/* Memory limit for the records of a batch that is being recompressed.  After this many bytes of one
+ * request, its later batches keep the producer's compression. */
 #define RECOMPRESS_BYTES_MAX (64u * 1024 * 1024)
 
 /* Bytes that the leader decompresses of one request to check it.  Later batches are appended
@@ -35,9 +36,9 @@ static const char *recompress(const struct partition_rules *rules, struct produc
 {
     const char *reason = NULL;
     require(item->recompressed == NULL && item->holder == NULL);
-    item->recompressed =
-        wire_batch_recompress(&item->batch, (enum wire_compression)rules->compression,
-                              rules->compression_level, RECOMPRESS_BYTES_MAX, &reason);
+    item->recompressed = wire_batch_recompress(
+        &item->batch, (enum wire_compression)rules->compression, rules->compression_level,
+        RECOMPRESS_BYTES_MAX, &item->ask->repacked_bytes, &reason);
     if (item->recompressed == NULL) {
         return reason; /* without one the batch stays as the producer compressed it */
     }
@@ -75,7 +76,8 @@ const char *partition_judge_compressed(const struct partition *partition, struct
 {
     const struct partition_rules *rules = &partition->rules;
     int compression = wire_batch_compression(&item->batch);
-    bool must_recompress = rules->compression >= 0 && compression != rules->compression;
+    bool must_recompress = rules->compression >= 0 && compression != rules->compression &&
+                           item->ask->repacked_bytes < RECOMPRESS_BYTES_MAX;
     bool is_limited = rules->record_bytes_max < WIRE_RECORD_BYTES_MAX;
     bool must_check = compression != WIRE_COMPRESSION_NONE &&
                       (is_limited || (!item->is_read && !must_recompress &&

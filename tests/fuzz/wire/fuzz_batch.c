@@ -36,7 +36,8 @@ static void recompress(const struct wire_batch *batch, enum wire_compression com
     if (wire_batch_compression(batch) == (int)compression) {
         return;
     }
-    struct buf *packed = wire_batch_recompress(batch, compression, 1, OUTPUT_BYTES_MAX, &reason);
+    struct buf *packed =
+        wire_batch_recompress(batch, compression, 1, OUTPUT_BYTES_MAX, &(size_t){0}, &reason);
     ensure(packed == NULL || reason == NULL);
     if (packed != NULL) {
         struct wire_batch again;

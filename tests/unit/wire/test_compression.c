@@ -310,7 +310,7 @@ static struct buf *recompress(const struct buf *buf, int target, size_t output_b
     struct wire_batch batch;
     assert_true(wire_batch_read(&batch, buf->data, buf->length_bytes));
     return wire_batch_recompress(&batch, (enum wire_compression)target, target == 0 ? 0 : 3,
-                                 output_bytes_max, reason);
+                                 output_bytes_max, &(size_t){0}, reason);
 }
 
 /* Checks that the records are those of the plain batch, and that the headers differ only in their
