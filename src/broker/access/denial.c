@@ -68,18 +68,18 @@ enum wire_error denial_report(const struct request *request, const struct acl_qu
                                  source_of(question, reason), &suppressed)) {
         write_line(request, question, reason, suppressed);
     }
-    switch (question->resource_type) {
-    case ACL_RESOURCE_TOPIC:
+    if (question->resource_type == ACL_RESOURCE_TOPIC) {
         counter_add(&stats->denied_topic, 1);
         return WIRE_ERROR_TOPIC_AUTHORIZATION_FAILED;
-    case ACL_RESOURCE_GROUP:
+    }
+    if (question->resource_type == ACL_RESOURCE_GROUP) {
         counter_add(&stats->denied_group, 1);
         return WIRE_ERROR_GROUP_AUTHORIZATION_FAILED;
-    case ACL_RESOURCE_TRANSACTIONAL_ID:
+    }
+    if (question->resource_type == ACL_RESOURCE_TRANSACTIONAL_ID) {
         counter_add(&stats->denied_transactional_id, 1);
         return WIRE_ERROR_TRANSACTIONAL_ID_AUTHORIZATION_FAILED;
-    default:
-        counter_add(&stats->denied_cluster, 1);
-        return WIRE_ERROR_CLUSTER_AUTHORIZATION_FAILED;
     }
+    counter_add(&stats->denied_cluster, 1);
+    return WIRE_ERROR_CLUSTER_AUTHORIZATION_FAILED;
 }
