@@ -14,12 +14,12 @@ if get_option('fuzz')
   fuzz_link_arguments = ['-fsanitize=fuzzer,address,undefined']
   fuzz_rooms = static_library('fuzz_rooms',
     base_sources, io_sources, wire_sources, wire_generated, raft_sources, log_sources, replica_sources,
-    cluster_sources,
+    auth_sources, cluster_sources,
     '../../src/broker/peer/cidr.c', config_sources,
     '../../src/cli/config_file.c',
     include_directories: source_include,
     dependencies: [wire_compression_dependencies, openssl_dependency, dependency('yaml-0.1'),
-                   thread_dependency],
+                   auth_libraries, thread_dependency],
     c_args: fuzz_arguments)
   fuzz_dependency = declare_dependency(link_with: fuzz_rooms,
     include_directories: [fuzz_include, source_include],
@@ -27,7 +27,7 @@ if get_option('fuzz')
     compile_args: fuzz_arguments,
     link_args: fuzz_link_arguments,
     dependencies: [wire_compression_dependencies, openssl_dependency, dependency('yaml-0.1'),
-                   thread_dependency])
+                   auth_libraries, thread_dependency])
 endif
 
 subdir('cli')
