@@ -6,7 +6,7 @@ broker_sources = files(
   'shard_metadata.c',
   'shard_start.c',
 )
-foreach folder : ['config', 'state', 'peer', 'quota', 'connection', 'partition', 'controller', 'reconcile', 'api']
+foreach folder : ['config', 'state', 'peer', 'quota', 'connection', 'access', 'partition', 'controller', 'reconcile', 'api']
   subdir(folder)
 endforeach
 

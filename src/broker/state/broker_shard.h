@@ -35,7 +35,6 @@ struct disk_pulse;
 struct fetch_session_table;
 struct forwarder;
 struct founding;
-struct jwks_keeper;
 struct leader_balance;
 struct leader_feed;
 struct leader_table;
@@ -73,7 +72,6 @@ struct broker_shard {
     struct connection_table *connections;
     struct fetch_session_table *fetch_sessions; /* sessions of its connections */
     struct listeners *listeners;
-    struct jwks_keeper *token_keys;
     struct io_listener *client_listener;
     struct io_listener *peer_listener; /* shard 0 only */
     struct peer_links *links;          /* connections to the other brokers */

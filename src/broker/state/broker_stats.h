@@ -8,6 +8,7 @@
 #define BROKER_STATE_BROKER_STATS_H
 
 #include "base/counter.h"
+#include "broker/state/connection_stats.h"
 #include "broker/state/access_stats.h"
 #include "broker/state/quota_state.h"
 #include "broker/state/request_type.h"
@@ -48,6 +49,7 @@ struct broker_stats {
     struct counter compaction_tombstones_removed; /* among them */
     struct counter compaction_clean_bytes;        /* of compacted topics, as last looked at */
     struct counter compaction_dirty_bytes;
+    struct connection_stats connection;
     struct access_stats access;
     struct quota_stats quota;
     struct broker_peer_request_stats inter_broker_requests[REQUEST_PEER_TYPES]; /* by type */
