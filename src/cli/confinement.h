@@ -1,0 +1,22 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * confinement.h -- applies the config keys run_as and sandbox to the broker's process.
+ *
+ * Locality: the main thread, before any other exists.
+ */
+#ifndef CLI_CONFINEMENT_H
+#define CLI_CONFINEMENT_H
+
+#include "broker/config/config.h"
+
+enum confinement_result {
+    CONFINEMENT_WHOLE,
+    CONFINEMENT_PARTIAL, /* the system lacks a part of the basic sandbox; the broker may start */
+    CONFINEMENT_FAILED,
+};
+
+/* Writes a problem unless the result is CONFINEMENT_WHOLE. */
+enum confinement_result confinement_enter(const struct broker_config *config, char *problem,
+                                          size_t problem_size);
+
+#endif
