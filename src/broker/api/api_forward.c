@@ -29,6 +29,7 @@ static void forward_answer(struct request *request, enum wire_error error,
     (void)peer_address_find(request->shard, response.leader_id, host, &response.leader_port);
     response.leader_host = wire_string_from(host);
     if (inner != NULL) {
+        response.throttle_end = (uint32_t)inner->throttle_end;
         response.body.data = inner->buf->data;
         response.body.length = (int32_t)wire_writer_length(inner);
     }

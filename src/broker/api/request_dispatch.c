@@ -11,19 +11,13 @@
 
 #define FORWARD_TIMEOUT_MS 30000
 
-static void forwarded(void *context, enum wire_error error, struct buf *response,
-                      const uint8_t *data, size_t length)
+static void forwarded(struct request *request, struct wire_writer *response)
 {
-    (void)response;
-    struct request *request = context;
-    if (error != WIRE_ERROR_NONE) {
+    if (response == NULL) {
         request_drop(request, "the controller leader did not respond");
         return;
     }
-    struct wire_writer body;
-    wire_writer_init(&body, length);
-    wire_write_raw(&body, data, length);
-    request_respond(request, &body);
+    request_respond(request, response);
 }
 
 void request_dispatch(struct request *request)
@@ -34,8 +28,5 @@ void request_dispatch(struct request *request)
         request->configuration->handler(request);
         return;
     }
-    struct wire_writer body;
-    wire_writer_init(&body, request->body_length);
-    wire_write_raw(&body, request->body, request->body_length);
-    forward_request(shard, request, &body, FORWARD_TIMEOUT_MS, forwarded, request);
+    forward_request(request, FORWARD_TIMEOUT_MS, forwarded);
 }

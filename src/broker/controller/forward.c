@@ -75,8 +75,10 @@ struct forward {
     struct client client;
     enum wire_error error;
     struct buf *response;
-    size_t response_position;
     size_t response_length;
+    size_t throttle_end; /* of the response (wire/writer.h) */
+    /* Replaces done for a forward of forward_request(), whose context is the request. */
+    void (*request_done)(struct request *request, struct wire_writer *response);
     void (*done)(void *context, enum wire_error error, struct buf *response, const uint8_t *data,
                  size_t length);
     void *context;
@@ -93,13 +95,30 @@ static void forward_try(struct forwarder *forwarder, struct forward *forward);
 
 /* ---- Back to the shard of the caller ---- */
 
+static void answer_request(const struct forward *forward)
+{
+    if (forward->error != WIRE_ERROR_NONE || forward->response == NULL) {
+        forward->request_done(forward->context, NULL);
+        return;
+    }
+    struct wire_writer response;
+    wire_writer_init(&response, forward->response_length);
+    wire_write_raw(&response, forward->response->data, forward->response_length);
+    response.throttle_end = forward->throttle_end;
+    forward->request_done(forward->context, &response);
+}
+
 static void deliver_home(struct shard *shard, struct shard_message *message)
 {
     (void)shard;
     struct forward *forward = container_of(message, struct forward, message);
     struct buf *response = forward->response;
-    const uint8_t *data = response != NULL ? response->data + forward->response_position : NULL;
-    forward->done(forward->context, forward->error, response, data, forward->response_length);
+    if (forward->request_done != NULL) {
+        answer_request(forward);
+    } else {
+        const uint8_t *data = response != NULL ? response->data : NULL;
+        forward->done(forward->context, forward->error, response, data, forward->response_length);
+    }
     buf_release(response);
     buf_release(forward->client_id);
     buf_release(forward->body);
@@ -122,6 +141,7 @@ static void keep_response(struct forward *forward, struct wire_writer *body)
     require(body->splice_count == 0);
     forward->response = buf_reference(body->buf);
     forward->response_length = wire_writer_length(body);
+    forward->throttle_end = body->throttle_end;
 }
 
 /* ---- Running a request on this broker ---- */
@@ -239,6 +259,7 @@ static void take_answer(struct forwarder *forwarder, struct forward *forward,
     struct wire_writer body;
     wire_writer_init(&body, (size_t)response->body.length);
     wire_write_raw(&body, response->body.data, (size_t)response->body.length);
+    body.throttle_end = response->throttle_end;
     keep_response(forward, &body);
     wire_writer_free(&body);
     go_home(forward, WIRE_ERROR_NONE);
@@ -465,17 +486,18 @@ void forward_to_controller(struct broker_shard *shard, int16_t type, int16_t ver
     shard_post(shard->shard, 0, &forward->message);
 }
 
-void forward_request(struct broker_shard *shard, const struct request *request,
-                     struct wire_writer *body, uint32_t timeout_ms,
-                     void (*done)(void *context, enum wire_error error, struct buf *response,
-                                  const uint8_t *data, size_t length),
-                     void *context)
+void forward_request(struct request *request, uint32_t timeout_ms,
+                     void (*done)(struct request *request, struct wire_writer *response))
 {
+    struct broker_shard *shard = request->shard;
+    struct wire_writer body;
+    wire_writer_init(&body, request->body_length);
+    wire_write_raw(&body, request->body, request->body_length);
     struct forward *forward =
-        forward_new(shard, request->configuration->type, request->version, body, timeout_ms);
+        forward_new(shard, request->configuration->type, request->version, &body, timeout_ms);
     forward->client = *request->client;
-    forward->done = done;
-    forward->context = context;
+    forward->request_done = done;
+    forward->context = request;
     if (request->client_id.length >= 0) {
         struct wire_writer client_id;
         wire_writer_init(&client_id, (size_t)request->client_id.length);

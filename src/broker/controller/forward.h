@@ -42,11 +42,8 @@ void forward_to_controller(struct broker_shard *shard, int16_t type, int16_t ver
 /* Forwards a client's metadata write, with two differences to the above.  Without a leader the
  * request is run here, so that its own handler answers NOT_CONTROLLER in the form of this request.
  * And the timeout only limits the search for a leader, because the request has a timeout of its
- * own. */
-void forward_request(struct broker_shard *shard, const struct request *request,
-                     struct wire_writer *body, uint32_t timeout_ms,
-                     void (*done)(void *context, enum wire_error error, struct buf *response,
-                                  const uint8_t *data, size_t length),
-                     void *context);
+ * own.  done takes over the response; NULL: the leader has not responded. */
+void forward_request(struct request *request, uint32_t timeout_ms,
+                     void (*done)(struct request *request, struct wire_writer *response));
 
 #endif

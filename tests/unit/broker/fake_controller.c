@@ -227,17 +227,11 @@ void controller_stop_groups(struct broker_shard *shard, const struct cluster_top
     hold_or_end(done, context);
 }
 
-void forward_request(struct broker_shard *shard, const struct request *request,
-                     struct wire_writer *body, uint32_t timeout_ms,
-                     void (*done)(void *context, enum wire_error error, struct buf *response,
-                                  const uint8_t *data, size_t length),
-                     void *context)
+void forward_request(struct request *request, uint32_t timeout_ms,
+                     void (*done)(struct request *request, struct wire_writer *response))
 {
-    (void)shard;
-    (void)request;
     (void)timeout_ms;
-    wire_writer_free(body);
-    done(context, WIRE_ERROR_NOT_CONTROLLER, NULL, NULL, 0);
+    done(request, NULL);
 }
 
 static void answer_allocation(struct wire_writer *answer)
