@@ -83,6 +83,9 @@ static bool is_longer(struct wire_string text, int32_t max)
 static enum wire_error check_offset(const struct consumer_table *table,
                                     struct consumer_offset *offset)
 {
+    if (offset->is_denied) {
+        return WIRE_ERROR_TOPIC_AUTHORIZATION_FAILED;
+    }
     if (is_longer(offset->metadata, table->limits.offset_metadata_length_max)) {
         return WIRE_ERROR_OFFSET_METADATA_TOO_LARGE;
     }

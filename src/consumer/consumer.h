@@ -212,6 +212,7 @@ struct consumer_offset {
     int32_t leader_epoch;
     struct wire_string metadata;
     enum wire_error error;
+    bool is_denied; /* the client lacks the right on the topic: nothing is committed or deleted */
 };
 
 /* Offsets that are being written to the log; private to this module. */

@@ -33,6 +33,9 @@ static enum wire_error check_offset(const struct consumer_group *group,
                                     struct consumer_offset *offset, bool is_free)
 {
     const struct consumer_host *host = &group->table->host;
+    if (offset->is_denied) {
+        return WIRE_ERROR_TOPIC_AUTHORIZATION_FAILED;
+    }
     if (host->find_partition(host->owner, offset->topic, offset->partition, &offset->topic_id) ==
         CONSUMER_PARTITION_ABSENT) {
         return WIRE_ERROR_UNKNOWN_TOPIC_OR_PARTITION;

@@ -8,6 +8,7 @@
  *
  * Locality: shard 0.
  */
+#include "broker/access/access.h"
 #include "broker/api/api.h"
 #include "broker/api/topic_growth.h"
 #include "broker/controller/controller.h"
@@ -28,7 +29,8 @@ struct reassignment_work {
     struct proposal_line line; /* line.count wishes */
     struct request *request;
     struct alter_partition_reassignments_request body;
-    struct wish *wishes; /* in the order of the request */
+    struct wish *wishes;    /* in the order of the request */
+    enum wire_error denial; /* of the whole request and of each partition */
 };
 
 /* ---- The answer ---- */
@@ -57,6 +59,7 @@ static void reassignments_respond(struct reassignment_work *work, bool is_here)
     } else if (alter_partition_reassignments_response_init_for(&response, &work->body,
                                                                &request->arena)) {
         reassignments_describe(work, &response);
+        response.error_code = (int16_t)work->denial;
     } else {
         request_drop(request, "more partitions than a request may name");
         return;
@@ -174,6 +177,7 @@ static bool make_wishes(struct reassignment_work *work)
         for (int32_t j = 0; j < work->body.topics[i].partitions_count; j++) {
             struct wish *wish = &work->wishes[work->line.count++];
             wish->topic = (uint32_t)i;
+            wish->problem.error = work->denial;
             wish->asked = &work->body.topics[i].partitions[j];
         }
     }
@@ -195,10 +199,13 @@ void api_alter_partition_reassignments(struct request *request)
                                         .plan = reassignments_plan,
                                         .committed = reassignments_committed,
                                         .ended = reassignments_ended};
+    work->denial = access_check_cluster(request);
     if (!proposal_line_is_here(request->shard)) {
         reassignments_respond(work, false);
     } else if (!make_wishes(work)) {
         request_drop(request, "more partitions than a request may name");
+    } else if (work->denial != WIRE_ERROR_NONE) {
+        reassignments_respond(work, true);
     } else {
         proposal_line_run(&work->line);
     }

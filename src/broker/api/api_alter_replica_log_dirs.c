@@ -8,6 +8,7 @@
  *
  * Locality: the shard of the request.
  */
+#include "broker/access/access.h"
 #include "broker/api/api.h"
 #include "broker/partition/partition_ask.h"
 #include "broker/partition/topic_place.h"
@@ -21,13 +22,13 @@ typedef struct alter_replica_log_dirs_response_alter_replica_log_dir_partition_r
     answered_partition;
 
 static enum wire_error alter_log_dirs_check(const struct broker_shard *shard,
-                                            bool is_known_directory,
+                                            enum wire_error refusal,
                                             const struct cluster_topic *topic,
                                             enum wire_error topic_error, int32_t number)
 {
     uint32_t position = 0;
-    if (!is_known_directory) {
-        return WIRE_ERROR_LOG_DIR_NOT_FOUND;
+    if (refusal != WIRE_ERROR_NONE) {
+        return refusal;
     }
     if (topic == NULL) {
         return topic_error;
@@ -41,7 +42,7 @@ static enum wire_error alter_log_dirs_check(const struct broker_shard *shard,
 }
 
 static bool
-answer_topic(struct request *request, bool is_known_directory,
+answer_topic(struct request *request, enum wire_error refusal,
              const struct alter_replica_log_dirs_request_alter_replica_log_dir_topic *asked,
              answered_topic *answer)
 {
@@ -58,8 +59,8 @@ answer_topic(struct request *request, bool is_known_directory,
         answered_partition *partition = &answer->partitions[answer->partitions_count++];
         alter_replica_log_dirs_response_alter_replica_log_dir_partition_result_init(partition);
         partition->partition_index = asked->partitions[i];
-        partition->error_code = (int16_t)alter_log_dirs_check(request->shard, is_known_directory,
-                                                              topic, error, asked->partitions[i]);
+        partition->error_code = (int16_t)alter_log_dirs_check(request->shard, refusal, topic, error,
+                                                              asked->partitions[i]);
     }
     return true;
 }
@@ -89,10 +90,14 @@ static bool answer_all(struct request *request, const struct alter_replica_log_d
     if (partitions > ASK_ITEMS_MAX || response->results == NULL) {
         return false;
     }
+    enum wire_error denial = access_check_cluster(request);
     for (int32_t i = 0; i < body->dirs_count; i++) {
-        bool is_known = is_data_directory(request->shard, body->dirs[i].path);
+        enum wire_error refusal = denial;
+        if (refusal == WIRE_ERROR_NONE && !is_data_directory(request->shard, body->dirs[i].path)) {
+            refusal = WIRE_ERROR_LOG_DIR_NOT_FOUND;
+        }
         for (int32_t j = 0; j < body->dirs[i].topics_count; j++) {
-            if (!answer_topic(request, is_known, &body->dirs[i].topics[j],
+            if (!answer_topic(request, refusal, &body->dirs[i].topics[j],
                               &response->results[response->results_count++])) {
                 return false;
             }

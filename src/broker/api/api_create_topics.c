@@ -5,6 +5,7 @@
  *
  * Locality: shard 0.
  */
+#include "broker/access/access.h"
 #include "broker/api/api.h"
 #include "broker/api/topic_growth.h"
 #include "broker/controller/controller.h"
@@ -64,12 +65,19 @@ static void describe_item(const struct topic_growth_item *item, const struct tri
     const struct cluster_topic *topic =
         uuid_is_zero(&item->topic_id) ? NULL
                                       : cluster_topic_find_id(shard->metadata, &item->topic_id);
+    if (topic == NULL && trial->partition_count == 0) {
+        return;
+    }
     if (topic != NULL) {
         answer->topic_id = topic->id;
+    }
+    if (!access_allows(item->growth->request, ACCESS_TOPIC_DETAILS, item->name)) {
+        answer->topic_config_error_code = WIRE_ERROR_TOPIC_AUTHORIZATION_FAILED;
+    } else if (topic != NULL) {
         answer->num_partitions = (int32_t)topic->partition_count;
         answer->replication_factor = (int16_t)topic->partitions[0].replica_count;
         describe_configs(shard, &topic->config, arena, answer);
-    } else if (trial->partition_count > 0) {
+    } else {
         answer->num_partitions = trial->partition_count;
         answer->replication_factor = (int16_t)trial->replication_factor;
         describe_configs(shard, &trial->config, arena, answer);

@@ -47,7 +47,7 @@ static void delete_records_fill_items(struct delete_work *work)
         const struct delete_records_request_delete_records_topic *asked = &work->body.topics[i];
         enum wire_error error = WIRE_ERROR_NONE;
         const struct cluster_topic *topic =
-            topic_place_by_name(work->fan.request->shard, asked->name, &error);
+            topic_place_allowed(work->fan.request, asked->name, &error);
         for (int32_t j = 0; j < asked->partitions_count; j++, item++) {
             item->offset = asked->partitions[j].offset;
             item->low_watermark = -1;

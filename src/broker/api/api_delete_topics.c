@@ -9,6 +9,7 @@
  * Locality: shard 0.
  */
 #include "base/map.h"
+#include "broker/access/access.h"
 #include "broker/api/api.h"
 #include "broker/controller/controller.h"
 #include "broker/controller/metadata_wait.h"
@@ -137,29 +138,53 @@ static struct wire_string keep_name(struct request *request, const struct cluste
     return (struct wire_string){name, (int32_t)topic->name_length};
 }
 
+/* Only a client that may see the topic learns whether the topic exists. */
+static void resolve_name(const struct request *request, struct deletion_item *item)
+{
+    const struct cluster_topic *topic =
+        topic_place_by_name(request->shard, item->name, &item->problem.error);
+    if (topic == NULL && access_allows(request, ACCESS_TOPIC_DETAILS, item->name)) {
+        return;
+    }
+    item->problem.error = access_check(request, ACCESS_TOPIC, item->name);
+    if (item->problem.error == WIRE_ERROR_NONE) { /* an ACL may still deny Describe */
+        item->problem.error = access_check(request, ACCESS_TOPIC_DETAILS, item->name);
+    }
+    if (topic != NULL && item->problem.error == WIRE_ERROR_NONE) {
+        item->id = topic->id;
+    }
+}
+
+/* Only a client that may see or delete the topic learns the name. */
+static void resolve_id(struct request *request, struct deletion_item *item)
+{
+    const struct cluster_topic *topic =
+        topic_place_by_id(request->shard, &item->id, &item->problem.error);
+    if (topic == NULL) {
+        return;
+    }
+    item->problem.error = access_check(request, ACCESS_TOPIC, topic_place_name(topic));
+    if (item->problem.error == WIRE_ERROR_NONE ||
+        access_allows(request, ACCESS_TOPIC_DETAILS, topic_place_name(topic))) {
+        item->name = keep_name(request, topic);
+    }
+}
+
 static void resolve(struct deletion_work *work, uint32_t position, struct deletion_item *item)
 {
-    const struct broker_shard *shard = work->request->shard;
-    const struct cluster_topic *topic = NULL;
     if (work->request->version < ID_MIN_VERSION) {
         item->name = work->body.topic_names[position];
-        topic = topic_place_by_name(shard, item->name, &item->problem.error);
-    } else if ((work->body.topics[position].name.length >= 0) !=
-               uuid_is_zero(&work->body.topics[position].topic_id)) {
-        item->name = work->body.topics[position].name;
-        item->id = work->body.topics[position].topic_id;
-        item->problem.error = WIRE_ERROR_INVALID_REQUEST; /* both are given, or neither */
-    } else if (work->body.topics[position].name.length >= 0) {
-        item->name = work->body.topics[position].name;
-        topic = topic_place_by_name(shard, item->name, &item->problem.error);
     } else {
-        item->name = topic_place_string(NULL);
+        item->name = work->body.topics[position].name;
         item->id = work->body.topics[position].topic_id;
-        topic = topic_place_by_id(shard, &item->id, &item->problem.error);
-        item->name = topic == NULL ? item->name : keep_name(work->request, topic);
     }
-    if (topic != NULL) {
-        item->id = topic->id;
+    bool has_name = item->name.length >= 0;
+    if (has_name != uuid_is_zero(&item->id)) {
+        item->problem.error = WIRE_ERROR_INVALID_REQUEST; /* both are given, or neither */
+    } else if (has_name) {
+        resolve_name(work->request, item);
+    } else {
+        resolve_id(work->request, item);
     }
 }
 
@@ -180,7 +205,7 @@ static void refuse_if_repeated(struct map *seen, const void *key, size_t key_byt
 static void make_items(struct deletion_work *work)
 {
     struct map ids;
-    struct map names; /* of topics that do not exist */
+    struct map names; /* of topics that do not exist or are denied */
     map_init(&ids);
     map_init(&names);
     bool is_here = proposal_line_is_here(work->request->shard);
@@ -193,7 +218,8 @@ static void make_items(struct deletion_work *work)
             continue; /* the request does not say which topic it means */
         } else if (!uuid_is_zero(&item->id)) {
             refuse_if_repeated(&ids, &item->id, sizeof(item->id), item);
-        } else if (item->problem.error == WIRE_ERROR_UNKNOWN_TOPIC_OR_PARTITION) {
+        } else if (item->problem.error == WIRE_ERROR_UNKNOWN_TOPIC_OR_PARTITION ||
+                   item->problem.error == WIRE_ERROR_TOPIC_AUTHORIZATION_FAILED) {
             refuse_if_repeated(&names, item->name.data, (size_t)item->name.length, item);
         }
     }

@@ -5,8 +5,8 @@
  *
  * Locality: the shard of the request.
  */
+#include "broker/access/access.h"
 #include "broker/api/api.h"
-#include "broker/api/authorized_operations.h"
 #include "broker/controller/advertised_controller.h"
 #include "broker/controller/first_metadata.h"
 #include "broker/partition/topic_place.h"
@@ -81,7 +81,7 @@ static void describe_cluster_answer(struct request *request)
     response.cluster_id = topic_place_string(uuid_format(&id, cluster_id));
     response.controller_id = advertised_controller(request->shard);
     if (body.include_cluster_authorized_operations) {
-        response.cluster_authorized_operations = CLUSTER_OPERATIONS;
+        response.cluster_authorized_operations = access_cluster_operations(request);
     }
     if (response.error_code == WIRE_ERROR_NONE &&
         !describe_brokers(request, body.include_fenced_brokers, &response)) {

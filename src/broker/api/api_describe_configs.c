@@ -11,6 +11,7 @@
  * Locality: the shard of the request.
  */
 #include "base/map.h"
+#include "broker/access/access.h"
 #include "broker/api/api.h"
 #include "broker/api/config_alteration.h"
 #include "broker/config/config_table.h"
@@ -347,7 +348,12 @@ static void describe_resource(struct description *description, described_resourc
     describe_configs_response_describe_configs_result_init(result);
     result->resource_type = description->asked->resource_type;
     result->resource_name = description->asked->resource_name;
-    if (description->asked->configuration_keys_count > KEYS_MAX) {
+    enum wire_error denial = config_resource_check_right(
+        description->request, result->resource_type, result->resource_name);
+    if (denial != WIRE_ERROR_NONE) {
+        result->error_code = (int16_t)denial;
+        result->error_message = topic_place_string(ACCESS_DENIAL_MESSAGE);
+    } else if (description->asked->configuration_keys_count > KEYS_MAX) {
         result->error_code = WIRE_ERROR_INVALID_REQUEST;
         result->error_message = topic_place_string("The request names more configs than exist.");
     } else if (description->asked->resource_type == CONFIG_RESOURCE_TOPIC) {

@@ -4,8 +4,8 @@
  *
  * Locality: the shard of the request; describe_groups_perform on the coordinator's.
  */
+#include "broker/access/access.h"
 #include "broker/api/api.h"
-#include "broker/api/authorized_operations.h"
 #include "broker/api/coordinator_fan.h"
 #include "broker/partition/topic_place.h"
 #include "broker/state/broker_shard.h"
@@ -96,7 +96,7 @@ static bool describe_groups_encode(struct coordinator_fan *fan, struct wire_writ
             return false;
         }
         if (work->wants_operations && group->error_code == WIRE_ERROR_NONE) {
-            group->authorized_operations = GROUP_OPERATIONS;
+            group->authorized_operations = access_group_operations(request, group->group_id);
         }
     }
     describe_groups_response_encode(&response, request->version, writer);

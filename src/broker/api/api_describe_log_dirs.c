@@ -8,6 +8,7 @@
  * Locality: the shard of the request.
  */
 #include "base/map.h"
+#include "broker/access/access.h"
 #include "broker/api/api.h"
 #include "broker/api/ask_fan.h"
 #include "broker/partition/partition_ask.h"
@@ -88,6 +89,18 @@ static void describe_log_dirs_respond(struct ask_fan *fan)
     wire_writer_init(&writer, 256);
     describe_log_dirs_response_encode(&response, fan->request->version, &writer);
     request_respond(fan->request, &writer);
+}
+
+/* Before version 3 a response has no error, and clients take the empty list for a denial. */
+static void describe_log_dirs_refuse(struct request *request, enum wire_error error)
+{
+    struct describe_log_dirs_response response;
+    describe_log_dirs_response_init(&response);
+    response.error_code = (int16_t)error;
+    struct wire_writer writer;
+    wire_writer_init(&writer, 16);
+    describe_log_dirs_response_encode(&response, request->version, &writer);
+    request_respond(request, &writer);
 }
 
 /* ---- The request ---- */
@@ -184,6 +197,11 @@ void api_describe_log_dirs(struct request *request)
     if (work == NULL || !describe_log_dirs_request_decode(&work->body, request->version, &cursor) ||
         !request_body_ends(request, &cursor)) {
         request_malformed(request, &cursor);
+        return;
+    }
+    enum wire_error denial = access_check_cluster(request);
+    if (denial != WIRE_ERROR_NONE) {
+        describe_log_dirs_refuse(request, denial);
         return;
     }
     size_t topics = 0;

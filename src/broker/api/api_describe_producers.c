@@ -105,7 +105,7 @@ void api_describe_producers(struct request *request)
     for (int32_t i = 0; i < work->body.topics_count; i++) {
         enum wire_error error = WIRE_ERROR_NONE;
         const struct cluster_topic *topic =
-            topic_place_by_name(request->shard, work->body.topics[i].name, &error);
+            topic_place_allowed(request, work->body.topics[i].name, &error);
         for (int32_t j = 0; j < work->body.topics[i].partition_indexes_count; j++, item++) {
             ask_fan_place(&item->head, topic, error, work->body.topics[i].partition_indexes[j]);
         }

@@ -9,6 +9,7 @@
  *
  * Locality: shard 0.
  */
+#include "broker/access/access.h"
 #include "broker/api/api.h"
 #include "broker/controller/controller.h"
 #include "broker/partition/topic_place.h"
@@ -154,7 +155,11 @@ void api_describe_quorum(struct request *request)
         return;
     }
     describe_quorum_response_init(&response);
-    if (!controller_view(request->shard, &quorum.view)) {
+    enum wire_error denial = access_check_cluster(request);
+    if (denial != WIRE_ERROR_NONE) {
+        response.error_code = (int16_t)denial;
+        response.error_message = topic_place_string(ACCESS_DENIAL_MESSAGE);
+    } else if (!controller_view(request->shard, &quorum.view)) {
         response.error_code = WIRE_ERROR_NOT_LEADER_OR_FOLLOWER;
         response.error_message =
             topic_place_string("The controller leader cannot be reached: try again.");

@@ -5,8 +5,8 @@
  *
  * Locality: the shard of the request.
  */
+#include "broker/access/access.h"
 #include "broker/api/api.h"
-#include "broker/api/authorized_operations.h"
 #include "broker/api/topic_picture.h"
 #include "broker/partition/topic_place.h"
 #include "broker/state/broker_shard.h"
@@ -89,7 +89,7 @@ static void describe_topic(struct page *page, const struct cluster_topic *topic,
     answer->name = name;
     answer->topic_id = topic->id;
     answer->is_internal = topic->is_internal;
-    answer->topic_authorized_operations = TOPIC_OPERATIONS;
+    answer->topic_authorized_operations = access_topic_operations(page->request, name);
 
     uint32_t count = first < topic->partition_count ? topic->partition_count - first : 0;
     bool is_cut = count > page->partitions_left;
@@ -116,8 +116,12 @@ static void describe_unknown(struct page *page, struct wire_string name, enum wi
     describe_topic_partitions_response_describe_topic_partitions_response_topic_init(answer);
     bool is_good = cluster_topic_name_error(name.data, (size_t)name.length) == NULL;
     answer->name = name;
+    if (error == WIRE_ERROR_TOPIC_AUTHORIZATION_FAILED) {
+        answer->error_code = (int16_t)error;
+        return;
+    }
     answer->error_code = (int16_t)(is_good ? error : WIRE_ERROR_INVALID_TOPIC_EXCEPTION);
-    answer->topic_authorized_operations = TOPIC_OPERATIONS;
+    answer->topic_authorized_operations = access_topic_operations(page->request, name);
 }
 
 /* ---- The page ---- */
@@ -148,7 +152,7 @@ static void describe_asked(struct page *page)
             continue;
         }
         enum wire_error error = WIRE_ERROR_NONE;
-        const struct cluster_topic *topic = topic_place_by_name(page->request->shard, name, &error);
+        const struct cluster_topic *topic = topic_place_allowed(page->request, name, &error);
         if (topic == NULL) {
             describe_unknown(page, name, error);
         } else {
@@ -165,7 +169,7 @@ static void describe_all(struct page *page)
            (topic = cluster_topic_next(page->request->shard->metadata, &position)) != NULL) {
         struct wire_string name = {topic->name, (int32_t)topic->name_length};
         int64_t first = first_partition(page, name);
-        if (first >= 0) {
+        if (first >= 0 && access_allows(page->request, ACCESS_TOPIC, name)) {
             describe_topic(page, topic, (uint32_t)first);
         }
     }

@@ -5,6 +5,7 @@
  *
  * Locality: the shard of the request.
  */
+#include "broker/access/access.h"
 #include "broker/api/api.h"
 #include "wire/describe_transactions.h"
 #include "wire/error.h"
@@ -26,7 +27,10 @@ void api_describe_transactions(struct request *request)
         return;
     }
     for (int32_t i = 0; i < response.transaction_states_count; i++) {
-        response.transaction_states[i].error_code = WIRE_ERROR_TRANSACTIONAL_ID_NOT_FOUND;
+        enum wire_error denial =
+            access_check(request, ACCESS_TRANSACTIONAL_ID, body.transactional_ids[i]);
+        response.transaction_states[i].error_code =
+            (int16_t)(denial != WIRE_ERROR_NONE ? denial : WIRE_ERROR_TRANSACTIONAL_ID_NOT_FOUND);
     }
     struct wire_writer writer;
     wire_writer_init(&writer, 64);

@@ -9,6 +9,7 @@
  *
  * Locality: shard 0.
  */
+#include "broker/access/access.h"
 #include "broker/api/api.h"
 #include "broker/controller/controller.h"
 #include "broker/partition/partition_ask.h"
@@ -326,7 +327,10 @@ void api_elect_leaders(struct request *request)
     }
     work->request = request;
     elect_leaders_response_init(&work->response);
-    if (request->shard->controller == NULL || !controller_is_leader(request->shard)) {
+    enum wire_error denial = access_check_cluster(request);
+    if (denial != WIRE_ERROR_NONE) {
+        elect_leaders_refuse(work, denial);
+    } else if (request->shard->controller == NULL || !controller_is_leader(request->shard)) {
         elect_leaders_refuse(work, WIRE_ERROR_NOT_CONTROLLER);
     } else if (work->body.election_type != ELECTION_PREFERRED &&
                work->body.election_type != ELECTION_UNCLEAN) {

@@ -16,12 +16,15 @@
  * Locality: the shard of the request.
  */
 #include "base/assert.h"
+#include "broker/access/access.h"
 #include "broker/api/api.h"
 #include "broker/api/fetch_answer.h"
 #include "broker/api/fetch_session.h"
+#include "broker/connection/client.h"
 #include "broker/partition/partition_ask.h"
 #include "broker/partition/topic_place.h"
 #include "broker/state/broker_shard.h"
+#include "cluster/acl.h"
 #include "wire/fetch.h"
 
 #define BYTES_MAX (55 * 1024 * 1024)
@@ -40,6 +43,8 @@ struct fetch_work {
     uint32_t ask_count;
     uint32_t asks_away;
     bool is_stopped;
+    bool is_denied;       /* the client poses as a replica without the right to do so */
+    uint64_t acl_changes; /* the count at the time when the rights were checked */
 };
 
 static struct broker_shard *shard_of(const struct fetch_work *work)
@@ -58,6 +63,26 @@ static void publish_sessions(struct broker_shard *shard)
 
 /* ---- Asks coming home ---- */
 
+/* Withholds the partitions whose right was revoked while the fetch waited. */
+static void check_rights_again(struct fetch_work *work)
+{
+    for (uint32_t i = 0; i < work->answer.row_count; i++) {
+        struct fetch_item *item = &work->answer.rows[i].item;
+        const struct cluster_topic *topic = NULL;
+        uint32_t number = 0;
+        if (item->head.group_id == 0) {
+            continue;
+        }
+        enum wire_error error =
+            cluster_group_find(shard_of(work)->metadata, item->head.group_id, &topic, &number)
+                ? access_check(work->answer.request, ACCESS_TOPIC, topic_place_name(topic))
+                : WIRE_ERROR_UNKNOWN_TOPIC_OR_PARTITION;
+        if (error != WIRE_ERROR_NONE) {
+            fetch_answer_withhold(item, error);
+        }
+    }
+}
+
 static void fetch_respond(struct fetch_work *work)
 {
     /* Sending the response frees the request, and work with it. */
@@ -67,6 +92,9 @@ static void fetch_respond(struct fetch_work *work)
     for (uint32_t i = 0; i < result_count; i++) {
         results[i] = work->asks[i].results;
         work->answer.request->arena.limit_bytes += results[i].used_bytes; /* they move there */
+    }
+    if (work->acl_changes != cluster_acl_changes(shard->metadata)) {
+        check_rights_again(work);
     }
     fetch_answer(&work->answer);
     for (uint32_t i = 0; i < result_count; i++) {
@@ -174,18 +202,20 @@ static void fill_rows_from_session(struct fetch_work *work, struct fetch_session
     ensure(row == work->answer.rows + work->answer.row_count);
 }
 
-/* Finds the group of each row.  Neighbouring rows of one topic share the look-up. */
+/* Checks the right for each row, also within a session, and finds the row's group.  Neighbouring
+ * rows of one topic share the look-up. */
 static void place_rows(struct fetch_work *work, struct ask_item **items)
 {
-    const struct broker_shard *shard = shard_of(work);
-    bool has_ids = work->answer.request->version >= 13;
+    const struct request *request = work->answer.request;
+    bool has_ids = request->version >= 13;
     const struct cluster_topic *topic = NULL;
-    enum wire_error error = WIRE_ERROR_NONE;
+    enum wire_error error = WIRE_ERROR_TOPIC_AUTHORIZATION_FAILED;
+    work->acl_changes = cluster_acl_changes(request->shard->metadata);
     for (uint32_t i = 0; i < work->answer.row_count; i++) {
         struct fetch_row *row = &work->answer.rows[i];
-        if (i == 0 || row->topic_number != row[-1].topic_number) {
-            topic = has_ids ? topic_place_by_id(shard, &row->topic_id, &error)
-                            : topic_place_by_name(shard, row->topic, &error);
+        if (!work->is_denied && (i == 0 || row->topic_number != row[-1].topic_number)) {
+            topic = has_ids ? topic_place_allowed_by_id(request, &row->topic_id, &error)
+                            : topic_place_allowed(request, row->topic, &error);
         }
         row->item.head.error = error;
         if (topic != NULL) {
@@ -363,16 +393,22 @@ static enum wire_error find_kind(struct fetch_work *work, struct fetch_session *
     int32_t replica_id =
         answer->request->version >= 15 ? body->replica_state.replica_id : body->replica_id;
     if (replica_id >= 0) { /* Flotilla's replicas do not fetch, and no client may act as one */
-        return WIRE_ERROR_INVALID_REQUEST;
+        work->is_denied = access_check_cluster(answer->request) != WIRE_ERROR_NONE;
+        return work->is_denied ? WIRE_ERROR_NONE : WIRE_ERROR_INVALID_REQUEST;
     }
+    bool is_foreign = fetch_session_is_foreign(shard_of(work)->fetch_sessions, body->session_id,
+                                               answer->request->client->principal);
     if (body->session_epoch == EPOCH_BEGIN || body->session_epoch == EPOCH_NONE) {
-        fetch_session_close(shard_of(work)->fetch_sessions, body->session_id);
+        if (!is_foreign) {
+            fetch_session_close(shard_of(work)->fetch_sessions, body->session_id);
+        }
         answer->kind = body->session_epoch == EPOCH_BEGIN && answer->request->version >= 7
                            ? FETCH_BEGINS_SESSION
                            : FETCH_FULL;
         return WIRE_ERROR_NONE;
     }
-    enum wire_error error = enter_session(work, session);
+    enum wire_error error =
+        is_foreign ? WIRE_ERROR_FETCH_SESSION_ID_NOT_FOUND : enter_session(work, session);
     if (*session != NULL) {
         answer->kind = FETCH_WITHIN_SESSION;
         answer->session_id = body->session_id;

@@ -8,6 +8,7 @@
  *
  * Locality: the shard of the request.
  */
+#include "broker/access/access.h"
 #include "broker/api/api.h"
 #include "broker/api/topic_creation.h"
 #include "broker/partition/offsets_topic.h"
@@ -20,7 +21,8 @@
 /* From this version on a request may have several keys, in another form. */
 #define BATCH_MIN_VERSION 4
 #define KEY_TYPE_GROUP 0
-#define KEY_TYPE_SHARE 2 /* the highest key type; 1 is a transaction's */
+#define KEY_TYPE_TRANSACTION 1
+#define KEY_TYPE_SHARE 2 /* the highest key type */
 
 typedef struct find_coordinator_response_coordinator found_coordinator;
 
@@ -65,11 +67,26 @@ static void find_group(const struct broker_shard *shard, struct wire_string key,
     found->port = broker->kafka_port;
 }
 
+static enum wire_error check_right(const struct find_work *work, struct wire_string key)
+{
+    switch (work->body.key_type) {
+    case KEY_TYPE_GROUP:
+        return access_check(work->request, ACCESS_GROUP, key);
+    case KEY_TYPE_TRANSACTION:
+        return access_check(work->request, ACCESS_TRANSACTIONAL_ID, key);
+    default:
+        return WIRE_ERROR_NONE; /* every client is refused alike */
+    }
+}
+
 static void find(const struct find_work *work, struct wire_string key, found_coordinator *found)
 {
     find_coordinator_response_coordinator_init(found);
     found->key = key;
-    if (work->body.key_type < KEY_TYPE_GROUP || work->body.key_type > KEY_TYPE_SHARE) {
+    enum wire_error denial = check_right(work, key);
+    if (denial != WIRE_ERROR_NONE) {
+        set_unavailable(found, denial, wire_error_text(denial));
+    } else if (work->body.key_type < KEY_TYPE_GROUP || work->body.key_type > KEY_TYPE_SHARE) {
         set_unavailable(found, WIRE_ERROR_INVALID_REQUEST, "The key type is unknown.");
     } else if (work->body.key_type != KEY_TYPE_GROUP) {
         set_unavailable(found, WIRE_ERROR_COORDINATOR_NOT_AVAILABLE,
@@ -138,6 +155,19 @@ static bool topic_is_missing(const struct broker_shard *shard)
            error == WIRE_ERROR_UNKNOWN_TOPIC_OR_PARTITION;
 }
 
+static bool may_see_a_group(const struct find_work *work)
+{
+    if (work->request->version < BATCH_MIN_VERSION) {
+        return access_allows(work->request, ACCESS_GROUP, work->body.key);
+    }
+    for (int32_t i = 0; i < work->body.coordinator_keys_count; i++) {
+        if (access_allows(work->request, ACCESS_GROUP, work->body.coordinator_keys[i])) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static void create_topic(struct find_work *work)
 {
     work->topic_name = topic_place_string(CONSUMER_OFFSETS_TOPIC);
@@ -169,7 +199,8 @@ void api_find_coordinator(struct request *request)
         return;
     }
     work->request = request;
-    if (work->body.key_type == KEY_TYPE_GROUP && topic_is_missing(request->shard)) {
+    if (work->body.key_type == KEY_TYPE_GROUP && topic_is_missing(request->shard) &&
+        may_see_a_group(work)) {
         create_topic(work);
     } else {
         find_coordinator_respond(work);

@@ -63,7 +63,7 @@ void api_heartbeat(struct request *request)
     work->request = request;
     coordinator_ask_init(&work->ask, request->shard, NULL, heartbeat_perform, heartbeat_answered);
     enum wire_error error = WIRE_ERROR_NONE;
-    uint64_t group = offsets_topic_member_group(request->shard, work->body.group_id, &error);
+    uint64_t group = offsets_topic_member_group(request, work->body.group_id, &error);
     if (group == 0) {
         /* While the coordinator is loading, the member gets no error and asks again soon. */
         bool is_loading = error == WIRE_ERROR_COORDINATOR_LOAD_IN_PROGRESS;

@@ -13,6 +13,7 @@
  * Locality: the shard of the request.
  */
 #include "base/assert.h"
+#include "broker/access/access.h"
 #include "broker/api/api.h"
 #include "broker/controller/forward.h"
 #include "broker/partition/upkeep.h"
@@ -113,6 +114,14 @@ void api_init_producer_id(struct request *request)
     if (!init_producer_id_request_decode(&body, request->version, &cursor) ||
         !request_body_ends(request, &cursor)) {
         request_malformed(request, &cursor);
+        return;
+    }
+    enum wire_error denial =
+        body.transactional_id.length >= 0
+            ? access_check(request, ACCESS_TRANSACTIONAL_ID, body.transactional_id)
+            : access_check_some_topic(request);
+    if (denial != WIRE_ERROR_NONE) {
+        init_producer_id_respond(request, denial, -1);
         return;
     }
     /* A producer that continues names both, a new one names neither. */

@@ -5,6 +5,7 @@
  * Locality: the shard of the request; join_group_perform and joined on the coordinator's.
  */
 #include "broker/api/api.h"
+#include "broker/connection/client.h"
 #include "broker/partition/coordinator_ask.h"
 #include "broker/partition/offsets_topic.h"
 #include "broker/partition/topic_place.h"
@@ -100,11 +101,8 @@ static void join_group_perform(struct coordinator_ask *ask, struct consumer_tabl
 /* Writes the address as Kafka does: a slash, then the address without the port. */
 static struct wire_string describe_host(const struct request *request, char *text)
 {
-    if (request->client_address == NULL) {
-        return topic_place_string("/");
-    }
     char address[IO_ADDRESS_TEXT_SIZE];
-    io_address_format(request->client_address, address);
+    io_address_format(&request->client->address, address);
     size_t length = strlen(address);
     while (length > 0 && address[length - 1] != ':') {
         length--;
@@ -173,7 +171,7 @@ void api_join_group(struct request *request)
     }
     join_group_fill(work, &body);
     coordinator_ask_init(&work->ask, request->shard, NULL, join_group_perform, join_group_answered);
-    uint64_t group = offsets_topic_member_group(request->shard, body.group_id, &work->join.error);
+    uint64_t group = offsets_topic_member_group(request, body.group_id, &work->join.error);
     if (group == 0) {
         join_group_respond(request, &work->join);
         return;

@@ -90,7 +90,7 @@ void api_leave_group(struct request *request)
     }
     coordinator_ask_init(&work->ask, request->shard, NULL, leave_group_perform,
                          leave_group_answered);
-    uint64_t group = offsets_topic_member_group(request->shard, work->body.group_id, &work->error);
+    uint64_t group = offsets_topic_member_group(request, work->body.group_id, &work->error);
     if (group == 0) {
         leave_group_respond(work);
         return;

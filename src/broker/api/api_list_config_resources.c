@@ -7,6 +7,7 @@
  *
  * Locality: the shard of the request.
  */
+#include "broker/access/access.h"
 #include "broker/api/api.h"
 #include "broker/api/config_alteration.h"
 #include "broker/partition/topic_place.h"
@@ -118,10 +119,13 @@ void api_list_config_resources(struct request *request)
         request_malformed(request, &cursor);
         return;
     }
-    struct wanted_types wanted;
+    struct wanted_types wanted = {false, false};
     struct list_config_resources_response response;
     list_config_resources_response_init(&response);
-    enum wire_error error = read_types(&body, request->version, &wanted);
+    enum wire_error error = access_check_cluster(request);
+    if (error == WIRE_ERROR_NONE) {
+        error = read_types(&body, request->version, &wanted);
+    }
     bool is_needed = wanted.topics || wanted.brokers;
     if (error == WIRE_ERROR_NONE && is_needed && !request->shard->metadata_is_loaded) {
         error = WIRE_ERROR_LEADER_NOT_AVAILABLE; /* the metadata is not loaded yet */

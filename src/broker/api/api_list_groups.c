@@ -4,6 +4,7 @@
  *
  * Locality: the shard of the request; list_groups_perform on every shard.
  */
+#include "broker/access/access.h"
 #include "broker/api/api.h"
 #include "broker/api/coordinator_fan.h"
 #include "broker/partition/topic_place.h"
@@ -51,11 +52,11 @@ static bool list_groups_encode(struct coordinator_fan *fan, struct wire_writer *
         return false;
     }
     for (uint32_t i = 0; i < fan->count; i++) {
-        if (shares[i].group_count > 0) {
-            memcpy(&response.groups[response.groups_count], shares[i].groups,
-                   (size_t)shares[i].group_count * sizeof(shares[i].groups[0]));
+        for (int32_t j = 0; j < shares[i].group_count; j++) {
+            if (access_allows(fan->request, ACCESS_GROUP, shares[i].groups[j].group_id)) {
+                response.groups[response.groups_count++] = shares[i].groups[j];
+            }
         }
-        response.groups_count += shares[i].group_count;
     }
     list_groups_response_encode(&response, fan->request->version, writer);
     return true;

@@ -85,8 +85,7 @@ static void list_offsets_fill_items(struct offsets_work *work)
     for (int32_t i = 0; i < work->body.topics_count; i++) {
         const struct list_offsets_request_list_offsets_topic *asked = &work->body.topics[i];
         enum wire_error error = WIRE_ERROR_NONE;
-        const struct cluster_topic *topic =
-            topic_place_by_name(request->shard, asked->name, &error);
+        const struct cluster_topic *topic = topic_place_allowed(request, asked->name, &error);
         for (int32_t j = 0; j < asked->partitions_count; j++, item++) {
             const struct list_offsets_request_list_offsets_partition *partition =
                 &asked->partitions[j];

@@ -8,6 +8,7 @@
  *
  * Locality: shard 0.
  */
+#include "broker/access/access.h"
 #include "broker/api/api.h"
 #include "broker/controller/proposal_line.h"
 #include "broker/partition/topic_place.h"
@@ -129,7 +130,11 @@ void api_list_partition_reassignments(struct request *request)
     list_partition_reassignments_response_init(&response);
     response.error_message = topic_place_string(NULL);
     bool good = true;
-    if (!proposal_line_is_here(request->shard)) {
+    enum wire_error denial = access_check_cluster(request);
+    if (denial != WIRE_ERROR_NONE) {
+        response.error_code = (int16_t)denial;
+        response.error_message = topic_place_string(ACCESS_DENIAL_MESSAGE);
+    } else if (!proposal_line_is_here(request->shard)) {
         response.error_code = WIRE_ERROR_NOT_CONTROLLER;
     } else {
         size_t count = body.topics_count < 0 ? cluster_topic_count(request->shard->metadata)

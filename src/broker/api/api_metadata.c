@@ -9,8 +9,8 @@
  *
  * Locality: the shard of the request.
  */
+#include "broker/access/access.h"
 #include "broker/api/api.h"
-#include "broker/api/authorized_operations.h"
 #include "broker/api/topic_creation.h"
 #include "broker/api/topic_picture.h"
 #include "broker/controller/advertised_controller.h"
@@ -114,7 +114,7 @@ static void describe_topic(struct metadata_work *work, const struct cluster_topi
     answer->topic_id = topic->id;
     answer->is_internal = topic->is_internal;
     if (work->body.include_topic_authorized_operations) {
-        answer->topic_authorized_operations = TOPIC_OPERATIONS;
+        answer->topic_authorized_operations = access_topic_operations(work->request, answer->name);
     }
     answer->partitions = allocate(work, topic->partition_count, sizeof(*answer->partitions));
     for (uint32_t i = 0; work->is_complete && i < topic->partition_count; i++) {
@@ -132,7 +132,9 @@ static void describe_all_topics(struct metadata_work *work, struct metadata_resp
     size_t position = 0;
     const struct cluster_topic *topic;
     while (work->is_complete && (topic = cluster_topic_next(metadata, &position)) != NULL) {
-        describe_topic(work, topic, &response->topics[response->topics_count++]);
+        if (access_allows(work->request, ACCESS_TOPIC, topic_place_name(topic))) {
+            describe_topic(work, topic, &response->topics[response->topics_count++]);
+        }
     }
 }
 
@@ -141,15 +143,28 @@ static bool is_asked_by_id(const struct metadata_request_metadata_request_topic 
     return asked->name.length < 0 || !uuid_is_zero(&asked->topic_id);
 }
 
-/* Returns the topic at a position of the request, or NULL when it is unknown. */
-static const struct cluster_topic *find_asked(const struct metadata_work *work, int32_t position,
-                                              enum wire_error *error)
+/* Returns the topic at a position of the request, or NULL when it is unknown or hidden from the
+ * client.  A wait for the leaders of a hidden topic would show that the topic exists. */
+static const struct cluster_topic *find_asked(const struct metadata_work *work, int32_t position)
 {
     require(position >= 0 && position < work->body.topics_count);
     const struct broker_shard *shard = work->request->shard;
     const struct metadata_request_metadata_request_topic *asked = &work->body.topics[position];
-    return is_asked_by_id(asked) ? topic_place_by_id(shard, &asked->topic_id, error)
-                                 : topic_place_by_name(shard, asked->name, error);
+    enum wire_error error = WIRE_ERROR_NONE;
+    const struct cluster_topic *topic = is_asked_by_id(asked)
+                                            ? topic_place_by_id(shard, &asked->topic_id, &error)
+                                            : topic_place_by_name(shard, asked->name, &error);
+    return topic != NULL && access_allows(work->request, ACCESS_TOPIC, topic_place_name(topic))
+               ? topic
+               : NULL;
+}
+
+static bool wants_creation(const struct metadata_work *work)
+{
+    const struct broker_shard *shard = work->request->shard;
+    bool client_allows =
+        work->request->version <= FLAGLESS_MAX_VERSION || work->body.allow_auto_topic_creation;
+    return client_allows && shard->config->auto_create_topics && shard->metadata_is_loaded;
 }
 
 /* Returns the position of the name among the topics being created, or -1. */
@@ -164,10 +179,15 @@ static int32_t find_creation(const struct topic_creation *creation, struct wire_
     return -1;
 }
 
-/* Chooses the error for an unknown name: invalid, being created, or unknown. */
+/* Chooses the error for an unknown name: denied, invalid, being created, or unknown. */
 static enum wire_error unknown_topic_error(const struct metadata_work *work,
                                            struct wire_string name, enum wire_error error)
 {
+    if (error == WIRE_ERROR_TOPIC_AUTHORIZATION_FAILED ||
+        (wants_creation(work) &&
+         access_check(work->request, ACCESS_NEW_TOPIC, name) != WIRE_ERROR_NONE)) {
+        return WIRE_ERROR_TOPIC_AUTHORIZATION_FAILED;
+    }
     if (cluster_topic_name_error(name.data, (size_t)name.length) != NULL) {
         return WIRE_ERROR_INVALID_TOPIC_EXCEPTION;
     }
@@ -187,7 +207,10 @@ static void describe_asked_topics(struct metadata_work *work, struct metadata_re
         struct metadata_response_metadata_response_topic *answer =
             &response->topics[response->topics_count++];
         enum wire_error error = WIRE_ERROR_NONE;
-        const struct cluster_topic *topic = find_asked(work, i, &error);
+        const struct cluster_topic *topic =
+            is_asked_by_id(asked)
+                ? topic_place_allowed_by_id(work->request, &asked->topic_id, &error)
+                : topic_place_allowed(work->request, asked->name, &error);
         if (topic != NULL) {
             describe_topic(work, topic, answer);
             continue;
@@ -198,6 +221,11 @@ static void describe_asked_topics(struct metadata_work *work, struct metadata_re
         answer->error_code =
             (int16_t)(is_asked_by_id(asked) ? error
                                             : unknown_topic_error(work, asked->name, error));
+        if (work->body.include_topic_authorized_operations && !is_asked_by_id(asked) &&
+            answer->error_code != WIRE_ERROR_TOPIC_AUTHORIZATION_FAILED) {
+            answer->topic_authorized_operations =
+                access_topic_operations(work->request, asked->name);
+        }
     }
 }
 
@@ -219,7 +247,7 @@ static void metadata_respond(struct metadata_work *work)
 
     response.controller_id = advertised_controller(shard);
     if (work->body.include_cluster_authorized_operations) {
-        response.cluster_authorized_operations = CLUSTER_OPERATIONS;
+        response.cluster_authorized_operations = access_cluster_operations(request);
     }
     struct uuid id = advertised_cluster_id(shard);
     response.cluster_id = topic_place_string(uuid_format(&id, cluster_id));
@@ -248,8 +276,7 @@ static bool have_leaders(struct upkeep_condition *condition)
 {
     const struct metadata_work *work = container_of(condition, struct metadata_work, leaders);
     for (int32_t i = 0; i < work->body.topics_count; i++) {
-        enum wire_error error = WIRE_ERROR_NONE;
-        const struct cluster_topic *topic = find_asked(work, i, &error);
+        const struct cluster_topic *topic = find_asked(work, i);
         if (topic != NULL && !topic_place_has_leaders(work->request->shard, topic)) {
             return false;
         }
@@ -270,8 +297,7 @@ static bool has_been_led(const struct broker_shard *shard, const struct cluster_
 static uint64_t leader_wait_ms(const struct metadata_work *work)
 {
     for (int32_t i = 0; i < work->body.topics_count; i++) {
-        enum wire_error error = WIRE_ERROR_NONE;
-        const struct cluster_topic *topic = find_asked(work, i, &error);
+        const struct cluster_topic *topic = find_asked(work, i);
         if (topic != NULL && !has_been_led(work->request->shard, topic)) {
             return FIRST_LEADER_WAIT_MS;
         }
@@ -304,8 +330,7 @@ static bool names_another_leader(const struct metadata_work *work)
 {
     const struct broker_shard *shard = work->request->shard;
     for (int32_t i = 0; i < work->body.topics_count; i++) {
-        enum wire_error error = WIRE_ERROR_NONE;
-        const struct cluster_topic *topic = find_asked(work, i, &error);
+        const struct cluster_topic *topic = find_asked(work, i);
         for (uint32_t j = 0; topic != NULL && j < topic->partition_count; j++) {
             int32_t leader = topic_place_leader(shard, topic->partitions[j].group_id).id;
             if (leader >= 0 && leader != (int32_t)shard->broker_id) {
@@ -353,13 +378,11 @@ static void metadata_created(struct topic_creation *creation)
     metadata_respond(creation->context);
 }
 
-static bool may_create(const struct metadata_work *work)
+/* The broker creates the topic with its own rights, so this is the only check of the client's. */
+static bool may_create(const struct request *request, struct wire_string name)
 {
-    const struct broker_shard *shard = work->request->shard;
-    bool client_allows =
-        work->request->version <= FLAGLESS_MAX_VERSION || work->body.allow_auto_topic_creation;
-    return client_allows && shard->config->auto_create_topics && shard->metadata_is_loaded &&
-           !asks_for_all(work);
+    return access_allows(request, ACCESS_TOPIC, name) &&
+           access_allows(request, ACCESS_NEW_TOPIC, name);
 }
 
 /* A future transaction coordinator will create this topic with its own configs.  A plain topic of
@@ -380,7 +403,7 @@ static bool plan_creation(struct metadata_work *work)
         if (is_asked_by_id(asked) || is_transaction_log(asked->name) ||
             cluster_topic_name_error(asked->name.data, (size_t)asked->name.length) != NULL ||
             cluster_topic_find(metadata, asked->name.data, (size_t)asked->name.length) != NULL ||
-            find_creation(creation, asked->name) >= 0) {
+            find_creation(creation, asked->name) >= 0 || !may_create(work->request, asked->name)) {
             continue;
         }
         if (creation->names == NULL) {
@@ -443,7 +466,7 @@ static void metadata_answer(struct request *request)
         drop_repeated(&work->body);
     }
     work->request = request;
-    if (may_create(work) && plan_creation(work)) {
+    if (wants_creation(work) && plan_creation(work)) {
         work->creation.shard = request->shard;
         work->creation.arena = &request->arena;
         work->creation.done = metadata_created;

@@ -5,6 +5,7 @@
  * Locality: the shard of the request; offset_commit_perform and offset_commit_committed on the
  * coordinator's.
  */
+#include "broker/access/access.h"
 #include "broker/api/api.h"
 #include "broker/partition/coordinator_ask.h"
 #include "broker/partition/offsets_topic.h"
@@ -37,7 +38,9 @@ static void offset_commit_respond(struct commit_work *work)
     }
     for (int32_t i = 0; i < response.topics_count; i++) {
         for (int32_t j = 0; j < response.topics[i].partitions_count; j++, offset++) {
-            response.topics[i].partitions[j].error_code = (int16_t)offset->error;
+            response.topics[i].partitions[j].error_code =
+                (int16_t)(offset->is_denied ? WIRE_ERROR_TOPIC_AUTHORIZATION_FAILED
+                                            : offset->error);
         }
     }
     struct wire_writer writer;
@@ -93,7 +96,7 @@ static void offset_commit_perform(struct coordinator_ask *ask, struct consumer_t
 
 /* ---- The request ---- */
 
-static bool offset_commit_fill(struct commit_work *work)
+static bool offset_commit_fill(struct commit_work *work, bool checks_topics)
 {
     const struct offset_commit_request *body = &work->body;
     struct consumer_commit *commit = &work->commit;
@@ -113,6 +116,7 @@ static bool offset_commit_fill(struct commit_work *work)
         struct wire_string name = names_ids && topic->partitions_count > 0
                                       ? offsets_topic_name_of(work->request, &topic->topic_id)
                                       : topic->name;
+        bool is_denied = checks_topics && offsets_topic_denies(work->request, name);
         for (int32_t k = 0; k < topic->partitions_count; k++) {
             commit->offsets[commit->offset_count++] = (struct consumer_offset){
                 .topic = name,
@@ -120,7 +124,8 @@ static bool offset_commit_fill(struct commit_work *work)
                 .partition = topic->partitions[k].partition_index,
                 .offset = topic->partitions[k].committed_offset,
                 .leader_epoch = topic->partitions[k].committed_leader_epoch,
-                .metadata = topic->partitions[k].committed_metadata};
+                .metadata = topic->partitions[k].committed_metadata,
+                .is_denied = is_denied};
         }
     }
     commit->group_id = body->group_id;
@@ -145,14 +150,16 @@ void api_offset_commit(struct request *request)
         return;
     }
     work->request = request;
-    if (!offset_commit_fill(work)) {
+    enum wire_error error = access_check(request, ACCESS_GROUP, work->body.group_id);
+    bool is_allowed = error == WIRE_ERROR_NONE;
+    if (!offset_commit_fill(work, is_allowed)) {
         request_drop(request, "more offsets than a request may name");
         return;
     }
     coordinator_ask_init(&work->ask, request->shard, NULL, offset_commit_perform,
                          offset_commit_answered);
-    enum wire_error error = WIRE_ERROR_NONE;
-    uint64_t group = offsets_topic_group(request->shard, work->body.group_id, &error);
+    uint64_t group =
+        is_allowed ? offsets_topic_group(request->shard, work->body.group_id, &error) : 0;
     if (group == 0 || !offsets_topic_knows_ids(request, &error)) {
         refuse_all(&work->commit, error);
         offset_commit_respond(work);

@@ -87,10 +87,12 @@ static bool offset_delete_fill(struct offset_delete_work *work)
     deletion->offsets =
         arena_allocate_array(&work->request->arena, count, sizeof(deletion->offsets[0]));
     for (int32_t i = 0; deletion->offsets != NULL && i < body->topics_count; i++) {
+        bool is_denied = offsets_topic_denies(work->request, body->topics[i].name);
         for (int32_t k = 0; k < body->topics[i].partitions_count; k++) {
-            deletion->offsets[deletion->offset_count++] = (struct consumer_offset){
-                .topic = body->topics[i].name,
-                .partition = body->topics[i].partitions[k].partition_index};
+            deletion->offsets[deletion->offset_count++] =
+                (struct consumer_offset){.topic = body->topics[i].name,
+                                         .partition = body->topics[i].partitions[k].partition_index,
+                                         .is_denied = is_denied};
         }
     }
     return deletion->offsets != NULL;
@@ -110,17 +112,17 @@ void api_offset_delete(struct request *request)
         return;
     }
     work->request = request;
+    uint64_t group =
+        offsets_topic_member_group(request, work->body.group_id, &work->deletion.error);
+    if (group == 0) {
+        offset_delete_respond(work);
+        return;
+    }
     if (!offset_delete_fill(work)) {
         request_drop(request, "more offsets than a request may name");
         return;
     }
     coordinator_ask_init(&work->ask, request->shard, NULL, offset_delete_perform,
                          offset_delete_answered);
-    uint64_t group =
-        offsets_topic_member_group(request->shard, work->body.group_id, &work->deletion.error);
-    if (group == 0) {
-        offset_delete_respond(work);
-        return;
-    }
     coordinator_ask_send(&work->ask, group);
 }

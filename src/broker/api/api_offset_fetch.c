@@ -8,6 +8,7 @@
  *
  * Locality: the shard of the request; offset_fetch_perform on the coordinator's.
  */
+#include "broker/access/access.h"
 #include "broker/api/api.h"
 #include "broker/api/coordinator_fan.h"
 #include "broker/partition/offsets_topic.h"
@@ -44,6 +45,32 @@ static bool same_topic(const struct consumer_offset *left, const struct consumer
            uuid_equal(&left->topic_id, &right->topic_id) &&
            (left->topic.length <= 0 ||
             memcmp(left->topic.data, right->topic.data, (size_t)left->topic.length) == 0);
+}
+
+/* Refuses the offsets of topics that the client may not see.  A request for all offsets learns
+ * nothing of these topics. */
+static void hide_denied(const struct request *request, struct fetch_share *share)
+{
+    struct consumer_offset previous = {0};
+    int32_t kept = 0;
+    for (int32_t i = 0; i < share->offset_count; i++) {
+        struct consumer_offset offset = share->offsets[i];
+        if (i > 0 && same_topic(&offset, &previous)) {
+            offset.is_denied = previous.is_denied;
+        } else {
+            offset.is_denied = share->wants_all
+                                   ? !access_allows(request, ACCESS_TOPIC, offset.topic)
+                                   : offsets_topic_denies(request, offset.topic);
+        }
+        if (offset.is_denied) {
+            offset.error = WIRE_ERROR_TOPIC_AUTHORIZATION_FAILED;
+        }
+        if (!offset.is_denied || !share->wants_all) {
+            share->offsets[kept++] = offset;
+        }
+        previous = offset;
+    }
+    share->offset_count = kept;
 }
 
 static void answer_offset(const struct consumer_offset *offset, enum wire_error error,
@@ -137,7 +164,9 @@ static bool offset_fetch_encode(struct coordinator_fan *fan, struct wire_writer 
     }
     for (uint32_t i = 0; i < fan->count; i++) {
         offset_fetch_response_offset_fetch_response_group_init(&groups[i]);
-        if (shares[i].head.error != WIRE_ERROR_NONE && version >= TOP_ERROR_MIN_VERSION) {
+        if (shares[i].head.error == WIRE_ERROR_NONE) {
+            hide_denied(fan->request, &shares[i]);
+        } else if (version >= TOP_ERROR_MIN_VERSION || shares[i].wants_all) {
             shares[i].offset_count = 0; /* the error of the group stands for all its partitions */
         }
         if (!answer_share(arena, &shares[i], &groups[i])) {

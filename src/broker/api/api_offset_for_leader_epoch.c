@@ -51,7 +51,7 @@ static void leader_epoch_fill_items(struct epochs_work *work)
             &work->body.topics[i];
         enum wire_error error = WIRE_ERROR_NONE;
         const struct cluster_topic *topic =
-            topic_place_by_name(work->fan.request->shard, asked->topic, &error);
+            topic_place_allowed(work->fan.request, asked->topic, &error);
         for (int32_t j = 0; j < asked->partitions_count; j++, item++) {
             item->timestamp_ms = OFFSET_OF_EPOCH_END;
             item->epoch = asked->partitions[j].leader_epoch;

@@ -9,6 +9,7 @@
  * Locality: the shard of the request.
  */
 #include "base/assert.h"
+#include "broker/access/access.h"
 #include "broker/api/api.h"
 #include "broker/api/leader_endpoints.h"
 #include "broker/partition/offsets_topic.h"
@@ -243,22 +244,53 @@ static enum wire_error check_request(const struct produce_request *body, const c
     return WIRE_ERROR_NONE;
 }
 
+static bool is_transactional(const struct wire_records *records)
+{
+    struct wire_batch batch;
+    return records->length > 0 && wire_batch_read(&batch, records->data, (size_t)records->length) &&
+           wire_batch_is_transactional(&batch);
+}
+
+/* Checks the right on the transactional id.  The flags of the batches decide whether the request
+ * needs this right, because a client could leave the id out. */
+static enum wire_error check_transactional_id(const struct produce_work *work)
+{
+    const struct produce_request *body = &work->body;
+    if (access_is_unrestricted(work->request)) {
+        return WIRE_ERROR_NONE;
+    }
+    for (int32_t i = 0; i < body->topic_data_count; i++) {
+        for (int32_t j = 0; j < body->topic_data[i].partition_data_count; j++) {
+            if (is_transactional(&body->topic_data[i].partition_data[j].records)) {
+                return access_check(work->request, ACCESS_TRANSACTIONAL_ID, body->transactional_id);
+            }
+        }
+    }
+    return WIRE_ERROR_NONE;
+}
+
 static void check_items(struct produce_work *work)
 {
     const struct produce_request *body = &work->body;
     struct produce_item *item = work->items;
     const char *message = NULL;
     enum wire_error request_error = check_request(body, &message);
+    enum wire_error denial = check_transactional_id(work);
     for (int32_t i = 0; i < body->topic_data_count; i++) {
-        enum wire_error topic_error = WIRE_ERROR_NONE;
+        enum wire_error error = denial;
         const struct cluster_topic *topic =
-            topic_place_by_name(work->request->shard, body->topic_data[i].name, &topic_error);
+            denial == WIRE_ERROR_NONE
+                ? topic_place_allowed(work->request, body->topic_data[i].name, &error)
+                : NULL;
+        bool is_denied =
+            denial != WIRE_ERROR_NONE || error == WIRE_ERROR_TOPIC_AUTHORIZATION_FAILED;
         for (int32_t j = 0; j < body->topic_data[i].partition_data_count; j++, item++) {
             item->base_offset = -1;
             item->append_time_ms = -1;
             item->log_start_offset = -1;
-            item->message = message;
-            item->head.error = request_error != WIRE_ERROR_NONE ? request_error : topic_error;
+            item->message = is_denied ? NULL : message;
+            item->head.error =
+                is_denied || request_error == WIRE_ERROR_NONE ? error : request_error;
             if (item->head.error == WIRE_ERROR_NONE) {
                 check_partition(work, topic, &body->topic_data[i].partition_data[j], item);
             }

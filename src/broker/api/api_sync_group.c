@@ -119,7 +119,7 @@ void api_sync_group(struct request *request)
         return;
     }
     coordinator_ask_init(&work->ask, request->shard, NULL, sync_group_perform, sync_group_answered);
-    uint64_t group = offsets_topic_member_group(request->shard, body.group_id, &work->sync.error);
+    uint64_t group = offsets_topic_member_group(request, body.group_id, &work->sync.error);
     if (group == 0) {
         sync_group_respond(request, &work->sync);
         return;

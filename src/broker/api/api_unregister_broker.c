@@ -8,6 +8,7 @@
  *
  * Locality: shard 0 of the controller leader; other brokers respond with NOT_CONTROLLER.
  */
+#include "broker/access/access.h"
 #include "broker/api/api.h"
 #include "broker/controller/controller.h"
 #include "broker/state/broker_process.h"
@@ -56,6 +57,11 @@ static void record(struct request *request, int32_t broker_id,
 {
     struct wire_writer writer;
     struct cluster_problem problem;
+    enum wire_error denial = access_check_cluster(request);
+    if (denial != WIRE_ERROR_NONE) {
+        unregister_broker_answer(request, denial, ACCESS_DENIAL_MESSAGE);
+        return;
+    }
     if (!controller_is_leader(request->shard)) {
         unregister_broker_answer(request, WIRE_ERROR_NOT_CONTROLLER,
                                  "no controller leader could be reached");

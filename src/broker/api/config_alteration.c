@@ -11,6 +11,7 @@
 
 #include "base/assert.h"
 #include "base/map.h"
+#include "broker/access/access.h"
 #include "broker/config/config_table.h"
 #include "broker/config/kafka_config_table.h"
 #include "broker/connection/request.h"
@@ -28,6 +29,23 @@ static void config_alteration_refuse(struct config_alteration_item *item, enum w
 {
     item->problem.error = error;
     snprintf(item->problem.message, sizeof(item->problem.message), "%s", message);
+}
+
+enum wire_error config_resource_check_right(const struct request *request, int8_t type,
+                                            struct wire_string name)
+{
+    switch (type) {
+    case CONFIG_RESOURCE_TOPIC:
+        return access_check(request, ACCESS_TOPIC, name);
+    case CONFIG_RESOURCE_GROUP:
+        return access_check(request, ACCESS_GROUP, name);
+    case CONFIG_RESOURCE_BROKER:
+    case CONFIG_RESOURCE_BROKER_LOGGER:
+    case CONFIG_RESOURCE_CLIENT_METRICS:
+        return access_check_cluster(request);
+    default:
+        return WIRE_ERROR_NONE;
+    }
 }
 
 /* ---- The line ---- */
@@ -121,7 +139,11 @@ static bool config_alteration_plan(struct proposal_line *line, uint32_t position
     if (item->problem.error != WIRE_ERROR_NONE) {
         return false;
     }
-    if (item->resource_type == CONFIG_RESOURCE_TOPIC) {
+    enum wire_error denial =
+        config_resource_check_right(alteration->request, item->resource_type, item->resource_name);
+    if (denial != WIRE_ERROR_NONE) {
+        config_alteration_refuse(item, denial, ACCESS_DENIAL_MESSAGE);
+    } else if (item->resource_type == CONFIG_RESOURCE_TOPIC) {
         plan_topic(alteration, item, record);
     } else if (item->resource_type == CONFIG_RESOURCE_BROKER) {
         plan_broker(alteration, item, record);

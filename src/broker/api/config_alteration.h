@@ -29,6 +29,11 @@ enum config_resource_type {
     CONFIG_RESOURCE_GROUP = 32,
 };
 
+/* Checks the request's right on the configs of a resource.  Returns NONE for an unknown type, which
+ * the caller refuses anyway. */
+enum wire_error config_resource_check_right(const struct request *request, int8_t type,
+                                            struct wire_string name);
+
 /* One resource.  The caller fills in the fields before problem. */
 struct config_alteration_item {
     int8_t resource_type;

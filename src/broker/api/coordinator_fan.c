@@ -5,6 +5,7 @@
 #include "broker/api/coordinator_fan.h"
 
 #include "base/assert.h"
+#include "broker/access/access.h"
 #include "broker/connection/request.h"
 #include "broker/partition/offsets_topic.h"
 #include "broker/state/broker_shard.h"
@@ -88,6 +89,9 @@ void coordinator_fan_send(struct coordinator_fan *fan)
     for (uint32_t i = 0; i < fan->count; i++) {
         struct coordinator_share *share = coordinator_fan_share(fan, i);
         uint64_t raft_group_id = 0;
+        if (share->error == WIRE_ERROR_NONE) {
+            share->error = access_check(fan->request, ACCESS_GROUP, share->group_id);
+        }
         if (share->error == WIRE_ERROR_NONE) {
             raft_group_id =
                 offsets_topic_group(fan->request->shard, share->group_id, &share->error);

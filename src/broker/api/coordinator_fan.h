@@ -50,7 +50,7 @@ bool coordinator_fan_make(struct coordinator_fan *fan, struct request *request, 
 struct coordinator_share *coordinator_fan_share(const struct coordinator_fan *fan,
                                                 uint32_t position);
 
-/* Sends each share to the coordinator of its group. */
+/* Sends each share to the coordinator of its group, if the client has the right on the group. */
 void coordinator_fan_send(struct coordinator_fan *fan);
 /* Sends share i to shard i, which looks at all of its coordinators. */
 void coordinator_fan_send_to_shards(struct coordinator_fan *fan);

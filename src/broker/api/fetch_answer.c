@@ -5,6 +5,7 @@
 #include "broker/api/fetch_answer.h"
 
 #include "broker/api/leader_endpoints.h"
+#include "broker/connection/client.h"
 #include "broker/state/broker_shard.h"
 #include "wire/fetch.h"
 
@@ -29,6 +30,19 @@ static void trim(struct fetch_answer *answer)
         }
         bytes += item->fetched->length_bytes;
     }
+}
+
+void fetch_answer_withhold(struct fetch_item *item, enum wire_error error)
+{
+    if (item->fetched != NULL) {
+        log_fetched_release(item->fetched);
+        item->fetched = NULL;
+    }
+    item->head.error = error;
+    item->high_watermark = -1;
+    item->log_start_offset = -1;
+    item->diverges = false;
+    item->preferred_replica = 0;
 }
 
 static bool note(struct fetch_session *session, struct fetch_session_partition *partition,
@@ -62,7 +76,8 @@ static int32_t begin_session(const struct fetch_answer *answer)
     if (answer->row_count == 0) {
         return 0;
     }
-    struct fetch_session *session = fetch_session_create(table, answer->request->version >= 13,
+    struct fetch_session *session = fetch_session_create(table, answer->request->client->principal,
+                                                         answer->request->version >= 13,
                                                          answer->row_count, io_now_ns(shard->loop));
     for (uint32_t i = 0; session != NULL && i < answer->row_count; i++) {
         const struct fetch_row *row = &answer->rows[i];

@@ -48,6 +48,8 @@ struct fetch_answer {
     bool is_read_committed;
 };
 
+/* Replaces all that was read of a partition by an error. */
+void fetch_answer_withhold(struct fetch_item *item, enum wire_error error);
 /* Sends the response.  Passes on or releases the log references of the rows. */
 void fetch_answer(struct fetch_answer *answer);
 /* Refuses the whole request. */

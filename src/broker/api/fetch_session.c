@@ -162,16 +162,20 @@ static int32_t new_id(struct fetch_session_table *table)
     return (int32_t)id;
 }
 
-struct fetch_session *fetch_session_create(struct fetch_session_table *table, bool has_topic_ids,
-                                           uint32_t partition_count, uint64_t now_ns)
+struct fetch_session *fetch_session_create(struct fetch_session_table *table, const char *principal,
+                                           bool has_topic_ids, uint32_t partition_count,
+                                           uint64_t now_ns)
 {
-    size_t bytes = sizeof(struct fetch_session) + partition_count * partition_bytes;
+    size_t principal_bytes = strlen(principal) + 1;
+    size_t bytes =
+        sizeof(struct fetch_session) + principal_bytes + partition_count * partition_bytes;
     bool fits = partition_count <= FETCH_SESSION_PARTITIONS_MAX;
     if (!fits || !make_room(table, bytes, now_ns)) {
         table->refused++;
         return NULL;
     }
-    struct fetch_session *session = memory_allocate_zeroed(sizeof *session);
+    struct fetch_session *session = memory_allocate_zeroed(sizeof *session + principal_bytes);
+    memcpy(session->principal, principal, principal_bytes);
     session->id = new_id(table);
     session->epoch = 1;
     session->has_topic_ids = has_topic_ids;
@@ -182,8 +186,15 @@ struct fetch_session *fetch_session_create(struct fetch_session_table *table, bo
     list_node_init(&session->node);
     list_append(&table->used, &session->node);
     map_put(&table->sessions, (uint64_t)session->id, session);
-    grow(table, session, sizeof *session);
+    grow(table, session, sizeof *session + principal_bytes);
     return session;
+}
+
+bool fetch_session_is_foreign(const struct fetch_session_table *table, int32_t id,
+                              const char *principal)
+{
+    const struct fetch_session *session = id > 0 ? map_get(&table->sessions, (uint64_t)id) : NULL;
+    return session != NULL && strcmp(session->principal, principal) != 0;
 }
 
 void fetch_session_close(struct fetch_session_table *table, int32_t id)

@@ -79,6 +79,7 @@ struct fetch_session {
     struct map topics; /* id or name -> struct fetch_session_topic */
     struct map places; /* topic's number and partition -> struct fetch_session_partition */
     uint32_t topic_numbers;
+    char principal[]; /* of the client that began the session */
 };
 
 /* One partition of a response. */
@@ -111,8 +112,13 @@ struct fetch_session_stats fetch_session_table_stats(const struct fetch_session_
 
 /* Makes a session without partitions at epoch 1, with space for this many.  Returns NULL when the
  * table is full. */
-struct fetch_session *fetch_session_create(struct fetch_session_table *table, bool has_topic_ids,
-                                           uint32_t partition_count, uint64_t now_ns);
+struct fetch_session *fetch_session_create(struct fetch_session_table *table, const char *principal,
+                                           bool has_topic_ids, uint32_t partition_count,
+                                           uint64_t now_ns);
+/* Returns true when another principal began the session.  A client that guesses an id must neither
+ * learn the session's topics nor end it. */
+bool fetch_session_is_foreign(const struct fetch_session_table *table, int32_t id,
+                              const char *principal);
 /* Finds the session for a fetch at this epoch and advances it.  Returns NONE,
  * FETCH_SESSION_ID_NOT_FOUND, INVALID_FETCH_SESSION_EPOCH or FETCH_SESSION_TOPIC_ID_ERROR. */
 enum wire_error fetch_session_advance(struct fetch_session_table *table, int32_t id, int32_t epoch,

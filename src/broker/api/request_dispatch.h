@@ -10,7 +10,8 @@
 struct request;
 
 /* Runs the handler of the request.  Forwards a metadata write to the controller leader, unless this
- * broker is it, and returns the leader's response to the client. */
+ * broker is it, and returns the leader's response to the client.  After a start, a request
+ * that depends on ACLs first waits for them; after ten seconds its connection is closed. */
 void request_dispatch(struct request *request);
 
 #endif

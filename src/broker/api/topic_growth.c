@@ -10,6 +10,7 @@
 
 #include "base/assert.h"
 #include "base/map.h"
+#include "broker/access/access.h"
 #include "broker/connection/request.h"
 #include "broker/controller/controller.h"
 #include "broker/state/broker_shard.h"
@@ -82,6 +83,11 @@ static bool topic_growth_plan(struct proposal_line *line, uint32_t position,
     struct topic_growth *growth = container_of(line, struct topic_growth, line);
     struct topic_growth_item *item = &growth->items[position];
     if (item->problem.error != WIRE_ERROR_NONE) {
+        return false;
+    }
+    enum wire_error denial = access_check(growth->request, ACCESS_TOPIC, item->name);
+    if (denial != WIRE_ERROR_NONE) {
+        topic_growth_refuse(item, denial, ACCESS_DENIAL_MESSAGE);
         return false;
     }
     struct arena arena;

@@ -7,7 +7,8 @@
  *  1. request_dispatch() forwards the request to the controller leader, unless this broker is it.
  *  2. api_create_topics() decodes the request and makes an item for each topic.
  *  3. topic_growth_run() refuses topics that the request names twice.
- *  4. proposal_line_run() takes the topics one after another, and for each of them:
+ *  4. proposal_line_run() takes the topics one after another, and for each that the client has the
+ *     right for:
  *     a. create_topics_plan() chooses brokers and Raft group ids (cluster_plan_create_topic()) and
  *        writes the controller record,
  *     b. controller_propose() appends the record to the controller log,

@@ -6,6 +6,7 @@
  */
 #include "broker/partition/offsets_topic.h"
 
+#include "broker/access/access.h"
 #include "broker/connection/request.h"
 #include "broker/partition/topic_place.h"
 #include "broker/state/broker_shard.h"
@@ -64,6 +65,12 @@ struct wire_string offsets_topic_name_of(struct request *request, const struct u
     return (struct wire_string){name, (int32_t)topic->name_length};
 }
 
+bool offsets_topic_denies(const struct request *request, struct wire_string topic)
+{
+    bool is_unknown_id = request->version >= OFFSETS_BY_TOPIC_ID_MIN_VERSION && topic.length <= 0;
+    return !is_unknown_id && access_check(request, ACCESS_TOPIC, topic) != WIRE_ERROR_NONE;
+}
+
 uint64_t offsets_topic_group(const struct broker_shard *shard, struct wire_string group_id,
                              enum wire_error *error)
 {
@@ -78,12 +85,16 @@ uint64_t offsets_topic_group(const struct broker_shard *shard, struct wire_strin
         topic, consumer_group_partition_of(group_id, (int32_t)topic->partition_count));
 }
 
-uint64_t offsets_topic_member_group(const struct broker_shard *shard, struct wire_string group_id,
+uint64_t offsets_topic_member_group(const struct request *request, struct wire_string group_id,
                                     enum wire_error *error)
 {
+    *error = access_check(request, ACCESS_GROUP, group_id);
+    if (*error != WIRE_ERROR_NONE) {
+        return 0;
+    }
     if (group_id.length <= 0) {
         *error = WIRE_ERROR_INVALID_GROUP_ID;
         return 0;
     }
-    return offsets_topic_group(shard, group_id, error);
+    return offsets_topic_group(request->shard, group_id, error);
 }

@@ -37,14 +37,18 @@ bool offsets_topic_knows_ids(const struct request *request, enum wire_error *err
 /* Returns the name of the topic with this id, in the request's arena.  The name is empty when no
  * topic has the id, or the arena is exhausted. */
 struct wire_string offsets_topic_name_of(struct request *request, const struct uuid *topic_id);
+/* Returns true when the client lacks the right on the topic of an offset.  An id that no topic has
+ * is unknown rather than denied. */
+bool offsets_topic_denies(const struct request *request, struct wire_string topic);
 /* Returns the Raft group whose leader coordinates a consumer group.  Returns 0 with
  * COORDINATOR_NOT_AVAILABLE when the topic does not exist, and with COORDINATOR_LOAD_IN_PROGRESS
  * while the metadata is unknown. */
 uint64_t offsets_topic_group(const struct broker_shard *shard, struct wire_string group_id,
                              enum wire_error *error);
-/* Does the same for requests that need a group with members.  The empty id is valid for commits
+/* Does the same for requests that need a group with members.  Returns 0 with
+ * GROUP_AUTHORIZATION_FAILED when the client lacks the right.  The empty id is valid for commits
  * only, and gets 0 with INVALID_GROUP_ID on every broker. */
-uint64_t offsets_topic_member_group(const struct broker_shard *shard, struct wire_string group_id,
+uint64_t offsets_topic_member_group(const struct request *request, struct wire_string group_id,
                                     enum wire_error *error);
 
 #endif

@@ -7,6 +7,8 @@
 #include "broker/partition/topic_place.h"
 
 #include "base/assert.h"
+#include "broker/access/access.h"
+#include "broker/connection/request.h"
 #include "broker/partition/leader_table.h"
 #include "broker/peer/live_brokers.h"
 #include "broker/state/broker_shard.h"
@@ -38,6 +40,28 @@ const struct cluster_topic *topic_place_by_id(const struct broker_shard *shard,
                                            : WIRE_ERROR_LEADER_NOT_AVAILABLE;
     }
     return topic;
+}
+
+const struct cluster_topic *topic_place_allowed(const struct request *request,
+                                                struct wire_string name, enum wire_error *error)
+{
+    *error = access_check(request, ACCESS_TOPIC, name);
+    return *error == WIRE_ERROR_NONE ? topic_place_by_name(request->shard, name, error) : NULL;
+}
+
+const struct cluster_topic *topic_place_allowed_by_id(const struct request *request,
+                                                      const struct uuid *id, enum wire_error *error)
+{
+    const struct cluster_topic *topic = topic_place_by_id(request->shard, id, error);
+    if (topic != NULL) {
+        *error = access_check(request, ACCESS_TOPIC, topic_place_name(topic));
+    }
+    return *error == WIRE_ERROR_NONE ? topic : NULL;
+}
+
+struct wire_string topic_place_name(const struct cluster_topic *topic)
+{
+    return (struct wire_string){topic->name, (int32_t)topic->name_length};
 }
 
 uint64_t topic_place_group(const struct cluster_topic *topic, int32_t partition)

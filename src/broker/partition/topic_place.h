@@ -16,6 +16,7 @@
 #include <stdint.h>
 
 struct broker_shard;
+struct request;
 
 /* Returns NULL with an error when the topic is unknown.  Until the metadata is loaded, the error
  * asks the client to try again. */
@@ -23,6 +24,15 @@ const struct cluster_topic *topic_place_by_name(const struct broker_shard *shard
                                                 struct wire_string name, enum wire_error *error);
 const struct cluster_topic *topic_place_by_id(const struct broker_shard *shard,
                                               const struct uuid *id, enum wire_error *error);
+/* Do the same for a request that needs a right on its topics.  Without the right the error is
+ * TOPIC_AUTHORIZATION_FAILED, whether or not a topic has the name. */
+const struct cluster_topic *topic_place_allowed(const struct request *request,
+                                                struct wire_string name, enum wire_error *error);
+const struct cluster_topic *topic_place_allowed_by_id(const struct request *request,
+                                                      const struct uuid *id,
+                                                      enum wire_error *error);
+/* Returns the topic's name, which the metadata holds. */
+struct wire_string topic_place_name(const struct cluster_topic *topic);
 /* Returns the Raft group of a partition; 0: there is no such partition. */
 uint64_t topic_place_group(const struct cluster_topic *topic, int32_t partition);
 

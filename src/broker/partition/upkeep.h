@@ -41,6 +41,7 @@ struct upkeep {
     struct map waiting_fetches; /* number -> struct fetch_ask, those that wait on this shard */
     uint64_t fetches_sent;      /* fetch asks that requests of this shard have sent */
     struct list conditions;     /* see struct upkeep_condition */
+    uint32_t acl_waits;         /* conditions among them that wait for ACLs (request_dispatch.c) */
     bool is_closing;
     struct io_timer retention;
     size_t retention_position;

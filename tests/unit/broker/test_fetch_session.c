@@ -50,7 +50,7 @@ static void each_fetch_is_one_epoch_further(void **state)
 {
     (void)state;
     struct fetch_session_table *table = make_table(10, 1 << 20);
-    struct fetch_session *session = fetch_session_create(table, false, 1, 0);
+    struct fetch_session *session = fetch_session_create(table, "User:a", false, 1, 0);
     int32_t id = session->id;
     put(table, session, "t", 0, 0);
     assert_true(id > 0);
@@ -82,7 +82,7 @@ static void names_and_ids_do_not_mix(void **state)
 {
     (void)state;
     struct fetch_session_table *table = make_table(10, 1 << 20);
-    struct fetch_session *session = fetch_session_create(table, true, 2, 0);
+    struct fetch_session *session = fetch_session_create(table, "User:a", true, 2, 0);
     struct fetch_session *found = NULL;
     const struct uuid first = {{1}};
     const struct uuid second = {{2}};
@@ -110,13 +110,13 @@ static void unused_sessions_make_room_and_used_ones_do_not(void **state)
 {
     (void)state;
     struct fetch_session_table *table = make_table(2, 1 << 20);
-    int32_t first = fetch_session_create(table, false, 1, 0)->id;
-    int32_t second = fetch_session_create(table, false, 1, 0)->id;
+    int32_t first = fetch_session_create(table, "User:a", false, 1, 0)->id;
+    int32_t second = fetch_session_create(table, "User:a", false, 1, 0)->id;
     struct fetch_session *found = NULL;
     assert_int_not_equal(first, second);
-    assert_null(fetch_session_create(table, false, 1, 119 * SECOND_NS));
+    assert_null(fetch_session_create(table, "User:a", false, 1, 119 * SECOND_NS));
     fetch_session_advance(table, first, 1, false, 119 * SECOND_NS, &found);
-    struct fetch_session *third = fetch_session_create(table, false, 1, 120 * SECOND_NS);
+    struct fetch_session *third = fetch_session_create(table, "User:a", false, 1, 120 * SECOND_NS);
     assert_non_null(third);
     assert_int_equal(advance(table, second, 1), WIRE_ERROR_FETCH_SESSION_ID_NOT_FOUND);
     assert_int_equal(advance(table, first, 2), WIRE_ERROR_NONE);
@@ -127,7 +127,7 @@ static void unused_sessions_make_room_and_used_ones_do_not(void **state)
     fetch_session_table_free(table);
 
     table = make_table(0, 1 << 20);
-    assert_null(fetch_session_create(table, false, 1, 0));
+    assert_null(fetch_session_create(table, "User:a", false, 1, 0));
     fetch_session_table_free(table);
 }
 
@@ -135,7 +135,7 @@ static void memory_is_bounded(void **state)
 {
     (void)state;
     struct fetch_session_table *table = make_table(100, 20000);
-    struct fetch_session *session = fetch_session_create(table, false, 100, 0);
+    struct fetch_session *session = fetch_session_create(table, "User:a", false, 100, 0);
     int32_t put_count = 0;
     while (put(table, session, put_count % 2 == 0 ? "even" : "odd", put_count, 0) != NULL) {
         put_count++;
@@ -143,13 +143,13 @@ static void memory_is_bounded(void **state)
     assert_in_range(put_count, 50, 200);
     assert_in_range(fetch_session_table_stats(table).bytes, 19000, 20000 + 200);
     assert_int_equal(fetch_session_table_stats(table).partitions, put_count);
-    assert_null(fetch_session_create(table, false, 10, 0));
+    assert_null(fetch_session_create(table, "User:a", false, 10, 0));
     assert_non_null(put(table, session, "odd", 1, 77)); /* it is there */
     fetch_session_close(table, session->id);
     assert_int_equal(fetch_session_table_stats(table).bytes, 0);
     assert_int_equal(fetch_session_table_stats(table).partitions, 0);
-    assert_non_null(fetch_session_create(table, false, 10, 0));
-    assert_null(fetch_session_create(table, false, FETCH_SESSION_PARTITIONS_MAX + 1, 0));
+    assert_non_null(fetch_session_create(table, "User:a", false, 10, 0));
+    assert_null(fetch_session_create(table, "User:a", false, FETCH_SESSION_PARTITIONS_MAX + 1, 0));
     fetch_session_table_free(table);
 }
 
@@ -157,7 +157,7 @@ static void a_session_is_bounded(void **state)
 {
     (void)state;
     struct fetch_session_table *table = make_table(1, FETCH_SESSION_TABLE_BYTES_MAX);
-    struct fetch_session *session = fetch_session_create(table, false, 1, 0);
+    struct fetch_session *session = fetch_session_create(table, "User:a", false, 1, 0);
     for (int32_t i = 0; i < FETCH_SESSION_PARTITIONS_MAX; i++) {
         assert_non_null(put(table, session, "t", i, i));
     }
@@ -176,7 +176,7 @@ static void a_partition_is_told_when_something_differs(void **state)
 {
     (void)state;
     struct fetch_session_table *table = make_table(1, 1 << 20);
-    struct fetch_session *session = fetch_session_create(table, false, 2, 0);
+    struct fetch_session *session = fetch_session_create(table, "User:a", false, 2, 0);
     struct fetch_session_partition *first = put(table, session, "t", 0, 0);
     struct fetch_session_partition *second = put(table, session, "t", 1, 0);
     struct fetch_session_news news = {.high_watermark = 0, .log_start_offset = 0};
@@ -306,7 +306,7 @@ static void fetch_all(struct world *world)
 {
     fetch_session_close(world->table, world->session_id);
     struct fetch_session *session =
-        fetch_session_create(world->table, false, TOPICS * PARTITIONS, 0);
+        fetch_session_create(world->table, "User:a", false, TOPICS * PARTITIONS, 0);
     for (int t = 0; t < TOPICS; t++) {
         for (int32_t p = 0; p < PARTITIONS; p++) {
             struct belief *belief = &world->beliefs[t][p];
