@@ -23,6 +23,7 @@
 #include "broker/connection/client.h"
 #include "broker/partition/partition_ask.h"
 #include "broker/partition/topic_place.h"
+#include "broker/quota/quota.h"
 #include "broker/state/broker_shard.h"
 #include "cluster/acl.h"
 #include "wire/fetch.h"
@@ -431,7 +432,8 @@ void api_fetch(struct request *request)
         work->body.max_bytes = BYTES_MAX;
     }
     work->answer.request = request;
-    work->answer.bytes_max = work->body.max_bytes > 0 ? (uint64_t)work->body.max_bytes : 0;
+    work->answer.bytes_max = quota_fetch_bytes_max(
+        &request->quota, work->body.max_bytes > 0 ? (uint64_t)work->body.max_bytes : 0);
     work->answer.is_read_committed = work->body.isolation_level == READ_COMMITTED;
     struct fetch_session *session = NULL;
     enum wire_error error = find_kind(work, &session);

@@ -131,7 +131,9 @@ void api_init_producer_id(struct request *request)
         return;
     }
     if (body.transactional_id.length >= 0) {
-        init_producer_id_respond(request, WIRE_ERROR_NOT_COORDINATOR, -1);
+        bool is_empty = body.transactional_id.length == 0;
+        init_producer_id_respond(
+            request, is_empty ? WIRE_ERROR_INVALID_REQUEST : WIRE_ERROR_NOT_COORDINATOR, -1);
         return;
     }
     struct upkeep_producer_ids *ids = &request->shard->upkeep->producer_ids;

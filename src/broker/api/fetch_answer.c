@@ -6,6 +6,7 @@
 
 #include "broker/api/leader_endpoints.h"
 #include "broker/connection/client.h"
+#include "broker/quota/quota.h"
 #include "broker/state/broker_shard.h"
 #include "wire/fetch.h"
 
@@ -252,6 +253,8 @@ void fetch_answer(struct fetch_answer *answer)
     fetch_response_init(&response);
     leader_endpoints_init(&endpoints, &request->arena);
     trim(answer);
+    /* A throttled response names no partition, and a session keeps its news for the next one. */
+    bool is_throttled = quota_withholds_fetch(request->shard, &request->quota);
     if (answer->kind == FETCH_WITHIN_SESSION) {
         enum wire_error error = WIRE_ERROR_NONE;
         struct fetch_session *session = fetch_session_find(
@@ -261,9 +264,11 @@ void fetch_answer(struct fetch_answer *answer)
             fetch_answer_error(request, error);
             return;
         }
-        choose_news(answer, session);
+        if (!is_throttled) {
+            choose_news(answer, session);
+        }
         response.session_id = session->id;
-    } else {
+    } else if (!is_throttled) {
         tell_all(answer);
         response.session_id = answer->kind == FETCH_BEGINS_SESSION ? begin_session(answer) : 0;
     }

@@ -7,6 +7,7 @@
 #include "broker/partition/ask.h"
 
 #include "base/assert.h"
+#include "broker/quota/quota.h"
 #include "broker/state/broker_shard.h"
 #include "replica/replica.h"
 
@@ -70,7 +71,9 @@ uint32_t ask_split(struct arena *arena, struct ask_item *const *items, uint32_t 
 static void deliver_out(struct shard *shard, struct shard_message *message)
 {
     struct ask *ask = container_of(message, struct ask, message);
+    quota_work_begin(shard_owner(shard), ask->time);
     ask->perform(shard_owner(shard), ask);
+    quota_work_end(shard_owner(shard));
 }
 
 static void deliver_home(struct shard *shard, struct shard_message *message)
@@ -101,6 +104,7 @@ void ask_send(struct ask *ask, uint32_t to)
     }
     list_node_init(&ask->message.node);
     ask->message.deliver = deliver_out;
+    ask->time = ask->home->quota_stopwatch.meter;
     shard_post(ask->home->shard, to, &ask->message);
 }
 

@@ -14,6 +14,7 @@
 #define BROKER_PARTITION_ASK_H
 
 #include "base/arena.h"
+#include "broker/state/quota_state.h"
 #include "io/shard.h"
 #include "wire/error.h"
 
@@ -42,6 +43,7 @@ struct ask {
     /* Performs the items, at once or in later turns, and ends with ask_return(). */
     void (*perform)(struct broker_shard *shard, struct ask *ask);
     void (*answered)(struct ask *ask);
+    struct quota_meter time; /* the quota that pays for the work on another shard */
     struct ask_item **items;
     uint32_t count;
     uint32_t unanswered; /* items the performing shard still works on */
