@@ -7,6 +7,7 @@
  */
 #include "broker/broker.h"
 
+#include "auth/principal_rules.h"
 #include "base/assert.h"
 #include "base/memory.h"
 #include "base/trace.h"
@@ -14,6 +15,7 @@
 #include "broker/api/request_table.h"
 #include "broker/config/config_table.h"
 #include "broker/connection/admission.h"
+#include "broker/connection/listener_address.h"
 #include "broker/peer/certificate_watch.h"
 #include "broker/peer/given_up_directories.h"
 #include "broker/peer/peer_guard.h"
@@ -26,19 +28,33 @@
 #include <stdio.h>
 #include <string.h>
 
-static bool load_tls(struct broker *broker, char *error, size_t error_size)
+static bool prepare_listeners(struct broker *broker, char *error, size_t error_size)
 {
-    const struct broker_config *config = broker->config;
-    if (config->peer_tls_ca[0] == '\0') {
-        return true;
+    for (size_t i = 0; i < broker->config->client_listener_count; i++) {
+        struct client_listener *listener = &broker->client_listeners[i];
+        char cause[256];
+        listener->config = &broker->config->listeners[i];
+        listener->port = listener->config->port;
+        listener->principal_rules =
+            principal_rules_parse(listener->config->principal_rules, cause, sizeof cause);
+        if (listener->principal_rules == NULL) {
+            snprintf(error, error_size, "listener %s: principal_rules: %s", listener->config->name,
+                     cause);
+            return false;
+        }
     }
-    struct io_tls_options options = certificate_files(config);
-    broker->peer_tls = io_tls_new(&options, error, error_size);
-    if (broker->peer_tls != NULL) {
-        certificate_watch_start(broker->certificates, broker,
-                                shard_loop(shards_get(broker->shards, 0)));
+    return certificate_watch_start(broker->certificates, broker, error, error_size);
+}
+
+static void log_listeners(const struct broker *broker)
+{
+    for (size_t i = 0; i < broker->config->client_listener_count; i++) {
+        const struct listener_config *config = broker->client_listeners[i].config;
+        if (!config->is_implied) {
+            trace_info("Listener %s serves clients at %s:%u by %s", config->name, config->host,
+                       broker->client_listeners[i].port, listener_protocol(config));
+        }
     }
-    return broker->peer_tls != NULL;
 }
 
 /* The calls from lower folders into higher ones. */
@@ -112,14 +128,14 @@ static bool prepare(struct broker *broker, char *error, size_t error_size)
     atomic_init(&broker->first_founded_group_id, broker->directory.first_founded_group_id);
     return peer_guard_policy_init(broker->guard, config, &broker->directory.cluster_id, loop, error,
                                   error_size) &&
-           load_tls(broker, error, error_size) && prepare_shards(broker, error, error_size);
+           prepare_listeners(broker, error, error_size) &&
+           prepare_shards(broker, error, error_size);
 }
 
 struct broker *broker_start(const struct broker_config *config, char *error, size_t error_size)
 {
     struct broker *broker = memory_allocate_zeroed(sizeof *broker);
     broker->config = config;
-    broker->kafka_port = config->kafka_port;
     broker->peer_port = config->peer_port;
     broker->stop.deliver = deliver_stop;
     broker->guard = memory_allocate_zeroed(sizeof *broker->guard);
@@ -130,13 +146,21 @@ struct broker *broker_start(const struct broker_config *config, char *error, siz
         broker_free(broker);
         return NULL;
     }
+    broker->kafka_port = broker->client_listeners[0].port;
     trace_info("Broker %" PRIu32 " of cluster %s starts: clients at %s:%u, brokers at %s:%u, "
                "%" PRIu32 " shards",
                config->broker_id, config->cluster_name, config->kafka_host, broker->kafka_port,
                config->peer_host, broker->peer_port, broker->shard_count);
+    log_listeners(broker);
+    listener_endpoints_gather(broker);
     broker_config_warn(config);
     shards_start(broker->shards, broker_shard_run);
     return broker;
+}
+
+void broker_request_reload(struct broker *broker)
+{
+    certificate_watch_hurry(broker->certificates);
 }
 
 int broker_wait(struct broker *broker)
@@ -154,8 +178,9 @@ void broker_free(struct broker *broker)
         shards_free(broker->shards);
     }
     memory_free(broker->shard_states);
-    if (broker->peer_tls != NULL) {
-        io_tls_free(broker->peer_tls);
+    certificate_watch_free(broker->certificates);
+    for (size_t i = 0; i < CLIENT_LISTENERS_MAX; i++) {
+        principal_rules_free(broker->client_listeners[i].principal_rules);
     }
     peer_guard_policy_free(broker->guard);
     given_up_directories_free(broker->given_up);

@@ -18,6 +18,8 @@ struct broker;
 /* Starts everything and returns.  Returns NULL, with the reason in error, when something refuses to
  * start. */
 struct broker *broker_start(const struct broker_config *config, char *error, size_t error_size);
+/* Makes the broker look for renewed certificate files now.  Any thread may call this. */
+void broker_request_reload(struct broker *broker);
 /* Waits until the broker has ended.  Returns 0; a broker that gave up ends the process itself. */
 int broker_wait(struct broker *broker);
 void broker_free(struct broker *broker);

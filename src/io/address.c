@@ -4,11 +4,14 @@
  *
  * Locality: any thread.
  */
+#define _DEFAULT_SOURCE
 #include "io/address.h"
 
 #include "base/assert.h"
 
 #include <arpa/inet.h>
+#include <ifaddrs.h>
+#include <net/if.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -18,6 +21,13 @@ char *io_address_format(const struct io_address *address, char *text)
     bool is_ipv6 = address->family == 6;
     inet_ntop(is_ipv6 ? AF_INET6 : AF_INET, address->bytes, literal, sizeof literal);
     snprintf(text, IO_ADDRESS_TEXT_SIZE, is_ipv6 ? "[%s]:%u" : "%s:%u", literal, address->port);
+    return text;
+}
+
+char *io_address_format_host(const struct io_address *address, char *text)
+{
+    inet_ntop(address->family == 6 ? AF_INET6 : AF_INET, address->bytes, text,
+              IO_ADDRESS_TEXT_SIZE);
     return text;
 }
 
@@ -104,4 +114,35 @@ struct io_address io_address_of_socket(int fd)
         io_address_from_kernel(&address, (const struct sockaddr *)&storage);
     }
     return address;
+}
+
+/* A link-local IPv6 address means nothing without the name of an interface of the other machine. */
+static bool address_is_reachable(const struct io_address *address)
+{
+    bool is_link_local =
+        address->family == 6 && address->bytes[0] == 0xfe && (address->bytes[1] & 0xc0) == 0x80;
+    return !is_link_local && !io_address_is_loopback(address);
+}
+
+size_t io_addresses_of_machine(struct io_address *addresses, size_t max)
+{
+    static const int families[] = {AF_INET, AF_INET6};
+    struct ifaddrs *interfaces = NULL;
+    size_t count = 0;
+    if (getifaddrs(&interfaces) != 0) {
+        return 0;
+    }
+    for (size_t i = 0; i < sizeof families / sizeof families[0]; i++) {
+        for (const struct ifaddrs *each = interfaces; each != NULL && count < max;
+             each = each->ifa_next) {
+            if (each->ifa_addr != NULL && each->ifa_addr->sa_family == families[i] &&
+                (each->ifa_flags & IFF_UP) != 0 &&
+                io_address_from_kernel(&addresses[count], each->ifa_addr) &&
+                address_is_reachable(&addresses[count])) {
+                count++;
+            }
+        }
+    }
+    freeifaddrs(interfaces);
+    return count;
 }

@@ -16,6 +16,7 @@
 #include "base/memory.h"
 #include "base/trace.h"
 #include "io/address.h"
+#include "io/handshake.h"
 #include "io/process.h"
 #include "io/stream_internal.h"
 
@@ -38,6 +39,7 @@ struct io_listener {
     struct io_address bound;
     struct io_watch watch;
     struct io_timer rest;
+    struct io_handshakes handshakes;
     int reserve_fd;
     int newest_fd;     /* of the connection that asks to be let in */
     int scarce_from;   /* the first number of the last quarter */
@@ -52,10 +54,10 @@ static void listener_rested(struct io_timer *timer)
     io_watch_change(listener->loop, &listener->watch, EPOLLIN);
 }
 
-static void listener_rest(struct io_listener *listener)
+void io_listener_rest(struct io_listener *listener, uint64_t rest_ns)
 {
     io_watch_change(listener->loop, &listener->watch, 0);
-    io_timer_start(listener->loop, &listener->rest, io_now_ns(listener->loop) + REST_NS);
+    io_timer_start(listener->loop, &listener->rest, io_now_ns(listener->loop) + rest_ns);
 }
 
 static int listener_open_reserve(void)
@@ -115,6 +117,9 @@ static void listener_take(struct io_listener *listener, int fd, const struct io_
     if (options->tls != NULL) {
         uint64_t deadline_ns = io_now_ns(listener->loop) + options->handshake_ms * NS_PER_MS;
         io_timer_start(listener->loop, &stream->deadline, deadline_ns);
+        if (options->handshakes_max > 0) {
+            io_handshake_begin(&listener->handshakes, stream);
+        }
     }
     io_stream_connected(stream, fd);
 }
@@ -143,11 +148,11 @@ static bool listener_accept_one(struct io_listener *listener)
         if (listener_turn_away(listener)) {
             return true;
         }
-        listener_rest(listener);
+        io_listener_rest(listener, REST_NS);
         return false;
     case ENOBUFS:
     case ENOMEM:
-        listener_rest(listener);
+        io_listener_rest(listener, REST_NS);
         return false;
     default:
         return true; /* the connection ended while it waited */
@@ -160,7 +165,7 @@ static void listener_ready(struct io_watch *watch, uint32_t events)
     struct io_listener *listener = container_of(watch, struct io_listener, watch);
     listener->is_accepting = true;
     for (int i = 0; i < ACCEPTS_PER_TURN && !listener->is_closed; i++) {
-        if (!listener_accept_one(listener)) {
+        if (io_timer_is_running(&listener->rest) || !listener_accept_one(listener)) {
             break;
         }
     }
@@ -239,6 +244,7 @@ struct io_listener *io_listener_open(struct io_loop *loop,
     listener->options = *options;
     listener->bound = io_address_of_socket(fd);
     listener->watch.ready = listener_ready;
+    io_handshakes_init(&listener->handshakes, loop, options->handshakes_max);
     io_timer_init(&listener->rest, listener_rested);
     int result = io_watch_add(loop, &listener->watch, fd, EPOLLIN);
     if (result != 0) {
@@ -260,6 +266,7 @@ static void listener_end_handshakes(struct io_listener *listener)
         struct io_stream *stream = container_of(node, struct io_stream, node);
         if (stream->listener == listener) {
             stream->listener = NULL;
+            io_handshake_leave(stream);
             io_stream_fail(stream, "");
         }
     }
@@ -276,6 +283,7 @@ void io_listener_close(struct io_listener *listener)
         close(listener->reserve_fd);
     }
     listener_end_handshakes(listener);
+    io_handshakes_stop(&listener->handshakes);
     listener->is_closed = true;
     if (!listener->is_accepting) {
         memory_free(listener);

@@ -69,6 +69,7 @@ static struct io_loop *loop_new(uint64_t seed, struct io_names *names)
     list_init(&loop->sources);
     list_init(&loop->streams);
     list_init(&loop->streams_due);
+    list_init(&loop->streams_to_verify);
     list_init(&loop->streams_to_send);
     loop->epoll_fd = epoll_create1(EPOLL_CLOEXEC);
     if (loop->epoll_fd < 0) {
@@ -90,6 +91,7 @@ static struct io_loop *loop_new(uint64_t seed, struct io_names *names)
     loop->worker = io_worker_new(loop, "worker");
     loop->long_worker = io_worker_new(loop, "long-worker");
     loop->compute_worker = io_compute_worker_new(loop, "compute");
+    loop->handshake_worker = io_compute_worker_new(loop, "handshakes");
     io_dials_begin(loop, names);
     loop_take_time(loop);
     return loop;
@@ -110,6 +112,7 @@ void io_loop_free(struct io_loop *loop)
     io_job_thread_free(loop->worker);
     io_job_thread_free(loop->long_worker);
     io_job_thread_free(loop->compute_worker);
+    io_job_thread_free(loop->handshake_worker);
     io_flusher_free(loop->flusher);
     io_streams_free(loop);
     io_dials_end(loop);

@@ -87,18 +87,20 @@ struct io_loop {
     struct io_job_thread *worker;
     struct io_job_thread *long_worker;
     struct io_job_thread *compute_worker;
+    struct io_job_thread *handshake_worker;
 
     struct io_names *names; /* shared by the shards */
     struct io_names_reader names_reader;
     struct io_source names_source;
     struct list dials; /* dials that wait for the address */
 
-    struct list streams;         /* all of them */
-    struct list streams_due;     /* a handler is to be called */
-    struct list streams_to_send; /* something to send or to close at the end of the turn */
-    struct buf *receive_spare;   /* one empty receive buffer, or NULL */
-    uint8_t *scratch;            /* IO_SCRATCH_BYTES, made at first use */
-    struct iovec *gather;        /* IO_GATHER_MAX, made at first use */
+    struct list streams;           /* all of them */
+    struct list streams_due;       /* a handler is to be called */
+    struct list streams_to_send;   /* something to send or to close at the end of the turn */
+    struct list streams_to_verify; /* against renewed authorities */
+    struct buf *receive_spare;     /* one empty receive buffer, or NULL */
+    uint8_t *scratch;              /* IO_SCRATCH_BYTES, made at first use */
+    struct iovec *gather;          /* IO_GATHER_MAX, made at first use */
 
     char padding[IO_CACHE_LINE_BYTES];
     _Atomic bool is_sleeping; /* written by other threads as well: on a line of its own */

@@ -1,8 +1,9 @@
 openssl_dependency = dependency('openssl', version: '>=3.0')
-io_sources = files('address.c', 'connect.c', 'file.c', 'flusher.c', 'job_thread.c', 'listener.c',
+io_sources = files('address.c', 'connect.c', 'file.c', 'flusher.c', 'handshake.c', 'job_thread.c', 'listener.c',
   'loop.c', 'names.c', 'path.c', 'path_content.c',
   'path_room.c', 'process.c', 'processors.c', 'shard.c', 'side_by_side.c', 'stream.c', 'stream_receive.c',
-  'stream_send.c', 'sync_pool.c', 'thread.c', 'timer.c', 'tls.c', 'tls_outgoing.c', 'tls_session.c', 'tls_subject.c', 'worker.c')
+  'stream_send.c', 'sync_pool.c', 'thread.c', 'timer.c', 'tls.c', 'tls_outgoing.c', 'tls_session.c',
+  'tls_subject.c', 'tls_trust.c', 'worker.c')
 io_library = static_library('io', io_sources,
   include_directories: source_include,
   dependencies: [base_dependency, thread_dependency, openssl_dependency])

@@ -14,7 +14,9 @@
 
 #include "base/assert.h"
 #include "base/memory.h"
+#include "base/trace.h"
 #include "io/address.h"
+#include "io/handshake.h"
 #include "io/stream_internal.h"
 
 #include <errno.h>
@@ -26,6 +28,7 @@
 #include <unistd.h>
 
 #define LINGER_NS 1000000000u
+#define VERIFICATIONS_A_TURN 4
 #define KEEPALIVE_IDLE_S 60
 #define KEEPALIVE_INTERVAL_S 15
 #define KEEPALIVE_PROBES 4
@@ -115,7 +118,9 @@ void io_stream_fail(struct io_stream *stream, const char *reason)
         return;
     }
     stream->is_closing = true;
-    snprintf(stream->reason, sizeof stream->reason, "%s", reason);
+    if (stream->reason[0] == 0) {
+        snprintf(stream->reason, sizeof stream->reason, "%s", reason);
+    }
     io_stream_set_to_send(stream);
     io_loop_again(stream->loop);
 }
@@ -162,9 +167,13 @@ static void stream_open(struct io_stream *stream)
     }
 }
 
-static void stream_shake_hands(struct io_stream *stream)
+void io_stream_follow_handshake(struct io_stream *stream, enum io_tls_result result)
 {
-    switch (io_tls_session_handshake(stream->session)) {
+    /* The authorities may have changed since the handshake began. */
+    if (result == IO_TLS_DONE && !io_tls_session_verify_again(stream->session)) {
+        result = IO_TLS_FAILED;
+    }
+    switch (result) {
     case IO_TLS_DONE:
         stream_open(stream);
         break;
@@ -180,6 +189,15 @@ static void stream_shake_hands(struct io_stream *stream)
     case IO_TLS_FAILED:
         io_stream_fail(stream, io_tls_session_reason(stream->session));
         break;
+    }
+}
+
+static void stream_shake_hands(struct io_stream *stream)
+{
+    if (stream->handshake != NULL) {
+        io_handshake_continue(stream->handshake);
+    } else {
+        io_stream_follow_handshake(stream, io_tls_session_handshake(stream->session));
     }
 }
 
@@ -253,6 +271,7 @@ struct io_stream *io_stream_new(struct io_loop *loop, enum io_stream_state state
     list_append(&loop->streams, &stream->node);
     list_node_init(&stream->due_node);
     list_node_init(&stream->send_node);
+    list_node_init(&stream->verify_node);
     io_timer_init(&stream->deadline, stream_deadline_passed);
     return stream;
 }
@@ -272,6 +291,9 @@ void io_stream_connected(struct io_stream *stream, int fd)
     }
     const char *host = stream->dial != NULL ? io_dial_host(stream->dial) : NULL;
     io_stream_move(stream, IO_STREAM_HANDSHAKING);
+    if (stream->handshake != NULL) {
+        return;
+    }
     stream->session = io_tls_session_new(stream->tls, fd, host);
     if (stream->session == NULL) {
         io_stream_fail(stream, "TLS: no session");
@@ -284,6 +306,8 @@ static void stream_release_resources(struct io_stream *stream)
 {
     io_timer_stop(stream->loop, &stream->deadline);
     io_dial_abandon(stream);
+    io_handshake_end(stream);
+    list_remove(&stream->verify_node);
     if (stream->watch.fd >= 0) {
         int fd = stream->watch.fd;
         io_watch_remove(stream->loop, &stream->watch);
@@ -347,9 +371,39 @@ static void stream_attend(struct io_stream *stream)
     }
 }
 
+void io_streams_verify_again(struct io_loop *loop)
+{
+    list_for_each(&loop->streams, node)
+    {
+        struct io_stream *stream = container_of(node, struct io_stream, node);
+        if (stream->state == IO_STREAM_OPEN && io_stream_peer_subject(stream) != NULL &&
+            !list_is_linked(&stream->verify_node)) {
+            list_append(&loop->streams_to_verify, &stream->verify_node);
+            io_loop_again(loop);
+        }
+    }
+}
+
+static void streams_verify_some(struct io_loop *loop)
+{
+    for (int i = 0; i < VERIFICATIONS_A_TURN && !list_is_empty(&loop->streams_to_verify); i++) {
+        struct list_node *node = list_take_first(&loop->streams_to_verify);
+        struct io_stream *stream = container_of(node, struct io_stream, verify_node);
+        if (!io_tls_session_verify_again(stream->session)) {
+            char address[IO_ADDRESS_TEXT_SIZE];
+            const char *reason = io_tls_session_reason(stream->session);
+            trace_info("Closing the connection with %s: %s",
+                       io_address_format(&stream->peer, address), reason);
+            io_stream_fail(stream, reason);
+        }
+        io_loop_again(loop);
+    }
+}
+
 /* Streams that become due meanwhile wait for the next turn. */
 void io_streams_attend(struct io_loop *loop)
 {
+    streams_verify_some(loop);
     struct list due;
     list_init(&due);
     struct list_node *node = list_take_first(&loop->streams_due);
@@ -387,7 +441,7 @@ void io_streams_send(struct io_loop *loop)
                 stream_begin_lingering(stream);
             }
         }
-        if (stream->is_closing) {
+        if (stream->is_closing && !io_handshake_is_computing(stream)) {
             list_remove(&stream->send_node);
             stream_shut(stream);
         }

@@ -40,9 +40,14 @@ struct io_address {
 
 /* "127.0.0.1:9092", "[::1]:9092".  text: IO_ADDRESS_TEXT_SIZE bytes; returns text. */
 char *io_address_format(const struct io_address *address, char *text);
+/* The same without brackets and port. */
+char *io_address_format_host(const struct io_address *address, char *text);
 /* Parses a literal address without a port.  Returns false for other texts. */
 bool io_address_parse(struct io_address *address, const char *host, uint16_t port);
 bool io_address_is_loopback(const struct io_address *address);
+/* Finds up to max addresses of this machine that other machines may reach, IPv4 first.  Returns
+ * their number. */
+size_t io_addresses_of_machine(struct io_address *addresses, size_t max);
 
 /* The result of comparing a host name or literal address with an address; ports do not count. */
 enum io_host_verdict {
@@ -70,6 +75,9 @@ struct io_listener_options {
     struct io_tls *tls;    /* NULL: plain; outlives the listener */
     bool share_port;       /* SO_REUSEPORT: one listener per shard on the same port */
     uint32_t handshake_ms; /* a TLS handshake takes no longer */
+    /* TLS handshakes in progress, for a listener that strangers reach.  They then compute beside
+     * the loop (handshake.h).  0: no limit, and the loop computes. */
+    uint32_t handshakes_max;
     /* Returns true when the peer may connect.  Called at accept, before any byte is read and before
      * TLS.  A refused connection is closed at once.  NULL admits every peer. */
     bool (*admit)(struct io_listener *listener, const struct io_address *peer);
@@ -87,6 +95,8 @@ struct io_listener *io_listener_open(struct io_loop *loop,
                                      const struct io_listener_options *options, char *error,
                                      size_t error_size);
 void io_listener_close(struct io_listener *listener);
+/* Accepts nothing for this long.  New connections wait in the kernel meanwhile. */
+void io_listener_rest(struct io_listener *listener, uint64_t rest_ns);
 void *io_listener_owner(const struct io_listener *listener);
 /* Returns true when this connection leaves the process at most a quarter of its descriptors.  These
  * are for files, and for the peers that the caller still admits.  Call this inside admit. */
@@ -125,6 +135,10 @@ const char *io_stream_server_name(const struct io_stream *stream);
  * plain stream.  Borrowed until the stream closes. */
 size_t io_stream_peer_uri_count(const struct io_stream *stream);
 const char *io_stream_peer_uri(const struct io_stream *stream, size_t position);
+
+/* Closes the streams whose peers' certificates the renewed authorities (io_tls_refresh()) no longer
+ * trust.  Each turn verifies a few streams. */
+void io_streams_verify_again(struct io_loop *loop);
 
 /* Returns the unconsumed bytes, which stay in place until consumed.  buf (may be NULL) receives the
  * buf that holds them, borrowed: keep it with buf_reference(). */

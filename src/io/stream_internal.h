@@ -45,19 +45,22 @@ struct io_send_queue {
 };
 
 struct io_dial;
+struct io_handshake;
 
 struct io_stream {
     struct io_loop *loop;
-    struct list_node node;      /* loop->streams */
-    struct list_node due_node;  /* loop->streams_due */
-    struct list_node send_node; /* loop->streams_to_send */
+    struct list_node node;        /* loop->streams */
+    struct list_node due_node;    /* loop->streams_due */
+    struct list_node send_node;   /* loop->streams_to_send */
+    struct list_node verify_node; /* loop->streams_to_verify */
     struct io_watch watch;
     struct io_timer deadline; /* of connecting and the handshake, of lingering */
 
     const struct io_stream_handler *handler; /* NULL before an accepted stream is adopted */
     void *owner;
-    struct io_listener *listener; /* of an accepted stream before it is OPEN */
-    struct io_dial *dial;         /* of a dialled stream before it is connected */
+    struct io_listener *listener;   /* of an accepted stream before it is OPEN */
+    struct io_dial *dial;           /* of a dialled stream before it is connected */
+    struct io_handshake *handshake; /* NULL: none, or the loop computes it */
     struct io_tls *tls;
     struct io_tls_session *session; /* NULL: plain */
     struct io_address peer;
@@ -87,6 +90,8 @@ struct io_stream *io_stream_new(struct io_loop *loop, enum io_stream_state state
 void io_stream_move(struct io_stream *stream, enum io_stream_state state);
 /* Takes over the connected socket: watches it, and starts the TLS handshake or opens the stream. */
 void io_stream_connected(struct io_stream *stream, int fd);
+/* Opens the stream, ends it, or waits for the socket, as a step of the handshake has asked. */
+void io_stream_follow_handshake(struct io_stream *stream, enum io_tls_result result);
 /* Ends the stream at the end of the turn; the first reason counts. */
 void io_stream_fail(struct io_stream *stream, const char *reason);
 void io_stream_fail_errno(struct io_stream *stream, int error);

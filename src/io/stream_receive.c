@@ -19,6 +19,7 @@
 
 #define RECEIVE_TURN_BYTES 262144 /* limit for one stream and turn */
 #define RECEIVE_TAIL_MIN_BYTES 1024
+#define RECEIVE_COST_MIN_BYTES 256 /* a TLS record of one byte takes as long as this many */
 #define DISCARD_BYTES 4096
 
 enum receive_result { RECEIVE_SOME, RECEIVE_NOTHING, RECEIVE_STOPPED };
@@ -186,7 +187,8 @@ void io_stream_receive(struct io_stream *stream)
             break;
         }
         buf->length_bytes += got_bytes;
-        left_bytes -= got_bytes;
+        size_t cost_bytes = got_bytes > RECEIVE_COST_MIN_BYTES ? got_bytes : RECEIVE_COST_MIN_BYTES;
+        left_bytes -= cost_bytes < left_bytes ? cost_bytes : left_bytes;
         receive_adapt(stream, room_bytes, got_bytes);
         io_stream_deliver_input(stream);
         if (is_plain && got_bytes < room_bytes) {
@@ -244,4 +246,7 @@ void io_stream_limit_input(struct io_stream *stream, size_t bytes)
 {
     stream->is_input_limited = bytes > 0;
     stream->receive_size = bytes > 0 ? bytes : IO_RECEIVE_MIN_BYTES;
+    if (stream->session != NULL) {
+        io_tls_session_limit_input(stream->session, stream->is_input_limited);
+    }
 }

@@ -24,10 +24,13 @@
 #include <sys/stat.h>
 #include <time.h>
 
-#define TLS_1_2_CIPHERS "ECDHE+AESGCM:ECDHE+CHACHA20"
-#define TLS_CHAIN_DEPTH_MAX 8
-#define TLS_READ_BYTES                                                                             \
-    65536 /* taken from the socket at once; held only while something stands there */
+/* AES-128 comes first, because it takes the least processor time. */
+#define TLS_1_2_CIPHERS "ECDHE+AESGCM+AES128:ECDHE+AESGCM:ECDHE+CHACHA20"
+#define TLS_1_3_CIPHERS "TLS_AES_128_GCM_SHA256:TLS_AES_256_GCM_SHA384:TLS_CHACHA20_POLY1305_SHA256"
+/* A stranger could choose a finite field of 8,192 bits, which costs hundreds of times as much. */
+#define TLS_GROUPS "X25519:P-256:P-384:P-521:X448"
+#define TLS_HYBRID_GROUP "X25519MLKEM768" /* from OpenSSL 3.5 on */
+#define TLS_CHAIN_BYTES_MAX 32768         /* as in Java */
 
 const char *io_tls_error_text(void)
 {
@@ -118,7 +121,8 @@ static bool tls_load(SSL_CTX *context, const struct io_tls_options *options, cha
 {
     ERR_clear_error();
     if (options->ca_path != NULL &&
-        SSL_CTX_load_verify_locations(context, options->ca_path, NULL) != 1) {
+        (SSL_CTX_load_verify_locations(context, options->ca_path, NULL) != 1 ||
+         !io_tls_trust_set(context, options))) {
         return tls_explain(error, error_size, "certificate authority", options->ca_path,
                            io_tls_error_text());
     }
@@ -152,26 +156,20 @@ static void tls_read_extensions(SSL_CTX *context)
     ERR_clear_error();
 }
 
-static bool tls_set_rules(SSL_CTX *context, const struct io_tls_options *options)
+static bool tls_set_rules(SSL_CTX *context)
 {
     SSL_CTX_set_options(context, SSL_OP_NO_TICKET | SSL_OP_NO_RENEGOTIATION |
                                      SSL_OP_NO_COMPRESSION | SSL_OP_IGNORE_UNEXPECTED_EOF |
-                                     SSL_OP_CIPHER_SERVER_PREFERENCE);
-    SSL_CTX_set_mode(context, SSL_MODE_ENABLE_PARTIAL_WRITE | SSL_MODE_ACCEPT_MOVING_WRITE_BUFFER |
-                                  SSL_MODE_RELEASE_BUFFERS);
+                                     SSL_OP_CIPHER_SERVER_PREFERENCE | SSL_OP_PRIORITIZE_CHACHA);
+    SSL_CTX_set_mode(context, SSL_MODE_ACCEPT_MOVING_WRITE_BUFFER | SSL_MODE_RELEASE_BUFFERS);
     SSL_CTX_set_session_cache_mode(context, SSL_SESS_CACHE_OFF);
     SSL_CTX_set_read_ahead(context, 1);
-    SSL_CTX_set_default_read_buffer_len(context, TLS_READ_BYTES);
-    SSL_CTX_set_verify_depth(context, TLS_CHAIN_DEPTH_MAX);
-    /* Each certificate in the authority's file is trusted, as in a Java trust store: an
-     * intermediate one needs no root beside it. */
-    X509_VERIFY_PARAM_set_flags(SSL_CTX_get0_param(context), X509_V_FLAG_PARTIAL_CHAIN);
-    SSL_CTX_set_verify(context,
-                       options->verify_peer ? SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT
-                                            : SSL_VERIFY_NONE,
-                       NULL);
+    SSL_CTX_set_max_cert_list(context, TLS_CHAIN_BYTES_MAX);
     return SSL_CTX_set_min_proto_version(context, TLS1_2_VERSION) == 1 &&
            SSL_CTX_set_num_tickets(context, 0) == 1 &&
+           (SSL_CTX_set1_groups_list(context, TLS_HYBRID_GROUP ":" TLS_GROUPS) == 1 ||
+            SSL_CTX_set1_groups_list(context, TLS_GROUPS) == 1) &&
+           SSL_CTX_set_ciphersuites(context, TLS_1_3_CIPHERS) == 1 &&
            SSL_CTX_set_cipher_list(context, TLS_1_2_CIPHERS) == 1;
 }
 
@@ -221,7 +219,78 @@ static struct io_tls_validity tls_validity_of(SSL_CTX *context)
 
 struct io_tls_validity io_tls_validity(const struct io_tls *tls)
 {
-    return atomic_load(&tls->keys)->validity;
+    return (struct io_tls_validity){atomic_load(&tls->certificate_end_s),
+                                    atomic_load(&tls->authority_end_s)};
+}
+
+/* Returns why peers would refuse this process's certificate, or NULL.  Only brokers, which have a
+ * URI, are known to trust the same authorities as their peers. */
+static const char *tls_own_fault(SSL_CTX *context, const struct io_tls_options *options)
+{
+    X509 *own = SSL_CTX_get0_certificate(context);
+    if (own == NULL) {
+        return NULL;
+    }
+    if (X509_cmp_current_time(X509_get0_notAfter(own)) < 0) {
+        return "the certificate has expired";
+    }
+    if (X509_cmp_current_time(X509_get0_notBefore(own)) > 0) {
+        return "the certificate is not valid yet";
+    }
+    if (options->certificate_uri[0] == 0) {
+        return NULL;
+    }
+    if (X509_check_purpose(own, X509_PURPOSE_SSL_CLIENT, 0) != 1 ||
+        X509_check_purpose(own, X509_PURPOSE_SSL_SERVER, 0) != 1) {
+        return "the certificate needs both key usages, serverAuth and clientAuth";
+    }
+    STACK_OF(X509) *chain = NULL;
+    SSL_CTX_get0_chain_certs(context, &chain);
+    int fault = io_tls_trust_verify(context, own, chain);
+    return fault != X509_V_OK ? X509_verify_cert_error_string(fault) : NULL;
+}
+
+/* ---- The keys in use ---- */
+
+const struct io_tls_keys *io_tls_keys_borrow(struct io_tls *tls)
+{
+    atomic_fetch_add(&tls->borrowers, 1);
+    return atomic_load(&tls->keys);
+}
+
+void io_tls_keys_return(struct io_tls *tls)
+{
+    atomic_fetch_sub(&tls->borrowers, 1);
+}
+
+/* Sessions hold references of their own to their context. */
+static void tls_free_keys(struct io_tls_keys *keys)
+{
+    while (keys != NULL) {
+        struct io_tls_keys *before = keys->before;
+        SSL_CTX_free(keys->context);
+        memory_free(keys);
+        keys = before;
+    }
+}
+
+static void tls_use(struct io_tls *tls, SSL_CTX *context)
+{
+    struct io_tls_validity validity = tls_validity_of(context);
+    struct io_tls_keys *before = atomic_load(&tls->keys);
+    struct io_tls_keys *keys = memory_allocate(sizeof *keys);
+    *keys = (struct io_tls_keys){context, before != NULL ? before->trust_version : 0, before};
+    if (memcmp(&tls->trusted, &tls->stamps[0], sizeof tls->trusted) != 0) {
+        tls->trusted = tls->stamps[0];
+        keys->trust_version++;
+    }
+    atomic_store(&tls->keys, keys);
+    atomic_store(&tls->certificate_end_s, validity.certificate_end_s);
+    atomic_store(&tls->authority_end_s, validity.authority_end_s);
+    if (atomic_load(&tls->borrowers) == 0) { /* later borrowers find the new keys */
+        tls_free_keys(before);
+        keys->before = NULL;
+    }
 }
 
 /* ---- Reading the files, once and again ---- */
@@ -249,7 +318,7 @@ static bool tls_read_files(struct io_tls *tls, const struct io_tls_options *opti
                            size_t error_size)
 {
     SSL_CTX *context = SSL_CTX_new(TLS_method());
-    if (context == NULL || !tls_set_rules(context, options)) {
+    if (context == NULL || !tls_set_rules(context)) {
         snprintf(error, error_size, "TLS: %s", io_tls_error_text());
         SSL_CTX_free(context);
         return false;
@@ -259,9 +328,13 @@ static bool tls_read_files(struct io_tls *tls, const struct io_tls_options *opti
         return false;
     }
     tls_read_extensions(context);
-    struct io_tls_keys *keys = memory_allocate(sizeof *keys);
-    *keys = (struct io_tls_keys){context, tls_validity_of(context), atomic_load(&tls->keys)};
-    atomic_store(&tls->keys, keys);
+    const struct io_tls_keys *before = atomic_load(&tls->keys);
+    const char *fault = before != NULL ? tls_own_fault(context, options) : NULL;
+    if (fault != NULL && tls_own_fault(before->context, options) == NULL) {
+        SSL_CTX_free(context);
+        return tls_explain(error, error_size, "certificate", options->certificate_path, fault);
+    }
+    tls_use(tls, context);
     return true;
 }
 
@@ -270,12 +343,16 @@ enum io_tls_refreshed io_tls_refresh(struct io_tls *tls, const struct io_tls_opt
 {
     struct io_tls_stamp stamps[IO_TLS_FILES];
     tls_take_stamps(options, stamps);
-    if (memcmp(stamps, tls->stamps, sizeof stamps) == 0) {
+    bool is_changed = memcmp(stamps, tls->stamps, sizeof stamps) != 0;
+    if (!is_changed && !tls->is_refused) {
         return IO_TLS_UNCHANGED;
     }
-    /* Kept before the files are read, so a file with a fault is read again when it changes. */
     memcpy(tls->stamps, stamps, sizeof stamps);
-    return tls_read_files(tls, options, error, error_size) ? IO_TLS_RENEWED : IO_TLS_REFUSED;
+    tls->is_refused = !tls_read_files(tls, options, error, error_size);
+    if (!tls->is_refused) {
+        return IO_TLS_RENEWED;
+    }
+    return is_changed ? IO_TLS_REFUSED : IO_TLS_UNCHANGED; /* each fault is reported once */
 }
 
 struct io_tls *io_tls_new(const struct io_tls_options *options, char *error, size_t error_size)
@@ -305,13 +382,7 @@ void io_tls_free(struct io_tls *tls)
     if (tls == NULL) {
         return;
     }
-    struct io_tls_keys *keys = atomic_load(&tls->keys);
-    while (keys != NULL) {
-        struct io_tls_keys *before = keys->before;
-        SSL_CTX_free(keys->context);
-        memory_free(keys);
-        keys = before;
-    }
+    tls_free_keys(atomic_load(&tls->keys));
     BIO_meth_free(tls->outgoing);
     memory_free(tls);
 }

@@ -18,10 +18,11 @@
 struct io_tls;
 
 struct io_tls_options {
-    const char *ca_path;          /* PEM: the trusted authority */
+    const char *ca_path;          /* PEM: the trusted authorities, and their revocation lists */
     const char *certificate_path; /* PEM: this process's certificate chain */
     const char *key_path;         /* PEM: its private key, readable by its owner and group alone */
-    bool verify_peer; /* ask for the peer's certificate and refuse without a valid one */
+    bool verify_peer;      /* ask for the peer's certificate and refuse without a valid one */
+    bool admits_anonymous; /* with verify_peer: a client may come without any certificate */
     /* The only URI that this process's certificate may have; "": not checked. */
     char certificate_uri[IO_TLS_URI_BYTES_MAX];
 };
@@ -45,7 +46,8 @@ enum io_tls_refreshed {
     IO_TLS_REFUSED, /* a changed file has a fault: error names it, and the old files stay in use */
 };
 
-/* Reads the files again if they have changed since the last time.  options: those that the object
+/* Reads the files again if they have changed since the last time, or had a fault then.  A
+ * certificate that peers would refuse never replaces a good one.  options: those that the object
  * was made with.  Blocks; one thread at a time. */
 enum io_tls_refreshed io_tls_refresh(struct io_tls *tls, const struct io_tls_options *options,
                                      char *error, size_t error_size);

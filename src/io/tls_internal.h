@@ -2,7 +2,7 @@
  *
  * tls_internal.h -- the OpenSSL side of struct io_tls.
  *
- * Private: for tls.c and tls_session.c.
+ * Private: for the files tls*.c.
  */
 #ifndef IO_TLS_INTERNAL_H
 #define IO_TLS_INTERNAL_H
@@ -14,12 +14,11 @@
 
 #define IO_TLS_FILES 3 /* authority, certificate, key */
 
-/* The result of reading the files once.  It stays until the io_tls ends, because a loop may be
- * making a session from it. */
+/* The result of reading the files once. */
 struct io_tls_keys {
     SSL_CTX *context;
-    struct io_tls_validity validity;
-    struct io_tls_keys *before; /* result of the reading before */
+    uint64_t trust_version;     /* rises when the file of the authorities changes */
+    struct io_tls_keys *before; /* results of earlier readings, until no thread has borrowed any */
 };
 
 /* Identifies the version of a file that was read. */
@@ -31,9 +30,24 @@ struct io_tls_stamp {
 
 struct io_tls {
     struct io_tls_keys *_Atomic keys;
-    BIO_METHOD *outgoing; /* of io_tls_outgoing_method_new() */
-    struct io_tls_stamp stamps[IO_TLS_FILES];
+    _Atomic uint32_t borrowers;
+    _Atomic int64_t certificate_end_s;
+    _Atomic int64_t authority_end_s;
+    BIO_METHOD *outgoing;                     /* of io_tls_outgoing_method_new() */
+    struct io_tls_stamp stamps[IO_TLS_FILES]; /* at the last reading */
+    struct io_tls_stamp trusted;              /* of the authorities in use */
+    bool is_refused;                          /* the last reading has failed */
 };
+
+/* Returns the current keys, which stay until io_tls_keys_return(). */
+const struct io_tls_keys *io_tls_keys_borrow(struct io_tls *tls);
+void io_tls_keys_return(struct io_tls *tls);
+
+/* tls_trust.c: sets the rules for the certificates of peers, once the authorities are loaded. */
+bool io_tls_trust_set(SSL_CTX *context, const struct io_tls_options *options);
+/* Returns X509_V_OK when a trusted authority has signed the certificate and has not revoked it, or
+ * else the fault.  Dates do not count. */
+int io_tls_trust_verify(SSL_CTX *context, X509 *certificate, STACK_OF(X509) * chain);
 
 /* Returns the oldest error of the thread's OpenSSL queue as text; "unknown error" when the queue is
  * empty. */

@@ -8,7 +8,7 @@
  * The output of OpenSSL is collected (tls_outgoing.h) and sent after the call, so OpenSSL itself
  * waits for the socket only to read.
  *
- * Locality: the loop's own thread.
+ * Locality: see tls_session.h.
  */
 #include "io/tls_session.h"
 
@@ -24,14 +24,23 @@
 #include <openssl/x509v3.h>
 #include <stdio.h>
 #include <string.h>
+#include <time.h>
 
 #define REASON_SIZE 160
 #define RECORD_BYTES SSL3_RT_MAX_PLAIN_LENGTH
+#define READ_BYTES 65536 /* taken from the socket at once; held only while something stands there  \
+                          */
+#define HANDSHAKE_BYTES_MAX 49152 /* from the peer */
+#define KEY_UPDATES_A_SECOND_MAX 32
 #define URIS_MAX 16
 #define URI_LENGTH_MAX 512
 
 struct io_tls_session {
     SSL *ssl;
+    struct io_tls *tls;
+    uint64_t trust_version; /* of the keys that have verified the peer */
+    time_t key_update_s;    /* the second that key_updates counts */
+    uint32_t key_updates;
     int fd;
     struct io_tls_outgoing outgoing;
     char *uris[URIS_MAX];
@@ -49,7 +58,11 @@ static bool session_is_literal_address(const char *host)
 struct io_tls_session *io_tls_session_new(struct io_tls *tls, int fd, const char *host)
 {
     struct io_tls_session *session = memory_allocate_zeroed(sizeof *session);
-    SSL *ssl = session->ssl = SSL_new(atomic_load(&tls->keys)->context);
+    const struct io_tls_keys *keys = io_tls_keys_borrow(tls);
+    SSL *ssl = session->ssl = SSL_new(keys->context);
+    session->trust_version = keys->trust_version;
+    io_tls_keys_return(tls);
+    session->tls = tls;
     session->fd = fd;
     BIO *outgoing = io_tls_outgoing_bio_new(tls->outgoing, &session->outgoing);
     if (ssl == NULL || outgoing == NULL || SSL_set_rfd(ssl, fd) != 1) {
@@ -173,6 +186,61 @@ static void session_keep_names(struct io_tls_session *session)
     GENERAL_NAMES_free(names);
 }
 
+/* OpenSSL returns from a read only with data or an empty socket, so a peer could hold the loop with
+ * key updates, or with renegotiations, each of which is refused by an alert.  A session that is
+ * marked as shut down ends the read. */
+static void session_see_message(int is_sent, int version, int type, const void *message,
+                                size_t length, SSL *ssl, void *owner)
+{
+    (void)version;
+    (void)message;
+    (void)length;
+    struct io_tls_session *session = owner;
+    if (type != (is_sent != 0 ? SSL3_RT_ALERT : SSL3_RT_HANDSHAKE)) {
+        return;
+    }
+    time_t now_s = time(NULL);
+    session->key_updates = now_s == session->key_update_s ? session->key_updates + 1 : 1;
+    session->key_update_s = now_s;
+    if (session->key_updates > KEY_UPDATES_A_SECOND_MAX) {
+        SSL_set_shutdown(ssl, SSL_RECEIVED_SHUTDOWN);
+    }
+}
+
+static void session_settle(struct io_tls_session *session)
+{
+    session_keep_names(session);
+    SSL_set_msg_callback(session->ssl, session_see_message);
+    SSL_set_msg_callback_arg(session->ssl, session);
+    io_tls_session_limit_input(session, false);
+    if (SSL_has_pending(session->ssl) == 0) {
+        (void)SSL_free_buffers(session->ssl);
+    }
+}
+
+void io_tls_session_limit_input(struct io_tls_session *session, bool is_limited)
+{
+    SSL_set_default_read_buffer_len(session->ssl, is_limited ? 0 : READ_BYTES);
+}
+
+bool io_tls_session_verify_again(struct io_tls_session *session)
+{
+    int fault = X509_V_OK;
+    const struct io_tls_keys *keys = io_tls_keys_borrow(session->tls);
+    if (session->subject != NULL && session->trust_version != keys->trust_version) {
+        session->trust_version = keys->trust_version;
+        fault = io_tls_trust_verify(keys->context, SSL_get0_peer_certificate(session->ssl),
+                                    SSL_get_peer_cert_chain(session->ssl));
+    }
+    io_tls_keys_return(session->tls);
+    if (fault != X509_V_OK) {
+        snprintf(session->reason, sizeof session->reason,
+                 "TLS: the certificate is no longer trusted: %s",
+                 X509_verify_cert_error_string(fault));
+    }
+    return fault == X509_V_OK;
+}
+
 enum io_tls_result io_tls_session_handshake(struct io_tls_session *session)
 {
     if (io_tls_session_unsent_bytes(session) > 0) {
@@ -193,7 +261,10 @@ enum io_tls_result io_tls_session_handshake(struct io_tls_session *session)
         return sent; /* and the handshake is asked again, finished or not */
     }
     if (outcome == IO_TLS_DONE) {
-        session_keep_names(session);
+        session_settle(session);
+    } else if (BIO_number_read(SSL_get_rbio(session->ssl)) > HANDSHAKE_BYTES_MAX) {
+        snprintf(session->reason, sizeof session->reason, "TLS: the handshake is too large");
+        return IO_TLS_FAILED;
     }
     return outcome;
 }
@@ -206,6 +277,10 @@ enum io_tls_result io_tls_session_read(struct io_tls_session *session, void *dat
     errno = 0;
     int result = SSL_read_ex(session->ssl, data, size, done);
     enum io_tls_result outcome = result == 1 ? IO_TLS_DONE : session_result(session, result, errno);
+    if (session->key_updates > KEY_UPDATES_A_SECOND_MAX) {
+        snprintf(session->reason, sizeof session->reason, "TLS: too many requests for new keys");
+        return IO_TLS_FAILED;
+    }
     if (io_tls_session_unsent_bytes(session) > 0) {
         /* Reading is not what fails if the socket takes nothing any more: the next send will. */
         (void)io_tls_outgoing_send(&session->outgoing, session->fd);

@@ -2,7 +2,7 @@
  *
  * tls_session.h -- TLS on one connected socket, without types of OpenSSL.
  *
- * Locality: the loop's own thread.
+ * Locality: one thread at a time.
  *
  * Private: for this folder alone.
  */
@@ -30,6 +30,11 @@ struct io_tls_session *io_tls_session_new(struct io_tls *tls, int fd, const char
 void io_tls_session_free(struct io_tls_session *session); /* accepts NULL */
 
 enum io_tls_result io_tls_session_handshake(struct io_tls_session *session);
+/* Verifies the peer's certificate if the authorities have changed.  Returns false when it is no
+ * longer trusted; io_tls_session_reason() says why. */
+bool io_tls_session_verify_again(struct io_tls_session *session);
+/* A limited session takes no more from the socket than the size of one record. */
+void io_tls_session_limit_input(struct io_tls_session *session, bool is_limited);
 /* Reads at least one byte when it returns DONE. */
 enum io_tls_result io_tls_session_read(struct io_tls_session *session, void *data, size_t size,
                                        size_t *done);

@@ -6,6 +6,7 @@
 
 #include "base/assert.h"
 
+#define SECOND_NS 1000000000ULL
 #define LINE_PAUSE_NS 60000000000ull
 
 uint32_t admission_slot(const struct io_address *address)
@@ -32,6 +33,39 @@ enum admission_verdict admission_enter(struct admission *admission, uint32_t slo
         return ADMISSION_ADDRESS_REACHED;
     }
     return ADMISSION_GRANTED;
+}
+
+/* Takes cost_ns from a bucket unless more than lack_ns_max would then be lacking.  Returns that
+ * lack in both cases. */
+static uint64_t take(_Atomic uint64_t *full_ns, uint64_t cost_ns, uint64_t lack_ns_max,
+                     uint64_t now_ns)
+{
+    uint64_t before_ns = atomic_load(full_ns);
+    for (;;) {
+        uint64_t lack_ns = (before_ns > now_ns ? before_ns - now_ns : 0) + cost_ns;
+        if (lack_ns > lack_ns_max ||
+            atomic_compare_exchange_weak(full_ns, &before_ns, now_ns + lack_ns)) {
+            return lack_ns;
+        }
+    }
+}
+
+bool admission_pace_address(struct admission *admission, uint32_t slot, uint32_t per_second_max,
+                            uint64_t now_ns)
+{
+    require(slot < ADMISSION_SLOTS && per_second_max > 0);
+    uint64_t cost_ns = SECOND_NS / per_second_max;
+    return cost_ns == 0 ||
+           take(&admission->full_ns_by_address[slot], cost_ns, SECOND_NS, now_ns) <= SECOND_NS;
+}
+
+uint64_t admission_pace(struct admission *admission, uint32_t per_second_max, uint64_t now_ns)
+{
+    require(per_second_max > 0);
+    uint64_t cost_ns = SECOND_NS / per_second_max;
+    uint64_t next_ns =
+        cost_ns > 0 ? take(&admission->full_ns, cost_ns, UINT64_MAX, now_ns) + cost_ns : 0;
+    return next_ns > SECOND_NS ? next_ns - SECOND_NS : 0;
 }
 
 bool admission_tells(struct admission *admission, enum admission_verdict verdict, uint64_t now_ns,

@@ -23,9 +23,35 @@
 /* Connections from addresses outside peer_allow are refused earlier and do not count. */
 #define PEER_CONNECTIONS_MAX 4096
 
+/* A shard's socket of a listener for clients. */
+struct door {
+    struct broker_shard *shard;
+    struct client_listener *listener;
+    struct io_listener *socket;
+};
+
+struct listeners {
+    struct door doors[CLIENT_LISTENERS_MAX];
+    struct io_listener *for_brokers; /* shard 0 only */
+    struct line_limit handshake_lines;
+};
+
+/* A connection's slot names the counter of its address, and above that the number of its listener
+ * for clients, from 1.  Connections of brokers have the number 0. */
+static uint32_t client_slot(const struct door *door, const struct io_address *peer)
+{
+    uint32_t number = (uint32_t)(door->listener - door->shard->broker->client_listeners) + 1;
+    return number * ADMISSION_SLOTS + admission_slot(peer);
+}
+
 void listener_release_slot(struct broker_shard *shard, uint32_t slot)
 {
-    admission_leave(shard->broker->admission, slot);
+    uint32_t number = slot / ADMISSION_SLOTS;
+    require(number <= CLIENT_LISTENERS_MAX);
+    admission_leave(shard->broker->admission, slot % ADMISSION_SLOTS);
+    if (number > 0) {
+        atomic_fetch_sub(&shard->broker->client_listeners[number - 1].connections_open, 1);
+    }
 }
 
 void listener_peer_gone(struct broker_shard *shard, const struct peer_identity *peer)
@@ -45,6 +71,13 @@ static void explain(const struct broker_shard *shard, enum admission_verdict ver
         snprintf(reason, reason_size,
                  "%u are open from this address, the most (connections_per_address_max)",
                  shard->limits.connections_per_address_max);
+    } else if (verdict == ADMISSION_ADDRESS_TOO_FAST) {
+        snprintf(reason, reason_size,
+                 "more than %u come from this address in a second "
+                 "(connections_per_address_per_second_max)",
+                 shard->config->connections_per_address_per_second_max);
+    } else if (verdict == ADMISSION_ABOVE_QUOTA) {
+        snprintf(reason, reason_size, "this address is above its quota (connection_creation_rate)");
     } else {
         snprintf(reason, reason_size,
                  "the broker may have %u open files and needs the rest for partitions; raise the "
@@ -71,36 +104,92 @@ static void refuse_connection(struct broker_shard *shard, const struct io_addres
                io_address_format(peer, address), reason, missed);
 }
 
-/* ---- The client door ---- */
-
-static bool admit_client(struct io_listener *listener, const struct io_address *peer)
+/* Returns true when the other side closed the connection itself.  A broker may give up a dial, and
+ * a port check disconnects at once. */
+static bool left_by_itself(const char *reason)
 {
-    struct broker_shard *shard = io_listener_owner(listener);
+    return strcmp(reason, "closed by the peer during the TLS handshake") == 0 ||
+           strcmp(reason, "connection reset") == 0;
+}
+
+/* ---- The doors for clients ---- */
+
+/* Counts the connection as open if it is granted. */
+static enum admission_verdict judge_client(const struct door *door, const struct io_address *peer)
+{
+    struct broker_shard *shard = door->shard;
     struct admission *admission = shard->broker->admission;
-    enum admission_verdict verdict = ADMISSION_FILES_SHORT;
-    if (!io_listener_is_scarce(listener) ||
-        descriptor_room_spares_client(atomic_load(&admission->total))) {
-        verdict = admission_enter(admission, admission_slot(peer), shard->limits.connections_max,
-                                  shard->limits.connections_per_address_max);
+    uint32_t slot = admission_slot(peer);
+    if (io_listener_is_scarce(door->socket) &&
+        !descriptor_room_spares_client(atomic_load(&admission->total))) {
+        return ADMISSION_FILES_SHORT;
     }
-    if (verdict != ADMISSION_GRANTED) {
-        refuse_connection(shard, peer, verdict);
+    if (!admission_pace_address(admission, slot,
+                                shard->config->connections_per_address_per_second_max,
+                                io_now_ns(shard->loop))) {
+        return ADMISSION_ADDRESS_TOO_FAST;
     }
-    return verdict == ADMISSION_GRANTED;
+    return admission_enter(admission, slot, shard->limits.connections_max,
+                           shard->limits.connections_per_address_max);
 }
 
-static void accept_client(struct io_listener *listener, struct io_stream *stream)
+static bool admit_client(struct io_listener *socket, const struct io_address *peer)
 {
-    connection_accept(io_listener_owner(listener), stream, false,
-                      admission_slot(io_stream_peer_address(stream)));
+    const struct door *door = io_listener_owner(socket);
+    struct broker_shard *shard = door->shard;
+    enum admission_verdict verdict = judge_client(door, peer);
+    if (verdict != ADMISSION_GRANTED) {
+        atomic_fetch_add(&door->listener->connections_refused, 1);
+        refuse_connection(shard, peer, verdict);
+        return false;
+    }
+    atomic_fetch_add(&door->listener->connections_accepted, 1);
+    atomic_fetch_add(&door->listener->connections_open, 1);
+    /* Refused connections do not count here, or one address could use up the rate of all. */
+    uint64_t wait_ns =
+        admission_pace(shard->broker->admission, shard->config->connections_per_second_max,
+                       io_now_ns(shard->loop));
+    if (wait_ns > 0) {
+        io_listener_rest(socket, wait_ns);
+    }
+    return true;
 }
 
-static void client_refused(struct io_listener *listener, const struct io_address *peer,
+static void accept_client(struct io_listener *socket, struct io_stream *stream)
+{
+    const struct door *door = io_listener_owner(socket);
+    connection_accept_client(door->shard, stream, door->listener->config,
+                             client_slot(door, io_stream_peer_address(stream)));
+}
+
+static void report_handshake(const struct door *door, const struct io_address *peer,
+                             const char *reason)
+{
+    struct broker_shard *shard = door->shard;
+    uint64_t missed = 0;
+    uint64_t source = line_limit_source(LINE_LIMIT_SOURCE, peer->bytes, sizeof peer->bytes);
+    source = line_limit_source(source, reason, strlen(reason));
+    atomic_fetch_add(&door->listener->handshakes_failed, 1);
+    if (!line_limit_allows_source(&shard->listeners->handshake_lines, io_now_ns(shard->loop),
+                                  source, &missed)) {
+        return;
+    }
+    if (missed > 0) {
+        trace_warn("%" PRIu64 " more TLS handshakes failed", missed);
+    }
+    char address[IO_ADDRESS_TEXT_SIZE];
+    trace_warn("TLS handshake with %s on listener %s failed: %s", io_address_format(peer, address),
+               door->listener->config->name, reason);
+}
+
+static void client_refused(struct io_listener *socket, const struct io_address *peer,
                            const char *reason)
 {
-    (void)reason;
-    struct broker_shard *shard = io_listener_owner(listener);
-    listener_release_slot(shard, admission_slot(peer));
+    const struct door *door = io_listener_owner(socket);
+    if (door->listener->tls != NULL && !left_by_itself(reason)) {
+        report_handshake(door, peer, reason);
+    }
+    listener_release_slot(door->shard, client_slot(door, peer));
 }
 
 /* ---- The brokers' door ---- */
@@ -169,16 +258,8 @@ static bool admit_peer(struct io_listener *listener, const struct io_address *pe
 
 static void accept_peer(struct io_listener *listener, struct io_stream *stream)
 {
-    connection_accept(io_listener_owner(listener), stream, true,
-                      admission_slot(io_stream_peer_address(stream)));
-}
-
-/* Returns true when the other side closed the connection itself.  A broker may give up a dial, and
- * a port check disconnects at once. */
-static bool left_by_itself(const char *reason)
-{
-    return strcmp(reason, "closed by the peer during the TLS handshake") == 0 ||
-           strcmp(reason, "connection reset") == 0;
+    connection_accept_peer(io_listener_owner(listener), stream,
+                           admission_slot(io_stream_peer_address(stream)));
 }
 
 static void peer_refused(struct io_listener *listener, const struct io_address *peer,
@@ -204,19 +285,24 @@ static bool listen_address(struct io_address *address, const char *host, uint16_
     return true;
 }
 
-static bool open_client_door(struct broker_shard *shard, char *error, size_t error_size)
+static bool open_client_door(struct door *door, char *error, size_t error_size)
 {
-    struct broker *broker = shard->broker;
+    struct broker_shard *shard = door->shard;
+    const struct listener_config *config = door->listener->config;
+    uint32_t shard_count = shard->broker->shard_count;
+    uint32_t timeout_ms = shard->config->authentication_timeout_ms;
     struct io_listener_options options = {
-        .share_port = broker->shard_count > 1,
-        .handshake_ms = HANDSHAKE_MS,
+        .tls = door->listener->tls,
+        .share_port = shard_count > 1,
+        .handshake_ms = timeout_ms < HANDSHAKE_MS ? timeout_ms : HANDSHAKE_MS,
+        .handshakes_max = (shard->config->tls_handshakes_max + shard_count - 1) / shard_count,
         .admit = admit_client,
         .on_accept = accept_client,
         .on_refused = client_refused,
-        .owner = shard,
+        .owner = door,
     };
-    if (!listen_address(&options.address, shard->config->kafka_host, broker->kafka_port,
-                        "kafka_listener", error, error_size)) {
+    if (!listen_address(&options.address, config->host, door->listener->port,
+                        config->is_implied ? "kafka_listener" : "listeners", error, error_size)) {
         return false;
     }
     if (options.share_port && options.address.port != 0 && broker_shard_id(shard) == 0) {
@@ -230,11 +316,11 @@ static bool open_client_door(struct broker_shard *shard, char *error, size_t err
         }
         io_listener_close(probe);
     }
-    shard->client_listener = io_listener_open(shard->loop, &options, error, error_size);
-    if (shard->client_listener == NULL) {
+    door->socket = io_listener_open(shard->loop, &options, error, error_size);
+    if (door->socket == NULL) {
         return false;
     }
-    broker->kafka_port = io_listener_address(shard->client_listener).port;
+    door->listener->port = io_listener_address(door->socket).port;
     return true;
 }
 
@@ -261,28 +347,39 @@ static bool open_peer_door(struct broker_shard *shard, char *error, size_t error
                  shard->config->peer_host);
         return false;
     }
-    shard->peer_listener = io_listener_open(shard->loop, &options, error, error_size);
-    if (shard->peer_listener == NULL) {
+    shard->listeners->for_brokers = io_listener_open(shard->loop, &options, error, error_size);
+    if (shard->listeners->for_brokers == NULL) {
         return false;
     }
-    broker->peer_port = io_listener_address(shard->peer_listener).port;
+    broker->peer_port = io_listener_address(shard->listeners->for_brokers).port;
     return true;
 }
 
 bool listener_open_all(struct broker_shard *shard, char *error, size_t error_size)
 {
-    return open_client_door(shard, error, error_size) &&
-           (broker_shard_id(shard) != 0 || open_peer_door(shard, error, error_size));
+    shard->listeners = memory_allocate_zeroed(sizeof *shard->listeners);
+    for (size_t i = 0; i < shard->config->client_listener_count; i++) {
+        struct door *door = &shard->listeners->doors[i];
+        *door = (struct door){.shard = shard, .listener = &shard->broker->client_listeners[i]};
+        if (!open_client_door(door, error, error_size)) {
+            return false;
+        }
+    }
+    return broker_shard_id(shard) != 0 || open_peer_door(shard, error, error_size);
 }
 
 void listener_close_all(struct broker_shard *shard)
 {
-    if (shard->client_listener != NULL) {
-        io_listener_close(shard->client_listener);
-        shard->client_listener = NULL;
+    struct listeners *listeners = shard->listeners;
+    if (listeners == NULL) {
+        return;
     }
-    if (shard->peer_listener != NULL) {
-        io_listener_close(shard->peer_listener);
-        shard->peer_listener = NULL;
+    for (size_t i = 0; i < CLIENT_LISTENERS_MAX && listeners->doors[i].socket != NULL; i++) {
+        io_listener_close(listeners->doors[i].socket);
     }
+    if (listeners->for_brokers != NULL) {
+        io_listener_close(listeners->for_brokers);
+    }
+    memory_free(listeners);
+    shard->listeners = NULL;
 }

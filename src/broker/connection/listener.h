@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * listener.h -- the listeners of a broker: for clients (one on every shard, all on one port) and
+ * listener.h -- the listeners of a broker: for clients (each has a socket on every shard) and
  * for brokers (on shard 0).
  *
  * Locality: the main thread opens them before the shards run; afterwards the shard owns them.

@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * certificate_watch.h -- warns of certificates that expire soon, at the start and once a day.
+ * certificate_watch.h -- loads the certificates of the listeners for brokers and clients, takes up
+ * renewed files, and warns of certificates that expire soon, at the start and once a day.
  *
  * Open connections outlive their certificates.  An expired certificate would therefore go unnoticed
- * until brokers have to connect again and cannot.
+ * until brokers or clients have to connect again and cannot.
  *
- * Locality: the loop that runs the watch; certificate_days_left() and certificate_warning() on any
- * thread.
+ * Locality: shard 0; certificate_days_left() and certificate_watch_hurry() on any thread.
  */
 #ifndef BROKER_PEER_CERTIFICATE_WATCH_H
 #define BROKER_PEER_CERTIFICATE_WATCH_H
@@ -14,6 +14,7 @@
 #include "broker/config/config.h"
 #include "io/file.h"
 #include "io/loop.h"
+#include "io/shard.h"
 #include "io/tls.h"
 
 #include <stdbool.h>
@@ -22,31 +23,39 @@
 
 struct broker;
 
-struct certificate_watch {
-    struct io_timer timer;
-    struct io_work work; /* checks the files */
-    struct broker *broker;
-    struct io_loop *loop;
+/* The files of one listener. */
+struct certificate_files {
+    const struct listener_config *listener;
+    struct io_tls_options options;
+    struct io_tls *tls;
     uint64_t warn_ns; /* time of the next warning */
     enum io_tls_refreshed refreshed;
     char error[512];
 };
 
-/* Returns the certificate files that the config names, and the URI that the certificate must have.
- */
-struct io_tls_options certificate_files(const struct broker_config *config);
+struct certificate_watch {
+    struct io_timer timer;
+    struct io_work work; /* checks the files */
+    struct shard_message hurry;
+    struct shard_message renewed[SHARDS_MAX];
+    bool is_hurried; /* the work is to run again at once */
+    struct broker *broker;
+    struct io_loop *loop;
+    struct certificate_files files[LISTENERS_MAX];
+    size_t count;
+};
 
-/* Starts the watch, for a broker with TLS.  The watch ends with the loop and must outlive it.  Call
- * this on the loop's thread, or before the loop runs. */
-void certificate_watch_start(struct certificate_watch *watch, struct broker *broker,
-                             struct io_loop *loop);
+/* Loads the files, gives the broker's listeners their io_tls, and starts the zeroed watch.  Call
+ * this before the shards run.  Returns false when a file has a fault, with a message in error. */
+bool certificate_watch_start(struct certificate_watch *watch, struct broker *broker, char *error,
+                             size_t error_size);
+/* Frees every io_tls.  Call this after the loops are freed, also when the start has failed. */
+void certificate_watch_free(struct certificate_watch *watch);
+/* Makes the watch check the files now. */
+void certificate_watch_hurry(struct certificate_watch *watch);
 
 /* Returns the whole days until the broker's certificate or its authority expires, whichever is
  * first; negative after that. */
 int64_t certificate_days_left(const struct io_tls *tls, int64_t now_s);
-
-/* Writes a warning about a certificate into text.  Returns false when the certificate is valid for
- * more than a month. */
-bool certificate_warning(const char *path, int64_t end_s, int64_t now_s, char *text, size_t size);
 
 #endif

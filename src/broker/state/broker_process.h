@@ -9,6 +9,7 @@
 #define BROKER_STATE_BROKER_PROCESS_H
 
 #include "broker/state/broker_shard.h"
+#include "broker/state/client_listener.h"
 #include "broker/state/data_directory.h"
 
 #include <stdatomic.h>
@@ -32,7 +33,10 @@ struct broker {
     struct certificate_watch *certificates;
     struct admission *admission; /* limits of connections */
     struct quota_ledger *quota_ledger;
-    uint16_t kafka_port;
+    struct client_listener client_listeners[CLIENT_LISTENERS_MAX]; /* as in config->listeners */
+    struct broker_endpoint endpoints[BROKER_ENDPOINTS_MAX];
+    size_t endpoint_count;
+    uint16_t kafka_port; /* of the first listener for clients */
     uint16_t peer_port;
     struct shards *shards;
     uint32_t shard_count;

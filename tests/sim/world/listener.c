@@ -110,6 +110,14 @@ bool io_listener_is_scarce(const struct io_listener *listener)
     return false;
 }
 
+/* Simulated brokers have no limit of connections a second. */
+void io_listener_rest(struct io_listener *listener, uint64_t rest_ns)
+{
+    (void)listener;
+    (void)rest_ns;
+    unreachable_code();
+}
+
 void *io_listener_owner(const struct io_listener *listener)
 {
     return listener->options.owner;

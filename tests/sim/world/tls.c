@@ -5,6 +5,7 @@
 #include "io/tls.h"
 
 #include "base/assert.h"
+#include "io/stream.h"
 
 #include <stdio.h>
 
@@ -29,6 +30,11 @@ enum io_tls_refreshed io_tls_refresh(struct io_tls *tls, const struct io_tls_opt
     (void)error;
     (void)error_size;
     return IO_TLS_UNCHANGED;
+}
+
+void io_streams_verify_again(struct io_loop *loop)
+{
+    (void)loop;
 }
 
 void io_tls_free(struct io_tls *tls)

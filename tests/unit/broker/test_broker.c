@@ -421,7 +421,7 @@ static void test_busy_port_is_refused(void **state)
     assert_non_null(mkdtemp(other.directory));
     configure(&other, "1", "ships");
     struct broker *broker = start(fixture);
-    other.config.kafka_port = broker_kafka_port(broker);
+    other.config.listeners[0].port = broker_kafka_port(broker);
     expect_refusal(&other, "address already in use");
     stop(broker);
     stop(start(&other));
