@@ -23,6 +23,7 @@
 #include "broker/shard_parts.h"
 #include "broker/state/broker_hooks.h"
 #include "broker/state/broker_process.h"
+#include "broker/state/jwks_keeper.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -129,6 +130,7 @@ static bool prepare(struct broker *broker, char *error, size_t error_size)
     return peer_guard_policy_init(broker->guard, config, &broker->directory.cluster_id, loop, error,
                                   error_size) &&
            prepare_listeners(broker, error, error_size) &&
+           jwks_keeper_start(broker, error, error_size) &&
            prepare_shards(broker, error, error_size);
 }
 
@@ -178,6 +180,7 @@ void broker_free(struct broker *broker)
         shards_free(broker->shards);
     }
     memory_free(broker->shard_states);
+    jwks_keeper_free(broker->token_keys);
     certificate_watch_free(broker->certificates);
     for (size_t i = 0; i < CLIENT_LISTENERS_MAX; i++) {
         principal_rules_free(broker->client_listeners[i].principal_rules);

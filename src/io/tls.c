@@ -263,6 +263,11 @@ void io_tls_keys_return(struct io_tls *tls)
     atomic_fetch_sub(&tls->borrowers, 1);
 }
 
+uint64_t io_tls_readings(const struct io_tls *tls)
+{
+    return atomic_load(&tls->readings);
+}
+
 /* Sessions hold references of their own to their context. */
 static void tls_free_keys(struct io_tls_keys *keys)
 {
@@ -287,6 +292,7 @@ static void tls_use(struct io_tls *tls, SSL_CTX *context)
     atomic_store(&tls->keys, keys);
     atomic_store(&tls->certificate_end_s, validity.certificate_end_s);
     atomic_store(&tls->authority_end_s, validity.authority_end_s);
+    atomic_fetch_add(&tls->readings, 1);
     if (atomic_load(&tls->borrowers) == 0) { /* later borrowers find the new keys */
         tls_free_keys(before);
         keys->before = NULL;

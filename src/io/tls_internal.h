@@ -33,6 +33,7 @@ struct io_tls {
     _Atomic uint32_t borrowers;
     _Atomic int64_t certificate_end_s;
     _Atomic int64_t authority_end_s;
+    _Atomic uint64_t readings;
     BIO_METHOD *outgoing;                     /* of io_tls_outgoing_method_new() */
     struct io_tls_stamp stamps[IO_TLS_FILES]; /* at the last reading */
     struct io_tls_stamp trusted;              /* of the authorities in use */

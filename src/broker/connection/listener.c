@@ -12,6 +12,7 @@
 #include "broker/peer/peer_guard.h"
 #include "broker/peer/peer_link.h"
 #include "broker/peer/peer_presence.h"
+#include "broker/quota/quota.h"
 #include "broker/state/broker_process.h"
 #include "io/process.h"
 
@@ -128,6 +129,9 @@ static enum admission_verdict judge_client(const struct door *door, const struct
                                 shard->config->connections_per_address_per_second_max,
                                 io_now_ns(shard->loop))) {
         return ADMISSION_ADDRESS_TOO_FAST;
+    }
+    if (!quota_admits_connection(shard, peer)) {
+        return ADMISSION_ABOVE_QUOTA;
     }
     return admission_enter(admission, slot, shard->limits.connections_max,
                            shard->limits.connections_per_address_max);

@@ -41,14 +41,10 @@ bool listener_address_find(const struct request *request, const struct cluster_b
                            struct listener_address *address)
 {
     const struct client *client = request->client;
-    if (broker->listener_count == 0) { /* registered before listeners had names */
-        *address = (struct listener_address){broker->kafka_host, broker->kafka_port};
-        return strcasecmp(client->listener, LISTENER_DEFAULT_NAME) == 0;
-    }
-    const struct cluster_listener *best = NULL;
-    for (size_t i = 0; i < broker->listener_count; i++) {
-        const struct cluster_listener *each = &broker->listeners[i];
-        if (strcasecmp(each->name, client->listener) == 0 &&
+    const struct cluster_endpoint *best = NULL;
+    for (size_t i = 0; i < broker->endpoint_count; i++) {
+        const struct cluster_endpoint *each = &broker->endpoints[i];
+        if (strcasecmp(each->listener, client->listener) == 0 &&
             (best == NULL || is_better(each->host, best->host, &client->local_address))) {
             best = each;
         }
@@ -87,20 +83,20 @@ void listener_dialled_host(const struct broker_shard *shard, const struct listen
 static void add_endpoint(struct broker *broker, const struct client_listener *listener,
                          const char *host)
 {
-    ensure(broker->endpoint_count < BROKER_ENDPOINTS_MAX);
+    ensure(broker->endpoint_count < CLUSTER_ENDPOINTS_MAX);
     const struct listener_config *config = listener->config;
-    struct broker_endpoint *endpoint = &broker->endpoints[broker->endpoint_count++];
-    endpoint->listener = config->name;
+    struct cluster_endpoint *endpoint = &broker->endpoints[broker->endpoint_count++];
+    snprintf(endpoint->listener, sizeof endpoint->listener, "%s", config->name);
     endpoint->port = config->advertised_port != 0 ? config->advertised_port : listener->port;
     snprintf(endpoint->host, sizeof endpoint->host, "%s", host);
 }
 
 static void add_machine(struct broker *broker, const struct client_listener *listener)
 {
-    struct io_address addresses[BROKER_ENDPOINTS_MAX];
+    struct io_address addresses[CLUSTER_ENDPOINTS_MAX];
     char host[IO_ADDRESS_TEXT_SIZE];
     size_t before = broker->endpoint_count;
-    size_t count = io_addresses_of_machine(addresses, BROKER_ENDPOINTS_MAX /
+    size_t count = io_addresses_of_machine(addresses, CLUSTER_ENDPOINTS_MAX /
                                                           broker->config->client_listener_count);
     bool has_ipv6 = strchr(listener->config->host, ':') != NULL;
     for (size_t i = 0; i < count && (addresses[i].family == 4 || has_ipv6); i++) {

@@ -6,6 +6,7 @@ broker_sources += files(
   'connection_partial.c',
   'connection_read.c',
   'listener.c',
+  'listener_address.c',
   'nested_request.c',
   'request.c',
 )

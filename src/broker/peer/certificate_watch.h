@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * certificate_watch.h -- loads the certificates of the listeners for brokers and clients, takes up
+ * certificate_watch.h -- loads the certificates of all listeners, takes up
  * renewed files, and warns of certificates that expire soon, at the start and once a day.
  *
  * Open connections outlive their certificates.  An expired certificate would therefore go unnoticed

@@ -18,6 +18,7 @@ struct admission;
 struct certificate_watch;
 struct given_up_directories;
 struct io_tls;
+struct jwks_keeper;
 struct peer_guard_policy;
 struct quota_ledger;
 struct vote_watch;
@@ -29,12 +30,14 @@ struct broker {
     struct given_up_directories *given_up;  /* as read at the start */
     struct uuid incarnation;                /* of this process */
     struct peer_guard_policy *guard;
-    struct io_tls *peer_tls; /* NULL: no TLS between brokers */
+    struct io_tls *peer_tls;        /* NULL: no TLS between brokers */
+    struct io_tls *admin_tls;       /* only checks and watches the files; NULL: none */
+    struct jwks_keeper *token_keys; /* NULL: no oauth_jwks */
     struct certificate_watch *certificates;
     struct admission *admission; /* limits of connections */
     struct quota_ledger *quota_ledger;
     struct client_listener client_listeners[CLIENT_LISTENERS_MAX]; /* as in config->listeners */
-    struct broker_endpoint endpoints[BROKER_ENDPOINTS_MAX];
+    struct cluster_endpoint endpoints[CLUSTER_ENDPOINTS_MAX];      /* to be registered */
     size_t endpoint_count;
     uint16_t kafka_port; /* of the first listener for clients */
     uint16_t peer_port;

@@ -8,11 +8,8 @@
 #define BROKER_STATE_CLIENT_LISTENER_H
 
 #include "broker/config/listener_config.h"
-#include "cluster/cluster.h"
 
 #include <stdatomic.h>
-
-#define BROKER_ENDPOINTS_MAX 32
 
 struct io_tls;
 struct principal_rules;
@@ -26,13 +23,6 @@ struct client_listener {
     _Atomic uint64_t connections_accepted;
     _Atomic uint64_t connections_refused; /* by a limit */
     _Atomic uint64_t handshakes_failed;
-};
-
-/* An address that the broker registers.  A listener with `advertised: auto` may have several. */
-struct broker_endpoint {
-    const char *listener;
-    char host[CLUSTER_HOST_BYTES_MAX + 1];
-    uint16_t port;
 };
 
 #endif

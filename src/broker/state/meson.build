@@ -5,4 +5,6 @@ broker_sources += files(
   'data_directory.c',
   'effective_config.c',
   'held_room.c',
+  'jwks_keeper.c',
+  'sasl_facts.c',
 )
