@@ -4,10 +4,11 @@ io_test_helpers = {
   'flusher': files('directory.c'),
   'names': files('directory.c', 'echo.c'),
   'processors': files('directory.c'),
+  'sandbox': files('directory.c'),
   'stream': files('directory.c', 'echo.c'),
   'tls': files('certificates.c', 'directory.c', 'echo.c'),
 }
-foreach name : ['file', 'file_systems', 'flusher', 'loop', 'names', 'processors', 'shard', 'stream', 'threads', 'tls']
+foreach name : ['file', 'file_systems', 'flusher', 'loop', 'names', 'processors', 'sandbox', 'shard', 'stream', 'threads', 'tls']
   test('io_' + name,
     executable('test_io_' + name, 'test_' + name + '.c', io_test_helpers.get(name, []),
       dependencies: [io_dependency, cmocka_dependency]),
