@@ -5,6 +5,8 @@
  */
 #include "base/assert.h"
 #include "broker/api/api.h"
+#include "broker/reconcile/group_order.h"
+#include "broker/reconcile/reconciler.h"
 
 #define NOT_RUN(name)                                                                              \
     void name(struct request *request)                                                             \
@@ -32,3 +34,31 @@ NOT_RUN(api_tell_compacted)
 NOT_RUN(api_await_metadata)
 NOT_RUN(api_unregister_broker)
 NOT_RUN(api_recommission_broker)
+
+/* The handler of StartPartitionRaftGroup is the real one, and its test replaces these functions.
+ * They keep the reconciler out of the other programs. */
+__attribute__((weak)) bool reconciler_knows_founding(const struct broker_shard *shard)
+{
+    (void)shard;
+    unreachable_code();
+}
+
+__attribute__((weak)) bool reconciler_must_join(const struct broker_shard *shard, uint64_t group_id)
+{
+    (void)shard;
+    (void)group_id;
+    unreachable_code();
+}
+
+__attribute__((weak)) void group_order_start(struct broker_shard *shard,
+                                             const struct partition_spec *spec,
+                                             const char *objection, group_order_done done,
+                                             void *context)
+{
+    (void)shard;
+    (void)spec;
+    (void)objection;
+    (void)done;
+    (void)context;
+    unreachable_code();
+}
