@@ -82,8 +82,8 @@ const char *quota_key_error(const struct cluster_entity *entity, int key)
                    : "The only quota of an ip is connection_creation_rate.";
     }
     if (key < 0 || key >= CLUSTER_QUOTA_KEYS || key == CLUSTER_QUOTA_CONNECTION_CREATION_RATE) {
-        return "The quotas of users and client ids are producer_byte_rate, consumer_byte_rate, "
-               "request_percentage and controller_mutation_rate.";
+        return "The quotas of users and client ids are producer_byte_rate, consumer_byte_rate "
+               "and request_percentage.";
     }
     return NULL;
 }

@@ -10,11 +10,16 @@
  * directory no longer belongs to the cluster.  It also refuses a broker with an older copy of its
  * data directory (cluster_directory_judge()).
  *
+ * A broker may bring a first administrator (first_admin.h).  The controller creates each such name
+ * once in the life of the cluster, before the registration.
+ *
  * Locality: shard 0.
  */
+#include "base/trace.h"
 #include "broker/api/api.h"
 #include "broker/controller/controller.h"
 #include "broker/state/broker_process.h"
+#include "cluster/security_plan.h"
 #include "wire/register_broker.h"
 
 #include <string.h>
@@ -59,6 +64,12 @@ static bool read_broker(const struct register_broker_request *message,
     broker->kafka_port = message->kafka_port;
     broker->peer_port = message->peer_port;
     broker->replicas_max = message->replicas_max;
+    for (int32_t i = 0; i < message->endpoints_count; i++) {
+        const struct register_broker_request_endpoint *from = &message->endpoints[i];
+        if (!cluster_broker_add_endpoint(broker, from->listener, from->host, from->port)) {
+            return false;
+        }
+    }
     return copy_text(broker->kafka_host, message->kafka_host) &&
            copy_text(broker->peer_host, message->peer_host) &&
            copy_text(broker->rack, message->rack) &&
@@ -70,6 +81,55 @@ static bool is_registered(const struct broker_shard *shard, const struct cluster
 {
     const struct cluster_broker *known = cluster_broker_find(shard->metadata, broker->id);
     return known != NULL && uuid_equal(&known->incarnation, &broker->incarnation);
+}
+
+static void first_admin_committed(void *context, enum wire_error error,
+                                  const struct cluster_change *change)
+{
+    struct request *request = context;
+    const struct wire_string *user = request->state;
+    request->state = NULL;
+    if (error == WIRE_ERROR_NONE) {
+        trace_info(
+            "Security change from broker %u: its config has created the first administrator %.*s",
+            request->peer_broker_id, (int)user->length, user->data);
+    }
+    if (error == WIRE_ERROR_NONE || error == WIRE_ERROR_DUPLICATE_RESOURCE) {
+        api_register_broker(request); /* finds the administrator, and goes on */
+    } else {
+        registered(request, error, change);
+    }
+}
+
+static void create_first_admin(struct request *request,
+                               const struct register_broker_request *message)
+{
+    struct cluster_credential credentials[CLUSTER_MECHANISMS] = {0};
+    for (int32_t i = 0; i < message->credentials_count && i < CLUSTER_MECHANISMS; i++) {
+        const struct register_broker_request_credential *from = &message->credentials[i];
+        credentials[i] = (struct cluster_credential){
+            .user = message->first_admin,
+            .mechanism = from->mechanism,
+            .iterations = from->iterations,
+            .salt = from->salt,
+            .stored_key = from->stored_key,
+            .server_key = from->server_key,
+        };
+    }
+    uint8_t secret[CLUSTER_SECRET_BYTES];
+    struct wire_writer record;
+    struct wire_string *user = arena_allocate(&request->arena, sizeof *user);
+    io_random_secure(request->shard->loop, secret, sizeof secret);
+    wire_writer_init(&record, 512);
+    if (user == NULL || !cluster_plan_first_admin(credentials, secret, &record)) {
+        wire_writer_free(&record);
+        register_broker_answer(request, WIRE_ERROR_INVALID_REQUEST,
+                               "the credentials of first_admin are invalid");
+        return;
+    }
+    *user = message->first_admin;
+    request->state = user;
+    controller_propose(request->shard, &record, first_admin_committed, request);
 }
 
 void api_register_broker(struct request *request)
@@ -110,6 +170,12 @@ void api_register_broker(struct request *request)
     if (problem.error != WIRE_ERROR_NONE) {
         wire_writer_free(&record);
         register_broker_answer(request, problem.error, problem.message);
+        return;
+    }
+    if (message.first_admin.length > 0 &&
+        !cluster_had_first_admin(request->shard->metadata, message.first_admin)) {
+        wire_writer_free(&record);
+        create_first_admin(request, &message);
         return;
     }
     controller_propose(request->shard, &record, registered, request);

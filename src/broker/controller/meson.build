@@ -6,6 +6,7 @@ broker_sources += files(
   'controller_applier.c',
   'controller_members.c',
   'controller_upkeep.c',
+  'first_admin.c',
   'first_metadata.c',
   'forward.c',
   'founding.c',

@@ -1,0 +1,77 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * first_admin.c -- see first_admin.h.
+ */
+#include "broker/controller/first_admin.h"
+
+#include "base/memory.h"
+#include "broker/config/config.h"
+#include "io/file.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#define FILE_BYTES_MAX 1024
+
+/* Returns the length of the file's only line; 0: the file holds no password. */
+static size_t password_length(const struct buf *file)
+{
+    size_t length = file->length_bytes;
+    while (length > 0 && (file->data[length - 1] == '\n' || file->data[length - 1] == '\r')) {
+        length--;
+    }
+    bool is_blank = true;
+    for (size_t i = 0; i < length; i++) {
+        if (file->data[i] < ' ') {
+            return 0;
+        }
+        is_blank = is_blank && file->data[i] == ' ';
+    }
+    return is_blank ? 0 : length;
+}
+
+static struct first_admin *derive(struct io_loop *loop, const uint8_t *password, size_t length)
+{
+    static const enum scram_hash hashes[CLUSTER_MECHANISMS] = {SCRAM_SHA_256, SCRAM_SHA_512};
+    struct first_admin *admin = memory_allocate_zeroed(sizeof *admin);
+    for (size_t i = 0; i < CLUSTER_MECHANISMS; i++) {
+        struct scram_credential *credential = &admin->credentials[i];
+        credential->hash = hashes[i];
+        credential->iterations = SCRAM_ITERATIONS_MIN;
+        credential->salt_bytes = SCRAM_SALT_BYTES;
+        io_random_secure(loop, credential->salt, SCRAM_SALT_BYTES);
+        scram_set_password(credential, password, length);
+    }
+    return admin;
+}
+
+bool first_admin_load(struct first_admin **admin, const struct broker_config *config,
+                      struct io_loop *loop, char *error, size_t error_size)
+{
+    const char *path = config->first_admin_password_file;
+    struct buf *file = NULL;
+    *admin = NULL;
+    if (config->first_admin[0] == '\0') {
+        return true;
+    }
+    if (strlen(config->first_admin) > CLUSTER_USER_BYTES_MAX) {
+        snprintf(error, error_size, "first_admin has more than %d bytes", CLUSTER_USER_BYTES_MAX);
+        return false;
+    }
+    int result = io_path_read(path, FILE_BYTES_MAX, &file);
+    if (result != 0) {
+        snprintf(error, error_size, "first_admin_password_file: cannot read %s: %s", path,
+                 strerror(-result));
+        return false;
+    }
+    size_t length = password_length(file);
+    if (length > 0) {
+        *admin = derive(loop, file->data, length);
+    } else {
+        snprintf(error, error_size,
+                 "first_admin_password_file: %s must hold the password as one line of text", path);
+    }
+    explicit_bzero(file->data, file->length_bytes);
+    buf_release(file);
+    return *admin != NULL;
+}

@@ -1,0 +1,326 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * plan_quotas.c -- answers DescribeClientQuotas and plans AlterClientQuotas.
+ *
+ * The quotas of one entity change together or not at all.
+ *
+ * Locality: the shard that owns the copy.
+ */
+#include "cluster/metadata.h"
+#include "cluster/name.h"
+#include "cluster/plan.h"
+#include "cluster/security_plan_steps.h"
+
+#include <math.h>
+#include <stdio.h>
+
+#define FRACTION_MAX 1e-6 /* of a whole number, as in Kafka */
+#define ENTITY_TEXT_BYTES ((size_t)CLUSTER_ENTITY_TYPES * (PLAN_QUOTE_BYTES + 16))
+
+/* The numbers are those of the protocol. */
+enum match_type { MATCH_EXACT, MATCH_DEFAULT, MATCH_SPECIFIED };
+
+struct filter {
+    struct cluster_entity entity;
+    bool takes_any_name[CLUSTER_ENTITY_TYPES];
+    bool is_strict; /* an entity may have no further parts */
+};
+
+static const char unknown_type[] = "The entity types are user, client-id and ip.";
+static const char type_twice[] = "An entity type occurs more than once.";
+
+/* Returns CLUSTER_ENTITY_TYPES for an unknown name. */
+static enum cluster_entity_type find_type(struct wire_string name)
+{
+    enum cluster_entity_type type = CLUSTER_ENTITY_USER;
+    while (type < CLUSTER_ENTITY_TYPES &&
+           !wire_string_equal(name, cluster_entity_type_name(type))) {
+        type++;
+    }
+    return type;
+}
+
+/* Returns CLUSTER_QUOTA_KEYS for an unknown name. */
+static enum cluster_quota_key find_key(struct wire_string name)
+{
+    enum cluster_quota_key key = CLUSTER_QUOTA_PRODUCER_BYTE_RATE;
+    while (key < CLUSTER_QUOTA_KEYS && !wire_string_equal(name, cluster_quota_key_name(key))) {
+        key++;
+    }
+    return key;
+}
+
+/* ---- Describing ---- */
+
+static struct security_outcome read_filter(const struct security_plan *plan,
+                                           const struct describe_client_quotas_request *request,
+                                           struct filter *filter)
+{
+    bool *has = filter->entity.has;
+    for (int32_t i = 0; i < request->components_count && !security_plan_is_refused(plan); i++) {
+        const struct describe_client_quotas_request_component_data *asked = &request->components[i];
+        enum cluster_entity_type type = find_type(asked->entity_type);
+        if (asked->entity_type.length == 0) {
+            return security_plan_judge(plan, unknown_type);
+        }
+        if (type == CLUSTER_ENTITY_TYPES) {
+            return (struct security_outcome){WIRE_ERROR_UNSUPPORTED_VERSION, unknown_type};
+        }
+        if (has[type]) {
+            return security_plan_judge(plan, type_twice);
+        }
+        if (asked->match_type < MATCH_EXACT || asked->match_type > MATCH_SPECIFIED ||
+            (asked->match_type == MATCH_EXACT) != (asked->match.length >= 0)) {
+            return security_plan_judge(plan, "Match type 0 needs a name; 1 and 2 take none.");
+        }
+        has[type] = true;
+        filter->entity.names[type] = asked->match;
+        filter->takes_any_name[type] = asked->match_type == MATCH_SPECIFIED;
+    }
+    bool is_mixed =
+        has[CLUSTER_ENTITY_IP] && (has[CLUSTER_ENTITY_USER] || has[CLUSTER_ENTITY_CLIENT_ID]);
+    return security_plan_judge(plan, is_mixed ? "An ip cannot go with a user or client id." : NULL);
+}
+
+static bool is_same_address(struct wire_string left_text, struct wire_string right_text)
+{
+    struct cluster_address left;
+    struct cluster_address right;
+    return cluster_address_parse(&left, left_text) && cluster_address_parse(&right, right_text) &&
+           memcmp(&left, &right, sizeof left) == 0;
+}
+
+static bool part_matches(const struct filter *filter, const struct cluster_entity *entity,
+                         enum cluster_entity_type type)
+{
+    struct wire_string wanted = filter->entity.names[type];
+    if (!filter->entity.has[type]) {
+        return !filter->is_strict || !entity->has[type];
+    }
+    return entity->has[type] &&
+           (filter->takes_any_name[type] || name_equal(wanted, entity->names[type]) ||
+            (type == CLUSTER_ENTITY_IP && is_same_address(wanted, entity->names[type])));
+}
+
+static const struct cluster_quota *next_match(const struct security_plan *plan,
+                                              const struct filter *filter,
+                                              const struct cluster_quota *quota)
+{
+    do {
+        quota = cluster_quota_next(plan->metadata, quota);
+    } while (quota != NULL && !(part_matches(filter, &quota->entity, CLUSTER_ENTITY_USER) &&
+                                part_matches(filter, &quota->entity, CLUSTER_ENTITY_CLIENT_ID) &&
+                                part_matches(filter, &quota->entity, CLUSTER_ENTITY_IP)));
+    return quota;
+}
+
+static void describe_quota(struct security_plan *plan, const struct cluster_quota *quota,
+                           struct describe_client_quotas_response_entry_data *entry)
+{
+    entry->entity = security_plan_array(plan, CLUSTER_ENTITY_TYPES, sizeof *entry->entity);
+    entry->values = security_plan_array(plan, CLUSTER_QUOTA_KEYS, sizeof *entry->values);
+    for (int type = 0; type < CLUSTER_ENTITY_TYPES; type++) {
+        if (quota->entity.has[type]) {
+            entry->entity[entry->entity_count].entity_type =
+                wire_string_from(cluster_entity_type_name(type));
+            entry->entity[entry->entity_count++].entity_name = quota->entity.names[type];
+        }
+    }
+    for (int key = 0; key < CLUSTER_QUOTA_KEYS; key++) {
+        if (quota->values[key] > 0) {
+            entry->values[entry->values_count].key = wire_string_from(cluster_quota_key_name(key));
+            entry->values[entry->values_count++].value = quota->values[key];
+        }
+    }
+}
+
+void cluster_describe_quotas(struct security_plan *plan,
+                             const struct describe_client_quotas_request *request,
+                             struct describe_client_quotas_response *response)
+{
+    struct filter filter = {.is_strict = request->strict};
+    const struct cluster_quota *quota = NULL;
+    size_t count = 0;
+    describe_client_quotas_response_init(response);
+    security_plan_answer(response, read_filter(plan, request, &filter));
+    if (response->error_code != WIRE_ERROR_NONE) {
+        response->entries_count = -1;
+        return;
+    }
+    while ((quota = next_match(plan, &filter, quota)) != NULL) {
+        count++;
+    }
+    response->entries = security_plan_array(plan, count, sizeof *response->entries);
+    while ((quota = next_match(plan, &filter, quota)) != NULL) {
+        describe_quota(plan, quota, &response->entries[response->entries_count++]);
+    }
+}
+
+/* ---- Altering; a returned text says why an entry is invalid ---- */
+
+static const char *read_entity(const struct alter_client_quotas_request_entry_data *asked,
+                               struct cluster_entity *entity)
+{
+    *entity = (struct cluster_entity){0};
+    for (int32_t i = 0; i < asked->entity_count; i++) {
+        enum cluster_entity_type type = find_type(asked->entity[i].entity_type);
+        if (type == CLUSTER_ENTITY_TYPES) {
+            return unknown_type;
+        }
+        if (entity->has[type]) {
+            return type_twice;
+        }
+        entity->has[type] = true;
+        entity->names[type] = asked->entity[i].entity_name;
+    }
+    return quota_entity_error(entity);
+}
+
+static const char *value_error(enum cluster_quota_key key, double value)
+{
+    if (key == CLUSTER_QUOTA_CONTROLLER_MUTATION_RATE) {
+        return "The quota controller_mutation_rate would have no effect here.";
+    }
+    if (!isfinite(value) || value <= 0) {
+        return "A quota is a finite number above 0.";
+    }
+    if (key == CLUSTER_QUOTA_REQUEST_PERCENTAGE) {
+        return NULL;
+    }
+    if (value > (key == CLUSTER_QUOTA_CONNECTION_CREATION_RATE ? INT32_MAX : (double)INT64_MAX)) {
+        return "The quota is too large.";
+    }
+    bool is_whole = value >= 1 && value - (double)(uint64_t)value <= FRACTION_MAX;
+    return is_whole ? NULL : "A rate of bytes or connections is a whole number.";
+}
+
+static const char *read_settings(const struct alter_client_quotas_request_entry_data *asked,
+                                 const struct cluster_entity *entity,
+                                 struct quotas_changed_record_change *change)
+{
+    bool is_named[CLUSTER_QUOTA_KEYS] = {false};
+    for (int32_t i = 0; i < asked->ops_count; i++) {
+        const struct alter_client_quotas_request_op_data *operation = &asked->ops[i];
+        enum cluster_quota_key key = find_key(operation->key);
+        const char *reason = quota_key_error(entity, key);
+        if (operation->remove && reason != NULL) {
+            continue; /* such a quota is absent, as the client wants */
+        }
+        if (!operation->remove && reason == NULL) {
+            reason = value_error(key, operation->value);
+        }
+        if (reason != NULL) {
+            return reason;
+        }
+        if (is_named[key]) {
+            return "A quota occurs more than once for the entity.";
+        }
+        is_named[key] = true;
+        change->settings[change->settings_count].key = (int8_t)key;
+        change->settings[change->settings_count++].value = operation->remove ? 0 : operation->value;
+    }
+    return NULL;
+}
+
+static void note_change(struct security_plan *plan,
+                        const struct quotas_changed_record_change *change)
+{
+    char entity[ENTITY_TEXT_BYTES] = "";
+    for (int32_t i = 0; i < change->parts_count; i++) {
+        char quoted[PLAN_QUOTE_BYTES];
+        struct wire_string name = change->parts[i].name;
+        size_t length = strlen(entity);
+        snprintf(&entity[length], sizeof entity - length, " %s %s",
+                 cluster_entity_type_name(change->parts[i].type),
+                 name.length < 0 ? "<default>" : plan_quote(quoted, name.data, name_bytes(name)));
+    }
+    for (int32_t i = 0; i < change->settings_count; i++) {
+        const char *key = cluster_quota_key_name(change->settings[i].key);
+        if (change->settings[i].value > 0) {
+            security_plan_note(plan, "set the quota %s of%s to %.15g", key, entity,
+                               change->settings[i].value);
+        } else {
+            security_plan_note(plan, "removed the quota %s of%s", key, entity);
+        }
+    }
+}
+
+/* Fills a table whose first value of each entity tells how often the request names the entity. */
+static void count_mentions(const struct alter_client_quotas_request *request,
+                           struct quota_table *mentions)
+{
+    for (int32_t i = 0; i < request->entries_count; i++) {
+        struct cluster_entity entity;
+        if (read_entity(&request->entries[i], &entity) == NULL) {
+            const struct cluster_quota *known = quota_table_find(mentions, &entity);
+            quota_table_set(mentions, &entity, 0, known == NULL ? 1 : known->values[0] + 1);
+        }
+    }
+}
+
+static const char *plan_entry(struct security_plan *plan, const struct quota_table *mentions,
+                              const struct alter_client_quotas_request_entry_data *asked,
+                              struct quotas_changed_record_change *change)
+{
+    struct cluster_entity entity;
+    const char *reason = read_entity(asked, &entity);
+    if (reason != NULL) {
+        return reason;
+    }
+    if (quota_table_find(mentions, &entity)->values[0] > 1) {
+        return "The request names the entity more than once.";
+    }
+    change->parts = security_plan_array(plan, CLUSTER_ENTITY_TYPES, sizeof *change->parts);
+    change->parts_count = quota_entity_to_record(&entity, change->parts);
+    change->settings = security_plan_array(plan, CLUSTER_QUOTA_KEYS, sizeof *change->settings);
+    return read_settings(asked, &entity, change);
+}
+
+static void plan_entries(struct security_plan *plan,
+                         const struct alter_client_quotas_request *request,
+                         struct alter_client_quotas_response *response)
+{
+    struct quota_table mentions;
+    struct quotas_changed_record record = {0};
+    record.changes = security_plan_array(plan, request->entries_count, sizeof *record.changes);
+    quota_table_init(&mentions);
+    count_mentions(request, &mentions);
+    for (int32_t i = 0; i < request->entries_count; i++) {
+        struct quotas_changed_record_change change = {0};
+        const char *reason = plan_entry(plan, &mentions, &request->entries[i], &change);
+        security_plan_answer(&response->entries[i], security_plan_judge(plan, reason));
+        if (reason == NULL && change.settings_count > 0 && !request->validate_only) {
+            record.changes[record.changes_count++] = change;
+            note_change(plan, &change);
+        }
+    }
+    ordered_set_clear(&mentions.entries);
+    if (record.changes_count > 0) {
+        quotas_write_record(&plan->record, &record);
+    }
+}
+
+void cluster_plan_alter_quotas(struct security_plan *plan,
+                               const struct alter_client_quotas_request *request,
+                               struct alter_client_quotas_response *response)
+{
+    security_plan_limit(plan, request->entries_count);
+    alter_client_quotas_response_init(response);
+    response->entries =
+        security_plan_array(plan, request->entries_count, sizeof *response->entries);
+    response->entries_count = request->entries_count;
+    for (int32_t i = 0; i < request->entries_count; i++) {
+        const struct alter_client_quotas_request_entry_data *asked = &request->entries[i];
+        struct alter_client_quotas_response_entry_data *entry = &response->entries[i];
+        entry->entity = security_plan_array(plan, asked->entity_count, sizeof *entry->entity);
+        entry->entity_count = asked->entity_count;
+        for (int32_t j = 0; j < asked->entity_count; j++) {
+            entry->entity[j].entity_type = asked->entity[j].entity_type;
+            entry->entity[j].entity_name = asked->entity[j].entity_name;
+        }
+        security_plan_answer(entry, plan->refusal);
+    }
+    if (!security_plan_is_refused(plan)) {
+        plan_entries(plan, request, response);
+    }
+}
