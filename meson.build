@@ -52,10 +52,10 @@ flotillad = executable('flotillad', flotillad_sources,
 # librdkafka starts threads with C11's thrd_create(), which the thread sanitizer does not know: a program
 # built with it would crash in the first such thread.
 client_options = get_option('b_sanitize') == 'thread' ? ['b_sanitize=none'] : []
-client_wire_dependency = wire_dependency
+client_dependency = cluster_dependency
 if client_options.length() > 0
-  client_wire_dependency = declare_dependency(
-    link_with: static_library('client_wire', base_sources, wire_sources, wire_generated,
+  client_dependency = declare_dependency(
+    link_with: static_library('client', base_sources, wire_sources, wire_generated, cluster_sources,
       override_options: client_options,
       include_directories: source_include,
       dependencies: wire_compression_dependencies),
@@ -67,7 +67,7 @@ flotilla = executable('flotilla', flotilla_sources,
   override_options: client_options,
   include_directories: source_include,
   c_args: ['-D_GNU_SOURCE'],
-  dependencies: [client_wire_dependency, dependency('rdkafka'), dependency('jansson'),
-                 dependency('libcurl'), dependency('libcrypto')])
+  dependencies: [client_dependency, dependency('rdkafka'), dependency('jansson'),
+                 dependency('libcurl'), dependency('openssl')])
 subdir('examples')
 subdir('tests')

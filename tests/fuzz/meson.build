@@ -18,7 +18,7 @@ if get_option('fuzz')
     '../../src/broker/peer/cidr.c', config_sources,
     '../../src/cli/config_file.c',
     include_directories: source_include,
-    dependencies: [wire_compression_dependencies, openssl_dependency, dependency('yaml-0.1'),
+    dependencies: [wire_compression_dependencies, io_dependencies, dependency('yaml-0.1'),
                    auth_libraries, thread_dependency],
     c_args: fuzz_arguments)
   fuzz_dependency = declare_dependency(link_with: fuzz_rooms,
@@ -26,7 +26,7 @@ if get_option('fuzz')
     sources: wire_generated_headers,
     compile_args: fuzz_arguments,
     link_args: fuzz_link_arguments,
-    dependencies: [wire_compression_dependencies, openssl_dependency, dependency('yaml-0.1'),
+    dependencies: [wire_compression_dependencies, io_dependencies, dependency('yaml-0.1'),
                    auth_libraries, thread_dependency])
 endif
 

@@ -72,9 +72,7 @@ struct broker_shard {
     struct connection_table *connections;
     struct fetch_session_table *fetch_sessions; /* sessions of its connections */
     struct listeners *listeners;
-    struct io_listener *client_listener;
-    struct io_listener *peer_listener; /* shard 0 only */
-    struct peer_links *links;          /* connections to the other brokers */
+    struct peer_links *links; /* connections to the other brokers */
     struct reconciler *reconciler;
     struct leader_balance *leader_balance;
     struct repairs *repairs;

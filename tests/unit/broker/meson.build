@@ -51,3 +51,8 @@ test('broker_peer_link', executable('test_peer_link', 'test_peer_link.c', 'loop_
   '../../../src/broker/peer/given_up_judgement.c', include_directories: source_include,
   dependencies: [base_dependency, io_dependency, wire_dependency, raft_dependency, cluster_dependency,
                  consumer_dependency, producer_dependency, cmocka_dependency]), suite: 'unit')
+
+# Over a clock and quotas that the test sets.
+test('broker_quota', executable('test_quota', 'test_quota.c', '../../../src/broker/quota/quota.c',
+  '../../../src/broker/quota/quota_ledger.c', '../../../src/cluster/address.c',
+  dependencies: [base_dependency, wire_dependency, thread_dependency, cmocka_dependency]), suite: 'unit')
