@@ -122,7 +122,7 @@ static void remove_session(struct fetch_session_table *table, struct fetch_sessi
     map_free(&session->places);
     map_take(&table->sessions, (uint64_t)session->id);
     list_remove(&session->node);
-    shrink(table, session, sizeof *session);
+    shrink(table, session, sizeof *session + strlen(session->principal) + 1);
     ensure(session->bytes == 0);
     memory_free(session);
 }
