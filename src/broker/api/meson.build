@@ -1,5 +1,6 @@
 # One file for each request.
 broker_sources += files(
+  'api_acls.c',
   'api_allocate_producer_ids.c',
   'api_alter_configs.c',
   'api_alter_partition_reassignments.c',
@@ -7,6 +8,7 @@ broker_sources += files(
   'api_announce_leaders.c',
   'api_api_versions.c',
   'api_await_metadata.c',
+  'api_client_quotas.c',
   'api_complete_reassignment.c',
   'api_create_partitions.c',
   'api_create_topics.c',
@@ -54,6 +56,7 @@ broker_sources += files(
   'api_sync_group.c',
   'api_tell_compacted.c',
   'api_unregister_broker.c',
+  'api_user_scram_credentials.c',
   'api_withdraw_replica.c',
   'ask_fan.c',
   'config_alteration.c',
@@ -63,6 +66,7 @@ broker_sources += files(
   'leader_endpoints.c',
   'request_dispatch.c',
   'request_table.c',
+  'security_request.c',
   'topic_creation.c',
   'topic_growth.c',
   'topic_picture.c',

@@ -2,8 +2,9 @@
  *
  * request_table.c -- lists every request type with its class, versions and handler.
  *
- * A new request type needs a row here.  Types from 1000 upward are Flotilla's own; all but
- * RecommissionBroker exist only between brokers.  Invariant: rows ascend by type.
+ * A new request type needs a row here, and one in access/rights_table.c if clients send it.  Types
+ * from 1000 upward are Flotilla's own; all but RecommissionBroker exist only between brokers.
+ * Invariant: rows ascend by type.
  */
 #include "broker/api/request_table.h"
 #include "broker/api/api.h"
@@ -38,6 +39,9 @@ static const struct request_configuration configurations[] = {
      api_init_producer_id},
     {OFFSET_FOR_LEADER_EPOCH_TYPE, "OffsetForLeaderEpoch", REQUEST_DATA, 0, 4, 0, 4,
      api_offset_for_leader_epoch},
+    {DESCRIBE_ACLS_TYPE, "DescribeAcls", REQUEST_METADATA_READ, 0, 3, 0, 2, api_describe_acls},
+    {CREATE_ACLS_TYPE, "CreateAcls", REQUEST_ON_CONTROLLER, 0, 3, 0, 2, api_create_acls},
+    {DELETE_ACLS_TYPE, "DeleteAcls", REQUEST_ON_CONTROLLER, 0, 3, 0, 2, api_delete_acls},
     {DESCRIBE_CONFIGS_TYPE, "DescribeConfigs", REQUEST_METADATA_READ, 0, 4, 0, 4,
      api_describe_configs},
     {ALTER_CONFIGS_TYPE, "AlterConfigs", REQUEST_ON_CONTROLLER, 0, 2, 0, 2, api_alter_configs},
@@ -55,6 +59,14 @@ static const struct request_configuration configurations[] = {
     {LIST_PARTITION_REASSIGNMENTS_TYPE, "ListPartitionReassignments", REQUEST_ON_CONTROLLER, 0, 0,
      0, 0, api_list_partition_reassignments},
     {OFFSET_DELETE_TYPE, "OffsetDelete", REQUEST_DATA, 0, 0, 0, NOT_FLEXIBLE, api_offset_delete},
+    {DESCRIBE_CLIENT_QUOTAS_TYPE, "DescribeClientQuotas", REQUEST_METADATA_READ, 0, 1, 0, 1,
+     api_describe_client_quotas},
+    {ALTER_CLIENT_QUOTAS_TYPE, "AlterClientQuotas", REQUEST_ON_CONTROLLER, 0, 1, 0, 1,
+     api_alter_client_quotas},
+    {DESCRIBE_USER_SCRAM_CREDENTIALS_TYPE, "DescribeUserScramCredentials", REQUEST_METADATA_READ, 0,
+     0, 0, 0, api_describe_user_scram_credentials},
+    {ALTER_USER_SCRAM_CREDENTIALS_TYPE, "AlterUserScramCredentials", REQUEST_ON_CONTROLLER, 0, 0, 0,
+     0, api_alter_user_scram_credentials},
     {DESCRIBE_QUORUM_TYPE, "DescribeQuorum", REQUEST_ON_CONTROLLER, 0, 2, 0, 0,
      api_describe_quorum},
     {DESCRIBE_CLUSTER_TYPE, "DescribeCluster", REQUEST_METADATA_READ, 0, 2, 0, 0,
@@ -80,7 +92,7 @@ static const struct request_configuration configurations[] = {
      NOT_FLEXIBLE, api_stop_partition_raft_group},
     {ANNOUNCE_LEADERS_TYPE, "AnnounceLeaders", REQUEST_INTER_BROKER, 0, 0, 0, NOT_FLEXIBLE,
      api_announce_leaders},
-    {REGISTER_BROKER_TYPE, "RegisterBroker", REQUEST_CONTROLLER, 0, 0, 0, NOT_FLEXIBLE,
+    {REGISTER_BROKER_TYPE, "RegisterBroker", REQUEST_CONTROLLER, 0, 1, 0, NOT_FLEXIBLE,
      api_register_broker},
     {ALLOCATE_PRODUCER_IDS_TYPE, "AllocateProducerIds", REQUEST_CONTROLLER, 0, 0, 0, NOT_FLEXIBLE,
      api_allocate_producer_ids},
