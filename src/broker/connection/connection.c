@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * connection.c -- opens and closes connections, watches their deadlines, and keeps the table of
- * them.
+ * connection.c -- opens and closes connections, and keeps the table of them.
  *
  * Input that does not fit the protocol closes the connection, without a response.  The broker
  * counts it and writes a log line (line_limit.h limits how many).
@@ -18,14 +17,13 @@
 #include "base/trace.h"
 #include "broker/connection/connection_internal.h"
 #include "broker/connection/listener.h"
+#include "broker/connection/listener_address.h"
 #include "broker/state/broker_shard.h"
 
 #include <inttypes.h>
 #include <stdio.h>
 
-#define STALL_NS 30000000000ull /* a client that reads nothing for this long is disconnected */
-
-/* ---- Bad input ---- */
+/* ---- Closing ---- */
 
 void connection_report_end(struct connection *connection, const char *what)
 {
@@ -76,87 +74,15 @@ void connection_refuse_unauthorized(struct connection *connection, const char *w
     connection_close_now(connection);
 }
 
-/* ---- Deadlines ---- */
-
-static uint64_t earlier(uint64_t left, uint64_t right)
+void connection_evict(struct connection *connection, struct counter *count, const char *why)
 {
-    return left < right ? left : right;
-}
-
-void connection_watch(struct connection *connection, uint64_t deadline_ns)
-{
-    if (!io_timer_is_running(&connection->timer) || deadline_ns < connection->timer.deadline_ns) {
-        io_timer_start(connection->shard->loop, &connection->timer, deadline_ns);
-    }
-}
-
-static uint64_t bytes_sent(const struct connection *connection)
-{
-    return connection->queued_total - io_stream_queued_bytes(connection->stream);
-}
-
-/* Frames between brokers are long, and the link may be slow.  A frame that has grown since the last
- * look gets its full time again; otherwise the sender would repeat it forever. */
-static void prolong_moving_frame(struct connection *connection, uint64_t now_ns)
-{
-    size_t held = 0;
-    (void)io_stream_input(connection->stream, &held, NULL);
-    if (connection->is_peer && connection->peer.broker_id != 0 &&
-        held != connection->partial_bytes) {
-        connection->partial_bytes = held;
-        connection->partial_ns = now_ns;
-    }
-}
-
-static void deadline_passed(struct io_timer *timer)
-{
-    struct connection *connection = container_of(timer, struct connection, timer);
-    const struct broker_config *config = connection->shard->config;
-    uint64_t now_ns = io_now_ns(connection->shard->loop);
-    uint64_t next_ns = now_ns + 60 * CONNECTION_RECHECK_NS;
     if (connection->is_closing) {
         io_stream_close(connection->stream); /* drops what is still unsent */
         return;
     }
-    if (connection->is_peer && connection->peer.broker_id == 0) {
-        uint64_t hello_ns = connection->opened_ns + CONNECTION_HELLO_NS;
-        if (now_ns >= hello_ns) {
-            connection_refuse_unauthorized(connection, "no PeerHello in time");
-            return;
-        }
-        next_ns = earlier(next_ns, hello_ns);
-    }
-    if (connection->partial_ns != 0) {
-        uint64_t partial_ns = config->request_partial_ms * 1000000ull;
-        if (now_ns >= connection->partial_ns + partial_ns) {
-            prolong_moving_frame(connection, now_ns);
-        }
-        uint64_t whole_ns = connection->partial_ns + partial_ns;
-        if (now_ns >= whole_ns) {
-            connection_refuse(connection,
-                              "a request was incomplete for too long (request_partial_ms)");
-            return;
-        }
-        next_ns = earlier(next_ns, whole_ns);
-    }
-    if (io_stream_queued_bytes(connection->stream) > 0) {
-        if (bytes_sent(connection) != connection->sent_seen) {
-            connection->sent_seen = bytes_sent(connection);
-            connection->sent_seen_ns = now_ns;
-        } else if (now_ns - connection->sent_seen_ns >= STALL_NS) {
-            connection_refuse(connection, "the client does not read the responses");
-            return;
-        }
-        next_ns = earlier(next_ns, now_ns + CONNECTION_RECHECK_NS);
-    } else if (!connection->is_peer && connection->exchange_count == 0) {
-        uint64_t idle_ns = connection->active_ns + config->connection_idle_ms * 1000000ull;
-        if (now_ns >= idle_ns) {
-            connection_close_now(connection);
-            return;
-        }
-        next_ns = earlier(next_ns, idle_ns);
-    }
-    connection_watch(connection, next_ns);
+    counter_add(count, 1);
+    connection_report_end(connection, why);
+    connection_close_now(connection);
 }
 
 /* ---- Life ---- */
@@ -187,7 +113,9 @@ static void on_data(struct io_stream *stream)
 
 static void on_drained(struct io_stream *stream)
 {
-    connection_unblock_later(io_stream_owner(stream));
+    struct connection *connection = io_stream_owner(stream);
+    connection_memory_charge_unsent(connection, 0);
+    connection_unblock_later(connection);
 }
 
 static void on_close(struct io_stream *stream, const char *reason)
@@ -195,10 +123,14 @@ static void on_close(struct io_stream *stream, const char *reason)
     struct connection *connection = io_stream_owner(stream);
     struct connection_table *table = connection->shard->connections;
     (void)reason;
+    connection->is_closing = true;
+    connection_trim_note_end(connection);
     struct list_node *node = NULL;
     while ((node = list_take_first(&connection->exchanges)) != NULL) {
         struct exchange *exchange = container_of(node, struct exchange, request.node);
+        connection_memory_release(exchange);
         exchange->connection = NULL;
+        connection_memory_charge(exchange);
         exchange->request.connection_is_gone = true;
         if (exchange->is_answered) {
             exchange_free(table, exchange);
@@ -206,6 +138,9 @@ static void on_close(struct io_stream *stream, const char *reason)
             exchange->request.abandoned(&exchange->request);
         }
     }
+    login_end(connection);
+    connection_stranger_end(connection);
+    connection_memory_end(connection);
     if (connection->peer.holds_id) {
         listener_peer_gone(connection->shard, &connection->peer);
     }
@@ -241,27 +176,21 @@ static struct connection *connection_new(struct broker_shard *shard, struct io_s
     list_init(&connection->exchanges);
     list_node_init(&connection->resuming);
     list_node_init(&connection->partial);
+    list_node_init(&connection->in_line);
     list_node_init(&connection->node);
     list_append(&shard->connections->connections, &connection->node);
-    io_timer_init(&connection->timer, deadline_passed);
-    connection_watch(connection, connection->opened_ns +
-                                     (is_peer ? CONNECTION_HELLO_NS
-                                              : shard->config->connection_idle_ms * 1000000ull));
+    io_timer_init(&connection->timer, connection_check_deadlines);
     counter_add(&shard->stats.connections_accepted, 1);
     counter_add(&shard->stats.connections_open, 1);
     io_stream_adopt(stream, &connection_handler, connection);
     return connection;
 }
 
-void connection_accept(struct broker_shard *shard, struct io_stream *stream, bool is_peer,
-                       uint32_t slot)
-{
-    (void)connection_new(shard, stream, is_peer, slot);
-}
-
 void connection_accept_peer(struct broker_shard *shard, struct io_stream *stream, uint32_t slot)
 {
-    (void)connection_new(shard, stream, true, slot);
+    struct connection *connection = connection_new(shard, stream, true, slot);
+    connection->session = (struct session){.stage = SESSION_OPEN, .end_ns = UINT64_MAX};
+    connection_check_deadlines(&connection->timer);
 }
 
 void connection_accept_client(struct broker_shard *shard, struct io_stream *stream,
@@ -272,6 +201,9 @@ void connection_accept_client(struct broker_shard *shard, struct io_stream *stre
     connection->listener = listener;
     client->local_address = io_stream_local_address(stream);
     snprintf(client->listener, sizeof client->listener, "%s", listener->name);
+    listener_dialled_host(shard, listener, stream, client->dialled_host);
+    connection_session_begin(connection);
+    connection_check_deadlines(&connection->timer);
 }
 
 struct connection *connection_of(const struct request *request)
@@ -311,7 +243,11 @@ struct connection_table *connection_table_new(struct broker_shard *shard)
     list_init(&table->connections);
     list_init(&table->resuming);
     list_init(&table->spare);
+    fair_queue_init(&table->strangers);
+    fair_queue_init(&table->checks);
     connection_partial_init(table);
+    connection_memory_init(table);
+    connection_trim_init(table);
     list_node_init(&table->hook.node);
     table->hook.run = connection_resume_all;
     io_turn_hook_add(shard->loop, &table->hook);
@@ -320,6 +256,7 @@ struct connection_table *connection_table_new(struct broker_shard *shard)
 
 void connection_table_close_all(struct connection_table *table)
 {
+    table->is_closing = true;
     list_for_each(&table->connections, node)
     {
         connection_close_now(container_of(node, struct connection, node));
@@ -328,7 +265,7 @@ void connection_table_close_all(struct connection_table *table)
 
 bool connection_table_is_empty(const struct connection_table *table)
 {
-    return list_is_empty(&table->connections);
+    return list_is_empty(&table->connections) && table->checked == NULL && !table->trim.is_running;
 }
 
 void connection_table_free(struct connection_table *table)
@@ -336,6 +273,10 @@ void connection_table_free(struct connection_table *table)
     require(connection_table_is_empty(table));
     io_turn_hook_remove(table->shard->loop, &table->hook);
     io_timer_stop(table->shard->loop, &table->partial_timer);
+    io_timer_stop(table->shard->loop, &table->memory.timer);
+    io_timer_stop(table->shard->loop, &table->trim.timer);
+    fair_queue_free(&table->strangers);
+    fair_queue_free(&table->checks);
     struct list_node *node = NULL;
     while ((node = list_take_first(&table->spare)) != NULL) {
         memory_free(container_of(node, struct exchange, request.node));

@@ -5,7 +5,7 @@
  *
  * Clients and brokers use the same code.  On the broker listener, the first request must be a
  * PeerHello that passes the guard (peer_guard.h), and only request types between brokers are
- * served.
+ * served.  On a listener with SASL, a login (login.h) comes before all requests but ApiVersions.
  *
  * Locality: the shard that accepted the connection.
  */
@@ -32,10 +32,10 @@ void connection_table_free(struct connection_table *table);
  * later. */
 void connection_table_close_all(struct connection_table *table);
 bool connection_table_is_empty(const struct connection_table *table);
+/* Ends the sessions of users who were deleted. */
+void connection_table_metadata_changed(struct connection_table *table);
 
-/* Takes over an open stream. slot: the counter of its address (listener.c). */
-void connection_accept(struct broker_shard *shard, struct io_stream *stream, bool is_peer,
-                       uint32_t slot);
+/* Take over an open stream. slot: the counter of its address (listener.c). */
 void connection_accept_client(struct broker_shard *shard, struct io_stream *stream,
                               const struct listener_config *listener, uint32_t slot);
 void connection_accept_peer(struct broker_shard *shard, struct io_stream *stream, uint32_t slot);

@@ -43,8 +43,20 @@ static void answer_release(struct wire_writer *answer)
     wire_writer_free(answer);
 }
 
+/* Returns the memory that a response holds.  Record data in files takes none. */
+static size_t answer_bytes(const struct wire_writer *answer)
+{
+    size_t bytes = wire_writer_length(answer);
+    for (size_t i = 0; i < answer->splice_count; i++) {
+        const struct log_fetched *fetched = answer->splices[i].payload;
+        bytes += fetched->file == NULL ? fetched->length_bytes : 0;
+    }
+    return bytes;
+}
+
 void exchange_free(struct connection_table *table, struct exchange *exchange)
 {
+    connection_memory_release(exchange);
     if (exchange->has_answer) {
         answer_release(&exchange->answer);
     }
@@ -101,6 +113,9 @@ static void queue_head(struct connection *connection, const struct exchange *exc
     bool is_flexible = request->version >= request->configuration->version_flexible &&
                        request->configuration->type != API_VERSIONS_TYPE;
     size_t length = is_flexible ? ANSWER_HEAD_BYTES : ANSWER_HEAD_BYTES - 1;
+    if (exchange->is_bare) {
+        length = 4; /* the size alone */
+    }
     struct buf *heads = connection->heads;
     if (heads == NULL || heads->capacity_bytes - heads->length_bytes < ANSWER_HEAD_BYTES) {
         buf_release(heads);
@@ -134,17 +149,14 @@ static void queue_answer(struct connection *connection, const struct exchange *e
     }
     queue_slice(connection, answer->buf, answer->buf->data + from,
                 wire_writer_length(answer) - from);
+    connection_memory_charge_unsent(connection, exchange->answer_bytes);
     connection_watch(connection, io_now_ns(connection->shard->loop) + CONNECTION_RECHECK_NS);
 }
 
 /* ---- The order of the requests ---- */
 
-/* Closes the connection after the earlier responses have left. */
-static void end_by_exchange(struct connection *connection, const struct request *request)
+static void report_drop(struct connection *connection, const struct request *request)
 {
-    if (connection->is_closing) {
-        return;
-    }
     char what[160];
     snprintf(what, sizeof what, "%s version %d: %s", request->configuration->name, request->version,
              request->drop_reason);
@@ -153,10 +165,19 @@ static void end_by_exchange(struct connection *connection, const struct request 
     } else if (!connection->is_peer) { /* the guard logs the refusals of brokers */
         connection_report_end(connection, what);
     }
+}
+
+/* Closes the connection after the earlier responses have left. */
+static void end_by_exchange(struct connection *connection, const struct request *request)
+{
+    if (request->drop_reason != NULL) { /* a refused login has its own line */
+        report_drop(connection, request);
+    }
     connection->is_closing = true;
     io_stream_pause(connection->stream);
     io_stream_close_after_sending(connection->stream);
-    connection_watch(connection, io_now_ns(connection->shard->loop) + CONNECTION_HELLO_NS);
+    struct io_loop *loop = connection->shard->loop;
+    io_timer_start(loop, &connection->timer, io_now_ns(loop) + CONNECTION_HELLO_NS);
 }
 
 static void send_answers(struct connection *connection)
@@ -191,6 +212,8 @@ void exchange_finish(struct request *request, struct wire_writer *body, bool clo
     require(!exchange->is_answered);
     exchange->is_answered = true;
     exchange->closes = close_connection;
+    uint32_t throttle_ms = quota_request_end(request->shard, &request->quota,
+                                             request->wants_no_response ? NULL : body);
     if (body != NULL) {
         exchange->answer = *body;
         exchange->has_answer = true;
@@ -203,5 +226,8 @@ void exchange_finish(struct request *request, struct wire_writer *body, bool clo
         exchange_free(request->shard->connections, exchange);
         return;
     }
+    exchange->answer_bytes = exchange->has_answer ? answer_bytes(&exchange->answer) : 0;
+    connection_memory_charge(exchange);
+    connection_mute(exchange->connection, throttle_ms);
     send_answers(exchange->connection);
 }

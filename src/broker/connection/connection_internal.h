@@ -2,8 +2,9 @@
  *
  * connection_internal.h -- shared by the files of a connection.
  *
- * connection.c holds the states and deadlines of a connection, connection_read.c cuts requests out
- * of the input, and connection_answer.c sends the responses in the order of the requests.
+ * connection.c holds the states of a connection, connection_read.c cuts requests out
+ * of the input, and connection_answer.c sends the responses in the order of the requests.  Each
+ * of the other files adds one rule or limit.
  *
  * Locality: the shard that accepted the connection.
  *
@@ -12,10 +13,14 @@
 #ifndef BROKER_CONNECTION_CONNECTION_INTERNAL_H
 #define BROKER_CONNECTION_CONNECTION_INTERNAL_H
 
+#include "auth/sasl.h"
+#include "base/counter.h"
 #include "broker/connection/client.h"
 #include "broker/connection/connection.h"
+#include "broker/connection/fair_queue.h"
 #include "broker/connection/request.h"
 #include "broker/state/line_limit.h"
+#include "io/file.h"
 #include "io/loop.h"
 #include "io/stream.h"
 #include "wire/writer.h"
@@ -25,6 +30,28 @@
 
 #define CONNECTION_HELLO_NS 5000000000ull
 #define CONNECTION_RECHECK_NS 1000000000ull
+#define CONNECTION_SMALL_BYTES 65536u /* the limits of memory spare requests up to this size */
+
+struct login;
+
+/* See connection_memory.c. */
+struct request_memory {
+    size_t share_bytes;
+    size_t held_bytes;     /* by open connections */
+    size_t orphaned_bytes; /* by requests whose connection is gone */
+    struct list line;      /* connections that wait for memory, oldest first */
+    uint64_t moved_ns;     /* when the line began or last moved */
+    struct io_timer timer;
+};
+
+/* See connection_trim.c. */
+struct memory_trim {
+    size_t freed_bytes; /* since the last look, estimated */
+    bool is_due;
+    bool is_running;
+    struct io_timer timer;
+    struct io_work work;
+};
 
 struct connection_table {
     struct broker_shard *shard;
@@ -36,6 +63,35 @@ struct connection_table {
     struct line_limit end_lines;
     struct list partials; /* connections that have received a part of a large request */
     struct io_timer partial_timer;
+    struct request_memory memory;
+    struct memory_trim trim;
+    struct fair_queue strangers; /* struct connection, weighed in bytes */
+    struct fair_queue checks;    /* struct login, waiting for the check of a password or token */
+    struct login *checked;       /* the login whose check runs; NULL: none */
+    uint64_t credential_changes; /* cluster_credential_changes() at the last look */
+    struct line_limit audit_lines;
+    bool is_closing;
+};
+
+/* AWAITS_HANDSHAKE -> BUSY <-> AWAITS_TOKEN or AWAITS_BARE_TOKEN; BUSY <-> OPEN.  A connection
+ * without SASL begins OPEN. */
+enum session_stage {
+    SESSION_AWAITS_HANDSHAKE,
+    SESSION_BUSY, /* the login holds a request, or has refused the client: nothing is read */
+    SESSION_AWAITS_TOKEN,
+    SESSION_AWAITS_BARE_TOKEN,
+    SESSION_OPEN,
+};
+
+struct session {
+    enum session_stage stage;
+    bool has_mechanism;
+    enum sasl_mechanism mechanism;
+    uint32_t api_versions_count; /* requests before the handshake */
+    struct login *login;         /* NULL: none is in progress */
+    uint64_t next_login_ns;      /* earliest time for another login */
+    uint64_t end_ns;             /* UINT64_MAX: never */
+    uint64_t deleted_ns;         /* when its user was deleted: nothing is read since; 0: never */
 };
 
 /* The client of a connection.  Requests may outlive their connection, so each holds a reference. */
@@ -57,7 +113,7 @@ struct connection {
     uint32_t slot;
     bool is_peer;
     bool is_closing;
-    bool is_blocked; /* does not read: too much is unanswered or unsent */
+    bool is_blocked; /* does not read: see may_read() and connection_memory.c */
     bool is_reading; /* inside connection_read_frames() */
     struct peer_identity peer;
     struct io_timer timer;
@@ -72,6 +128,13 @@ struct connection {
     uint64_t sent_seen;       /* how many of them had been sent at the last look */
     uint64_t sent_seen_ns;
     struct buf *heads; /* buffer that holds response headers, one after another */
+    struct session session;
+    struct fair_entry stranger; /* in the table's queue strangers until the first login succeeds */
+    uint64_t muted_until_ns;    /* does not read before: the client is above a quota */
+    size_t held_bytes;          /* memory of its exchanges and unsent responses */
+    size_t unsent_bytes;        /* the second part of that, as last seen */
+    size_t next_frame_bytes;    /* size of the frame at the head of the input, as last seen */
+    struct list_node in_line;   /* in the table's list memory.line */
 };
 
 /* A request and its response. connection NULL: the connection is gone. */
@@ -80,6 +143,10 @@ struct exchange {
     struct connection *connection;
     struct shared_client *sender;
     size_t frame_bytes;
+    size_t answer_bytes; /* memory that the response holds */
+    size_t charged_bytes;
+    bool shares_buffer; /* a later request is charged for the receive buffer */
+    bool is_bare;       /* neither request nor response has a header (login.h) */
     bool is_answered;
     bool has_answer;
     bool closes;
@@ -89,17 +156,78 @@ struct exchange {
 /* ---- connection.c ---- */
 
 void shared_client_release(struct shared_client *shared);
-/* Checks the deadlines of the connection at this time or earlier. */
-void connection_watch(struct connection *connection, uint64_t deadline_ns);
 void connection_close_now(struct connection *connection);
 /* Closes the connection because of input that does not fit the protocol, or because the guard of
  * the broker listener refuses it. */
 void connection_refuse(struct connection *connection, const char *what);
 void connection_refuse_unauthorized(struct connection *connection, const char *what);
+/* Closes the connection because of a limit or the end of its session; logs and counts that. */
+void connection_evict(struct connection *connection, struct counter *count, const char *why);
 /* Logs why the broker closes the connection: the client learns no reason. */
 void connection_report_end(struct connection *connection, const char *what);
 /* Logs and counts input that does not fit the protocol. */
 void connection_report_bad_input(struct connection *connection, const char *what);
+
+/* ---- connection_deadline.c ---- */
+
+/* Checks the deadlines of the connection that has this timer, and starts the timer again. */
+void connection_check_deadlines(struct io_timer *timer);
+/* Checks the deadlines of the connection at this time or earlier. */
+void connection_watch(struct connection *connection, uint64_t deadline_ns);
+
+/* ---- connection_session.c ---- */
+
+/* Called for a new connection of a client.  May close the connection. */
+void connection_session_begin(struct connection *connection);
+/* Begins or prolongs the session of a proven user.  end_wall_ms: the end of the token, or
+ * INT64_MAX.  Returns the session's lifetime in milliseconds; 0: unlimited. */
+int64_t connection_session_grant(struct connection *connection, const char *user,
+                                 int64_t end_wall_ms);
+/* Returns false, and closes the connection, when the client may not send such a request now. */
+bool connection_session_admits(struct connection *connection,
+                               const struct request_configuration *configuration);
+/* Counts a refused authentication and writes its audit line.  user: the client's claim, or "". */
+void connection_session_report_refusal(const struct connection *connection, const char *user,
+                                       const char *reason);
+
+/* ---- login.c ---- */
+
+/* Ends the login in progress, if there is one, and its request. */
+void login_end(struct connection *connection);
+
+/* ---- connection_stranger.c ---- */
+
+static inline bool connection_is_stranger(const struct connection *connection)
+{
+    return connection->stranger.lane != NULL;
+}
+
+/* Charge a new stranger, and a frame that a stranger announces.  Both may close any stranger. */
+void connection_stranger_begin(struct connection *connection);
+void connection_stranger_expect(struct connection *connection, size_t frame_bytes);
+/* Accepts a connection that is no stranger. */
+void connection_stranger_end(struct connection *connection);
+
+/* ---- connection_memory.c ---- */
+
+void connection_memory_init(struct connection_table *table);
+/* Returns false, and puts the connection in line, when its next frame must wait for memory. */
+bool connection_memory_admits(struct connection *connection, size_t frame_bytes);
+/* Takes the first connection out of the line if there is memory; else returns NULL. */
+struct connection *connection_memory_next(struct connection_table *table);
+/* Sets the charge of an exchange to the memory that it holds now. */
+void connection_memory_charge(struct exchange *exchange);
+void connection_memory_release(struct exchange *exchange);
+/* Charges a response that was just queued, and releases the charge for bytes that have left. */
+void connection_memory_charge_unsent(struct connection *connection, size_t more_bytes);
+/* Called for a closed connection, after its exchanges have left it. */
+void connection_memory_end(struct connection *connection);
+
+/* ---- connection_trim.c ---- */
+
+void connection_trim_init(struct connection_table *table);
+/* Called for a closed connection, before its memory is released. */
+void connection_trim_note_end(const struct connection *connection);
 
 /* ---- connection_read.c ---- */
 
@@ -107,6 +235,8 @@ void connection_read_frames(struct connection *connection);
 /* Lets a connection that stopped reading go on at the end of this turn.  Reading at once could call
  * the next handler from inside the handler that has just finished a request. */
 void connection_unblock_later(struct connection *connection);
+/* Takes no request of the connection for this long (KIP-219).  Responses still leave. */
+void connection_mute(struct connection *connection, uint32_t duration_ms);
 void connection_resume_all(struct io_turn_hook *hook);
 
 /* ---- connection_partial.c ---- */

@@ -17,7 +17,6 @@
 
 #define LOOK_NS 20000000ull
 #define STILL_NS 2000000000ull
-#define SMALL_BYTES 65536u /* smaller requests do not count */
 
 static size_t held_bytes(const struct connection *connection)
 {
@@ -43,7 +42,8 @@ static void set_waiting(struct connection *connection, bool waits)
 static void attend_first(struct connection *connection, uint64_t now_ns)
 {
     size_t held = held_bytes(connection);
-    if (connection->waits_for_room || held != connection->partial_bytes) {
+    if (connection->waits_for_room || list_is_linked(&connection->in_line) ||
+        held != connection->partial_bytes) {
         connection->partial_seen_ns = now_ns;
         connection->partial_bytes = held;
     } else if (now_ns - connection->partial_seen_ns >= STILL_NS) {
@@ -89,7 +89,8 @@ void connection_partial_init(struct connection_table *table)
 void connection_partial_begin(struct connection *connection, size_t frame_bytes)
 {
     struct connection_table *table = connection->shard->connections;
-    if (connection->is_peer || frame_bytes <= SMALL_BYTES || list_is_linked(&connection->partial)) {
+    if (connection->is_peer || frame_bytes <= CONNECTION_SMALL_BYTES ||
+        list_is_linked(&connection->partial)) {
         return;
     }
     list_append(&table->partials, &connection->partial);
@@ -103,5 +104,5 @@ void connection_partial_end(struct connection *connection)
 {
     list_remove(&connection->partial);
     connection->partial_bytes = 0;
-    connection->waits_for_room = false; /* only a connection that reads completes its request */
+    set_waiting(connection, false);
 }

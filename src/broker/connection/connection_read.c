@@ -10,6 +10,7 @@
  */
 #include "base/trace.h"
 #include "broker/connection/connection_internal.h"
+#include "broker/connection/login.h"
 #include "broker/state/broker_hooks.h"
 #include "broker/state/broker_shard.h"
 #include "wire/cursor.h"
@@ -20,7 +21,7 @@
 #include <string.h>
 
 #define FRAME_BYTES_MIN 8              /* type, version, correlation id */
-#define FRAME_BYTES_BEFORE_HELLO 65536 /* limit for the first frame on the broker listener */
+#define FRAME_BYTES_UNPROVEN_MAX 65536 /* limit until a login or a PeerHello has succeeded */
 /* A frame between brokers may contain a whole client request. */
 #define PEER_FRAME_BYTES_EXTRA (16u << 20)
 #define UNSENT_BYTES_MAX (1u << 20) /* stops reading while more than this is unsent */
@@ -89,10 +90,9 @@ static struct exchange *exchange_begin(struct connection *connection,
 static void note_peer_request(const struct connection *connection, const struct request *request)
 {
     int16_t type = request->configuration->type;
-    if (!connection->is_peer || type == RAFT_FRAME_TYPE || type == PEER_HELLO_TYPE ||
-        type == ANNOUNCE_LEADERS_TYPE || type == READMIT_REPLICA_TYPE ||
-        type == WITHDRAW_REPLICA_TYPE || type == PASS_LEAD_TYPE || type == PEER_PING_TYPE ||
-        type == TELL_COMPACTED_TYPE || type == AWAIT_METADATA_TYPE) {
+    if (type == RAFT_FRAME_TYPE || type == PEER_HELLO_TYPE || type == ANNOUNCE_LEADERS_TYPE ||
+        type == READMIT_REPLICA_TYPE || type == WITHDRAW_REPLICA_TYPE || type == PASS_LEAD_TYPE ||
+        type == PEER_PING_TYPE || type == TELL_COMPACTED_TYPE || type == AWAIT_METADATA_TYPE) {
         return;
     }
     counter_add(&connection->shard->stats.inter_broker_handled, 1);
@@ -103,6 +103,71 @@ static void note_peer_request(const struct connection *connection, const struct 
     io_address_format(io_stream_peer_address(connection->stream), address);
     trace_info("Handling inter-broker request from %s (broker %" PRIu32 "): %s", address,
                connection->peer.broker_id, request->configuration->name);
+}
+
+/* Returns NULL when every request is answered. */
+static struct exchange *last_exchange(const struct connection *connection)
+{
+    return list_is_empty(&connection->exchanges)
+               ? NULL
+               : container_of(connection->exchanges.head.previous, struct exchange, request.node);
+}
+
+static void exchange_enqueue(struct connection *connection, struct exchange *exchange)
+{
+    struct exchange *previous = last_exchange(connection);
+    if (previous != NULL && previous->request.frame == exchange->request.frame) {
+        previous->shares_buffer = true;
+        connection_memory_charge(previous);
+    }
+    list_append(&connection->exchanges, &exchange->request.node);
+    connection->exchange_count++;
+    connection->unanswered_bytes += exchange->frame_bytes;
+}
+
+static void dispatch_under_quotas(struct connection *connection, struct exchange *exchange)
+{
+    struct broker_shard *shard = connection->shard;
+    struct request *request = &exchange->request;
+    connection_mute(connection,
+                    quota_request_begin(shard, &request->quota, request->configuration->type,
+                                        wire_string_from(request->client->principal),
+                                        request->client_id, exchange->frame_bytes));
+    quota_work_begin(shard, request->quota.time);
+    shard->hooks->dispatch_request(request);
+    quota_work_end(shard);
+}
+
+static void serve(struct connection *connection, struct exchange *exchange)
+{
+    struct request *request = &exchange->request;
+    exchange_enqueue(connection, exchange);
+    if (connection->is_peer) {
+        note_peer_request(connection, request);
+        connection->shard->hooks->dispatch_request(request);
+    } else if (connection->session.stage != SESSION_OPEN ||
+               request->configuration->type == SASL_HANDSHAKE_TYPE) {
+        request->configuration->handler(request); /* a login needs no right and has no quota */
+    } else {
+        dispatch_under_quotas(connection, exchange);
+    }
+    /* The handler has filled the arena, or has answered and so freed the exchange. */
+    struct exchange *unanswered = last_exchange(connection);
+    if (unanswered != NULL) {
+        connection_memory_charge(unanswered);
+    }
+}
+
+static void take_bare_token(struct connection *connection, struct buf *buf, const uint8_t *token,
+                            size_t length)
+{
+    struct exchange *exchange = exchange_begin(
+        connection, connection->shard->hooks->find_request(SASL_AUTHENTICATE_TYPE), buf, length);
+    exchange->is_bare = true;
+    exchange->request.version = LOGIN_BARE_VERSION;
+    exchange->request.body = (uint8_t *)token;
+    exchange->request.body_length = length;
+    serve(connection, exchange);
 }
 
 /* Takes one whole frame, without its size field. */
@@ -133,11 +198,13 @@ static void take_frame(struct connection *connection, struct buf *buf, const uin
         connection_refuse(connection, what);
         return;
     }
+    if (!connection_session_admits(connection, configuration)) {
+        return;
+    }
 
     struct exchange *exchange = exchange_begin(connection, configuration, buf, length);
     struct request *request = &exchange->request;
     request->correlation_id = correlation_id;
-    request->client_address = io_stream_peer_address(connection->stream);
     request->version = is_served ? version : -1;
     const char *error = NULL;
     if (is_served && !read_head(request, &cursor, version, &error)) {
@@ -147,18 +214,18 @@ static void take_frame(struct connection *connection, struct buf *buf, const uin
     }
     request->body = (uint8_t *)cursor.position;
     request->body_length = is_served ? wire_remaining(&cursor) : 0;
-    list_append(&connection->exchanges, &request->node);
-    connection->exchange_count++;
-    connection->unanswered_bytes += exchange->frame_bytes;
-    note_peer_request(connection, request);
-    connection->shard->hooks->dispatch_request(request);
+    serve(connection, exchange);
 }
 
 /* ---- How much is taken on ---- */
 
 static bool may_read(const struct connection *connection)
 {
-    return !connection->is_closing &&
+    /* A large frame that has begun is read to its end: others may wait for its memory. */
+    bool is_muted = io_now_ns(connection->shard->loop) < connection->muted_until_ns &&
+                    !list_is_linked(&connection->partial);
+    return !connection->is_closing && !is_muted && connection->session.stage != SESSION_BUSY &&
+           connection->session.deleted_ns == 0 &&
            connection->exchange_count < connection->shard->config->requests_in_flight_max &&
            (connection->is_peer || connection->unanswered_bytes < CLIENT_UNANSWERED_BYTES_MAX) &&
            io_stream_queued_bytes(connection->stream) < UNSENT_BYTES_MAX;
@@ -168,6 +235,7 @@ static void block(struct connection *connection)
 {
     if (!connection->is_blocked) {
         connection->is_blocked = true;
+        connection->partial_ns = 0; /* the wait is not the sender's fault */
         io_stream_pause(connection->stream);
         connection_watch(connection, io_now_ns(connection->shard->loop) + CONNECTION_RECHECK_NS);
     }
@@ -181,15 +249,27 @@ void connection_unblock_later(struct connection *connection)
     }
 }
 
+void connection_mute(struct connection *connection, uint32_t duration_ms)
+{
+    uint64_t until_ns = io_now_ns(connection->shard->loop) + duration_ms * 1000000ull;
+    if (duration_ms > 0 && until_ns > connection->muted_until_ns && !connection->is_closing) {
+        connection->muted_until_ns = until_ns;
+        connection_watch(connection, until_ns);
+    }
+}
+
 /* ---- Frames ---- */
 
 static size_t frame_bytes_max(const struct connection *connection)
 {
+    if (connection->session.stage != SESSION_OPEN) {
+        return FRAME_BYTES_UNPROVEN_MAX;
+    }
     if (!connection->is_peer) {
         return connection->shard->config->request_bytes_max;
     }
     return connection->peer.broker_id == 0
-               ? FRAME_BYTES_BEFORE_HELLO
+               ? FRAME_BYTES_UNPROVEN_MAX
                : connection->shard->config->request_bytes_max + PEER_FRAME_BYTES_EXTRA;
 }
 
@@ -218,10 +298,13 @@ static void refuse_size(struct connection *connection, const uint8_t *input, siz
         snprintf(what, sizeof what,
                  "%s is spoken to peer_listener, which is for brokers without TLS", protocol);
     } else if (protocol != NULL) {
-        snprintf(
-            what, sizeof what,
-            "a client speaks %s to the Kafka listener, which takes Kafka's protocol without TLS",
-            protocol);
+        snprintf(what, sizeof what,
+                 "a client speaks %s to the Kafka listener, which takes Kafka's protocol %s TLS",
+                 protocol, listener_has_tls(connection->listener) ? "inside" : "without");
+    } else if (size > frame_bytes_max(connection) && connection->session.stage != SESSION_OPEN) {
+        snprintf(what, sizeof what,
+                 "a frame of %zu bytes before authentication is above the limit of %d", size,
+                 FRAME_BYTES_UNPROVEN_MAX);
     } else if (size > frame_bytes_max(connection) && size <= INT32_MAX && !connection->is_peer) {
         snprintf(what, sizeof what, "a request of %zu bytes is above request_bytes_max (%zu)", size,
                  frame_bytes_max(connection));
@@ -231,15 +314,33 @@ static void refuse_size(struct connection *connection, const uint8_t *input, siz
     connection_refuse(connection, what);
 }
 
-/* Reads the size field.  Returns false when the frame is incomplete or the size is refused. */
+/* Returns false when a frame of this size is refused, or must wait for memory. */
+static bool frame_may_come(struct connection *connection, const uint8_t *input, size_t size)
+{
+    bool has_header = connection->session.stage != SESSION_AWAITS_BARE_TOKEN;
+    if ((has_header && size < FRAME_BYTES_MIN) || size > frame_bytes_max(connection)) {
+        refuse_size(connection, input, size);
+        return false;
+    }
+    if (connection_is_stranger(connection)) {
+        connection_stranger_expect(connection, 4 + size);
+        return !connection->is_closing;
+    }
+    if (!connection_memory_admits(connection, size)) {
+        block(connection);
+        return false;
+    }
+    return true;
+}
+
+/* Reads the size field.  Returns false when the frame is incomplete or may not come. */
 static bool frame_is_whole(struct connection *connection, const uint8_t *input, size_t length,
                            size_t *size)
 {
     if (length >= 4) {
         *size = (size_t)input[0] << 24 | (size_t)input[1] << 16 | (size_t)input[2] << 8 |
                 (size_t)input[3];
-        if (*size < FRAME_BYTES_MIN || *size > frame_bytes_max(connection)) {
-            refuse_size(connection, input, *size);
+        if (!frame_may_come(connection, input, *size)) {
             return false;
         }
         if (length - 4 >= *size) {
@@ -248,17 +349,15 @@ static bool frame_is_whole(struct connection *connection, const uint8_t *input, 
             return true;
         }
     }
-    if (length > 0 && connection->partial_ns == 0) {
+    if (connection->partial_ns == 0) {
         connection->partial_ns = io_now_ns(connection->shard->loop);
         connection_watch(connection,
                          connection->partial_ns +
                              connection->shard->config->request_partial_ms * 1000000ull);
     }
-    if (length > 0) {
-        size_t expected = length >= 4 ? 4 + *size : 4;
-        io_stream_expect(connection->stream, expected);
-        connection_partial_begin(connection, expected);
-    }
+    size_t expected = length >= 4 ? 4 + *size : 4;
+    io_stream_expect(connection->stream, expected);
+    connection_partial_begin(connection, expected);
     return false;
 }
 
@@ -269,14 +368,17 @@ void connection_read_frames(struct connection *connection)
     }
     connection->is_reading = true;
     while (!connection->is_closing) {
-        if (!may_read(connection)) {
-            block(connection);
-            break;
-        }
         size_t length = 0;
         size_t size = 0;
         struct buf *buf = NULL;
         const uint8_t *input = io_stream_input(connection->stream, &length, &buf);
+        if (length == 0) {
+            break; /* a paused stream would not notice that the client leaves */
+        }
+        if (!may_read(connection)) {
+            block(connection);
+            break;
+        }
         if (!frame_is_whole(connection, input, length, &size)) {
             break;
         }
@@ -284,15 +386,35 @@ void connection_read_frames(struct connection *connection)
         /* consuming the input may release the buffer that holds the frame */
         buf_reference(buf);
         io_stream_consume(connection->stream, 4 + size);
-        take_frame(connection, buf, input + 4, size);
+        if (connection->session.stage == SESSION_AWAITS_BARE_TOKEN) {
+            take_bare_token(connection, buf, input + 4, size);
+        } else {
+            take_frame(connection, buf, input + 4, size);
+        }
         buf_release(buf);
     }
     connection->is_reading = false;
 }
 
+static void resume(struct connection *connection)
+{
+    if (may_read(connection)) {
+        connection->is_blocked = false;
+        connection->active_ns = io_now_ns(connection->shard->loop);
+        if (!connection->waits_for_room) {
+            io_stream_resume(connection->stream);
+        }
+        connection_read_frames(connection);
+    }
+}
+
 void connection_resume_all(struct io_turn_hook *hook)
 {
     struct connection_table *table = container_of(hook, struct connection_table, hook);
+    struct connection *next = NULL;
+    while ((next = connection_memory_next(table)) != NULL) {
+        resume(next);
+    }
     struct list_node *node = NULL;
     struct list ready;
     list_init(&ready);
@@ -300,13 +422,6 @@ void connection_resume_all(struct io_turn_hook *hook)
         list_append(&ready, node);
     }
     while ((node = list_take_first(&ready)) != NULL) {
-        struct connection *connection = container_of(node, struct connection, resuming);
-        if (!connection->is_closing && may_read(connection)) {
-            connection->is_blocked = false;
-            if (!connection->waits_for_room) {
-                io_stream_resume(connection->stream);
-            }
-            connection_read_frames(connection);
-        }
+        resume(container_of(node, struct connection, resuming));
     }
 }

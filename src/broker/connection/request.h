@@ -26,7 +26,6 @@
 
 struct broker_shard; /* broker/state/broker_shard.h */
 struct client;       /* broker/connection/client.h */
-struct io_address;   /* io/stream.h */
 struct request;
 
 enum request_class {
@@ -59,9 +58,8 @@ struct request {
     int32_t correlation_id;
     struct wire_string client_id; /* bytes as sent; points into frame */
     const struct client *client;  /* the sender; never NULL, lives as long as the request */
-    const struct io_address *client_address; /* of its connection; NULL: it came by none */
-    struct buf *frame;                       /* holds the body; a reference */
-    uint8_t *body;                           /* writable: the log stamps batches in it */
+    struct buf *frame;            /* holds the body; a reference */
+    uint8_t *body;                /* writable: the log stamps batches in it */
     size_t body_length;
     struct arena arena;      /* for all that lives as long as the request */
     uint32_t peer_broker_id; /* the authenticated broker that sent it; 0: a client */

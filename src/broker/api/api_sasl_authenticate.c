@@ -1,0 +1,48 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * api_sasl_authenticate.c -- SaslAuthenticate (36): carries one token of a login each way.  The
+ * bare tokens of old clients come here too.
+ *
+ * Locality: the shard of the connection.
+ */
+#include "broker/api/api.h"
+#include "broker/connection/login.h"
+#include "wire/sasl_authenticate.h"
+
+static void encode_bare(const struct request *request, const struct login_answer *answer,
+                        struct wire_writer *body)
+{
+    (void)request;
+    wire_write_raw(body, answer->token.data, (size_t)answer->token.length);
+}
+
+static void encode(const struct request *request, const struct login_answer *answer,
+                   struct wire_writer *body)
+{
+    struct sasl_authenticate_response response;
+    sasl_authenticate_response_init(&response);
+    response.error_code = (int16_t)answer->error;
+    if (answer->message != NULL) {
+        response.error_message = wire_string_from(answer->message);
+    }
+    response.auth_bytes = answer->token;
+    response.session_lifetime_ms = answer->session_lifetime_ms;
+    sasl_authenticate_response_encode(&response, request->version, body);
+}
+
+void api_sasl_authenticate(struct request *request)
+{
+    if (request->version == LOGIN_BARE_VERSION) {
+        struct wire_bytes token = {request->body, (int32_t)request->body_length};
+        login_continue(request, token, encode_bare);
+        return;
+    }
+    struct wire_cursor cursor = request_cursor(request);
+    struct sasl_authenticate_request body;
+    if (!sasl_authenticate_request_decode(&body, request->version, &cursor) ||
+        !request_body_ends(request, &cursor)) {
+        request_malformed(request, &cursor);
+        return;
+    }
+    login_continue(request, body.auth_bytes, encode);
+}

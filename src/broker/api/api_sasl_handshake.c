@@ -1,0 +1,38 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * api_sasl_handshake.c -- SaslHandshake (17): a client chooses its mechanism, and learns those of
+ * the listener.
+ *
+ * Locality: the shard of the connection.
+ */
+#include "broker/api/api.h"
+#include "broker/connection/login.h"
+#include "wire/sasl_handshake.h"
+
+static void encode(const struct request *request, const struct login_answer *answer,
+                   struct wire_writer *body)
+{
+    struct wire_string names[SASL_MECHANISM_COUNT];
+    struct sasl_handshake_response response;
+    sasl_handshake_response_init(&response);
+    response.error_code = (int16_t)answer->error;
+    response.mechanisms = names;
+    for (enum sasl_mechanism mechanism = 0; mechanism < SASL_MECHANISM_COUNT; mechanism++) {
+        if (answer->error != WIRE_ERROR_ILLEGAL_SASL_STATE && login_offers(request, mechanism)) {
+            names[response.mechanisms_count++] = wire_string_from(sasl_mechanism_name(mechanism));
+        }
+    }
+    sasl_handshake_response_encode(&response, request->version, body);
+}
+
+void api_sasl_handshake(struct request *request)
+{
+    struct wire_cursor cursor = request_cursor(request);
+    struct sasl_handshake_request body;
+    if (!sasl_handshake_request_decode(&body, request->version, &cursor) ||
+        !request_body_ends(request, &cursor)) {
+        request_malformed(request, &cursor);
+        return;
+    }
+    login_begin(request, body.mechanism, encode);
+}

@@ -1,0 +1,163 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * connection_memory.c -- limits the memory that the complete requests of clients and their unsent
+ * responses take together (requests_bytes_max).
+ *
+ * At the limit, connections stop reading and wait in line.  Two rules prevent a deadlock.  A
+ * connection that holds nothing may always send one small request, since waiting requests may need
+ * just that one: a JoinGroup waits for the other members.  And when the line has not moved for
+ * response_stall_ms, the connections that hold the most are closed.
+ *
+ * Requests of brokers never wait: they commit the writes that clients wait for.
+ *
+ * Locality: the shard of the connections; each shard has an equal share of the limit.
+ */
+#include "base/assert.h"
+#include "broker/connection/connection_internal.h"
+#include "broker/state/broker_shard.h"
+
+#define LOOK_NS 20000000ull
+
+static bool is_full(const struct request_memory *memory)
+{
+    return memory->held_bytes + memory->orphaned_bytes >= memory->share_bytes;
+}
+
+/* Changes a charge of the connection.  connection NULL: the connection is gone. */
+static void recharge(struct connection_table *table, struct connection *connection, size_t *charge,
+                     size_t bytes)
+{
+    struct request_memory *memory = &table->memory;
+    if (connection != NULL) {
+        connection->held_bytes = connection->held_bytes - *charge + bytes;
+        memory->held_bytes = memory->held_bytes - *charge + bytes;
+    } else {
+        memory->orphaned_bytes = memory->orphaned_bytes - *charge + bytes;
+    }
+    *charge = bytes;
+    counter_set(&table->shard->stats.connection.request_bytes,
+                memory->held_bytes + memory->orphaned_bytes);
+    if (!list_is_empty(&memory->line) && !is_full(memory)) {
+        io_loop_again(table->shard->loop);
+    }
+}
+
+/* ---- Charges ---- */
+
+void connection_memory_charge(struct exchange *exchange)
+{
+    const struct request *request = &exchange->request;
+    if (!request->client->is_broker) {
+        size_t bytes = sizeof *exchange + request->arena.used_bytes + exchange->answer_bytes +
+                       (exchange->shares_buffer ? 0 : request->frame->capacity_bytes);
+        recharge(request->shard->connections, exchange->connection, &exchange->charged_bytes,
+                 bytes);
+    }
+}
+
+void connection_memory_release(struct exchange *exchange)
+{
+    recharge(exchange->request.shard->connections, exchange->connection, &exchange->charged_bytes,
+             0);
+}
+
+void connection_memory_charge_unsent(struct connection *connection, size_t more_bytes)
+{
+    if (!connection->is_peer) {
+        size_t bytes = connection->unsent_bytes + more_bytes;
+        size_t queued_bytes = io_stream_queued_bytes(connection->stream);
+        recharge(connection->shard->connections, connection, &connection->unsent_bytes,
+                 bytes < queued_bytes ? bytes : queued_bytes);
+    }
+}
+
+void connection_memory_end(struct connection *connection)
+{
+    struct connection_table *table = connection->shard->connections;
+    list_remove(&connection->in_line);
+    recharge(table, connection, &connection->unsent_bytes, 0);
+    ensure(connection->held_bytes == 0);
+}
+
+/* ---- The line ---- */
+
+/* Requests may outlive their connections.  A client that connects again and again must not pile
+ * those up, so they end the exception. */
+static bool is_excepted(const struct connection *connection)
+{
+    const struct request_memory *memory = &connection->shard->connections->memory;
+    return connection->next_frame_bytes <= CONNECTION_SMALL_BYTES && connection->held_bytes == 0 &&
+           memory->orphaned_bytes < memory->share_bytes;
+}
+
+bool connection_memory_admits(struct connection *connection, size_t frame_bytes)
+{
+    struct broker_shard *shard = connection->shard;
+    struct request_memory *memory = &shard->connections->memory;
+    connection->next_frame_bytes = frame_bytes;
+    connection_memory_charge_unsent(connection, 0);
+    if (!is_full(memory) || connection->is_peer || is_excepted(connection)) {
+        list_remove(&connection->in_line);
+        return true;
+    }
+    if (!io_timer_is_running(&memory->timer)) {
+        memory->moved_ns = io_now_ns(shard->loop);
+        io_timer_start(shard->loop, &memory->timer, memory->moved_ns + LOOK_NS);
+    }
+    if (!list_is_linked(&connection->in_line)) {
+        list_append(&memory->line, &connection->in_line);
+        counter_add(&shard->stats.connection.request_memory_waits, 1);
+    }
+    return false;
+}
+
+struct connection *connection_memory_next(struct connection_table *table)
+{
+    struct request_memory *memory = &table->memory;
+    if (list_is_empty(&memory->line) || is_full(memory)) {
+        return NULL;
+    }
+    memory->moved_ns = io_now_ns(table->shard->loop);
+    return container_of(list_take_first(&memory->line), struct connection, in_line);
+}
+
+/* Streams do not report every byte that they send, so the shard looks while connections wait. */
+static void look(struct io_timer *timer)
+{
+    struct connection_table *table = container_of(timer, struct connection_table, memory.timer);
+    struct request_memory *memory = &table->memory;
+    struct broker_shard *shard = table->shard;
+    if (list_is_empty(&memory->line)) {
+        return;
+    }
+    struct connection *largest =
+        container_of(list_first(&memory->line), struct connection, in_line);
+    list_for_each(&table->connections, node)
+    {
+        struct connection *connection = container_of(node, struct connection, node);
+        if (connection->unsent_bytes > 0) {
+            connection_memory_charge_unsent(connection, 0);
+        }
+        if (list_is_linked(&connection->in_line) && is_excepted(connection)) {
+            connection_unblock_later(connection);
+        }
+        largest = connection->held_bytes > largest->held_bytes ? connection : largest;
+    }
+    uint64_t now_ns = io_now_ns(shard->loop);
+    if (memory->held_bytes >= memory->share_bytes &&
+        now_ns - memory->moved_ns >= shard->config->response_stall_ms * 1000000ull) {
+        connection_evict(largest, &shard->stats.connection.closed_request_memory,
+                         "its requests hold the most memory while others wait for room "
+                         "(requests_bytes_max)");
+    }
+    io_timer_start(shard->loop, timer, now_ns + LOOK_NS);
+}
+
+void connection_memory_init(struct connection_table *table)
+{
+    const struct broker_shard *shard = table->shard;
+    table->memory.share_bytes = shard->config->requests_bytes_max / shard_count(shard->shard);
+    require(table->memory.share_bytes > 0);
+    list_init(&table->memory.line);
+    io_timer_init(&table->memory.timer, look);
+}

@@ -1,0 +1,62 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * connection_trim.c -- returns freed memory to the system after a flood of connections.
+ *
+ * The allocator keeps freed pages that lie between used ones.  Returning them takes milliseconds,
+ * and is wasted while the flood lasts.  So a thread beside the loop does it in the first quiet
+ * second.
+ *
+ * Locality: the shard of the connections.
+ */
+#include "broker/connection/connection_internal.h"
+#include "broker/state/broker_shard.h"
+#include "io/process.h"
+
+#define LOOK_NS 1000000000ull
+#define CONNECTION_BYTES 16384u  /* the estimate for a connection without requests */
+#define FLOOD_BYTES (512u << 10) /* freed from one look to the next */
+
+static void run(struct io_work *work)
+{
+    (void)work;
+    io_process_trim_memory();
+}
+
+static void done(struct io_work *work)
+{
+    container_of(work, struct memory_trim, work)->is_running = false;
+}
+
+static void look(struct io_timer *timer)
+{
+    struct connection_table *table = container_of(timer, struct connection_table, trim.timer);
+    struct memory_trim *trim = &table->trim;
+    struct io_loop *loop = table->shard->loop;
+    if (trim->freed_bytes >= FLOOD_BYTES) {
+        trim->is_due = true;
+        io_timer_start(loop, timer, io_now_ns(loop) + LOOK_NS);
+    } else if (trim->is_due && !trim->is_running && !table->is_closing) {
+        trim->is_due = false;
+        trim->is_running = true;
+        io_work_submit(loop, &trim->work);
+    }
+    trim->freed_bytes = 0;
+}
+
+void connection_trim_init(struct connection_table *table)
+{
+    table->trim.work = (struct io_work){.run = run, .done = done};
+    list_node_init(&table->trim.work.node);
+    io_timer_init(&table->trim.timer, look);
+}
+
+void connection_trim_note_end(const struct connection *connection)
+{
+    struct memory_trim *trim = &connection->shard->connections->trim;
+    struct io_loop *loop = connection->shard->loop;
+    trim->freed_bytes += CONNECTION_BYTES + connection->held_bytes +
+                         (connection->partial_ns != 0 ? connection->next_frame_bytes : 0);
+    if (!io_timer_is_running(&trim->timer)) {
+        io_timer_start(loop, &trim->timer, io_now_ns(loop) + LOOK_NS);
+    }
+}
