@@ -7,6 +7,8 @@
  */
 #include "broker/access/access.h"
 #include "broker/api/api.h"
+#include "broker/api/leader_endpoints.h"
+#include "broker/connection/listener_address.h"
 #include "broker/controller/advertised_controller.h"
 #include "broker/controller/first_metadata.h"
 #include "broker/partition/topic_place.h"
@@ -46,15 +48,16 @@ static bool describe_brokers(struct request *request, bool include_fenced,
     const struct cluster_broker *broker;
     while ((broker = cluster_broker_next(shard->metadata, &position)) != NULL) {
         bool is_live = broker_is_live(shard, broker->id);
-        if (!is_live && !include_fenced) {
+        struct listener_address address;
+        if ((!is_live && !include_fenced) || !listener_address_find(request, broker, &address)) {
             continue;
         }
         struct describe_cluster_response_describe_cluster_broker *node =
             &response->brokers[response->brokers_count++];
         describe_cluster_response_describe_cluster_broker_init(node);
         node->broker_id = (int32_t)broker->id;
-        node->host = topic_place_string(broker->kafka_host);
-        node->port = broker->kafka_port;
+        node->host = topic_place_string(address.host);
+        node->port = address.port;
         node->rack = topic_place_string(broker->rack[0] == '\0' ? NULL : broker->rack);
         node->is_fenced = !is_live;
     }
@@ -79,7 +82,7 @@ static void describe_cluster_answer(struct request *request)
     response.endpoint_type = body.endpoint_type;
     struct uuid id = advertised_cluster_id(request->shard);
     response.cluster_id = topic_place_string(uuid_format(&id, cluster_id));
-    response.controller_id = advertised_controller(request->shard);
+    response.controller_id = leader_endpoints_controller(request);
     if (body.include_cluster_authorized_operations) {
         response.cluster_authorized_operations = access_cluster_operations(request);
     }

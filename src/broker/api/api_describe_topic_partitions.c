@@ -49,7 +49,7 @@ static void describe_partition(
     struct describe_topic_partitions_response_describe_topic_partitions_response_partition *answer)
 {
     struct partition_picture picture;
-    if (!partition_picture_take(page->request->shard, partition, &page->arena, &picture)) {
+    if (!partition_picture_take(page->request, partition, &page->arena, &picture)) {
         page->is_complete = false;
         return;
     }

@@ -11,6 +11,7 @@
 #include "broker/access/access.h"
 #include "broker/api/api.h"
 #include "broker/api/topic_creation.h"
+#include "broker/connection/listener_address.h"
 #include "broker/partition/offsets_topic.h"
 #include "broker/partition/topic_place.h"
 #include "broker/state/broker_shard.h"
@@ -45,9 +46,10 @@ static void set_unavailable(found_coordinator *found, enum wire_error error, con
     found->error_message = topic_place_string(message);
 }
 
-static void find_group(const struct broker_shard *shard, struct wire_string key,
+static void find_group(const struct request *request, struct wire_string key,
                        found_coordinator *found)
 {
+    const struct broker_shard *shard = request->shard;
     enum wire_error error = WIRE_ERROR_NONE;
     uint64_t raft_group = offsets_topic_group(shard, key, &error);
     if (raft_group == 0) {
@@ -62,9 +64,15 @@ static void find_group(const struct broker_shard *shard, struct wire_string key,
                         "The group's partition of __consumer_offsets has no leader: try again.");
         return;
     }
+    struct listener_address address;
+    if (!listener_address_find(request, broker, &address)) {
+        set_unavailable(found, WIRE_ERROR_COORDINATOR_NOT_AVAILABLE,
+                        "The group's coordinator lacks this listener: give it to every broker.");
+        return;
+    }
     found->node_id = leader.id;
-    found->host = topic_place_string(broker->kafka_host);
-    found->port = broker->kafka_port;
+    found->host = topic_place_string(address.host);
+    found->port = address.port;
 }
 
 static enum wire_error check_right(const struct find_work *work, struct wire_string key)
@@ -92,7 +100,7 @@ static void find(const struct find_work *work, struct wire_string key, found_coo
         set_unavailable(found, WIRE_ERROR_COORDINATOR_NOT_AVAILABLE,
                         "No broker coordinates transactions or share groups.");
     } else {
-        find_group(work->request->shard, key, found);
+        find_group(work->request, key, found);
     }
 }
 

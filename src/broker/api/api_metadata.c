@@ -11,8 +11,10 @@
  */
 #include "broker/access/access.h"
 #include "broker/api/api.h"
+#include "broker/api/leader_endpoints.h"
 #include "broker/api/topic_creation.h"
 #include "broker/api/topic_picture.h"
+#include "broker/connection/listener_address.h"
 #include "broker/controller/advertised_controller.h"
 #include "broker/controller/first_metadata.h"
 #include "broker/partition/topic_place.h"
@@ -44,6 +46,7 @@
 #define CREATIONS_MAX 100
 /* Up to this version, a request has no flag for the creation of topics and allows it. */
 #define FLAGLESS_MAX_VERSION 3
+#define LISTENER_ERROR_MIN_VERSION 6
 
 struct metadata_work {
     struct request *request;
@@ -73,15 +76,17 @@ static void describe_brokers(struct metadata_work *work, struct metadata_respons
     const struct cluster_broker *broker;
     while (work->is_complete &&
            (broker = cluster_broker_next(shard->metadata, &position)) != NULL) {
-        if (!broker_is_live(shard, broker->id)) {
+        struct listener_address address;
+        if (!broker_is_live(shard, broker->id) ||
+            !listener_address_find(work->request, broker, &address)) {
             continue;
         }
         struct metadata_response_metadata_response_broker *node =
             &response->brokers[response->brokers_count++];
         metadata_response_metadata_response_broker_init(node);
         node->node_id = (int32_t)broker->id;
-        node->host = topic_place_string(broker->kafka_host);
-        node->port = broker->kafka_port;
+        node->host = topic_place_string(address.host);
+        node->port = address.port;
         node->rack = topic_place_string(broker->rack[0] == '\0' ? NULL : broker->rack);
     }
 }
@@ -91,9 +96,13 @@ static void describe_partition(struct metadata_work *work,
                                struct metadata_response_metadata_response_partition *answer)
 {
     struct partition_picture picture;
-    if (!partition_picture_take(work->request->shard, partition, &work->answer, &picture)) {
+    if (!partition_picture_take(work->request, partition, &work->answer, &picture)) {
         work->is_complete = false;
         return;
+    }
+    if (picture.error == WIRE_ERROR_LISTENER_NOT_FOUND &&
+        work->request->version < LISTENER_ERROR_MIN_VERSION) {
+        picture.error = WIRE_ERROR_LEADER_NOT_AVAILABLE;
     }
     answer->error_code = (int16_t)picture.error;
     answer->leader_id = picture.leader;
@@ -245,7 +254,7 @@ static void metadata_respond(struct metadata_work *work)
     arena_init(&work->answer, ANSWER_BYTES_MAX);
     work->is_complete = true;
 
-    response.controller_id = advertised_controller(shard);
+    response.controller_id = leader_endpoints_controller(request);
     if (work->body.include_cluster_authorized_operations) {
         response.cluster_authorized_operations = access_cluster_operations(request);
     }

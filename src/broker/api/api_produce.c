@@ -52,8 +52,7 @@ static void describe_partition(const struct request *request, const struct produ
     partition->record_errors = item->record_errors;
     partition->record_errors_count = item->record_error_count;
     if (item->head.error == WIRE_ERROR_NOT_LEADER_OR_FOLLOWER) {
-        struct topic_place_leader leader =
-            leader_endpoints_add(endpoints, request->shard, &item->head);
+        struct topic_place_leader leader = leader_endpoints_add(endpoints, request, &item->head);
         partition->current_leader.leader_id = leader.id;
         partition->current_leader.leader_epoch = leader.epoch;
     }

@@ -147,7 +147,7 @@ static void describe_partition(const struct fetch_answer *answer, struct fetch_r
     }
     if (error == WIRE_ERROR_NOT_LEADER_OR_FOLLOWER || error == WIRE_ERROR_FENCED_LEADER_EPOCH) {
         struct topic_place_leader leader =
-            leader_endpoints_add(endpoints, answer->request->shard, &item->head);
+            leader_endpoints_add(endpoints, answer->request, &item->head);
         data->current_leader.leader_id = leader.id;
         data->current_leader.leader_epoch = leader.epoch;
     }

@@ -6,6 +6,8 @@
  */
 #include "broker/api/leader_endpoints.h"
 
+#include "broker/connection/listener_address.h"
+#include "broker/controller/advertised_controller.h"
 #include "broker/state/broker_shard.h"
 
 void leader_endpoints_init(struct leader_endpoints *endpoints, struct arena *arena)
@@ -13,12 +15,17 @@ void leader_endpoints_init(struct leader_endpoints *endpoints, struct arena *are
     *endpoints = (struct leader_endpoints){.arena = arena};
 }
 
-static void add_node(struct leader_endpoints *endpoints, const struct cluster_broker *broker)
+static void add_node(struct leader_endpoints *endpoints, const struct request *request,
+                     const struct cluster_broker *broker)
 {
     for (uint32_t i = 0; i < endpoints->count; i++) {
         if (endpoints->nodes[i].id == (int32_t)broker->id) {
             return;
         }
+    }
+    struct listener_address address;
+    if (!listener_address_find(request, broker, &address)) {
+        return;
     }
     if (endpoints->nodes == NULL) {
         endpoints->nodes =
@@ -27,17 +34,18 @@ static void add_node(struct leader_endpoints *endpoints, const struct cluster_br
     if (endpoints->nodes != NULL && endpoints->count < LEADER_ENDPOINTS_MAX) {
         endpoints->nodes[endpoints->count++] = (struct leader_endpoint){
             .id = (int32_t)broker->id,
-            .host = topic_place_string(broker->kafka_host),
-            .port = broker->kafka_port,
+            .host = topic_place_string(address.host),
+            .port = address.port,
             .rack = topic_place_string(broker->rack[0] == '\0' ? NULL : broker->rack),
         };
     }
 }
 
 struct topic_place_leader leader_endpoints_add(struct leader_endpoints *endpoints,
-                                               const struct broker_shard *shard,
+                                               const struct request *request,
                                                const struct ask_item *item)
 {
+    const struct broker_shard *shard = request->shard;
     struct topic_place_leader leader = {-1, -1};
     if (item->term > 0) {
         leader.epoch = (int32_t)item->term;
@@ -50,7 +58,22 @@ struct topic_place_leader leader_endpoints_add(struct leader_endpoints *endpoint
     }
     if (broker != NULL) {
         leader.id = (int32_t)broker->id;
-        add_node(endpoints, broker);
+        add_node(endpoints, request, broker);
     }
     return leader;
+}
+
+bool leader_endpoints_reach(const struct request *request, uint32_t broker_id)
+{
+    const struct cluster_broker *broker = cluster_broker_find(request->shard->metadata, broker_id);
+    struct listener_address address;
+    return broker != NULL && listener_address_find(request, broker, &address);
+}
+
+int32_t leader_endpoints_controller(const struct request *request)
+{
+    int32_t id = advertised_controller(request->shard);
+    return id < 0 || leader_endpoints_reach(request, (uint32_t)id)
+               ? id
+               : (int32_t)request->shard->broker_id;
 }

@@ -19,7 +19,7 @@
 
 struct leader_endpoint {
     int32_t id;
-    struct wire_string host; /* borrowed from the metadata */
+    struct wire_string host; /* borrowed from the metadata or the request */
     int32_t port;
     struct wire_string rack;
 };
@@ -35,7 +35,13 @@ void leader_endpoints_init(struct leader_endpoints *endpoints, struct arena *are
 /* Returns the leader that the item names, or the one that this shard knows, and adds its address if
  * that is known. */
 struct topic_place_leader leader_endpoints_add(struct leader_endpoints *endpoints,
-                                               const struct broker_shard *shard,
+                                               const struct request *request,
                                                const struct ask_item *item);
+
+/* Returns true when the broker has the listener by which the request came. */
+bool leader_endpoints_reach(const struct request *request, uint32_t broker_id);
+/* Returns the broker to name as controller.  If the client cannot reach the controller leader, that
+ * is this broker, which forwards. */
+int32_t leader_endpoints_controller(const struct request *request);
 
 #endif

@@ -20,10 +20,10 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-struct broker_shard;
+struct request;
 
 struct partition_picture {
-    enum wire_error error; /* NONE or LEADER_NOT_AVAILABLE */
+    enum wire_error error; /* NONE, LEADER_NOT_AVAILABLE or LISTENER_NOT_FOUND */
     int32_t leader;        /* -1: unknown */
     int32_t leader_epoch;  /* the Raft term; -1: unknown */
     int32_t *replicas;
@@ -36,7 +36,7 @@ struct partition_picture {
 
 /* Describes the partition.  Allocates the lists from the arena, and returns false when that is
  * exhausted. */
-bool partition_picture_take(const struct broker_shard *shard,
+bool partition_picture_take(const struct request *request,
                             const struct cluster_partition *partition, struct arena *arena,
                             struct partition_picture *picture);
 

@@ -88,7 +88,8 @@ static void finish(struct request *request, struct wire_writer *body, bool close
 void exchange_run(struct exchange *exchange, struct broker_shard *shard, request_handler handler,
                   int16_t version, struct wire_writer *body)
 {
-    static const struct client anonymous = {.principal = CLIENT_ANONYMOUS};
+    static const struct client anonymous = {.principal = CLIENT_ANONYMOUS,
+                                            .listener = CLUSTER_DEFAULT_LISTENER};
     memset(exchange, 0, sizeof(*exchange));
     struct request *request = &exchange->request;
     shard_turn(shard); /* updates the shard's time */
