@@ -51,6 +51,8 @@ broker_sources += files(
   'api_readmit_replica.c',
   'api_recover_groups.c',
   'api_register_broker.c',
+  'api_sasl_authenticate.c',
+  'api_sasl_handshake.c',
   'api_start_partition_raft_group.c',
   'api_stop_partition_raft_group.c',
   'api_sync_group.c',

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * fake_peer_handlers.c -- replaces the handlers of requests between brokers.  The request table
- * needs them, but these tests never call them.
+ * fake_peer_handlers.c -- replaces the handlers of requests between brokers, and of SASL.  The
+ * request table needs them, but these tests never call them.
  */
 #include "base/assert.h"
 #include "broker/api/api.h"
@@ -34,6 +34,8 @@ NOT_RUN(api_tell_compacted)
 NOT_RUN(api_await_metadata)
 NOT_RUN(api_unregister_broker)
 NOT_RUN(api_recommission_broker)
+NOT_RUN(api_sasl_handshake)
+NOT_RUN(api_sasl_authenticate)
 
 /* The handler of StartPartitionRaftGroup is the real one, and its test replaces these functions.
  * They keep the reconciler out of the other programs. */
