@@ -8,6 +8,7 @@
 #include "base/assert.h"
 #include "base/memory.h"
 #include "base/trace.h"
+#include "broker/connection/connection.h"
 #include "broker/controller/registration.h"
 #include "broker/partition/leader_table.h"
 #include "broker/partition/partition.h"
@@ -166,5 +167,6 @@ void broker_shard_metadata_changed(struct broker_shard *state, const struct clus
                        cluster_topic_count(state->metadata), cluster_broker_count(state->metadata));
         }
     }
+    connection_table_metadata_changed(state->connections);
     reconciler_wake(state->reconciler);
 }
