@@ -1,15 +1,28 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * admin_client.c -- reads JSON from a broker's admin port, with libcurl.
+ *
+ * An address has TLS when the Kafka addresses have, unless it begins with http:// or https://.
  */
+#include "cli/channel.h"
 #include "cli/tool.h"
 
 #include <curl/curl.h>
+#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #define ANSWER_BYTES_MAX (256u << 20)
+
+struct call {
+    const struct tool_options *options;
+    const char *address; /* without the scheme */
+    bool uses_tls;
+    CURLcode result;
+    long status;
+    char detail[CURL_ERROR_SIZE];
+};
 
 struct answer {
     char *data;
@@ -34,37 +47,146 @@ static size_t take_bytes(char *data, size_t size, size_t count, void *context)
     return length;
 }
 
-json_t *tool_admin_get(const struct tool_options *options, const char *address, const char *path,
-                       char *error, size_t error_size)
+static void take_scheme(struct call *call, const char *scheme, bool uses_tls)
+{
+    if (strncmp(call->address, scheme, strlen(scheme)) == 0) {
+        call->address += strlen(scheme);
+        call->uses_tls = uses_tls;
+    }
+}
+
+/* HTTP carries the password itself, even for a user of SCRAM. */
+static bool may_send_secret(const struct call *call)
+{
+    return call->uses_tls || call->options->security->allows_plain_without_tls;
+}
+
+static void set_credentials(CURL *curl, const struct security *security)
+{
+    struct secret token;
+    if (security->admin_token_file != NULL) {
+        curl_easy_setopt(curl, CURLOPT_HTTPAUTH, CURLAUTH_BEARER);
+        curl_easy_setopt(curl, CURLOPT_XOAUTH2_BEARER, security->admin_token.text);
+    } else if (security->token_file != NULL) {
+        security_current_token(security, &token);
+        curl_easy_setopt(curl, CURLOPT_HTTPAUTH, CURLAUTH_BEARER);
+        curl_easy_setopt(curl, CURLOPT_XOAUTH2_BEARER, token.text);
+        secret_wipe(&token);
+    } else if (security->user != NULL) {
+        curl_easy_setopt(curl, CURLOPT_USERNAME, security->user);
+        curl_easy_setopt(curl, CURLOPT_PASSWORD, security->secret.text);
+    }
+}
+
+static void set_tls(CURL *curl, const struct security *security)
+{
+    curl_easy_setopt(curl, CURLOPT_SSLVERSION, (long)CURL_SSLVERSION_TLSv1_2);
+    curl_easy_setopt(curl, CURLOPT_SSLCERT, security->tls_certificate);
+    curl_easy_setopt(curl, CURLOPT_SSLKEY, security->tls_key);
+    if (security->tls_ca != NULL) {
+        curl_easy_setopt(curl, CURLOPT_CAINFO, security->tls_ca);
+        curl_easy_setopt(curl, CURLOPT_CAPATH, NULL); /* else the system's are trusted as well */
+    }
+}
+
+static void perform(struct call *call, const char *path, struct answer *answer)
 {
     char url[512];
-    struct answer answer = {NULL, 0};
-    json_t *document = NULL;
-    snprintf(url, sizeof url, "http://%s%s", address, path);
     CURL *curl = curl_easy_init();
     if (curl == NULL) {
-        snprintf(error, error_size, "libcurl cannot start");
-        return NULL;
+        call->result = CURLE_FAILED_INIT;
+        return;
     }
+    snprintf(url, sizeof url, "%s://%s%s", call->uses_tls ? "https" : "http", call->address, path);
     curl_easy_setopt(curl, CURLOPT_URL, url);
     curl_easy_setopt(curl, CURLOPT_NOPROXY, "*");
     curl_easy_setopt(curl, CURLOPT_NOSIGNAL, 1L);
-    curl_easy_setopt(curl, CURLOPT_TIMEOUT_MS, (long)options->timeout_ms);
+    curl_easy_setopt(curl, CURLOPT_TIMEOUT_MS, (long)call->options->timeout_ms);
+    curl_easy_setopt(curl, CURLOPT_ERRORBUFFER, call->detail);
     curl_easy_setopt(curl, CURLOPT_WRITEFUNCTION, take_bytes);
-    curl_easy_setopt(curl, CURLOPT_WRITEDATA, &answer);
-    CURLcode result = curl_easy_perform(curl);
-    long status = 0;
-    curl_easy_getinfo(curl, CURLINFO_RESPONSE_CODE, &status);
+    curl_easy_setopt(curl, CURLOPT_WRITEDATA, answer);
+    set_tls(curl, call->options->security);
+    if (may_send_secret(call)) {
+        set_credentials(curl, call->options->security);
+    }
+    sighandler_t handler = signal(SIGPIPE, SIG_IGN); /* OpenSSL may write to a closed socket */
+    call->result = curl_easy_perform(curl);
+    curl_easy_getinfo(curl, CURLINFO_RESPONSE_CODE, &call->status);
     curl_easy_cleanup(curl);
+    signal(SIGPIPE, handler);
+}
+
+/* Returns why the broker has refused the caller, or NULL for another HTTP status. */
+static const char *refusal_of_status(const struct call *call)
+{
+    const struct security *security = call->options->security;
+    if (call->status == 403) {
+        return "you are not authorized: the admin port needs the right to describe the cluster";
+    }
+    if (call->status != 401) {
+        return NULL;
+    }
+    if (security->mechanism == NULL && security->admin_token_file == NULL) {
+        return "the admin port wants authentication: add --user NAME or --admin-token-file FILE";
+    }
+    return may_send_secret(call) ? "authentication failed: wrong user, password or token"
+                                 : "the admin port wants a password or token but has no TLS: add "
+                                   "--allow-plain-without-tls to send it anyway";
+}
+
+/* Returns why TLS has failed, or NULL for another failure of the connection. */
+static const char *refusal_of_tls(const struct call *call)
+{
+    CURLcode result = call->result;
+    if (result == CURLE_PEER_FAILED_VERIFICATION || result == CURLE_SSL_CACERT_BADFILE ||
+        result == CURLE_SSL_CERTPROBLEM) {
+        return call->detail;
+    }
+    bool is_broken = result == CURLE_GOT_NOTHING || result == CURLE_RECV_ERROR ||
+                     result == CURLE_UNSUPPORTED_PROTOCOL;
+    if (!call->uses_tls && is_broken &&
+        channel_finds_tls(call->address, call->options->timeout_ms)) {
+        return "the admin port wants TLS: add --tls-ca FILE, or write https:// before the address";
+    }
+    return NULL;
+}
+
+static void explain(const struct call *call, struct tool_admin_error *error)
+{
+    const char *refusal = call->result == CURLE_OK ? refusal_of_status(call) : refusal_of_tls(call);
+    error->is_refusal = refusal != NULL;
+    if (refusal != NULL) {
+        snprintf(error->text, sizeof error->text, "%s: %s", call->address, refusal);
+    } else if (call->result == CURLE_OK) {
+        snprintf(error->text, sizeof error->text, "%s: HTTP status %ld", call->address,
+                 call->status);
+    } else {
+        bool may_be_plain = call->uses_tls && (call->result == CURLE_SSL_CONNECT_ERROR ||
+                                               call->result == CURLE_OPERATION_TIMEDOUT);
+        snprintf(error->text, sizeof error->text, "%s: %s%s", call->address,
+                 curl_easy_strerror(call->result),
+                 may_be_plain ? "; write http:// before an address without TLS" : "");
+    }
+}
+
+json_t *tool_admin_get(const struct tool_options *options, const char *address, const char *path,
+                       struct tool_admin_error *error)
+{
+    struct call call = {
+        .options = options, .address = address, .uses_tls = options->security->uses_tls};
+    struct answer answer = {NULL, 0};
+    json_t *document = NULL;
     json_error_t problem;
-    if (result != CURLE_OK) {
-        snprintf(error, error_size, "%s: %s", address, curl_easy_strerror(result));
-    } else if (status != 200) {
-        snprintf(error, error_size, "%s: HTTP status %ld", address, status);
+    *error = (struct tool_admin_error){0};
+    take_scheme(&call, "http://", false);
+    take_scheme(&call, "https://", true);
+    perform(&call, path, &answer);
+    if (call.result != CURLE_OK || call.status != 200) {
+        explain(&call, error);
     } else {
         document = json_loadb(answer.data != NULL ? answer.data : "", answer.length, 0, &problem);
         if (document == NULL) {
-            snprintf(error, error_size, "%s: not JSON: %s", address, problem.text);
+            snprintf(error->text, sizeof error->text, "%s: not JSON: %s", address, problem.text);
         }
     }
     free(answer.data);

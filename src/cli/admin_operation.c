@@ -19,13 +19,15 @@ rd_kafka_AdminOptions_t *tool_admin_options(rd_kafka_t *client, rd_kafka_admin_o
     return admin;
 }
 
-rd_kafka_event_t *tool_wait_for_result(rd_kafka_queue_t *queue, const struct tool_options *options)
+rd_kafka_event_t *tool_wait_for_result(rd_kafka_t *client, rd_kafka_queue_t *queue,
+                                       const struct tool_options *options)
 {
     rd_kafka_event_t *event = NULL;
     int waited_ms = 0;
     bool shows_progress = tool_shows_progress(options);
     while (event == NULL && waited_ms < options->timeout_ms + 1000) {
         event = rd_kafka_queue_poll(queue, PROGRESS_MS);
+        rd_kafka_poll(client, 0); /* reports a refusal */
         waited_ms += PROGRESS_MS;
         if (event == NULL && shows_progress) {
             fprintf(stderr, "\rwaiting for the cluster, %d s", waited_ms / 1000);

@@ -21,20 +21,42 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#define DAY_S 86400
+#define AUTHORITY_DAYS 3650         /* outlives the certificates that it signs */
 #define AUTHORITY_SUFFIX " brokers" /* follows the cluster in the authority's name */
 
 /* ---- Files ---- */
 
 const char *certificate_path(char path[CERTIFICATE_PATH_BYTES_MAX], const char *directory,
-                             const char *name, int64_t id, const char *suffix)
+                             const struct certificate_request *request, const char *suffix)
 {
-    char number[24] = "";
-    if (id != 0) {
-        snprintf(number, sizeof number, "%lld", (long long)id);
+    if (request->use == CERTIFICATE_BROKER) {
+        snprintf(path, CERTIFICATE_PATH_BYTES_MAX, "%s/broker%lld%s", directory,
+                 (long long)request->broker, suffix);
+    } else {
+        snprintf(path, CERTIFICATE_PATH_BYTES_MAX, "%s/%s-%s%s", directory,
+                 request->use == CERTIFICATE_CLIENT ? "client" : "listener", request->name, suffix);
     }
-    snprintf(path, CERTIFICATE_PATH_BYTES_MAX, "%s/%s%s%s", directory, name, number, suffix);
     return path;
+}
+
+const char *certificate_authority_path(char path[CERTIFICATE_PATH_BYTES_MAX],
+                                       const struct certificate_authority *authority,
+                                       const char *suffix)
+{
+    snprintf(path, CERTIFICATE_PATH_BYTES_MAX, "%s/%s%s", authority->directory, authority->stem,
+             suffix);
+    return path;
+}
+
+bool certificate_check_free(const char *directory, const struct certificate_request *request)
+{
+    char path[CERTIFICATE_PATH_BYTES_MAX];
+    if (access(certificate_path(path, directory, request, ".pem"), F_OK) == 0 ||
+        access(certificate_path(path, directory, request, ".key"), F_OK) == 0) {
+        tool_fail("%s exists already; use --renew to renew certificates", path);
+        return false;
+    }
+    return true;
 }
 
 /* Writes a new file; fails when the file exists. */
@@ -153,33 +175,53 @@ static X509 *sign_authority(EVP_PKEY *key, const char *name, int64_t days)
     return certificate;
 }
 
-bool certificate_authority_make(struct certificate_authority *authority, const char *directory,
-                                const char *cluster, int64_t days)
+static int64_t authority_days(const struct certificate_request *request)
 {
-    char name[256];
-    char path[CERTIFICATE_PATH_BYTES_MAX];
-    snprintf(name, sizeof name, "%s" AUTHORITY_SUFFIX, cluster);
-    *authority = (struct certificate_authority){directory, NULL, EVP_EC_gen("P-256")};
-    authority->certificate = sign_authority(authority->key, name, days);
-    return authority->certificate != NULL &&
-           write_new(certificate_path(path, directory, "ca", 0, ".pem"), authority->certificate,
-                     NULL) &&
-           write_new(certificate_path(path, directory, "ca", 0, ".key"), NULL, authority->key);
+    return request->days > AUTHORITY_DAYS ? request->days : AUTHORITY_DAYS;
 }
 
-bool certificate_authority_load(struct certificate_authority *authority, const char *directory)
+struct certificate_authority certificate_authority_for(const char *directory,
+                                                       enum certificate_use use)
+{
+    return (struct certificate_authority){.directory = directory,
+                                          .stem = use == CERTIFICATE_CLIENT ? "clients-ca" : "ca"};
+}
+
+bool certificate_authority_exists(const struct certificate_authority *authority)
 {
     char path[CERTIFICATE_PATH_BYTES_MAX];
-    *authority = (struct certificate_authority){.directory = directory};
+    return access(certificate_authority_path(path, authority, ".pem"), F_OK) == 0;
+}
+
+bool certificate_authority_make(struct certificate_authority *authority,
+                                const struct certificate_request *request)
+{
+    char name[256] = "Flotilla clients";
+    char path[CERTIFICATE_PATH_BYTES_MAX];
+    if (request->use != CERTIFICATE_CLIENT) {
+        snprintf(name, sizeof name, "%s" AUTHORITY_SUFFIX, request->cluster);
+    }
+    authority->key = EVP_EC_gen("P-256");
+    authority->certificate = sign_authority(authority->key, name, authority_days(request));
+    return authority->certificate != NULL &&
+           write_new(certificate_authority_path(path, authority, ".pem"), authority->certificate,
+                     NULL) &&
+           write_new(certificate_authority_path(path, authority, ".key"), NULL, authority->key);
+}
+
+bool certificate_authority_load(struct certificate_authority *authority)
+{
+    char path[CERTIFICATE_PATH_BYTES_MAX];
     authority->certificate =
-        read_pem(certificate_path(path, directory, "ca", 0, ".pem"), false, false);
+        read_pem(certificate_authority_path(path, authority, ".pem"), false, false);
     if (authority->certificate == NULL) {
         return false;
     }
-    authority->key = read_pem(certificate_path(path, directory, "ca", 0, ".key"), true, false);
+    authority->key = read_pem(certificate_authority_path(path, authority, ".key"), true, false);
     if (authority->key != NULL &&
         X509_check_private_key(authority->certificate, authority->key) != 1) {
-        tool_fail("%s: the key does not belong to ca.pem in the same directory", path);
+        tool_fail("%s: the key does not belong to %s.pem in the same directory", path,
+                  authority->stem);
         return false;
     }
     return authority->key != NULL;
@@ -192,7 +234,7 @@ static void authority_name(const struct certificate_authority *authority, char *
                               (int)size);
 }
 
-bool certificate_authority_renew(struct certificate_authority *authority, int64_t days)
+static bool renew_authority(struct certificate_authority *authority, int64_t days)
 {
     char name[256];
     char path[CERTIFICATE_PATH_BYTES_MAX];
@@ -205,13 +247,12 @@ bool certificate_authority_renew(struct certificate_authority *authority, int64_
                       X509_get_subject_name(authority->certificate)) != 0) {
         X509_free(renewed);
         tool_fail("%s was not made by this tool: renew it with the one that made it",
-                  certificate_path(path, authority->directory, "ca", 0, ".pem"));
+                  certificate_authority_path(path, authority, ".pem"));
         return false;
     }
     X509_free(authority->certificate);
     authority->certificate = renewed;
-    return write_certificate_over(certificate_path(path, authority->directory, "ca", 0, ".pem"),
-                                  renewed);
+    return write_certificate_over(certificate_authority_path(path, authority, ".pem"), renewed);
 }
 
 void certificate_authority_free(struct certificate_authority *authority)
@@ -234,31 +275,43 @@ bool certificate_authority_cluster(const struct certificate_authority *authority
     return true;
 }
 
-int64_t certificate_authority_days_left(const struct certificate_authority *authority)
+bool certificate_authority_outlive(struct certificate_authority *authority,
+                                   const struct certificate_request *request, bool *is_renewed)
 {
     int days = 0;
     int seconds = 0;
     ASN1_TIME_diff(&days, &seconds, NULL, X509_get0_notAfter(authority->certificate));
-    return days;
+    /* Days are rounded down, so an authority that was made a moment ago has one day less. */
+    bool expires_first = days < request->days - 1;
+    *is_renewed = expires_first && request->is_renewal;
+    if (expires_first && !request->is_renewal) {
+        fprintf(stderr,
+                "flotilla: the authority expires in %d days, and all certificates with it: use "
+                "--renew\n",
+                days);
+    }
+    return !*is_renewed || renew_authority(authority, authority_days(request));
 }
 
-/* ---- A broker ---- */
+/* ---- Brokers, listeners and clients ---- */
 
-/* Adds the broker's URI and hosts to the certificate, in OpenSSL's notation. */
-static bool add_names(X509 *certificate, X509 *issuer, int64_t broker,
-                      const struct certificate_request *request)
+/* Adds the hosts to the certificate, and the URI for a broker, in OpenSSL's notation. */
+static bool add_names(X509 *certificate, X509 *issuer, const struct certificate_request *request)
 {
-    char names[1024];
-    char uri[IDENTITY_URI_BYTES_MAX];
-    identity_uri(uri, request->cluster, (uint32_t)broker);
-    int used = snprintf(names, sizeof names, "URI:%s", uri);
+    char names[1024] = "";
+    int used = 0;
+    if (request->use == CERTIFICATE_BROKER) {
+        char uri[IDENTITY_URI_BYTES_MAX];
+        identity_uri(uri, request->cluster, (uint32_t)request->broker);
+        used = snprintf(names, sizeof names, "URI:%s", uri);
+    }
     char *copy = strdup(request->hosts);
     char *rest = copy;
     for (char *host = strtok_r(copy, TOOL_LIST_SEPARATORS, &rest);
          host != NULL && used < (int)sizeof names;
          host = strtok_r(NULL, TOOL_LIST_SEPARATORS, &rest)) {
         bool is_address = strspn(host, "0123456789.") == strlen(host) || strchr(host, ':') != NULL;
-        used += snprintf(names + used, sizeof names - (size_t)used, ",%s:%s",
+        used += snprintf(names + used, sizeof names - (size_t)used, "%s%s:%s", used > 0 ? "," : "",
                          is_address ? "IP" : "DNS", host);
     }
     free(copy);
@@ -272,20 +325,24 @@ static bool copy_names(X509 *certificate, X509 *from)
     return position >= 0 && X509_add_ext(certificate, X509_get_ext(from, position), -1) == 1;
 }
 
-static bool sign_broker(const struct certificate_authority *authority, X509 *certificate)
+static bool sign(const struct certificate_authority *authority, X509 *certificate,
+                 enum certificate_use use)
 {
+    static const char *const purposes[] = {[CERTIFICATE_BROKER] = "serverAuth,clientAuth",
+                                           [CERTIFICATE_LISTENER] = "serverAuth",
+                                           [CERTIFICATE_CLIENT] = "clientAuth"};
     X509 *issuer = authority->certificate;
     X509_set_issuer_name(certificate, X509_get_subject_name(issuer));
     return add_extension(certificate, issuer, NID_basic_constraints, "critical,CA:FALSE") &&
            add_extension(certificate, issuer, NID_key_usage, "critical,digitalSignature") &&
-           add_extension(certificate, issuer, NID_ext_key_usage, "serverAuth,clientAuth") &&
+           add_extension(certificate, issuer, NID_ext_key_usage, purposes[use]) &&
            add_extension(certificate, issuer, NID_subject_key_identifier, "hash") &&
            add_extension(certificate, issuer, NID_authority_key_identifier, "keyid") &&
            X509_sign(certificate, authority->key, EVP_sha256()) != 0;
 }
 
-static bool write_broker(const char *certificate_file, const char *key_file, X509 *certificate,
-                         EVP_PKEY *key, bool is_renewal, bool is_key_kept)
+static bool write_files(const char *certificate_file, const char *key_file, X509 *certificate,
+                        EVP_PKEY *key, bool is_renewal, bool is_key_kept)
 {
     if (!is_key_kept && !write_new(key_file, NULL, key)) {
         return false;
@@ -294,14 +351,39 @@ static bool write_broker(const char *certificate_file, const char *key_file, X50
                       : write_new(certificate_file, certificate, NULL);
 }
 
-bool certificate_make(const struct certificate_authority *authority, int64_t broker,
-                      const struct certificate_request *request)
+/* Returns the signed certificate, or NULL.  before: the certificate that is renewed, or NULL. */
+static X509 *issue(const struct certificate_authority *authority,
+                   const struct certificate_request *request, EVP_PKEY *key, X509 *before)
 {
     char name[256];
+    if (request->use == CERTIFICATE_BROKER) {
+        snprintf(name, sizeof name, "%s broker %lld", request->cluster, (long long)request->broker);
+    } else if (request->use == CERTIFICATE_LISTENER) {
+        /* The blank keeps clients from taking the common name for one more host. */
+        snprintf(name, CERTIFICATE_NAME_BYTES_MAX + 1, "listener %s", request->name);
+    } else {
+        snprintf(name, sizeof name, "%s", request->name);
+    }
+    X509 *certificate = new_certificate(name, request->days, key);
+    bool good = certificate != NULL;
+    if (good && request->use != CERTIFICATE_CLIENT) {
+        good = request->hosts != NULL ? add_names(certificate, authority->certificate, request)
+                                      : copy_names(certificate, before);
+    }
+    if (!good || !sign(authority, certificate, request->use)) {
+        X509_free(certificate);
+        return NULL;
+    }
+    return certificate;
+}
+
+bool certificate_make(const struct certificate_authority *authority,
+                      const struct certificate_request *request)
+{
     char certificate_file[CERTIFICATE_PATH_BYTES_MAX];
     char key_file[CERTIFICATE_PATH_BYTES_MAX];
-    certificate_path(certificate_file, authority->directory, "broker", broker, ".pem");
-    certificate_path(key_file, authority->directory, "broker", broker, ".key");
+    certificate_path(certificate_file, authority->directory, request, ".pem");
+    certificate_path(key_file, authority->directory, request, ".key");
     X509 *before = request->is_renewal ? read_pem(certificate_file, false, false) : NULL;
     EVP_PKEY *kept = request->is_renewal ? read_pem(key_file, true, true) : NULL;
     if (request->is_renewal && before == NULL) {
@@ -309,19 +391,12 @@ bool certificate_make(const struct certificate_authority *authority, int64_t bro
         return false;
     }
     EVP_PKEY *key = kept != NULL ? kept : EVP_EC_gen("P-256");
-    snprintf(name, sizeof name, "%s broker %lld", request->cluster, (long long)broker);
-    X509 *certificate = new_certificate(name, request->days, key);
-    bool good =
-        certificate != NULL &&
-        (request->hosts != NULL ? add_names(certificate, authority->certificate, broker, request)
-                                : copy_names(certificate, before)) &&
-        sign_broker(authority, certificate);
-    if (!good) {
-        tool_fail("OpenSSL cannot make broker %lld's certificate; are the --hosts valid?",
-                  (long long)broker);
+    X509 *certificate = issue(authority, request, key, before);
+    if (certificate == NULL) {
+        tool_fail("OpenSSL cannot make %s; are the --hosts valid?", certificate_file);
     }
-    good = good && write_broker(certificate_file, key_file, certificate, key, request->is_renewal,
-                                kept != NULL);
+    bool good = certificate != NULL && write_files(certificate_file, key_file, certificate, key,
+                                                   request->is_renewal, kept != NULL);
     X509_free(before);
     X509_free(certificate);
     EVP_PKEY_free(key);

@@ -1,10 +1,15 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * certificate.h -- the brokers' certificate authority and the certificates it signs, as PEM files
- * in one directory: ca.pem, ca.key, and for each broker broker<id>.pem and broker<id>.key.
+ * certificate.h -- certificate authorities and the certificates that they sign, as PEM files in one
+ * directory.  Each <stem>.pem has its key in <stem>.key.
  *
- * A broker's certificate names it by exactly one URI, flotilla://<cluster>/broker/<id>, which is
- * what the brokers check of each other.
+ *   stem             signed by    serves as          names
+ *   broker<id>       ca           server and client  flotilla://<cluster>/broker/<id>, hosts
+ *   listener-<name>  ca           server             hosts
+ *   client-<name>    clients-ca   client             CN=<name> alone
+ *
+ * Brokers check the authority and the URI of each other.  A client's certificate has neither, and
+ * a listener's lacks the URI.
  *
  * Every function says what went wrong (tool_fail) before it returns false.
  *
@@ -18,42 +23,62 @@
 #include <stdint.h>
 
 #define CERTIFICATE_PATH_BYTES_MAX 1024
+#define CERTIFICATE_NAME_BYTES_MAX 64 /* X.509's limit for a common name */
+#define CERTIFICATE_DAYS_DEFAULT 825
+#define CERTIFICATE_DAYS_MAX 36500
+
+enum certificate_use { CERTIFICATE_BROKER, CERTIFICATE_LISTENER, CERTIFICATE_CLIENT };
 
 struct certificate_authority {
     const char *directory;
+    const char *stem;
     struct x509_st *certificate;
     struct evp_pkey_st *key;
 };
 
 struct certificate_request {
+    enum certificate_use use;
+    int64_t broker;   /* for a broker */
+    const char *name; /* for a listener or a client */
     const char *cluster;
     const char *hosts; /* separated by commas; NULL: keep those of the old certificate */
     int64_t days;
     bool is_renewal;
 };
 
-/* Writes "<directory>/<name><id><suffix>", without the id when it is 0.  Returns path. */
+/* Writes the path of the request's file with the suffix ".pem" or ".key".  Returns path. */
 const char *certificate_path(char path[CERTIFICATE_PATH_BYTES_MAX], const char *directory,
-                             const char *name, int64_t id, const char *suffix);
+                             const struct certificate_request *request, const char *suffix);
+/* Checks that neither file of the request exists. */
+bool certificate_check_free(const char *directory, const struct certificate_request *request);
 
-/* Makes ca.pem and ca.key, which must not exist. */
-bool certificate_authority_make(struct certificate_authority *authority, const char *directory,
-                                const char *cluster, int64_t days);
-bool certificate_authority_load(struct certificate_authority *authority, const char *directory);
-/* Makes a new ca.pem for the same key.  Brokers with the old and the new file trust each other. */
-bool certificate_authority_renew(struct certificate_authority *authority, int64_t days);
+/* Returns the authority that signs for a use, neither made nor loaded yet. */
+struct certificate_authority certificate_authority_for(const char *directory,
+                                                       enum certificate_use use);
+const char *certificate_authority_path(char path[CERTIFICATE_PATH_BYTES_MAX],
+                                       const struct certificate_authority *authority,
+                                       const char *suffix);
+/* Prints no message. */
+bool certificate_authority_exists(const struct certificate_authority *authority);
+/* Makes the authority's files, which must not exist. */
+bool certificate_authority_make(struct certificate_authority *authority,
+                                const struct certificate_request *request);
+bool certificate_authority_load(struct certificate_authority *authority);
+/* Deals with an authority that expires before the request's certificate.  A renewal renews the
+ * authority with the same key, so old and new certificates stay valid.  Other requests get a
+ * warning. */
+bool certificate_authority_outlive(struct certificate_authority *authority,
+                                   const struct certificate_request *request, bool *is_renewed);
 void certificate_authority_free(struct certificate_authority *authority);
 
 /* Finds the cluster that the authority belongs to.  Returns false when the authority's name does
  * not say. */
 bool certificate_authority_cluster(const struct certificate_authority *authority, char *cluster,
                                    size_t size);
-/* Returns the whole days until the authority's certificate expires. */
-int64_t certificate_authority_days_left(const struct certificate_authority *authority);
 
-/* Makes the certificate and the key of a broker, whose files must not exist.  A renewal replaces
+/* Makes a certificate and its key, whose files must not exist.  A renewal replaces
  * the certificate and keeps the key, if the directory has it. */
-bool certificate_make(const struct certificate_authority *authority, int64_t broker,
+bool certificate_make(const struct certificate_authority *authority,
                       const struct certificate_request *request);
 
 #endif

@@ -12,17 +12,21 @@ struct look {
     struct tool_options options;
     json_t *view;
     bool is_answered;
+    struct tool_admin_error error; /* the first refusal, or else the last error */
     json_int_t leader; /* as a broker says that does not lead itself; 0: no broker knows a leader */
 };
 
 static void look_at(const char *address, void *context)
 {
     struct look *look = context;
-    char error[256];
+    struct tool_admin_error error;
     if (look->view != NULL) {
         return;
     }
-    json_t *view = tool_admin_get(&look->options, address, "/v1/cluster", error, sizeof error);
+    json_t *view = tool_admin_get(&look->options, address, "/v1/cluster", &error);
+    if (!look->error.is_refusal) {
+        look->error = error;
+    }
     json_int_t controller = json_integer_value(json_object_get(view, "controller"));
     look->is_answered = look->is_answered || view != NULL;
     if (controller == 0 || controller != json_integer_value(json_object_get(view, "broker"))) {
@@ -33,21 +37,25 @@ static void look_at(const char *address, void *context)
     look->view = view;
 }
 
-static void explain(const struct look *look, char reason[CLUSTER_VIEW_REASON_BYTES])
+static void explain(const struct look *look, struct tool_admin_error *reason)
 {
-    if (!look->is_answered) {
-        snprintf(reason, CLUSTER_VIEW_REASON_BYTES, "no broker answers at %s; is --admin right?",
-                 look->options.admin);
+    reason->is_refusal = false;
+    if (!look->is_answered && look->error.is_refusal) {
+        *reason = look->error;
+    } else if (!look->is_answered) {
+        snprintf(reason->text, sizeof reason->text,
+                 "no broker answers at %s; is --admin right? (%.200s)", look->options.admin,
+                 look->error.text);
     } else if (look->leader == 0) {
-        snprintf(reason, CLUSTER_VIEW_REASON_BYTES, "the controllers have no leader");
+        snprintf(reason->text, sizeof reason->text, "the controllers have no leader");
     } else {
-        snprintf(reason, CLUSTER_VIEW_REASON_BYTES,
+        snprintf(reason->text, sizeof reason->text,
                  "broker %lld leads the controllers, and its admin address is not among --admin %s",
                  (long long)look->leader, look->options.admin);
     }
 }
 
-json_t *cluster_view(const struct tool_options *options, char reason[CLUSTER_VIEW_REASON_BYTES])
+json_t *cluster_view(const struct tool_options *options, struct tool_admin_error *reason)
 {
     struct look look = {.options = *options};
     if (look.options.timeout_ms > LOOK_TIMEOUT_MS) {

@@ -9,11 +9,9 @@
 
 #include "cli/tool.h"
 
-#define CLUSTER_VIEW_REASON_BYTES 400
-
 /* Returns /v1/cluster of the controller leader, which the caller releases.  Returns NULL when the
  * leader is not among the admin addresses of the options; reason then says what to do. */
-json_t *cluster_view(const struct tool_options *options, char reason[CLUSTER_VIEW_REASON_BYTES]);
+json_t *cluster_view(const struct tool_options *options, struct tool_admin_error *reason);
 
 /* Returns the row {id, live, leaving, rack, replicas, ...} of a broker, which belongs to the view.
  * Returns NULL when the view is NULL or has no such broker. */

@@ -14,10 +14,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
-#include <unistd.h>
 
-#define DEFAULT_DAYS 825
-#define AUTHORITY_DAYS 3650 /* outlives the certificates that it signs */
 #define DEFAULT_CLUSTER "flotilla-sample"
 #define DEFAULT_BROKERS "1,2,3"
 #define DEFAULT_HOSTS "localhost,127.0.0.1,::1"
@@ -93,19 +90,13 @@ static bool find_brokers(struct plan *plan)
     return good && plan->broker_count > 0;
 }
 
-static bool exists(const char *path)
-{
-    return access(path, F_OK) == 0;
-}
-
 /* Checks before the first write that no file exists yet. */
 static bool check_free(const struct plan *plan)
 {
-    char path[CERTIFICATE_PATH_BYTES_MAX];
+    struct certificate_request request = plan->request;
     for (int i = 0; i < plan->broker_count; i++) {
-        if (exists(certificate_path(path, plan->directory, "broker", plan->brokers[i], ".pem")) ||
-            exists(certificate_path(path, plan->directory, "broker", plan->brokers[i], ".key"))) {
-            tool_fail("%s exists already; use --renew to renew certificates", path);
+        request.broker = plan->brokers[i];
+        if (!certificate_check_free(plan->directory, &request)) {
             return false;
         }
     }
@@ -131,51 +122,24 @@ static bool settle_cluster(struct plan *plan, const struct certificate_authority
     return true;
 }
 
-static int64_t authority_days(const struct certificate_request *request)
-{
-    return request->days > AUTHORITY_DAYS ? request->days : AUTHORITY_DAYS;
-}
-
-/* Returns whether the authority lives as long as the certificates.  Days are rounded down, so an
- * authority that was made a moment ago has one day less. */
-static bool outlives_certificates(const struct certificate_authority *authority,
-                                  const struct certificate_request *request)
-{
-    return certificate_authority_days_left(authority) >= request->days - 1;
-}
-
 static bool take_authority(struct plan *plan, struct certificate_authority *authority)
 {
-    char path[CERTIFICATE_PATH_BYTES_MAX];
-    *authority = (struct certificate_authority){0};
-    if (!plan->request.is_renewal &&
-        !exists(certificate_path(path, plan->directory, "ca", 0, ".pem"))) {
+    if (!plan->request.is_renewal && !certificate_authority_exists(authority)) {
         plan->request.cluster = plan->cluster != NULL ? plan->cluster : DEFAULT_CLUSTER;
-        return certificate_authority_make(authority, plan->directory, plan->request.cluster,
-                                          authority_days(&plan->request));
+        return certificate_authority_make(authority, &plan->request);
     }
-    if (!certificate_authority_load(authority, plan->directory) ||
-        !settle_cluster(plan, authority)) {
-        return false;
-    }
-    plan->renews_authority =
-        plan->request.is_renewal && !outlives_certificates(authority, &plan->request);
-    return !plan->renews_authority ||
-           certificate_authority_renew(authority, authority_days(&plan->request));
+    return certificate_authority_load(authority) && settle_cluster(plan, authority) &&
+           certificate_authority_outlive(authority, &plan->request, &plan->renews_authority);
 }
 
 static bool make_all(struct plan *plan)
 {
-    struct certificate_authority authority;
+    struct certificate_authority authority =
+        certificate_authority_for(plan->directory, CERTIFICATE_BROKER);
     bool good = take_authority(plan, &authority);
     for (int i = 0; i < plan->broker_count && good; i++) {
-        good = certificate_make(&authority, plan->brokers[i], &plan->request);
-    }
-    if (good && !outlives_certificates(&authority, &plan->request)) {
-        fprintf(stderr,
-                "flotilla: the authority expires in %lld days, and all certificates with it: use "
-                "--renew\n",
-                (long long)certificate_authority_days_left(&authority));
+        plan->request.broker = plan->brokers[i];
+        good = certificate_make(&authority, &plan->request);
     }
     certificate_authority_free(&authority);
     return good;
@@ -214,8 +178,9 @@ int command_cert(const struct tool_options *options)
     bool is_renewal = tool_has_flag(options, "--renew");
     struct plan plan = {.directory = tool_take_option(options, "--directory"),
                         .cluster = tool_take_option(options, "--cluster"),
-                        .request = {.hosts = hosts != NULL || is_renewal ? hosts : DEFAULT_HOSTS,
-                                    .days = DEFAULT_DAYS,
+                        .request = {.use = CERTIFICATE_BROKER,
+                                    .hosts = hosts != NULL || is_renewal ? hosts : DEFAULT_HOSTS,
+                                    .days = CERTIFICATE_DAYS_DEFAULT,
                                     .is_renewal = is_renewal}};
     if (plan.directory == NULL) {
         return tool_usage("cert needs --directory");
@@ -223,7 +188,8 @@ int command_cert(const struct tool_options *options)
     if (plan.cluster != NULL && !cluster_name_is_good(plan.cluster)) {
         return tool_usage("--cluster: '%.80s' is not allowed; " CLUSTER_NAME_RULE, plan.cluster);
     }
-    if (days != NULL && !tool_parse_number("--days", days, 1, 36500, &plan.request.days)) {
+    if (days != NULL &&
+        !tool_parse_number("--days", days, 1, CERTIFICATE_DAYS_MAX, &plan.request.days)) {
         return TOOL_USAGE;
     }
     if ((brokers != NULL || !is_renewal) &&

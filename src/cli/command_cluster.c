@@ -24,13 +24,9 @@ static int judge(long long broker_id, int16_t error, struct wire_string message)
     if (error == WIRE_ERROR_REQUEST_TIMED_OUT || error == WIRE_ERROR_NOT_CONTROLLER) {
         return ASK_AGAIN;
     }
-    if (error == WIRE_ERROR_NONE) {
-        return TOOL_DONE;
-    }
-    if (message.length > 0) {
-        return tool_fail("broker %lld: %.*s", broker_id, (int)message.length, message.data);
-    }
-    return tool_fail("broker %lld: %s", broker_id, wire_error_text((enum wire_error)error));
+    char subject[32];
+    snprintf(subject, sizeof subject, "broker %lld", broker_id);
+    return kafka_request_status(subject, error, message);
 }
 
 static int ask_to_leave(const struct tool_options *options, long long broker_id)
@@ -39,14 +35,12 @@ static int ask_to_leave(const struct tool_options *options, long long broker_id)
     struct unregister_broker_response response;
     struct kafka_answer answer;
     struct wire_writer body;
-    char error[512];
     unregister_broker_request_init(&request);
     request.broker_id = (int32_t)broker_id;
     wire_writer_init(&body, 64);
     unregister_broker_request_encode(&request, VERSION, &body);
-    if (!kafka_request_ask(options, UNREGISTER_BROKER_TYPE, VERSION, &body, &answer, error,
-                           sizeof error)) {
-        return tool_fail("%s", error);
+    if (!kafka_request_ask(options, UNREGISTER_BROKER_TYPE, VERSION, &body, &answer)) {
+        return TOOL_FAILED;
     }
     int status = unregister_broker_response_decode(&response, VERSION, &answer.cursor)
                      ? judge(broker_id, response.error_code, response.error_message)
@@ -61,14 +55,12 @@ static int ask_to_stay(const struct tool_options *options, long long broker_id)
     struct recommission_broker_response response;
     struct kafka_answer answer;
     struct wire_writer body;
-    char error[512];
     recommission_broker_request_init(&request);
     request.broker_id = (int32_t)broker_id;
     wire_writer_init(&body, 64);
     recommission_broker_request_encode(&request, VERSION, &body);
-    if (!kafka_request_ask(options, RECOMMISSION_BROKER_TYPE, VERSION, &body, &answer, error,
-                           sizeof error)) {
-        return tool_fail("%s", error);
+    if (!kafka_request_ask(options, RECOMMISSION_BROKER_TYPE, VERSION, &body, &answer)) {
+        return TOOL_FAILED;
     }
     int status = recommission_broker_response_decode(&response, VERSION, &answer.cursor)
                      ? judge(broker_id, response.error_code, response.error_message)
@@ -100,12 +92,16 @@ static int follow(const struct tool_options *options, long long broker_id)
 {
     const struct timespec pause = {.tv_nsec = LOOK_NS};
     long long shown = -1;
-    char reason[CLUSTER_VIEW_REASON_BYTES];
+    struct tool_admin_error reason;
     for (int missed = 0;; nanosleep(&pause, NULL)) {
-        json_t *view = cluster_view(options, reason);
+        json_t *view = cluster_view(options, &reason);
+        if (view == NULL && reason.is_refusal) {
+            return tool_fail("broker %lld is leaving, but its progress cannot be shown: %s",
+                             broker_id, reason.text);
+        }
         if (view == NULL && ++missed == MISSED_LOOKS_TOLD) {
             fprintf(stderr, "broker %lld is leaving, but its progress cannot be shown: %s\n",
-                    broker_id, reason);
+                    broker_id, reason.text);
         }
         json_t *broker = cluster_view_broker(view, broker_id);
         bool is_gone = view != NULL && broker == NULL;

@@ -9,6 +9,7 @@
 #include "base/memory.h"
 #include "cli/cluster_view.h"
 #include "cli/fair_share.h"
+#include "cli/kafka_request.h"
 #include "cli/reassignment.h"
 #include "wire/error.h"
 
@@ -72,11 +73,15 @@ static json_t *wait_until_live(const struct tool_options *options, long long bro
 {
     bool is_told = false;
     bool is_reached = false;
-    char reason[CLUSTER_VIEW_REASON_BYTES];
+    struct tool_admin_error reason;
     int64_t begin_ms = now_ms();
     for (bool is_over = false; !is_over;) {
         is_over = now_ms() - begin_ms > options->timeout_ms;
-        json_t *view = cluster_view(options, reason);
+        json_t *view = cluster_view(options, &reason);
+        if (view == NULL && reason.is_refusal) {
+            tool_fail("%s", reason.text);
+            return NULL;
+        }
         json_t *broker = cluster_view_broker(view, broker_id);
         if (json_is_true(json_object_get(broker, "leaving"))) {
             json_decref(view);
@@ -90,14 +95,14 @@ static json_t *wait_until_live(const struct tool_options *options, long long bro
         }
         is_reached = is_reached || view != NULL;
         if (!is_told && (tool_shows_progress(options) || now_ms() - begin_ms >= SILENT_MS)) {
-            tell_wait(broker_id, view, reason);
+            tell_wait(broker_id, view, reason.text);
             is_told = true;
         }
         json_decref(view);
         pause_look();
     }
     if (!is_reached) {
-        tool_fail("%s", reason);
+        tool_fail("%s", reason.text);
         return NULL;
     }
     tool_fail("broker %lld is not in the cluster, or down: start flotillad with the cluster's "
@@ -191,14 +196,14 @@ static int judge(const struct alter_partition_reassignments_response *response, 
 {
     const char *place = context;
     if (response->error_code != WIRE_ERROR_NONE) {
-        return reassignment_refused(place, response->error_code, response->error_message);
+        return kafka_request_status(place, response->error_code, response->error_message);
     }
     for (int32_t i = 0; i < response->responses_count; i++) {
         for (int32_t j = 0; j < response->responses[i].partitions_count; j++) {
             const struct alter_partition_reassignments_response_reassignable_partition_response
                 *row = &response->responses[i].partitions[j];
             if (row->error_code != WIRE_ERROR_NONE) {
-                return reassignment_refused(place, row->error_code, row->error_message);
+                return kafka_request_status(place, row->error_code, row->error_message);
             }
         }
     }

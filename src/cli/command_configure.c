@@ -106,7 +106,6 @@ static int ask(const struct tool_options *options, const struct configuration *c
     struct incremental_alter_configs_response response;
     struct kafka_answer answer;
     struct wire_writer body;
-    char error[512];
     incremental_alter_configs_request_init(&request);
     incremental_alter_configs_request_alter_configs_resource_init(&resource);
     request.resources = &resource;
@@ -118,9 +117,8 @@ static int ask(const struct tool_options *options, const struct configuration *c
     resource.configs_count = configuration->count;
     wire_writer_init(&body, 256);
     incremental_alter_configs_request_encode(&request, VERSION, &body);
-    if (!kafka_request_ask(options, INCREMENTAL_ALTER_CONFIGS_TYPE, VERSION, &body, &answer, error,
-                           sizeof error)) {
-        return tool_fail("%s", error);
+    if (!kafka_request_ask(options, INCREMENTAL_ALTER_CONFIGS_TYPE, VERSION, &body, &answer)) {
+        return TOOL_FAILED;
     }
     bool is_good = incremental_alter_configs_response_decode(&response, VERSION, &answer.cursor) &&
                    response.responses_count == 1;

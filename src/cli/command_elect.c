@@ -83,12 +83,10 @@ static int ask(const struct tool_options *options, const struct elect_leaders_re
     struct elect_leaders_response response;
     struct kafka_answer answer;
     struct wire_writer body;
-    char error[512];
     wire_writer_init(&body, 256);
     elect_leaders_request_encode(request, ELECT_VERSION, &body);
-    if (!kafka_request_ask(options, ELECT_LEADERS_TYPE, ELECT_VERSION, &body, &answer, error,
-                           sizeof error)) {
-        return tool_fail("%s", error);
+    if (!kafka_request_ask(options, ELECT_LEADERS_TYPE, ELECT_VERSION, &body, &answer)) {
+        return TOOL_FAILED;
     }
     int status = TOOL_FAILED;
     if (elect_leaders_response_decode(&response, ELECT_VERSION, &answer.cursor)) {

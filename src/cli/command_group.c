@@ -41,7 +41,8 @@ static void end(struct operation *operation)
 /* Returns the result, or NULL after a message. */
 static rd_kafka_event_t *result_of(struct operation *operation)
 {
-    rd_kafka_event_t *event = tool_wait_for_result(operation->queue, operation->options);
+    rd_kafka_event_t *event =
+        tool_wait_for_result(operation->client, operation->queue, operation->options);
     if (event == NULL) {
         tool_fail("no answer from the cluster (%s)", operation->options->brokers);
         return NULL;

@@ -3,6 +3,7 @@
  * command_reassign.c -- flotilla topic reassign: moves the replicas of a topic's partitions, lists
  * the moves, and cancels them.
  */
+#include "cli/kafka_request.h"
 #include "cli/output.h"
 #include "cli/reassignment.h"
 #include "cli/tool.h"
@@ -135,7 +136,7 @@ static int judge(const struct alter_partition_reassignments_response *response, 
     int32_t idle = 0;
     int32_t count = 0;
     if (response->error_code != WIRE_ERROR_NONE) {
-        return reassignment_refused("the cluster", response->error_code, response->error_message);
+        return kafka_request_status("the cluster", response->error_code, response->error_message);
     }
     for (int32_t i = 0; i < response->responses_count; i++) {
         for (int32_t j = 0; j < response->responses[i].partitions_count; j++) {
@@ -148,7 +149,7 @@ static int judge(const struct alter_partition_reassignments_response *response, 
                 idle++;
             } else if (row->error_code != WIRE_ERROR_NONE) {
                 snprintf(place, sizeof place, "%s-%d", request->topic, row->partition_index);
-                status = reassignment_refused(place, row->error_code, row->error_message);
+                status = kafka_request_status(place, row->error_code, row->error_message);
             }
         }
     }

@@ -20,24 +20,25 @@ struct gathering {
     const char *path;
     json_t *answers;     /* array of documents */
     json_t *unreachable; /* array of sentences */
+    bool is_refused;     /* by at least one broker */
 };
 
 static void gather_one(const char *address, void *context)
 {
     struct gathering *gathering = context;
-    char error[256];
-    json_t *document =
-        tool_admin_get(&gathering->options, address, gathering->path, error, sizeof error);
+    struct tool_admin_error error;
+    json_t *document = tool_admin_get(&gathering->options, address, gathering->path, &error);
     if (document != NULL) {
         json_array_append_new(gathering->answers, document);
     } else {
-        json_array_append_new(gathering->unreachable, json_string(error));
+        json_array_append_new(gathering->unreachable, tool_json_text(error.text));
+        gathering->is_refused = gathering->is_refused || error.is_refusal;
     }
 }
 
 static struct gathering gather(const struct tool_options *options, const char *path)
 {
-    struct gathering gathering = {*options, path, json_array(), json_array()};
+    struct gathering gathering = {*options, path, json_array(), json_array(), false};
     if (gathering.options.timeout_ms > STATUS_TIMEOUT_MS) {
         gathering.options.timeout_ms = STATUS_TIMEOUT_MS;
     }
@@ -69,9 +70,10 @@ static int report_unreachable(const struct gathering *gathering)
     {
         fprintf(stderr, "no answer from %s\n", tool_shown(json_string_value(sentence)));
     }
-    return json_array_size(gathering->answers) == 0
-               ? tool_fail("no broker answered; is --admin right?")
-               : TOOL_DONE;
+    if (json_array_size(gathering->answers) > 0) {
+        return TOOL_DONE;
+    }
+    return gathering->is_refused ? TOOL_FAILED : tool_fail("no broker answered; is --admin right?");
 }
 
 /* Returns whether a running broker lacks votes.  A broker without metadata (null) has no votes at

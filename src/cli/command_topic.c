@@ -10,10 +10,11 @@
 #include <string.h>
 
 /* Waits for the one result of a topic operation; prints it. */
-static int finish_topic_operation(rd_kafka_queue_t *queue, const struct tool_options *options,
-                                  bool is_creation, const char *done)
+static int finish_topic_operation(rd_kafka_t *client, rd_kafka_queue_t *queue,
+                                  const struct tool_options *options, bool is_creation,
+                                  const char *done)
 {
-    rd_kafka_event_t *event = tool_wait_for_result(queue, options);
+    rd_kafka_event_t *event = tool_wait_for_result(client, queue, options);
     if (event == NULL) {
         return tool_fail("no answer from the cluster (%s)", options->brokers);
     }
@@ -113,7 +114,7 @@ int command_topic_create(const struct tool_options *options)
         rd_kafka_AdminOptions_t *admin =
             tool_admin_options(client, RD_KAFKA_ADMIN_OP_CREATETOPICS, options);
         rd_kafka_CreateTopics(client, &topic, 1, admin, queue);
-        status = finish_topic_operation(queue, options, true, "created");
+        status = finish_topic_operation(client, queue, options, true, "created");
         rd_kafka_AdminOptions_destroy(admin);
         rd_kafka_queue_destroy(queue);
         rd_kafka_destroy(client);
@@ -140,7 +141,7 @@ int command_topic_delete(const struct tool_options *options)
     rd_kafka_AdminOptions_t *admin =
         tool_admin_options(client, RD_KAFKA_ADMIN_OP_DELETETOPICS, options);
     rd_kafka_DeleteTopics(client, &topic, 1, admin, queue);
-    int status = finish_topic_operation(queue, options, false, "deleted");
+    int status = finish_topic_operation(client, queue, options, false, "deleted");
     rd_kafka_AdminOptions_destroy(admin);
     rd_kafka_queue_destroy(queue);
     rd_kafka_DeleteTopic_destroy(topic);
@@ -302,7 +303,7 @@ static json_t *describe_configs(rd_kafka_t *client, const struct tool_options *o
     rd_kafka_AdminOptions_t *admin =
         tool_admin_options(client, RD_KAFKA_ADMIN_OP_DESCRIBECONFIGS, options);
     rd_kafka_DescribeConfigs(client, &resource, 1, admin, queue);
-    rd_kafka_event_t *event = tool_wait_for_result(queue, options);
+    rd_kafka_event_t *event = tool_wait_for_result(client, queue, options);
     json_t *configs = NULL;
     if (event == NULL) {
         tool_fail("no answer from the cluster (%s)", options->brokers);
@@ -388,7 +389,7 @@ int command_topic_describe(const struct tool_options *options)
         for (int i = 0; i < metadata->topic_cnt; i++) {
             topic = strcmp(metadata->topics[i].topic, name) == 0 ? &metadata->topics[i] : topic;
         }
-        status = topic == NULL ? tool_fail("%s: there is no such topic", name)
+        status = topic == NULL ? tool_fail_unlisted_topic(options, name)
                                : describe_topic(client, options, topic);
         rd_kafka_metadata_destroy(metadata);
     }

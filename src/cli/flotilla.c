@@ -5,16 +5,12 @@
  * Exit status: 0 done, 1 the cluster refused or could not be reached, 2 the command line is wrong.
  */
 #include "cli/output.h"
+#include "cli/shared_options.h"
 #include "cli/tool.h"
 
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
-#define DEFAULT_BROKERS "127.0.0.1:9092,127.0.0.1:9093,127.0.0.1:9094"
-#define DEFAULT_ADMIN "127.0.0.1:9644,127.0.0.1:9645,127.0.0.1:9646"
-#define DEFAULT_TIMEOUT_MS 30000
-#define DEFAULT_REACH_MS 5000
 #define VERSION_TEXT "flotilla 0.1.0"
 
 static const struct tool_command commands[] = {
@@ -72,10 +68,54 @@ static const struct tool_command commands[] = {
      command_cluster_status},
     {"raft", "status", "[--group ID]", "Shows every Raft group: leader, term, indexes, lag.",
      command_raft_status},
+    {"user", "create", "NAME [--new-password-file FILE] [--iterations N]",
+     "Creates a user for SCRAM and PLAIN.  Asks for the password unless a file has it.",
+     command_user_create},
+    {"user", "password", "NAME [--new-password-file FILE] [--iterations N]",
+     "Changes the password of a user.", command_user_password},
+    {"user", "list", "", "Lists the users.", command_user_list},
+    {"user", "delete", "NAME", "Deletes a user.  The user's ACLs and quotas stay.",
+     command_user_delete},
+    {"acl", "add", "USER --allow|--deny RIGHT[,RIGHT...] RESOURCE... [--host ADDRESS[/BITS]]",
+     "Allows or denies something to a user.  A denial wins.  '*' means every user or name.\n"
+     "RIGHT: producer, consumer, all, read, write, create, delete, alter, describe,\n"
+     "  describe-configs, alter-configs, idempotent-write, cluster-action\n"
+     "RESOURCE: --topic NAME, --topic-prefix TEXT, --group NAME, --group-prefix TEXT,\n"
+     "  --transactional-id NAME, --transactional-id-prefix TEXT, --cluster",
+     command_acl_add},
+    {"acl", "list", "[USER] [RESOURCE...]",
+     "Lists the ACLs, or those that name a user or apply to a resource.", command_acl_list},
+    {"acl", "remove",
+     "USER --allow|--deny RIGHT[,RIGHT...] RESOURCE... [--host ADDRESS[/BITS]]\n"
+     "      | USER --all",
+     "Removes the ACLs that acl add makes of the same words, or all ACLs of a user.",
+     command_acl_remove},
+    {"acl", "check", "USER RIGHT[,RIGHT...] RESOURCE... [--host ADDRESS]",
+     "Says whether the ACLs allow something, and why.  The exit status is 1 when they do not.",
+     command_acl_check},
+    {"quota", "set",
+     "WHOSE [--produce BYTES] [--fetch BYTES] [--request-time PERCENT]\n"
+     "      [--partition-changes N] [--connections N]",
+     "Limits what clients may use of each broker in a second, as in --produce 10MiB.\n"
+     "WHOSE: --for-user NAME, --for-client-id NAME or both; for --connections,\n"
+     "  --for-address ADDRESS.  '*' sets the default.",
+     command_quota_set},
+    {"quota", "list", "[WHOSE]", "Lists the quotas.", command_quota_list},
+    {"quota", "remove",
+     "WHOSE [--produce] [--fetch] [--request-time] [--partition-changes] [--connections]",
+     "Removes the named quotas, or all quotas of a user, client id or address.",
+     command_quota_remove},
+    {"cert", "listener", "NAME --directory DIR --hosts NAME,... [--days N] [--renew]",
+     "Makes or renews the certificate that a listener shows to clients, who trust DIR/ca.pem.",
+     command_cert_listener},
+    {"cert", "client", "NAME --directory DIR [--days N] [--renew]",
+     "Makes or renews the certificate of a client, for listeners that trust DIR/clients-ca.pem.",
+     command_cert_client},
     {"cert", "",
      "--directory DIR [--cluster NAME] [--for 1,2,3] [--hosts NAME,...] [--days N] [--renew]",
      "Makes or renews the certificates of brokers, and makes an authority if the directory has "
-     "none.",
+     "none.\n"
+     "--for 4 adds broker 4 to the authority.  See also cert listener and cert client.",
      command_cert},
 };
 
@@ -110,62 +150,16 @@ static void print_help(FILE *out)
 {
     fprintf(out, "Usage: flotilla COMMAND [ARGUMENTS] [OPTIONS]\n\nCommands:\n");
     print_commands(out, NULL);
+    fprintf(out, "\nOptions of every command:\n");
+    shared_options_print_help(out);
     fprintf(out,
-            "\nOptions of every command:\n"
-            "  --brokers LIST   Kafka addresses (default " DEFAULT_BROKERS ",\n"
-            "                   or FLOTILLA_BROKERS)\n"
-            "  --admin LIST     admin addresses (default " DEFAULT_ADMIN ",\n"
-            "                   or FLOTILLA_ADMIN)\n"
-            "  --timeout-ms N   longest wait for an answer (default 30000, but 5000 for the first\n"
-            "                   answer of the cluster)\n"
-            "  -o json          print JSON\n\n"
-            "flotilla COMMAND --help prints one command's arguments, --version the version.\n");
+            "\nflotilla COMMAND --help prints one command's arguments, --version the version.\n");
 }
 
-static const char *from_environment(const char *name, const char *otherwise)
+/* Returns false for the commands that work on files alone, which must not ask for a password. */
+static bool connects(const struct tool_command *command)
 {
-    const char *value = getenv(name);
-    return value != NULL && *value != 0 ? value : otherwise;
-}
-
-/* Removes the options of every command from the arguments.  Returns false after a message. */
-static bool take_shared_options(struct tool_options *options, int count, char **arguments)
-{
-    options->arguments = arguments;
-    for (int i = 0; i < count; i++) {
-        const char *name = arguments[i];
-        const char *value = i + 1 < count ? arguments[i + 1] : NULL;
-        bool is_shared = strcmp(name, "--brokers") == 0 || strcmp(name, "--admin") == 0 ||
-                         strcmp(name, "--timeout-ms") == 0 || strcmp(name, "-o") == 0;
-        if (!is_shared) {
-            arguments[options->argument_count++] = arguments[i];
-            continue;
-        }
-        if (value == NULL) {
-            tool_usage("%s needs a value", name);
-            return false;
-        }
-        i++;
-        int64_t number;
-        if (strcmp(name, "--brokers") == 0) {
-            options->brokers = value;
-        } else if (strcmp(name, "--admin") == 0) {
-            options->admin = value;
-        } else if (strcmp(name, "-o") == 0) {
-            if (strcmp(value, "json") != 0) {
-                tool_usage("-o takes json, not '%s'", value);
-                return false;
-            }
-            options->json = true;
-        } else {
-            if (!tool_parse_number(name, value, 1, 3600000, &number)) {
-                return false;
-            }
-            options->timeout_ms = (int)number;
-            options->reach_ms = (int)number;
-        }
-    }
-    return true;
+    return strcmp(command->group, "cert") != 0 && command->run != command_cluster_recover;
 }
 
 static const struct tool_command *find_command(int count, char **arguments, int *words)
@@ -222,20 +216,21 @@ static int run(struct tool_options *options)
                command->name, *command->usage != 0 ? " " : "", command->usage, command->text);
         return TOOL_DONE;
     }
+    if (connects(command) && !security_prepare(options->security)) {
+        return TOOL_USAGE;
+    }
     return command->run(options);
 }
 
 int main(int count, char **arguments)
 {
-    struct tool_problem problem = {""};
-    struct tool_options options = {.brokers = from_environment("FLOTILLA_BROKERS", DEFAULT_BROKERS),
-                                   .admin = from_environment("FLOTILLA_ADMIN", DEFAULT_ADMIN),
-                                   .timeout_ms = DEFAULT_TIMEOUT_MS,
-                                   .reach_ms = DEFAULT_REACH_MS,
-                                   .problem = &problem};
-    if (!take_shared_options(&options, count - 1, arguments + 1)) {
+    struct tool_problem problem = {0};
+    struct security security = {0};
+    struct tool_options options = {.security = &security, .problem = &problem};
+    if (!shared_options_take(&options, count - 1, arguments + 1)) {
         return TOOL_USAGE;
     }
     int status = run(&options);
+    security_wipe(&security);
     return tool_output_end() || status != TOOL_DONE ? status : TOOL_FAILED;
 }

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * kafka_request.h -- one Kafka request and its answer, for requests that librdkafka has no call
+ * kafka_request.h -- one Kafka request to the cluster, for requests that librdkafka has no call
  * for.
  *
  * Locality: main thread; blocks.
@@ -8,28 +8,21 @@
 #ifndef CLI_KAFKA_REQUEST_H
 #define CLI_KAFKA_REQUEST_H
 
-#include "base/arena.h"
-#include "base/buf.h"
+#include "cli/kafka_exchange.h"
 #include "cli/tool.h"
-#include "wire/cursor.h"
-#include "wire/writer.h"
 
-/* The message for an answer that breaks the protocol. */
-#define KAFKA_ANSWER_UNREADABLE                                                                    \
-    "the broker sent an answer that this tool cannot read: use the tool of the broker's build"
-
-struct kafka_answer {
-    struct buf *frame;
-    struct arena arena;        /* memory of the decoded answer */
-    struct wire_cursor cursor; /* at the beginning of the body */
-};
-
-/* Sends the request to the first broker of the options that can be reached, and waits for the
+/* Sends the request to the first broker of the options that lets the tool in, and waits for the
  * answer, which the caller frees.  The version must be a flexible one.  Takes over the contents of
- * the body.  Returns false with a message in error. */
+ * the body.  Returns false after a message. */
 bool kafka_request_ask(const struct tool_options *options, int16_t type, int16_t version,
-                       struct wire_writer *body, struct kafka_answer *answer, char *error,
-                       size_t error_size);
-void kafka_answer_free(struct kafka_answer *answer);
+                       struct wire_writer *body, struct kafka_answer *answer);
+
+/* Returns TOOL_DONE for the error code 0.  Otherwise prints the broker's message about the subject,
+ * or the text of the code, and returns TOOL_FAILED. */
+int kafka_request_status(const char *subject, int16_t error, struct wire_string message);
+
+/* Tries the settings for TLS and authentication.  Returns true, after a message, when they are the
+ * reason why no broker answers. */
+bool kafka_request_is_refused(const struct tool_options *options);
 
 #endif

@@ -107,6 +107,21 @@ json_t *tool_json_text(const char *text)
     return string != NULL ? string : json_string(tool_shown(text));
 }
 
+json_t *tool_json_view(struct wire_string text)
+{
+    if (text.length <= 0) {
+        return text.length < 0 ? json_null() : json_string("");
+    }
+    size_t length = (size_t)text.length;
+    json_t *string = memchr(text.data, 0, length) == NULL ? json_stringn(text.data, length) : NULL;
+    if (string == NULL) {
+        char *escaped = escape((const unsigned char *)text.data, length, "");
+        string = json_string(escaped);
+        free(escaped);
+    }
+    return string;
+}
+
 void tool_write_value(const void *value, size_t length)
 {
     if (length == 0) {

@@ -11,6 +11,8 @@
 #ifndef CLI_OUTPUT_H
 #define CLI_OUTPUT_H
 
+#include "wire/cursor.h"
+
 #include <jansson.h>
 #include <stdbool.h>
 #include <stddef.h>
@@ -23,6 +25,9 @@ const char *tool_shown(const char *text);
 const char *tool_shown_member(const json_t *object, const char *key);
 /* Returns a JSON string, escaped when the text is not valid UTF-8. */
 json_t *tool_json_text(const char *text);
+/* Does the same for a string of the protocol, and also escapes one that holds a 0.  The null string
+ * gives null. */
+json_t *tool_json_view(struct wire_string text);
 
 /* Writes the value of a message to standard output, byte for byte.  On a terminal, control
  * characters other than line breaks and tabs are escaped. */

@@ -18,14 +18,6 @@ typedef struct list_partition_reassignments_response_ongoing_topic_reassignment 
 typedef struct list_partition_reassignments_response_ongoing_partition_reassignment
     listed_partition;
 
-int reassignment_refused(const char *place, int16_t code, struct wire_string message)
-{
-    if (message.length > 0) {
-        return tool_fail("%s: %.*s", place, (int)message.length, message.data);
-    }
-    return tool_fail("%s: %s", place, wire_error_text((enum wire_error)code));
-}
-
 static json_t *ids_of(const int32_t *ids, int32_t count)
 {
     json_t *list = json_array();
@@ -41,22 +33,20 @@ json_t *reassignment_list(const struct tool_options *options, const char *topic)
     struct list_partition_reassignments_response response;
     struct wire_writer body;
     struct kafka_answer answer;
-    char error[512];
     list_partition_reassignments_request_init(&request);
     request.timeout_ms = options->timeout_ms;
     request.topics_count = -1;
     wire_writer_init(&body, 64);
     list_partition_reassignments_request_encode(&request, LIST_VERSION, &body);
-    if (!kafka_request_ask(options, LIST_PARTITION_REASSIGNMENTS_TYPE, LIST_VERSION, &body, &answer,
-                           error, sizeof error)) {
-        tool_fail("%s", error);
+    if (!kafka_request_ask(options, LIST_PARTITION_REASSIGNMENTS_TYPE, LIST_VERSION, &body,
+                           &answer)) {
         return NULL;
     }
     json_t *rows = NULL;
     if (!list_partition_reassignments_response_decode(&response, LIST_VERSION, &answer.cursor)) {
         tool_fail(KAFKA_ANSWER_UNREADABLE);
     } else if (response.error_code != WIRE_ERROR_NONE) {
-        reassignment_refused("the cluster", response.error_code, response.error_message);
+        kafka_request_status("the cluster", response.error_code, response.error_message);
     } else {
         rows = json_array();
     }
@@ -90,7 +80,6 @@ int reassignment_ask(const struct tool_options *options, const char *topic,
     struct alter_partition_reassignments_response response;
     struct kafka_answer answer;
     struct wire_writer body;
-    char error[512];
     asked_topic asked = {.name = {topic, (int32_t)strlen(topic)},
                          .partitions = partitions,
                          .partitions_count = count};
@@ -101,8 +90,8 @@ int reassignment_ask(const struct tool_options *options, const char *topic,
     wire_writer_init(&body, 256);
     alter_partition_reassignments_request_encode(&request, ALTER_VERSION, &body);
     if (!kafka_request_ask(options, ALTER_PARTITION_REASSIGNMENTS_TYPE, ALTER_VERSION, &body,
-                           &answer, error, sizeof error)) {
-        return tool_fail("%s", error);
+                           &answer)) {
+        return TOOL_FAILED;
     }
     int status = TOOL_FAILED;
     if (alter_partition_reassignments_response_decode(&response, ALTER_VERSION, &answer.cursor)) {

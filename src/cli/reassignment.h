@@ -28,8 +28,4 @@ int reassignment_ask(const struct tool_options *options, const char *topic,
                      struct reassignment_partition *partitions, int32_t count,
                      reassignment_judge judge, void *context);
 
-/* Prints the place and the reason of a refusal: the cluster's message, or the text of the error
- * code.  Returns TOOL_FAILED. */
-int reassignment_refused(const char *place, int16_t code, struct wire_string message);
-
 #endif

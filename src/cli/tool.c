@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * tool.c -- arguments, output and the client handle of the command-line tool.
+ * tool.c -- arguments and messages of the command-line tool.
  */
 #include "cli/tool.h"
 
@@ -84,6 +84,20 @@ bool tool_check_options(const struct tool_options *options, const char *with_val
     return true;
 }
 
+bool tool_check_once(const struct tool_options *options, const char *names)
+{
+    struct tool_options before = *options;
+    for (int i = 0; i < options->argument_count; i++) {
+        const char *argument = options->arguments[i];
+        before.argument_count = i;
+        if (*argument == '-' && is_in_list(argument, names) && tool_has_flag(&before, argument)) {
+            tool_usage("%s stands twice; give it once", argument);
+            return false;
+        }
+    }
+    return true;
+}
+
 bool tool_parse_number(const char *name, const char *text, int64_t min, int64_t max,
                        int64_t *number)
 {
@@ -133,74 +147,32 @@ void tool_print_json(json_t *document)
     json_decref(document);
 }
 
-/* Drops the client's log lines about connections; the result of an operation says enough. */
-static void ignore_log(const rd_kafka_t *client, int level, const char *facility, const char *text)
+void tool_print_rows(const struct tool_options *options, json_t *rows,
+                     void (*print)(const json_t *row), const char *none)
 {
-    (void)client;
-    (void)level;
-    (void)facility;
-    (void)text;
-}
-
-/* Keeps the last error of a connection, for rd_kafka_poll().  Skips "all brokers are down", which
- * says less than the error before. */
-static void keep_problem(rd_kafka_t *client, int error, const char *reason, void *context)
-{
-    (void)client;
-    struct tool_problem *problem = context;
-    if (error != RD_KAFKA_RESP_ERR__ALL_BROKERS_DOWN) {
-        snprintf(problem->text, sizeof problem->text, "%s", reason);
+    if (options->json) {
+        tool_print_json(json_incref(rows));
+        return;
     }
-}
-
-/* Checks that a broker answers, so that a missing cluster is reported soon and as such. */
-static bool reach(const struct tool_options *options, rd_kafka_t *client)
-{
-    const rd_kafka_metadata_t *metadata;
-    rd_kafka_resp_err_t error = rd_kafka_metadata(client, 0, NULL, &metadata, options->reach_ms);
-    if (error == RD_KAFKA_RESP_ERR_NO_ERROR) {
-        rd_kafka_metadata_destroy(metadata);
-        return true;
+    if (json_array_size(rows) == 0) {
+        puts(none);
     }
-    while (rd_kafka_poll(client, 0) > 0) {
+    for (size_t i = 0; i < json_array_size(rows); i++) {
+        print(json_array_get(rows, i));
     }
-    tool_fail("no broker answered within %d ms; is --brokers right? (%s)", options->reach_ms,
-              *options->problem->text != 0 ? options->problem->text : rd_kafka_err2str(error));
-    return false;
-}
-
-rd_kafka_t *tool_client(const struct tool_options *options, rd_kafka_type_t type,
-                        const char *const *set,
-                        void (*on_delivery)(rd_kafka_t *client, const rd_kafka_message_t *message,
-                                            void *context))
-{
-    char error[512];
-    rd_kafka_conf_t *config = rd_kafka_conf_new();
-    rd_kafka_conf_set_log_cb(config, ignore_log);
-    rd_kafka_conf_set_error_cb(config, keep_problem);
-    rd_kafka_conf_set_opaque(config, options->problem);
-    if (on_delivery != NULL) {
-        rd_kafka_conf_set_dr_msg_cb(config, on_delivery);
-    }
-    bool good = rd_kafka_conf_set(config, "bootstrap.servers", options->brokers, error,
-                                  sizeof error) == RD_KAFKA_CONF_OK;
-    for (; good && set != NULL && *set != NULL; set += 2) {
-        good = rd_kafka_conf_set(config, set[0], set[1], error, sizeof error) == RD_KAFKA_CONF_OK;
-    }
-    rd_kafka_t *client = good ? rd_kafka_new(type, config, error, sizeof error) : NULL;
-    if (client == NULL) {
-        rd_kafka_conf_destroy(config);
-        tool_fail("%s", error);
-    } else if (!reach(options, client)) {
-        rd_kafka_destroy(client);
-        client = NULL;
-    }
-    return client;
 }
 
 bool tool_shows_progress(const struct tool_options *options)
 {
     return !options->json && isatty(STDERR_FILENO) == 1;
+}
+
+int tool_fail_unlisted_topic(const struct tool_options *options, const char *topic)
+{
+    bool has_principal =
+        options->security->mechanism != NULL || options->security->tls_certificate != NULL;
+    return tool_fail("%s: there is no such topic%s", topic,
+                     has_principal ? ", or you are not authorized to see it" : "");
 }
 
 int tool_count_partitions(const struct tool_options *options, const char *topic)
@@ -222,7 +194,7 @@ int tool_count_partitions(const struct tool_options *options, const char *topic)
             }
         }
         if (count < 0) {
-            tool_fail("%s: there is no such topic", topic);
+            tool_fail_unlisted_topic(options, topic);
         }
         rd_kafka_metadata_destroy(metadata);
     }

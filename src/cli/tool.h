@@ -10,6 +10,8 @@
 #ifndef CLI_TOOL_H
 #define CLI_TOOL_H
 
+#include "cli/security.h"
+
 #include <jansson.h>
 #include <librdkafka/rdkafka.h>
 #include <stdbool.h>
@@ -26,9 +28,10 @@ enum tool_status {
     TOOL_USAGE = 2,  /* the command line is wrong */
 };
 
-/* The last error of a connection; "" for none. */
+/* Errors of librdkafka's connections. */
 struct tool_problem {
-    char text[256];
+    char text[256];     /* the last error; "" for none */
+    bool tells_refusal; /* the next failure of TLS or SASL is printed */
 };
 
 struct tool_options {
@@ -37,6 +40,7 @@ struct tool_options {
     bool json;
     int timeout_ms; /* longest wait for an answer */
     int reach_ms;   /* longest wait for the first broker that answers */
+    struct security *security;
     struct tool_problem *problem;
     /* The arguments after the words of the command, without the options above. */
     int argument_count;
@@ -69,7 +73,20 @@ int command_cluster_decommission(const struct tool_options *options);
 int command_cluster_recover(const struct tool_options *options);
 int command_cluster_status(const struct tool_options *options);
 int command_raft_status(const struct tool_options *options);
+int command_user_create(const struct tool_options *options);
+int command_user_password(const struct tool_options *options);
+int command_user_list(const struct tool_options *options);
+int command_user_delete(const struct tool_options *options);
+int command_acl_add(const struct tool_options *options);
+int command_acl_list(const struct tool_options *options);
+int command_acl_remove(const struct tool_options *options);
+int command_acl_check(const struct tool_options *options);
+int command_quota_set(const struct tool_options *options);
+int command_quota_list(const struct tool_options *options);
+int command_quota_remove(const struct tool_options *options);
 int command_cert(const struct tool_options *options);
+int command_cert_listener(const struct tool_options *options);
+int command_cert_client(const struct tool_options *options);
 
 /* Returns the value of "--name value", or NULL. */
 const char *tool_take_option(const struct tool_options *options, const char *name);
@@ -81,6 +98,9 @@ const char *tool_positional(const struct tool_options *options, int position, co
  * false after a message. */
 bool tool_check_options(const struct tool_options *options, const char *with_value,
                         const char *flags, int positionals_max);
+/* Checks that no option of the list stands twice, as only the first would count.  Returns false
+ * after a message. */
+bool tool_check_once(const struct tool_options *options, const char *names);
 /* Reads a number in [min, max].  Returns false after a message that names option and range. */
 bool tool_parse_number(const char *name, const char *text, int64_t min, int64_t max,
                        int64_t *number);
@@ -91,15 +111,20 @@ int tool_usage(const char *format, ...) __attribute__((format(printf, 1, 2)));
 
 /* Prints and releases the document. */
 void tool_print_json(json_t *document);
+/* Prints an array as JSON, or else row by row; `none` stands for an array without rows. */
+void tool_print_rows(const struct tool_options *options, json_t *rows,
+                     void (*print)(const json_t *row), const char *none);
 
 /* Returns a client that has reached the cluster, or NULL after a message.  set: pairs of config
- * names and values with a final NULL, or NULL.  on_delivery: for a producer's messages, or NULL;
- * its context is the options' problem. */
+ * names and values with a final NULL, or NULL.  on_delivery: for a producer's messages, or NULL.
+ * The options must outlive the client. */
 rd_kafka_t *tool_client(const struct tool_options *options, rd_kafka_type_t type,
                         const char *const *set,
                         void (*on_delivery)(rd_kafka_t *client, const rd_kafka_message_t *message,
                                             void *context));
 
+/* Reports a topic that the metadata does not list.  Returns TOOL_FAILED. */
+int tool_fail_unlisted_topic(const struct tool_options *options, const char *topic);
 /* Returns the number of partitions of a topic, or -1 after a message. */
 int tool_count_partitions(const struct tool_options *options, const char *topic);
 
@@ -109,12 +134,18 @@ rd_kafka_AdminOptions_t *tool_admin_options(rd_kafka_t *client, rd_kafka_admin_o
                                             const struct tool_options *options);
 /* Waits for the result, which the caller destroys, and shows the wait on a terminal.  Returns NULL
  * after the timeout. */
-rd_kafka_event_t *tool_wait_for_result(rd_kafka_queue_t *queue, const struct tool_options *options);
+rd_kafka_event_t *tool_wait_for_result(rd_kafka_t *client, rd_kafka_queue_t *queue,
+                                       const struct tool_options *options);
+
+struct tool_admin_error {
+    char text[400];
+    bool is_refusal; /* TLS or authentication has failed, so another try is useless */
+};
 
 /* Reads a JSON document from an admin address.  The caller releases the document.  Returns NULL
- * with a message in error. */
+ * with an error. */
 json_t *tool_admin_get(const struct tool_options *options, const char *address, const char *path,
-                       char *error, size_t error_size);
+                       struct tool_admin_error *error);
 /* Calls visit for every admin address of the options. */
 void tool_admin_each(const struct tool_options *options,
                      void (*visit)(const char *address, void *context), void *context);
