@@ -1,5 +1,5 @@
 # The two programs; meson.build at the top links them so that they land in build/ itself.
-flotillad_sources = files('config_file.c', 'flotillad.c', 'kafka_config_page.c', 'log_sink.c')
+flotillad_sources = files('config_file.c', 'confinement.c', 'flotillad.c', 'kafka_config_page.c', 'log_sink.c')
 flotilla_sources = auth_client_sources + files(
   'acl_request.c',
   'acl_words.c',
