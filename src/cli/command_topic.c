@@ -271,7 +271,8 @@ static const char *source_text(rd_kafka_ConfigSource_t source)
     return "unknown";
 }
 
-/* Returns {name: {value, source}} of the only resource in the answer, or NULL after a message. */
+/* Returns {name: {value, source}} of the only resource in the answer, or NULL after a message.
+ * Returns JSON's null to a user who may see the topic but not its configs. */
 static json_t *read_configs(const rd_kafka_event_t *event, const char *name)
 {
     size_t count = 0;
@@ -279,6 +280,10 @@ static json_t *read_configs(const rd_kafka_event_t *event, const char *name)
         rd_kafka_event_DescribeConfigs_result((rd_kafka_event_t *)event), &count);
     rd_kafka_resp_err_t error = count == 1 ? rd_kafka_ConfigResource_error(resources[0])
                                            : rd_kafka_event_error((rd_kafka_event_t *)event);
+    if (error == RD_KAFKA_RESP_ERR_TOPIC_AUTHORIZATION_FAILED) {
+        tool_fail("%s: the configs are left out, as they need the right describe-configs", name);
+        return json_null();
+    }
     if (error != RD_KAFKA_RESP_ERR_NO_ERROR || count != 1) {
         tool_fail("%s: the broker did not send the configs: %s", name, rd_kafka_err2str(error));
         return NULL;
