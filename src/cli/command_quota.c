@@ -15,7 +15,7 @@
 
 #define VERSION 1
 #define ENTITY_OPTIONS "--for-user --for-client-id --for-address"
-#define QUOTA_OPTIONS "--produce --fetch --request-time --partition-changes --connections"
+#define QUOTA_OPTIONS "--produce --fetch --request-time --connections"
 #define DEFAULT_NAME "*"
 #define VALUE_MAX 1e15 /* a double holds every whole number up to here */
 
@@ -38,7 +38,6 @@ static const struct {
     [CLUSTER_QUOTA_PRODUCER_BYTE_RATE] = {"--produce", "/s", true},
     [CLUSTER_QUOTA_CONSUMER_BYTE_RATE] = {"--fetch", "/s", true},
     [CLUSTER_QUOTA_REQUEST_PERCENTAGE] = {"--request-time", "%", false},
-    [CLUSTER_QUOTA_CONTROLLER_MUTATION_RATE] = {"--partition-changes", "/s", false},
     [CLUSTER_QUOTA_CONNECTION_CREATION_RATE] = {"--connections", "/s", false},
 };
 

@@ -95,14 +95,13 @@ static const struct tool_command commands[] = {
      command_acl_check},
     {"quota", "set",
      "WHOSE [--produce BYTES] [--fetch BYTES] [--request-time PERCENT]\n"
-     "      [--partition-changes N] [--connections N]",
+     "      [--connections N]",
      "Limits what clients may use of each broker in a second, as in --produce 10MiB.\n"
      "WHOSE: --for-user NAME, --for-client-id NAME or both; for --connections,\n"
      "  --for-address ADDRESS.  '*' sets the default.",
      command_quota_set},
     {"quota", "list", "[WHOSE]", "Lists the quotas.", command_quota_list},
-    {"quota", "remove",
-     "WHOSE [--produce] [--fetch] [--request-time] [--partition-changes] [--connections]",
+    {"quota", "remove", "WHOSE [--produce] [--fetch] [--request-time] [--connections]",
      "Removes the named quotas, or all quotas of a user, client id or address.",
      command_quota_remove},
     {"cert", "listener", "NAME --directory DIR --hosts NAME,... [--days N] [--renew]",
