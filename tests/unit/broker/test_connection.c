@@ -1,0 +1,333 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * test_connection.c -- tests which requests of a connection reach the dispatcher: around a login,
+ * and at the limit of memory.  Connections are real ones on loopback.
+ */
+#include "loop_turn.h"
+
+#include "base/memory.h"
+#include "broker/api/request_table.h"
+#include "broker/config/config_table.h"
+#include "broker/connection/admission.h"
+#include "broker/connection/client.h"
+#include "broker/connection/connection.h"
+#include "broker/connection/fair_queue.h"
+#include "broker/connection/listener.h"
+#include "broker/state/broker_hooks.h"
+#include "broker/state/broker_process.h"
+#include "cluster/record.h"
+#include "wire/credentials_changed.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <string.h>
+
+#include <cmocka.h>
+
+#define PATIENCE_NS 30000000000ull
+#define REQUESTS_MAX 8
+#define MEMORY_BYTES (1u << 20)
+
+static struct {
+    struct broker_config config;
+    struct broker broker;
+    struct broker_shard shard;
+    struct admission admission;
+    struct request *requests[REQUESTS_MAX]; /* dispatched; NULL: answered since */
+    uint32_t request_count;
+    uint32_t closed_count; /* as the clients see it */
+} rig;
+
+#define TURN_UNTIL(condition)                                                                      \
+    for (uint64_t begun_ns = io_clock_ns(rig.shard.loop); !(condition); loop_turn(rig.shard.loop)) \
+    assert_true(io_clock_ns(rig.shard.loop) - begun_ns < PATIENCE_NS)
+
+static void keep_request(struct request *request)
+{
+    assert_true(rig.request_count < REQUESTS_MAX);
+    rig.requests[rig.request_count++] = request;
+}
+
+static void end_request(uint32_t position)
+{
+    if (rig.requests[position] != NULL) {
+        request_end(rig.requests[position]);
+        rig.requests[position] = NULL;
+    }
+}
+
+static void add_user(const char *user, const char *password)
+{
+    struct scram_credential credential = {
+        .hash = SCRAM_SHA_256, .iterations = SCRAM_ITERATIONS_MIN, .salt_bytes = 16};
+    scram_set_password(&credential, password, strlen(password));
+    struct credentials_changed_record_change change = {
+        .user = wire_string_from(user),
+        .mechanism = SCRAM_SHA_256,
+        .iterations = SCRAM_ITERATIONS_MIN,
+        .salt = {credential.salt, 16},
+        .stored_key = {credential.stored_key, 32},
+        .server_key = {credential.server_key, 32},
+    };
+    struct credentials_changed_record record = {.changes = &change, .changes_count = 1};
+    struct wire_writer writer;
+    wire_writer_init(&writer, 256);
+    cluster_record_begin(&writer, CLUSTER_RECORD_CREDENTIALS_CHANGED);
+    credentials_changed_record_encode(&record, 0, &writer);
+    struct cluster_change applied;
+    assert_true(
+        cluster_apply(rig.shard.metadata, writer.buf->data, wire_writer_length(&writer), &applied));
+    wire_writer_free(&writer);
+}
+
+static int set_up(void **state)
+{
+    (void)state;
+    static const struct broker_hooks hooks = {.find_request = request_configuration_find,
+                                              .dispatch_request = keep_request};
+    char error[256];
+    memset(&rig, 0, sizeof rig);
+    broker_config_init(&rig.config);
+    assert_true(broker_config_finish(&rig.config, error, sizeof error));
+    rig.config.listeners[0].sasl = LISTENER_SASL_PLAIN;
+    rig.config.reauthentication_ms = 600000;
+    rig.config.requests_bytes_max = MEMORY_BYTES;
+    rig.broker.config = &rig.config;
+    rig.broker.admission = &rig.admission;
+    rig.broker.client_listeners[0].config = &rig.config.listeners[0];
+    rig.broker.shards = shards_new(2, 1);
+    rig.shard.broker = &rig.broker;
+    rig.shard.config = &rig.config;
+    rig.shard.hooks = &hooks;
+    rig.shard.shard = shards_get(rig.broker.shards, 1); /* has no listener for brokers */
+    rig.shard.loop = shard_loop(rig.shard.shard);
+    rig.shard.limits.connections_max = 100;
+    rig.shard.limits.connections_per_address_max = 100;
+    rig.shard.metadata = cluster_metadata_new();
+    rig.shard.metadata_is_loaded = true;
+    rig.shard.connections = connection_table_new(&rig.shard);
+    assert_true(listener_open_all(&rig.shard, error, sizeof error));
+    add_user("ann", "right");
+    add_user("bob", "right");
+    return 0;
+}
+
+static int tear_down(void **state)
+{
+    (void)state;
+    listener_close_all(&rig.shard);
+    connection_table_close_all(rig.shard.connections);
+    TURN_UNTIL(connection_table_is_empty(rig.shard.connections));
+    for (uint32_t i = 0; i < rig.request_count; i++) {
+        end_request(i);
+    }
+    assert_int_equal(counter_read(&rig.shard.stats.connection.request_bytes), 0);
+    assert_int_equal(counter_read(&rig.shard.stats.connection.unauthenticated_bytes), 0);
+    connection_table_free(rig.shard.connections);
+    cluster_metadata_free(rig.shard.metadata);
+    shards_free(rig.broker.shards);
+    broker_config_free(&rig.config);
+    return 0;
+}
+
+/* ---- Clients, which send without waiting ---- */
+
+static void discard_input(struct io_stream *stream)
+{
+    size_t length = 0;
+    (void)io_stream_input(stream, &length, NULL);
+    io_stream_consume(stream, length);
+}
+
+static void count_close(struct io_stream *stream, const char *reason)
+{
+    (void)stream;
+    (void)reason;
+    rig.closed_count++;
+}
+
+static struct io_stream *dial(void)
+{
+    static const struct io_stream_handler handler = {
+        .on_open = discard_input, .on_data = discard_input, .on_close = count_close};
+    struct io_connect_options options = {
+        .host = "127.0.0.1", .port = rig.broker.client_listeners[0].port, .connect_ms = 30000};
+    return io_stream_connect(rig.shard.loop, &options, &handler, NULL);
+}
+
+static void send_request(struct io_stream *stream, int16_t type, const void *body, size_t length)
+{
+    struct wire_writer writer;
+    wire_writer_init(&writer, 14 + length);
+    wire_write_int32(&writer, (int32_t)(10 + length));
+    wire_write_int16(&writer, type);
+    wire_write_int16(&writer, 1);  /* version */
+    wire_write_int32(&writer, 7);  /* correlation id */
+    wire_write_int16(&writer, -1); /* no client id */
+    wire_write_raw(&writer, body, length);
+    io_stream_send(stream,
+                   (struct buf_slice){writer.buf, writer.buf->data, wire_writer_length(&writer)});
+    wire_writer_free(&writer);
+}
+
+static void send_handshake(struct io_stream *stream)
+{
+    send_request(stream, SASL_HANDSHAKE_TYPE, "\0\5PLAIN", 7);
+}
+
+static struct io_stream *log_in(struct io_stream *stream, const char *user, const char *password)
+{
+    char body[64] = {0};
+    body[3] = (char)snprintf(body + 4, sizeof body - 4, "%c%s%c%s", 0, user, 0, password);
+    send_handshake(stream);
+    send_request(stream, SASL_AUTHENTICATE_TYPE, body, 4 + (size_t)body[3]);
+    return stream;
+}
+
+static void send_metadata(struct io_stream *stream, size_t length)
+{
+    void *body = memory_allocate_zeroed(length);
+    send_request(stream, METADATA_TYPE, body, length);
+    memory_free(body);
+}
+
+/* Returns false when the broker closes the connection instead. */
+static bool is_served(struct io_stream *stream)
+{
+    uint32_t requests = rig.request_count;
+    uint32_t closed = rig.closed_count;
+    send_metadata(stream, 4);
+    TURN_UNTIL(rig.request_count > requests || rig.closed_count > closed);
+    return rig.request_count > requests;
+}
+
+static uint64_t memory_waits(void)
+{
+    return counter_read(&rig.shard.stats.connection.request_memory_waits);
+}
+
+/* ---- Tests ---- */
+
+static void test_only_a_complete_login_lets_requests_pass(void **state)
+{
+    (void)state;
+    assert_false(is_served(dial()));
+    struct io_stream *halfway = dial();
+    send_handshake(halfway);
+    assert_false(is_served(halfway));
+    assert_false(is_served(log_in(dial(), "ann", "wrong")));
+    assert_true(is_served(log_in(dial(), "ann", "right")));
+}
+
+static void test_a_request_keeps_its_principal_when_the_connection_is_gone(void **state)
+{
+    (void)state;
+    struct io_stream *stream = log_in(dial(), "ann", "right");
+    assert_true(is_served(stream));
+    io_stream_close(stream);
+    TURN_UNTIL(rig.requests[0]->connection_is_gone);
+    assert_string_equal(rig.requests[0]->client->principal, "User:ann");
+    assert_false(rig.requests[0]->client->is_broker);
+}
+
+static void test_another_user_cannot_prolong_a_session(void **state)
+{
+    (void)state;
+    assert_false(is_served(log_in(log_in(dial(), "ann", "right"), "bob", "right")));
+    assert_true(is_served(log_in(log_in(dial(), "ann", "right"), "ann", "right")));
+}
+
+static void test_an_expired_session_passes_no_request(void **state)
+{
+    (void)state;
+    rig.config.reauthentication_ms = 1;
+    struct io_stream *stream = log_in(dial(), "ann", "right");
+    TURN_UNTIL(counter_read(&rig.shard.stats.connection.sasl[SASL_PLAIN].accepted) == 1);
+    uint64_t end_ns = io_now_ns(rig.shard.loop) + 1000000;
+    TURN_UNTIL(io_now_ns(rig.shard.loop) >= end_ns);
+    assert_false(is_served(stream));
+}
+
+static void test_connections_close_while_their_passwords_are_checked(void **state)
+{
+    (void)state;
+    for (int i = 0; i < 20; i++) {
+        log_in(dial(), "ann", "right");
+    }
+    TURN_UNTIL(counter_read(&rig.shard.stats.connection.sasl[SASL_PLAIN].accepted) > 0);
+    /* tear_down() closes the others, and finds their memory released. */
+}
+
+static void test_full_memory_admits_only_one_small_request_of_a_connection(void **state)
+{
+    (void)state;
+    send_metadata(log_in(dial(), "ann", "right"), MEMORY_BYTES);
+    TURN_UNTIL(rig.request_count == 1);
+    send_metadata(log_in(dial(), "ann", "right"), 100000);
+    struct io_stream *small = log_in(dial(), "bob", "right");
+    send_metadata(small, 4);
+    send_metadata(small, 4);
+    TURN_UNTIL(rig.request_count >= 2 && memory_waits() >= 2);
+    assert_int_equal(rig.request_count, 2);
+    assert_string_equal(rig.requests[1]->client->principal, "User:bob");
+    end_request(0);
+    TURN_UNTIL(rig.request_count == 4);
+}
+
+static void test_requests_of_closed_connections_do_not_pile_up(void **state)
+{
+    (void)state;
+    struct io_stream *next = log_in(dial(), "ann", "right");
+    TURN_UNTIL(counter_read(&rig.shard.stats.connection.sasl[SASL_PLAIN].accepted) == 1);
+    struct io_stream *leaving = log_in(dial(), "ann", "right");
+    send_metadata(leaving, MEMORY_BYTES);
+    TURN_UNTIL(rig.request_count == 1);
+    io_stream_close(leaving);
+    TURN_UNTIL(rig.requests[0]->connection_is_gone);
+    send_metadata(next, 4);
+    TURN_UNTIL(memory_waits() > 0 || rig.request_count > 1);
+    assert_int_equal(rig.request_count, 1);
+    end_request(0);
+    TURN_UNTIL(rig.request_count == 2);
+}
+
+static void test_addresses_take_turns_and_the_heaviest_loses_its_oldest(void **state)
+{
+    (void)state;
+    static const uint32_t slots[] = {0, 0, 0, 5, 9, 9};
+    static const size_t turns[] = {0, 3, 4, 1, 5, 2};
+    struct fair_entry entries[6] = {0};
+    struct fair_queue queue;
+    fair_queue_init(&queue);
+    for (size_t i = 0; i < 6; i++) {
+        fair_queue_append(&queue, &entries[i], slots[i]);
+        fair_queue_set_weight(&queue, &entries[i], 10);
+    }
+    assert_ptr_equal(fair_queue_oldest_of_heaviest(&queue), &entries[0]);
+    fair_queue_set_weight(&queue, &entries[5], 21);
+    assert_ptr_equal(fair_queue_oldest_of_heaviest(&queue), &entries[4]);
+    for (size_t i = 0; i < 6; i++) {
+        assert_ptr_equal(fair_queue_take(&queue), &entries[turns[i]]);
+    }
+    assert_null(fair_queue_take(&queue));
+    assert_int_equal(queue.weight, 0);
+    fair_queue_free(&queue);
+}
+
+#define RIG_TEST(test) cmocka_unit_test_setup_teardown(test, set_up, tear_down)
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        RIG_TEST(test_only_a_complete_login_lets_requests_pass),
+        RIG_TEST(test_a_request_keeps_its_principal_when_the_connection_is_gone),
+        RIG_TEST(test_another_user_cannot_prolong_a_session),
+        RIG_TEST(test_an_expired_session_passes_no_request),
+        RIG_TEST(test_connections_close_while_their_passwords_are_checked),
+        RIG_TEST(test_full_memory_admits_only_one_small_request_of_a_connection),
+        RIG_TEST(test_requests_of_closed_connections_do_not_pile_up),
+        cmocka_unit_test(test_addresses_take_turns_and_the_heaviest_loses_its_oldest),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
