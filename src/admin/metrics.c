@@ -12,6 +12,7 @@
 #include "broker/peer/certificate_watch.h"
 #include "broker/reconcile/vote_watch.h"
 #include "broker/state/broker_process.h"
+#include "broker/state/jwks_keeper.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -28,10 +29,12 @@
 #define PEER_REQUESTS "inter_broker_requests_total"
 #define PEER_REQUEST_SECONDS "inter_broker_request_duration_seconds"
 #define CERTIFICATE_DAYS "flotilla_certificate_days_left"
+#define OAUTH_KEYS "flotilla_oauth_keys"
+#define OAUTH_FAILURES "flotilla_oauth_jwks_failures_total"
 #define RESIDENT_BYTES "process_resident_memory_bytes"
 #define PROCESSOR_SECONDS "process_cpu_seconds_total"
 
-enum metric_source { FROM_BROKER, FROM_REPLICAS, FROM_LOG, COMPUTED_WHEN_ASKED };
+enum metric_source { FROM_BROKER, FROM_BROKER_MS, FROM_REPLICAS, FROM_LOG, COMPUTED_WHEN_ASKED };
 
 struct metric_row {
     const char *name;
@@ -46,6 +49,16 @@ struct metric_row {
     {                                                                                              \
         name, labels, kind, text, FROM_BROKER, offsetof(struct broker_stats, member)               \
     }
+/* Prints a counter of milliseconds as seconds. */
+#define BROKER_MS(name, labels, kind, member, text)                                                \
+    {                                                                                              \
+        name, labels, kind, text, FROM_BROKER_MS, offsetof(struct broker_stats, member)            \
+    }
+#define AUTHENTICATIONS(mechanism, member, text)                                                   \
+    BROKER("flotilla_authentications_total", "mechanism=\"" mechanism "\",result=\"accepted\"",    \
+           "counter", connection.member.accepted, text),                                           \
+        BROKER("flotilla_authentications_total", "mechanism=\"" mechanism "\",result=\"refused\"", \
+               "counter", connection.member.refused, "")
 #define REPLICAS(name, labels, kind, member, text)                                                 \
     {                                                                                              \
         name, labels, kind, text, FROM_REPLICAS, offsetof(struct replica_stats, member)            \
@@ -68,6 +81,61 @@ static const struct metric_row rows[] = {
     BROKER("flotilla_connections_total", "result=\"refused\"", "counter", connections_refused, ""),
     BROKER("flotilla_connections_total", "result=\"bad_input\"", "counter",
            connections_closed_bad_input, ""),
+    AUTHENTICATIONS("PLAIN", sasl[SASL_PLAIN],
+                    "Authentications of clients; none: refused before a mechanism was agreed."),
+    AUTHENTICATIONS("SCRAM-SHA-256", sasl[SASL_SCRAM_SHA_256], ""),
+    AUTHENTICATIONS("SCRAM-SHA-512", sasl[SASL_SCRAM_SHA_512], ""),
+    AUTHENTICATIONS("OAUTHBEARER", sasl[SASL_OAUTHBEARER], ""),
+    AUTHENTICATIONS("certificate", certificate, ""),
+    BROKER("flotilla_authentications_total", "mechanism=\"none\",result=\"refused\"", "counter",
+           connection.refused_without_mechanism, ""),
+    BROKER("flotilla_reauthentications_total", "", "counter", connection.reauthentications,
+           "Accepted authentications that renewed the session of an open connection."),
+    BROKER("flotilla_connections_closed_total", "reason=\"authentication_timeout\"", "counter",
+           connection.closed_authentication_timeout,
+           "Client connections closed at a deadline, at a limit of memory, or with their user."),
+    BROKER("flotilla_connections_closed_total", "reason=\"unauthenticated_limit\"", "counter",
+           connection.closed_unauthenticated_limit, ""),
+    BROKER("flotilla_connections_closed_total", "reason=\"session_expired\"", "counter",
+           connection.closed_session_expired, ""),
+    BROKER("flotilla_connections_closed_total", "reason=\"user_deleted\"", "counter",
+           connection.closed_user_deleted, ""),
+    BROKER("flotilla_connections_closed_total", "reason=\"request_memory\"", "counter",
+           connection.closed_request_memory, ""),
+    BROKER("flotilla_unauthenticated_connections", "", "gauge", connection.unauthenticated_open,
+           "Open connections that have yet to authenticate."),
+    BROKER("flotilla_unauthenticated_bytes", "", "gauge", connection.unauthenticated_bytes,
+           "Memory charged to unauthenticated_bytes_max."),
+    BROKER("flotilla_request_memory_bytes", "", "gauge", connection.request_bytes,
+           "Memory charged to requests_bytes_max."),
+    BROKER("flotilla_request_memory_waits_total", "", "counter", connection.request_memory_waits,
+           "Times that a connection paused because requests_bytes_max was reached."),
+    BROKER("flotilla_authorization_denials_total", "resource=\"topic\"", "counter",
+           access.denied_topic, "Rights that clients were denied, by the type of the resource."),
+    BROKER("flotilla_authorization_denials_total", "resource=\"group\"", "counter",
+           access.denied_group, ""),
+    BROKER("flotilla_authorization_denials_total", "resource=\"cluster\"", "counter",
+           access.denied_cluster, ""),
+    BROKER("flotilla_authorization_denials_total", "resource=\"transactional_id\"", "counter",
+           access.denied_transactional_id, ""),
+    BROKER("flotilla_quota_throttled_requests_total", "quota=\"produce\"", "counter",
+           quota.throttled_requests[QUOTA_PRODUCE],
+           "Requests whose client was delayed by a quota."),
+    BROKER("flotilla_quota_throttled_requests_total", "quota=\"fetch\"", "counter",
+           quota.throttled_requests[QUOTA_FETCH], ""),
+    BROKER("flotilla_quota_throttled_requests_total", "quota=\"request\"", "counter",
+           quota.throttled_requests[QUOTA_REQUEST], ""),
+    BROKER_MS("flotilla_quota_throttled_seconds_total", "quota=\"produce\"", "counter",
+              quota.throttled_ms[QUOTA_PRODUCE], "Sum of the delays that quotas gave to clients."),
+    BROKER_MS("flotilla_quota_throttled_seconds_total", "quota=\"fetch\"", "counter",
+              quota.throttled_ms[QUOTA_FETCH], ""),
+    BROKER_MS("flotilla_quota_throttled_seconds_total", "quota=\"request\"", "counter",
+              quota.throttled_ms[QUOTA_REQUEST], ""),
+    BROKER("flotilla_quota_connections_refused_total", "", "counter", quota.connections_refused,
+           "Connections closed because their address was above its connection_creation_rate."),
+    BROKER("flotilla_quota_accounts_evicted_total", "", "counter", quota.accounts_evicted,
+           "Times that a client's use of a quota was forgotten because the table of accounts was "
+           "full."),
     BROKER("flotilla_produce_requests_total", "", "counter", produce_requests,
            "Produce requests received."),
     BROKER("flotilla_produce_records_total", "", "counter", produce_records,
@@ -168,6 +236,9 @@ static const struct metric_row rows[] = {
         CERTIFICATE_DAYS, "", "gauge",
         "Whole days until the certificate of this broker or of its authority expires; negative "
         "afterwards."),
+    COMPUTED(OAUTH_KEYS, "", "gauge",
+             "Keys of oauth_jwks that can verify tokens; absent without oauth_jwks."),
+    COMPUTED(OAUTH_FAILURES, "", "counter", "Reads of oauth_jwks that have failed."),
     COMPUTED(RESIDENT_BYTES, "", "gauge", "Resident memory of the process."),
     COMPUTED(PROCESSOR_SECONDS, "", "counter", "Processor time used by the process."),
 };
@@ -176,6 +247,7 @@ static const void *stats_of(const struct broker_shard *shard, enum metric_source
 {
     switch (source) {
     case FROM_BROKER:
+    case FROM_BROKER_MS:
         return &shard->stats;
     case FROM_REPLICAS:
         return replica_stats(shard->replicas);
@@ -224,8 +296,14 @@ static void print_counters(FILE *out, struct broker *broker)
             print_head(out, row->name);
         }
         bool has_labels = *row->labels != 0;
-        fprintf(out, "%s%s%s%s %" PRIu64 "\n", row->name, has_labels ? "{" : "", row->labels,
-                has_labels ? "}" : "", sum_row(broker, row));
+        uint64_t sum = sum_row(broker, row);
+        fprintf(out, "%s%s%s%s ", row->name, has_labels ? "{" : "", row->labels,
+                has_labels ? "}" : "");
+        if (row->source == FROM_BROKER_MS) {
+            fprintf(out, "%.3f\n", (double)sum / 1e3);
+        } else {
+            fprintf(out, "%" PRIu64 "\n", sum);
+        }
     }
 }
 
@@ -348,6 +426,16 @@ static void print_certificates(FILE *out, const struct broker *broker)
     }
 }
 
+static void print_token_keys(FILE *out, const struct jwks_keeper *keeper)
+{
+    if (keeper != NULL) {
+        print_head(out, OAUTH_KEYS);
+        fprintf(out, OAUTH_KEYS " %" PRIu64 "\n", jwks_keeper_key_count(keeper));
+        print_head(out, OAUTH_FAILURES);
+        fprintf(out, OAUTH_FAILURES " %" PRIu64 "\n", jwks_keeper_failures(keeper));
+    }
+}
+
 /* Prints no value until the metadata, which says how many replicas should vote, is loaded. */
 static void print_votes(FILE *out, struct broker *broker)
 {
@@ -390,6 +478,7 @@ char *metrics_format(struct broker *broker, size_t *length)
     print_last_scrub(out, broker);
     print_peer_requests(out, broker);
     print_certificates(out, broker);
+    print_token_keys(out, broker->token_keys);
     print_process(out);
     fclose(out);
     return text;
