@@ -56,3 +56,7 @@ test('broker_peer_link', executable('test_peer_link', 'test_peer_link.c', 'loop_
 test('broker_quota', executable('test_quota', 'test_quota.c', '../../../src/broker/quota/quota.c',
   '../../../src/broker/quota/quota_ledger.c', '../../../src/cluster/address.c',
   dependencies: [base_dependency, wire_dependency, thread_dependency, cmocka_dependency]), suite: 'unit')
+
+# Client connections on a loop that the test turns.
+test('broker_connection', executable('test_broker_connection', 'test_connection.c', 'loop_turn.c',
+  dependencies: [broker_dependency, cmocka_dependency]), suite: 'unit')
