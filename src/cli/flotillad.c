@@ -14,6 +14,7 @@
 #include "broker/config/listener_table.h"
 #include "broker/state/broker_end.h"
 #include "cli/config_file.h"
+#include "cli/confinement.h"
 #include "cli/kafka_config_page.h"
 #include "cli/log_sink.h"
 
@@ -229,9 +230,10 @@ static void *wait_for_signal(void *context)
     int received = 0;
     awaited_signals(&signals);
     /* SIGHUP comes from systemctl reload, logrotate and closed terminals, and does not stop the
-     * broker. */
+     * broker.  The broker looks for renewed certificates. */
     while (sigwait(&signals, &received) == 0 && received == SIGHUP) {
         trace_info("SIGHUP received: the broker continues; SIGTERM stops it");
+        broker_request_reload(wait->broker);
     }
     trace_info("%s received: stopping", received == SIGINT ? "SIGINT" : "SIGTERM");
     if (pthread_create(&watch, NULL, end_in_time, wait->sink) == 0) {
@@ -323,7 +325,11 @@ int main(int count, char **arguments)
     struct broker_config config;
     char error[2048];
     broker_config_init(&config);
-    if (!read_arguments(count, arguments, &config, error, sizeof error)) {
+    enum confinement_result confinement = CONFINEMENT_FAILED;
+    if (read_arguments(count, arguments, &config, error, sizeof error)) {
+        confinement = confinement_enter(&config, error, sizeof error);
+    }
+    if (confinement == CONFINEMENT_FAILED) {
         fprintf(stderr, "flotillad: %s\n", error);
         broker_config_free(&config);
         return EXIT_REFUSED;
@@ -334,6 +340,9 @@ int main(int count, char **arguments)
                         "limit of processes\n");
         broker_config_free(&config);
         return EXIT_REFUSED;
+    }
+    if (confinement == CONFINEMENT_PARTIAL) {
+        trace_warn("the broker runs without a part of its sandbox (%s)", error);
     }
     int status = run(&config, sink);
     log_sink_drain(sink);
