@@ -10,8 +10,9 @@
 #include <openssl/x509v3.h>
 
 #define CHAIN_DEPTH_MAX 8
-#define NAMED_AUTHORITIES_MAX 32 /* more names would pass the size of a message that Java accepts  \
-                                  */
+#define NAMED_AUTHORITIES_MAX                                                                      \
+    32 /* more names would pass the size of a message that Java accepts                            \
+        */
 
 /* A revocation list only takes trust away: an authority needs none, and an outdated one still
  * holds. */
@@ -41,7 +42,7 @@ bool io_tls_trust_set(SSL_CTX *context, const struct io_tls_options *options)
     for (int i = 0; i < count; i++) {
         X509 *authority = X509_OBJECT_get0_X509(sk_X509_OBJECT_value(objects, i));
         if (authority == NULL) {
-            flags |= X509_V_FLAG_CRL_CHECK;
+            flags |= X509_V_FLAG_CRL_CHECK | X509_V_FLAG_CRL_CHECK_ALL;
         } else if (count <= NAMED_AUTHORITIES_MAX &&
                    SSL_CTX_add_client_CA(context, authority) != 1) {
             return false;

@@ -157,6 +157,7 @@ void echo_listen(struct echo *echo, struct io_tls *tls)
     struct io_listener_options options = {
         .tls = tls,
         .handshake_ms = echo->patience_ms,
+        .handshakes_max = echo->handshakes_max,
         .on_accept = accepted,
         .on_refused = refused,
         .owner = echo,

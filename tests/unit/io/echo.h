@@ -32,13 +32,14 @@ struct echo {
     char server_uri[200]; /* the client's first name as the server sees it */
     size_t server_received;
     size_t client_received;
-    size_t stop_after;      /* the client stops the loop when it has received so much */
-    bool server_is_silent;  /* consumes without answering */
-    bool server_ignores;    /* pauses at once and reads nothing */
-    bool is_mismatched;     /* something came back that was not sent */
-    bool stops_when_opened; /* the loop stops when the client is open */
-    uint32_t patience_ms;   /* for connecting and shaking hands, at either end */
-    size_t expect;          /* passed to io_stream_expect() by the client while less stands there */
+    size_t stop_after;       /* the client stops the loop when it has received so much */
+    bool server_is_silent;   /* consumes without answering */
+    bool server_ignores;     /* pauses at once and reads nothing */
+    bool is_mismatched;      /* something came back that was not sent */
+    bool stops_when_opened;  /* the loop stops when the client is open */
+    uint32_t patience_ms;    /* for connecting and shaking hands, at either end */
+    uint32_t handshakes_max; /* of the listener */
+    size_t expect; /* passed to io_stream_expect() by the client while less stands there */
     const struct io_stream_handler *server_handler;
 };
 

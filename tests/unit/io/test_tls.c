@@ -4,10 +4,12 @@
  */
 #include "io/tls.h"
 
+#include "base/memory.h"
 #include "certificates.h"
 #include "directory.h"
 #include "echo.h"
 #include "io/file.h"
+#include "io/tls_subject.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -16,8 +18,10 @@
 
 #include <cmocka.h>
 
+#include <errno.h>
 #include <netinet/in.h>
 #include <openssl/pem.h>
+#include <openssl/ssl.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/socket.h>
@@ -516,6 +520,208 @@ static void test_a_certificate_of_somebody_else_is_refused(void **state)
     fixture_end(&fixture);
 }
 
+static void test_a_bad_certificate_does_not_replace_a_good_one(void **state)
+{
+    (void)state;
+    struct fixture fixture;
+    char error[300];
+    fixture_begin(&fixture);
+    struct io_tls_options files = {
+        .ca_path = directory_join(&fixture.directory, "ca.pem"),
+        .certificate_path = directory_join(&fixture.directory, "own.pem"),
+        .key_path = directory_join(&fixture.directory, "own.key"),
+        .verify_peer = true,
+        .certificate_uri = "flotilla://broker/1",
+    };
+    const struct {
+        struct authority *signer;
+        struct certificate_wish wish;
+        const char *fault;
+    } cases[] = {
+        {fixture.authority, {"flotilla://broker/1", BOTH_USAGES, true}, "has expired"},
+        {fixture.authority, {"flotilla://broker/1", "serverAuth", false}, "both key usages"},
+        {fixture.stranger, good_server, "own.pem"},
+    };
+    issue_over(&fixture, &good_server, &files);
+    fixture.server = io_tls_new(&files, error, sizeof error);
+    fixture.client = fixture_tls(&fixture, fixture.authority, &good_client, true);
+    echo_listen(&fixture.echo, fixture.server);
+    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+        do { /* the clock of files is coarse */
+            authority_issue(cases[i].signer, &cases[i].wish, files.certificate_path,
+                            files.key_path);
+        } while (io_tls_refresh(fixture.server, &files, error, sizeof error) == IO_TLS_UNCHANGED);
+        assert_int_equal(io_tls_readings(fixture.server), 1);
+        assert_non_null(strstr(error, cases[i].fault));
+    }
+    assert_connects(&fixture);
+    fixture_end(&fixture);
+}
+
+/* ---- Clients that take one step at a time ---- */
+
+static void fixture_begin_for_strangers(struct fixture *fixture, uint32_t handshakes_max)
+{
+    fixture_begin(fixture);
+    fixture->server = fixture_tls(fixture, fixture->authority, &good_server, false);
+    fixture->echo.handshakes_max = handshakes_max;
+    fixture->echo.patience_ms = LIMIT_MS;
+    echo_listen(&fixture->echo, fixture->server);
+}
+
+static SSL *stepper_new(const struct echo *echo)
+{
+    struct sockaddr_in address = {.sin_family = AF_INET,
+                                  .sin_port = htons(io_listener_address(echo->listener).port),
+                                  .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
+    int fd = socket(AF_INET, SOCK_STREAM, 0);
+    assert_int_equal(connect(fd, (struct sockaddr *)&address, sizeof address), 0);
+    assert_int_equal(BIO_socket_nbio(fd, 1), 1);
+    SSL_CTX *context = SSL_CTX_new(TLS_client_method());
+    SSL *ssl = SSL_new(context);
+    SSL_CTX_free(context);
+    BIO *socket = BIO_new_socket(fd, BIO_CLOSE);
+    SSL_set_bio(ssl, socket, socket);
+    return ssl;
+}
+
+static void stepper_greet(struct echo *echo, SSL *ssl)
+{
+    char byte = 0;
+    assert_int_equal(SSL_connect(ssl), -1);
+    while (recv(SSL_get_fd(ssl), &byte, 1, MSG_PEEK) < 0) {
+        echo_run(echo, 1);
+    }
+}
+
+static void stepper_finish(struct echo *echo, SSL *ssl)
+{
+    int accepted = echo->accepted;
+    for (int i = 0; i < LIMIT_MS && echo->accepted == accepted; i++) {
+        (void)SSL_connect(ssl);
+        echo_run(echo, 1);
+    }
+    assert_int_equal(echo->accepted, accepted + 1);
+}
+
+static void test_a_waiting_handshake_displaces_a_stalled_one(void **state)
+{
+    (void)state;
+    struct fixture fixture;
+    struct echo *echo = &fixture.echo;
+    fixture_begin_for_strangers(&fixture, 1);
+    SSL *stalled = stepper_new(echo);
+    SSL *good = stepper_new(echo);
+    stepper_greet(echo, stalled);
+    stepper_finish(echo, good);
+    assert_int_equal(echo->refused, 1);
+    assert_string_equal(echo->refused_reason, "too slow while other TLS handshakes were waiting");
+    fixture_end(&fixture);
+    SSL_free(stalled);
+    SSL_free(good);
+}
+
+static void test_half_a_greeting_takes_no_place(void **state)
+{
+    (void)state;
+    struct fixture fixture;
+    struct echo *echo = &fixture.echo;
+    fixture_begin_for_strangers(&fixture, 1);
+    SSL *half = stepper_new(echo);
+    assert_int_equal(send(SSL_get_fd(half), "\x16\x03\x01\x02\x00\x01", 6, 0), 6);
+    echo_run(echo, 10);
+    SSL *good = stepper_new(echo);
+    stepper_finish(echo, good);
+    assert_int_equal(echo->refused, 0);
+    SSL_free(half);
+    assert_true(echo_run(echo, LIMIT_MS));
+    assert_string_equal(echo->refused_reason, "closed by the peer during the TLS handshake");
+    fixture_end(&fixture);
+    SSL_free(good);
+}
+
+static void test_a_listener_closes_while_handshakes_compute_and_wait(void **state)
+{
+    (void)state;
+    struct fixture fixture;
+    struct echo *echo = &fixture.echo;
+    SSL *clients[64];
+    const size_t count = sizeof clients / sizeof clients[0];
+    fixture_begin_for_strangers(&fixture, 48);
+    for (size_t i = 0; i < count; i++) {
+        clients[i] = stepper_new(echo);
+        assert_int_equal(SSL_connect(clients[i]), -1);
+    }
+    echo_run(echo, 2);
+    io_listener_close(echo->listener);
+    echo->listener = NULL;
+    for (size_t i = 0; i < count; i++) {
+        char bytes[4096];
+        ssize_t got = 0;
+        while ((got = recv(SSL_get_fd(clients[i]), bytes, sizeof bytes, 0)) > 0 ||
+               (got < 0 && errno == EAGAIN)) {
+            echo_run(echo, 1);
+        }
+        SSL_free(clients[i]);
+    }
+    assert_int_equal(echo->accepted + echo->refused, 0);
+    fixture_end(&fixture);
+}
+
+static void update_keys(SSL *ssl, int count)
+{
+    for (int i = 0; i < count; i++) {
+        assert_int_equal(SSL_key_update(ssl, SSL_KEY_UPDATE_REQUESTED), 1);
+        assert_int_equal(SSL_do_handshake(ssl), 1);
+    }
+    assert_int_equal(SSL_write(ssl, "x", 1), 1);
+}
+
+static void test_keys_are_updated_but_not_without_end(void **state)
+{
+    (void)state;
+    struct fixture fixture;
+    struct echo *echo = &fixture.echo;
+    fixture_begin_for_strangers(&fixture, 1);
+    SSL *client = stepper_new(echo);
+    stepper_finish(echo, client);
+    update_keys(client, 3);
+    update_keys(client, 300);
+    for (int i = 0; i < LIMIT_MS && echo->server_closed == 0; i++) {
+        echo_run(echo, 1);
+    }
+    assert_string_equal(echo->server_reason, "TLS: too many requests for new keys");
+    assert_int_equal(echo->server_received, 1);
+    fixture_end(&fixture);
+    SSL_free(client);
+}
+
+/* ---- Subjects ---- */
+
+static void add_part(X509_NAME *name, const char *type, const char *value, int length, int set)
+{
+    assert_int_equal(X509_NAME_add_entry_by_txt(name, type, MBSTRING_UTF8,
+                                                (const unsigned char *)value, length, -1, set),
+                     1);
+}
+
+static void test_subjects_are_written_as_java_writes_them(void **state)
+{
+    (void)state;
+    X509_NAME *name = X509_NAME_new();
+    add_part(name, "street", " a ", -1, 0);
+    add_part(name, "O", "Zo\xc3\xab,CN=admin", -1, 0);
+    add_part(name, "OU", "x", -1, 0);
+    add_part(name, "UID", "y", -1, -1);
+    add_part(name, "CN", "admin\0+b", 8, 0);
+    add_part(name, "emailAddress", "a@b", -1, 0);
+    char *subject = io_tls_subject_format(name);
+    assert_string_equal(subject, "1.2.840.113549.1.9.1=#1603614062,CN=admin\\00\\+b,OU=x+UID=y,"
+                                 "O=Zo\xc3\xab\\,CN\\=admin,STREET=\\ a\\ ");
+    memory_free(subject);
+    X509_NAME_free(name);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -536,6 +742,12 @@ int main(void)
         cmocka_unit_test(test_the_end_of_certificates_is_known),
         cmocka_unit_test(test_changed_files_are_used_when_they_are_good),
         cmocka_unit_test(test_a_certificate_of_somebody_else_is_refused),
+        cmocka_unit_test(test_a_bad_certificate_does_not_replace_a_good_one),
+        cmocka_unit_test(test_a_waiting_handshake_displaces_a_stalled_one),
+        cmocka_unit_test(test_half_a_greeting_takes_no_place),
+        cmocka_unit_test(test_a_listener_closes_while_handshakes_compute_and_wait),
+        cmocka_unit_test(test_keys_are_updated_but_not_without_end),
+        cmocka_unit_test(test_subjects_are_written_as_java_writes_them),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
