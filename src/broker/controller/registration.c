@@ -9,6 +9,7 @@
 #include "base/trace.h"
 #include "broker/connection/descriptor_room.h"
 #include "broker/connection/request.h"
+#include "broker/controller/first_admin.h"
 #include "broker/controller/forward.h"
 #include "broker/peer/peer_dial.h"
 #include "broker/state/broker_end.h"
@@ -16,6 +17,7 @@
 #include "wire/register_broker.h"
 
 #include <inttypes.h>
+#include <string.h>
 
 #define RETRY_NS 200000000ull
 #define TIMEOUT_MS 10000
@@ -88,17 +90,60 @@ static void answered(void *context, enum wire_error error, struct buf *response,
     }
 }
 
+/* Names no endpoint when the address for clients tells everything. */
+static void describe_listeners(const struct broker *broker, struct register_broker_request *request)
+{
+    const struct cluster_endpoint *endpoints = broker->endpoints;
+    request->kafka_host = wire_string_from(endpoints[0].host);
+    request->kafka_port = endpoints[0].port;
+    if (broker->endpoint_count == 1 &&
+        strcmp(endpoints[0].listener, CLUSTER_DEFAULT_LISTENER) == 0) {
+        return;
+    }
+    for (size_t i = 0; i < broker->endpoint_count; i++) {
+        request->endpoints[request->endpoints_count++] = (struct register_broker_request_endpoint){
+            .listener = wire_string_from(endpoints[i].listener),
+            .host = wire_string_from(endpoints[i].host),
+            .port = endpoints[i].port,
+        };
+    }
+}
+
+static void describe_first_admin(const struct broker *broker,
+                                 struct register_broker_request *request)
+{
+    if (broker->first_admin == NULL) {
+        return;
+    }
+    request->first_admin = wire_string_from(broker->config->first_admin);
+    for (size_t i = 0; i < CLUSTER_MECHANISMS; i++) {
+        const struct scram_credential *from = &broker->first_admin->credentials[i];
+        int32_t key_bytes = (int32_t)scram_key_bytes(from->hash);
+        request->credentials[request->credentials_count++] =
+            (struct register_broker_request_credential){
+                .mechanism = (int8_t)from->hash,
+                .iterations = (int32_t)from->iterations,
+                .salt = {from->salt, (int32_t)from->salt_bytes},
+                .stored_key = {from->stored_key, key_bytes},
+                .server_key = {from->server_key, key_bytes},
+            };
+    }
+}
+
 static void ask(struct registration *registration)
 {
     struct broker_shard *shard = registration->shard;
     const struct broker_config *config = shard->config;
     struct register_broker_request request;
+    struct register_broker_request_endpoint endpoints[CLUSTER_ENDPOINTS_MAX];
+    struct register_broker_request_credential credentials[CLUSTER_MECHANISMS];
     register_broker_request_init(&request);
     request.broker_id = shard->broker_id;
     request.incarnation = shard->broker->incarnation;
-    request.kafka_host = wire_string_from(config->advertised_host);
-    request.kafka_port =
-        config->advertised_port != 0 ? config->advertised_port : shard->broker->kafka_port;
+    request.endpoints = endpoints;
+    describe_listeners(shard->broker, &request);
+    request.credentials = credentials;
+    describe_first_admin(shard->broker, &request);
     request.peer_host = wire_string_from(config->peer_advertised_host);
     request.peer_port = peer_port_advertised(shard);
     request.is_returning =
@@ -112,11 +157,13 @@ static void ask(struct registration *registration)
     request.replicas_max = descriptor_room_replicas(shard->broker->shard_count);
     request.rack = wire_string_from(config->rack != NULL ? config->rack : "");
 
+    /* The lowest version that tells all, because the leader may be an older broker. */
+    int16_t version = request.endpoints_count > 0 || request.credentials_count > 0 ? 1 : 0;
     struct wire_writer body;
     wire_writer_init(&body, 256);
-    register_broker_request_encode(&request, 0, &body);
+    register_broker_request_encode(&request, version, &body);
     registration->is_asking = true;
-    forward_to_controller(shard, REGISTER_BROKER_TYPE, 0, &body, TIMEOUT_MS, answered,
+    forward_to_controller(shard, REGISTER_BROKER_TYPE, version, &body, TIMEOUT_MS, answered,
                           registration);
 }
 
