@@ -16,6 +16,7 @@
 #include "broker/config/config_table.h"
 #include "broker/connection/admission.h"
 #include "broker/connection/listener_address.h"
+#include "broker/controller/first_admin.h"
 #include "broker/peer/certificate_watch.h"
 #include "broker/peer/given_up_directories.h"
 #include "broker/peer/peer_guard.h"
@@ -131,6 +132,7 @@ static bool prepare(struct broker *broker, char *error, size_t error_size)
                                   error_size) &&
            prepare_listeners(broker, error, error_size) &&
            jwks_keeper_start(broker, error, error_size) &&
+           first_admin_load(&broker->first_admin, config, loop, error, error_size) &&
            prepare_shards(broker, error, error_size);
 }
 
@@ -188,6 +190,7 @@ void broker_free(struct broker *broker)
     peer_guard_policy_free(broker->guard);
     given_up_directories_free(broker->given_up);
     quota_ledger_free(broker->quota_ledger);
+    memory_free(broker->first_admin);
     memory_free(broker->guard);
     memory_free(broker->given_up);
     memory_free(broker->certificates);

@@ -53,6 +53,7 @@ def refusal(directory, text, *flags):
     (FAR + "    for: brokers\n", "there is no TLS between brokers"),
     (FAR + "    for: admin\nadmin_tokens_file: t\n", "the admin port is not guarded"),
     (GOOD + "first_admin: root\n", "first_admin and first_admin_password_file go together"),
+    (GOOD + "first_admin: ANONYMOUS\nfirst_admin_password_file: p\n", "first_admin: ANONYMOUS is the name"),
     (GOOD + "super_users: [User:CN=a,O=b]\n", "c.yaml:4: super_users: "),
     (GOOD + "super_users: User:a,User:b\n", "c.yaml:4: super_users: "),
 ])

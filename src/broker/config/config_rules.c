@@ -126,6 +126,12 @@ static bool take_first_admin(struct broker_config *config, char *error, size_t e
                  "first_admin and first_admin_password_file go together: set both or none");
         return false;
     }
+    if (strcmp(config->first_admin, "ANONYMOUS") == 0) {
+        snprintf(error, error_size,
+                 "first_admin: ANONYMOUS is the name of every client that has not authenticated; "
+                 "choose another");
+        return false;
+    }
     if (*config->first_admin != 0) {
         size_t size = sizeof "User:" + strlen(config->first_admin);
         char *principal = memory_allocate(size);

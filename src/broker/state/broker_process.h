@@ -16,6 +16,7 @@
 
 struct admission;
 struct certificate_watch;
+struct first_admin;
 struct given_up_directories;
 struct io_tls;
 struct jwks_keeper;
@@ -30,9 +31,10 @@ struct broker {
     struct given_up_directories *given_up;  /* as read at the start */
     struct uuid incarnation;                /* of this process */
     struct peer_guard_policy *guard;
-    struct io_tls *peer_tls;        /* NULL: no TLS between brokers */
-    struct io_tls *admin_tls;       /* only checks and watches the files; NULL: none */
-    struct jwks_keeper *token_keys; /* NULL: no oauth_jwks */
+    struct io_tls *peer_tls;         /* NULL: no TLS between brokers */
+    struct io_tls *admin_tls;        /* only checks and watches the files; NULL: none */
+    struct jwks_keeper *token_keys;  /* NULL: no oauth_jwks */
+    struct first_admin *first_admin; /* NULL: the config names none */
     struct certificate_watch *certificates;
     struct admission *admission; /* limits of connections */
     struct quota_ledger *quota_ledger;
