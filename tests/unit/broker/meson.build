@@ -22,7 +22,7 @@ test('broker_partition', executable('test_partition', 'test_partition.c', 'excha
   dependencies: partition_base + [dependency('zlib'), log_dependency, replica_dependency]), suite: 'unit')
 
 # The infrastructure: pure parts, and a whole broker in the test's process.
-foreach name : ['age_clock', 'broker', 'lost_brokers', 'membership', 'peer_guard', 'tables', 'tombstone_floor']
+foreach name : ['age_clock', 'broker', 'listeners', 'lost_brokers', 'membership', 'peer_guard', 'tables', 'tombstone_floor']
   test('broker_' + (name == 'broker' ? 'whole' : name),
     executable('test_broker_' + name, 'test_' + name + '.c',
       dependencies: [broker_dependency, cmocka_dependency]), suite: 'unit')
