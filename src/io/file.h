@@ -68,6 +68,9 @@ bool io_path_exists(const char *path);
 /* Calls visit for every entry but "." and ".."; stops when it returns false. */
 int io_directory_list(const char *path, bool (*visit)(const char *name, void *context),
                       void *context);
+/* Reads a small file that the operator has named.  Unlike data, it may be a symbolic link, as the
+ * secrets of Kubernetes are. */
+int io_path_read_linked(const char *path, size_t size_max, struct buf **content);
 /* Read a small file whole into a new buf, and replace one: write a new file, sync, rename, and sync
  * the directory. */
 int io_path_read(const char *path, size_t size_max, struct buf **content);

@@ -4,11 +4,13 @@
  *
  * Locality: any thread that may block, see file.h.
  */
+#define _DEFAULT_SOURCE
 #include "io/file.h"
 
 #include <errno.h>
 #include <limits.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 int io_path_read(const char *path, size_t size_max, struct buf **content)
@@ -34,6 +36,12 @@ int io_path_read(const char *path, size_t size_max, struct buf **content)
     }
     io_file_release(file);
     return result;
+}
+
+int io_path_read_linked(const char *path, size_t size_max, struct buf **content)
+{
+    char target[PATH_MAX];
+    return realpath(path, target) != NULL ? io_path_read(target, size_max, content) : -errno;
 }
 
 /* The directory part of path; "." when there is none. */
