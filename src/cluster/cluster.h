@@ -139,7 +139,8 @@ struct cluster_metadata;
 struct cluster_metadata *cluster_metadata_new(void);
 void cluster_metadata_free(struct cluster_metadata *metadata);
 
-/* The kind of change that a record made, for the code that reacts to it. */
+/* The kind of change that a record made, for the code that reacts to it.  Changes of ACLs,
+ * credentials and quotas give NONE: their readers compare change counters. */
 enum cluster_change_kind {
     CLUSTER_CHANGE_NONE,
     CLUSTER_CHANGE_BROKER,

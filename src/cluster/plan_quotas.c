@@ -178,9 +178,6 @@ static const char *read_entity(const struct alter_client_quotas_request_entry_da
 
 static const char *value_error(enum cluster_quota_key key, double value)
 {
-    if (key == CLUSTER_QUOTA_CONTROLLER_MUTATION_RATE) {
-        return "The quota controller_mutation_rate would have no effect here.";
-    }
     if (!isfinite(value) || value <= 0) {
         return "A quota is a finite number above 0.";
     }

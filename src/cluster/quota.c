@@ -31,8 +31,10 @@ enum reference { BY_NAME, BY_DEFAULT, NOT_AT_ALL, REFERENCES };
 const char *cluster_quota_key_name(enum cluster_quota_key key)
 {
     static const char *const names[CLUSTER_QUOTA_KEYS] = {
-        "producer_byte_rate",       "consumer_byte_rate",       "request_percentage",
-        "controller_mutation_rate", "connection_creation_rate",
+        "producer_byte_rate",
+        "consumer_byte_rate",
+        "request_percentage",
+        "connection_creation_rate",
     };
     require(key < CLUSTER_QUOTA_KEYS);
     return names[key];
