@@ -30,6 +30,8 @@ static const struct security_outcome denied = {WIRE_ERROR_CLUSTER_AUTHORIZATION_
                                                ACCESS_DENIAL_MESSAGE};
 static const struct security_outcome disabled = {
     WIRE_ERROR_SECURITY_DISABLED, "ACLs are off: set authorization: true on all brokers."};
+static const struct security_outcome loading = {
+    WIRE_ERROR_REQUEST_TIMED_OUT, "This broker has not loaded the metadata yet: try again."};
 static const struct security_outcome not_controller = {WIRE_ERROR_NOT_CONTROLLER,
                                                        "This broker is not the controller leader."};
 static const struct security_outcome too_large = {
@@ -81,7 +83,7 @@ void security_request_describe(struct request *request, const struct security_re
 {
     const void *body = admit(request, type);
     if (body != NULL) {
-        respond_now(request, type, body, accepted);
+        respond_now(request, type, body, request->shard->metadata_is_loaded ? accepted : loading);
     }
 }
 

@@ -58,7 +58,7 @@ bool first_admin_load(struct first_admin **admin, const struct broker_config *co
         snprintf(error, error_size, "first_admin has more than %d bytes", CLUSTER_USER_BYTES_MAX);
         return false;
     }
-    int result = io_path_read(path, FILE_BYTES_MAX, &file);
+    int result = io_path_read_linked(path, FILE_BYTES_MAX, &file);
     if (result != 0) {
         snprintf(error, error_size, "first_admin_password_file: cannot read %s: %s", path,
                  strerror(-result));

@@ -4,6 +4,7 @@
  */
 #include "broker/controller/first_metadata.h"
 
+#include "broker/connection/listener_address.h"
 #include "broker/connection/request.h"
 #include "broker/controller/advertised_controller.h"
 #include "broker/partition/upkeep.h"
@@ -17,15 +18,29 @@ struct first_metadata_wait {
     void (*answer)(struct request *request);
 };
 
-static bool knows_cluster(const struct broker_shard *shard)
+/* After a start with a new listener, the metadata lacks this listener until the broker registers.
+ */
+static bool knows_listener(const struct request *request)
 {
-    return advertised_controller(shard) >= 0;
+    const struct cluster_broker *broker = NULL;
+    struct listener_address address;
+    size_t position = 0;
+    while ((broker = cluster_broker_next(request->shard->metadata, &position)) != NULL) {
+        if (listener_address_find(request, broker, &address)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool knows_cluster(const struct request *request)
+{
+    return advertised_controller(request->shard) >= 0 && knows_listener(request);
 }
 
 static bool is_over(struct upkeep_condition *condition)
 {
-    return knows_cluster(
-        container_of(condition, struct first_metadata_wait, condition)->request->shard);
+    return knows_cluster(container_of(condition, struct first_metadata_wait, condition)->request);
 }
 
 static void waited(struct upkeep_condition *condition, bool in_time)
@@ -42,7 +57,7 @@ static void waited(struct upkeep_condition *condition, bool in_time)
 void first_metadata_await(struct request *request, void (*answer)(struct request *request))
 {
     struct broker_shard *shard = request->shard;
-    if (knows_cluster(shard)) {
+    if (knows_cluster(request)) {
         answer(request);
         return;
     }
