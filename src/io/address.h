@@ -2,7 +2,7 @@
  *
  * address.h -- converts struct io_address from and to the kernel's form.
  *
- * Private: for this folder alone.
+ * Locality: any thread.
  */
 #ifndef IO_ADDRESS_H
 #define IO_ADDRESS_H

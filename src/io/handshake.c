@@ -35,7 +35,7 @@ struct io_handshake {
     struct io_stream *stream;
     enum stage stage;
     enum io_tls_result result; /* of the work */
-    int low_water_bytes;       /* that the socket waits for; 0: not set */
+    int low_water_bytes;       /* bytes that the socket waits for; 0: not set */
     size_t discarded_bytes;
     uint64_t overdue_ns; /* time from which the place can be lost; 0 before the first step */
 };
