@@ -118,8 +118,8 @@ static bool audience_fits(const json_t *claim, const char *audience)
     }
     for (struct span rest = span_of(audience); rest.length > 0;) {
         struct span name;
-        span_skip_blanks(&rest);
         span_cut(&rest, ',', &name);
+        span_trim(&name);
         if (name.length > 0 && claim_holds(claim, name)) {
             return true;
         }

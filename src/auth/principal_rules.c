@@ -126,14 +126,14 @@ struct principal_rules *principal_rules_parse(const char *text, char *error, siz
     pcre2_set_match_limit(rules->limits, MATCH_STEPS_MAX);
     pcre2_set_heap_limit(rules->limits, MATCH_HEAP_KIB_MAX);
     struct span rest = span_of(text != NULL && text[0] != '\0' ? text : "DEFAULT");
-    span_skip_blanks(&rest);
+    span_trim(&rest);
     do {
         char scratch[128];
         array_reserve(rules->rules, rules->capacity, rules->count + 1);
         struct rule *rule = &rules->rules[rules->count++];
         *rule = (struct rule){0};
         const char *fault = read_rule(&rest, rule, scratch, sizeof scratch);
-        span_skip_blanks(&rest);
+        span_trim(&rest);
         if (fault == NULL && rest.length > 0 && !span_skip(&rest, ",")) {
             fault = "a comma must follow the rule; write a slash inside a rule as \\/";
         }
@@ -142,7 +142,7 @@ struct principal_rules *principal_rules_parse(const char *text, char *error, siz
             principal_rules_free(rules);
             return NULL;
         }
-        span_skip_blanks(&rest);
+        span_trim(&rest);
     } while (rest.length > 0);
     return rules;
 }

@@ -10,20 +10,7 @@
  */
 #include "auth/sasl_internal.h"
 
-#include <strings.h>
-
 #define SEPARATOR "\x01"
-#define SCHEME "Bearer"
-
-static bool read_token(struct span value, struct span *token)
-{
-    struct span scheme;
-    span_cut(&value, ' ', &scheme);
-    span_skip_blanks(&value);
-    *token = value;
-    return scheme.length == strlen(SCHEME) &&
-           strncasecmp(scheme.data, SCHEME, scheme.length) == 0 && token->length > 0;
-}
 
 /* Returns false unless the pairs hold exactly one token. */
 static bool read_pairs(struct span rest, struct span *token)
@@ -35,9 +22,10 @@ static bool read_pairs(struct span rest, struct span *token)
             return rest.length == 0 && token_count == 1;
         }
         if (span_skip(&pair, "auth=")) {
-            if (!read_token(pair, token)) {
+            if (!span_skip_scheme(&pair, "Bearer ")) {
                 return false;
             }
+            *token = pair;
             token_count++;
         }
     }

@@ -7,9 +7,11 @@
 #ifndef AUTH_SPAN_H
 #define AUTH_SPAN_H
 
+#include <ctype.h>
 #include <openssl/crypto.h>
 #include <stdbool.h>
 #include <string.h>
+#include <strings.h>
 
 struct span {
     const char *data; /* never NULL */
@@ -46,12 +48,26 @@ static inline bool span_skip(struct span *rest, const char *prefix)
     return true;
 }
 
-static inline void span_skip_blanks(struct span *rest)
+/* Drops white space at both ends. */
+static inline void span_trim(struct span *span)
 {
-    while (rest->length > 0 && (*rest->data == ' ' || *rest->data == '\t' || *rest->data == '\n' ||
-                                *rest->data == '\r')) {
-        span_take(rest, 1);
+    while (span->length > 0 && isspace((unsigned char)span->data[0])) {
+        span_take(span, 1);
     }
+    while (span->length > 0 && isspace((unsigned char)span->data[span->length - 1])) {
+        span->length--;
+    }
+}
+
+/* Does as span_skip(), but ignores case and trims the rest. */
+static inline bool span_skip_scheme(struct span *rest, const char *scheme)
+{
+    if (rest->length < strlen(scheme) || strncasecmp(rest->data, scheme, strlen(scheme)) != 0) {
+        return false;
+    }
+    span_take(rest, strlen(scheme));
+    span_trim(rest);
+    return true;
 }
 
 /* Consumes a field and the separator behind it.  Returns false when the separator is missing; the

@@ -56,7 +56,7 @@ static struct buf *read_text(struct jwks_keeper *keeper)
         keeper->download = NULL;
         return text;
     }
-    int result = io_path_read(keeper->config->oauth_jwks, JWKS_BYTES_MAX, &text);
+    int result = io_path_read_linked(keeper->config->oauth_jwks, JWKS_BYTES_MAX, &text);
     snprintf(keeper->error, sizeof keeper->error, "%s", result < 0 ? strerror(-result) : "");
     return result < 0 ? NULL : text;
 }
