@@ -38,7 +38,8 @@ static void allow_system(struct io_sandbox_paths *paths)
     for (size_t i = 0; i < sizeof places / sizeof places[0]; i++) {
         io_sandbox_allow(paths, places[i], IO_SANDBOX_READ);
     }
-    io_sandbox_allow_replaceable(paths, "/etc/resolv.conf"); /* often a link into /run */
+    io_sandbox_allow_replaceable(paths, "/etc/resolv.conf");      /* often a link into /run */
+    io_sandbox_allow(paths, "/proc/self/task", IO_SANDBOX_WRITE); /* for the names of threads */
 }
 
 static void allow_configured(struct io_sandbox_paths *paths, const struct broker_config *config)

@@ -70,10 +70,11 @@ void io_sandbox_paths_begin(struct io_sandbox_paths *paths)
     paths->result = paths->descriptor >= 0 ? 0 : -errno;
 }
 
+/* EBADFD means a pipe, which needs no rule. */
 static void add_rule(struct io_sandbox_paths *paths, int type, const void *rule)
 {
     if (paths->result == 0 &&
-        syscall(SYS_landlock_add_rule, paths->descriptor, type, rule, 0) != 0) {
+        syscall(SYS_landlock_add_rule, paths->descriptor, type, rule, 0) != 0 && errno != EBADFD) {
         paths->result = -errno;
     }
 }
