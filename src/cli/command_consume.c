@@ -131,8 +131,10 @@ static int take_messages(struct consumption *consumption)
 {
     while (!consume_is_interrupted() && consumption->count_left != 0) {
         rd_kafka_message_t *message = rd_kafka_consume_queue(consumption->queue, 200);
-        if (message == NULL) {
+        if (message == NULL || message->err != RD_KAFKA_RESP_ERR_NO_ERROR) {
             rd_kafka_poll(consumption->client, 0); /* reports a refusal */
+        }
+        if (message == NULL) {
             if (!tool_output_is_good()) {
                 return TOOL_FAILED;
             }

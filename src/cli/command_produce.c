@@ -19,18 +19,32 @@ struct delivery {
     bool shows_progress;
 };
 
+/* Counts a failed message.  A fatal error, such as a denied producer id, fails all messages with a
+ * code that hides the cause. */
+static void note_failure(struct delivery *delivery, rd_kafka_t *client, rd_kafka_resp_err_t error)
+{
+    if (delivery->failed++ > 0) {
+        return;
+    }
+    rd_kafka_resp_err_t fatal =
+        rd_kafka_fatal_error(client, delivery->first_error, sizeof delivery->first_error);
+    if (fatal == RD_KAFKA_RESP_ERR_CLUSTER_AUTHORIZATION_FAILED) {
+        snprintf(delivery->first_error, sizeof delivery->first_error,
+                 "you are not authorized to write to any topic");
+    } else if (fatal == RD_KAFKA_RESP_ERR_NO_ERROR) {
+        snprintf(delivery->first_error, sizeof delivery->first_error, "%s",
+                 rd_kafka_err2str(error));
+    }
+}
+
 static void on_delivery(rd_kafka_t *client, const rd_kafka_message_t *message, void *context)
 {
-    (void)client;
     (void)context;
     struct delivery *delivery = message->_private;
     if (message->err == RD_KAFKA_RESP_ERR_NO_ERROR) {
         delivery->acknowledged++;
     } else {
-        if (delivery->failed++ == 0) {
-            snprintf(delivery->first_error, sizeof delivery->first_error, "%s",
-                     rd_kafka_err2str(message->err));
-        }
+        note_failure(delivery, client, message->err);
     }
     if (delivery->shows_progress && (delivery->acknowledged + delivery->failed) % 10000 == 0) {
         fprintf(stderr, "\r%llu acknowledged, %llu failed",
@@ -99,10 +113,7 @@ static void send_line(rd_kafka_t *client, rd_kafka_topic_t *topic, int32_t parti
     while (rd_kafka_produce(topic, partition, RD_KAFKA_MSG_F_COPY, value, value_length, key,
                             key_length, delivery) != 0) {
         if (rd_kafka_last_error() != RD_KAFKA_RESP_ERR__QUEUE_FULL) {
-            if (delivery->failed++ == 0) {
-                snprintf(delivery->first_error, sizeof delivery->first_error, "%s",
-                         rd_kafka_err2str(rd_kafka_last_error()));
-            }
+            note_failure(delivery, client, rd_kafka_last_error());
             return;
         }
         rd_kafka_poll(client, 100);

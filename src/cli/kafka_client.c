@@ -11,7 +11,7 @@
 #define ERROR_BYTES 512
 #define FIRST_LOOK_MS 250
 /* The lifetime that librdkafka is told; it asks for the token again before the end. */
-#define TOKEN_LIFETIME_S 10
+#define TOKEN_LIFETIME_S 5
 
 /* Drops the client's log lines about connections; the result of an operation says enough. */
 static void ignore_log(const rd_kafka_t *client, int level, const char *facility, const char *text)

@@ -18,6 +18,8 @@
 #include <string.h>
 
 #define METADATA_VERSION 9
+#define TRY_MS_MAX                                                                                 \
+    5000 /* longest wait for a broker that hangs, while librdkafka may have found another */
 
 /* ---- Why a broker has closed the connection ---- */
 
@@ -145,7 +147,8 @@ bool kafka_request_is_refused(const struct tool_options *options)
     struct channel channel;
     struct kafka_answer answer;
     struct wire_writer body;
-    impatient.timeout_ms = options->reach_ms;
+    impatient.reach_ms = options->reach_ms < TRY_MS_MAX ? options->reach_ms : TRY_MS_MAX;
+    impatient.timeout_ms = impatient.reach_ms;
     wire_writer_init(&body, 16);
     metadata_request_encode(&without_topics, METADATA_VERSION, &body);
     if (ask(&impatient, &channel, METADATA_TYPE, METADATA_VERSION, &body, &answer)) {
