@@ -8,3 +8,13 @@ test('fuzz_cli_config_file',
 if get_option('fuzz')
   executable('fuzz_config_file', 'fuzz_config_file.c', dependencies: fuzz_dependency)
 endif
+
+scram_client_target = files('fuzz_scram_client.c', '../../../src/cli/scram_client.c')
+test('fuzz_cli_scram_client',
+  executable('replay_cli_scram_client', scram_client_target, fuzz_replay,
+    include_directories: fuzz_include,
+    dependencies: [auth_dependency, wire_dependency]),
+  args: [meson.current_source_dir() / 'corpus', 'scram_client'], suite: 'fuzz')
+if get_option('fuzz')
+  executable('fuzz_scram_client', scram_client_target, dependencies: fuzz_dependency)
+endif

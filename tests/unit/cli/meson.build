@@ -6,3 +6,7 @@ test('cli_log_sink',
   executable('test_cli_log_sink', 'test_log_sink.c', files('../../../src/cli/log_sink.c'),
     dependencies: [base_dependency, thread_dependency, cmocka_dependency]),
   suite: 'unit')
+test('cli_scram_client',
+  executable('test_cli_scram_client', 'test_scram_client.c', files('../../../src/cli/scram_client.c'),
+    dependencies: [auth_dependency, wire_dependency, cmocka_dependency]),
+  suite: 'unit')
