@@ -8,6 +8,7 @@
 #include <sched.h>
 #include <signal.h>
 #include <sys/resource.h>
+#include <unistd.h>
 
 #define NICENESS 5 /* a quarter of a processor beside a busy shard */
 
@@ -33,6 +34,10 @@ int io_thread_start(pthread_t *thread, const char *name, size_t stack_bytes,
 /* Linux keeps policy and niceness for each thread.  A refusal costs latency, not correctness. */
 void io_thread_give_way(void)
 {
+    cpu_set_t processors; /* of the main thread: the shard that started this one may be pinned */
+    if (sched_getaffinity(getpid(), sizeof processors, &processors) == 0) {
+        (void)sched_setaffinity(0, sizeof processors, &processors);
+    }
     (void)sched_setscheduler(0, SCHED_BATCH, &(struct sched_param){0});
     (void)setpriority(PRIO_PROCESS, 0, getpriority(PRIO_PROCESS, 0) + NICENESS);
 }

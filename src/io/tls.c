@@ -137,6 +137,19 @@ static bool tls_load(SSL_CTX *context, const struct io_tls_options *options, cha
            (options->certificate_uri[0] == 0 || tls_check_uri(context, options, error, error_size));
 }
 
+/* Adds the intermediate authorities to a certificate that has come without a chain.  OpenSSL would
+ * do that in every handshake. */
+static void tls_complete_chain(SSL_CTX *context)
+{
+    STACK_OF(X509) *chain = NULL;
+    SSL_CTX_get0_chain_certs(context, &chain);
+    if (SSL_CTX_get0_certificate(context) != NULL && chain == NULL) {
+        (void)SSL_CTX_build_cert_chain(context, SSL_BUILD_CHAIN_FLAG_NO_ROOT |
+                                                    SSL_BUILD_CHAIN_FLAG_IGNORE_ERROR);
+    }
+    SSL_CTX_set_mode(context, SSL_MODE_NO_AUTO_CHAIN);
+}
+
 /* OpenSSL reads a certificate's extensions at its first use, under a lock.  All shards use these
  * certificates, so this reads the extensions before any shard does.  Verification refuses invalid
  * ones later. */
@@ -333,6 +346,7 @@ static bool tls_read_files(struct io_tls *tls, const struct io_tls_options *opti
         SSL_CTX_free(context);
         return false;
     }
+    tls_complete_chain(context);
     tls_read_extensions(context);
     const struct io_tls_keys *before = atomic_load(&tls->keys);
     const char *fault = before != NULL ? tls_own_fault(context, options) : NULL;

@@ -76,12 +76,16 @@ static void report(struct certificate_watch *watch, struct certificate_files *fi
 {
     int64_t now_s = io_wall_ms(watch->loop) / 1000;
     if (files->refreshed == IO_TLS_RENEWED) {
-        trace_info(
-            "New connections %s%s use the changed certificate files, which are valid for %" PRId64
-            " days",
-            is_for_brokers(files) ? "between brokers" : "to listener ",
-            is_for_brokers(files) ? "" : files->listener->name,
-            certificate_days_left(files->tls, now_s));
+        int64_t days = certificate_days_left(files->tls, now_s);
+        if (is_for_brokers(files)) {
+            trace_info("New connections between brokers use the changed certificate files, which "
+                       "are valid for %" PRId64 " days",
+                       days);
+        } else {
+            trace_info("New connections to listener %s use the changed certificate files, which "
+                       "are valid for %" PRId64 " days",
+                       files->listener->name, days);
+        }
         files->warn_ns = 0;
         for (uint32_t i = 0; i < watch->broker->shard_count; i++) {
             shard_post_from_outside(shards_get(watch->broker->shards, i), &watch->renewed[i]);
