@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * admin.h -- the broker's HTTP port for monitoring: /metrics (Prometheus text), /healthz, /readyz,
- * and /v1/... (JSON) which the command-line tool reads.
+ * and /v1/... (JSON) which the command-line tool reads.  gate.h decides who may.
  *
  * libmicrohttpd serves the port on a thread of its own.  This thread reads counters directly.
  * Reports about groups come from their shards by message, within a second.

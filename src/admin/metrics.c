@@ -29,12 +29,21 @@
 #define PEER_REQUESTS "inter_broker_requests_total"
 #define PEER_REQUEST_SECONDS "inter_broker_request_duration_seconds"
 #define CERTIFICATE_DAYS "flotilla_certificate_days_left"
+#define LISTENER_CERTIFICATE_DAYS "flotilla_listener_certificate_days_left"
 #define OAUTH_KEYS "flotilla_oauth_keys"
 #define OAUTH_FAILURES "flotilla_oauth_jwks_failures_total"
 #define RESIDENT_BYTES "process_resident_memory_bytes"
 #define PROCESSOR_SECONDS "process_cpu_seconds_total"
 
-enum metric_source { FROM_BROKER, FROM_BROKER_MS, FROM_REPLICAS, FROM_LOG, COMPUTED_WHEN_ASKED };
+enum metric_source {
+    FROM_BROKER,
+    FROM_BROKER_MS,
+    FROM_REPLICAS,
+    FROM_LOG,
+    FROM_ADMIN,
+    FROM_LISTENERS,
+    COMPUTED_WHEN_ASKED
+};
 
 struct metric_row {
     const char *name;
@@ -42,7 +51,7 @@ struct metric_row {
     const char *kind;   /* Prometheus' type: "counter", "gauge", "histogram" */
     const char *text;
     enum metric_source source;
-    size_t offset; /* of a struct counter in the source's stats */
+    size_t offset; /* of the counter in the source's stats */
 };
 
 #define BROKER(name, labels, kind, member, text)                                                   \
@@ -68,6 +77,16 @@ struct metric_row {
         name, labels, kind, text, FROM_LOG, offsetof(struct log_stream_stats, member)              \
     }
 
+#define ADMIN(name, labels, member, text)                                                          \
+    {                                                                                              \
+        name, labels, "counter", text, FROM_ADMIN, offsetof(struct admin_stats, member)            \
+    }
+#define LISTENERS(name, kind, member, text)                                                        \
+    {                                                                                              \
+        name, "listener=\"...\"", kind, text, FROM_LISTENERS,                                      \
+            offsetof(struct client_listener, member)                                               \
+    }
+
 #define COMPUTED(name, labels, kind, text)                                                         \
     {                                                                                              \
         name, labels, kind, text, COMPUTED_WHEN_ASKED, 0                                           \
@@ -81,6 +100,23 @@ static const struct metric_row rows[] = {
     BROKER("flotilla_connections_total", "result=\"refused\"", "counter", connections_refused, ""),
     BROKER("flotilla_connections_total", "result=\"bad_input\"", "counter",
            connections_closed_bad_input, ""),
+    LISTENERS("flotilla_listener_connections", "gauge", connections_open,
+              "Open client connections, with those in the TLS handshake."),
+    LISTENERS("flotilla_listener_connections_accepted_total", "counter", connections_accepted,
+              "Client connections accepted."),
+    LISTENERS("flotilla_listener_connections_refused_total", "counter", connections_refused,
+              "Client connections refused at a limit."),
+    LISTENERS("flotilla_listener_tls_handshakes_failed_total", "counter", handshakes_failed,
+              "TLS handshakes of clients that have failed."),
+    ADMIN("flotilla_admin_authentications_total", "result=\"accepted\"", logins_accepted,
+          "Authentications at the admin port; throttled: not checked, after many failures of the "
+          "address."),
+    ADMIN("flotilla_admin_authentications_total", "result=\"refused\"", logins_refused, ""),
+    ADMIN("flotilla_admin_authentications_total", "result=\"throttled\"", logins_throttled, ""),
+    ADMIN("flotilla_admin_denials_total", "", denials,
+          "Requests to the admin port whose sender lacked the right."),
+    ADMIN("flotilla_admin_connections_refused_total", "", connections_refused,
+          "Connections to the admin port refused at a limit."),
     AUTHENTICATIONS("PLAIN", sasl[SASL_PLAIN],
                     "Authentications of clients; none: refused before a mechanism was agreed."),
     AUTHENTICATIONS("SCRAM-SHA-256", sasl[SASL_SCRAM_SHA_256], ""),
@@ -236,6 +272,9 @@ static const struct metric_row rows[] = {
         CERTIFICATE_DAYS, "", "gauge",
         "Whole days until the certificate of this broker or of its authority expires; negative "
         "afterwards."),
+    COMPUTED(LISTENER_CERTIFICATE_DAYS, "listener=\"...\"", "gauge",
+             "Whole days until the certificate or the authority of a listener for clients or admin "
+             "expires."),
     COMPUTED(OAUTH_KEYS, "", "gauge",
              "Keys of oauth_jwks that can verify tokens; absent without oauth_jwks."),
     COMPUTED(OAUTH_FAILURES, "", "counter", "Reads of oauth_jwks that have failed."),
@@ -253,18 +292,24 @@ static const void *stats_of(const struct broker_shard *shard, enum metric_source
         return replica_stats(shard->replicas);
     case FROM_LOG:
         return replica_log_stats(shard->replicas);
+    case FROM_ADMIN:
+    case FROM_LISTENERS:
     case COMPUTED_WHEN_ASKED:
         break;
     }
     unreachable_code();
 }
 
+static const void *counter_in(const void *stats, const struct metric_row *row)
+{
+    return (const uint8_t *)stats + row->offset;
+}
+
 static uint64_t sum_row(struct broker *broker, const struct metric_row *row)
 {
     uint64_t sum = 0;
     for (uint32_t i = 0; i < broker_shard_count(broker); i++) {
-        const uint8_t *stats = stats_of(broker_shard_at(broker, i), row->source);
-        sum += counter_read((const struct counter *)(const void *)(stats + row->offset));
+        sum += counter_read(counter_in(stats_of(broker_shard_at(broker, i), row->source), row));
     }
     return sum;
 }
@@ -285,7 +330,29 @@ static void print_head(FILE *out, const char *name)
     fprintf(out, "# HELP %s %s\n# TYPE %s %s\n", name, row->text, name, row->kind);
 }
 
-static void print_counters(FILE *out, struct broker *broker)
+static void print_value(FILE *out, const struct metric_row *row, uint64_t value)
+{
+    bool has_labels = *row->labels != 0;
+    fprintf(out, "%s%s%s%s ", row->name, has_labels ? "{" : "", row->labels, has_labels ? "}" : "");
+    if (row->source == FROM_BROKER_MS) {
+        fprintf(out, "%.3f\n", (double)value / 1e3);
+    } else {
+        fprintf(out, "%" PRIu64 "\n", value);
+    }
+}
+
+/* The names of listeners have no character that a label must escape. */
+static void print_listeners(FILE *out, const struct metric_row *row, const struct broker *broker)
+{
+    for (size_t i = 0; i < broker->config->client_listener_count; i++) {
+        const struct client_listener *listener = &broker->client_listeners[i];
+        const _Atomic uint64_t *value = counter_in(listener, row);
+        fprintf(out, "%s{listener=\"%s\"} %" PRIu64 "\n", row->name, listener->config->name,
+                atomic_load(value));
+    }
+}
+
+static void print_counters(FILE *out, struct broker *broker, const struct admin_stats *admin)
 {
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         const struct metric_row *row = &rows[i];
@@ -295,14 +362,12 @@ static void print_counters(FILE *out, struct broker *broker)
         if (row == first_row(row->name)) {
             print_head(out, row->name);
         }
-        bool has_labels = *row->labels != 0;
-        uint64_t sum = sum_row(broker, row);
-        fprintf(out, "%s%s%s%s ", row->name, has_labels ? "{" : "", row->labels,
-                has_labels ? "}" : "");
-        if (row->source == FROM_BROKER_MS) {
-            fprintf(out, "%.3f\n", (double)sum / 1e3);
+        if (row->source == FROM_LISTENERS) {
+            print_listeners(out, row, broker);
+        } else if (row->source == FROM_ADMIN) {
+            print_value(out, row, counter_read(counter_in(admin, row)));
         } else {
-            fprintf(out, "%" PRIu64 "\n", sum);
+            print_value(out, row, sum_row(broker, row));
         }
     }
 }
@@ -417,6 +482,14 @@ static void print_peer_requests(FILE *out, struct broker *broker)
     }
 }
 
+static void print_listener_days(FILE *out, const char *name, const struct io_tls *tls)
+{
+    if (tls != NULL) {
+        fprintf(out, LISTENER_CERTIFICATE_DAYS "{listener=\"%s\"} %" PRId64 "\n", name,
+                certificate_days_left(tls, (int64_t)time(NULL)));
+    }
+}
+
 static void print_certificates(FILE *out, const struct broker *broker)
 {
     if (broker->peer_tls != NULL) {
@@ -424,6 +497,12 @@ static void print_certificates(FILE *out, const struct broker *broker)
         fprintf(out, CERTIFICATE_DAYS " %" PRId64 "\n",
                 certificate_days_left(broker->peer_tls, (int64_t)time(NULL)));
     }
+    print_head(out, LISTENER_CERTIFICATE_DAYS);
+    for (size_t i = 0; i < broker->config->client_listener_count; i++) {
+        print_listener_days(out, broker->config->listeners[i].name,
+                            broker->client_listeners[i].tls);
+    }
+    print_listener_days(out, broker_config_admin_listener(broker->config)->name, broker->admin_tls);
 }
 
 static void print_token_keys(FILE *out, const struct jwks_keeper *keeper)
@@ -466,13 +545,13 @@ static void print_process(FILE *out)
     fprintf(out, PROCESSOR_SECONDS " %.6f\n", seconds);
 }
 
-char *metrics_format(struct broker *broker, size_t *length)
+char *metrics_format(struct broker *broker, const struct admin_stats *admin, size_t *length)
 {
     char *text = NULL;
     *length = 0;
     FILE *out = open_memstream(&text, length);
     ensure(out != NULL);
-    print_counters(out, broker);
+    print_counters(out, broker, admin);
     print_flush_times(out, broker);
     print_votes(out, broker);
     print_last_scrub(out, broker);
@@ -490,7 +569,8 @@ void metrics_print_markdown(FILE *out)
     fprintf(out, "# Metrics\n\n"
                  "Made by `build/flotillad --help-metrics-markdown` from the table of metrics.\n\n"
                  "Every broker serves these metrics as Prometheus text at `/metrics` on its "
-                 "`admin_listener`.\n[Operating](OPERATING.md#monitoring) says which of them call "
+                 "[admin port](security/admin-port.md).\n[Operating](OPERATING.md#monitoring) says "
+                 "which of them call "
                  "for an alert.\n\n"
                  "| metric | type | labels | meaning |\n|---|---|---|---|\n");
     for (size_t i = 0; i < count; i++) {

@@ -8,6 +8,7 @@
 #ifndef ADMIN_METRICS_H
 #define ADMIN_METRICS_H
 
+#include "admin/admin_stats.h"
 #include "broker/broker.h"
 
 #include <stddef.h>
@@ -15,7 +16,7 @@
 
 /* Returns all metrics as text in memory of the C heap, which libmicrohttpd frees.  Sets *length to
  * the length without the final 0. */
-char *metrics_format(struct broker *broker, size_t *length);
+char *metrics_format(struct broker *broker, const struct admin_stats *admin, size_t *length);
 
 /* Prints docs/METRICS.md: all metrics with their types, labels and meanings. */
 void metrics_print_markdown(FILE *out);

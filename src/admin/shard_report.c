@@ -1,12 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * shard_report.c -- asks a shard for a report, which the shard fills in a turn of its loop.
- *
- * Invariant: the last of the two frees a request: the asking thread after its timeout, or the shard
- * after its answer.
  */
 #include "admin/shard_report.h"
 
+#include "admin/shard_call.h"
 #include "base/assert.h"
 #include "base/memory.h"
 #include "broker/controller/advertised_controller.h"
@@ -16,27 +14,7 @@
 #include "broker/peer/peer_link.h"
 #include "broker/reconcile/vote_watch.h"
 
-#include <errno.h>
-#include <pthread.h>
 #include <string.h>
-#include <time.h>
-
-struct report_ask {
-    struct shard_message message;
-    pthread_mutex_t mutex;
-    pthread_cond_t answered;
-    bool is_answered;
-    bool is_abandoned;
-    unsigned int parts; /* enum report_part */
-    struct shard_report *report;
-};
-
-static void free_ask(struct report_ask *ask)
-{
-    pthread_cond_destroy(&ask->answered);
-    pthread_mutex_destroy(&ask->mutex);
-    memory_free(ask);
-}
 
 void shard_report_free(struct shard_report *report)
 {
@@ -139,69 +117,33 @@ static void count_partitions(struct broker_shard *shard, struct shard_report *re
     }
 }
 
-static void answer(struct shard *thread_shard, struct shard_message *message)
+static void fill(struct broker_shard *shard, void *data)
 {
-    struct report_ask *ask = container_of(message, struct report_ask, message);
-    struct broker_shard *shard = shard_owner(thread_shard);
-    struct shard_report *report = memory_allocate_zeroed(sizeof *report);
+    struct shard_report *report = data;
     report->metadata_is_loaded = shard->metadata_is_loaded;
     report->controller_leader = controller_leader(shard);
-    if ((ask->parts & REPORT_GROUPS) != 0) {
+    if ((report->parts & REPORT_GROUPS) != 0) {
         copy_groups(shard, report);
     }
-    if ((ask->parts & REPORT_VOTES) != 0) {
+    if ((report->parts & REPORT_VOTES) != 0) {
         (void)vote_watch_count(shard, &report->votes);
     }
-    if ((ask->parts & REPORT_CLUSTER) != 0) {
+    if ((report->parts & REPORT_CLUSTER) != 0) {
         report->cluster_id = advertised_cluster_id(shard);
         copy_brokers(shard, report);
         count_partitions(shard, report);
     }
-    pthread_mutex_lock(&ask->mutex);
-    ask->report = report;
-    ask->is_answered = true;
-    bool is_abandoned = ask->is_abandoned;
-    pthread_cond_signal(&ask->answered);
-    pthread_mutex_unlock(&ask->mutex);
-    if (is_abandoned) {
-        shard_report_free(report);
-        free_ask(ask);
-    }
+}
+
+static void discard(void *report)
+{
+    shard_report_free(report);
 }
 
 struct shard_report *shard_report_ask(struct broker_shard *shard, unsigned int parts,
                                       uint32_t wait_ms)
 {
-    struct report_ask *ask = memory_allocate_zeroed(sizeof *ask);
-    pthread_mutex_init(&ask->mutex, NULL);
-    pthread_condattr_t monotonic; /* a wall clock that is set back would prolong the wait */
-    pthread_condattr_init(&monotonic);
-    pthread_condattr_setclock(&monotonic, CLOCK_MONOTONIC);
-    pthread_cond_init(&ask->answered, &monotonic);
-    pthread_condattr_destroy(&monotonic);
-    ask->parts = parts;
-    ask->message.deliver = answer;
-    list_node_init(&ask->message.node);
-    struct timespec deadline;
-    clock_gettime(CLOCK_MONOTONIC, &deadline);
-    deadline.tv_sec += wait_ms / 1000;
-    deadline.tv_nsec += (long)(wait_ms % 1000) * 1000000;
-    if (deadline.tv_nsec >= 1000000000) {
-        deadline.tv_sec++;
-        deadline.tv_nsec -= 1000000000;
-    }
-    shard_post_from_outside(shard->shard, &ask->message);
-    pthread_mutex_lock(&ask->mutex);
-    int result = 0;
-    while (!ask->is_answered && result != ETIMEDOUT) {
-        result = pthread_cond_timedwait(&ask->answered, &ask->mutex, &deadline);
-    }
-    struct shard_report *report = ask->report;
-    ask->is_abandoned = !ask->is_answered;
-    bool is_answered = ask->is_answered;
-    pthread_mutex_unlock(&ask->mutex);
-    if (is_answered) {
-        free_ask(ask);
-    }
-    return report;
+    struct shard_report *report = memory_allocate_zeroed(sizeof *report);
+    report->parts = parts;
+    return shard_call(shard, (struct shard_call){fill, discard, report}, wait_ms) ? report : NULL;
 }

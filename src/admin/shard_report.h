@@ -45,6 +45,7 @@ enum report_part {
 };
 
 struct shard_report {
+    unsigned int parts; /* enum report_part */
     struct group_report *groups;
     size_t group_count;
     bool metadata_is_loaded;

@@ -1,0 +1,50 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * gate.h -- decides who sent a request to the admin port, and whether the sender has the right.
+ *
+ * A token of admin_tokens_file may read, also while the cluster has no controller.  Every other
+ * sender is a user as on the listeners for clients.
+ *
+ * Locality: the admin thread, which also does the slow part of a login.
+ */
+#ifndef ADMIN_GATE_H
+#define ADMIN_GATE_H
+
+#include "admin/admin_stats.h"
+#include "broker/broker.h"
+#include "cluster/acl.h"
+
+struct gate;
+
+struct gate_request {
+    struct io_address address;
+    const char *authorization;    /* the header's value; NULL: none */
+    const char *subject;          /* of a verified certificate; NULL: none */
+    enum acl_operation operation; /* on the cluster */
+    uint64_t now_ns;
+};
+
+enum gate_verdict {
+    GATE_STRANGER,
+    GATE_DENIED,
+    GATE_THROTTLED, /* the address has failed too often */
+    GATE_UNDECIDED, /* the broker does not know its users, ACLs or keys now */
+    GATE_PASSED,
+};
+
+/* Returns true when the config gives the admin port a way to authenticate. */
+bool gate_is_configured(const struct broker_config *config);
+
+/* Returns NULL when the config cannot be used, with the cause in error.  stats outlives the gate.
+ */
+struct gate *gate_new(struct broker *broker, struct admin_stats *stats, char *error,
+                      size_t error_size);
+/* Accepts NULL. */
+void gate_free(struct gate *gate);
+
+/* Decides, counts, and logs a refusal. */
+enum gate_verdict gate_check(struct gate *gate, const struct gate_request *request);
+/* Returns the value of WWW-Authenticate for strangers. */
+const char *gate_challenge(const struct gate *gate);
+
+#endif

@@ -1,0 +1,160 @@
+"""OAUTHBEARER with keys from a file and from an identity provider."""
+import socket
+import time
+
+import confluent_kafka
+import jwt
+import pytest
+from authority import Authority
+from cluster import PATIENCE_SECONDS, wait_for
+from secured import RefusedError, SaslClient, secure
+from tokens import SigningKey, TokenServer, jwks, oauth_config, write_jwks
+
+OLD, NEW = SigningKey("old"), SigningKey("new", "ES256")
+
+
+@pytest.fixture
+def make_broker(make_cluster):
+    def make(source, **config):
+        cluster = make_cluster(size=1, **oauth_config(source), **config)
+        return secure(cluster, tokens={"sasl": ["OAUTHBEARER"], "allow_plain_without_tls": True}).brokers[1]
+
+    return make
+
+
+def started(broker):
+    broker.cluster.start()
+    return broker
+
+
+def accepts(broker, token):
+    with SaslClient(broker.kafka_port) as client:
+        try:
+            client.log_in_by_token(token)
+            return True
+        except RefusedError as error:
+            refusal = (error.code, error.message)
+        assert refusal == (58, '{"status":"invalid_token"}')
+        assert client.is_closed()
+        return False
+
+
+def wait_for_line(broker, text):
+    wait_for(lambda: broker.log_has(text), f"the log line: {text}")
+
+
+def test_good_tokens_pass_and_the_log_alone_explains_the_others(make_broker, tmp_path):
+    keys = [OLD, NEW, *(SigningKey(name, name) for name in ("RS512", "PS256", "ES384", "ES512"))]
+    broker = started(make_broker(write_jwks(tmp_path / "jwks", *keys)))
+    assert all(accepts(broker, key.token("ann", groups=["x" * 100] * 50)) for key in keys)
+    claims = jwt.decode(OLD.token("ann"), options={"verify_signature": False})
+    for reason, token in {
+        "no signed JWT": jwt.encode(claims, None, "none"),
+        "algorithm is none of": jwt.encode(claims, OLD.jwk()["n"], "HS256", {"kid": "old"}),
+        "signature is wrong": SigningKey("new", "ES256").token("ann"),
+        "has expired": OLD.token("ann", lifetime_s=-100),
+        "not valid yet": OLD.token("ann", nbf=time.time() + 1000),
+        "oauth_issuer": OLD.token("ann", iss="other"),
+        "oauth_audience": OLD.token("ann", aud=["other"]),
+    }.items():
+        assert not accepts(broker, token)
+        wait_for_line(broker, reason)
+        assert token[-30:] not in broker.log()
+    assert broker.metric("flotilla_authentications_total", 'mechanism="OAUTHBEARER",result="refused"') == 7
+
+
+def test_librdkafka_produces_as_the_user_of_the_chosen_claim(make_broker, tmp_path):
+    broker = started(make_broker(write_jwks(tmp_path / "jwks", OLD), oauth_principal_claim="azp", authorization="true",
+                                 auto_create_topics="true"))
+    producer = confluent_kafka.Producer({
+        "bootstrap.servers": broker.kafka, "security.protocol": "SASL_PLAINTEXT", "sasl.mechanism": "OAUTHBEARER",
+        "oauth_cb": lambda _: (OLD.token("nobody", azp="admin"), time.time() + 3600)})
+    errors = []
+    producer.produce("orders", b"first", on_delivery=lambda error, _: errors.append(error))
+    producer.flush(PATIENCE_SECONDS)
+    assert errors == [None]
+
+
+def test_a_file_rotates_and_withdraws_keys_and_survives_damage(make_broker, tmp_path):
+    path = write_jwks(tmp_path / "jwks", OLD)
+    (tmp_path / "link").symlink_to(path)
+    broker = started(make_broker(tmp_path / "link"))
+    write_jwks(path, NEW)
+    wait_for(lambda: accepts(broker, NEW.token("ann")), "the new key")
+    assert not accepts(broker, OLD.token("ann"))
+    path.write_text("{")
+    wait_for_line(broker, "the old keys stay in use")
+    assert accepts(broker, NEW.token("ann"))
+    write_jwks(path)
+    wait_for(lambda: broker.metric("flotilla_oauth_keys") == 0, "the empty set")
+    assert not accepts(broker, NEW.token("ann"))
+
+
+@pytest.mark.parametrize(("content", "message"), [(None, "No such file"), (b"", "no JSON"), (jwks(), "has no key")])
+def test_a_file_without_keys_refuses_the_start(make_broker, tmp_path, content, message):
+    if content is not None:
+        (tmp_path / "jwks").write_bytes(content)
+    broker = make_broker(tmp_path / "jwks")
+    broker.start()
+    assert broker.ended() != 0
+    assert broker.log_has(message)
+
+
+def test_plain_http_needs_a_literal_loopback_address(make_broker):
+    with TokenServer(OLD) as server:
+        broker = make_broker(server.jwks_url.replace("127.0.0.1", "127.1"))  # only a resolver understands this name
+        broker.start()
+        assert broker.ended() != 0
+        assert broker.log_has("https://")
+        assert server.downloads == 0
+
+
+def test_an_unknown_key_causes_one_download_by_https(make_broker, tmp_path):
+    authority = Authority(tmp_path)
+    issued = authority.issue("provider")
+    with TokenServer(OLD, tls=(issued.certificate, issued.key)) as server:
+        broker = started(make_broker(server.jwks_url, oauth_jwks_ca=authority.certificate))
+        assert accepts(broker, OLD.token("ann"))
+        server.keys = [NEW]
+        wait_for(lambda: accepts(broker, NEW.token("ann")), "the new key")
+        assert server.downloads == 2
+        assert not accepts(broker, OLD.token("ann"))
+
+
+@pytest.mark.parametrize(("is_trusted", "message"), [(True, "IP address mismatch"), (False, "local issuer")])
+def test_a_provider_must_prove_its_name(make_broker, tmp_path, is_trusted, message):
+    authority = Authority(tmp_path)
+    issued = authority.issue("provider", hosts=["other.invalid" if is_trusted else "127.0.0.1"])
+    with TokenServer(OLD, tls=(issued.certificate, issued.key)) as server:
+        trust = {"oauth_jwks_ca": authority.certificate} if is_trusted else {}
+        broker = started(make_broker(server.jwks_url, **trust))
+        wait_for_line(broker, "certificate is refused")
+        assert broker.log_has(message)
+        assert (server.downloads, broker.metric("flotilla_oauth_keys")) == (0, 0)
+
+
+def test_the_old_keys_outlast_bad_answers(make_broker):
+    with TokenServer(OLD) as server:
+        broker = started(make_broker(server.jwks_url, oauth_jwks_refresh_ms=100))
+        assert accepts(broker, OLD.token("ann"))
+        for message, answer in {
+            "code=500": b"500 Broken\r\n\r\n" + jwks(NEW),
+            "redirect": f"302 Found\r\nLocation: {server.jwks_url}\r\n\r\n".encode(),
+            "incomplete": b"200 OK\r\nContent-Length: 9999\r\n\r\n" + jwks(NEW),
+            "more than 262144 bytes": b"200 OK\r\n\r\n" + jwks(NEW).ljust(262145),
+        }.items():
+            server.raw_answer = b"HTTP/1.1 " + answer
+            wait_for_line(broker, message)
+            assert accepts(broker, OLD.token("ann"))
+        assert broker.metric("flotilla_oauth_jwks_failures_total") >= 4
+        server.raw_answer = b"HTTP/1.1 200 OK\r\nPolicy: " + b"x" * 9000 + b"\r\n\r\n" + jwks(NEW)
+        wait_for(lambda: accepts(broker, NEW.token("ann")), "keys without Content-Length")
+
+
+def test_a_silent_provider_is_given_up_and_holds_up_neither_start_nor_stop(make_broker):
+    with socket.create_server(("127.0.0.1", 0)) as silent:
+        silent.settimeout(PATIENCE_SECONDS)
+        broker = started(make_broker(f"http://127.0.0.1:{silent.getsockname()[1]}/jwks"))
+        with silent.accept()[0], silent.accept()[0]:
+            wait_for_line(broker, "the server takes too long")
+            assert broker.stop() == 0
