@@ -9,6 +9,7 @@ from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 
+from authority import Authority
 from cluster import SANITIZER, Cluster, wait_for
 from messages import Client, batch
 from protocol import frame
@@ -88,13 +89,10 @@ def test_a_request_that_trickles_in_has_a_deadline(impatient):
     assert impatient.log_has("(request_partial_ms)")
 
 
-def test_silent_connections_give_their_descriptors_back(impatient, stack):
-    def descriptors():
-        return impatient.metric("process_open_fds")
-    before = descriptors()
+def test_silent_connections_give_their_places_back(impatient, stack):
     clients = [stack.enter_context(Client(impatient.kafka_port)) for _ in range(200)]
     assert all(client.is_closed() for client in clients)
-    wait_for(lambda: descriptors() <= before, "the descriptors")
+    wait_for(lambda: impatient.metric("flotilla_listener_connections", 'listener="open"') == 0, "the places")
 
 
 def test_a_client_that_does_not_read_100_mib_of_records_is_closed(impatient):
@@ -117,6 +115,22 @@ def test_a_stranger_with_half_a_request_holds_at_most_16_kib(make_cluster, stack
     wait_for(lambda: broker.metric("flotilla_unauthenticated_connections") == 900, "all connections")
     assert broker.metric("flotilla_unauthenticated_bytes") == 900 * 16 * KIB
     assert SANITIZER or resident(broker) - before < 900 * 16 * KIB
+
+
+def test_a_stranger_with_half_a_tls_record_holds_no_more_than_its_charge(make_cluster, stack, tmp_path):
+    authority = Authority(tmp_path)
+    cluster = make_cluster(size=1, tls=False, authentication_timeout_ms=LONG_MS)
+    broker = secure(cluster, tls={"sasl": ["SCRAM-SHA-512"], **authority.listener_keys()}).start().brokers[1]
+    context = authority.context()
+    stack.enter_context(SaslClient(broker.kafka_port, context)).log_in()  # loads the code of TLS
+    before = resident(broker)
+    for _ in range(300):
+        client = stack.enter_context(SaslClient(broker.kafka_port, context))
+        client.handshake("SCRAM-SHA-512")
+        client.send(struct.pack(">i", 2000) + bytes(1999))
+        os.write(client.socket.fileno(), b"\x17\x03\x03\x40\x00" + bytes(16000))
+    assert broker.metric("flotilla_unauthenticated_bytes") == 300 * 48 * KIB
+    assert SANITIZER or resident(broker) - before < 300 * 48 * KIB
 
 
 def test_a_crowd_of_strangers_displaces_only_itself(make_cluster, stack):

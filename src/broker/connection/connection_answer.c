@@ -136,6 +136,7 @@ static void queue_answer(struct connection *connection, const struct exchange *e
 {
     const struct wire_writer *answer = &exchange->answer;
     if (io_stream_queued_bytes(connection->stream) == 0) {
+        connection->unsent_record_bytes = 0;
         connection->sent_seen = connection->queued_total;
         connection->sent_seen_ns = io_now_ns(connection->shard->loop);
     }
@@ -149,7 +150,8 @@ static void queue_answer(struct connection *connection, const struct exchange *e
     }
     queue_slice(connection, answer->buf, answer->buf->data + from,
                 wire_writer_length(answer) - from);
-    connection_memory_charge_unsent(connection, exchange->answer_bytes);
+    connection_memory_charge_unsent(connection, wire_writer_length(answer));
+    connection->unsent_record_bytes += exchange->answer_bytes - wire_writer_length(answer);
     connection_watch(connection, io_now_ns(connection->shard->loop) + CONNECTION_RECHECK_NS);
 }
 

@@ -113,7 +113,10 @@ static uint64_t check_partial_request(struct connection *connection, uint64_t no
 
 static uint64_t check_reader(struct connection *connection, uint64_t now_ns)
 {
-    connection_memory_charge_unsent(connection, 0);
+    /* Readers share recent records with the log.  Only a slow reader keeps them in memory longer.
+     */
+    connection_memory_charge_unsent(connection, connection->unsent_record_bytes);
+    connection->unsent_record_bytes = 0;
     size_t queued_bytes = io_stream_queued_bytes(connection->stream);
     if (queued_bytes == 0) {
         return NEVER;

@@ -133,6 +133,7 @@ struct connection {
     uint64_t muted_until_ns;    /* does not read before: the client is above a quota */
     size_t held_bytes;          /* memory of its exchanges and unsent responses */
     size_t unsent_bytes;        /* the second part of that, as last seen */
+    size_t unsent_record_bytes; /* queued from memory; charged if unsent at the next look */
     size_t next_frame_bytes;    /* size of the frame at the head of the input, as last seen */
     struct list_node in_line;   /* in the table's list memory.line */
 };

@@ -12,6 +12,7 @@
 #include "broker/connection/admission.h"
 #include "broker/connection/connection_internal.h"
 #include "broker/state/broker_process.h"
+#include "io/process.h"
 
 #define INPUT_BYTES 2048u     /* size of a stranger's receive buffer, unless a frame needs more */
 #define STRANGER_BYTES 16384u /* the connection, its SASL exchange, its input and its responses */
@@ -60,9 +61,14 @@ void connection_stranger_begin(struct connection *connection)
     if (took_last_place && table->strangers.count > 0) {
         evict_one(table, "it has not authenticated, and newer connections need the place "
                          "(connections_max)");
+    } else if (table->strangers.count >
+               io_process_descriptors_max() / 4 / shard_count(shard->shard)) {
+        evict_one(table, "it has not authenticated, and such connections may take only a quarter "
+                         "of the open files (ulimit -n, LimitNOFILE)");
     }
     io_stream_limit_input(connection->stream, INPUT_BYTES);
-    fair_queue_append(&table->strangers, &connection->stranger, connection->slot);
+    fair_queue_append(&table->strangers, &connection->stranger,
+                      admission_slot(&connection->sender->client.address));
     connection_stranger_expect(connection, 0);
 }
 

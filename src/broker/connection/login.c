@@ -13,6 +13,7 @@
 
 #include "base/assert.h"
 #include "base/memory.h"
+#include "broker/connection/admission.h"
 #include "broker/connection/connection_internal.h"
 #include "broker/state/broker_shard.h"
 #include "broker/state/jwks_keeper.h"
@@ -147,15 +148,12 @@ bool login_offers(const struct request *request, enum sasl_mechanism mechanism)
     return (connection_of(request)->listener->sasl & bits[mechanism]) != 0;
 }
 
-/* A starting broker would refuse a right password, and clients do not try a refused one again. */
+/* A starting broker would refuse a right password, and clients do not try a refused one again.
+ * Loaded metadata contains the first administrator. */
 static bool can_judge(struct broker_shard *shard, enum sasl_mechanism mechanism)
 {
-    if (mechanism == SASL_OAUTHBEARER) {
-        return jwks_keeper_keys(shard) != NULL;
-    }
-    struct wire_string first_admin = wire_string_from(shard->config->first_admin);
-    return shard->metadata_is_loaded &&
-           (first_admin.length == 0 || cluster_had_first_admin(shard->metadata, first_admin));
+    return mechanism == SASL_OAUTHBEARER ? jwks_keeper_keys(shard) != NULL
+                                         : shard->metadata_is_loaded;
 }
 
 static void answer_handshake_when_ready(struct io_timer *timer)
@@ -236,7 +234,8 @@ static void check_later(struct login *login)
 {
     login->check = (struct io_work){.run = check_run, .done = check_done};
     list_node_init(&login->check.node);
-    fair_queue_append(&login->table->checks, &login->waiting, login->connection->slot);
+    fair_queue_append(&login->table->checks, &login->waiting,
+                      admission_slot(&login->request->client->address));
     check_next(login->table);
 }
 

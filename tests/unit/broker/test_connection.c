@@ -96,7 +96,8 @@ static int set_up(void **state)
     rig.broker.config = &rig.config;
     rig.broker.admission = &rig.admission;
     rig.broker.client_listeners[0].config = &rig.config.listeners[0];
-    rig.broker.shards = shards_new(2, 1);
+    rig.broker.shard_count = 2;
+    rig.broker.shards = shards_new(rig.broker.shard_count, 1);
     rig.shard.broker = &rig.broker;
     rig.shard.config = &rig.config;
     rig.shard.hooks = &hooks;
