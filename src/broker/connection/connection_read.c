@@ -141,13 +141,15 @@ static void dispatch_under_quotas(struct connection *connection, struct exchange
 static void serve(struct connection *connection, struct exchange *exchange)
 {
     struct request *request = &exchange->request;
+    int16_t type = request->configuration->type;
     exchange_enqueue(connection, exchange);
     if (connection->is_peer) {
         note_peer_request(connection, request);
         connection->shard->hooks->dispatch_request(request);
-    } else if (connection->session.stage != SESSION_OPEN ||
-               request->configuration->type == SASL_HANDSHAKE_TYPE) {
-        request->configuration->handler(request); /* a login needs no right and has no quota */
+    } else if (type == SASL_HANDSHAKE_TYPE || type == SASL_AUTHENTICATE_TYPE) {
+        request->configuration->handler(request); /* at once: the next frame depends on it */
+    } else if (connection_is_stranger(connection)) {
+        connection->shard->hooks->dispatch_request(request); /* no principal, so no quota */
     } else {
         dispatch_under_quotas(connection, exchange);
     }
