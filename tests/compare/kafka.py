@@ -1,4 +1,4 @@
-"""Starts three brokers of Apache Kafka from its Maven packages, with the parts of tests/integration/cluster.py that
+"""Starts brokers of Apache Kafka from its Maven packages, with the parts of tests/integration/cluster.py that
 the cases need."""
 import os
 import pathlib
@@ -15,22 +15,23 @@ START_SECONDS = 120
 CONFIGS = {
     "group.initial.rebalance.delay.ms": 0,
     "offsets.topic.num.partitions": 3,
-    "offsets.topic.replication.factor": 3,
-    "default.replication.factor": 3,
     "num.partitions": 1,
     "log.retention.check.interval.ms": 1000,
 }
 
 
 class Kafka:
-    """Brokers 1 to 3, each a controller as well."""
+    """Brokers 1 to size, each a controller as well."""
 
-    def __init__(self, directory: pathlib.Path, libraries: pathlib.Path) -> None:
+    def __init__(self, directory: pathlib.Path, libraries: pathlib.Path, size: int = 3, protocol: str = "PLAINTEXT",
+                 configs: dict[str, str] | None = None) -> None:
+        self.protocol = protocol
+        self.configs = configs or {}
         self.directory = directory
         self.classes = f"{libraries}/*"
         self.ports = PortLease()
-        self.addresses = {n: f"127.0.0.1:{self.ports.take()}" for n in (1, 2, 3)}
-        self.controllers = {n: f"127.0.0.1:{self.ports.take()}" for n in (1, 2, 3)}
+        self.addresses = {n: f"127.0.0.1:{self.ports.take()}" for n in range(1, size + 1)}
+        self.controllers = {n: f"127.0.0.1:{self.ports.take()}" for n in self.addresses}
         self.processes: list[subprocess.Popen[bytes]] = []
 
     def write_config(self, number: int) -> pathlib.Path:
@@ -39,10 +40,15 @@ class Kafka:
             "process.roles": "broker,controller",
             "node.id": number,
             "controller.quorum.voters": voters,
-            "listeners": f"PLAINTEXT://{self.addresses[number]},CONTROLLER://{self.controllers[number]}",
+            "listeners": f"{self.protocol}://{self.addresses[number]},CONTROLLER://{self.controllers[number]}",
             "controller.listener.names": "CONTROLLER",
             "log.dirs": self.directory / f"data{number}",
+            "inter.broker.listener.name": self.protocol,
+            "listener.security.protocol.map": f"{self.protocol}:{self.protocol},CONTROLLER:PLAINTEXT",
+            "offsets.topic.replication.factor": len(self.addresses),
+            "default.replication.factor": len(self.addresses),
             **CONFIGS,
+            **self.configs,
         }
         path = self.directory / f"{number}.properties"
         path.write_text("".join(f"{key}={value}\n" for key, value in keys.items()))
