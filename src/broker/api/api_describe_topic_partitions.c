@@ -49,10 +49,11 @@ static void describe_partition(
     struct describe_topic_partitions_response_describe_topic_partitions_response_partition *answer)
 {
     struct partition_picture picture;
-    if (!partition_picture_take(page->request, partition, &page->arena, &picture)) {
+    if (!partition_picture_take(page->request->shard, partition, &page->arena, &picture)) {
         page->is_complete = false;
         return;
     }
+    partition_picture_fit_listener(&picture, page->request);
     answer->error_code = (int16_t)picture.error;
     answer->leader_id = picture.leader;
     answer->leader_epoch = picture.leader_epoch;

@@ -96,10 +96,11 @@ static void describe_partition(struct metadata_work *work,
                                struct metadata_response_metadata_response_partition *answer)
 {
     struct partition_picture picture;
-    if (!partition_picture_take(work->request, partition, &work->answer, &picture)) {
+    if (!partition_picture_take(work->request->shard, partition, &work->answer, &picture)) {
         work->is_complete = false;
         return;
     }
+    partition_picture_fit_listener(&picture, work->request);
     if (picture.error == WIRE_ERROR_LISTENER_NOT_FOUND &&
         work->request->version < LISTENER_ERROR_MIN_VERSION) {
         picture.error = WIRE_ERROR_LEADER_NOT_AVAILABLE;

@@ -8,7 +8,6 @@
 
 #include "base/assert.h"
 #include "broker/api/leader_endpoints.h"
-#include "broker/connection/request.h"
 #include "broker/partition/leader_table.h"
 #include "broker/partition/topic_place.h"
 #include "broker/peer/live_brokers.h"
@@ -24,12 +23,11 @@ static bool has(const struct leader_in_sync *in_sync, uint32_t broker_id)
     return false;
 }
 
-bool partition_picture_take(const struct request *request,
+bool partition_picture_take(const struct broker_shard *shard,
                             const struct cluster_partition *partition, struct arena *arena,
                             struct partition_picture *picture)
 {
     require(partition->replica_count <= CLUSTER_REPLICAS_MAX);
-    const struct broker_shard *shard = request->shard;
     uint32_t count = partition->replica_count;
     int32_t *ids = arena_allocate_array(arena, 3 * (size_t)count, sizeof(int32_t));
     if (ids == NULL) {
@@ -45,10 +43,6 @@ bool partition_picture_take(const struct request *request,
         .offline = ids + 2 * (size_t)count,
         .replica_count = (int32_t)count,
     };
-    if (leader.id >= 0 && !leader_endpoints_reach(request, (uint32_t)leader.id)) {
-        picture->error = WIRE_ERROR_LISTENER_NOT_FOUND;
-        picture->leader = -1;
-    }
     struct leader_in_sync in_sync = leader_table_in_sync(shard->leaders, partition->group_id);
     for (uint32_t i = 0; i < count; i++) {
         int32_t id = (int32_t)partition->replicas[i];
@@ -60,4 +54,13 @@ bool partition_picture_take(const struct request *request,
         }
     }
     return true;
+}
+
+void partition_picture_fit_listener(struct partition_picture *picture,
+                                    const struct request *request)
+{
+    if (picture->leader >= 0 && !leader_endpoints_reach(request, (uint32_t)picture->leader)) {
+        picture->error = WIRE_ERROR_LISTENER_NOT_FOUND;
+        picture->leader = -1;
+    }
 }

@@ -20,6 +20,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+struct broker_shard;
 struct request;
 
 struct partition_picture {
@@ -36,8 +37,11 @@ struct partition_picture {
 
 /* Describes the partition.  Allocates the lists from the arena, and returns false when that is
  * exhausted. */
-bool partition_picture_take(const struct request *request,
+bool partition_picture_take(const struct broker_shard *shard,
                             const struct cluster_partition *partition, struct arena *arena,
                             struct partition_picture *picture);
+/* Takes the leader out of the picture if it lacks the listener by which the request came. */
+void partition_picture_fit_listener(struct partition_picture *picture,
+                                    const struct request *request);
 
 #endif
