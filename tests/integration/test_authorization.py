@@ -1,0 +1,322 @@
+"""With authorization on, a client may do what ACLs grant and nothing else, and learns nothing of the rest."""
+import contextlib
+import uuid
+
+import pytest
+from messages import ROOT, Client, batch, batches, schema
+from protocol import frame, request
+from rights import (
+    ALL,
+    CLUSTER,
+    CREATE,
+    DELETE,
+    DENIAL,
+    DENY,
+    DESCRIBE,
+    EVERY_ACL,
+    GROUP,
+    PREFIXED,
+    READ,
+    TOPIC,
+    TRANSACTION,
+    WRITE,
+    acl,
+    errors_in,
+    probes,
+    transactional_batch,
+)
+from secured import SASL_WITHOUT_TLS, SaslClient, secure
+
+from cluster import Cluster, wait_for
+
+USER, PASSWORD = "alice", "alice-secret"
+DENIALS = set(DENIAL.values())
+BEFORE_AUTHENTICATION = {"api_versions", "sasl_handshake", "sasl_authenticate"}
+NOT_HERE = {5, 6, 14, 15, 16}  # another broker leads or coordinates, or none does yet
+
+
+class Site:
+    """A cluster, with one connection of the administrator and one of the user to each broker."""
+
+    def __init__(self, cluster, closing):
+        self.cluster = cluster
+        ports = [broker.kafka_port for broker in cluster.brokers.values()]
+        self.admins = [closing.enter_context(SaslClient(port)).log_in() for port in ports]
+        self.admin = self.admins[0]
+        for user in (USER, "bystander"):
+            self.admin.set_password(user, PASSWORD)
+        self.users = [closing.enter_context(SaslClient(port)).log_in(USER, PASSWORD) for port in ports]
+        self.user = self.users[0]
+        self.versions = {row["api_key"]: range(row["min_version"], row["max_version"] + 1)
+                         for row in self.admin.ask("api_versions", 0)["api_keys"]}
+        self.versions[schema("recommission_broker").type] = range(1)
+
+    def versions_of(self, probe):
+        return [version for version in self.versions[schema(probe.api).type] if version >= probe.since]
+
+    def grant(self, *acls):
+        """Replaces the user's ACLs, and waits until every broker has the new ones."""
+        users = {**EVERY_ACL, "principal_filter": f"User:{USER}"}
+
+        def change(api, count, **body):
+            assert not errors_in(self.admin.ask(api, 3, **body))
+            wait_for(lambda: all(sum(len(row["acls"]) for row in admin.ask("describe_acls", 3, **users)["resources"]) == count
+                                 for admin in self.admins), f"{count} ACLs on every broker")
+
+        change("delete_acls", 0, filters=[users])
+        change("create_acls", len(acls), creations=acls)
+
+    def prepare(self, group, *names):
+        """Makes topics with one record, for which the group has committed offset 1. Returns {name: id}."""
+        answer = self.admin.ask("create_topics", 7, topics=[
+            {"name": name, "num_partitions": 1, "replication_factor": 1} for name in names])
+        assert not errors_in(answer)
+        self.admin.ask("find_coordinator", 3, key=group)
+        for name in names:
+            assert not errors_in(serve(self.admins, "produce", 9, **produce(name)))
+        assert not errors_in(serve(self.admins, "offset_commit", 8, **commit(group, 1, *names)))
+        return {row["name"]: row["topic_id"] for row in answer["topics"]}
+
+    def state(self, topic, group):
+        """Returns all that the requests of rights.py would change."""
+        ask = self.admin.ask
+        return [
+            {row["name"]: [each["replica_nodes"] for each in row["partitions"]] for row in ask("metadata", 12, topics=None)["topics"]},
+            serve(self.admins, "fetch", 12, **fetch(topic)),
+            offsets(self.admins, group),
+            serve(self.admins, "describe_groups", 5, groups=[group]),
+            ask("describe_configs", 4, resources=[{"resource_type": 2, "resource_name": topic}, {"resource_type": 4}]),
+            ask("describe_acls", 3, **EVERY_ACL),
+            ask("describe_user_scram_credentials", 0),
+            ask("describe_client_quotas", 1),
+            [row["leaving"] for row in self.cluster.brokers[1].status("/v1/cluster")["brokers"]],
+        ]
+
+    def at_leader(self, clients, topic):
+        return clients[self.cluster.leader_of(topic).number - 1]
+
+
+def serve(clients, api, version, **body):
+    """Returns the answer of the broker that leads the partition or coordinates the group."""
+    return wait_for(lambda: next((answer for client in clients
+                                  if not errors_in(answer := client.ask(api, version, **body)) & NOT_HERE), None), api)
+
+
+def produce(*topics, acks=-1):
+    return {"acks": acks, "timeout_ms": 10000,
+            "topic_data": [{"name": name, "partition_data": [{"records": batch(["v"])}]} for name in topics]}
+
+
+def fetch(*topics, offset=0):
+    return {"topics": [{"topic": name, "partitions": [{"fetch_offset": offset, "partition_max_bytes": 10000}]} for name in topics]}
+
+
+def records_in(answer):
+    return sum(len(batches(partition["records"])) for topic in answer["responses"] for partition in topic["partitions"])
+
+
+def commit(group, offset, *topics):
+    return {"group_id": group, "topics": [{"name": name, "partitions": [{"committed_offset": offset}]} for name in topics]}
+
+
+def offsets(clients, group):
+    answer = serve(clients, "offset_fetch", 7, group_id=group, topics=None)
+    return {row["name"]: row["partitions"][0]["committed_offset"] for row in answer["topics"]}
+
+
+@pytest.fixture(scope="module")
+def site(tmp_path_factory):
+    cluster = Cluster(tmp_path_factory.mktemp("authorization"), authorization="true", auto_create_topics="true",
+                      offsets_topic_partitions=1)
+    with contextlib.ExitStack() as closing:
+        closing.callback(cluster.end)
+        yield Site(secure(cluster).start(), closing)
+
+
+# ---- Every API ----
+
+def test_the_matrix_has_every_api(site):
+    assert {schema(api).type for api in {probe.api for probe in probes({}, "")} | BEFORE_AUTHENTICATION} == set(site.versions)
+
+
+def test_without_rights_every_api_in_every_version_is_denied_and_changes_nothing(site):
+    topics = site.prepare("secret-group", "secret-topic")
+    site.grant()
+    assert not errors_in(site.admin.ask("create_acls", 3, creations=[acl("bystander", TOPIC, ALL)]))
+    before = site.state("secret-topic", "secret-group")
+    for probe in probes(topics, "secret-group", broker=site.cluster.leader_of("secret-topic").number % 3 + 1):
+        expected = {probe.error or DENIAL[resource] for resource, _ in probe.needs[:1]}
+        for version in site.versions_of(probe):
+            for user in site.users:  # the leader, the coordinator, the controller, and brokers that forward
+                answer = user.ask(probe.api, version, **probe.body)
+                if probe.api == "describe_log_dirs" and version < 3:  # these versions have no place for the error
+                    assert answer["results"] == []
+                else:
+                    assert errors_in(answer) == expected, (probe.name, version)
+                assert "secret" in str(probe.body) or "secret" not in str(answer), (probe.name, version)
+    assert site.state("secret-topic", "secret-group") == before
+
+
+def test_each_request_needs_exactly_its_rights(site):
+    for probe in probes(site.prepare("exact", "exact"), "exact"):
+        def denials(probe=probe):
+            return errors_in([user.ask(probe.api, site.versions_of(probe)[-1], **probe.body) for user in site.users]) & DENIALS
+
+        if probe.name == "delete_topics":  # the request before has deleted the topic
+            site.prepare("exact", "exact")
+        for resource, operation in probe.needs:
+            site.grant(*(acl(USER, each, ALL) for each in dict(probe.needs)), acl(USER, resource, operation, permission=DENY))
+            assert denials() == {probe.error or DENIAL[resource]}, probe.name
+        site.grant(*(acl(USER, resource, operation, "exact", PREFIXED) for resource, operation in probe.needs))
+        assert not denials(), probe.name
+
+
+def test_a_hidden_topic_and_a_missing_one_get_the_same_answers(site):
+    def answers():
+        return {(probe.name, version): site.user.ask(probe.api, version, **probe.body)
+                for probe in probes({"hidden": uuid.UUID(int=7).bytes}, "hiding") for version in site.versions_of(probe)}
+
+    def about_topics(found):
+        return {key: {**answer, "controller_id": None, "brokers": None} for key, answer in found.items()}
+
+    site.grant()
+    missing = answers()
+    site.prepare("hiding", "hidden", "hidden-new", "hidden-auto")
+    assert about_topics(answers()) == about_topics(missing)
+
+
+def test_not_even_a_super_user_may_act_as_a_broker(site):
+    ours = {schema(path.stem).type for path in (ROOT / "src/wire/schemas").glob("*.schema")} - {None}
+    kafkas = {4, 5, 27, 52, 56, 58, 63}  # LeaderAndIsr, StopReplica, WriteTxnMarkers, Vote, AlterPartition, Envelope, ...
+    for key in (ours | kafkas | {1001}) - set(site.versions):
+        with SaslClient(site.cluster.brokers[1].kafka_port) as client:
+            client.log_in().send(frame(request(key, 0)))
+            assert client.is_closed(), key
+    assert site.admin.ask("fetch", 12, replica_id=2, **fetch("any"))["error_code"] == 42
+
+
+# ---- Some rights ----
+
+def test_a_request_is_served_for_the_allowed_topics_alone(site):
+    site.prepare("partly", "partly-mine", "partly-other")
+    site.grant(acl(USER, TOPIC, ALL, "partly", PREFIXED), acl(USER, TOPIC, ALL, "partly-other", permission=DENY),
+               acl(USER, GROUP, ALL, "partly"))
+    both = ("partly-other", "partly-mine")
+    assert [errors_in(row) for row in serve(site.users, "produce", 9, **produce(*both))["responses"]] == [{29}, set()]
+    assert [records_in(serve(site.admins, "fetch", 12, **fetch(name))) for name in both] == [1, 2]
+    assert records_in(serve(site.users, "fetch", 12, **fetch(*both))) == 2
+    assert errors_in(serve(site.users, "offset_commit", 8, **commit("partly", 5, *both))) == {29}
+    assert offsets(site.admins, "partly") == {"partly-other": 1, "partly-mine": 5}
+    assert offsets(site.users, "partly") == {"partly-mine": 5}
+    serve(site.users, "offset_delete", 0, group_id="partly", topics=[{"name": name, "partitions": [{}]} for name in both])
+    assert offsets(site.admins, "partly") == {"partly-other": 1}
+
+
+def test_lists_and_authorized_operations_show_only_what_is_granted(site):
+    site.prepare("listed", "listed")
+    site.prepare("unlisted", "unlisted")
+    site.grant(acl(USER, TOPIC, WRITE, "listed"), acl(USER, GROUP, DELETE, "listed"), acl(USER, CLUSTER, CREATE))
+    metadata = site.user.ask("metadata", 10, topics=None, include_topic_authorized_operations=True,
+                             include_cluster_authorized_operations=True)
+    page = site.user.ask("describe_topic_partitions", 0, response_partition_limit=1)
+    for answer in (metadata, page):
+        assert [(row["name"], row["topic_authorized_operations"]) for row in answer["topics"]] == [("listed", 1 << WRITE | 1 << DESCRIBE)]
+    assert page["next_cursor"] is None
+    assert metadata["cluster_authorized_operations"] == 0
+    (group,) = serve(site.users, "describe_groups", 5, groups=["listed"], include_authorized_operations=True)["groups"]
+    assert group["authorized_operations"] == 1 << DELETE | 1 << DESCRIBE
+    assert wait_for(lambda: {row["group_id"] for user in site.users for row in user.ask("list_groups", 4)["groups"]}, "a group") == {"listed"}
+
+
+def test_a_creator_learns_no_configs_without_the_right(site):
+    site.grant(acl(USER, CLUSTER, CREATE))
+    (topic,) = site.user.ask("create_topics", 7, topics=[{"name": "blind", "num_partitions": 1, "replication_factor": 1}])["topics"]
+    assert (topic["error_code"], topic["topic_config_error_code"], topic["num_partitions"]) == (0, 29, -1)
+    assert not topic["configs"]
+
+
+def test_a_writer_is_idempotent_but_a_transactional_flag_needs_its_own_right(site):
+    site.prepare("flags", "flags")
+    site.grant(acl(USER, TOPIC, WRITE, "flags"))
+    producer = serve(site.users, "init_producer_id", 4, transactional_id=None)
+    assert producer["error_code"] == 0
+    user = site.at_leader(site.users, "flags")
+    assert user.produce("flags", transactional_batch())["error_code"] == DENIAL[TRANSACTION]  # without a transactional id
+    assert user.produce("flags", batch(["v"], producer=(producer["producer_id"], 0, 0)))["base_offset"] == 1
+
+
+def test_a_denied_produce_without_acks_closes_the_connection(site):
+    site.grant()
+    with SaslClient(site.cluster.brokers[1].kafka_port) as client:
+        client.log_in(USER, PASSWORD).post("produce", 9, **produce("any", acks=0))
+        assert client.is_closed()
+
+
+@pytest.mark.parametrize(("host", "errors"), [("127.0.0.0/8", set()), ("127.0.0.2", {31})])
+def test_the_host_of_an_acl_holds_for_forwarded_requests(site, host, errors):
+    site.grant(acl(USER, CLUSTER, DESCRIBE, host=host))
+    assert [errors_in(user.ask("list_partition_reassignments", 0)) & DENIALS for user in site.users] == [errors] * 3
+
+
+# ---- Revocation ----
+
+def test_a_fetch_session_and_a_waiting_fetch_lose_a_revoked_right(site):
+    site.prepare("revoked", "revoked")
+    site.grant(acl(USER, TOPIC, READ, "revoked"))
+    user = site.at_leader(site.users, "revoked")
+    first = user.ask("fetch", 12, session_epoch=0, **fetch("revoked"))
+    assert records_in(first) == 1
+    user.post("fetch", 12, session_id=first["session_id"], session_epoch=1, min_bytes=1, max_wait_ms=30000, **fetch("revoked", offset=1))
+    site.grant()
+    serve(site.admins, "produce", 9, **produce("revoked"))
+    for answer in (user.take("fetch", 12), user.ask("fetch", 12, session_id=first["session_id"], session_epoch=2)):
+        assert (errors_in(answer), records_in(answer)) == ({29}, 0)
+    site.grant(acl(USER, TOPIC, READ, "revoked"))
+    assert records_in(user.ask("fetch", 12, session_id=first["session_id"], session_epoch=3)) == 1
+
+
+def test_a_restarted_broker_does_not_decide_by_its_old_acls(make_cluster):
+    cluster = secure(make_cluster(authorization="true"), sasl=SASL_WITHOUT_TLS, anonymous={}).start()
+    first, second, late = cluster.brokers.values()
+    with SaslClient(first.kafka_port) as admin:
+        assert not errors_in(admin.log_in().ask("create_acls", 3, creations=[acl("ANONYMOUS", TOPIC, READ, "old")]))
+        late.stop()
+        cluster.controller()
+        assert not errors_in(admin.ask("delete_acls", 3, filters=[EVERY_ACL]))
+        assert not errors_in(admin.ask("create_acls", 3, creations=[acl("ANONYMOUS", TOPIC, READ, "new")]))
+    first.kill()
+    second.kill()
+    late.start()
+
+    def ask():
+        with contextlib.suppress(OSError, EOFError), Client(late.listener_ports["anonymous"]) as client:
+            client.ask("api_versions", 0)
+            client.post("fetch", 12, **fetch("old", "new"))
+            if not first.is_running():
+                first.start()
+            return client.take("fetch", 12)
+
+    assert [errors_in(row) for row in wait_for(ask, "an answer")["responses"]] == [{29}, {3}]
+
+
+# ---- For the operator ----
+
+def test_denials_are_counted_and_logged_with_their_reason_at_a_limited_rate(site):
+    broker = site.cluster.brokers[1]
+    site.grant(acl(USER, GROUP, READ, "barred", permission=DENY))
+
+    def lines_after_heartbeat(group):
+        assert site.user.ask("heartbeat", 4, group_id=group)["error_code"] == DENIAL[GROUP]
+        return [line for line in broker.log().splitlines() if f'name="{group[:6]}' in line]
+
+    (line,) = wait_for(lambda: lines_after_heartbeat('forged"\nlevel=error'), "a line")
+    assert "no ACL allows" in line
+    assert r'principal="User:alice" operation=Read resource=Group name="forged\"\nlevel=error" request=Heartbeat' in line
+    (line,) = wait_for(lambda: lines_after_heartbeat("barred"), "a line")
+    assert "by the ACL: deny 'User:alice'" in line
+    assert lines_after_heartbeat("barred") == [line]
+
+    counted = broker.metric("flotilla_authorization_denials_total", 'resource="group"')
+    site.user.ask("describe_groups", 5, groups=[f"flood-{number}" for number in range(1000)])
+    wait_for(lambda: broker.metric("flotilla_authorization_denials_total", 'resource="group"') == counted + 1000, "the count")
+    assert broker.log().count("flood-") <= 20
