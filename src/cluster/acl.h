@@ -9,7 +9,7 @@
  * A decision allocates nothing.  Its time grows with the logarithm of the table's size, and with
  * the ACLs that name both this principal and this resource.
  *
- * Locality: the owner of the table.
+ * Locality: the thread that owns the table, for decisions too: they fill a cache.
  */
 #ifndef CLUSTER_ACL_H
 #define CLUSTER_ACL_H

@@ -108,7 +108,17 @@ static struct acl_decision decide_pattern(const struct acl_table *table,
 
 struct acl_decision acl_decide(const struct acl_table *table, const struct acl_question *question)
 {
-    return decide_pattern(table, question, ACL_PATTERN_LITERAL, question->resource_name);
+    bool is_known = false;
+    struct acl_decision *place = acl_cache_place(&table->cache, question, &is_known);
+    if (is_known) {
+        return *place;
+    }
+    struct acl_decision decision =
+        decide_pattern(table, question, ACL_PATTERN_LITERAL, question->resource_name);
+    if (place != NULL) {
+        *place = decision;
+    }
+    return decision;
 }
 
 struct acl_decision acl_decide_any(const struct acl_table *table,

@@ -66,6 +66,7 @@ void acl_table_free(struct acl_table *table)
 {
     if (table != NULL) {
         ordered_set_clear(&table->entries);
+        memory_free(table->cache.slots);
         memory_free(table);
     }
 }
@@ -96,6 +97,7 @@ bool acl_table_add(struct acl_table *table, const struct acl *acl)
     struct acl_search search = {.key = acl, .last = ACL_FIELD_ALL};
     ordered_set_add(&table->entries, &search, &entry->node);
     table->text_bytes += acl_text_bytes(acl);
+    acl_cache_reset(&table->cache, table->entries.count);
     return true;
 }
 
@@ -107,6 +109,7 @@ bool acl_table_remove(struct acl_table *table, const struct acl *acl)
         return false;
     }
     table->text_bytes -= bytes;
+    acl_cache_reset(&table->cache, table->entries.count);
     return true;
 }
 

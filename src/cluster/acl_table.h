@@ -8,6 +8,7 @@
 #define CLUSTER_ACL_TABLE_H
 
 #include "cluster/acl.h"
+#include "cluster/acl_cache.h"
 #include "cluster/ordered_set.h"
 
 /* The fields by which ACLs are ordered, most significant first. */
@@ -30,6 +31,7 @@ struct acl_entry {
 
 struct acl_table {
     struct ordered_set entries;
+    struct acl_cache cache;
     size_t text_bytes; /* sum of acl_text_bytes() */
 };
 

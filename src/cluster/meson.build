@@ -1,5 +1,6 @@
 cluster_sources = files(
   'acl.c',
+  'acl_cache.c',
   'acl_decide.c',
   'acl_record.c',
   'acl_table.c',

@@ -60,6 +60,22 @@ static void test_a_broad_deny_beats_an_exact_allow_and_implies_nothing(void **st
     acl_table_free(table);
 }
 
+static void test_a_remembered_decision_ends_with_its_acl(void **state)
+{
+    (void)state;
+    char name[300] = "";
+    struct acl_table *table = acl_table_new();
+    for (size_t i = 0; i + 1 < sizeof name; i++) {
+        name[i] = 'n';
+        assert_false(decide(table, ACL_OPERATION_READ, name).is_allowed);
+        add(table, ACL_PERMISSION_ALLOW, "User:ann", ACL_OPERATION_READ, ACL_PATTERN_LITERAL, name);
+        assert_true(decide(table, ACL_OPERATION_READ, name).is_allowed);
+        assert_true(acl_table_remove(table, acl_table_next(table, NULL)));
+        assert_false(decide(table, ACL_OPERATION_READ, name).is_allowed);
+    }
+    acl_table_free(table);
+}
+
 /* ---- The model; its texts end in 0, and its clients are at 10.0.0.1 to 10.0.0.3 ---- */
 
 static const char *const principals[] = {"User:a", "User:ab", "User:*"};
@@ -185,9 +201,11 @@ static void test_the_table_agrees_with_the_model(void **state)
     prng_init(&prng, 1);
     for (int step = 0; step < 20000; step++) {
         size_t slot = prng_below(&prng, MODEL_ACLS);
-        assert_true(!model.is_used[slot] || acl_table_remove(table, &model.acls[slot]));
-        model.acls[slot] = random_acl(&prng);
-        model.is_used[slot] = acl_table_add(table, &model.acls[slot]);
+        if (step % 200 < 100) { /* the other steps meet a filling cache */
+            assert_true(!model.is_used[slot] || acl_table_remove(table, &model.acls[slot]));
+            model.acls[slot] = random_acl(&prng);
+            model.is_used[slot] = acl_table_add(table, &model.acls[slot]);
+        }
         struct acl asked = random_acl(&prng);
         struct acl_question question = {
             .principal = asked.principal,
@@ -196,7 +214,8 @@ static void test_the_table_agrees_with_the_model(void **state)
             .resource_type = asked.resource_type,
         };
         check_decisions(table, &model, question, outcomes);
-        check_filter(table, &model, model.acls[slot], prng_next(&prng));
+        check_filter(table, &model, model.is_used[slot] ? model.acls[slot] : asked,
+                     prng_next(&prng));
     }
     assert_true(outcomes[0] > 10000 && outcomes[ACL_PERMISSION_ALLOW] > 10000 &&
                 outcomes[ACL_PERMISSION_DENY] > 10000);
@@ -231,6 +250,9 @@ static void test_a_decision_among_100000_acls_takes_few_comparisons(void **state
         comparisons = 0;
         assert_int_equal(decide(table, ACL_OPERATION_READ, name).is_allowed, i % 2);
         assert_in_range(comparisons, 1, 250);
+        comparisons = 0;
+        assert_int_equal(decide(table, ACL_OPERATION_READ, name).is_allowed, i % 2);
+        assert_int_equal(comparisons, 0);
     }
     acl_table_free(table);
 }
@@ -240,6 +262,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_an_empty_table_allows_nothing),
         cmocka_unit_test(test_a_broad_deny_beats_an_exact_allow_and_implies_nothing),
+        cmocka_unit_test(test_a_remembered_decision_ends_with_its_acl),
         cmocka_unit_test(test_the_table_agrees_with_the_model),
         cmocka_unit_test(test_a_decision_among_100000_acls_takes_few_comparisons),
     };
