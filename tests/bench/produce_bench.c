@@ -8,6 +8,7 @@
  * Prints one line of key=value.  With a rate it sends evenly and reports latencies; a count of 0
  * means: until standard input is closed.  The producer is idempotent, and librdkafka 2.0 then has
  * one request of a full queue in flight; a plain one has as many as it likes.
+ * With PRODUCE_BENCH_TLS_CA in the environment, it uses TLS and trusts that file.
  *
  * The client keeps a connection to every broker.  With only the leader's, librdkafka may look for a
  * new leader up to a second late, and the longest gap would measure that delay.
@@ -78,8 +79,13 @@ static uint32_t percentile(struct measure *measure, double part)
 
 static rd_kafka_t *make_client(const char *servers, int rate, int is_plain, struct measure *measure)
 {
+    const char *ca = getenv("PRODUCE_BENCH_TLS_CA");
     const char *const set[] = {"bootstrap.servers",
                                servers,
+                               "security.protocol",
+                               ca == NULL ? "plaintext" : "ssl",
+                               "ssl.ca.location",
+                               ca,
                                "acks",
                                "all",
                                "enable.idempotence",
