@@ -83,3 +83,44 @@ KINDS = {
     "streams": ("Kafka Streams", STREAMS_CHECKS),
     "tool": ("Apache Kafka's command-line tools", TOOL_CHECKS),
 }
+
+# security.py makes the following checks.
+SECURED_CHECKS = {
+    "tls": "a record is produced and read over TLS",
+    "client_certificate": "the same with the rights of the user in the client's certificate",
+    "plain": "the same with SASL PLAIN",
+    "scram_sha_256": "the same with SCRAM-SHA-256",
+    "scram_sha_512": "the same with SCRAM-SHA-512",
+    "oauthbearer": "the same with OAUTHBEARER and a signed token",
+    "wrong_password": "a wrong password: the client reports a failed authentication",
+    "foreign_token": "the same for a token signed with a foreign key",
+    "expired_broker": "a broker's expired certificate: the client reports a failed verification",
+    "foreign_broker": "the same for a broker's certificate of a foreign authority",
+    "expired_client": "a client's expired certificate: the client reports the broker's TLS alert",
+    "foreign_client": "the same for a client's certificate of a foreign authority",
+    "denied_topic": "producing without the right: TOPIC_AUTHORIZATION_FAILED",
+}
+
+REAUTHENTICATION_CHECKS = {
+    "reauthentication_scram": "producer and consumer renew SCRAM sessions three times and lose no connection",
+    "reauthentication_token": "the same with OAUTHBEARER",
+}
+
+SECURED_TOOL_CHECKS = {
+    "users_add": "kafka-configs adds and describes a SCRAM credential; the user gets in and sees no topic",
+    "acls_add": "kafka-acls --add and --list of a prefix; the user sees these topics alone",
+    "acls_deny": "kafka-acls --deny-principal hides one of them again",
+    "acls_refused": "kafka-acls of a user without rights: CLUSTER_AUTHORIZATION_FAILED",
+    "quotas_user": "kafka-configs sets and describes a user's quota; the user's producer is throttled",
+    "quotas_others": "kafka-configs sets, describes and deletes quotas of the default client id and of an address",
+    "acls_remove": "kafka-acls --remove takes the rights away",
+    "users_delete": "kafka-configs deletes the credential; the user is refused",
+}
+
+SECURITY_KINDS = {
+    "secured": ("TLS, SASL and ACLs", SECURED_CHECKS),
+    "reauthentication": ("Re-authentication", REAUTHENTICATION_CHECKS),
+    "secured_tool": ("Users, ACLs and quotas with Apache Kafka's tools", SECURED_TOOL_CHECKS),
+}
+
+ALL_KINDS = KINDS | SECURITY_KINDS

@@ -1,4 +1,6 @@
 """Writes docs/compatibility-matrix.md from the results of the clients' runs."""
+import re
+
 import checks
 
 HEAD = """# Which clients work
@@ -24,21 +26,24 @@ def table(results, wanted):
     for key in keys:
         for name in wanted:
             row = results[key]["checks"][name]
-            if row["verdict"] != "ok":
+            if row["verdict"] != "ok" or row["why"]:
                 notes.append(f"- {results[key]['title']}, `{name}`: {row['why']}")
     return lines + ([""] + notes if notes else [])
 
 
-def text_of(results):
-    """results: client key -> result, of those that ran or were skipped as a whole."""
+def section(heading, wanted, results):
     ran = {key: result for key, result in results.items() if not result["skipped"]}
-    lines = []
-    for kind, (heading, wanted) in checks.KINDS.items():
-        chosen = {key: result for key, result in ran.items() if result["kind"] == kind}
-        if chosen:
-            lines += [f"## {heading}", "", *table(chosen, wanted), ""]
-    skipped = [f"- {result['title']}: {result['skipped']}" for result in results.values()
-               if result["skipped"]]
-    if skipped:
-        lines += ["## Not tried", "", *skipped, ""]
-    return HEAD + "\n".join(lines)
+    lines = [f"## {heading}", "", *([*table(ran, wanted), ""] if ran else [])]
+    lines += [f"- {result['title']} was not tried: {result['skipped']}" for result in results.values()
+              if result["skipped"]]
+    return "\n".join(lines)
+
+
+def text_of(results, former):
+    """results: kind -> client key -> result. A kind without results keeps its section of the former text."""
+    sections = {found[1]: found[0] for found in re.finditer(r"^## (.*)\n(?:(?!## ).*\n)*", former, re.M)}
+    for kind, of_kind in results.items():
+        heading, wanted = checks.ALL_KINDS[kind]
+        sections[heading] = section(heading, wanted, of_kind)
+    return HEAD + "\n".join(sections[heading].rstrip() + "\n" for heading, _ in checks.ALL_KINDS.values()
+                            if heading in sections)

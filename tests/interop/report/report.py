@@ -36,3 +36,9 @@ def run_checks(checks):
             print(f"not ok {name}: {one_line(error)}", flush=True)
             traceback.print_exc(file=sys.stderr)
     return failed
+
+
+def read_settings(path):
+    """Reads a file of lines key=value."""
+    with open(path) as file:
+        return dict(line.rstrip("\n").split("=", 1) for line in file)
