@@ -3,7 +3,7 @@
  * access.h -- decides whether the sender of a request has the right that the request needs.
  *
  * Brokers and super users have every right, and so has every client while authorization is off.
- * Other clients have only the rights that ACLs grant.  Nothing is cached, so a change of the ACLs
+ * Other clients have only the rights that ACLs grant.  A change of the ACLs
  * holds for open connections at once.
  *
  * Invariant: a decision sees all ACLs that were committed before this broker started.
