@@ -127,11 +127,27 @@ static const char *refusal_of_status(const struct call *call)
         return NULL;
     }
     if (security->mechanism == NULL && security->admin_token_file == NULL) {
-        return "the admin port wants authentication: add --user NAME or --admin-token-file FILE";
+        return "the admin port wants authentication: add --user, --admin-token-file or "
+               "--tls-certificate";
     }
     return may_send_secret(call) ? "authentication failed: wrong user, password or token"
                                  : "the admin port wants a password or token but has no TLS: add "
                                    "--allow-plain-without-tls to send it anyway";
+}
+
+static bool is_broken(CURLcode result)
+{
+    return result == CURLE_GOT_NOTHING || result == CURLE_SEND_ERROR ||
+           result == CURLE_RECV_ERROR || result == CURLE_UNSUPPORTED_PROTOCOL;
+}
+
+/* Returns a likely cause for a connection with TLS that has ended without a reason, or "". */
+static const char *hint_for_tls(CURLcode result)
+{
+    if (result == CURLE_SSL_CONNECT_ERROR || result == CURLE_OPERATION_TIMEDOUT) {
+        return "; write http:// before an address without TLS";
+    }
+    return is_broken(result) ? "; the port may want a --tls-certificate that it trusts" : "";
 }
 
 /* Returns why TLS has failed, or NULL for another failure of the connection. */
@@ -142,9 +158,7 @@ static const char *refusal_of_tls(const struct call *call)
         result == CURLE_SSL_CERTPROBLEM) {
         return call->detail;
     }
-    bool is_broken = result == CURLE_GOT_NOTHING || result == CURLE_RECV_ERROR ||
-                     result == CURLE_UNSUPPORTED_PROTOCOL;
-    if (!call->uses_tls && is_broken &&
+    if (!call->uses_tls && is_broken(result) &&
         channel_finds_tls(call->address, call->options->timeout_ms)) {
         return "the admin port wants TLS: add --tls-ca FILE, or write https:// before the address";
     }
@@ -161,11 +175,9 @@ static void explain(const struct call *call, struct tool_admin_error *error)
         snprintf(error->text, sizeof error->text, "%s: HTTP status %ld", call->address,
                  call->status);
     } else {
-        bool may_be_plain = call->uses_tls && (call->result == CURLE_SSL_CONNECT_ERROR ||
-                                               call->result == CURLE_OPERATION_TIMEDOUT);
         snprintf(error->text, sizeof error->text, "%s: %s%s", call->address,
                  curl_easy_strerror(call->result),
-                 may_be_plain ? "; write http:// before an address without TLS" : "");
+                 call->uses_tls ? hint_for_tls(call->result) : "");
     }
 }
 

@@ -37,7 +37,7 @@ void scram_client_write_first(const struct scram_client *client, struct wire_wri
 }
 
 /* Reads "<name>=<value>" and the comma behind it.  Returns the value. */
-static struct wire_string read_attribute(struct wire_cursor *cursor, char name)
+static struct wire_string read_attribute(struct wire_cursor *cursor, uint8_t name)
 {
     const uint8_t *head = wire_read_raw(cursor, 2);
     if (head == NULL || head[0] != name || head[1] != '=') {
