@@ -12,10 +12,11 @@ ROOT = pathlib.Path(__file__).parents[2]
 
 
 def commands():
-    """README's block for the second terminal, then every block of TOOL.md."""
+    """README's block for the second terminal, then every block of TOOL.md that needs no secured cluster."""
     readme = (ROOT / "README.md").read_text().split("In a second terminal", 1)[1]
     blocks = re.findall(r"```sh\n(.*?)```", readme, re.S)[:1]
-    blocks += re.findall(r"```sh\n(.*?)```", (ROOT / "docs" / "TOOL.md").read_text(), re.S)
+    page = (ROOT / "docs" / "TOOL.md").read_text().split("\n## Secured clusters\n")[0]
+    blocks += re.findall(r"```sh\n(.*?)```", page, re.S)
     return [line for line in "".join(blocks).splitlines() if line and not line.startswith("#")]
 
 
