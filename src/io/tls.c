@@ -27,10 +27,7 @@
 /* AES-128 comes first, because it takes the least processor time. */
 #define TLS_1_2_CIPHERS "ECDHE+AESGCM+AES128:ECDHE+AESGCM:ECDHE+CHACHA20"
 #define TLS_1_3_CIPHERS "TLS_AES_128_GCM_SHA256:TLS_AES_256_GCM_SHA384:TLS_CHACHA20_POLY1305_SHA256"
-/* A stranger could choose a finite field of 8,192 bits, which costs hundreds of times as much. */
-#define TLS_GROUPS "X25519:P-256:P-384:P-521:X448"
-#define TLS_HYBRID_GROUP "X25519MLKEM768" /* from OpenSSL 3.5 on */
-#define TLS_CHAIN_BYTES_MAX 32768         /* as in Java */
+#define TLS_CHAIN_BYTES_MAX 32768 /* as in Java */
 
 const char *io_tls_error_text(void)
 {
@@ -169,6 +166,20 @@ static void tls_read_extensions(SSL_CTX *context)
     ERR_clear_error();
 }
 
+typedef int tls_security_rule(const SSL *ssl, const SSL_CTX *context, int operation, int bits,
+                              int nid, void *other, void *system_rule);
+
+/* The system's config chooses the groups for key exchange, except finite fields: a stranger could
+ * ask for 8,192 bits, which cost hundreds of times as much as a curve. */
+static int tls_allows(const SSL *ssl, const SSL_CTX *context, int operation, int bits, int nid,
+                      void *other, void *system_rule)
+{
+    if (nid >= NID_ffdhe2048 && nid <= NID_ffdhe8192) {
+        return 0;
+    }
+    return ((tls_security_rule *)system_rule)(ssl, context, operation, bits, nid, other, NULL);
+}
+
 static bool tls_set_rules(SSL_CTX *context)
 {
     SSL_CTX_set_options(context, SSL_OP_NO_TICKET | SSL_OP_NO_RENEGOTIATION |
@@ -177,11 +188,11 @@ static bool tls_set_rules(SSL_CTX *context)
     SSL_CTX_set_mode(context, SSL_MODE_ACCEPT_MOVING_WRITE_BUFFER | SSL_MODE_RELEASE_BUFFERS);
     SSL_CTX_set_session_cache_mode(context, SSL_SESS_CACHE_OFF);
     SSL_CTX_set_read_ahead(context, 1);
+    SSL_CTX_set0_security_ex_data(context, (void *)SSL_CTX_get_security_callback(context));
+    SSL_CTX_set_security_callback(context, tls_allows);
     SSL_CTX_set_max_cert_list(context, TLS_CHAIN_BYTES_MAX);
     return SSL_CTX_set_min_proto_version(context, TLS1_2_VERSION) == 1 &&
            SSL_CTX_set_num_tickets(context, 0) == 1 &&
-           (SSL_CTX_set1_groups_list(context, TLS_HYBRID_GROUP ":" TLS_GROUPS) == 1 ||
-            SSL_CTX_set1_groups_list(context, TLS_GROUPS) == 1) &&
            SSL_CTX_set_ciphersuites(context, TLS_1_3_CIPHERS) == 1 &&
            SSL_CTX_set_cipher_list(context, TLS_1_2_CIPHERS) == 1;
 }
