@@ -27,6 +27,7 @@ def broker(tmp_path_factory, authority):
     keys = {**authority.listener_keys(), "advertised": "auto"}
     cluster = secure(Cluster(tmp_path_factory.mktemp("tls"), size=1),
                      **{demand: {**keys, "client_certificates": demand} for demand in ("none", "wanted", "required")})
+    cluster.brokers[1].environment["OPENSSL_CONF"] = os.devnull  # refusals must be the broker's, not the system's
     try:
         yield cluster.start().brokers[1]
     finally:
