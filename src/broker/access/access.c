@@ -23,7 +23,7 @@ static const enum acl_resource_type resource_types[ACCESS_TARGETS] = {
     [ACCESS_TRANSACTIONAL_ID] = ACL_RESOURCE_TRANSACTIONAL_ID,
 };
 
-bool access_is_unrestricted(const struct request *request)
+static bool has_every_right(const struct request *request)
 {
     const struct broker_config *config = request->shard->config;
     if (!config->authorization || request->client->is_broker) {
@@ -41,8 +41,7 @@ bool access_depends_on_acls(const struct request *request)
 {
     enum request_class class = request->configuration->class;
     return class != REQUEST_INTER_BROKER && class != REQUEST_CONTROLLER &&
-           !access_rights_of(request->configuration->type)->is_open &&
-           !access_is_unrestricted(request);
+           !access_rights_of(request->configuration->type)->is_open && !has_every_right(request);
 }
 
 /* ---- Decisions ---- */
@@ -68,7 +67,7 @@ static struct acl_question question_about(const struct request *request, enum ac
 static struct acl_decision decide(const struct request *request, enum access_target target,
                                   struct wire_string name)
 {
-    if (access_is_unrestricted(request)) {
+    if (has_every_right(request)) {
         return (struct acl_decision){.is_allowed = true};
     }
     struct access_right right = right_on(request, target);
@@ -130,7 +129,7 @@ enum wire_error access_check_some_topic(const struct request *request)
 static int32_t allowed_among(const struct request *request, enum access_target target,
                              struct wire_string name, uint32_t bits)
 {
-    if (access_is_unrestricted(request)) {
+    if (has_every_right(request)) {
         return (int32_t)bits;
     }
     const struct acl_table *acls = cluster_acls(request->shard->metadata);

@@ -26,8 +26,6 @@ struct request;
 /* For responses that have a message beside the error. */
 #define ACCESS_DENIAL_MESSAGE "Authorization failed: the broker's log names the missing right."
 
-/* Returns true when the sender has every right. */
-bool access_is_unrestricted(const struct request *request);
 /* Returns true when ACLs can change the response. */
 bool access_depends_on_acls(const struct request *request);
 

@@ -255,7 +255,7 @@ static bool is_transactional(const struct wire_records *records)
 static enum wire_error check_transactional_id(const struct produce_work *work)
 {
     const struct produce_request *body = &work->body;
-    if (access_is_unrestricted(work->request)) {
+    if (!work->request->shard->config->authorization) {
         return WIRE_ERROR_NONE;
     }
     for (int32_t i = 0; i < body->topic_data_count; i++) {
