@@ -39,6 +39,19 @@ def with_bytes(records: bytes, place: int, layout: str, value: int) -> bytes:
     return bytes(data)
 
 
+# ---- Without authentication and authorization ----
+
+@case
+def security_is_off(side: Side) -> None:
+    every = {"resourceTypeFilter": 1, "patternTypeFilter": 1, "operation": 1, "permissionType": 1}
+    side.ask("handshake", "SASL_HANDSHAKE", 1, connection="handshake", mechanism="PLAIN")
+    side.ask("token", "SASL_AUTHENTICATE", 2, connection="token")
+    side.ask("describe", "DESCRIBE_ACLS", 3, **every)
+    side.ask("delete", "DELETE_ACLS", 3, filters=[every])
+    side.ask("create", "CREATE_ACLS", 3, creations=[
+        {"resourceType": 2, "resourceName": "t", "principal": "User:a", "host": "*", "operation": 3, "permissionType": 3}])
+
+
 # ---- Records ----
 
 @case

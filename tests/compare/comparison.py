@@ -8,8 +8,10 @@ from collections.abc import Callable
 
 import cases
 import kafka
+import security
 import side
 import sweep
+from secured import secure
 
 from cluster import Cluster
 
@@ -22,7 +24,8 @@ NAMES = {0: "PRODUCE", 1: "FETCH", 2: "LIST_OFFSETS", 3: "METADATA", 8: "OFFSET_
          42: "DELETE_GROUPS", 43: "ELECT_LEADERS", 44: "INCREMENTAL_ALTER_CONFIGS", 45: "ALTER_PARTITION_REASSIGNMENTS",
          46: "LIST_PARTITION_REASSIGNMENTS", 47: "OFFSET_DELETE", 55: "DESCRIBE_QUORUM", 60: "DESCRIBE_CLUSTER",
          61: "DESCRIBE_PRODUCERS", 64: "UNREGISTER_BROKER", 65: "DESCRIBE_TRANSACTIONS", 66: "LIST_TRANSACTIONS", 74: "LIST_CONFIG_RESOURCES",
-         75: "DESCRIBE_TOPIC_PARTITIONS"}
+         75: "DESCRIBE_TOPIC_PARTITIONS", 17: "SASL_HANDSHAKE", 36: "SASL_AUTHENTICATE", 29: "DESCRIBE_ACLS", 30: "CREATE_ACLS",
+         31: "DELETE_ACLS"}
 
 
 @dataclasses.dataclass
@@ -79,7 +82,7 @@ def play_all(both: tuple[side.Side, side.Side], only: re.Pattern[str]) -> list[D
     return found
 
 
-def run(directory: pathlib.Path, libraries: pathlib.Path, only: re.Pattern[str]) -> list[Difference]:
+def run_open(directory: pathlib.Path, libraries: pathlib.Path, only: re.Pattern[str]) -> list[Difference]:
     for name in ("kafka", "flotilla"):
         (directory / name).mkdir()
     judge = kafka.Kafka(directory / "kafka", libraries)
@@ -95,6 +98,31 @@ def run(directory: pathlib.Path, libraries: pathlib.Path, only: re.Pattern[str])
         wire.end()
         judge.end()
         flotilla.end()
+
+
+def run_secured(directory: pathlib.Path, libraries: pathlib.Path, only: re.Pattern[str]) -> list[Difference]:
+    for name in ("kafka-secured", "flotilla-secured"):
+        (directory / name).mkdir()
+    judge = kafka.Kafka(directory / "kafka-secured", libraries, 1, "SASL_PLAINTEXT", security.KAFKA_CONFIGS)
+    flotilla = secure(Cluster(directory / "flotilla-secured", size=1, authorization="true", offsets_topic_partitions=3))
+    wire = security.SaslWire()
+    try:
+        both = (security.SecuredSide("Kafka", judge.start().addresses, wire),
+                security.SecuredSide("Flotilla", {1: flotilla.start().bootstrap}, wire))
+        versions = security.prepare(both, wire)
+        return [difference for name, play in security.CASES.items() if only.search(name)
+                for difference in compare(name, both, functools.partial(play, versions))]
+    finally:
+        wire.end()
+        judge.end()
+        flotilla.end()
+
+
+def run(directory: pathlib.Path, libraries: pathlib.Path, only: re.Pattern[str]) -> list[Difference]:
+    """Starts only the clusters that a chosen case needs."""
+    parts = ((run_open, ["versions", *sweep.REQUESTS, *cases.CASES]), (run_secured, list(security.CASES)))
+    return [difference for part, names in parts if any(map(only.search, names))
+            for difference in part(directory, libraries, only)]
 
 
 def print_grouped(differences: list[Difference]) -> None:

@@ -3,7 +3,7 @@ clusters."""
 import json
 import subprocess
 import time
-from typing import Any
+from typing import Any, Protocol
 
 # Fields that differ between any two clusters, or from run to run, and show no behaviour.
 LEFT_OUT = {"throttleTimeMs", "errorMessage", "clusterId", "host", "port", "clientHost", "rack", "logDir"}
@@ -14,8 +14,12 @@ ANY_NUMBER = {"leaderId", "leaderEpoch", "controllerId", "nodeId", "producerId",
 # For these fields only equality with other values counts.
 NAMES = {"memberId", "leader"}
 SORT_KEYS = ("name", "topicName", "topic", "topicId", "groupId", "partitionIndex", "partition", "index", "nodeId", "brokerId",
-             "apiKey", "resourceName", "key", "memberId")
+             "apiKey", "resourceName", "key", "memberId", "user", "mechanism", "principal", "operation", "entity")
 NO_ID = "AAAAAAAAAAAAAAAAAAAAAA"
+
+
+class Asks(Protocol):
+    def ask(self, **request: Any) -> dict[str, Any]: ...
 
 
 class Wire:
@@ -41,7 +45,7 @@ class Wire:
 
 
 class Side:
-    def __init__(self, name: str, addresses: dict[int, str], wire: Wire) -> None:
+    def __init__(self, name: str, addresses: dict[int, str], wire: Asks) -> None:
         self.name = name
         self.addresses = addresses
         self.wire = wire
