@@ -67,6 +67,7 @@ def misbehave(port, ca, connections, seconds):
     os.sched_setscheduler(0, os.SCHED_IDLE, os.sched_param(0))
     tls = ssl.create_default_context(cafile=ca)
     tls.check_hostname = False
+    tls.set_ecdh_curve("prime256v1")  # cheap for the strangers, whatever the machine's default is
     deadline = time.monotonic() + seconds
     with concurrent.futures.ThreadPoolExecutor(connections) as pool:
         jobs = [pool.submit(repeat, WAYS[i % len(WAYS)], port, tls, deadline) for i in range(connections)]

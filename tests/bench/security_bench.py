@@ -13,6 +13,7 @@ import os
 import pathlib
 import re
 import resource
+import shutil
 import statistics
 import subprocess
 import sys
@@ -33,7 +34,7 @@ from rights import ALL, LITERAL, PREFIXED, TOPIC, acl, errors_in  # noqa: E402
 from secured import PASSWORD_MECHANISMS, RefusedError, SaslClient, secure  # noqa: E402
 
 STRANGERS = 100
-REQUESTS_A_SECOND = 200
+REQUESTS_A_SECOND = 100
 SETTLE_SECONDS = 15
 RECORD_BYTES = 10000
 ACLS = 1000
@@ -222,6 +223,7 @@ def connect(port, tls):
 
 def measure_connections_of(name, process, port, tls, options):
     """Takes the memory from the first round and the speed from the best, because Java has to warm up."""
+    tls.set_ecdh_curve("prime256v1")  # a machine's default may be a curve that costs ten times as much
     connect(port, tls).socket.close()
     before, held, samples = resident_megabytes(process), [], []
     for _ in range(options.rounds):
@@ -278,6 +280,20 @@ def produce_singly(port):
             assert not errors_in(client.take("produce", 9))
 
 
+def profiled_share(broker, work, turns):
+    """Returns the share of the broker's processor time that perf finds in the functions access_* and acl_*."""
+    path = broker.cluster.directory / "perf.data"
+    with subprocess.Popen(["perf", "record", "-q", "-N", "-e", "cpu-clock", "-o", path, "-p", str(broker.process.pid),
+                           "cat"], stdin=subprocess.PIPE, stdout=subprocess.PIPE, bufsize=0) as perf:
+        perf.stdin.write(b"\n")
+        perf.stdout.readline()  # cat answers when perf records, and ends the recording when its input closes
+        for _ in range(turns):
+            work(broker.kafka_port)
+    samples = subprocess.check_output(["perf", "script", "-i", path, "-F", "ip,sym"], text=True)
+    own, total = len(re.findall(r" (?:access|acl)_", samples)), samples.count("\n")
+    return f"{own / total:.2%} of {total} samples"
+
+
 def measure_authorization(authority, options):
     """Gives the same work to two brokers in many short turns, so that the machine's moods meet both."""
     acls = [acl(f"user{i}", TOPIC, ALL, f"orders.{i}", (LITERAL, PREFIXED)[i % 2]) for i in range(ACLS - 1)]
@@ -296,6 +312,8 @@ def measure_authorization(authority, options):
             margin = 2 * statistics.stdev(costs) / math.sqrt(len(costs))
             report(f"processor time of {ACLS} ACLs, 100 B, {name}",
                    f"{math.expm1(statistics.mean(costs)):+.1%} ± {margin:.1%} (two standard errors)", "< 2%")
+            if shutil.which("perf") and os.geteuid() == 0:  # only root may look into a sandboxed broker
+                report("  the functions of authorisation in a profile", profiled_share(guarded, work, options.rounds * 4))
 
 
 PARTS = {"strangers": measure_strangers, "tls": measure_tls, "connections": measure_connections,
