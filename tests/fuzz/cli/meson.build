@@ -4,7 +4,7 @@ test('fuzz_cli_config_file',
     '../../../src/cli/config_file.c',
     include_directories: fuzz_include,
     dependencies: [broker_dependency, dependency('yaml-0.1')]),
-  args: [meson.project_source_root() / 'configs', 'broker'], suite: 'fuzz')
+  args: [meson.project_source_root() / 'configs', ''], suite: 'fuzz')
 if get_option('fuzz')
   executable('fuzz_config_file', 'fuzz_config_file.c', dependencies: fuzz_dependency)
 endif
