@@ -45,6 +45,7 @@ struct visit {
     struct io_address address;
     gnutls_session_t session; /* NULL: plain */
     struct admin_tls_keys *keys;
+    bool is_established; /* the TLS handshake is complete */
 };
 
 static uint64_t now_ns(void)
@@ -80,16 +81,18 @@ static struct visit *begin_visit(struct admin *admin, struct MHD_Connection *con
     if (admin->tls != NULL) {
         visit->session =
             MHD_get_connection_info(connection, MHD_CONNECTION_INFO_GNUTLS_SESSION)->tls_session;
-        visit->keys = admin_tls_begin(admin->tls, visit->session);
+        visit->keys = admin_tls_begin(admin->tls, visit->session, &visit->is_established);
     }
     return visit;
 }
 
+/* libmicrohttpd has already freed the TLS session. */
 static void end_visit(struct admin *admin, struct visit *visit)
 {
     visitors_remove(admin->visitors, &visit->visitor);
-    if (visit->session != NULL) {
-        admin_tls_end(visit->keys, visit->session);
+    if (visit->keys != NULL) {
+        counter_add(&admin->stats.handshakes_failed, visit->is_established ? 0 : 1);
+        admin_tls_end(visit->keys);
     }
     memory_free(visit);
 }

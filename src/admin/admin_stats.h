@@ -15,6 +15,7 @@ struct admin_stats {
     struct counter logins_throttled;
     struct counter denials;
     struct counter connections_refused;
+    struct counter handshakes_failed;
 };
 
 #endif

@@ -127,7 +127,19 @@ void admin_tls_refresh(struct admin_tls *tls)
     tls->has_warned = fault != NULL;
 }
 
-struct admin_tls_keys *admin_tls_begin(struct admin_tls *tls, gnutls_session_t session)
+static int note_finished(gnutls_session_t session, unsigned int type, unsigned int when,
+                         unsigned int is_incoming, const gnutls_datum_t *message)
+{
+    (void)type;
+    (void)when;
+    (void)message;
+    bool *is_established = gnutls_db_get_ptr(session);
+    *is_established |= is_incoming != 0;
+    return 0;
+}
+
+struct admin_tls_keys *admin_tls_begin(struct admin_tls *tls, gnutls_session_t session,
+                                       bool *is_established)
 {
     static const gnutls_certificate_request_t requests[] = {
         [LISTENER_CERTIFICATES_NONE] = GNUTLS_CERT_IGNORE,
@@ -143,13 +155,16 @@ struct admin_tls_keys *admin_tls_begin(struct admin_tls *tls, gnutls_session_t s
     (void)gnutls_credentials_set(session, GNUTLS_CRD_CERTIFICATE, tls->in_use->credentials);
     gnutls_certificate_server_set_request(session, requests[tls->listener->client_certificates]);
     gnutls_handshake_set_max_packet_length(session, HANDSHAKE_BYTES_MAX);
+    /* libmicrohttpd has taken the session's own pointer.  No cache of sessions needs this one. */
+    gnutls_db_set_ptr(session, is_established);
+    gnutls_handshake_set_hook_function(session, GNUTLS_HANDSHAKE_FINISHED, GNUTLS_HOOK_POST,
+                                       note_finished);
     tls->in_use->references++;
     return tls->in_use;
 }
 
-void admin_tls_end(struct admin_tls_keys *keys, gnutls_session_t session)
+void admin_tls_end(struct admin_tls_keys *keys)
 {
-    gnutls_credentials_clear(session);
     release(keys);
 }
 

@@ -30,9 +30,11 @@ void admin_tls_free(struct admin_tls *tls);
 /* Takes up renewed files.  One other thread may call this. */
 void admin_tls_refresh(struct admin_tls *tls);
 
-/* Prepares a session for its handshake.  The caller passes the result to admin_tls_end(). */
-struct admin_tls_keys *admin_tls_begin(struct admin_tls *tls, gnutls_session_t session);
-void admin_tls_end(struct admin_tls_keys *keys, gnutls_session_t session);
+/* Prepares a session for its handshake, whose end sets is_established.  The caller passes the
+ * result to admin_tls_end(). */
+struct admin_tls_keys *admin_tls_begin(struct admin_tls *tls, gnutls_session_t session,
+                                       bool *is_established);
+void admin_tls_end(struct admin_tls_keys *keys);
 
 /* Returns the subject of the client's verified certificate, or NULL.  The caller frees it with
  * memory_free(). */

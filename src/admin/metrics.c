@@ -117,6 +117,8 @@ static const struct metric_row rows[] = {
           "Requests to the admin port whose sender lacked the right."),
     ADMIN("flotilla_admin_connections_refused_total", "", connections_refused,
           "Connections to the admin port refused at a limit."),
+    ADMIN("flotilla_admin_tls_handshakes_failed_total", "", handshakes_failed,
+          "Connections to the admin port that have ended without a complete TLS handshake."),
     AUTHENTICATIONS("PLAIN", sasl[SASL_PLAIN],
                     "Authentications of clients; none: refused before a mechanism was agreed."),
     AUTHENTICATIONS("SCRAM-SHA-256", sasl[SASL_SCRAM_SHA_256], ""),

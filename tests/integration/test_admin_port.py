@@ -3,6 +3,7 @@ import base64
 import contextlib
 import http.client
 import json
+import pathlib
 import signal
 import socket
 import ssl
@@ -33,6 +34,7 @@ class Port:
         self.authority = Authority(cluster.directory / "authority")
         self.tokens = replace_file(cluster.directory / "tokens", f"# monitoring\n{TOKEN}\n".encode())
         self.broker.extra["admin_tokens_file"] = self.tokens
+        self.broker.environment["MALLOC_PERTURB_"] = "165"  # no sanitizer sees a use after free inside GnuTLS
         self.tls = self.authority.context() if keys else None
         if keys:
             own = {"name": "web", "for": "admin", "address": self.broker.admin} | self.authority.listener_keys() | keys
@@ -130,6 +132,19 @@ def test_wrong_logins_look_alike_and_leave_no_secret_behind(port):
         assert text not in told
 
 
+def test_neither_the_process_list_nor_describe_configs_shows_a_secret(port):
+    process = pathlib.Path("/proc", str(port.broker.process.pid))
+    with port.administrator() as client:
+        results = client.ask("describe_configs", 4, include_synonyms=True, include_documentation=True, resources=[
+            {"resource_type": 4, "resource_name": name, "configuration_keys": None} for name in ("1", "")])["results"]
+    shown = (process / "cmdline").read_text() + str(results)
+    assert "--config" in shown
+    assert "SASL_PLAINTEXT" in shown
+    key_file = pathlib.Path(json.loads(port.broker.extra["listeners"])[-1]["tls_key"])
+    for secret in (ADMIN_PASSWORD, TOKEN, key_file.read_text().splitlines()[1]):
+        assert secret not in shown
+
+
 def test_acls_and_the_removal_of_a_user_hold_for_the_next_request(port):
     ann = basic("ann", "a:b")
     with port.administrator() as client:
@@ -222,6 +237,9 @@ def test_only_a_good_certificate_names_a_user(make_cluster, tmp_path, demand):
             port.tls = authority.context(issued)
             port.tls.maximum_version = version
             assert port.status() == status, (version, issued)
+    port.tls = authority.context(good)
+    failures = 2 * sum(status is None for _, status in cases)
+    wait_for(lambda: f"flotilla_admin_tls_handshakes_failed_total {failures}\n" in port.ask().text, "the count")
 
 
 def test_listed_tokens_work_without_a_controller_and_strangers_get_no_reason(make_cluster):
