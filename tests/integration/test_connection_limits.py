@@ -1,6 +1,7 @@
 """Holds connections open, sends half requests and reads no answers. Memory stays bounded, and others are served."""
 import contextlib
 import os
+import resource
 import select
 import socket
 import struct
@@ -155,6 +156,16 @@ def test_silent_strangers_do_not_take_the_last_connection(make_cluster, stack):
     stack.enter_context(SaslClient(broker.kafka_port)).log_in()
 
 
+def test_strangers_take_only_a_quarter_of_the_open_files(make_cluster, stack):
+    broker = secured_broker(make_cluster, shards=1)
+    resource.prlimit(broker.process.pid, resource.RLIMIT_NOFILE, (256, 256))
+    for _ in range(300):
+        stack.enter_context(SaslClient(broker.kafka_port)).ask("api_versions", 0)
+    assert broker.metric("flotilla_unauthenticated_connections") == 256 // 4
+    assert "a quarter of the open files" in broker.log()
+    stack.enter_context(SaslClient(broker.kafka_port)).log_in()
+
+
 # ---- The memory of requests ----
 
 def test_reading_pauses_at_the_limit_and_a_small_request_ends_the_wait(make_cluster, stack):
@@ -188,6 +199,24 @@ def test_a_client_that_keeps_all_memory_from_others_is_closed(make_cluster, stac
     assert greedy.is_closed()
     assert len(modest.read_frame()) > 100 * KIB
     assert closed(broker, "request_memory") == 1
+
+
+def test_a_large_join_of_a_closed_connection_does_not_stop_its_rebalance(make_cluster, stack):
+    """The JoinGroup keeps its memory until the first member has joined again."""
+    broker = make_cluster(size=1, tls=False, shards=1, requests_bytes_max=MIB,
+                          group_initial_rebalance_delay_ms=0).start().brokers[1]
+    join = {"group_id": "group", "session_timeout_ms": LONG_MS, "rebalance_timeout_ms": LONG_MS,
+            "protocol_type": "test", "protocols": [{"name": "any", "metadata": b""}]}
+    first = stack.enter_context(Client(broker.kafka_port))
+    wait_for(lambda: first.ask("find_coordinator", 0, key="group")["error_code"] == 0, "the coordinator")
+    member_id = wait_for(lambda: first.ask("join_group", 1, **join)["member_id"], "the first generation")
+    with Client(broker.kafka_port) as leaving:
+        leaving.send(frame(leaving.encode("join_group", 1, **join)[4:] + bytes(2 * MIB)))
+        leaving.socket.shutdown(socket.SHUT_WR)
+        assert leaving.is_closed()
+    assert request_memory(broker) > 2 * MIB
+    assert first.ask("join_group", 1, member_id=member_id, **join)["error_code"] == 0
+    wait_for(lambda: request_memory(broker) == 0, "the memory")
 
 
 # ---- All at once ----

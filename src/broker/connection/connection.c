@@ -87,10 +87,12 @@ void connection_evict(struct connection *connection, struct counter *count, cons
 
 /* ---- Life ---- */
 
-static struct shared_client *shared_client_new(const struct io_stream *stream, bool is_peer)
+static struct shared_client *shared_client_new(const struct io_stream *stream, bool is_peer,
+                                               uint32_t slot)
 {
-    struct shared_client *shared = memory_allocate(sizeof *shared);
+    struct shared_client *shared = memory_allocate_zeroed(sizeof *shared);
     shared->references = 1;
+    shared->slot = slot;
     shared->client = (struct client){
         .is_broker = is_peer,
         .address = *io_stream_peer_address(stream),
@@ -99,9 +101,12 @@ static struct shared_client *shared_client_new(const struct io_stream *stream, b
     return shared;
 }
 
-void shared_client_release(struct shared_client *shared)
+void shared_client_release(struct broker_shard *shard, struct shared_client *shared)
 {
     if (--shared->references == 0) {
+        if (shared->keeps_slot) {
+            listener_release_slot(shard, shared->slot);
+        }
         memory_free(shared);
     }
 }
@@ -128,9 +133,7 @@ static void on_close(struct io_stream *stream, const char *reason)
     struct list_node *node = NULL;
     while ((node = list_take_first(&connection->exchanges)) != NULL) {
         struct exchange *exchange = container_of(node, struct exchange, request.node);
-        connection_memory_release(exchange);
-        exchange->connection = NULL;
-        connection_memory_charge(exchange);
+        connection_memory_orphan(exchange);
         exchange->request.connection_is_gone = true;
         if (exchange->is_answered) {
             exchange_free(table, exchange);
@@ -148,11 +151,10 @@ static void on_close(struct io_stream *stream, const char *reason)
     list_remove(&connection->resuming);
     connection_partial_end(connection);
     list_remove(&connection->node);
-    listener_release_slot(connection->shard, connection->slot);
     counter_set(&connection->shard->stats.connections_open,
                 counter_read(&connection->shard->stats.connections_open) - 1);
     buf_release(connection->heads);
-    shared_client_release(connection->sender);
+    shared_client_release(connection->shard, connection->sender);
     memory_free(connection);
 }
 
@@ -168,9 +170,8 @@ static struct connection *connection_new(struct broker_shard *shard, struct io_s
     struct connection *connection = memory_allocate_zeroed(sizeof *connection);
     connection->shard = shard;
     connection->stream = stream;
-    connection->sender = shared_client_new(stream, is_peer);
+    connection->sender = shared_client_new(stream, is_peer, slot);
     connection->is_peer = is_peer;
-    connection->slot = slot;
     connection->opened_ns = io_now_ns(shard->loop);
     connection->active_ns = connection->opened_ns;
     list_init(&connection->exchanges);

@@ -62,7 +62,7 @@ void exchange_free(struct connection_table *table, struct exchange *exchange)
     }
     arena_free(&exchange->request.arena);
     buf_release(exchange->request.frame);
-    shared_client_release(exchange->sender);
+    shared_client_release(table->shard, exchange->sender);
     if (table->spare_count >= EXCHANGES_KEPT_MAX) {
         memory_free(exchange);
         return;

@@ -46,8 +46,9 @@ struct request_memory {
 
 /* See connection_trim.c. */
 struct memory_trim {
-    size_t freed_bytes; /* since the last look, estimated */
-    bool is_due;
+    size_t freed_bytes;  /* since the last trim, estimated */
+    size_t recent_bytes; /* the part of that since the last look */
+    uint64_t next_ns;    /* earliest time for another trim */
     bool is_running;
     struct io_timer timer;
     struct io_work work;
@@ -97,6 +98,8 @@ struct session {
 /* The client of a connection.  Requests may outlive their connection, so each holds a reference. */
 struct shared_client {
     uint32_t references;
+    uint32_t slot;   /* the connection's place among connections_max (listener.h) */
+    bool keeps_slot; /* until the last request has ended: see connection_memory.c */
     struct client client;
 };
 
@@ -110,7 +113,6 @@ struct connection {
     struct list exchanges; /* requests whose response is not sent yet, in their order */
     uint32_t exchange_count;
     size_t unanswered_bytes; /* size of the requests without a response, in bytes */
-    uint32_t slot;
     bool is_peer;
     bool is_closing;
     bool is_blocked; /* does not read: see may_read() and connection_memory.c */
@@ -146,8 +148,9 @@ struct exchange {
     size_t frame_bytes;
     size_t answer_bytes; /* memory that the response holds */
     size_t charged_bytes;
-    bool shares_buffer; /* a later request is charged for the receive buffer */
-    bool is_bare;       /* neither request nor response has a header (login.h) */
+    struct list sharers; /* a ring of the exchanges that point into the same receive buffer */
+    bool shares_buffer;  /* another exchange of the ring is charged for the buffer */
+    bool is_bare;        /* neither request nor response has a header (login.h) */
     bool is_answered;
     bool has_answer;
     bool closes;
@@ -156,7 +159,7 @@ struct exchange {
 
 /* ---- connection.c ---- */
 
-void shared_client_release(struct shared_client *shared);
+void shared_client_release(struct broker_shard *shard, struct shared_client *shared);
 void connection_close_now(struct connection *connection);
 /* Closes the connection because of input that does not fit the protocol, or because the guard of
  * the broker listener refuses it. */
@@ -218,10 +221,13 @@ bool connection_memory_admits(struct connection *connection, size_t frame_bytes)
 struct connection *connection_memory_next(struct connection_table *table);
 /* Sets the charge of an exchange to the memory that it holds now. */
 void connection_memory_charge(struct exchange *exchange);
+/* Separates an exchange, with its charge, from its closed connection. */
+void connection_memory_orphan(struct exchange *exchange);
 void connection_memory_release(struct exchange *exchange);
 /* Charges a response that was just queued, and releases the charge for bytes that have left. */
 void connection_memory_charge_unsent(struct connection *connection, size_t more_bytes);
-/* Called for a closed connection, after its exchanges have left it. */
+/* Called for a closed connection, after its exchanges have left it.  Frees its place, or leaves the
+ * place to them. */
 void connection_memory_end(struct connection *connection);
 
 /* ---- connection_trim.c ---- */

@@ -8,12 +8,16 @@
  * just that one: a JoinGroup waits for the other members.  And when the line has not moved for
  * response_stall_ms, the connections that hold the most are closed.
  *
+ * Requests may outlive their connection.  At the limit they keep its place among connections_max,
+ * so that a client that connects again and again cannot pile up small requests.
+ *
  * Requests of brokers never wait: they commit the writes that clients wait for.
  *
  * Locality: the shard of the connections; each shard has an equal share of the limit.
  */
 #include "base/assert.h"
 #include "broker/connection/connection_internal.h"
+#include "broker/connection/listener.h"
 #include "broker/state/broker_shard.h"
 
 #define LOOK_NS 20000000ull
@@ -55,10 +59,25 @@ void connection_memory_charge(struct exchange *exchange)
     }
 }
 
+void connection_memory_orphan(struct exchange *exchange)
+{
+    recharge(exchange->request.shard->connections, exchange->connection, &exchange->charged_bytes,
+             0);
+    exchange->connection = NULL;
+    connection_memory_charge(exchange);
+}
+
 void connection_memory_release(struct exchange *exchange)
 {
     recharge(exchange->request.shard->connections, exchange->connection, &exchange->charged_bytes,
              0);
+    if (!exchange->shares_buffer && !list_is_empty(&exchange->sharers)) {
+        struct exchange *heir =
+            container_of(list_first(&exchange->sharers), struct exchange, sharers.head);
+        heir->shares_buffer = false;
+        connection_memory_charge(heir);
+    }
+    list_remove(&exchange->sharers.head);
 }
 
 void connection_memory_charge_unsent(struct connection *connection, size_t more_bytes)
@@ -77,17 +96,18 @@ void connection_memory_end(struct connection *connection)
     list_remove(&connection->in_line);
     recharge(table, connection, &connection->unsent_bytes, 0);
     ensure(connection->held_bytes == 0);
+    if (is_full(&table->memory) && !connection->is_peer) {
+        connection->sender->keeps_slot = true;
+    } else {
+        listener_release_slot(connection->shard, connection->sender->slot);
+    }
 }
 
 /* ---- The line ---- */
 
-/* Requests may outlive their connections.  A client that connects again and again must not pile
- * those up, so they end the exception. */
 static bool is_excepted(const struct connection *connection)
 {
-    const struct request_memory *memory = &connection->shard->connections->memory;
-    return connection->next_frame_bytes <= CONNECTION_SMALL_BYTES && connection->held_bytes == 0 &&
-           memory->orphaned_bytes < memory->share_bytes;
+    return connection->next_frame_bytes <= CONNECTION_SMALL_BYTES && connection->held_bytes == 0;
 }
 
 bool connection_memory_admits(struct connection *connection, size_t frame_bytes)

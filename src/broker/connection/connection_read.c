@@ -74,6 +74,7 @@ static struct exchange *exchange_begin(struct connection *connection,
     exchange->sender = connection->sender;
     exchange->sender->references++;
     exchange->frame_bytes = frame_length;
+    list_init(&exchange->sharers);
     struct request *request = &exchange->request;
     list_node_init(&request->node);
     request->shard = connection->shard;
@@ -117,8 +118,8 @@ static void exchange_enqueue(struct connection *connection, struct exchange *exc
 {
     struct exchange *previous = last_exchange(connection);
     if (previous != NULL && previous->request.frame == exchange->request.frame) {
-        previous->shares_buffer = true;
-        connection_memory_charge(previous);
+        exchange->shares_buffer = true;
+        list_append(&previous->sharers, &exchange->sharers.head);
     }
     list_append(&connection->exchanges, &exchange->request.node);
     connection->exchange_count++;

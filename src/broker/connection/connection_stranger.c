@@ -61,8 +61,9 @@ void connection_stranger_begin(struct connection *connection)
     if (took_last_place && table->strangers.count > 0) {
         evict_one(table, "it has not authenticated, and newer connections need the place "
                          "(connections_max)");
-    } else if (table->strangers.count >
-               io_process_descriptors_max() / 4 / shard_count(shard->shard)) {
+    } else if (table->strangers.count > 0 &&
+               table->strangers.count >=
+                   io_process_descriptors_max() / 4 / shard_count(shard->shard)) {
         evict_one(table, "it has not authenticated, and such connections may take only a quarter "
                          "of the open files (ulimit -n, LimitNOFILE)");
     }

@@ -3,8 +3,8 @@
  * connection_trim.c -- returns freed memory to the system after a flood of connections.
  *
  * The allocator keeps freed pages that lie between used ones.  Returning them takes milliseconds,
- * and is wasted while the flood lasts.  So a thread beside the loop does it in the first quiet
- * second.
+ * and is wasted while a fast flood lasts.  So a thread beside the loop does it in the first quiet
+ * second, and during a slow flood every few seconds.
  *
  * Locality: the shard of the connections.
  */
@@ -13,8 +13,9 @@
 #include "io/process.h"
 
 #define LOOK_NS 1000000000ull
+#define PAUSE_NS 5000000000ull   /* least time between two trims */
 #define CONNECTION_BYTES 16384u  /* the estimate for a connection without requests */
-#define FLOOD_BYTES (512u << 10) /* freed from one look to the next */
+#define FLOOD_BYTES (512u << 10) /* worth a trim; within one look, a fast flood */
 
 static void run(struct io_work *work)
 {
@@ -32,15 +33,19 @@ static void look(struct io_timer *timer)
     struct connection_table *table = container_of(timer, struct connection_table, trim.timer);
     struct memory_trim *trim = &table->trim;
     struct io_loop *loop = table->shard->loop;
-    if (trim->freed_bytes >= FLOOD_BYTES) {
-        trim->is_due = true;
+    bool is_flooded = trim->recent_bytes >= FLOOD_BYTES;
+    trim->recent_bytes = 0;
+    if (trim->freed_bytes < FLOOD_BYTES || table->is_closing) {
+        return;
+    }
+    if (is_flooded || trim->is_running || io_now_ns(loop) < trim->next_ns) {
         io_timer_start(loop, timer, io_now_ns(loop) + LOOK_NS);
-    } else if (trim->is_due && !trim->is_running && !table->is_closing) {
-        trim->is_due = false;
-        trim->is_running = true;
-        io_work_submit(loop, &trim->work);
+        return;
     }
     trim->freed_bytes = 0;
+    trim->next_ns = io_now_ns(loop) + PAUSE_NS;
+    trim->is_running = true;
+    io_work_submit(loop, &trim->work);
 }
 
 void connection_trim_init(struct connection_table *table)
@@ -54,8 +59,10 @@ void connection_trim_note_end(const struct connection *connection)
 {
     struct memory_trim *trim = &connection->shard->connections->trim;
     struct io_loop *loop = connection->shard->loop;
-    trim->freed_bytes += CONNECTION_BYTES + connection->held_bytes +
-                         (connection->partial_ns != 0 ? connection->next_frame_bytes : 0);
+    size_t bytes = CONNECTION_BYTES + connection->held_bytes +
+                   (connection->partial_ns != 0 ? connection->next_frame_bytes : 0);
+    trim->freed_bytes += bytes;
+    trim->recent_bytes += bytes;
     if (!io_timer_is_running(&trim->timer)) {
         io_timer_start(loop, &trim->timer, io_now_ns(loop) + LOOK_NS);
     }

@@ -125,6 +125,7 @@ static int tear_down(void **state)
     }
     assert_int_equal(counter_read(&rig.shard.stats.connection.request_bytes), 0);
     assert_int_equal(counter_read(&rig.shard.stats.connection.unauthenticated_bytes), 0);
+    assert_int_equal(rig.admission.total, 0);
     connection_table_free(rig.shard.connections);
     cluster_metadata_free(rig.shard.metadata);
     shards_free(rig.broker.shards);
@@ -276,21 +277,54 @@ static void test_full_memory_admits_only_one_small_request_of_a_connection(void 
     TURN_UNTIL(rig.request_count == 4);
 }
 
-static void test_requests_of_closed_connections_do_not_pile_up(void **state)
+/* Sends a request and closes the connection before the response. */
+static void leave_request_behind(size_t length)
+{
+    uint32_t position = rig.request_count;
+    uint32_t closed = rig.closed_count;
+    struct io_stream *leaving = log_in(dial(), "ann", "right");
+    send_metadata(leaving, length);
+    TURN_UNTIL(rig.request_count > position);
+    io_stream_close(leaving);
+    TURN_UNTIL(rig.requests[position]->connection_is_gone && rig.closed_count > closed);
+}
+
+static void test_requests_of_closed_connections_neither_stop_others_nor_pile_up(void **state)
 {
     (void)state;
-    struct io_stream *next = log_in(dial(), "ann", "right");
-    TURN_UNTIL(counter_read(&rig.shard.stats.connection.sasl[SASL_PLAIN].accepted) == 1);
-    struct io_stream *leaving = log_in(dial(), "ann", "right");
-    send_metadata(leaving, MEMORY_BYTES);
-    TURN_UNTIL(rig.request_count == 1);
-    io_stream_close(leaving);
+    rig.shard.limits.connections_per_address_max = 3;
+    leave_request_behind(MEMORY_BYTES);
+    leave_request_behind(4);
+    leave_request_behind(4);
+    assert_false(is_served(log_in(dial(), "ann", "right")));
+    end_request(1);
+    assert_true(is_served(log_in(dial(), "ann", "right")));
+}
+
+static void test_a_closed_connection_frees_its_place_while_there_is_memory(void **state)
+{
+    (void)state;
+    rig.shard.limits.connections_per_address_max = 1;
+    leave_request_behind(4);
+    assert_true(is_served(log_in(dial(), "ann", "right")));
+}
+
+static void test_a_shared_buffer_stays_charged_after_the_close(void **state)
+{
+    (void)state;
+    struct io_stream *stream = log_in(dial(), "ann", "right");
+    send_metadata(stream, 4);
+    send_metadata(stream, 4);
+    send_metadata(stream, 4);
+    TURN_UNTIL(rig.request_count == 3);
+    const struct buf *buffer = rig.requests[0]->frame;
+    assert_ptr_equal(buffer, rig.requests[2]->frame);
+    end_request(2);
+    io_stream_close(stream);
     TURN_UNTIL(rig.requests[0]->connection_is_gone);
-    send_metadata(next, 4);
-    TURN_UNTIL(memory_waits() > 0 || rig.request_count > 1);
-    assert_int_equal(rig.request_count, 1);
-    end_request(0);
-    TURN_UNTIL(rig.request_count == 2);
+    end_request(1);
+    assert_in_range(counter_read(&rig.shard.stats.connection.request_bytes), buffer->capacity_bytes,
+                    2 * buffer->capacity_bytes);
 }
 
 static void test_addresses_take_turns_and_the_heaviest_loses_its_oldest(void **state)
@@ -327,7 +361,9 @@ int main(void)
         RIG_TEST(test_an_expired_session_passes_no_request),
         RIG_TEST(test_connections_close_while_their_passwords_are_checked),
         RIG_TEST(test_full_memory_admits_only_one_small_request_of_a_connection),
-        RIG_TEST(test_requests_of_closed_connections_do_not_pile_up),
+        RIG_TEST(test_requests_of_closed_connections_neither_stop_others_nor_pile_up),
+        RIG_TEST(test_a_closed_connection_frees_its_place_while_there_is_memory),
+        RIG_TEST(test_a_shared_buffer_stays_charged_after_the_close),
         cmocka_unit_test(test_addresses_take_turns_and_the_heaviest_loses_its_oldest),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
