@@ -31,6 +31,7 @@ if get_option('fuzz')
 endif
 
 subdir('auth')
+subdir('broker')
 subdir('cli')
 subdir('cluster')
 subdir('log')

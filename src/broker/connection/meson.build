@@ -1,5 +1,5 @@
 # Accepted connections and their requests.
-broker_sources += files(
+connection_sources = files(
   'admission.c',
   'connection.c',
   'connection_answer.c',
@@ -11,9 +11,7 @@ broker_sources += files(
   'connection_stranger.c',
   'connection_trim.c',
   'fair_queue.c',
-  'listener.c',
-  'listener_address.c',
   'login.c',
-  'nested_request.c',
   'request.c',
 )
+broker_sources += connection_sources + files('listener.c', 'listener_address.c', 'nested_request.c')
