@@ -230,7 +230,7 @@ static void step_broker(enum step step, size_t number)
     }
 }
 
-/* Serves everybody until connection_idle_ms has closed the last connection.  That deadline spares a
+/* Serves everybody until connection_idle_ms has closed the last connection.  The deadline spares a
  * connection that the broker has paused. */
 static void serve_to_the_end(void)
 {
