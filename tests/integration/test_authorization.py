@@ -258,6 +258,20 @@ def test_the_host_of_an_acl_holds_for_forwarded_requests(site, host, errors):
     assert [errors_in(user.ask("list_partition_reassignments", 0)) & DENIALS for user in site.users] == [errors] * 3
 
 
+def test_a_controller_leader_without_authorization_applies_the_acls_for_a_broker_with_it(make_cluster):
+    cluster = secure(make_cluster(), sasl=SASL_WITHOUT_TLS, anonymous={}).start()
+    leader = cluster.controller()
+    strict = next(broker for broker in cluster.brokers.values() if broker is not leader)
+    strict.stop()
+    strict.extra["authorization"] = "true"
+    strict.start()
+    wait_for(lambda: strict.log().count("metadata is loaded") == 2, "the second start")
+    topics = [{"name": "new", "num_partitions": 1, "replication_factor": 1}]
+    with SaslClient(strict.kafka_port) as admin, Client(strict.listener_ports["anonymous"]) as anonymous:
+        assert errors_in(anonymous.ask("create_topics", 7, topics=topics)) == {29}
+        assert not errors_in(admin.log_in().ask("create_topics", 7, topics=topics))
+
+
 # ---- Revocation ----
 
 def test_a_fetch_session_and_a_waiting_fetch_lose_a_revoked_right(site):

@@ -26,6 +26,9 @@ static const enum acl_resource_type resource_types[ACCESS_TARGETS] = {
 static bool has_every_right(const struct request *request)
 {
     const struct broker_config *config = request->shard->config;
+    if (request->client->needs_acls) {
+        return false;
+    }
     if (!config->authorization || request->client->is_broker) {
         return true;
     }

@@ -80,7 +80,7 @@ static bool read_name(char *name, size_t name_size, struct wire_string text)
 
 static bool read_client(struct client *client, const struct forward_request *forward)
 {
-    *client = (struct client){.is_broker = forward->is_broker};
+    *client = (struct client){.is_broker = forward->is_broker, .needs_acls = forward->needs_acls};
     return client->is_broker ||
            (read_name(client->principal, sizeof client->principal, forward->principal) &&
             read_name(client->listener, sizeof client->listener, forward->listener) &&

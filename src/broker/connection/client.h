@@ -23,6 +23,9 @@ struct client {
     /* A broker sends the request for its own needs, with every right.  The other fields then mean
      * nothing.  False for a client's request that a broker has only forwarded. */
     bool is_broker;
+    /* The ACLs bind this client at the broker that has forwarded its request.  They then bind it
+     * here too, whatever this broker's config says. */
+    bool needs_acls;
     struct io_address address;                    /* the client's end of the connection */
     struct io_address local_address;              /* the broker's end */
     char listener[LISTENER_NAME_BYTES_MAX + 1];   /* the name in the config */

@@ -23,6 +23,7 @@
 
 #include "base/assert.h"
 #include "base/memory.h"
+#include "broker/access/access.h"
 #include "broker/connection/client.h"
 #include "broker/connection/nested_request.h"
 #include "broker/controller/controller.h"
@@ -389,6 +390,7 @@ static struct wire_bytes address_bytes(const struct io_address *address)
 static void describe_client(struct forward_request *request, const struct client *client)
 {
     request->is_broker = client->is_broker;
+    request->needs_acls = client->needs_acls;
     request->principal = wire_string_from(client->principal);
     request->listener = wire_string_from(client->listener);
     request->address = address_bytes(&client->address);
@@ -496,6 +498,7 @@ void forward_request(struct request *request, uint32_t timeout_ms,
     struct forward *forward =
         forward_new(shard, request->configuration->type, request->version, &body, timeout_ms);
     forward->client = *request->client;
+    forward->client.needs_acls = access_depends_on_acls(request);
     forward->request_done = done;
     forward->context = request;
     if (request->client_id.length >= 0) {

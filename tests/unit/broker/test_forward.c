@@ -8,6 +8,7 @@
 
 #include "base/list.h"
 #include "base/memory.h"
+#include "broker/access/access.h"
 #include "broker/api/request_table.h"
 #include "broker/connection/nested_request.h"
 #include "broker/controller/controller.h"
@@ -168,6 +169,12 @@ uint32_t controller_leader(const struct broker_shard *shard)
 {
     (void)shard;
     return own_leader;
+}
+
+bool access_depends_on_acls(const struct request *request)
+{
+    (void)request;
+    return false;
 }
 
 bool controller_is_leader(const struct broker_shard *shard)
