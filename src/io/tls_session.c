@@ -28,8 +28,8 @@
 
 #define REASON_SIZE 160
 #define RECORD_BYTES SSL3_RT_MAX_PLAIN_LENGTH
-#define READ_BYTES 65536 /* taken from the socket at once; held only while something stands there  \
-                          */
+/* Taken from the socket at once.  The buffer is held only while it has unread bytes. */
+#define READ_BYTES 65536
 #define HANDSHAKE_BYTES_MAX 49152 /* from the peer */
 #define KEY_UPDATES_A_SECOND_MAX 32
 #define URIS_MAX 16

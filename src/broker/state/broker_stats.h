@@ -8,8 +8,8 @@
 #define BROKER_STATE_BROKER_STATS_H
 
 #include "base/counter.h"
-#include "broker/state/connection_stats.h"
 #include "broker/state/access_stats.h"
+#include "broker/state/connection_stats.h"
 #include "broker/state/quota_state.h"
 #include "broker/state/request_type.h"
 
