@@ -3,7 +3,7 @@
 
     FLOTILLA_BUILD=build tests/bench/security_bench.py [--only strangers tls connections authorization]
 
-Brokers and clients share this machine, so compare only numbers of one run. Processor times are the broker's alone.
+Brokers and clients share this machine, so compare only numbers of one run.
 """
 import argparse
 import concurrent.futures
@@ -184,6 +184,12 @@ def cipher_megabytes_s(suite):
     return float(said.rsplit(":", 1)[1]) / 1e6
 
 
+def transfer(broker, work, *arguments):
+    """Returns the seconds of a transfer, and the processor seconds of the broker and of the client."""
+    before = sum(os.times()[:4])
+    return *costing(broker.process, work, *arguments), sum(os.times()[:4]) - before
+
+
 def measure_tls(authority, options):
     count = options.megabytes * 1000000 // RECORD_BYTES
     samples = {(work, listener): [] for work in ("produce", "fetch") for listener in ("plain", "tls")}
@@ -192,18 +198,19 @@ def measure_tls(authority, options):
             for listener, ca in (("plain", None), ("tls", authority.certificate)):
                 port, topic = broker.listener_ports[listener], f"{listener}{turn}"
                 create_topic(broker, topic)
-                samples["produce", listener].append(costing(broker.process, produce, port, topic, count, RECORD_BYTES, ca))
-                samples["fetch", listener].append(costing(broker.process, fetch, port, topic, count, ca))
+                samples["produce", listener].append(transfer(broker, produce, port, topic, count, RECORD_BYTES, ca))
+                samples["fetch", listener].append(transfer(broker, fetch, port, topic, count, ca))
                 delete_topic(broker, topic)
         with Client(broker.listener_ports["tls"], authority.context()) as client:
             suite = client.socket.cipher()[0]
     cipher, rates = cipher_megabytes_s(suite), {}
     report(f"{suite} alone, on one core", f"{cipher:.0f} MB/s, {1000 / cipher:.2f} cpu-s/GB")
-    for (work, listener), pairs in samples.items():
-        seconds, used = map(statistics.median, zip(*pairs, strict=True))
+    for (work, listener), rounds in samples.items():
+        seconds, of_broker, of_client = map(statistics.median, zip(*rounds, strict=True))
         rates[work, listener] = options.megabytes / seconds
         report(f"{work} by librdkafka, {listener}",
-               f"{rates[work, listener]:.0f} MB/s, {used * 1000 / options.megabytes:.2f} cpu-s/GB")
+               f"{rates[work, listener]:.0f} MB/s; cpu-s/GB: broker {of_broker * 1000 / options.megabytes:.2f}, "
+               f"client {of_client * 1000 / options.megabytes:.2f}")
     for work, goal in (("produce", ">= 70%"), ("fetch", ">= 60%")):
         plain = rates[work, "plain"]
         report(f"{work} over TLS against plain", f"{rates[work, 'tls'] / plain:.0%}", goal)
