@@ -2,6 +2,7 @@
 import dataclasses
 import subprocess
 
+from cluster import Loopback
 from rights import ALL, CLUSTER, GROUP, TOPIC, acl
 from secured_cluster import Login
 
@@ -20,6 +21,15 @@ system_default = versions
 [versions]
 MaxProtocol = TLSv1.2
 """
+
+
+class Yielding(Loopback):
+    """Brokers that do not take the processor from the client that wakes them. If a handshake fails within
+    librdkafka's first call of SSL_connect, the failure gets an error code that 0097 does not expect."""
+
+    @staticmethod
+    def prefix(_number):
+        return ["chrt", "--batch", "0"]
 
 
 @dataclasses.dataclass
