@@ -49,6 +49,7 @@ class Authority:
         self.key = ec.generate_private_key(ec.SECP256R1())
         self.subject = x509.Name.from_rfc4514_string(f"CN={name}")
         own = (parent or self).sign(self.subject, self.key, (-30, 3650), [x509.BasicConstraints(True, None)])
+        self.serial = own.serial_number
         self.pem = own.public_bytes(Encoding.PEM)
         self.certificate = replace_file(self.directory / f"{name}.pem", self.pem)
 
@@ -69,12 +70,15 @@ class Authority:
         return Issued(replace_file(self.directory / f"{name}.pem", signed.public_bytes(Encoding.PEM)),
                       replace_file(self.directory / f"{name}.key", secret), signed.serial_number)
 
+    def revocation_list(self, issued, days=1, first_day=-5):
+        entry = x509.RevokedCertificateBuilder().serial_number(issued.serial).revocation_date(in_days(-5)).build()
+        revoked = (x509.CertificateRevocationListBuilder().issuer_name(self.subject).last_update(in_days(first_day))
+                   .next_update(in_days(days)).add_revoked_certificate(entry).sign(self.key, hashes.SHA256()))
+        return revoked.public_bytes(Encoding.PEM)
+
     def revoke(self, issued, days=1):
         """Puts a revocation list, valid for so many days, behind the authority's certificate."""
-        entry = x509.RevokedCertificateBuilder().serial_number(issued.serial).revocation_date(in_days(-5)).build()
-        revoked = (x509.CertificateRevocationListBuilder().issuer_name(self.subject).last_update(in_days(-5))
-                   .next_update(in_days(days)).add_revoked_certificate(entry).sign(self.key, hashes.SHA256()))
-        replace_file(self.certificate, self.pem + revoked.public_bytes(Encoding.PEM))
+        replace_file(self.certificate, self.pem + self.revocation_list(issued, days))
 
     def listener_keys(self, name="server", **wishes):
         """Issues a certificate and returns the keys of a listener that uses it."""

@@ -154,6 +154,37 @@ def test_a_revoked_certificate_loses_its_connections_and_others_keep_theirs(make
     assert outcome(broker.kafka_port, authority.context(ann)) == "served"
 
 
+def admin_port_serves(broker, context):
+    with contextlib.suppress(OSError), Client(broker.listener_ports["admin"], context) as client:
+        client.send(b"GET /readyz HTTP/1.0\r\n\r\n")
+        return b" 200 " in client.socket.recv(100)
+    return False
+
+
+@pytest.mark.parametrize("case", ["same date", "outdated", "early", "authority", "authority in the file"])
+def test_every_list_in_the_file_counts(make_cluster, tmp_path, case):
+    root = Authority(tmp_path / "clients")
+    branch = Authority(tmp_path / "clients", "branch", parent=root)
+    other = Authority(tmp_path / "clients", "other", parent=root)
+    bob = branch.issue("bob")
+    bob.certificate.write_bytes(bob.certificate.read_bytes() + branch.pem)
+    earlier = branch.revocation_list(branch.issue("eve"))
+    appended = {"same date": earlier + branch.revocation_list(bob),
+                "outdated": earlier + branch.revocation_list(bob, first_day=-2, days=-1),
+                "early": earlier + branch.revocation_list(bob, first_day=0.5),
+                "authority": root.revocation_list(branch),
+                "authority in the file": branch.pem + root.revocation_list(branch)}
+    replace_file(root.certificate, root.pem + other.pem + appended[case])
+    keys = {**root.listener_keys(), "client_certificates": "required"}
+    broker = secure(make_cluster(size=1), outside=keys, admin=keys | {"for": "admin"}).brokers[1]
+    ann = other.issue("ann")
+    broker.start()
+    wait_for(lambda: admin_port_serves(broker, root.context(ann)), "the admin port serves")
+    assert not admin_port_serves(broker, root.context(bob))
+    assert outcome(broker.kafka_port, root.context(ann)) == "served"
+    assert "alert certificate revoked" in outcome(broker.kafka_port, root.context(bob))
+
+
 def client_hello(context):
     sent = ssl.MemoryBIO()
     with contextlib.suppress(ssl.SSLWantReadError):
