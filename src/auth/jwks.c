@@ -8,6 +8,7 @@
 #include "auth/jwks.h"
 
 #include "auth/base64.h"
+#include "auth/byte_order_mark.h"
 #include "auth/json_flat.h"
 #include "base/memory.h"
 
@@ -174,6 +175,7 @@ struct jwks *jwks_parse(const char *text, size_t length, char *error, size_t err
         snprintf(error, error_size, "the set has more than %d bytes", JWKS_BYTES_MAX);
         return NULL;
     }
+    byte_order_mark_skip(&text, &length);
     json_t *root = json_flat_parse((struct span){text, length});
     struct jwks *keys = read_entries(json_object_get(root, "keys"), error, error_size);
     json_decref(root);

@@ -4,6 +4,7 @@
  */
 #include "auth/token_list.h"
 
+#include "auth/byte_order_mark.h"
 #include "auth/span.h"
 #include "base/assert.h"
 
@@ -31,6 +32,7 @@ bool token_is_well_formed(const char *token, size_t length)
 bool token_list_parse(struct token_list *list, const char *text, size_t length, char *error,
                       size_t error_size)
 {
+    byte_order_mark_skip(&text, &length);
     struct span rest = {text, length};
     size_t count = 0;
     list->count = 0;

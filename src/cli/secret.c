@@ -4,6 +4,7 @@
  */
 #include "cli/secret.h"
 
+#include "auth/secret_line.h"
 #include "cli/output.h"
 
 #include <errno.h>
@@ -15,19 +16,19 @@
 
 #define TYPED_BYTES_MAX 1024
 
-/* Cuts the line break off.  Returns NULL, or why the text is no secret. */
+/* Leaves only the secret in the text.  Returns NULL, or why the text holds none. */
 static const char *take_line(char *text, size_t length)
 {
-    length -= length > 0 && text[length - 1] == '\n';
-    length -= length > 0 && text[length - 1] == '\r';
-    text[length] = 0;
-    if (length == 0) {
-        return "the file is empty";
-    }
+    const char *line = text;
     if (length > SECRET_BYTES_MAX) {
         return "the file is larger than 16 KiB";
     }
-    return strcspn(text, "\r\n") == length ? NULL : "the file must hold one line of text";
+    if (!secret_line_find(&line, &length)) {
+        return length == 0 ? "the file is empty" : "the file must hold one line of UTF-8";
+    }
+    memmove(text, line, length);
+    text[length] = 0;
+    return NULL;
 }
 
 const char *secret_read(struct secret *secret, const char *path)
@@ -37,7 +38,7 @@ const char *secret_read(struct secret *secret, const char *path)
         return strerror(errno);
     }
     (void)setvbuf(file, NULL, _IONBF, 0); /* a buffer would keep a copy */
-    size_t length = fread(secret->text, 1, sizeof secret->text - 1, file);
+    size_t length = fread(secret->text, 1, sizeof secret->text, file);
     const char *problem = ferror(file) != 0 ? strerror(errno) : take_line(secret->text, length);
     fclose(file);
     if (problem != NULL) {

@@ -12,7 +12,7 @@
 #define SECRET_BYTES_MAX 16384
 
 struct secret {
-    char text[SECRET_BYTES_MAX + sizeof "\r\n" + 1]; /* with room to notice a longer file */
+    char text[SECRET_BYTES_MAX + 1]; /* with room to notice a longer file */
 };
 
 /* Reads a file of one line, without its line break.  Returns NULL, or what is wrong with the file.

@@ -41,13 +41,15 @@ class Site:
         listeners[3]["advertised"] = f"localhost:{self.broker.listener_ports['misnamed']}"
         self.broker.extra["listeners"] = json.dumps(listeners)
 
-    def start(self):
+    def make_files(self):
         for command in ("listener a --hosts 127.0.0.1 --directory certs", "client robot --directory certs",
                         "--for 1 --directory foreign", "client robot --directory foreign"):
             self.run(f"cert {command}")
         self.write("good.token", self.key.token(ADMIN))
         self.write("expired.token", self.key.token(ADMIN, lifetime_s=-3600))
         self.write("wrong", "not-the-secret")
+
+    def start(self):
         self.broker.start()
         wait_for(lambda: not self.broker.is_running() or self.run("user list", status=None).returncode == 0, "a login")
         assert self.broker.is_running(), self.broker.log()
@@ -88,6 +90,7 @@ class Site:
 def site(tmp_path_factory):
     made = Site(tmp_path_factory.mktemp("site"))
     try:
+        made.make_files()
         made.start()
         yield made
     finally:
@@ -140,6 +143,25 @@ def test_the_admin_port_tells_its_refusals_too(site, command):
     assert "certificate" in site.refusal(command, f"--tls-ca foreign/ca.pem {PASSWORD}")
     assert "localhost" in site.refusal(command, host="localhost")
     site.run(BY_ADMIN_PORT, f"{TRUST} --admin-token-file admin.token")
+
+
+@pytest.mark.parametrize(("start", "end"), [(b"\xef\xbb\xbf", b"\r\n"), (b"", b""), (b"", b"\r\n\r\n")])
+def test_broker_and_tool_read_files_as_editors_save_them(tmp_path, start, end):
+    def save_again(*patterns):
+        for path in (path for pattern in patterns for path in tmp_path.glob(pattern)):
+            path.write_bytes(start + path.read_bytes().rstrip().replace(b"\n", b"\r\n") + end)
+
+    site = Site(tmp_path)
+    site.make_files()
+    save_again("admin.password", "*.token", "jwks", "certs/*")
+    try:
+        site.start()
+        site.write("typed", ADMIN_PASSWORD)
+        for identity in (PASSWORD, f"--user {ADMIN} --password-file typed", "--token-file good.token"):
+            site.run(BY_LIBRDKAFKA, f"{TRUST} {identity}")
+        site.run(BY_ADMIN_PORT, f"{TRUST} --admin-token-file admin.token")
+    finally:
+        site.cluster.end()
 
 
 def test_the_admin_port_takes_a_client_certificate(site, make_cluster):

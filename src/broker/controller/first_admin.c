@@ -4,6 +4,7 @@
  */
 #include "broker/controller/first_admin.h"
 
+#include "auth/secret_line.h"
 #include "base/memory.h"
 #include "broker/config/config.h"
 #include "io/file.h"
@@ -12,23 +13,6 @@
 #include <string.h>
 
 #define FILE_BYTES_MAX 1024
-
-/* Returns the length of the file's only line; 0: the file holds no password. */
-static size_t password_length(const struct buf *file)
-{
-    size_t length = file->length_bytes;
-    while (length > 0 && (file->data[length - 1] == '\n' || file->data[length - 1] == '\r')) {
-        length--;
-    }
-    bool is_blank = true;
-    for (size_t i = 0; i < length; i++) {
-        if (file->data[i] < ' ') {
-            return 0;
-        }
-        is_blank = is_blank && file->data[i] == ' ';
-    }
-    return is_blank ? 0 : length;
-}
 
 static struct first_admin *derive(struct io_loop *loop, const uint8_t *password, size_t length)
 {
@@ -64,12 +48,13 @@ bool first_admin_load(struct first_admin **admin, const struct broker_config *co
                  strerror(-result));
         return false;
     }
-    size_t length = password_length(file);
-    if (length > 0) {
-        *admin = derive(loop, file->data, length);
+    const char *password = (const char *)file->data;
+    size_t length = file->length_bytes;
+    if (secret_line_find(&password, &length)) {
+        *admin = derive(loop, (const uint8_t *)password, length);
     } else {
         snprintf(error, error_size,
-                 "first_admin_password_file: %s must hold the password as one line of text", path);
+                 "first_admin_password_file: %s must hold the password as one line of UTF-8", path);
     }
     explicit_bzero(file->data, file->length_bytes);
     buf_release(file);
