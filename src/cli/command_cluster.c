@@ -5,6 +5,7 @@
  */
 #include "cli/cluster_view.h"
 #include "cli/kafka_request.h"
+#include "cli/output.h"
 #include "wire/error.h"
 #include "wire/recommission_broker.h"
 #include "wire/unregister_broker.h"
@@ -97,7 +98,7 @@ static int follow(const struct tool_options *options, long long broker_id)
         json_t *view = cluster_view(options, &reason);
         if (view == NULL && reason.is_refusal) {
             return tool_fail("broker %lld is leaving, but its progress cannot be shown: %s",
-                             broker_id, reason.text);
+                             broker_id, tool_shown(reason.text));
         }
         if (view == NULL && ++missed == MISSED_LOOKS_TOLD) {
             fprintf(stderr, "broker %lld is leaving, but its progress cannot be shown: %s\n",

@@ -10,6 +10,7 @@
 #include "cli/cluster_view.h"
 #include "cli/fair_share.h"
 #include "cli/kafka_request.h"
+#include "cli/output.h"
 #include "cli/reassignment.h"
 #include "wire/error.h"
 
@@ -60,7 +61,7 @@ static void pause_look(void)
 static void tell_wait(long long broker_id, const json_t *view, const char *reason)
 {
     if (view == NULL) {
-        fprintf(stderr, "waiting for the controller leader: %s\n", reason);
+        fprintf(stderr, "waiting for the controller leader: %s\n", tool_shown(reason));
         return;
     }
     fprintf(stderr, "waiting for broker %lld, which is %s\n", broker_id,

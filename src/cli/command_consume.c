@@ -67,7 +67,7 @@ void consume_print(const struct tool_options *options, const rd_kafka_message_t 
                                 (json_int_t)message->offset);
         set_bytes(row, "key", message->key, message->key_len);
         set_bytes(row, "value", message->payload, message->len);
-        json_dumpf(row, stdout, JSON_COMPACT);
+        tool_write_json(row, JSON_COMPACT);
         json_decref(row);
     } else {
         tool_write_value(message->payload, message->len);

@@ -136,6 +136,29 @@ void tool_write_value(const void *value, size_t length)
     free(escaped);
 }
 
+/* Jansson leaves U+007F to U+009F as they are.  Its pieces hold whole characters. */
+static int write_json_piece(const char *piece, size_t length, void *unused)
+{
+    (void)unused;
+    const unsigned char *text = (const unsigned char *)piece;
+    size_t written = 0;
+    for (size_t at = 0; at < length; at++) {
+        bool is_pair = text[at] == 0xc2 && at + 1 < length && text[at + 1] < 0xa0;
+        if (is_pair || text[at] == 0x7f) {
+            fwrite(text + written, 1, at - written, stdout);
+            written = at + (is_pair ? 2 : 1);
+            printf("\\u%04X", text[written - 1]);
+        }
+    }
+    fwrite(text + written, 1, length - written, stdout);
+    return 0;
+}
+
+void tool_write_json(const json_t *document, size_t flags)
+{
+    json_dump_callback(document, write_json_piece, NULL, flags);
+}
+
 static bool fail_output(int cause)
 {
     static bool is_told;

@@ -32,6 +32,8 @@ json_t *tool_json_view(struct wire_string text);
 /* Writes the value of a message to standard output, byte for byte.  On a terminal, control
  * characters other than line breaks and tabs are escaped. */
 void tool_write_value(const void *value, size_t length);
+/* Writes JSON to standard output, with all control characters escaped.  flags: those of jansson. */
+void tool_write_json(const json_t *document, size_t flags);
 
 /* Returns whether standard output has taken everything so far.  Prints a message at the first
  * failure. */

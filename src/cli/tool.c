@@ -142,7 +142,7 @@ int tool_usage(const char *format, ...)
 
 void tool_print_json(json_t *document)
 {
-    json_dumpf(document, stdout, JSON_INDENT(2) | JSON_PRESERVE_ORDER);
+    tool_write_json(document, JSON_INDENT(2) | JSON_PRESERVE_ORDER);
     putchar('\n');
     json_decref(document);
 }

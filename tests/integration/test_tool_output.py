@@ -1,9 +1,11 @@
 """Checks the output of the tool: names that strangers chose, terminals, and files that cannot be written."""
 import base64
+import http.server
 import json
 import os
 import pty
 import subprocess
+import threading
 
 import pytest
 from confluent_kafka import Consumer, Producer, TopicPartition
@@ -42,6 +44,25 @@ def test_names_chosen_by_strangers_cannot_control_the_terminal(cluster):
     assert json.loads(cluster.tool("group", "list", "-o", "json").stdout)[0]["group"] == NASTY
     said = run(cluster, "topic", "describe", "a\x1b[2Jb").stderr
     assert b"\x1b" not in said and b"a\\x1b[2Jb" in said
+
+
+def test_json_escapes_all_control_characters(cluster):
+    assert cluster.tool("group", "list", "-o", "json").stdout.replace("\n", "").isprintable()
+
+
+def test_a_wrong_server_at_the_admin_address_cannot_control_the_terminal(cluster):
+    class Handler(http.server.BaseHTTPRequestHandler):
+        def do_GET(self):
+            self.wfile.write('HTTP/1.0 200 OK\r\n\r\n"\u009b2J'.encode())
+
+    with http.server.HTTPServer(("127.0.0.1", 0), Handler) as server:
+        threading.Thread(target=server.serve_forever, daemon=True).start()
+        said = run(cluster, "cluster", "add", "2", "--admin", f"127.0.0.1:{server.server_port}",
+                   "--timeout-ms", "5100").stderr.decode()
+        server.shutdown()
+    assert "waiting for the controller leader" in said
+    assert "\\x9b2J" in said
+    assert "\u009b" not in said
 
 
 def test_values_are_exact_in_files_and_escaped_on_a_terminal(cluster):
