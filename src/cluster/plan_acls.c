@@ -16,28 +16,49 @@
 
 /* Bounds the time of one DeleteAcls: each filter without a principal looks at all ACLs. */
 #define VISITS_MAX (25 * (size_t)CLUSTER_ACLS_MAX)
+#define STRIDE_ACLS 512 /* so many stay in the processor's cache */
 
 struct matches {
     const struct acl **acls;
     size_t count;
     size_t capacity;
-    size_t visits;
 };
 
-/* Appends the ACLs that match the filter, and returns their number. */
-static int32_t collect(struct matches *matches, const struct acl_table *table,
-                       const struct acl *filter)
+/* The walk of one filter through the table. */
+struct search {
+    struct acl filter;
+    const struct acl *next; /* NULL: the walk has ended */
+    struct matches matches;
+};
+
+static void add_match(struct matches *matches, const struct acl *acl)
 {
-    size_t before = matches->count;
-    const struct acl *acl = NULL;
-    while ((acl = acl_table_next_candidate(table, filter, acl)) != NULL) {
-        matches->visits++;
-        if (acl_filter_matches(filter, acl)) {
-            array_reserve(matches->acls, matches->capacity, matches->count + 1);
-            matches->acls[matches->count++] = acl;
-        }
+    array_reserve(matches->acls, matches->capacity, matches->count + 1);
+    matches->acls[matches->count++] = acl;
+}
+
+/* An invalid filter finds nothing. */
+static struct search search_begin(const struct acl_table *table, struct acl filter)
+{
+    struct search search = {.filter = filter};
+    if (acl_filter_error(&filter) == NULL) {
+        search.next = acl_table_next_candidate(table, &filter, NULL);
     }
-    return (int32_t)(matches->count - before);
+    return search;
+}
+
+/* Returns the number of ACLs that it has looked at. */
+static size_t search_continue(struct search *search, const struct acl_table *table,
+                              size_t visits_max)
+{
+    size_t visits = 0;
+    for (; search->next != NULL && visits < visits_max; visits++) {
+        if (acl_filter_matches(&search->filter, search->next)) {
+            add_match(&search->matches, search->next);
+        }
+        search->next = acl_table_next_candidate(table, &search->filter, search->next);
+    }
+    return visits;
 }
 
 /* ---- DescribeAcls ---- */
@@ -88,7 +109,6 @@ static void group_by_resource(struct security_plan *plan, struct matches *matche
 void cluster_describe_acls(struct security_plan *plan, const struct describe_acls_request *request,
                            struct describe_acls_response *response)
 {
-    struct matches matches = {0};
     struct acl filter = {
         .principal = request->principal_filter,
         .resource_name = request->resource_name_filter,
@@ -100,11 +120,15 @@ void cluster_describe_acls(struct security_plan *plan, const struct describe_acl
     };
     describe_acls_response_init(response);
     security_plan_answer(response, security_plan_judge(plan, acl_filter_error(&filter)));
-    if (response->error_code == WIRE_ERROR_NONE &&
-        collect(&matches, plan->metadata->acls, &filter) > 0) {
-        group_by_resource(plan, &matches, response);
+    if (response->error_code != WIRE_ERROR_NONE) {
+        return;
     }
-    memory_free(matches.acls);
+    struct search search = search_begin(plan->metadata->acls, filter);
+    search_continue(&search, plan->metadata->acls, SIZE_MAX);
+    if (search.matches.count > 0) {
+        group_by_resource(plan, &search.matches, response);
+    }
+    memory_free(search.matches.acls);
 }
 
 /* ---- CreateAcls ---- */
@@ -158,24 +182,48 @@ static struct acl filter_of(const struct delete_acls_request_delete_acls_filter 
     };
 }
 
+/* Ends all searches, or refuses the plan.  They take turns, because fetching an ACL from memory
+ * takes many times as long as comparing it. */
+static void search_together(struct security_plan *plan, struct search *searches, int32_t count)
+{
+    _Static_assert(SECURITY_PLAN_ITEMS_MAX == 10000, "a message below names the limit");
+    size_t visits = 0;
+    size_t found = 0;
+    for (bool goes_on = true; goes_on;) {
+        goes_on = false;
+        for (int32_t i = 0; i < count && !security_plan_is_refused(plan); i++) {
+            size_t before = searches[i].matches.count;
+            visits += search_continue(&searches[i], plan->metadata->acls, STRIDE_ACLS);
+            found += searches[i].matches.count - before;
+            goes_on = goes_on || searches[i].next != NULL;
+            if (found > SECURITY_PLAN_ITEMS_MAX) {
+                plan->refusal = security_plan_judge(
+                    plan, "A request deletes at most 10000 ACLs: use narrower filters.");
+            } else if (visits > VISITS_MAX) {
+                plan->refusal = security_plan_judge(
+                    plan,
+                    "The filters search too many ACLs: send fewer, or name their principals.");
+            }
+        }
+    }
+}
+
 /* Collects the matches of all valid filters and counts them in the results, or refuses the plan. */
 static void collect_all(struct security_plan *plan, const struct delete_acls_request *request,
                         struct delete_acls_response *response, struct matches *matches)
 {
-    _Static_assert(SECURITY_PLAN_ITEMS_MAX == 10000, "a message below names the limit");
-    for (int32_t i = 0; i < request->filters_count && !security_plan_is_refused(plan); i++) {
-        struct acl filter = filter_of(&request->filters[i]);
-        if (acl_filter_error(&filter) == NULL) {
-            response->filter_results[i].matching_acls_count =
-                collect(matches, plan->metadata->acls, &filter);
+    int32_t count = security_plan_is_refused(plan) ? 0 : request->filters_count;
+    struct search *searches = security_plan_array(plan, count, sizeof *searches);
+    for (int32_t i = 0; i < count; i++) {
+        searches[i] = search_begin(plan->metadata->acls, filter_of(&request->filters[i]));
+    }
+    search_together(plan, searches, count);
+    for (int32_t i = 0; i < count; i++) {
+        for (size_t j = 0; j < searches[i].matches.count && !security_plan_is_refused(plan); j++) {
+            add_match(matches, searches[i].matches.acls[j]);
+            response->filter_results[i].matching_acls_count++;
         }
-        if (matches->count > SECURITY_PLAN_ITEMS_MAX) {
-            plan->refusal = security_plan_judge(
-                plan, "A request deletes at most 10000 ACLs: use narrower filters.");
-        } else if (matches->visits > VISITS_MAX) {
-            plan->refusal = security_plan_judge(
-                plan, "The filters search too many ACLs: send fewer, or name their principals.");
-        }
+        memory_free(searches[i].matches.acls);
     }
 }
 
@@ -218,10 +266,6 @@ void cluster_plan_delete_acls(struct security_plan *plan, const struct delete_ac
     response->filter_results = security_plan_array(plan, count, sizeof *response->filter_results);
     response->filter_results_count = count;
     collect_all(plan, request, response, &matches);
-    if (security_plan_is_refused(plan)) {
-        matches.count = 0;
-        memset(response->filter_results, 0, (size_t)count * sizeof *response->filter_results);
-    }
     struct delete_acls_response_delete_acls_matching_acl *removed = remove_matches(plan, &matches);
     for (int32_t i = 0; i < count; i++) {
         struct delete_acls_response_delete_acls_filter_result *result =

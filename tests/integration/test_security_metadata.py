@@ -82,6 +82,15 @@ def described(client, wanted, version=3):
     return sorted(resource["resource_name"] for resource in answer["resources"] for _ in resource["acls"])
 
 
+def test_each_filter_gets_its_own_matches_among_many_acls(admin):
+    names = [f"many{number:04}" for number in range(700)]
+    assert not any(create_acls(admin, *(acl(user, name) for user in ("left", "right") for name in names)))
+    filters = [acl_filter("left"), acl_filter("", names[-1], principal_filter=None), acl_filter("right")]
+    results = admin.ask("delete_acls", 3, filters=filters)["filter_results"]
+    assert [[each["resource_name"] for each in result["matching_acls"]] for result in results] \
+        == [names, names[-1:] * 2, names]
+
+
 @pytest.mark.parametrize("version", range(4))
 def test_acls_are_created_described_and_deleted(admin, version):
     user = f"version{version}"
