@@ -7,6 +7,7 @@ import time
 
 import pytest
 
+from authority import Authority
 from cluster import BUILD, PATIENCE_SECONDS, Cluster, wait_for
 from messages import Client
 from protocol import frame, request
@@ -56,6 +57,7 @@ def refusal(directory, text, *flags):
     (GOOD + "first_admin: ANONYMOUS\nfirst_admin_password_file: p\n", "first_admin: ANONYMOUS is the name"),
     (GOOD + "super_users: [User:CN=a,O=b]\n", "c.yaml:4: super_users: "),
     (GOOD + "super_users: User:a,User:b\n", "c.yaml:4: super_users: "),
+    (FAR + "super_users: User:a, User:b\n", "c.yaml:4: super_users: "),
 ])
 def test_a_wrong_or_open_listener_refuses_the_start(tmp_path, text, message):
     assert message in refusal(tmp_path, text)
@@ -64,6 +66,15 @@ def test_a_wrong_or_open_listener_refuses_the_start(tmp_path, text, message):
 def test_the_flag_replaces_the_list_of_the_file(tmp_path):
     flag = "[{name: a, address: '127.0.0.1:0', sasl: PLAIN}]"
     assert "--listeners:1: listener a: PLAIN without TLS" in refusal(tmp_path, GOOD, "--listeners", flag)
+
+
+def test_keys_that_guard_nothing_by_themselves_get_a_warning(make_cluster, tmp_path):
+    keys = Authority(tmp_path / "clients").listener_keys()
+    broker = secure(make_cluster(size=1), a=keys | {"client_certificates": "required"}, b=keys).start().brokers[1]
+    wait_for(lambda: broker.log_has("metadata is loaded"), "the start is logged")
+    assert broker.log_has("every client may do everything")
+    assert broker.log_has("Listener b has tls_ca, but asks no client")
+    assert not broker.log_has("Listener a has tls_ca")
 
 
 @pytest.fixture(scope="module")

@@ -241,6 +241,24 @@ static bool spans_machines(const struct broker_config *config)
     return false;
 }
 
+/* Warns of keys that look like a guard and are none by themselves. */
+static void warn_of_idle_guards(const struct broker_config *config)
+{
+    if (config->super_user_count > 0 && !config->authorization) {
+        trace_warn("The config names an administrator, but every client may do everything, even "
+                   "change passwords: set authorization: true");
+    }
+    for (size_t i = 0; i < config->listener_count; i++) {
+        const struct listener_config *listener = &config->listeners[i];
+        if (*listener->tls_ca != 0 && listener->sasl == 0 &&
+            listener->client_certificates == LISTENER_CERTIFICATES_NONE) {
+            trace_warn("Listener %s has tls_ca, but asks no client for a certificate: set "
+                       "client_certificates: required, or remove tls_ca",
+                       listener->name);
+        }
+    }
+}
+
 static void warn_of_loopback(const char *who, const char *host, const char *key)
 {
     if (listener_host_is_loopback(host)) {
@@ -265,6 +283,7 @@ void broker_config_warn(const struct broker_config *config)
                    "remove the key",
                    config->displaced_key);
     }
+    warn_of_idle_guards(config);
     if (config->authorization && *config->peer_tls_ca == 0) {
         trace_warn("Authorization is on, but brokers use no TLS, so every process at an address of "
                    "peer_allow can act as a broker: set peer_tls_ca, peer_tls_certificate and "

@@ -241,7 +241,7 @@ static bool set_text_list(void *object, const struct config_row *row, const char
     for (size_t i = 0; row->type == CONFIG_PRINCIPAL_LIST && i < *count; i++) {
         const char *principal = (*list)[i];
         if (strncmp(principal, "User:", strlen("User:")) != 0 || strcmp(principal, "User:") == 0 ||
-            strstr(principal, ",User:") != NULL) {
+            strstr(principal, ",User:") != NULL || strstr(principal, " User:") != NULL) {
             return false;
         }
     }
