@@ -11,6 +11,7 @@
 #include "auth/principal_rules.h"
 #include "base/memory.h"
 #include "base/trace.h"
+#include "broker/access/access.h"
 #include "broker/connection/admission.h"
 #include "broker/connection/client.h"
 #include "broker/state/broker_process.h"
@@ -162,16 +163,6 @@ static void decide_right(struct broker_shard *shard, void *data)
     }
 }
 
-static bool is_unrestricted(const struct broker_config *config, const char *principal)
-{
-    for (size_t i = 0; i < config->super_user_count; i++) {
-        if (strcmp(config->super_users[i], principal) == 0) {
-            return true;
-        }
-    }
-    return !config->authorization;
-}
-
 static enum gate_verdict accept_user(struct gate *gate, const struct gate_request *request,
                                      const char *user)
 {
@@ -185,7 +176,7 @@ static enum gate_verdict accept_user(struct gate *gate, const struct gate_reques
         .resource_type = ACL_RESOURCE_CLUSTER,
         .resource_name = wire_string_from(ACL_CLUSTER_NAME),
     };
-    if (is_unrestricted(gate->config, call->principal)) {
+    if (access_exempts(gate->config, call->principal)) {
         call->verdict = GATE_PASSED;
     } else if (!shard_call(gate->shard, (struct shard_call){decide_right, memory_free, call},
                            SHARD_WAIT_MS)) {

@@ -23,21 +23,21 @@ static const enum acl_resource_type resource_types[ACCESS_TARGETS] = {
     [ACCESS_TRANSACTIONAL_ID] = ACL_RESOURCE_TRANSACTIONAL_ID,
 };
 
-static bool has_every_right(const struct request *request)
+bool access_exempts(const struct broker_config *config, const char *principal)
 {
-    const struct broker_config *config = request->shard->config;
-    if (request->client->needs_acls) {
-        return false;
-    }
-    if (!config->authorization || request->client->is_broker) {
-        return true;
-    }
     for (size_t i = 0; i < config->super_user_count; i++) {
-        if (strcmp(config->super_users[i], request->client->principal) == 0) {
+        if (strcmp(config->super_users[i], principal) == 0) {
             return true;
         }
     }
-    return false;
+    return !config->authorization;
+}
+
+static bool has_every_right(const struct request *request)
+{
+    const struct client *client = request->client;
+    return !client->needs_acls &&
+           (client->is_broker || access_exempts(request->shard->config, client->principal));
 }
 
 bool access_depends_on_acls(const struct request *request)

@@ -21,11 +21,14 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+struct broker_config;
 struct request;
 
 /* For responses that have a message beside the error. */
 #define ACCESS_DENIAL_MESSAGE "Authorization failed: the broker's log names the missing right."
 
+/* Returns true when the config gives the principal every right.  Any thread may ask. */
+bool access_exempts(const struct broker_config *config, const char *principal);
 /* Returns true when ACLs can change the response. */
 bool access_depends_on_acls(const struct request *request);
 
