@@ -141,11 +141,16 @@ def settled_megabytes(broker):
 
 
 def measure_strangers(authority, options):
-    with started_broker(authority) as broker, concurrent.futures.ProcessPoolExecutor(1) as pool:
+    """Also sends the strangers to a second broker: that delay comes from the shared processors alone."""
+    limit = {"connections_per_second_max": options.connections_per_second} if options.connections_per_second else {}
+    with (started_broker(authority, **limit) as broker, started_broker(authority, **limit) as other,
+          concurrent.futures.ProcessPoolExecutor(1) as pool):
         port, tls = broker.listener_ports["sasl"], authority.context()
         create_topic(broker, "steady")
         with SaslClient(port, tls).log_in() as client:
             alone = measure_client("alone", client, port, tls, options.seconds)
+            pool.submit(misbehave, other.listener_ports["sasl"], authority.certificate, STRANGERS, options.seconds)
+            measure_client("with strangers at another broker", client, port, tls, options.seconds)
             before = settled_megabytes(broker)
             tries = pool.submit(misbehave, port, authority.certificate, STRANGERS, options.seconds)
             beside, used = costing(broker.process, measure_client, f"beside {STRANGERS} strangers", client, port, tls,
@@ -331,6 +336,7 @@ def main():
     parser = argparse.ArgumentParser(description=__doc__.splitlines()[0])
     parser.add_argument("--only", nargs="+", choices=PARTS, default=list(PARTS))
     parser.add_argument("--seconds", type=int, default=60, help="with strangers")
+    parser.add_argument("--connections-per-second", type=int, help="the broker's limit beside strangers")
     parser.add_argument("--megabytes", type=int, default=500, help="produced and fetched in a round")
     parser.add_argument("--connections", type=int, default=1000)
     parser.add_argument("--rounds", type=int, default=5)
