@@ -131,7 +131,10 @@ def test_the_commands_work_with_every_identity(site, listener, identity, topic_n
     ({"listener": "mutual"}, TRUST, "wants a client certificate"),
     ({"listener": "mutual"}, f"{TRUST} {CERTIFICATE.replace('certs/', 'foreign/')}", "refused the client certificate"),
     ({"listener": "mutual"}, f"{AS_ADMIN} {CERTIFICATE}", "has no SASL")])
-def test_a_refusal_is_told_at_once_with_its_reason(site, command, where, identity, message):
+def test_a_refusal_is_told_at_once_with_its_reason(site, command, where, identity, message, monkeypatch):
+    if command == BY_LIBRDKAFKA and "--token-file" in identity:
+        # librdkafka rightly gives strndup() the refusal without a final zero, which the strict check takes for a fault.
+        monkeypatch.setenv("ASAN_OPTIONS", os.environ.get("ASAN_OPTIONS", "") + ":strict_string_checks=0")
     assert message in site.refusal(command, identity, **where)
 
 
