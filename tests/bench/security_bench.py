@@ -149,8 +149,6 @@ def measure_strangers(authority, options):
         create_topic(broker, "steady")
         with SaslClient(port, tls).log_in() as client:
             alone = measure_client("alone", client, port, tls, options.seconds)
-            pool.submit(misbehave, other.listener_ports["sasl"], authority.certificate, STRANGERS, options.seconds)
-            measure_client("with strangers at another broker", client, port, tls, options.seconds)
             before = settled_megabytes(broker)
             tries = pool.submit(misbehave, port, authority.certificate, STRANGERS, options.seconds)
             beside, used = costing(broker.process, measure_client, f"beside {STRANGERS} strangers", client, port, tls,
@@ -160,6 +158,8 @@ def measure_strangers(authority, options):
             report("the strangers' tries", ", ".join(f"{way} {count}" for way, count in tries.result().items()))
             report("the broker's load meanwhile", f"{used / options.seconds:.0%} of a core")
             after = settled_megabytes(broker)
+            pool.submit(misbehave, other.listener_ports["sasl"], authority.certificate, STRANGERS, options.seconds)
+            measure_client("with strangers at another broker", client, port, tls, options.seconds)
         report(f"memory before, with strangers, {SETTLE_SECONDS} s after",
                f"{before:.1f}, {during:.1f}, {after:.1f} MB: {after / before - 1:+.0%}", "<= +10%")
 
