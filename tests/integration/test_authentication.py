@@ -98,7 +98,7 @@ def test_a_wrong_password_and_an_unknown_user_get_the_same_late_refusal(broker, 
         begun = time.monotonic()
         with SaslClient(broker.kafka_port) as client, refused(client, SASL_AUTHENTICATION_FAILED) as refusal:
             client.log_in(user, "guessed-secret", mechanism)
-        assert time.monotonic() - begun >= 0.1
+        assert time.monotonic() - begun >= 0.2  # 100 ms before the refusal, and 100 ms more before the end
         messages.add(refusal.value.message)
         assert broker.log_has(f'listener=sasl mechanism={mechanism} user="{user}" reason=')
     assert len(messages) == 1

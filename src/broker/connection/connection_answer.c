@@ -19,6 +19,9 @@
 #define ANSWER_HEAD_BYTES 9 /* size, correlation id, tagged fields */
 #define HEADS_BYTES 512     /* size of the buffer that several response headers share */
 #define EXCHANGES_KEPT_MAX 1024
+/* kafka-python drops the refusal of a login when it reads the end of the connection along with it.
+ */
+#define REFUSAL_LINGER_NS 100000000ull
 
 /* ---- Exchanges ---- */
 
@@ -169,17 +172,33 @@ static void report_drop(struct connection *connection, const struct request *req
     }
 }
 
+static void set_timer(struct connection *connection, void (*fire)(struct io_timer *timer),
+                      uint64_t delay_ns)
+{
+    struct io_loop *loop = connection->shard->loop;
+    io_timer_stop(loop, &connection->timer);
+    io_timer_init(&connection->timer, fire);
+    io_timer_start(loop, &connection->timer, io_now_ns(loop) + delay_ns);
+}
+
+static void close_after_responses(struct io_timer *timer)
+{
+    struct connection *connection = container_of(timer, struct connection, timer);
+    io_stream_close_after_sending(connection->stream);
+    set_timer(connection, connection_check_deadlines, CONNECTION_HELLO_NS);
+}
+
 /* Closes the connection after the earlier responses have left. */
 static void end_by_exchange(struct connection *connection, const struct request *request)
 {
-    if (request->drop_reason != NULL) { /* a refused login has its own line */
-        report_drop(connection, request);
-    }
     connection->is_closing = true;
     io_stream_pause(connection->stream);
-    io_stream_close_after_sending(connection->stream);
-    struct io_loop *loop = connection->shard->loop;
-    io_timer_start(loop, &connection->timer, io_now_ns(loop) + CONNECTION_HELLO_NS);
+    if (request->drop_reason != NULL) {
+        report_drop(connection, request);
+        close_after_responses(&connection->timer);
+    } else { /* a refused login, which has its own line */
+        set_timer(connection, close_after_responses, REFUSAL_LINGER_NS);
+    }
 }
 
 static void send_answers(struct connection *connection)
