@@ -247,8 +247,8 @@ static void win(struct raft *raft)
     raft->is_vote_request_due = false;
     set_role(raft, RAFT_LEADER);
     raft->leader = raft->options.node_id;
+    raft_lead(raft); /* needs lost_leader */
     forget_election(raft);
-    raft_lead(raft);
 }
 
 static void run_for_term(struct raft *raft)

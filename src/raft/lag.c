@@ -9,7 +9,8 @@
  *
  * A new leader starts the lag of every follower now: time shows who really lags.  A follower that
  * is new or whose connection broke may have an empty disk.  It must answer before it counts as
- * caught up, and so must one that may not vote.
+ * caught up, and so must one that may not vote.  This includes a former leader whose broken
+ * connection caused the election.
  *
  * Consensus does not depend on this file.
  *
@@ -22,7 +23,8 @@ void raft_lag_begin(struct raft *raft)
 {
     require(raft->role == RAFT_LEADER);
     for (uint32_t i = 0; i < raft->progress_count; i++) {
-        raft->progress[i].lag_start_ticks = raft->now_ticks;
+        struct raft_progress *progress = &raft->progress[i];
+        progress->lag_start_ticks = progress->node_id == raft->lost_leader ? 0 : raft->now_ticks;
     }
 }
 

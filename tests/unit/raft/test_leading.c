@@ -122,6 +122,37 @@ static struct raft_message append_reply(uint64_t index)
                                  .granted = 1};
 }
 
+/* The former leader may be back with an empty disk before the election ends. */
+static void lost_leader_is_not_caught_up_before_it_answers(void **state)
+{
+    (void)state;
+    struct raft *raft = new_node(3);
+    fixture_receive(
+        raft, (struct raft_message){.kind = RAFT_MESSAGE_HEARTBEAT, .from = 2, .to = 1, .term = 1},
+        1);
+    fixture_drain(raft);
+    raft_peer_disconnected(raft, 2, 2);
+    raft_peer_connected(raft, 2);
+    uint64_t now = raft_due_ticks(raft);
+    raft_tick(raft, now);
+    fixture_drain(raft);
+    struct raft_message grant = {
+        .kind = RAFT_MESSAGE_PRE_VOTE_REPLY, .from = 3, .to = 1, .term = 2, .granted = 1};
+    fixture_receive(raft, grant, now);
+    fixture_drain(raft);
+    grant.kind = RAFT_MESSAGE_VOTE_REPLY;
+    fixture_receive(raft, grant, now);
+    fixture_drain(raft);
+    assert_lag_start(raft, 0);
+
+    struct raft_message reply = append_reply(1);
+    reply.term = 2;
+    fixture_receive(raft, reply, now + 1);
+    assert_lag_start(raft, now + 1);
+    fixture_drain(raft);
+    raft_free(raft);
+}
+
 /* A new entry is always under way, so the follower never has the whole log when it answers. */
 static void follower_counts_as_caught_up_under_load(void **state)
 {
@@ -573,6 +604,7 @@ int main(void)
         cmocka_unit_test(a_control_entry_takes_one_index),
         cmocka_unit_test(only_members_have_progress),
         cmocka_unit_test(a_leader_knows_when_followers_were_heard_and_caught_up),
+        cmocka_unit_test(lost_leader_is_not_caught_up_before_it_answers),
         cmocka_unit_test(follower_counts_as_caught_up_under_load),
         cmocka_unit_test(reconnected_follower_lags_until_it_answers),
         cmocka_unit_test(membership_change_must_leave_a_voting_majority),
