@@ -28,7 +28,6 @@ struct principal_rules {
     struct rule *rules;
     size_t count;
     size_t capacity;
-    pcre2_match_context *limits;
 };
 
 /* Consumes text up to a slash that no backslash protects, and the slash. */
@@ -121,10 +120,6 @@ static const char *read_rule(struct span *rest, struct rule *rule, char *scratch
 struct principal_rules *principal_rules_parse(const char *text, char *error, size_t error_size)
 {
     struct principal_rules *rules = memory_allocate_zeroed(sizeof *rules);
-    rules->limits = pcre2_match_context_create(NULL);
-    ensure(rules->limits != NULL);
-    pcre2_set_match_limit(rules->limits, MATCH_STEPS_MAX);
-    pcre2_set_heap_limit(rules->limits, MATCH_HEAP_KIB_MAX);
     struct span rest = span_of(text != NULL && text[0] != '\0' ? text : "DEFAULT");
     span_trim(&rest);
     do {
@@ -155,9 +150,17 @@ void principal_rules_free(struct principal_rules *rules)
     for (size_t i = 0; i < rules->count; i++) {
         pcre2_code_free(rules->rules[i].pattern);
     }
-    pcre2_match_context_free(rules->limits);
     memory_free(rules->rules);
     memory_free(rules);
+}
+
+static pcre2_match_context *limits_new(void)
+{
+    pcre2_match_context *limits = pcre2_match_context_create(NULL);
+    ensure(limits != NULL);
+    pcre2_set_match_limit(limits, MATCH_STEPS_MAX);
+    pcre2_set_heap_limit(limits, MATCH_HEAP_KIB_MAX);
+    return limits;
 }
 
 /* Returns PCRE2's code, which is negative unless the whole subject matches. */
@@ -196,10 +199,13 @@ bool principal_rules_apply(const struct principal_rules *rules, const char *subj
         if (rule->pattern == NULL) {
             return subject[0] != '\0' && span_to_string(span_of(subject), user, user_size);
         }
+        pcre2_match_context *limits = limits_new();
+        int code = match_whole(rule, limits, subject);
+        bool is_named = code >= 0 && replace(rule, limits, subject, user, user_size);
+        pcre2_match_context_free(limits);
         /* A match that fails at a limit ends the search: a later rule could give another name. */
-        int code = match_whole(rule, rules->limits, subject);
         if (code != PCRE2_ERROR_NOMATCH) {
-            return code >= 0 && replace(rule, rules->limits, subject, user, user_size);
+            return is_named;
         }
     }
     return false;
