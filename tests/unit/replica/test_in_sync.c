@@ -182,6 +182,18 @@ static void a_leader_whose_disk_was_lost_is_not_in_sync(void **state)
     assert_true(io_clock_ns(cluster->loop) - connected_ns < REPLICA_LAG_NS_MAX / 2);
 }
 
+static void a_founder_without_a_connection_is_not_in_sync(void **state)
+{
+    (void)state;
+    nodes_cut_off(cluster, 2);
+    nodes_start_everywhere(cluster, GROUP_ID);
+    nodes_run_until(cluster, nodes_have_leader);
+    told_count =
+        replica_in_sync(nodes_group(cluster, nodes_leader(cluster), GROUP_ID), NULL, 0, told);
+    assert_int_equal(told_count, 2);
+    assert_false(is_told(2));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -194,6 +206,8 @@ int main(void)
                                         nodes_teardown),
         cmocka_unit_test_setup_teardown(a_leader_whose_disk_was_lost_is_not_in_sync, begin,
                                         nodes_teardown),
+        cmocka_unit_test_setup_teardown(a_founder_without_a_connection_is_not_in_sync,
+                                        nodes_setup_three, nodes_teardown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
