@@ -81,16 +81,29 @@ static void discharge(struct log_stream *stream, const struct buf *buf)
 
 /* ---- Tails ---- */
 
+void log_cache_note_read(struct log *log)
+{
+    log->tail.read_ns = io_now_ns(log->stream->loop);
+}
+
+static bool expects_reader(const struct log *log)
+{
+    const struct log_tail *tail = &log->tail;
+    uint64_t keep_ns = (uint64_t)log->options.page_cache_keep_ms * 1000000;
+    bool was_read = tail->read_ns != 0 && io_now_ns(log->stream->loop) - tail->read_ns < keep_ns;
+    return !tail->is_unread && (keep_ns == 0 || was_read);
+}
+
 void log_cache_push(struct log *log, const struct log_tail_entry *entry)
 {
     struct log_tail *tail = &log->tail;
     log_tail_push(tail, entry);
     charge(log->stream, buf_of_run(tail, tail->count - 1, tail->count - 2));
     log_cache_touch(log);
-    entry->segment->checked.is_unread = tail->is_unread;
-    if (tail->is_unread) {
-        entry->segment->checked.appended_ns =
-            0; /* a consumer would get the bytes from the medium */
+    struct log_checked *checked = &entry->segment->checked;
+    checked->is_unread = !expects_reader(log);
+    if (checked->is_unread) {
+        checked->appended_ns = 0; /* a consumer would get the bytes from the medium */
     }
 }
 

@@ -23,6 +23,9 @@ void log_cache_init(struct log_stream *stream);
 void log_cache_free(struct log_stream *stream);
 /* Marks the log as the most recently used one. */
 void log_cache_touch(struct log *log);
+/* Notes that a consumer has fetched, or that a follower needs a file.  New pages then stay in the
+ * page cache for page_cache_keep_ms. */
+void log_cache_note_read(struct log *log);
 void log_cache_push(struct log *log, const struct log_tail_entry *entry);
 void log_cache_drop_last(struct log *log);
 /* Drops tail entries below an offset, which must be durable. */

@@ -30,7 +30,7 @@ struct log_checked {
     uint64_t appended_from;
     uint64_t appended_ns;             /* time of the append at appended_from; 0: none */
     struct log_checked_range *ranges; /* LOG_CHECKED_RANGES_MAX elements; NULL: none */
-    bool is_unread;      /* the newest append may leave the page cache at once (log_set_unread()) */
+    bool is_unread;      /* the newest append may leave the page cache at once (cache.c) */
     bool has_lost_pages; /* a fetch has missed a page that counted as good */
     /* The fields below belong to check.c. */
     uint64_t next_position;  /* end of the latest check, if that was good; else 0 */

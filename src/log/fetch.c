@@ -258,6 +258,7 @@ int log_fetch(struct log *log, uint64_t offset, uint64_t limit_offset, uint64_t 
 {
     require(wait->resume != NULL);
     log_set_unread(log, false);
+    log_cache_note_read(log);
     fetched->file = NULL;
     fetched->position = 0;
     fetched->end_offset = 0;

@@ -54,7 +54,9 @@ struct log_options {
     uint64_t segment_bytes;        /* size at which the log begins a new segment */
     uint64_t segment_ms;           /* age of the first record at which it does so too */
     uint64_t index_interval_bytes; /* distance between two index entries, about */
-    bool defers_syncs;             /* for log_open(); see settle.h */
+    /* Time after the last read from which large writes leave the page cache; 0: they stay. */
+    uint32_t page_cache_keep_ms;
+    bool defers_syncs; /* for log_open(); see settle.h */
 };
 
 /* The state that log_open() found; spans and memberships serve raft_new(). */

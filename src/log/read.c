@@ -371,6 +371,7 @@ static void read_file(struct log *log, struct log_read *read, uint64_t offset)
         return;
     }
     log_cache_touch(log);
+    log_cache_note_read(log);
     job->segment = log_segment_reference(segment);
     job->file = io_file_reference(segment->file);
     job->position = floor->position < job->end ? floor->position : job->end;

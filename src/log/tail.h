@@ -38,6 +38,7 @@ struct log_tail {
     /* The fields below belong to cache.c. */
     bool has_keeper;      /* log_keep_after() was called */
     uint64_t keep_offset; /* first offset that the host waits for */
+    uint64_t read_ns;     /* time of the last log_cache_note_read(); 0: none */
     bool is_unread;       /* see log_set_unread() */
     bool is_trimmable;
     struct list_node trimmable_node; /* in the stream's list, while is_trimmable */

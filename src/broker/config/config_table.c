@@ -279,6 +279,9 @@ static const struct config_row rows[] = {
         "disk_reserve_bytes", disk_reserve_bytes, "268435456", 0, INT64_MAX, "",
         "Free disk space below which the broker takes no new data. 0: no reserve; a full disk ends "
         "the broker."),
+    UINT("page_cache_keep_ms", page_cache_keep_ms, "300000", 0, INT32_MAX, "",
+         "Time after a partition's last read for which its leader leaves large writes in the page "
+         "cache. 0: also without any read."),
     UINT("retention_check_ms", retention_check_ms, "30000", 100, INT32_MAX,
          "log.retention.check.interval.ms",
          "Time between two searches for segments that retention may delete."),

@@ -235,7 +235,8 @@ static void set_compression(struct partition_rules *rules, const struct topic_co
     }
 }
 
-struct partition_rules partition_rules_of(const struct topic_config *config)
+static struct partition_rules rules_of(const struct broker_shard *shard,
+                                       const struct topic_config *config)
 {
     const char *timestamp_type = topic_config_text(config, "message.timestamp.type");
     const char *policy = topic_config_text(config, "cleanup.policy");
@@ -266,7 +267,8 @@ struct partition_rules partition_rules_of(const struct topic_config *config)
                 .segment_ms =
                     (uint64_t)(compacts && max_lag_ms < segment_ms ? max_lag_ms : segment_ms),
                 .index_interval_bytes =
-                    (uint64_t)topic_config_number(config, "index.interval.bytes")},
+                    (uint64_t)topic_config_number(config, "index.interval.bytes"),
+                .page_cache_keep_ms = (uint32_t)shard->config->page_cache_keep_ms},
     };
     set_compression(&rules, config);
     return rules;
@@ -279,7 +281,7 @@ void partition_configure(struct broker_shard *shard, uint64_t group_id,
     if (partition == NULL) {
         return;
     }
-    partition->rules = partition_rules_of(config);
+    partition->rules = rules_of(shard, config);
     /* When the broker stops, groups end before partitions. */
     if (partition->state == PARTITION_RUNNING &&
         replica_group_is_running(shard->replicas, group_id)) {
@@ -349,7 +351,7 @@ static struct partition *partition_new(struct broker_shard *shard,
     const struct cluster_topic *topic = cluster_topic_find_id(shard->metadata, &spec->topic_id);
     struct topic_config config;
     effective_config_merge(shard, topic != NULL ? &topic->config : NULL, &config);
-    partition->rules = partition_rules_of(&config);
+    partition->rules = rules_of(shard, &config);
     topic_config_clear(&config);
     return partition;
 }

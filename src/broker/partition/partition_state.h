@@ -88,8 +88,6 @@ struct partition {
     uint64_t bytes_out;
 };
 
-struct partition_rules partition_rules_of(const struct topic_config *config);
-
 /* Returns NONE when this broker may serve requests for the item, else NOT_LEADER_OR_FOLLOWER and
  * the leader. */
 enum wire_error partition_leads(const struct partition *partition, struct ask_item *item);

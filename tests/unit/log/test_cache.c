@@ -127,12 +127,71 @@ static void test_an_unread_log_keeps_nothing_spare_and_checks_what_is_fetched(vo
     assert_int_equal(fixture.stream->cached_bytes / MIB, 1);
 }
 
+enum { KEEP_MS = 10000 };
+
+static bool next_append_leaves_the_page_cache(void)
+{
+    append_mebibytes(1);
+    assert_int_equal(fixture_submit(0), 0);
+    return log_active(fixture.log)->checked.is_unread;
+}
+
+static void keep_pages_for_readers_only(void)
+{
+    struct log_options keeping = options;
+    keeping.page_cache_keep_ms = KEEP_MS;
+    log_set_options(fixture.log, &keeping);
+}
+
+static void test_pages_stay_for_a_while_after_a_fetch(void **state)
+{
+    (void)state;
+    assert_false(next_append_leaves_the_page_cache());
+    keep_pages_for_readers_only();
+    assert_true(next_append_leaves_the_page_cache());
+    log_keep_after(fixture.log, log_last_index(fixture.log));
+    assert_true(log_is_in_memory_after(fixture.log, 1)); /* for the first consumer */
+    struct log_wait wait = {.resume = resumed};
+    struct log_fetched fetched;
+    assert_int_equal(log_fetch(fixture.log, 0, 1, MIB, &fetched, &wait), 0);
+    log_fetched_release(&fetched);
+    fake_advance_ms(KEEP_MS - 1);
+    assert_false(next_append_leaves_the_page_cache());
+    fake_advance_ms(1);
+    assert_true(next_append_leaves_the_page_cache());
+}
+
+static void was_read(struct log_read *read, int result, const struct log_entry *entries,
+                     size_t count)
+{
+    assert_int_equal(result, 0);
+    assert_int_equal(count, 1);
+    assert_int_equal(entries[0].first_index, read->last_index);
+}
+
+static void test_pages_stay_for_a_follower_that_is_served_from_the_file(void **state)
+{
+    (void)state;
+    keep_pages_for_readers_only();
+    assert_true(next_append_leaves_the_page_cache());
+    struct log_read read = {.after_index = 1, .last_index = 2, .bytes_max = MIB, .done = was_read};
+    log_read(fixture.log, &read);
+    assert_true(next_append_leaves_the_page_cache());
+    log_cache_drop_below(fixture.log, 2);
+    log_read(fixture.log, &read);
+    fake_run();
+    assert_false(next_append_leaves_the_page_cache());
+}
+
 int main(void)
 {
     fixture_silence_errors();
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(
             test_an_unread_log_keeps_nothing_spare_and_checks_what_is_fetched, begin, end),
+        cmocka_unit_test_setup_teardown(test_pages_stay_for_a_while_after_a_fetch, begin, end),
+        cmocka_unit_test_setup_teardown(test_pages_stay_for_a_follower_that_is_served_from_the_file,
+                                        begin, end),
         cmocka_unit_test_setup_teardown(test_needed_batches_outlast_the_budget, begin, end),
         cmocka_unit_test_setup_teardown(test_needed_batches_have_a_budget_too_but_unsaved_ones_stay,
                                         begin, end),
