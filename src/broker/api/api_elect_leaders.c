@@ -65,12 +65,27 @@ static void elect_leaders_respond(struct election_work *work)
     request_respond(work->request, &writer);
 }
 
+/* ---- Waiting ---- */
+
+/* Returns false while the preferred leader does not lead. */
+static bool decide_if_elected(const struct election_work *work, const struct election *election)
+{
+    int32_t leader = topic_place_leader(work->request->shard, election->group_id).id;
+    if (leader == (int32_t)election->preferred) {
+        decide(election->result, WIRE_ERROR_NONE, NULL);
+    }
+    return leader == (int32_t)election->preferred;
+}
+
 static void elect_leaders_waited(struct upkeep_condition *condition, bool in_time)
 {
     struct election_work *work = container_of(condition, struct election_work, condition);
     (void)in_time;
     io_timer_stop(work->request->shard->loop, &work->ask_again);
     for (uint32_t i = 0; i < work->waiting_count; i++) {
+        if (decide_if_elected(work, &work->waiting[i])) {
+            continue;
+        }
         if (!controller_is_leader(work->request->shard)) {
             decide(work->waiting[i].result, WIRE_ERROR_NOT_CONTROLLER,
                    "Another broker became the controller during the election: try again.");
@@ -82,25 +97,15 @@ static void elect_leaders_waited(struct upkeep_condition *condition, bool in_tim
     elect_leaders_respond(work);
 }
 
-/* ---- Waiting ---- */
-
-/* Removes the partitions that are decided. */
+/* Looks at the last elections alone, because this runs in every turn. */
 static bool is_over(struct upkeep_condition *condition)
 {
     struct election_work *work = container_of(condition, struct election_work, condition);
-    uint32_t count = 0;
-    for (uint32_t i = 0; i < work->waiting_count; i++) {
-        struct election *election = &work->waiting[i];
-        struct topic_place_leader leader =
-            topic_place_leader(work->request->shard, election->group_id);
-        if (leader.id == (int32_t)election->preferred) {
-            decide(election->result, WIRE_ERROR_NONE, NULL);
-        } else {
-            work->waiting[count++] = *election;
-        }
+    while (work->waiting_count > 0 &&
+           decide_if_elected(work, &work->waiting[work->waiting_count - 1])) {
+        work->waiting_count--;
     }
-    work->waiting_count = count;
-    return count == 0 || !controller_is_leader(work->request->shard);
+    return work->waiting_count == 0 || !controller_is_leader(work->request->shard);
 }
 
 /* Returns false, with the partition decided, when no transfer is possible. */
@@ -130,7 +135,7 @@ static void ask_all(struct election_work *work)
     struct broker_shard *shard = work->request->shard;
     uint32_t count = 0;
     for (uint32_t i = 0; i < work->waiting_count; i++) {
-        if (ask(shard, &work->waiting[i])) {
+        if (!decide_if_elected(work, &work->waiting[i]) && ask(shard, &work->waiting[i])) {
             work->waiting[count++] = work->waiting[i];
         }
     }

@@ -55,6 +55,8 @@ struct metadata_work {
     struct topic_creation creation;
     struct upkeep_condition notice;  /* see DEATH_NOTICE_MS */
     struct upkeep_condition leaders; /* see LEADER_WAIT_MS */
+    int32_t awaited_topic; /* place in the request at which the search for leaders continues */
+    uint32_t awaited_partition;
     struct arena answer;
     bool is_complete; /* false: the arena of the response is exhausted */
 };
@@ -285,10 +287,13 @@ static void metadata_respond(struct metadata_work *work)
 
 static bool have_leaders(struct upkeep_condition *condition)
 {
-    const struct metadata_work *work = container_of(condition, struct metadata_work, leaders);
+    struct metadata_work *work = container_of(condition, struct metadata_work, leaders);
     for (int32_t i = 0; i < work->body.topics_count; i++) {
-        const struct cluster_topic *topic = find_asked(work, i);
-        if (topic != NULL && !topic_place_has_leaders(work->request->shard, topic)) {
+        int32_t place = (work->awaited_topic + i) % work->body.topics_count;
+        const struct cluster_topic *topic = find_asked(work, place);
+        if (topic != NULL &&
+            !topic_place_has_leaders(work->request->shard, topic, &work->awaited_partition)) {
+            work->awaited_topic = place;
             return false;
         }
     }

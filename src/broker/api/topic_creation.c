@@ -32,11 +32,14 @@ static bool are_here(struct upkeep_condition *condition)
 {
     struct topic_creation *creation = container_of(condition, struct topic_creation, condition);
     for (int32_t i = 0; i < creation->count; i++) {
+        int32_t place = (creation->awaited_topic + i) % creation->count;
         enum wire_error error = WIRE_ERROR_NONE;
         const struct cluster_topic *topic =
-            topic_place_by_name(creation->shard, creation->names[i], &error);
-        if (creation->errors[i] == WIRE_ERROR_NONE &&
-            (topic == NULL || !topic_place_has_leaders(creation->shard, topic))) {
+            topic_place_by_name(creation->shard, creation->names[place], &error);
+        if (creation->errors[place] == WIRE_ERROR_NONE &&
+            (topic == NULL ||
+             !topic_place_has_leaders(creation->shard, topic, &creation->awaited_partition))) {
+            creation->awaited_topic = place;
             return false;
         }
     }
@@ -118,6 +121,8 @@ static void topic_creation_answered(void *context, enum wire_error error, struct
             }
         }
     }
+    creation->awaited_topic = 0;
+    creation->awaited_partition = 0;
     creation->condition.holds = are_here;
     creation->condition.done = topic_creation_waited;
     upkeep_wait(creation->shard->upkeep, &creation->condition, creation->deadline_ns);

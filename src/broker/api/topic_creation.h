@@ -30,8 +30,10 @@ struct topic_creation {
     void (*done)(struct topic_creation *creation);
     void *context;
 
-    struct upkeep_condition condition; /* the module's own, as the next field */
+    struct upkeep_condition condition; /* the module's own, as the next fields */
     uint64_t deadline_ns;
+    int32_t awaited_topic; /* place in names at which the search for leaders continues */
+    uint32_t awaited_partition;
 };
 
 void topic_creation_start(struct topic_creation *creation);

@@ -86,11 +86,14 @@ struct topic_place_leader topic_place_leader(const struct broker_shard *shard, u
     return (struct topic_place_leader){is_reachable ? (int32_t)leader : -1, (int32_t)term};
 }
 
-bool topic_place_has_leaders(const struct broker_shard *shard, const struct cluster_topic *topic)
+bool topic_place_has_leaders(const struct broker_shard *shard, const struct cluster_topic *topic,
+                             uint32_t *awaited)
 {
     require(topic != NULL);
     for (uint32_t i = 0; i < topic->partition_count; i++) {
-        if (topic_place_leader(shard, topic->partitions[i].group_id).id < 0) {
+        uint32_t number = (*awaited + i) % topic->partition_count;
+        if (topic_place_leader(shard, topic->partitions[number].group_id).id < 0) {
+            *awaited = number;
             return false;
         }
     }

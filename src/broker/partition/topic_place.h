@@ -43,8 +43,11 @@ struct topic_place_leader {
 };
 /* Returns the leader of a partition if it is a registered broker, else id -1. */
 struct topic_place_leader topic_place_leader(const struct broker_shard *shard, uint64_t group_id);
-/* Returns true when every partition has a leader that can be reached. */
-bool topic_place_has_leaders(const struct broker_shard *shard, const struct cluster_topic *topic);
+/* Returns true when every partition has a leader that can be reached.  The search goes round from
+ * *awaited on, and leaves the first partition without a leader there.  So a caller that asks in
+ * every turn pays one look-up while that partition waits. */
+bool topic_place_has_leaders(const struct broker_shard *shard, const struct cluster_topic *topic,
+                             uint32_t *awaited);
 
 /* Returns a text as a protocol string; NULL becomes null. */
 struct wire_string topic_place_string(const char *text);

@@ -156,6 +156,24 @@ static void a_wish_that_was_lost_is_sent_again(void **state)
     fixture_close(&fixture);
 }
 
+static void an_election_succeeds_although_a_later_one_times_out(void **state)
+{
+    (void)state;
+    struct fixture fixture;
+    struct exchange exchange;
+    int32_t partitions[] = {0, 1};
+    begin(&fixture);
+    lead_wrongly(&fixture, 0);
+    lead_wrongly(&fixture, 1);
+    ask(&fixture, &exchange, 2, PREFERRED, "t", partitions, 2, 50);
+    lead_rightly(&fixture, 0);
+    shard_turn_until_answered(&fixture.shard, &exchange);
+    assert_int_equal(answer_of(&exchange, 0), WIRE_ERROR_NONE);
+    assert_int_equal(answer_of(&exchange, 1), WIRE_ERROR_REQUEST_TIMED_OUT);
+    exchange_free(&exchange);
+    fixture_close(&fixture);
+}
+
 static void all_partitions_are_those_that_need_it(void **state)
 {
     (void)state;
@@ -256,6 +274,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_leader_is_asked_until_the_preferred_one_leads),
         cmocka_unit_test(a_wish_that_was_lost_is_sent_again),
+        cmocka_unit_test(an_election_succeeds_although_a_later_one_times_out),
         cmocka_unit_test(all_partitions_are_those_that_need_it),
         cmocka_unit_test(elections_are_refused_as_by_kafka),
         cmocka_unit_test(nobody_is_elected_uncleanly),

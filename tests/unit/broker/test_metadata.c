@@ -226,6 +226,30 @@ static void the_first_leader_is_waited_for_longer(void **state)
     fixture_close(&fixture);
 }
 
+static void a_partition_that_loses_its_leader_during_the_wait_is_waited_for(void **state)
+{
+    (void)state;
+    struct fixture fixture;
+    struct exchange exchange;
+    fixture_open(&fixture);
+    fixture_add_topic(&fixture, "t", 3, NULL);
+    fake_group_lead(fixture_group(&fixture, "t", 0), FIXTURE_TERM + 1);
+    fake_group_lead(fixture_group(&fixture, "t", 1), FIXTURE_TERM + 1);
+    fake_group_follow(fixture_group(&fixture, "t", 2), 0, 0);
+    ask(&exchange, &fixture, 12, "t", false);
+    shard_turn(&fixture.shard);
+    fake_group_follow(fixture_group(&fixture, "t", 0), 0, FIXTURE_TERM + 2);
+    fake_group_lead(fixture_group(&fixture, "t", 2), FIXTURE_TERM + 1);
+    shard_turn(&fixture.shard);
+    assert_false(exchange.is_answered);
+    fake_group_lead(fixture_group(&fixture, "t", 0), FIXTURE_TERM + 3);
+    shard_turn(&fixture.shard);
+    assert_true(exchange.is_answered);
+    assert_int_equal(take(&exchange).topics[0].partitions[0].leader_id, 1);
+    exchange_free(&exchange);
+    fixture_close(&fixture);
+}
+
 /* A client notices the death of a leader's process a moment before this broker does. */
 static void a_leader_that_dies_while_it_is_asked_for_is_not_named(void **state)
 {
@@ -643,6 +667,7 @@ int main(void)
         cmocka_unit_test(in_sync_is_who_the_leader_says),
         cmocka_unit_test(nothing_is_made_up_about_leaders),
         cmocka_unit_test(the_first_leader_is_waited_for_longer),
+        cmocka_unit_test(a_partition_that_loses_its_leader_during_the_wait_is_waited_for),
         cmocka_unit_test(a_leader_that_dies_while_it_is_asked_for_is_not_named),
         cmocka_unit_test(unknown_and_bad_names_are_told_apart),
         cmocka_unit_test(a_topic_is_made_on_demand),
