@@ -26,6 +26,16 @@ add_project_link_arguments(compiler.get_supported_link_arguments([
   '-Wl,-z,relro', '-Wl,-z,now', '-Wl,-z,noexecstack', '-Wl,-z,nodlopen',
 ]), language: languages)
 
+# The broker is optimized as a whole, which saves processor time when many partitions are busy.  The objects also hold
+# ordinary code, so that the tests link quickly.
+whole_program_arguments = []
+if (get_option('whole_program') and compiler.get_id() == 'gcc' and not get_option('b_lto') and
+    get_option('optimization') != '0' and get_option('b_sanitize') == 'none')
+  add_project_arguments('-flto', '-ffat-lto-objects', language: 'c')
+  add_project_link_arguments('-fno-lto', language: languages)
+  whole_program_arguments = ['-flto', '-flto=auto'] # only the first form overrides -fno-lto
+endif
+
 source_include = include_directories('src')
 thread_dependency = dependency('threads')
 python = find_program('python3')
@@ -56,6 +66,7 @@ version_source = custom_target('version', output: 'version.c', build_always_stal
 
 flotillad = executable('flotillad', flotillad_sources, version_source,
   install: true,
+  link_args: whole_program_arguments,
   include_directories: source_include,
   dependencies: [base_dependency, io_dependency, wire_dependency, cluster_dependency, broker_dependency,
                  admin_dependency, dependency('yaml-0.1'), thread_dependency])
