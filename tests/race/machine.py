@@ -71,13 +71,15 @@ def forget_pages(directory: pathlib.Path) -> None:
 
 
 def append_and_flush(path: pathlib.Path, size: int, seconds: float) -> list[float]:
-    """Returns the seconds of each append with its flush."""
+    """Returns the seconds of each append with its flush. Large appends free their pages, as a broker's do."""
     block, times = b"x" * size, []
     end = time.monotonic() + seconds
     with open(path, "wb", buffering=0) as file:
         while (begin := time.monotonic()) < end:
             file.write(block)
             os.fdatasync(file.fileno())
+            if size >= WRITER_FLUSH_BYTES:
+                os.posix_fadvise(file.fileno(), 0, 0, os.POSIX_FADV_DONTNEED)
             times.append(time.monotonic() - begin)
     return times
 

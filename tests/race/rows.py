@@ -1,7 +1,9 @@
 """The rows of the race. All clusters of a row run at once and take the same load in turn."""
+import concurrent.futures
 import contextlib
 import dataclasses
 import functools
+import itertools
 import pathlib
 import time
 from collections.abc import Callable, Iterator
@@ -17,6 +19,7 @@ P50, P99 = "p50 ms", "p99 ms"
 SIZES = {100: "100 B", 1024: "1 KiB"}
 MANY_PARTITIONS = 10_000
 COLD_MESSAGES = 1_000_000
+LONG_FACTOR = 7  # times the length of other loads
 IDLE_SECONDS = 3
 GROUP_MEMBERS, GROUP_PARTITIONS = 500, 1000
 # No broker pauses on purpose, and no group of an earlier round expires.
@@ -38,6 +41,7 @@ class Race:
     baseline: pathlib.Path | None  # another build of Flotilla
     kafka_configs: dict[str, int]
     results: Results = dataclasses.field(default_factory=Results)
+    topic_numbers: Iterator[int] = dataclasses.field(default_factory=itertools.count)
 
     @contextlib.contextmanager
     def clusters(self, size: int) -> Iterator[list[System]]:
@@ -62,6 +66,13 @@ class Race:
                 machine.calm()
                 yield system
 
+    def fresh_turns(self, systems: list[System], partitions: int) -> Iterator[tuple[System, dict[str, object]]]:
+        """Like turns(), with a new topic for each. A disk's speed can depend on the data that earlier turns have left."""
+        for system in self.turns(systems):
+            with topic_on([system], f"fresh-{next(self.topic_numbers)}", partitions) as topic:
+                machine.calm()
+                yield system, topic
+
     def note(self, work: str, unit: str, system: str, value: float) -> None:
         print(f"{work}: {system} {rounded(value)} {unit}", flush=True)
         self.results.add(work, unit, system, value)
@@ -69,6 +80,9 @@ class Race:
     def note_throughput(self, work: str, system: System, answer: Answer) -> None:
         self.note(work, RATE, system.name, answer["rate"] / 1000)
         self.note(work, CPU, system.name, answer["cpu"] * 1e6 / answer["count"])
+
+    def note_client(self, work: str, system: System, answer: Answer) -> None:
+        self.note(work, "cores of the client", system.name, answer["client_cpu"] / answer["seconds"])
 
     def produce(self, system: System, flags: dict[str, object]) -> Answer:
         return system.load("produce", {"seconds": self.seconds, **flags})
@@ -97,12 +111,36 @@ def throughput(race: Race, systems: list[System]) -> None:
         for partitions in (1, 12, 100):
             runners = systems if partitions == 1 else with_partitions(systems)
             work = f"produce {size_name}, {partitions} partition{'s' * (partitions > 1)}"
-            with topic_on(runners, f"throughput-{size}-{partitions}", partitions) as topic:
-                for system in race.turns(runners):
-                    answer = race.produce(system, {**topic, "size": size})
-                    race.note_throughput(work, system, answer)
-                    if partitions == 12:
-                        race.note(work, "cores of the client", system.name, answer["client_cpu"] / answer["seconds"])
+            for system, topic in race.fresh_turns(runners, partitions):
+                answer = race.produce(system, {**topic, "size": size})
+                race.note_throughput(work, system, answer)
+                if partitions == 12:
+                    race.note_client(work, system, answer)
+
+
+def consumed(race: Race, systems: list[System]) -> None:
+    """Measures a load that a consumer follows. The leader then leaves all of it in the page cache."""
+    for system, topic in race.fresh_turns(with_partitions(systems), 12):
+        flags = {**topic, "size": 1024, "count": COLD_MESSAGES}
+        with concurrent.futures.ThreadPoolExecutor(1) as pool:
+            consumer = pool.submit(system.load, "consume", {**flags, **DEEP_QUEUE})
+            system.load("produce", flags)
+        race.note_throughput("produce and consume 1 KiB, 12 partitions", system, consumer.result())
+
+
+def lasting(race: Race, systems: list[System]) -> None:
+    """Measures a load that outlasts the caches of kernel and disk."""
+    seconds = LONG_FACTOR * race.seconds
+    work = f"produce 1 KiB, 12 partitions, for {seconds} s"
+    stored = []
+    for system, topic in race.fresh_turns(with_partitions(systems), 12):
+        answer = race.produce(system, {**topic, "size": 1024, "seconds": seconds})
+        race.note_throughput(work, system, answer)
+        if system.name == OURS:
+            stored.append(answer["rate"] * 1024 * system.size / 1e6)
+    for megabytes, _ in zip(stored, race.turns(systems[:1]), strict=True):
+        race.note(work, "share of three plain writers' rate", OURS,
+                  megabytes / machine.plain_writers_megabytes(race.places.work, seconds))
 
 
 def latency(race: Race, systems: list[System]) -> None:
@@ -132,9 +170,8 @@ def tls(race: Race, systems: list[System]) -> None:
         pair = [systems[0], encrypted.start()]
         for size, size_name in SIZES.items():
             rates: dict[System, list[float]] = {system: [] for system in pair}
-            with topic_on(pair, f"tls-{size}", 12) as topic:
-                for system in race.turns(pair):
-                    rates[system].append(race.produce(system, {**topic, "size": size})["rate"])
+            for system, topic in race.fresh_turns(pair, 12):
+                rates[system].append(race.produce(system, {**topic, "size": size})["rate"])
             for off, on in zip(*rates.values(), strict=True):
                 race.note(f"produce {size_name}, TLS between brokers", "share of the rate without", OURS, on / off)
 
@@ -158,7 +195,7 @@ def busy(race: Race, systems: list[System]) -> None:
                 work = f"produce 100 B to {partitions:,} partitions in turn"
                 answer = race.produce(system, {**topic, "spread": 1})
                 race.note(work, RATE, system.name, answer["rate"] / 1000)
-                race.note(work, "cores of the client", system.name, answer["client_cpu"] / answer["seconds"])
+                race.note_client(work, system, answer)
 
 
 def failover(race: Race, systems: list[System]) -> None:
@@ -181,13 +218,13 @@ def alone(race: Race) -> None:
         systems = with_partitions(everyone)
         warm_up(systems)
         for size, size_name in SIZES.items():
-            with topic_on(systems, f"alone-{size}", 12) as topic:
-                for system in race.turns(systems):
-                    race.note_throughput(f"one broker, produce {size_name}", system,
-                                         race.produce(system, {**topic, "size": size}))
-                    if size == 1024:  # no pause: the load's pages may still be on their way to the disk
-                        answer = race.produce(system, {**topic, "rate": 1000, "linger.ms": 0})
-                        race.note("one broker, 1,000 messages/s after that", P99, system.name, answer["p99"])
+            for system, topic in race.fresh_turns(systems, 12):
+                answer = race.produce(system, {**topic, "size": size})
+                race.note_throughput(f"one broker, produce {size_name}", system, answer)
+                race.note_client(f"one broker, produce {size_name}", system, answer)
+                if size == 1024:  # no pause: the load's pages may still be on their way to the disk
+                    answer = race.produce(system, {**topic, "rate": 1000, "linger.ms": 0})
+                    race.note("one broker, 1,000 messages/s after that", P99, system.name, answer["p99"])
 
 
 def start(race: Race) -> None:
@@ -310,7 +347,8 @@ def limits(race: Race) -> None:
 
 
 # These rows share their clusters of three. The fail-over comes last, because a restarted JVM is slow again.
-SHARED_ROWS: list[Callable[[Race, list[System]], None]] = [throughput, cold, tls, latency, idle, busy, failover]
+SHARED_ROWS: list[Callable[[Race, list[System]], None]] = [throughput, consumed, lasting, cold, tls, latency, idle,
+                                                           busy, failover]
 OWN_ROWS: list[Callable[[Race], None]] = [alone, start, limits, many, transactions, rebalance]
 ROW_NAMES = [row.__name__ for row in SHARED_ROWS] + [row.__name__ for row in OWN_ROWS]
 
