@@ -396,12 +396,29 @@ static void set_all_syncs(struct drill *drill, uint64_t sync_ns)
     }
 }
 
+static uint32_t count_led_by(struct drill *drill, uint32_t host)
+{
+    const struct cluster_metadata *metadata = rest_metadata(drill);
+    const struct cluster_topic *topic;
+    size_t position = 0;
+    uint32_t count = 0;
+    while (metadata != NULL && (topic = cluster_topic_next(metadata, &position)) != NULL) {
+        for (uint32_t i = 0; i < topic->partition_count; i++) {
+            struct replica_group_view view;
+            count += rest_find_leader(drill, topic->partitions[i].group_id, &view) == host;
+        }
+    }
+    return count;
+}
+
 /* Kills one of many brokers with slow disks.  Hundreds of groups vote at once and must elect
  * leaders while the disks stay slow.  No broker may take its disk for a hung one: it would transfer
  * its leaderships and cause more votes. */
 static bool endure_slow_votes(struct drill *drill, uint32_t host)
 {
-    set_all_syncs(drill, drill->swarm.crowd_sync_ms * MS);
+    uint32_t led = count_led_by(drill, host);
+    sim_world_trace(drill->world, "broker %u leads %u partitions", host, led);
+    set_all_syncs(drill, swarm_crowd_sync_ms(&drill->swarm, led) * MS);
     drill->stays_down[host] = true;
     sim_host_kill(drill->hosts[host]);
     uint64_t begin_ns = sim_world_now_ns(drill->world);

@@ -214,8 +214,10 @@ static void settle_joins(struct swarm *swarm)
     swarm->has[SWARM_OLD_COPY] = false;
 }
 
-/* Makes disks so slow that saving the votes of all groups of a dead leader takes up to eight
- * election timeouts. */
+#define VOTE_ELECTIONS_MAX 8
+
+/* Makes disks so slow that saving the votes of all groups of a dead leader takes up to
+ * VOTE_ELECTIONS_MAX election timeouts. */
 static void settle_crowd(struct swarm *swarm)
 {
     struct prng prng;
@@ -227,8 +229,14 @@ static void settle_crowd(struct swarm *swarm)
     swarm->crowd_partitions = between(&prng, 100, 300);
     uint32_t running = swarm->has[SWARM_JOIN] ? swarm->controllers : swarm->brokers;
     uint32_t votes = swarm->crowd_partitions / running;
-    uint32_t vote_ms = swarm->election_ms * between(&prng, 50, 800) / 100;
+    uint32_t vote_ms = swarm->election_ms * between(&prng, 50, 100 * VOTE_ELECTIONS_MAX) / 100;
     swarm->crowd_sync_ms = vote_ms * SWARM_SYNCS_AT_ONCE / votes;
+}
+
+uint32_t swarm_crowd_sync_ms(const struct swarm *swarm, uint32_t votes)
+{
+    uint32_t all_ms = swarm->election_ms * VOTE_ELECTIONS_MAX * SWARM_SYNCS_AT_ONCE;
+    return swarm->crowd_sync_ms * votes > all_ms ? all_ms / votes : swarm->crowd_sync_ms;
 }
 
 /* Returns whether files may be damaged.  Where no client reads, only scrubbing finds the damage,

@@ -157,5 +157,8 @@ swarm_key_bytes(const struct swarm *swarm,
 const char *swarm_fault_name(enum swarm_fault fault);
 /* Prints the world in one line. */
 void swarm_print(const struct swarm *swarm, FILE *file);
+/* Returns the time of a sync in a crowd.  A dead broker may have led more than its share of the
+ * groups; their votes then take no longer than those of the slowest crowd. */
+uint32_t swarm_crowd_sync_ms(const struct swarm *swarm, uint32_t votes);
 
 #endif
