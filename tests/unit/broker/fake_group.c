@@ -578,11 +578,12 @@ bool log_awaits_snapshot(const struct log *log, const struct log_retention *rete
     return false;
 }
 
-/* The log is in memory and never compacted. */
+struct fake_compaction fake_compaction;
+
 uint64_t log_compacted_offset(const struct log *log)
 {
     (void)log;
-    return 0;
+    return fake_compaction.compacted_offset;
 }
 
 void log_compaction_measure(const struct log *log, const struct log_compaction_rules *rules,
@@ -593,14 +594,16 @@ void log_compaction_measure(const struct log *log, const struct log_compaction_r
     (void)rules;
     (void)applied_index;
     (void)now_ms;
-    *extent = (struct log_compaction_extent){.is_due = false};
+    *extent = (struct log_compaction_extent){.is_due = fake_compaction.is_due, .dirty_bytes = 1};
 }
 
 void log_compact(struct log *log, struct log_compaction *compaction)
 {
     (void)log;
-    (void)compaction;
-    unreachable_code();
+    require(fake_compaction.is_due);
+    fake_compaction = (struct fake_compaction){.tombstone_offset = compaction->tombstone_offset};
+    memory_free(compaction->aborted);
+    compaction->done(compaction, -ECANCELED);
 }
 
 bool log_apply_retention(struct log *log, const struct log_retention *retention, int64_t now_ms)

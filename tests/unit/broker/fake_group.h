@@ -53,4 +53,12 @@ uint64_t fake_group_end(const struct replica_group *group);
 /* Returns the number of references that reads returned and that are not released yet. */
 int fake_group_references(void);
 
+/* The state of compaction in all logs.  A compaction notes its limit here, and removes nothing. */
+struct fake_compaction {
+    bool is_due;
+    uint64_t compacted_offset;
+    uint64_t tombstone_offset; /* of the latest compaction */
+};
+extern struct fake_compaction fake_compaction;
+
 #endif
