@@ -268,8 +268,9 @@ static const char *objection(const struct cluster_partition *partition,
             is_assigned = true;
             continue;
         }
-        if (role == MEMBER_NONE && !cluster_partition_wants(partition, i)) {
-            continue; /* a reassignment has removed it already */
+        /* A reassignment removes such a learner only after all wanted replicas vote. */
+        if (role != MEMBER_VOTER && !cluster_partition_wants(partition, i)) {
+            continue;
         }
         counted++;
         if (role != MEMBER_VOTER) {
