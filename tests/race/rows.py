@@ -163,6 +163,7 @@ def cold(race: Race, systems: list[System]) -> None:
             machine.forget_pages(system.directory)
             answer = system.load("consume", {**topic, **DEEP_QUEUE, "count": COLD_MESSAGES})
             race.note_throughput("consume 1 KiB from disk", system, answer)
+            race.note_client("consume 1 KiB from disk", system, answer)
 
 
 def tls(race: Race, systems: list[System]) -> None:
