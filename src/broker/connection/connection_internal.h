@@ -65,6 +65,7 @@ struct connection_table {
     struct line_limit end_lines;
     struct list partials; /* connections that have received a part of a large request */
     struct io_timer partial_timer;
+    bool partials_are_over; /* they exceeded their limit at the last check */
     struct request_memory memory;
     struct memory_trim trim;
     struct fair_queue strangers; /* struct connection, weighed in bytes */

@@ -7,15 +7,17 @@
  * only the request that began first.  Its connection is closed if it sends nothing more, and
  * request_partial_ms still limits how long any request may take.
  *
- * The shard checks the sizes a few times a second.  A report of every received piece would cost
- * more.
+ * The shard checks the sizes by a timer, the sooner the less memory is left.  A report of every
+ * received piece would cost more.
  *
  * Locality: the shard of the connections.
  */
 #include "broker/connection/connection_internal.h"
 #include "broker/state/broker_shard.h"
 
-#define LOOK_NS 20000000ull
+#define LOOK_MIN_NS 1000000ull
+#define LOOK_MAX_NS 20000000ull
+#define RECEIVED_BYTES_PER_NS_MAX 4 /* more than a shard copies from its sockets */
 #define STILL_NS 2000000000ull
 
 static size_t held_bytes(const struct connection *connection)
@@ -53,6 +55,24 @@ static void attend_first(struct connection *connection, uint64_t now_ns)
     set_waiting(connection, false);
 }
 
+static uint64_t limit_bytes(const struct broker_shard *shard)
+{
+    return shard->config->requests_partial_bytes_max / shard_count(shard->shard);
+}
+
+/* Starts the timer, so that it fires before incomplete requests can grow far beyond their limit. */
+static void look_later(struct connection_table *table, size_t held)
+{
+    const struct broker_shard *shard = table->shard;
+    uint64_t pause_ns = LOOK_MAX_NS;
+    if (!table->partials_are_over) {
+        pause_ns = (limit_bytes(shard) - held) / RECEIVED_BYTES_PER_NS_MAX;
+        pause_ns = pause_ns < LOOK_MIN_NS ? LOOK_MIN_NS : pause_ns;
+        pause_ns = pause_ns > LOOK_MAX_NS ? LOOK_MAX_NS : pause_ns;
+    }
+    io_timer_start(shard->loop, &table->partial_timer, io_now_ns(shard->loop) + pause_ns);
+}
+
 static void look(struct io_timer *timer)
 {
     struct connection_table *table = container_of(timer, struct connection_table, partial_timer);
@@ -65,7 +85,8 @@ static void look(struct io_timer *timer)
     {
         held += held_bytes(container_of(node, struct connection, partial));
     }
-    bool is_over = held > shard->config->requests_partial_bytes_max / shard_count(shard->shard);
+    bool is_over = held > limit_bytes(shard);
+    table->partials_are_over = is_over;
     uint64_t now_ns = io_now_ns(shard->loop);
     const struct list_node *first = list_first(&table->partials);
     list_for_each(&table->partials, node)
@@ -77,7 +98,7 @@ static void look(struct io_timer *timer)
             set_waiting(connection, is_over);
         }
     }
-    io_timer_start(shard->loop, timer, now_ns + LOOK_NS);
+    look_later(table, held);
 }
 
 void connection_partial_init(struct connection_table *table)
@@ -93,15 +114,22 @@ void connection_partial_begin(struct connection *connection, size_t frame_bytes)
         list_is_linked(&connection->partial)) {
         return;
     }
+    bool is_first = list_is_empty(&table->partials);
     list_append(&table->partials, &connection->partial);
-    if (!io_timer_is_running(&table->partial_timer)) {
-        struct io_loop *loop = connection->shard->loop;
-        io_timer_start(loop, &table->partial_timer, io_now_ns(loop) + LOOK_NS);
+    if (is_first && (table->partials_are_over || !io_timer_is_running(&table->partial_timer))) {
+        table->partials_are_over = false;
+        look_later(table, 0);
     }
+    set_waiting(connection, table->partials_are_over);
 }
 
 void connection_partial_end(struct connection *connection)
 {
+    struct connection_table *table = connection->shard->connections;
+    if (table->partials_are_over && list_is_linked(&connection->partial)) {
+        struct io_loop *loop = connection->shard->loop;
+        io_timer_start(loop, &table->partial_timer, io_now_ns(loop)); /* the next one may go on */
+    }
     list_remove(&connection->partial);
     connection->partial_bytes = 0;
     set_waiting(connection, false);
