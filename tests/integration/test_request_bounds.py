@@ -1,5 +1,7 @@
 """Names very many objects in one request. The number is limited, because a shard handles a request in one piece
 while all others wait."""
+import functools
+import re
 import struct
 
 import pytest
@@ -57,6 +59,27 @@ def test_absurd_numbers_of_names_end_the_connection(broker, request_type, body, 
         client.send(frame(request(request_type, 1, body())))
         assert client.is_closed()
     wait_for(lambda: reason in broker.log(), "the log says why")
+
+
+def test_the_log_names_the_bound_on_every_shard_and_broker(make_cluster):
+    """Only shard 0 of the controller leader runs DeleteTopics. The other shards and brokers forward it."""
+    cluster = make_cluster(shards=2).start()
+    leader = cluster.controller()
+    absurd = frame(request(DELETE_TOPICS, 1, array([string(name) for name in names(100001)]) + struct.pack(">i", 1000)))
+
+    def reasons_of(broker):
+        """Returns {shard: reason}, once both shards have closed a connection."""
+        with Connection(broker.kafka_port) as first, Connection(broker.kafka_port) as second:
+            for client in (first, second):
+                client.send(absurd)
+                assert client.is_closed()
+        found = dict(re.findall(r'shard=(\d) msg="closing the connection .* DeleteTopics version 1: (.*)"', broker.log()))
+        return len(found) == 2 and found
+
+    for broker in cluster.brokers.values():
+        reasons = wait_for(functools.partial(reasons_of, broker), "connections to both shards")
+        expected = "100000 names" if broker is leader else "malformed or beyond a limit"
+        assert all(expected in reason for reason in reasons.values()), reasons
 
 
 def test_a_resource_named_often_is_answered_once(broker):

@@ -15,10 +15,10 @@
 #define FORWARD_TIMEOUT_MS 30000
 #define ACL_WAIT_NS 10000000000ull
 
-static void forwarded(struct request *request, struct wire_writer *response)
+static void forwarded(struct request *request, struct wire_writer *response, const char *reason)
 {
     if (response == NULL) {
-        request_drop(request, "the controller leader did not respond");
+        request_drop(request, reason);
         return;
     }
     request_respond(request, response);

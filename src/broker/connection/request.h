@@ -101,7 +101,7 @@ void request_respond(struct request *request, struct wire_writer *body);
 /* Ends a served request that has no response (some requests between brokers). */
 void request_end(struct request *request);
 /* Closes the connection without a response (a failed Produce with acks=0, input that cannot be
- * decoded). */
+ * decoded).  The reason is a literal, because it may be logged later and on another shard. */
 void request_drop(struct request *request, const char *reason);
 
 #endif

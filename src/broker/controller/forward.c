@@ -77,11 +77,12 @@ struct forward {
      * without a leader the request is run here. */
     struct client client;
     enum wire_error error;
+    const char *drop_reason; /* of the handler, if the request ran here and got no response */
     struct buf *response;
     size_t response_length;
     size_t throttle_end; /* of the response (wire/writer.h) */
     /* Replaces done for a forward of forward_request(), whose context is the request. */
-    void (*request_done)(struct request *request, struct wire_writer *response);
+    void (*request_done)(struct request *request, struct wire_writer *response, const char *reason);
     void (*done)(void *context, enum wire_error error, struct buf *response, const uint8_t *data,
                  size_t length);
     void *context;
@@ -98,17 +99,27 @@ static void forward_try(struct forwarder *forwarder, struct forward *forward);
 
 /* ---- Back to the shard of the caller ---- */
 
+static const char *reason_of_failure(const struct forward *forward)
+{
+    if (forward->drop_reason != NULL) {
+        return forward->drop_reason;
+    }
+    return forward->error == WIRE_ERROR_INVALID_REQUEST
+               ? "the controller leader found it malformed or beyond a limit"
+               : "the controller leader did not respond";
+}
+
 static void answer_request(const struct forward *forward)
 {
     if (forward->error != WIRE_ERROR_NONE || forward->response == NULL) {
-        forward->request_done(forward->context, NULL);
+        forward->request_done(forward->context, NULL, reason_of_failure(forward));
         return;
     }
     struct wire_writer response;
     wire_writer_init(&response, forward->response_length);
     wire_write_raw(&response, forward->response->data, forward->response_length);
     response.throttle_end = forward->throttle_end;
-    forward->request_done(forward->context, &response);
+    forward->request_done(forward->context, &response, NULL);
 }
 
 static void deliver_home(struct shard *shard, struct shard_message *message)
@@ -151,10 +162,11 @@ static void keep_response(struct forward *forward, struct wire_writer *body)
 
 static void ran_here(void *context, struct wire_writer *body, const char *reason)
 {
-    (void)reason;
     struct forward *forward = context;
     if (body != NULL) {
         keep_response(forward, body);
+    } else {
+        forward->drop_reason = reason;
     }
     go_home(forward, body != NULL ? WIRE_ERROR_NONE : WIRE_ERROR_INVALID_REQUEST);
 }
@@ -500,7 +512,8 @@ void forward_to_controller(struct broker_shard *shard, int16_t type, int16_t ver
 }
 
 void forward_request(struct request *request, uint32_t timeout_ms,
-                     void (*done)(struct request *request, struct wire_writer *response))
+                     void (*done)(struct request *request, struct wire_writer *response,
+                                  const char *reason))
 {
     struct broker_shard *shard = request->shard;
     struct wire_writer body;

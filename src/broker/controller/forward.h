@@ -46,8 +46,9 @@ void forward_to_controller(struct broker_shard *shard, int16_t type, int16_t ver
 /* Forwards a client's metadata write, with two differences to the above.  Without a leader that
  * serves it, the request is run here, so that its own handler answers NOT_CONTROLLER in the form of
  * this request. And the timeout only limits the search for a leader, because the request has a
- * timeout of its own.  done takes over the response; NULL: the leader has not responded. */
+ * timeout of its own.  done takes over the response.  Without one it gets NULL and the reason. */
 void forward_request(struct request *request, uint32_t timeout_ms,
-                     void (*done)(struct request *request, struct wire_writer *response));
+                     void (*done)(struct request *request, struct wire_writer *response,
+                                  const char *reason));
 
 #endif

@@ -228,10 +228,11 @@ void controller_stop_groups(struct broker_shard *shard, const struct cluster_top
 }
 
 void forward_request(struct request *request, uint32_t timeout_ms,
-                     void (*done)(struct request *request, struct wire_writer *response))
+                     void (*done)(struct request *request, struct wire_writer *response,
+                                  const char *reason))
 {
     (void)timeout_ms;
-    done(request, NULL);
+    done(request, NULL, "the fake controller serves no request");
 }
 
 static void answer_allocation(struct wire_writer *answer)
