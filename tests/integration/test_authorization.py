@@ -34,6 +34,7 @@ from cluster import Cluster, wait_for
 USER, PASSWORD = "alice", "alice-secret"
 DENIALS = set(DENIAL.values())
 BEFORE_AUTHENTICATION = {"api_versions", "sasl_handshake", "sasl_authenticate"}
+INVALID_REQUIRED_ACKS, UNKNOWN_TOPIC_ID = 21, 100
 NOT_HERE = {5, 6, 14, 15, 16}  # another broker leads or coordinates, or none does yet
 
 
@@ -185,7 +186,17 @@ def test_a_hidden_topic_and_a_missing_one_get_the_same_answers(site):
     site.grant()
     missing = answers()
     site.prepare("hiding", "hidden", "hidden-new", "hidden-auto")
-    assert about_topics(answers()) == about_topics(missing)
+    hidden = answers()
+    assert about_topics(hidden) == about_topics(missing)
+    for probe in probes({"hidden": uuid.UUID(int=7).bytes}, "hiding"):
+        for version in site.versions_of(probe):
+            if probe.needs and probe.needs[0][0] == TOPIC:
+                # No topic has the id that the probes name, and Kafka tells so before it looks at ACLs.
+                has_id = probe.name.endswith("by id") or (probe.api in ("produce", "fetch") and version >= 13)
+                expected = UNKNOWN_TOPIC_ID if has_id else DENIAL[TOPIC]
+                if has_id and probe.name == "produce with wrong acks":
+                    expected = INVALID_REQUIRED_ACKS
+                assert errors_in(hidden[probe.name, version]) == {expected}, (probe.name, version)
 
 
 def test_not_even_a_super_user_may_act_as_a_broker(site):

@@ -411,9 +411,12 @@ def test_a_created_topic_is_known_to_every_broker(shared_cluster, topic_name):
         created = client.ask("create_topics", 5, timeout_ms=30000, topics=[
             {"name": topic_name, "num_partitions": 6, "replication_factor": 3, "assignments": [], "configs": []}])
         assert created["topics"][0]["error_code"] == 0
-        partitions = metadata_of(client, topic_name)["partitions"]
-        leaders = {each["partition_index"]: each["leader_id"] for each in partitions}
-        assert len(leaders) == 6 and all(leader > 0 for leader in leaders.values())
+    for broker in reversed(shared_cluster.brokers.values()):
+        with Client(broker.kafka_port) as client:
+            known = client.ask("metadata", 12, topics=[{"name": topic_name}], allow_auto_topic_creation=False)["topics"][0]
+        assert known["error_code"] == 0 and len(known["partitions"]) == 6, f"broker {broker.number}"
+    leaders = {each["partition_index"]: each["leader_id"] for each in known["partitions"]}  # as broker 1 knows them
+    assert len(leaders) == 6 and all(leader > 0 for leader in leaders.values())
     for partition, leader in leaders.items():
         with Client(shared_cluster.brokers[leader].kafka_port) as client:
             assert client.produce(topic_name, batch(["x"]), partition)["error_code"] == 0

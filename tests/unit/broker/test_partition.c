@@ -399,6 +399,16 @@ static void what_was_acknowledged_outlives_a_restart(void **state)
     world_close(&world);
 }
 
+static void apply_retention_until_records_go(struct world *world, int64_t now_ms)
+{
+    uint64_t end_ns = io_clock_ns(world->shard.loop) + PATIENCE_NS;
+    while (find_offset(world, OFFSET_EARLIEST) == 0) {
+        assert_true(io_clock_ns(world->shard.loop) < end_ns);
+        partition_apply_retention(partition_find(&world->shard, GROUP_ID), now_ms);
+        shard_turn(&world->shard);
+    }
+}
+
 static void old_records_go_and_stay_gone(void **state)
 {
     (void)state;
@@ -409,12 +419,7 @@ static void old_records_go_and_stay_gone(void **state)
     produce_to_leader(&world, &second);
     /* Moves the clock by a week: the first time for the required snapshot, then for the records. */
     int64_t next_week_ms = io_wall_ms(world.shard.loop) + 8ll * 24 * 60 * 60 * 1000;
-    uint64_t end_ns = io_clock_ns(world.shard.loop) + PATIENCE_NS;
-    while (find_offset(&world, OFFSET_EARLIEST) == 0) {
-        assert_true(io_clock_ns(world.shard.loop) < end_ns);
-        partition_apply_retention(partition_find(&world.shard, GROUP_ID), next_week_ms);
-        shard_turn(&world.shard);
-    }
+    apply_retention_until_records_go(&world, next_week_ms);
     assert_int_equal(find_offset(&world, OFFSET_EARLIEST), 5);
     assert_int_equal(find_offset(&world, OFFSET_LATEST), 5);
     assert_int_equal(find_offset(&world, 0), -1);
@@ -497,6 +502,10 @@ static void nothing_is_deleted_before_the_metadata_is_known(void **state)
         shard_turn(&world.shard);
     }
     assert_int_equal(find_offset(&world, OFFSET_EARLIEST), 0);
+
+    world.shard.metadata_is_loaded = true;
+    apply_retention_until_records_go(&world, next_week_ms);
+    assert_int_equal(find_offset(&world, OFFSET_EARLIEST), 5);
     assert_int_equal(stop(&world, false), REPLICA_OK);
     world_close(&world);
 }

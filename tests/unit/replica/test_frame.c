@@ -18,6 +18,8 @@
 
 #define HEADER_BYTES 15
 #define MUTATIONS 20000
+#define NOISE_BYTES 256
+#define ITEMS_MAX 32 /* more than sample() has */
 
 static const struct replica_frame_head head = {.broker_id = 3, .shard = 1, .shard_count = 4};
 
@@ -316,27 +318,95 @@ static void impossible_places_are_refused(void **state)
     assert_int_equal(read_chunk(9, 21), REPLICA_FRAME_BAD);
 }
 
-static void walk(struct replica_frame_reader *reader, struct buf *body, const uint8_t *data,
-                 size_t length)
+struct reading {
+    bool is_refused;        /* the head or an item is malformed */
+    size_t item_count;      /* items before the end or the refusal, skipped ones included */
+    size_t skipped_count;   /* appends with a damaged batch */
+    size_t ends[ITEMS_MAX]; /* position after the head, and after each item */
+};
+
+/* Reads a damaged copy of body to its end.  An accepted batch must be the original's, but for its
+ * base offset. */
+static struct reading walk(struct replica_frame_reader *reader, struct buf *body,
+                           const uint8_t *data, size_t length)
 {
+    struct reading reading = {.is_refused = true};
     struct replica_frame_head read;
     if (!replica_frame_reader_begin(reader, body, data, length, &read)) {
-        return;
+        return reading;
     }
-    for (;;) {
+    for (;; reading.item_count++) {
+        if (reading.item_count < ITEMS_MAX) {
+            reading.ends[reading.item_count] = length - wire_remaining(&reader->cursor);
+        }
         struct replica_frame_item item;
         replica_frame_reader_next(reader, &item);
         if (item.kind == REPLICA_FRAME_END || item.kind == REPLICA_FRAME_BAD) {
-            return;
+            reading.is_refused = item.kind == REPLICA_FRAME_BAD;
+            return reading;
         }
-        if (item.kind == REPLICA_FRAME_MESSAGE && item.message.kind == RAFT_MESSAGE_APPEND) {
-            for (uint32_t i = 0; i < item.message.entry_count; i++) {
-                const struct buf_slice *payload = &reader->payloads[i];
-                assert_true(payload->data >= data && payload->length_bytes <= length &&
-                            payload->data + payload->length_bytes <= data + length);
+        reading.skipped_count += item.kind == REPLICA_FRAME_SKIPPED;
+        if (item.kind != REPLICA_FRAME_MESSAGE || item.message.kind != RAFT_MESSAGE_APPEND) {
+            continue;
+        }
+        for (uint32_t i = 0; i < item.message.entry_count; i++) {
+            const struct buf_slice *payload = &reader->payloads[i];
+            assert_true(payload->data >= data && payload->length_bytes <= length &&
+                        payload->data + payload->length_bytes <= data + length);
+            if (payload->length_bytes >= WIRE_BATCH_HEAD_BYTES) {
+                assert_memory_equal(payload->data + 8, body->data + (payload->data - data) + 8,
+                                    payload->length_bytes - 8);
             }
         }
     }
+}
+
+/* A frame has no count of items, so a cut between two items leaves a shorter, sound frame. */
+static void a_frame_that_ends_inside_an_item_is_refused(void **state)
+{
+    (void)state;
+    struct buf *body = sample();
+    struct replica_frame_reader reader;
+    replica_frame_reader_init(&reader);
+    struct reading whole = walk(&reader, body, body->data, body->length_bytes);
+    assert_false(whole.is_refused);
+    assert_int_equal(whole.item_count, RAFT_MESSAGE_KINDS + 2);
+    size_t items = 0;
+    for (size_t length = 0; length <= body->length_bytes; length++) {
+        uint8_t *exact = malloc(length > 0 ? length : 1); /* its end is where a sanitizer looks */
+        memcpy(exact, body->data, length);
+        struct reading cut = walk(&reader, body, exact, length);
+        free(exact);
+        items += items < whole.item_count && length == whole.ends[items + 1];
+        assert_int_equal(cut.item_count, items);
+        assert_int_equal(cut.is_refused, length != whole.ends[items]);
+    }
+    replica_frame_reader_free(&reader);
+    buf_release(body);
+}
+
+static void random_changes_never_yield_a_damaged_batch(void **state)
+{
+    (void)state;
+    struct buf *body = sample();
+    struct replica_frame_reader reader;
+    replica_frame_reader_init(&reader);
+    struct prng prng;
+    prng_init(&prng, 42);
+    uint8_t *copy = malloc(body->length_bytes);
+    size_t skipped_count = 0;
+    for (int round = 0; round < MUTATIONS; round++) {
+        memcpy(copy, body->data, body->length_bytes);
+        uint64_t changes = 1 + prng_below(&prng, 8);
+        for (uint64_t i = 0; i < changes; i++) {
+            copy[prng_below(&prng, body->length_bytes)] = (uint8_t)prng_next(&prng);
+        }
+        skipped_count += walk(&reader, body, copy, body->length_bytes).skipped_count;
+    }
+    assert_true(skipped_count > MUTATIONS / 2); /* most bytes of the frame belong to batches */
+    free(copy);
+    replica_frame_reader_free(&reader);
+    buf_release(body);
 }
 
 static void random_bytes_are_refused(void **state)
@@ -345,25 +415,18 @@ static void random_bytes_are_refused(void **state)
     struct buf *body = sample();
     struct replica_frame_reader reader;
     replica_frame_reader_init(&reader);
+    size_t head_bytes = walk(&reader, body, body->data, body->length_bytes).ends[0];
     struct prng prng;
     prng_init(&prng, 42);
-    for (size_t length = 0; length <= body->length_bytes; length++) {
-        uint8_t *exact = malloc(length + 1); /* its end is where a sanitizer looks */
-        memcpy(exact, body->data, length);
-        uint8_t *shrunk = realloc(exact, length > 0 ? length : 1);
-        walk(&reader, body, shrunk, length);
-        free(shrunk);
-    }
-    uint8_t *copy = malloc(body->length_bytes);
+    uint8_t noise[NOISE_BYTES];
     for (int round = 0; round < MUTATIONS; round++) {
-        memcpy(copy, body->data, body->length_bytes);
-        uint64_t changes = 1 + prng_below(&prng, 8);
-        for (uint64_t i = 0; i < changes; i++) {
-            copy[prng_below(&prng, body->length_bytes)] = (uint8_t)prng_next(&prng);
+        for (size_t i = 0; i < sizeof noise; i++) {
+            noise[i] = (uint8_t)prng_next(&prng);
         }
-        walk(&reader, body, copy, body->length_bytes);
+        assert_true(walk(&reader, body, noise, sizeof noise).is_refused);
+        memcpy(noise, body->data, head_bytes); /* a sound head, so that the items are read */
+        assert_true(walk(&reader, body, noise, sizeof noise).is_refused);
     }
-    free(copy);
     replica_frame_reader_free(&reader);
     buf_release(body);
 }
@@ -375,6 +438,8 @@ int main(void)
         cmocka_unit_test(heartbeats_are_small),
         cmocka_unit_test(damaged_batches_are_not_accepted),
         cmocka_unit_test(impossible_places_are_refused),
+        cmocka_unit_test(a_frame_that_ends_inside_an_item_is_refused),
+        cmocka_unit_test(random_changes_never_yield_a_damaged_batch),
         cmocka_unit_test(random_bytes_are_refused),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
