@@ -564,6 +564,36 @@ static void test_the_laps_stay_while_the_logs_are_away(void **state)
     survive_and_end();
 }
 
+static void test_other_files_are_no_logs(void **state)
+{
+    (void)state;
+    crash_with_two_laps();
+    fake_file_put("/data/unmounted/.keep", "x", 1);
+    fake_file_put("/data/unmounted/lost+found", "x", 1);
+    assert_int_equal(log_wal_replay("/data", "unmounted", shard.error, sizeof shard.error),
+                     -ENOENT);
+    start();
+    survive_and_end();
+}
+
+static void test_a_replay_leaves_files_of_other_names_alone(void **state)
+{
+    (void)state;
+    static const char *const paths[] = {"/data/wal/copy.0", "/data/wal/4294967299.1",
+                                        "/data/shard-.state", "/data/shard-4.state.old"};
+    size_t size = 0;
+    crash_with_two_laps();
+    for (size_t i = 0; i < sizeof paths / sizeof paths[0]; i++) {
+        fake_file_put(paths[i], "x", 1);
+    }
+    start();
+    for (size_t i = 0; i < sizeof paths / sizeof paths[0]; i++) {
+        assert_non_null(fake_file(paths[i], &size));
+        assert_int_equal(size, 1);
+    }
+    survive_and_end();
+}
+
 static void test_a_replay_makes_no_record_older(void **state)
 {
     (void)state;
@@ -684,6 +714,8 @@ int main(void)
         cmocka_unit_test(test_a_power_cut_at_every_operation_with_deferred_batches),
         cmocka_unit_test(test_a_power_cut_at_every_operation_of_a_replay),
         cmocka_unit_test(test_the_laps_stay_while_the_logs_are_away),
+        cmocka_unit_test(test_other_files_are_no_logs),
+        cmocka_unit_test(test_a_replay_leaves_files_of_other_names_alone),
         cmocka_unit_test(test_a_replay_makes_no_record_older),
         cmocka_unit_test(test_damage_before_the_last_parcel_is_refused),
         cmocka_unit_test(test_a_missing_or_emptied_file_is_refused),
