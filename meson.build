@@ -26,6 +26,22 @@ add_project_link_arguments(compiler.get_supported_link_arguments([
   '-Wl,-z,relro', '-Wl,-z,now', '-Wl,-z,noexecstack', '-Wl,-z,nodlopen',
 ]), language: languages)
 
+# One build can serve sanitizers, coverage and fuzzing: tools/configure DIRECTORY instrumented.
+if compiler.get_id() == 'clang' and get_option('b_sanitize').contains('address')
+  # gcc defines this by itself.  The simulation needs it to poison freed memory and to announce its fibers.
+  add_project_arguments('-D__SANITIZE_ADDRESS__', language: languages)
+endif
+if get_option('branch_coverage')
+  add_project_arguments('-fprofile-instr-generate', '-fcoverage-mapping', language: 'c')
+  add_project_link_arguments('-fprofile-instr-generate', language: languages)
+endif
+if get_option('fuzz')
+  if not get_option('b_sanitize').contains('address')
+    error('-Dfuzz=true needs -Db_sanitize=address,undefined')
+  endif
+  add_project_arguments('-fsanitize=fuzzer-no-link', '-fno-sanitize-recover=undefined', language: languages)
+endif
+
 # The broker is optimized as a whole, which saves processor time when many partitions are busy.  The objects also hold
 # ordinary code, so that the tests link quickly.
 whole_program_arguments = []

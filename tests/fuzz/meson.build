@@ -1,43 +1,60 @@
-# A fuzz target is one C file with LLVMFuzzerTestOneInput.  In every build it is an ordinary test that
-# replays its first inputs and damaged forms of them.  With -Dfuzz=true (clang) it is also a libFuzzer
-# program that makes up its own; tools/run_fuzz builds and runs those.
-#
-# tools/run_fuzz takes its list from here: the test fuzz_ROOM_NAME replays with replay_ROOM_NAME, and
-# beside that program stands fuzz_NAME.
+# A fuzz target is one C file with LLVMFuzzerTestOneInput: MODULE/fuzz_NAME.c.  In every build it is the test
+# fuzz_MODULE_NAME, in which replay_MODULE_NAME replays its first inputs and damaged forms of them.  With -Dfuzz=true
+# it is also the libFuzzer program fuzz_NAME, which makes up its own inputs.  tools/run_fuzz finds it by the test.
 fuzz_include = include_directories('..')
-fuzz_replay = files('replay.c')
 
-if get_option('fuzz')
-  # The rooms are compiled anew: libFuzzer needs its counters in all of the code under test.
-  fuzz_arguments = ['-fsanitize=fuzzer-no-link,address,undefined',
-                    '-fno-sanitize-recover=undefined']
-  fuzz_link_arguments = ['-fsanitize=fuzzer,address,undefined']
-  fuzz_rooms = static_library('fuzz_rooms',
-    base_sources, io_sources, wire_sources, wire_generated, raft_sources, log_sources, replica_sources,
-    auth_sources, cluster_sources,
-    '../../src/broker/peer/cidr.c', config_sources,
-    '../../src/cli/config_file.c', '../../src/cli/tool/suggestion.c',
-    include_directories: source_include,
-    dependencies: [wire_compression_dependencies, io_dependencies, dependency('yaml-0.1'),
-                   auth_libraries, thread_dependency],
-    c_args: fuzz_arguments)
-  fuzz_dependency = declare_dependency(link_with: fuzz_rooms,
-    include_directories: [fuzz_include, source_include],
-    sources: wire_generated_headers,
-    compile_args: fuzz_arguments,
-    link_args: fuzz_link_arguments,
-    dependencies: [wire_compression_dependencies, io_dependencies, dependency('yaml-0.1'),
-                   auth_libraries, pattern_dependency, thread_dependency])
-endif
+wire_make_corpus = executable('make_wire_corpus', 'wire/make_corpus.c',
+  include_directories: fuzz_include, dependencies: wire_samples_dependency)
+wire_corpus = custom_target('wire_corpus', output: 'corpus', command: [wire_make_corpus, '@OUTPUT@'])
 
-subdir('admin')
-subdir('auth')
-subdir('broker')
-subdir('cli')
-subdir('cluster')
-subdir('consumer')
-subdir('log')
-subdir('producer')
-subdir('replica')
-subdir('txn')
-subdir('wire')
+# Module, name, dependencies, and what differs from the rule:
+#   sources  further sources; the linker takes their definitions and leaves the archives' own
+#   corpus   the folder of the first inputs, in place of MODULE/corpus
+#   prefix   the beginning of their names, in place of NAME
+fuzz_targets = [
+  ['admin', 'console', admin_dependency, {}],
+  ['auth', 'claims', auth_dependency, {}],
+  ['auth', 'jwks', auth_dependency, {}],
+  ['auth', 'jwt', auth_dependency, {}],
+  ['auth', 'principal_rules', auth_dependency, {}],
+  ['auth', 'sasl', auth_dependency, {}],
+  ['auth', 'tokens', auth_dependency, {}],
+  ['broker', 'connection', broker_dependency, {'sources': ['broker/fake_broker.c', 'broker/fake_io.c']}],
+  ['broker', 'profile', broker_dependency, {}],
+  ['cli', 'config_file', [broker_dependency, dependency('yaml-0.1')],
+   {'sources': ['../../src/cli/config_file.c', '../../src/cli/tool/suggestion.c'],
+    'corpus': meson.project_source_root() / 'configs', 'prefix': ''}],
+  ['cli', 'scram_client', [auth_dependency, wire_dependency], {'sources': '../../src/cli/client/scram_client.c'}],
+  ['cli', 'tool_input',
+   [auth_dependency, wire_dependency, dependency('jansson'), declare_dependency(compile_args: '-D_GNU_SOURCE')],
+   {'sources': cli_tool_sources}],
+  ['cluster', 'acls', cluster_dependency, {'sources': 'cluster/requests.c'}],
+  ['cluster', 'credentials', cluster_dependency, {'sources': 'cluster/requests.c'}],
+  ['cluster', 'quotas', cluster_dependency, {'sources': 'cluster/requests.c'}],
+  ['cluster', 'records', cluster_dependency, {'prefix': 'cluster'}],
+  ['consumer', 'assignment', consumer_dependency, {}],
+  ['consumer', 'groups', consumer_dependency, {'sources': ['../unit/consumer/actor.c', '../unit/consumer/stage.c']}],
+  ['log', 'recovery', log_fixture_dependency, {'prefix': 'log'}],
+  ['log', 'wal', [log_dependency, wire_dependency, base_dependency], {}],
+  ['producer', 'producers', producer_dependency, {}],
+  ['replica', 'frame', replica_dependency, {}],
+  ['txn', 'transactions', txn_dependency, {}],
+  ['wire', 'batch', wire_samples_dependency, {'corpus': wire_corpus}],
+  ['wire', 'header', wire_samples_dependency, {'corpus': wire_corpus}],
+  ['wire', 'message', wire_samples_dependency, {'corpus': wire_corpus}],
+]
+
+fuzz_replay = static_library('fuzz_replay', 'replay.c', include_directories: fuzz_include, dependencies: base_dependency)
+foreach target : fuzz_targets
+  module = target[0]
+  name = target[1]
+  sources = [module / 'fuzz_' + name + '.c', target[3].get('sources', [])]
+  replay = executable('replay_' + module + '_' + name, sources, link_whole: fuzz_replay,
+    include_directories: fuzz_include, dependencies: target[2])
+  test('fuzz_' + module + '_' + name, replay, suite: 'fuzz',
+    args: [target[3].get('corpus', meson.current_source_dir() / module / 'corpus'), target[3].get('prefix', name)])
+  if get_option('fuzz')
+    executable('fuzz_' + name, objects: replay.extract_all_objects(recursive: false),
+      link_args: '-fsanitize=fuzzer', dependencies: target[2])
+  endif
+endforeach

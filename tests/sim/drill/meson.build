@@ -8,12 +8,14 @@ broker_sim = executable('broker_sim',
   'pipeline/actor.c', 'pipeline/auditor.c', 'pipeline/courier.c', 'pipeline/founder.c',
   'pipeline/ledger.c', 'pipeline/pipeline.c', 'pipeline/reading.c', 'pipeline/sharer.c',
   'pipeline/sharer_classic.c', 'pipeline/sharer_consumer.c', 'pipeline/transactor.c', 'pipeline/transactor_calls.c',
-  sim_world_sources, sim_last_words,
+  sim_last_words,
   include_directories: sim_drill_include,
-  dependencies: broker_dependency)
-test('broker_sim', broker_sim, args: ['--seed', '1', '--seeds', '100'], suite: 'sim', timeout: 300)
-test('broker_sim_pipeline', broker_sim, args: ['--seed', '40000000', '--seeds', '40'], suite: 'sim', timeout: 300)
-test('broker_sim_sweep', broker_sim, args: ['--with', 'sweep', '--seed', '0', '--seeds', '1000'], suite: 'sim',
-  timeout: 300)
-test('broker_sim_kept_seeds', broker_sim, args: ['--seed-file', files('seeds.txt')], suite: 'sim',
-  timeout: 120)
+  dependencies: sim_world_dependency)
+# A higher priority starts a long test early.  Under sanitizers, the suite many_seeds runs only in .ci/full.
+test('broker_sim', broker_sim, args: ['--seed', '1', '--seeds', '100'], suite: 'sim', timeout: 300, priority: 1)
+test('broker_sim_pipeline', broker_sim, args: ['--seed', '40000000', '--seeds', '40'], suite: 'sim', timeout: 300,
+  priority: 1)
+test('broker_sim_sweep', broker_sim, args: ['--with', 'sweep', '--seed', '0', '--seeds', '1000'],
+  suite: ['sim', 'many_seeds'], timeout: 300, priority: 1)
+test('broker_sim_kept_seeds', broker_sim, args: ['--seed-file', files('seeds.txt')], suite: ['sim', 'many_seeds'],
+  timeout: 120, priority: 1)

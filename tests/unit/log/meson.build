@@ -1,12 +1,15 @@
 # All on the disk in memory of fake_io.c, which starts no thread.
+log_fixture_dependencies = [log_dependency, wire_dependency, base_dependency]
+log_fixture_dependency = declare_dependency(dependencies: log_fixture_dependencies,
+  link_whole: static_library('log_fixture', 'fake_io.c', 'log_fixture.c', dependencies: log_fixture_dependencies))
+
 foreach name : ['cache', 'checked', 'control_log', 'damage', 'faults', 'model', 'recovery', 'retention', 'scrub',
   'settle', 'transactions', 'wal']
   test('log_' + name,
-    executable('test_log_' + name, 'test_' + name + '.c', 'fake_io.c', 'log_fixture.c',
-      dependencies: [log_dependency, wire_dependency, base_dependency, cmocka_dependency]),
+    executable('test_log_' + name, 'test_' + name + '.c', dependencies: [log_fixture_dependency, cmocka_dependency]),
     suite: ['unit', 'one_thread'], timeout: 120)
 endforeach
 test('log_compaction',
-  executable('test_log_compaction', 'test_compaction.c', 'keyed.c', 'fake_io.c', 'log_fixture.c',
-    dependencies: [log_dependency, wire_dependency, base_dependency, cmocka_dependency]),
+  executable('test_log_compaction', 'test_compaction.c', 'keyed.c',
+    dependencies: [log_fixture_dependency, cmocka_dependency]),
   suite: ['unit', 'one_thread'], timeout: 120)
