@@ -18,7 +18,6 @@ BUILD = pathlib.Path(os.environ.get("FLOTILLA_BUILD", "build")).resolve()
 PORT_FIRST, PORT_LAST = 20000, 32000
 # Sanitized brokers are many times slower.
 PATIENCE_SECONDS = float(os.environ.get("FLOTILLA_TEST_PATIENCE", "60"))
-SHARDS = int(os.environ.get("FLOTILLA_TEST_SHARDS", "1"))
 # The sanitizer of the brokers ("address,undefined", "thread" or ""); tools/run_tests sets it.
 SANITIZER = os.environ.get("FLOTILLA_TEST_SANITIZER", "")
 
@@ -132,7 +131,7 @@ class Broker:
             "controllers": "[" + ", ".join(f"{b.number}@{b.host}:{b.peer_port}"
                                            for b in self.cluster.brokers.values()) + "]",
             "default_replication_factor": min(3, len(self.cluster.brokers)),
-            "shards": SHARDS,
+            "shards": self.cluster.shards,
             **self.cluster.tls_keys(self.number),
             **self.cluster.extra,
             **self.extra,
@@ -217,6 +216,8 @@ class Broker:
 
 
 class Cluster:
+    shards = int(os.environ.get("FLOTILLA_TEST_SHARDS", "1"))  # of each broker; conftest.py has another default
+
     def __init__(self, directory, size=3, tls=True, place=Loopback, **extra):
         self.directory = pathlib.Path(directory)
         self.place = place

@@ -1,6 +1,8 @@
-"""Fixtures: one cluster of three brokers for all tests that leave it whole, and a factory for other clusters."""
+"""Fixtures: one cluster of three brokers for all tests that leave it whole, and a factory for other clusters.
+Markers and order: which tests run side by side, and which come first."""
 import contextlib
 import gc
+import os
 import pathlib
 import shutil
 import sys
@@ -12,6 +14,28 @@ sys.path.insert(0, str(pathlib.Path(__file__).parent))
 sys.path.append(str(pathlib.Path(__file__).parent.parent / "chaos"))  # the exactly-once loop
 
 from cluster import Cluster  # noqa: E402
+
+# With two shards, requests cross from one shard to another as those of users do.
+Cluster.shards = int(os.environ.get("FLOTILLA_TEST_SHARDS", "2"))
+
+
+def pytest_configure(config):
+    config.addinivalue_line("markers", "alone: has a tight upper bound on a time; tools/run_tests runs nothing beside it")
+    config.addinivalue_line("markers", "slow: takes about 15 seconds or more; begins early, so that no run ends waiting for it")
+
+
+def has_module_fixture(item):
+    return any(definitions[-1].scope == "module" for definitions in item._fixtureinfo.name2fixturedefs.values())
+
+
+@pytest.hookimpl(tryfirst=True)  # before pytest-xdist reads the groups
+def pytest_collection_modifyitems(config, items):
+    """Gives the tests that share a file's cluster to one worker, and hands out the longest work first."""
+    if not hasattr(config, "workerinput"):
+        return
+    for item in filter(has_module_fixture, items):
+        item.add_marker(pytest.mark.xdist_group(item.path.stem))
+    items.sort(key=lambda item: (not item.get_closest_marker("slow"), not has_module_fixture(item)))
 
 
 def forget_locals(trace):

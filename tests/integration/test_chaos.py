@@ -5,6 +5,7 @@ import threading
 import time
 
 import confluent_kafka
+import pytest
 from confluent_kafka.admin import AdminClient, NewTopic
 
 from cluster import wait_for
@@ -110,6 +111,7 @@ def metadata_is_true(cluster, deleted):
     return True
 
 
+@pytest.mark.slow
 def test_faults_of_every_kind(make_cluster):
     cluster = make_cluster()
     for number, shards in SHARDS.items():

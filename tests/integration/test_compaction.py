@@ -1,5 +1,7 @@
 """Kills brokers while they compact topics. Every key's last value must be at its offset on every replica, and
 nothing that was not produced. FLOTILLA_COMPACTION_RECORDS sets how many records the large test writes, 100 to a key."""
+import contextlib
+import functools
 import os
 import pathlib
 import random
@@ -8,6 +10,7 @@ import time
 import zlib
 
 import confluent_kafka
+import pytest
 from confluent_kafka.admin import AdminClient, NewTopic
 
 from cluster import PATIENCE_SECONDS, wait_for
@@ -203,6 +206,7 @@ class Killer:
         self.cluster.wait_until_ready()
 
 
+@pytest.mark.slow
 def test_every_keys_last_value_survives_kills_and_a_rebuilt_replica(make_cluster):
     # The compaction reads a segment for a second and writes for another, in pieces, so the test can kill a broker
     # during it.
@@ -252,7 +256,15 @@ def test_a_quiet_topic_is_compacted(make_cluster):
     for number in range(3000):
         produced.produce(b"key-%d" % (number % 10), b"value-%d-" % number + b"x" * 50)
     produced.flush()
+
+    def is_compacted(broker):
+        """A follower that lags gets the leader's compacted batches, and then removes nothing itself."""
+        with contextlib.suppress(FileNotFoundError, AssertionError):  # a compaction is replacing the files
+            held, _, end = read_replica(group_directory(cluster, broker, "rest"))
+            return end == 3000 and len(held) < 2000
+
     for broker in cluster.brokers.values():
-        wait_for(lambda: broker.metric("flotilla_compaction_removed_records_total") > 1000,
-                 f"broker {broker.number} has compacted")
+        wait_for(functools.partial(is_compacted, broker), f"the replica of broker {broker.number} is compacted")
+    wait_for(lambda: any(broker.metric("flotilla_compaction_removed_records_total") > 1000
+                         for broker in cluster.brokers.values()), "the metric counts the removed records")
     assert consume_all(cluster, "rest", 3000) == produced.latest()

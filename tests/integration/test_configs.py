@@ -371,6 +371,7 @@ def test_every_broker_reports_an_altered_config_at_once(shared_cluster, topic_na
                     for id, client in enumerate(clients, 1)] == [value] * 3
 
 
+@pytest.mark.alone
 def test_a_dead_broker_does_not_hold_up_an_altered_config(make_cluster):
     cluster = make_cluster().start()
     cluster.create_topic("t", replication=3)

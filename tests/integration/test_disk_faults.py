@@ -127,6 +127,7 @@ def test_a_slow_disk_costs_neither_messages_nor_leadership(make_faulty_cluster):
     check(cluster, load)
 
 
+@pytest.mark.slow
 def test_a_producer_that_sends_far_ahead_keeps_its_order(make_faulty_cluster):
     """The producer sends more than a partition keeps waiting for its replicas. The broker slows it down and refuses
     nothing, so even a producer without idempotence keeps its order."""
@@ -158,6 +159,7 @@ def lives(cluster, broker):
     return said.pop() if len(said) == 1 else None
 
 
+@pytest.mark.slow
 def test_a_broker_with_a_hung_disk_loses_leadership_and_counts_as_dead(make_faulty_cluster):
     """No operation fails and no connection ends. The broker notices the hung disk by itself and returns when the
     disk works again."""
@@ -185,6 +187,7 @@ def test_a_broker_with_a_hung_disk_loses_leadership_and_counts_as_dead(make_faul
     wait_for(lambda: cluster.replicas_agree("load"), "replicas agree")
 
 
+@pytest.mark.slow
 def test_power_cuts_of_all_brokers(make_faulty_cluster):
     """Topics with an acknowledged creation must exist as well."""
     cluster = make_faulty_cluster()
@@ -271,14 +274,23 @@ def test_a_full_disk_stops_writes_and_nothing_else(make_faulty_cluster):
 
 # ---- Damage that is done while a broker is down ----
 
-def follower_that_is_down(cluster, topic, end, config=None):
-    """Writes a thousand messages and stops a follower. Returns the load, the broker and the directory of its group."""
+def filled_topic(cluster, topic, config=None):
+    """Creates a topic, writes at least a thousand messages to all replicas, and returns the load. With a config of
+    small segments, three of them are closed."""
     cluster.create_topic(topic, config=config)
-    cluster.create_topic("sound")
-    load = Load(cluster, topic)
-    load.wait_for_progress(1000)
-    load.stop()
+    with Load(cluster, topic) as load:
+        load.wait_for_progress(1000)
+        if config:  # a busy machine makes larger batches, and so fewer bytes
+            directory = group_directory(cluster.leader_of(topic), topic)
+            wait_for(lambda: len(segments(directory)) > 3, "three closed segments")
     wait_for(lambda: cluster.replicas_agree(topic), "replicas agree")
+    return load
+
+
+def follower_that_is_down(cluster, topic, end, config=None):
+    """Fills a topic and stops a follower. Returns the load, the broker and the directory of its group."""
+    load = filled_topic(cluster, topic, config)
+    cluster.create_topic("sound")
     broker = other_than(cluster, cluster.leader_of(topic))
     directory = group_directory(broker, topic)
     end(broker)
@@ -416,11 +428,7 @@ def rot_record(directory):
 @pytest.mark.parametrize("rot", [rot_segment, rot_epochs, rot_record])
 def test_damage_in_closed_segments_is_found_and_the_replica_replaced(make_cluster, rot, victim):
     cluster = make_cluster(scrub_interval_ms=1000).start()
-    cluster.create_topic("load", config="segment.bytes=20000")
-    load = Load(cluster, "load")
-    load.wait_for_progress(1000)
-    load.stop()
-    wait_for(lambda: cluster.replicas_agree("load"), "replicas agree")
+    load = filled_topic(cluster, "load", "segment.bytes=20000")
     broker = VICTIMS[victim](cluster)
     directory = group_directory(broker, "load")
     wait_for(lambda: broker.metric("flotilla_scrub_last_pass_timestamp_seconds") > 0, "a pass without a find")
@@ -433,14 +441,11 @@ def test_damage_in_closed_segments_is_found_and_the_replica_replaced(make_cluste
     check(cluster, load)
 
 
+@pytest.mark.slow
 def test_damage_of_every_replica_in_another_place(make_cluster):
     """Two copies of each message are whole. The brokers replace one replica after the other and lose nothing."""
     cluster = make_cluster(scrub_interval_ms=1000).start()
-    cluster.create_topic("load", config="segment.bytes=20000")
-    load = Load(cluster, "load")
-    load.wait_for_progress(2000)
-    load.stop()
-    wait_for(lambda: cluster.replicas_agree("load"), "replicas agree")
+    load = filled_topic(cluster, "load", "segment.bytes=20000")
     directories = [group_directory(broker, "load") for broker in cluster.brokers.values()]
     for place, directory in enumerate(directories):
         path = segments(directory)[place]
@@ -454,11 +459,7 @@ def test_damage_of_every_replica_in_another_place(make_cluster):
 def test_damaged_records_are_not_sent_to_a_consumer(make_cluster):
     """The leader finds the damage when a consumer reads there. Another broker takes the lead and sends the records."""
     cluster = make_cluster(scrub_bytes_per_second=0, leader_balance="false").start()
-    cluster.create_topic("load", config="segment.bytes=20000")
-    load = Load(cluster, "load")
-    load.wait_for_progress(1000)
-    load.stop()
-    wait_for(lambda: cluster.replicas_agree("load"), "replicas agree")
+    load = filled_topic(cluster, "load", "segment.bytes=20000")
     for broker in cluster.brokers.values():
         stop(broker)  # the broker does not verify records that it has just appended
     cluster.start()
@@ -566,10 +567,7 @@ def test_a_controller_that_is_damaged_while_it_runs_is_replaced(make_cluster, vi
 def test_damage_of_the_only_replica_is_reported_and_nothing_is_moved(make_cluster):
     cluster = make_cluster(size=1, tls=False).start()
     broker = cluster.brokers[1]
-    cluster.create_topic("load", config="segment.bytes=20000")
-    load = Load(cluster, "load")
-    load.wait_for_progress(1000)
-    load.stop()
+    filled_topic(cluster, "load", "segment.bytes=20000")
     directory = group_directory(broker, "load")
     stop(broker)
     path = damage_closed(directory)

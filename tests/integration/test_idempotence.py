@@ -2,6 +2,8 @@
 brokers, after retention of the records, and on a refilled replica. Producers that stay silent are forgotten."""
 import time
 
+import pytest
+
 from cluster import wait_for
 from messages import Client, batch
 
@@ -84,6 +86,7 @@ def test_duplicates_are_known_when_their_records_are_gone(make_cluster):
     assert_goes_on(cluster, producer, sent)
 
 
+@pytest.mark.slow
 def test_a_silent_producer_is_forgotten(make_cluster):
     cluster = make_cluster(size=1, retention_check_ms=300, producer_id_expiration_ms=15000).start()
     producer, _ = begin(cluster)

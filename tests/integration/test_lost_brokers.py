@@ -40,6 +40,7 @@ def three(make_cluster):
     return cluster
 
 
+@pytest.mark.slow
 def test_two_of_three_disks_replaced_at_once(three):
     for broker in three.brokers.values():
         broker.kill()
@@ -77,6 +78,7 @@ def lose_two(three):
     return old, later
 
 
+@pytest.mark.slow
 def test_lost_brokers_that_return_with_their_old_disks_are_refused(three):
     old, later = lose_two(three)
 
@@ -110,6 +112,7 @@ def test_lost_brokers_that_return_together_take_nothing_back(three):
     assert sorted(consume(three)) == sorted(MESSAGES + later)
 
 
+@pytest.mark.slow
 def test_partitions_without_a_copy_are_named(three):
     three.create_topic("elsewhere", 2, 2)
     three.tool("topic", "reassign", "elsewhere", "--replicas", "2,3", "--wait")
@@ -140,6 +143,7 @@ def test_nothing_is_given_up_while_a_majority_is_left(three):
     wait_for(lambda: all_vote(three), "everybody votes as before")
 
 
+@pytest.mark.slow
 def test_the_longer_of_two_remaining_copies_wins(make_cluster):
     cluster = make_cluster(size=5, tls=False).start()
     cluster.create_topic(TOPIC, 6, 5)

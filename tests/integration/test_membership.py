@@ -171,6 +171,7 @@ def moving(cluster):
     return json.loads(cluster.tool("topic", "reassign", "--list", "-o", "json").stdout)
 
 
+@pytest.mark.slow
 def test_an_addition_without_progress_ends(held_up):
     ended = held_up.tool("cluster", "add", 4, "--patience-ms", 8000, check=False)
     begun = moving(held_up)

@@ -211,24 +211,25 @@ def test_foreign_data_is_refused(make_cluster):
     assert sorted(p for p in broker.directory.rglob("*")) == before
 
 
-def test_metrics_health_and_status(shared_cluster):
-    shared_cluster.create_topic("seen", partitions=3)
-    shared_cluster.tool("produce", "seen", stdin="x\n" * 100)
-    for broker in shared_cluster.brokers.values():
+def test_metrics_health_and_status(make_cluster):
+    cluster = make_cluster(leader_balance_delay_ms=500).start()  # the placement of other topics would count
+    cluster.create_topic("seen", partitions=3)
+    cluster.tool("produce", "seen", stdin="x\n" * 100)
+    for broker in cluster.brokers.values():
         assert broker.get("/healthz") == "ok\n"
         text = broker.get("/metrics")
         for name in ("inter_broker_requests_total{", "inter_broker_request_duration_seconds",
                      "flotilla_raft_groups{role=\"leader\"}", "flotilla_raft_groups_leaderless",
                      "flotilla_log_flush_seconds_bucket", "flotilla_produce_records_total"):
             assert name in text, name
-    produced = sum(b.metric("flotilla_produce_records_total") for b in shared_cluster.brokers.values())
+    produced = sum(b.metric("flotilla_produce_records_total") for b in cluster.brokers.values())
     assert produced >= 100
-    status = json.loads(shared_cluster.tool("cluster", "status", "-o", "json").stdout)
+    status = json.loads(cluster.tool("cluster", "status", "-o", "json").stdout)
     assert [broker["id"] for broker in status["brokers"]] == [1, 2, 3]
     assert all(broker["live"] for broker in status["brokers"])
 
     def seen_groups():
-        groups = json.loads(shared_cluster.tool("raft", "status", "-o", "json").stdout)["groups"]
+        groups = json.loads(cluster.tool("raft", "status", "-o", "json").stdout)["groups"]
         return [group for group in groups if group.get("topic") == "seen"]
 
     # A busy broker may miss its turn as a leader at first; then leadership is transferred to it later.

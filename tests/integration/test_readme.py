@@ -5,6 +5,7 @@ import re
 import signal
 import subprocess
 
+import pytest
 
 from cluster import BUILD, PATIENCE_SECONDS, wait_for
 
@@ -46,6 +47,7 @@ class Terminal:
         return text
 
 
+@pytest.mark.slow
 def test_the_commands_work_as_they_stand(make_cluster, tmp_path):
     terminal = Terminal(make_cluster().start(), tmp_path)
     said = {}

@@ -121,6 +121,7 @@ def test_a_secured_cluster_in_five_minutes(open_terminal, tmp_path):
         assert (tmp_path / "ships" / f"{user}.password").read_text().strip() not in screens
 
 
+@pytest.mark.slow
 def test_the_procedures_of_the_manual_on_its_secured_cluster(open_terminal, tmp_path):
     """Each machine has its /etc and /var below a directory of the test, and neither systemd nor a user flotilla."""
     def manual(heading):

@@ -87,6 +87,7 @@ def test_readyz_alone_prevents_losses(three):
     assert read_history(three) == list(range(RECORDS))
 
 
+@pytest.mark.slow
 def test_a_replica_that_is_being_refilled_is_reported(make_cluster):
     three = make_cluster(size=3, tls=False, **SLOW).start()
     three.create_topic(HISTORY, 1, 3)

@@ -36,6 +36,7 @@ def test_a_clean_stop_does_not_flush_partition_by_partition(make_cluster):
     assert len(read) == PARTITIONS
 
 
+@pytest.mark.alone
 def test_a_clean_stop_waits_for_few_of_the_slowest_flushes(make_cluster):
     """Each partition needs a snapshot, so three flushes of a second each. The broker closes 32 partitions together."""
     cluster = make_cluster(size=1, tls=False)
@@ -55,6 +56,7 @@ def test_a_clean_stop_waits_for_few_of_the_slowest_flushes(make_cluster):
 
 
 @pytest.mark.parametrize("level, sync_ms", [(1, 1000), (2, 15000)])
+@pytest.mark.alone
 def test_a_stop_ends_in_time_though_a_flush_goes_on(make_cluster, level, sync_ms):
     """Acknowledged messages must survive. Messages of the unfinished flush may."""
     cluster, broker, disk = start(make_cluster, founding_level=level)

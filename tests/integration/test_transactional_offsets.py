@@ -79,6 +79,7 @@ def test_each_partition_gets_its_own_answer(brokers, topic_name):
     assert settled(brokers, name, name) == 4
 
 
+@pytest.mark.slow
 def test_offsets_outlive_compaction_kills_snapshots_and_a_new_disk(make_cluster):
     cluster = make_cluster(tls=False, compaction_check_ms=50, offsets_topic_partitions=1, transaction_topic_partitions=1,
                            enable_follower_read="true").start()

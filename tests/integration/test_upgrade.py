@@ -80,6 +80,7 @@ def assert_no_misreading(cluster):
         assert words not in cluster.all_logs()
 
 
+@pytest.mark.slow
 def test_a_cluster_under_load_goes_forth_and_back_and_then_up_for_good(make_cluster, old):
     cluster = run_with(make_cluster(**{**stored_content.CONFIG, **stored_content.USERS, "tls": True}), old, old, old)
     cluster.create_topic("load", partitions=2)
@@ -107,6 +108,7 @@ def test_a_cluster_under_load_goes_forth_and_back_and_then_up_for_good(make_clus
     assert_no_misreading(cluster)
 
 
+@pytest.mark.slow
 def test_transactional_clients_wait_for_the_upgrade_and_then_copy_exactly_once(make_cluster, old):
     cluster = run_with(make_cluster(tls=False, offsets_topic_partitions=1, **BROKER_KEYS), old, old, old)
     cluster.create_topic("load")

@@ -3,6 +3,7 @@
 
 The format is described in src/wire/schemas/README.md."""
 
+import functools
 import re
 from dataclasses import dataclass, field
 from pathlib import Path
@@ -23,6 +24,7 @@ class SchemaError(Exception):
     """Says which rule a schema breaks, and in which line."""
 
 
+@functools.cache  # the tests ask for the name of each field that they encode
 def snake(name):
     """CurrentLeaderEpoch -> current_leader_epoch."""
     name = re.sub(r"([a-z0-9])([A-Z])", r"\1_\2", name)
