@@ -30,16 +30,13 @@ setup:
 	@tools/setup lint
 
 build: setup-build
-	@tools/configure $(BUILD) programs
-	ninja -C $(BUILD) layers.stamp flotillad flotilla examples/topic_management
+	@tools/build $(BUILD) programs layers.stamp flotillad flotilla examples/topic_management
 
 everything: setup-test
-	@tools/configure $(BUILD) tests
-	ninja -C $(BUILD)
+	@tools/build $(BUILD) tests
 
 run: setup-build
-	@tools/configure $(BUILD) quick
-	ninja -C $(BUILD) flotillad flotilla
+	@tools/build $(BUILD) quick flotillad flotilla
 	tools/run_cluster --build $(BUILD) $(if $(PORT),--port $(PORT))
 
 # make packages FROM=URL REF=v1.2.0  builds a git repository instead of this tree.
@@ -52,7 +49,7 @@ package-test:
 	@tools/setup package-test
 	/usr/bin/python3 -m pytest -v --tb=short -p no:cacheprovider tests/package $(ARGS)
 
-test: everything
+test: setup-test
 	tools/run_tests --build $(BUILD) --suites $(SUITES)
 
 # The console in a real browser.
@@ -92,8 +89,8 @@ chaos: everything
 	tools/run_chaos --build $(BUILD) --minutes $(MINUTES)
 
 # Plants known mistakes and demands that the tests find them.
-bugs: setup-test
-	tools/run_bug_bank
+bugs: everything
+	tools/run_bug_bank --build $(BUILD)
 
 # Adds MINUTES of simulation to tests/sim/soak-ledger.md.
 soak: setup-test
@@ -103,7 +100,7 @@ fuzz:
 	@tools/setup
 	tools/run_fuzz --seconds $(SECONDS_EACH)
 
-# Which branches the tests take; fails below tools/coverage_goals.
+# Which branches the tests take, under ASan and UBSan; fails below tools/coverage_goals.
 cover: setup-test
 	tools/run_cover
 
@@ -117,16 +114,20 @@ ubsan: setup-test
 tsan: setup-test
 	tools/run_tests --build build-tsan --sanitize thread --suites $(SUITES)
 
-# clang-tidy, ruff and mypy on the lines that are new since the commit that tools/run_lint names.
+# Lints the lines that are new since the commit that tools/run_lint names.  Planted faults test the linters first.
 lint: setup everything
+	/usr/bin/python3 -m pytest -q -p no:cacheprovider tests/lint
 	tools/run_lint --build $(BUILD)
 
+# Without files, clang-format would read its input and pass.
+FORMATTED = $(or $(shell git ls-files '*.c' '*.cc' '*.h'),$(error git lists no sources here; use a clone))
+
 format: setup-test
-	git ls-files '*.c' '*.cc' '*.h' | xargs clang-format -i
+	@clang-format -i $(FORMATTED)
 
 format-check: setup-test
-	git ls-files '*.c' '*.cc' '*.h' | xargs clang-format --dry-run -Werror
+	@clang-format --dry-run -Werror $(FORMATTED)
 
 clean:
-	rm -rf $(BUILD) build-asan build-ubsan build-tsan build-fuzz build-cover build-interop build-lint build-race build-soak \
+	rm -rf $(BUILD) build-asan build-ubsan build-tsan build-instrumented build-interop build-lint build-race build-soak \
 		build-before build-packages build-package-test build-prometheus
