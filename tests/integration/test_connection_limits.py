@@ -237,7 +237,7 @@ def misbehave(broker, stop):
 
 
 def test_a_client_beside_a_flood_has_no_error_and_the_memory_returns(make_cluster, stack):
-    broker = secured_broker(make_cluster, shards=1)  # a second shard would first be used after the baseline
+    broker = secured_broker(make_cluster, shards=1)  # the bound on the memory is that of one shard
     client = stack.enter_context(SaslClient(broker.kafka_port)).log_in(mechanism="PLAIN")
     client.ask("metadata", 1, topics=[{"name": "beside"}])
     wait_for(lambda: client.produce("beside", batch(["first"]))["error_code"] == 0, "the topic")

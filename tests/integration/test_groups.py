@@ -193,6 +193,7 @@ def test_the_loss_of_a_coordinator_costs_neither_commits_nor_members(make_cluste
         assert not member.regressions
 
 
+@pytest.mark.alone  # the brokers must be back within the member's session
 def test_groups_survive_the_end_of_all_brokers(make_cluster, members):
     cluster = with_messages(make_cluster)
     seen = {}
