@@ -236,6 +236,7 @@ def misbehave(broker, stop):
             stop.wait(0.1)
 
 
+@pytest.mark.alone  # on a busy machine, more than a tenth can stay
 def test_a_client_beside_a_flood_has_no_error_and_the_memory_returns(make_cluster, stack):
     broker = secured_broker(make_cluster, shards=1)  # the bound on the memory is that of one shard
     client = stack.enter_context(SaslClient(broker.kafka_port)).log_in(mechanism="PLAIN")
