@@ -65,6 +65,7 @@ def last_connected(broker, peer):
     return datetime.datetime.fromisoformat(times[-1] + "+00:00").timestamp()
 
 
+@pytest.mark.alone
 def test_a_broker_that_comes_back_is_connected_to_at_once(make_cluster):
     """Before that the broker cannot help a majority, and the next failure would stop commits."""
     cluster = make_cluster().start()

@@ -2,6 +2,8 @@
 import struct
 import time
 
+import pytest
+
 from cluster import wait_for
 from protocol import Connection, Reader, compact_string, request
 
@@ -41,6 +43,7 @@ def describe(broker, version):
     return {**topics[0][1][0], "nodes": nodes}
 
 
+@pytest.mark.alone
 def test_every_broker_describes_the_quorum(make_cluster):
     cluster = make_cluster(size=4).start()
 
