@@ -13,14 +13,26 @@ import time
 import pytest
 
 
-def wait_until_caught(process, number):
-    """The program has its handler: it is on its way through the seeds."""
-    caught = 0
-    while not caught >> (number - 1) & 1:
-        time.sleep(0.1)
-        status = pathlib.Path(f"/proc/{process.pid}/status").read_text()
-        caught = int(re.search(r"^SigCgt:\s*(\w+)$", status, re.M).group(1), 16)
-    time.sleep(0.1)
+def catches(process, number):
+    status = pathlib.Path(f"/proc/{process.pid}/status").read_text()
+    return int(re.search(r"^SigCgt:\s*(\w+)$", status, re.M).group(1), 16) >> (number - 1) & 1
+
+
+def processor_seconds(process):
+    fields = pathlib.Path(f"/proc/{process.pid}/stat").read_text().rpartition(")")[2].split()
+    return (int(fields[11]) + int(fields[12])) / os.sysconf("SC_CLK_TCK")
+
+
+def let_run(process, seconds):
+    """Waits until the program has its handlers, and has then worked on its seeds for that much processor time."""
+    # SIGILL gets its handler last.  A sanitizer catches SIGSEGV and SIGBUS before the program begins.
+    while not catches(process, signal.SIGILL):
+        assert process.poll() is None
+        time.sleep(0.02)
+    begun = processor_seconds(process)
+    while processor_seconds(process) < begun + seconds:
+        assert process.poll() is None
+        time.sleep(0.02)
 
 
 @pytest.mark.parametrize("rig, options", [("RAFT_SIM", []), ("BROKER_SIM", []), ("BROKER_SIM", ["--with", "rot"])])
@@ -29,7 +41,7 @@ def test_the_seed_is_named(rig, options, number):
     program = os.environ[rig]
     with subprocess.Popen([program, "--seed", "1", "--seconds", "30", *options], stdout=subprocess.DEVNULL,
                           stderr=subprocess.PIPE, text=True) as process:
-        wait_until_caught(process, number)
+        let_run(process, 0.05)
         process.send_signal(number)
         output = process.stderr.read()
     assert process.returncode != 0
@@ -42,8 +54,7 @@ def test_what_came_before_is_told():
     program = os.environ["RAFT_SIM"]
     with subprocess.Popen([program, "--seed", "1", "--seconds", "30"], stdout=subprocess.DEVNULL,
                           stderr=subprocess.PIPE, text=True) as process:
-        wait_until_caught(process, signal.SIGABRT)
-        time.sleep(0.5)
+        let_run(process, 0.5)
         process.send_signal(signal.SIGABRT)
         output = process.stderr.read()
     told = re.search(r"^so far: (\d+ steps, \d+ simulated seconds)$", output, re.M).group(1)
