@@ -4,7 +4,7 @@
  *
  * The table owns neither keys nor values.  A byte key is borrowed and must live as long as its
  * entry; usually it is part of the value.  Iteration follows the order of the slots: it is stable
- * while nothing is inserted or removed, and the same on every machine after the same operations.
+ * while nothing is inserted or removed, but differs between processes (hash.h).
  *
  * Locality: the owner of the table.
  */

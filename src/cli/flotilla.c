@@ -2,6 +2,7 @@
  *
  * flotilla.c -- the command-line tool's main: finds the row of the command and runs it.
  */
+#include "base/hash.h"
 #include "base/version.h"
 #include "cli/command/command_table.h"
 #include "cli/tool/command_line.h"
@@ -12,6 +13,7 @@
 
 #include <stdio.h>
 #include <string.h>
+#include <unistd.h>
 
 #define WATCH_MS 2000
 
@@ -70,6 +72,11 @@ static int obey(const struct command_line *line)
 
 int main(int count, char **arguments)
 {
+    struct hash_secret secret;
+    if (getentropy(&secret, sizeof secret) ==
+        0) { /* otherwise the tool works with a known secret */
+        hash_install(secret);
+    }
     struct command_line line;
     int status =
         command_line_read(&line, command_table, count - 1, (const char *const *)arguments + 1)

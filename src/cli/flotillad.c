@@ -7,6 +7,7 @@
  * and 3.
  */
 #include "admin/admin.h"
+#include "base/hash.h"
 #include "base/trace.h"
 #include "base/version.h"
 #include "broker/broker.h"
@@ -213,6 +214,13 @@ int main(int count, char **arguments)
             return 0;
         }
     }
+    struct hash_secret secret;
+    if (getentropy(&secret, sizeof secret) != 0) {
+        fprintf(stderr, "flotillad: the system gives no random bytes (%s): allow getrandom\n",
+                strerror(errno));
+        return EXIT_REFUSED;
+    }
+    hash_install(secret);
     fill_standard_descriptors();
     block_signals();
     struct broker_config config;

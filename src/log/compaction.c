@@ -476,7 +476,7 @@ void log_compact(struct log *log, struct log_compaction *compaction)
     pass->index_interval_bytes = log->options.index_interval_bytes;
     pass->offset = pass->sources[0].base_offset;
     log_term_spans_copy(&pass->terms, &log->history, pass->offset);
-    key_table_init(&pass->keys, compaction->memory_bytes, io_random(log->stream->loop));
+    key_table_init(&pass->keys, compaction->memory_bytes);
     log->compaction = job;
     log->works++;
     submit(job, piece_run, piece_done);

@@ -5,6 +5,7 @@
 #include "log/key_table.h"
 
 #include "base/assert.h"
+#include "base/hash.h"
 #include "base/memory.h"
 
 #include <string.h>
@@ -13,41 +14,16 @@
 #define BYTES_MIN 1024u
 #define LENGTH_BYTES sizeof(uint32_t)
 
-void key_table_init(struct key_table *table, size_t bytes_max, uint64_t seed)
+void key_table_init(struct key_table *table, size_t bytes_max)
 {
-    *table = (struct key_table){.bytes_max = bytes_max, .seed = seed};
+    *table = (struct key_table){.bytes_max = bytes_max};
 }
 
 void key_table_free(struct key_table *table)
 {
     memory_free(table->slots);
     memory_free(table->bytes);
-    *table = (struct key_table){.bytes_max = table->bytes_max, .seed = table->seed};
-}
-
-/* Mixes both halves of the product, so that no bit of the factors is lost. */
-static uint64_t folded_product(uint64_t one, uint64_t other)
-{
-    unsigned __int128 product = (unsigned __int128)one * other;
-    return (uint64_t)(product >> 64) ^ (uint64_t)product;
-}
-
-/* Hashes eight bytes at a time, from a seed that clients do not know. */
-static uint32_t hash_of(const struct key_table *table, const uint8_t *key, size_t length)
-{
-    uint64_t factor = 0x9e3779b97f4a7c15u;
-    uint64_t hash = folded_product(table->seed ^ length, factor) ^ table->seed;
-    for (; length >= sizeof(uint64_t); key += sizeof(uint64_t), length -= sizeof(uint64_t)) {
-        uint64_t word;
-        memcpy(&word, key, sizeof(word));
-        hash = folded_product(hash ^ word, factor);
-    }
-    uint64_t rest = 0;
-    for (size_t i = 0; i < length; i++) {
-        rest = rest << 8 | key[i];
-    }
-    hash = folded_product(hash ^ rest, factor);
-    return (uint32_t)(hash >> 32);
+    *table = (struct key_table){.bytes_max = table->bytes_max};
 }
 
 static bool slot_holds(const struct key_table *table, const struct key_slot *slot, uint32_t hash,
@@ -134,7 +110,7 @@ static bool make_room(struct key_table *table, size_t length)
 bool key_table_put(struct key_table *table, const uint8_t *key, size_t length, uint64_t offset)
 {
     require(length <= INT32_MAX);
-    uint32_t hash = hash_of(table, key, length);
+    uint32_t hash = (uint32_t)hash_bytes(key, length);
     struct key_slot *slot = table->slot_count > 0 ? find_slot(table, hash, key, length) : NULL;
     if (slot != NULL && slot->place != 0) {
         require(offset >= slot->offset);
@@ -166,7 +142,7 @@ bool key_table_find(const struct key_table *table, const uint8_t *key, size_t le
         return false;
     }
     ensure(table->key_count > 0);
-    const struct key_slot *slot = find_slot(table, hash_of(table, key, length), key, length);
+    const struct key_slot *slot = find_slot(table, (uint32_t)hash_bytes(key, length), key, length);
     if (slot->place == 0) {
         return false;
     }

@@ -22,7 +22,6 @@ struct key_slot {
 
 struct key_table {
     size_t bytes_max; /* bound for slots and keys together */
-    uint64_t seed;
     struct key_slot *slots;
     size_t slot_count; /* 0 or a power of two */
     size_t key_count;
@@ -31,8 +30,8 @@ struct key_table {
     size_t bytes_capacity;
 };
 
-/* seed must be unknown to clients, who choose the keys.  Memory grows with the keys. */
-void key_table_init(struct key_table *table, size_t bytes_max, uint64_t seed);
+/* Memory grows with the keys. */
+void key_table_init(struct key_table *table, size_t bytes_max);
 void key_table_free(struct key_table *table);
 
 /* Sets the newest offset of a key; offsets ascend from call to call.  Returns false when the table

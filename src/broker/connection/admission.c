@@ -5,19 +5,15 @@
 #include "broker/connection/admission.h"
 
 #include "base/assert.h"
+#include "base/hash.h"
 
 #define SECOND_NS 1000000000ULL
 #define LINE_PAUSE_NS 60000000000ull
 
 uint32_t admission_slot(const struct io_address *address)
 {
-    uint32_t bytes = address->family == 4 ? 4 : 8;
-    uint64_t mixed = address->family;
-    for (uint32_t i = 0; i < bytes; i++) {
-        mixed = (mixed ^ address->bytes[i]) * 0x9e3779b97f4a7c15u;
-        mixed ^= mixed >> 29;
-    }
-    return (uint32_t)(mixed % ADMISSION_SLOTS);
+    size_t length = address->family == 4 ? 4 : 8;
+    return (uint32_t)(hash_bytes(address->bytes, length) % ADMISSION_SLOTS);
 }
 
 enum admission_verdict admission_enter(struct admission *admission, uint32_t slot,

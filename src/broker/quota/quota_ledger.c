@@ -5,10 +5,10 @@
 #include "broker/quota/quota_ledger.h"
 
 #include "base/assert.h"
+#include "base/hash.h"
 #include "base/memory.h"
 
 #include <stdatomic.h>
-#include <string.h>
 
 #define ROW_PLACES 8
 #define ROWS (QUOTA_LEDGER_ACCOUNTS / ROW_PLACES)
@@ -35,24 +35,11 @@ void quota_ledger_free(struct quota_ledger *ledger)
     memory_free(ledger);
 }
 
-/* The finaliser of splitmix64. */
-static uint64_t mix(uint64_t value)
-{
-    value = (value ^ value >> 30) * 0xbf58476d1ce4e5b9ull;
-    value = (value ^ value >> 27) * 0x94d049bb133111ebull;
-    return value ^ value >> 31;
-}
-
 uint64_t quota_ledger_account(const struct quota_ledger *ledger, uint64_t parent, const void *name,
                               size_t name_bytes)
 {
-    uint64_t hash = mix(mix(parent ^ ledger->secret) ^ name_bytes);
-    for (size_t done = 0; done < name_bytes; done += sizeof hash) {
-        uint64_t word = 0;
-        size_t left = name_bytes - done;
-        memcpy(&word, (const uint8_t *)name + done, left < sizeof word ? left : sizeof word);
-        hash = mix(mix(hash ^ word) + ledger->secret);
-    }
+    uint64_t hash =
+        hash_with_secret((struct hash_secret){{ledger->secret, parent}}, name, name_bytes);
     return hash != 0 ? hash : 1;
 }
 

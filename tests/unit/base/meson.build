@@ -4,3 +4,5 @@ foreach name : ['arena', 'array', 'assert', 'big_endian', 'buf', 'crc32c', 'map'
       dependencies: [base_dependency, cmocka_dependency, thread_dependency]),
     suite: 'unit')
 endforeach
+test('base_hash', executable('test_base_hash', 'test_hash.c',
+  dependencies: [base_dependency, cmocka_dependency, dependency('openssl')]), suite: 'unit')

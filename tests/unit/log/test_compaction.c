@@ -50,7 +50,7 @@ static void keys_find_their_newest_offset(void **state)
 {
     (void)state;
     struct key_table table;
-    key_table_init(&table, 1 << 20, 99);
+    key_table_init(&table, 1 << 20);
     uint64_t offset = 0;
     for (uint32_t round = 0; round < 3; round++) {
         for (uint32_t key = 0; key < 5000; key++) {
@@ -76,7 +76,7 @@ static void a_full_table_refuses_keys(void **state)
 {
     (void)state;
     struct key_table table;
-    key_table_init(&table, 8192, 1);
+    key_table_init(&table, 8192);
     uint32_t key = 0;
     while (key_table_put(&table, (const uint8_t *)&key, sizeof(key), key)) {
         key++;
