@@ -10,6 +10,7 @@
 #include "base/trace.h"
 
 #include "base/assert.h"
+#include "base/escape.h"
 
 #include <stdarg.h>
 #include <stddef.h>
@@ -44,37 +45,34 @@ void trace_set_shard(int shard)
     thread_shard = shard;
 }
 
-/* How a byte stands between quotes: itself, or up to four characters.  Bytes from 0x80 on pass, so
- * that UTF-8 stays readable. */
-static size_t trace_escape(char escaped[5], unsigned char byte)
+/* Writes the value's first character as it stands between quotes, and returns that length.  *taken:
+ * the bytes of the value that this covers. */
+static size_t trace_escape(char escaped[ESCAPE_BYTES_MAX], const char *value, size_t length,
+                           size_t *taken)
 {
-    static const char digits[] = "0123456789abcdef";
-    size_t length = 0;
-    if (byte == '"' || byte == '\\') {
-        escaped[length++] = '\\';
-        escaped[length++] = (char)byte;
-    } else if (byte == '\n') {
-        escaped[length++] = '\\';
-        escaped[length++] = 'n';
-    } else if (byte < 0x20 || byte == 0x7f) {
-        escaped[length++] = '\\';
-        escaped[length++] = 'x';
-        escaped[length++] = digits[byte >> 4];
-        escaped[length++] = digits[byte & 15];
-    } else {
-        escaped[length++] = (char)byte;
+    size_t plain = escape_plain_bytes(value, length);
+    *taken = plain > 0 ? plain : 1;
+    if (plain == 0) {
+        return escape_byte(escaped, (unsigned char)*value);
     }
-    return length;
+    if (*value == '"' || *value == '\\') {
+        escaped[0] = '\\';
+        escaped[1] = *value;
+        return 2;
+    }
+    memcpy(escaped, value, plain);
+    return plain;
 }
 
 char *trace_quote(char *text, unsigned long size, const char *value, unsigned long length)
 {
     require(size >= 3);
     size_t at = 0;
+    size_t taken = 0;
     text[at++] = '"';
-    for (size_t i = 0; i < length; i++) {
-        char escaped[5];
-        size_t escaped_length = trace_escape(escaped, (unsigned char)value[i]);
+    for (size_t i = 0; i < length; i += taken) {
+        char escaped[ESCAPE_BYTES_MAX];
+        size_t escaped_length = trace_escape(escaped, value + i, length - i, &taken);
         if (at + escaped_length + 2 > size) {
             break;
         }
@@ -117,14 +115,17 @@ void trace_write(enum trace_level level, const char *message_format, ...)
     trace_emit(level, message, "");
 }
 
-/* Control characters would break the line format even though the caller promised none. */
+/* Replaces the bytes that a caller should have quoted, and the rest of a character that was cut. */
 static void trace_flatten(char *text)
 {
-    for (; *text != 0; text++) {
-        unsigned char byte = (unsigned char)*text;
-        if (byte < 0x20 || byte == 0x7f) {
-            *text = '?';
+    size_t length = strlen(text);
+    size_t at = 0;
+    while (at < length) {
+        size_t plain = escape_plain_bytes(text + at, length - at);
+        if (plain == 0) {
+            text[at++] = '?';
         }
+        at += plain;
     }
 }
 

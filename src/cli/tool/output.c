@@ -4,6 +4,7 @@
  */
 #include "cli/tool/output.h"
 
+#include "base/escape.h"
 #include "base/memory.h"
 #include "cli/tool/tool.h"
 
@@ -14,35 +15,12 @@
 #include <unistd.h>
 
 #define SHOWN_MAX 16
-#define ESCAPED_BYTES_MAX 4 /* of one escaped byte */
-
-/* Returns the length of the next character in bytes, or 0 when its first byte must be escaped. */
-static size_t shown_bytes(const unsigned char *text, size_t length)
-{
-    unsigned char first = text[0];
-    if (first < 0x80) {
-        return first >= 0x20 && first != 0x7f;
-    }
-    size_t bytes = first >= 0xf0 ? 4 : first >= 0xe0 ? 3 : 2;
-    if (first < 0xc2 || first > 0xf4 || bytes > length) {
-        return 0;
-    }
-    for (size_t i = 1; i < bytes; i++) {
-        if ((text[i] & 0xc0) != 0x80) {
-            return 0;
-        }
-    }
-    bool is_control = first == 0xc2 && text[1] < 0xa0; /* U+0080 to U+009F */
-    bool is_overlong = (first == 0xe0 && text[1] < 0xa0) || (first == 0xf0 && text[1] < 0x90);
-    bool is_outside = (first == 0xed && text[1] >= 0xa0) || (first == 0xf4 && text[1] >= 0x90);
-    return is_control || is_overlong || is_outside ? 0 : bytes;
-}
 
 static bool is_shown_whole(const unsigned char *text, size_t length, const char *except)
 {
     size_t at = 0;
     while (at < length) {
-        size_t bytes = shown_bytes(text + at, length - at);
+        size_t bytes = escape_plain_bytes(text + at, length - at);
         if (bytes == 0 && (text[at] == 0 || strchr(except, text[at]) == NULL)) {
             return false;
         }
@@ -54,11 +32,11 @@ static bool is_shown_whole(const unsigned char *text, size_t length, const char 
 /* Returns the escaped text in new memory.  Control characters in except stay as they are. */
 static char *escape(const unsigned char *text, size_t length, const char *except)
 {
-    char *escaped = malloc(length * ESCAPED_BYTES_MAX + 1);
+    char *escaped = malloc(length * ESCAPE_BYTES_MAX + 1);
     size_t used = 0;
     size_t at = 0;
     while (at < length) {
-        size_t bytes = shown_bytes(text + at, length - at);
+        size_t bytes = escape_plain_bytes(text + at, length - at);
         if (text[at] == '\\') {
             escaped[used++] = '\\';
         }
@@ -68,11 +46,8 @@ static char *escape(const unsigned char *text, size_t length, const char *except
         if (bytes > 0) {
             memcpy(escaped + used, text + at, bytes);
             used += bytes;
-        } else if (text[at] == '\n') {
-            memcpy(escaped + used, "\\n", 2);
-            used += 2;
         } else {
-            used += (size_t)snprintf(escaped + used, ESCAPED_BYTES_MAX + 1, "\\x%02x", text[at]);
+            used += escape_byte(escaped + used, text[at]);
         }
         at += bytes > 0 ? bytes : 1;
     }
