@@ -9,6 +9,8 @@
  * exponent 8n - 33).  The processor does not foresee reads from three short blocks, so the next
  * three are requested meanwhile: that doubles the speed for bytes outside its cache.
  *
+ * The ARM instruction is optional before ARMv8.1, so the dynamic loader makes that choice once.
+ *
  * Everywhere in this file the running value is the complement of what callers see.
  *
  * Locality: any thread.
@@ -20,8 +22,8 @@
 #if defined(__x86_64__)
 #include <nmmintrin.h>
 #include <wmmintrin.h>
-#elif defined(__aarch64__) && defined(__ARM_FEATURE_CRC32)
-#include <arm_acle.h>
+#elif defined(__AARCH64EL__)
+#include <asm/hwcap.h>
 #endif
 
 /* The checksum is linear: a table entry is the sum of the entries of its index's bits.  So each of
@@ -165,22 +167,43 @@ uint32_t crc32c(uint32_t crc, const void *data, size_t length)
     return crc32c_portable(crc, data, length);
 }
 
-#elif defined(__aarch64__) && defined(__ARM_FEATURE_CRC32)
+#elif defined(__AARCH64EL__)
 
-uint32_t crc32c(uint32_t crc, const void *data, size_t length)
+/* In assembly, because compilers differ in when they offer the intrinsics without -march. */
+static uint32_t crc32c_arm(uint32_t crc, const void *data, size_t length)
 {
     const uint8_t *at = data;
     uint32_t state = ~crc;
+#pragma GCC unroll 4
     for (; length >= 8; length -= 8, at += 8) {
         uint64_t word;
         memcpy(&word, at, sizeof word);
-        state = __crc32cd(state, word);
+        __asm__(".arch_extension crc\n\tcrc32cx %w0, %w0, %x1" : "+r"(state) : "r"(word));
     }
     for (; length > 0; length--, at++) {
-        state = __crc32cb(state, *at);
+        __asm__(".arch_extension crc\n\tcrc32cb %w0, %w0, %w1" : "+r"(state) : "r"(*at));
     }
     return ~state;
 }
+
+typedef uint32_t (*crc32c_function)(uint32_t crc, const void *data, size_t length);
+
+/* The loader passes AT_HWCAP, before any sanitizer is ready.  Public for a test. */
+crc32c_function crc32c_choose(uint64_t capabilities);
+
+#if __has_attribute(disable_sanitizer_instrumentation)
+__attribute__((disable_sanitizer_instrumentation))
+#else
+__attribute__((no_sanitize_thread))
+#endif
+crc32c_function
+crc32c_choose(uint64_t capabilities)
+{
+    return (capabilities & HWCAP_CRC32) != 0 ? crc32c_arm : crc32c_portable;
+}
+
+uint32_t crc32c(uint32_t crc, const void *data, size_t length)
+    __attribute__((ifunc("crc32c_choose")));
 
 #else
 
