@@ -49,6 +49,14 @@ void log_flush_extend(struct log_flush *flush, struct buf_slice slice)
     flush->steps[flush->step_count - 1].slice_count++;
 }
 
+void log_flush_end_with(struct log_flush *flush, struct io_file *file, struct buf_slice slice)
+{
+    require(flush->note_file == NULL);
+    flush->note_file = file;
+    flush->note = slice;
+    buf_reference(slice.buf);
+}
+
 uint64_t log_flush_step_bytes(const struct log_flush *flush, size_t place)
 {
     require(place < flush->step_count && flush->steps[place].kind == IO_FLUSH_WRITE);
@@ -185,6 +193,12 @@ void log_flush_seal(struct log_flush *flush)
         if (flush->control_logs[i]->wal.covered_number != flush->number) {
             log_flush_barrier(flush, NULL, flush->control_logs[i]->file);
         }
+    }
+    if (flush->note_file != NULL) {
+        log_flush_begin_parcel(flush, flush->note_file, 0);
+        log_flush_extend(flush, flush->note);
+        buf_release(flush->note.buf);
+        flush->note_file = NULL;
     }
     size_t kept = 0;
     for (size_t i = 0; i < flush->step_count; i++) {

@@ -50,8 +50,10 @@ struct log_flush {
     struct log_creation *creations;
     size_t creation_count;
     size_t creation_capacity;
-    uint64_t number;    /* sequence number of the flush */
-    uint64_t write_end; /* position behind the newest log_flush_write() */
+    struct io_file *note_file; /* see log_flush_end_with(); NULL: none */
+    struct buf_slice note;     /* with a reference on its buf */
+    uint64_t number;           /* sequence number of the flush */
+    uint64_t write_end;        /* position behind the newest log_flush_write() */
     uint64_t bytes;
 };
 
@@ -61,6 +63,8 @@ void log_flush_write(struct log_flush *flush, struct log_segment *segment, struc
  * `bytes`. */
 void log_flush_begin_parcel(struct log_flush *flush, struct io_file *file, uint64_t position);
 void log_flush_extend(struct log_flush *flush, struct buf_slice slice);
+/* Lets log_flush_seal() add a write to the beginning of a file, behind all syncs. */
+void log_flush_end_with(struct log_flush *flush, struct io_file *file, struct buf_slice slice);
 uint64_t log_flush_step_bytes(const struct log_flush *flush, size_t place);
 /* Leaves a write out of the sealed flush. */
 void log_flush_skip(struct log_flush *flush, size_t place);

@@ -4,7 +4,8 @@ log_sources = files('cache.c', 'check.c', 'checked.c',
   'fetch.c', 'fetch_records.c', 'find_time.c', 'flush.c', 'history.c', 'index.c', 'key_table.c',
   'load.c', 'log.c', 'positions.c', 'read.c', 'recovery.c', 'retention.c', 'scan.c', 'scrub.c', 'segment.c',
   'snapshot.c', 'stream.c', 'submit.c', 'tail.c', 'term_spans.c', 'verify.c',
-  'wal.c', 'wal_deferred.c', 'wal_files.c', 'wal_format.c', 'wal_parcel.c', 'wal_replay.c', 'window.c', 'works.c')
+  'wal.c', 'wal_deferred.c', 'wal_files.c', 'wal_format.c', 'wal_parcel.c', 'wal_replay.c',
+  'wal_room.c', 'wal_salvage.c', 'window.c', 'works.c')
 log_library = static_library('log', log_sources,
   include_directories: source_include,
   dependencies: [base_dependency, io_dependency, wire_dependency])

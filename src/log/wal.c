@@ -61,6 +61,15 @@ static void release_files(struct wal_unsynced *unsynced)
     *unsynced = (struct wal_unsynced){0};
 }
 
+/* The new label of the lap's file retires the lap.  An older copy of the state file can therefore
+ * not bring it back. */
+static int retire_lap(struct log_wal *wal)
+{
+    uint64_t next = wal->lap + 1;
+    int result = wal_files_label(&wal->files, next, wal->file_bytes[next % 2]);
+    return result < 0 ? result : wal_files_set_first_lap(&wal->files, wal->lap);
+}
+
 static int write_back(struct log_wal *wal)
 {
     struct sync_round round = {.wal = wal, .sync = io_file_sync};
@@ -76,14 +85,15 @@ static int write_back(struct log_wal *wal)
     io_run_side_by_side(sync_files, items, count);
     release_files(&wal->syncing);
     int result = atomic_load(&round.result);
-    return result < 0 ? result : wal_files_set_first_lap(&wal->files, wal->lap);
+    return result < 0 ? result : retire_lap(wal);
 }
 
 static int shrink(struct log_wal *wal)
 {
     int result = 0;
-    for (size_t i = 0; i < 2 && result == 0; i++) {
-        result = io_file_truncate(wal->files.laps[i], WAL_BLOCK_BYTES);
+    for (uint64_t lap = wal->lap; lap < wal->lap + 2 && result == 0; lap++) {
+        result = wal_files_label(&wal->files, lap, 0);
+        result = result < 0 ? result : io_file_truncate(wal->files.laps[lap % 2], WAL_BLOCK_BYTES);
     }
     return result;
 }
@@ -92,9 +102,11 @@ static int execute(struct log_wal *wal)
 {
     switch (wal->job) {
     case WAL_JOB_CREATE:
-        return wal_files_create(&wal->files);
+        return wal_files_create(&wal->files, wal->lap);
     case WAL_JOB_WRITE_BACK:
         return write_back(wal);
+    case WAL_JOB_GROW_ROOM:
+        return 0;
     case WAL_JOB_SHRINK:
         return shrink(wal);
     case WAL_JOB_REMOVE:
@@ -110,6 +122,9 @@ static void job_run(struct io_work *work)
     struct log_wal *wal = container_of(work, struct log_wal, work);
     struct io_room room;
     wal->job_result = execute(wal);
+    if (wal->job_result == 0) {
+        wal_room_resize(&wal->room, &wal->files);
+    }
     if (io_path_room(wal->files.directory, &room) == 0) {
         wal->free_bytes = room.free_bytes;
     }
@@ -124,14 +139,21 @@ static void plan_pause(struct log_wal *wal)
 
 static void job_succeeded(struct log_wal *wal, enum wal_job job)
 {
+    wal_room_resized(&wal->room);
+    if (job == WAL_JOB_GROW_ROOM) {
+        return;
+    }
     uint64_t share = wal->free_bytes / FREE_SPACE_SHARE;
     share = share > FILE_BYTES_MIN ? share : FILE_BYTES_MIN;
     wal->file_bytes_max =
         wal_whole_blocks(share < WAL_FILE_BYTES_MAX ? (uint32_t)share : WAL_FILE_BYTES_MAX);
     wal->is_open = job != WAL_JOB_REMOVE;
     if (job != WAL_JOB_WRITE_BACK) {
-        wal->file_bytes[0] = WAL_BLOCK_BYTES;
-        wal->file_bytes[1] = WAL_BLOCK_BYTES;
+        wal->file_bytes[0] = WAL_BLOCK_BYTES - wal_lap_position(wal->files.version);
+        wal->file_bytes[1] = wal->file_bytes[0];
+        if (job == WAL_JOB_REMOVE) {
+            wal->due_ns = 0; /* outdated files are made anew at once */
+        }
         return;
     }
     wal->first_lap = wal->lap;
@@ -176,15 +198,24 @@ static void start_job(struct log_wal *wal, enum wal_job job)
 {
     require(wal->job == WAL_JOB_NONE && !wal->is_parcel_flying && wal->first_lap == wal->lap);
     wal->job = job;
-    wal->due_ns = NEVER;
+    wal->due_ns = job == WAL_JOB_GROW_ROOM ? wal->due_ns : NEVER;
     io_timer_stop(wal->stream->loop, &wal->timer);
-    if (job == WAL_JOB_WRITE_BACK) {
+    if (job == WAL_JOB_CREATE) {
+        wal->files.version =
+            wal->options.keeps_notes ? WAL_FORMAT_VERSION_NOTES : WAL_FORMAT_VERSION_1;
+        wal->files.made_ms = io_wall_ms(wal->stream->loop);
+    }
+    if (job == WAL_JOB_GROW_ROOM) {
+        wal_room_plan_growth(&wal->room, wal->free_bytes);
+    } else if (job == WAL_JOB_WRITE_BACK) {
+        wal_room_plan_nothing(&wal->room);
         wal->syncing = wal->unsynced;
         wal->unsynced = (struct wal_unsynced){0};
         wal->previous_lap_bytes = wal->lap_bytes;
         wal->lap_bytes = 0;
         wal->lap++;
     } else {
+        wal_room_plan_reset(&wal->room, job != WAL_JOB_REMOVE && !wal->stream->spares_disk);
         wal->is_open = false;
     }
     wal->work = (struct io_work){.run = job_run, .done = job_done};
@@ -210,10 +241,14 @@ static bool is_lap_long(const struct log_wal *wal)
 static enum wal_job due_job(const struct log_wal *wal)
 {
     bool is_time = io_now_ns(wal->stream->loop) >= wal->due_ns;
+    bool is_closing = wal->is_ending || (wal->is_open && log_wal_is_outdated(wal));
     if (wal->lap_bytes > 0) {
-        return is_time || wal->is_ending || is_lap_long(wal) ? WAL_JOB_WRITE_BACK : WAL_JOB_NONE;
+        if (is_time || is_closing || is_lap_long(wal)) {
+            return WAL_JOB_WRITE_BACK;
+        }
+        return wal_room_should_grow(&wal->room) ? WAL_JOB_GROW_ROOM : WAL_JOB_NONE;
     }
-    if (wal->is_ending) {
+    if (is_closing) {
         return wal->is_open ? WAL_JOB_REMOVE : WAL_JOB_NONE;
     }
     if (!is_time) {
@@ -301,6 +336,10 @@ void log_stream_begin_wal(struct log_stream *stream, const struct log_wal_option
 {
     require(options->failed != NULL);
     if (stream->wal != NULL) {
+        stream->wal->options.keeps_notes |= options->keeps_notes;
+        if (stream->wal->is_open) {
+            log_wal_advance(stream->wal);
+        }
         return;
     }
     struct log_wal *wal = memory_allocate_zeroed(sizeof *wal);

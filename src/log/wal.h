@@ -19,11 +19,30 @@
 #include "log/wal_deferred.h"
 #include "log/wal_files.h"
 #include "log/wal_mark.h"
+#include "log/wal_room.h"
 
+#include <errno.h>
 #include <stdatomic.h>
 
 /* Delay of a write-back that only housekeeping waits for. */
 #define LOG_WAL_SOON_NS 1000000000ull
+
+/* log_wal_replay() has two results that wal_salvage() mends, and that mean nothing else:
+ *
+ *     -EBADMSG          a file of a stream is missing, damaged or an older copy
+ *     WAL_LOGS_MISSING  live laps hold bytes, but the folder of the logs is missing or has no log
+ *
+ * The files of that stream are then unchanged.  Single logs and files that are missing or too short
+ * do not fail a replay. */
+#define WAL_LOGS_MISSING (-ENOENT)
+#define WAL_ASIDE_MAX 8 /* damaged streams that are kept for each shard */
+
+/* Replays like log_wal_replay(), but accepts the loss of what damaged streams held.  It writes and
+ * syncs their whole parcels that are surely live and leave no gap in a file.  It then renames their
+ * files to <name>.damaged-<n>, and deletes none.  After 0 the next replay succeeds; after a crash
+ * the call may be repeated.  Returns -EEXIST when a shard has WAL_ASIDE_MAX such streams already,
+ * or another negative errno; error says why.  May block. */
+int wal_salvage(const char *directory, const char *logs_folder, char *error, size_t error_size);
 
 struct log_batch_of_units;
 
@@ -31,6 +50,7 @@ enum wal_job {
     WAL_JOB_NONE,
     WAL_JOB_CREATE,
     WAL_JOB_WRITE_BACK,
+    WAL_JOB_GROW_ROOM,
     WAL_JOB_SHRINK,
     WAL_JOB_REMOVE,
 };
@@ -46,8 +66,8 @@ struct log_wal {
     struct log_stream *stream;
     struct log_wal_options options;
     struct wal_files files;
-    bool is_open; /* the files take parcels */
-    uint32_t file_bytes[2];
+    bool is_open;            /* the files take parcels */
+    uint32_t file_bytes[2];  /* from the position of the lap on */
     uint32_t file_bytes_max; /* size up to which a file may grow */
 
     uint64_t first_lap; /* oldest live lap.  Invariant: lap or lap - 1 */
@@ -55,10 +75,13 @@ struct log_wal {
     uint32_t lap_bytes;
     uint8_t lap_chance; /* drawn for each lap */
     uint32_t previous_lap_bytes;
+    uint32_t label_file_bytes;    /* as the label of the lap tells them */
+    uint64_t label_ns;            /* time up to which the label tells all parcels */
     struct wal_unsynced unsynced; /* of the lap */
     struct wal_unsynced syncing;  /* of the lap before, during its write-back */
     bool is_parcel_flying;
     struct wal_deferred deferred;
+    struct wal_room room;
 
     /* Time of the next job: the end of the lap, or of a pause.  UINT64_MAX: none is planned. */
     uint64_t due_ns;
@@ -71,6 +94,12 @@ struct log_wal {
     bool is_ending;
     _Atomic bool is_abandoned; /* no job starts any more, and live laps stay for the next start */
 };
+
+/* Returns true when the files must be made anew, in a newer version.  They take no parcels then. */
+static inline bool log_wal_is_outdated(const struct log_wal *wal)
+{
+    return wal->options.keeps_notes && !wal_files_have_notes(&wal->files);
+}
 
 /* Notes a parcel of whole blocks in the flush that starts now. */
 void log_wal_parcel_added(struct log_wal *wal, uint32_t length_bytes);

@@ -38,6 +38,16 @@ static void add_batch(struct wal_deferred *deferred, struct log *log, struct log
     entry->last = place;
 }
 
+bool wal_deferred_take_room(struct log_wal *wal, uint64_t block_bytes)
+{
+    struct wal_deferred *deferred = &wal->deferred;
+    bool fits = deferred->block_bytes + block_bytes <= wal->room.held_bytes;
+    deferred->block_bytes += fits ? block_bytes : 0;
+    deferred->is_full = deferred->block_bytes + block_bytes > wal->room.held_bytes;
+    wal->room.is_short = wal->room.is_short || deferred->is_full;
+    return fits;
+}
+
 void wal_defer(struct log_wal *wal, struct log *log, struct log_flush *flush, size_t step)
 {
     struct wal_deferred *deferred = &wal->deferred;
@@ -61,7 +71,7 @@ void wal_defer(struct log_wal *wal, struct log *log, struct log_flush *flush, si
 bool wal_deferred_is_due(const struct log_wal *wal)
 {
     require(wal->deferred.batch_count > 0);
-    return !io_timer_is_running(&wal->deferred.timer) ||
+    return !io_timer_is_running(&wal->deferred.timer) || wal->deferred.is_full ||
            wal->stream->cached_bytes > CACHED_BYTES_MAX;
 }
 

@@ -6,7 +6,8 @@
  * then take one write for each segment.  Until then their batches do not count as saved: they stay
  * in the tail, where every reader finds them.
  *
- * Invariant: all deferred appends belong to the newest lap, whose write-back waits for them.
+ * Invariants: all deferred appends belong to the newest lap, whose write-back waits for them.  They
+ * need no more space than the stream's room file occupies, which a replay removes first.
  *
  * Locality: the shard; the flusher thread reads `flush` while is_writing.
  */
@@ -42,15 +43,19 @@ struct wal_deferred {
     struct wal_deferred_segment *segments;
     size_t segment_count;
     size_t segment_capacity;
+    uint64_t block_bytes;  /* of the blocks that the batches will add to their segments */
+    bool is_full;          /* the room has no space for another parcel like the last one */
     struct io_timer timer; /* runs from the first deferred append until its write is due */
     bool is_writing;       /* flushes wait meanwhile */
     struct log_flush flush;
     struct io_flush submitted;
 };
 
+/* Returns false when the room has no space for appends that add blocks of so many bytes. */
+bool wal_deferred_take_room(struct log_wal *wal, uint64_t block_bytes);
 /* Takes a write to a segment out of a flush whose parcel covers it. */
 void wal_defer(struct log_wal *wal, struct log *log, struct log_flush *flush, size_t step);
-/* Returns true when the deferred appends are old, or when the shard needs their memory. */
+/* Returns true when the deferred appends are old, or the shard needs their memory or room. */
 bool wal_deferred_is_due(const struct log_wal *wal);
 /* Writes all deferred appends without a sync, and then calls log_wal_advance(). */
 void wal_deferred_write(struct log_wal *wal);

@@ -9,6 +9,8 @@
 #include "log/bytes.h"
 #include "wire/cursor.h"
 
+#include <string.h>
+
 #define CRC_BYTES 4
 
 static uint32_t crc_of(const uint8_t *bytes, size_t length)
@@ -18,10 +20,21 @@ static uint32_t crc_of(const uint8_t *bytes, size_t length)
 
 void wal_slot_encode(uint8_t slot[WAL_SLOT_BYTES], const struct wal_state *state)
 {
-    uint8_t *at = put_uint32(slot + CRC_BYTES, WAL_FORMAT_VERSION);
+    uint8_t *at = put_uint32(slot + CRC_BYTES, state->version);
     at = put_uint64(at, state->salt);
     put_uint64(at, state->first_lap);
     put_uint32(slot, crc_of(slot, WAL_SLOT_BYTES));
+}
+
+void wal_note_encode(uint8_t bytes[WAL_NOTE_BYTES], const struct wal_note *note)
+{
+    uint8_t *at = put_uint64(bytes + CRC_BYTES, note->salt);
+    at = put_uint64(at, (uint64_t)note->made_ms);
+    at = put_uint32(at, note->shard);
+    at = put_uint64(at, note->lap);
+    at = put_uint32(at, note->lap_bytes);
+    put_uint32(at, note->file_bytes);
+    put_uint32(bytes, crc_of(bytes, WAL_NOTE_BYTES));
 }
 
 void wal_head_encode(uint8_t bytes[WAL_HEAD_BYTES], const struct wal_head *head)
@@ -50,10 +63,11 @@ static bool decode_slot(const uint8_t *slot, struct wal_state *state)
     struct wire_cursor cursor;
     wire_cursor_init(&cursor, slot, WAL_SLOT_BYTES, NULL);
     uint32_t crc = wire_read_uint32(&cursor);
-    uint32_t version = wire_read_uint32(&cursor);
+    state->version = wire_read_uint32(&cursor);
     state->salt = (uint64_t)wire_read_int64(&cursor);
     state->first_lap = (uint64_t)wire_read_int64(&cursor);
-    return crc == crc_of(slot, WAL_SLOT_BYTES) && version == WAL_FORMAT_VERSION;
+    return crc == crc_of(slot, WAL_SLOT_BYTES) &&
+           (state->version == WAL_FORMAT_VERSION_1 || state->version == WAL_FORMAT_VERSION_NOTES);
 }
 
 /* Slots that differ are both true, because the writer acts on a state only when both hold it. */
@@ -65,6 +79,23 @@ bool wal_state_decode(const uint8_t *data, size_t length, struct wal_state *stat
         }
     }
     return false;
+}
+
+bool wal_note_decode(const uint8_t *data, size_t length, struct wal_note *note)
+{
+    if (length < WAL_NOTE_BYTES) {
+        return false;
+    }
+    struct wire_cursor cursor;
+    wire_cursor_init(&cursor, data, WAL_NOTE_BYTES, NULL);
+    uint32_t crc = wire_read_uint32(&cursor);
+    note->salt = (uint64_t)wire_read_int64(&cursor);
+    note->made_ms = wire_read_int64(&cursor);
+    note->shard = wire_read_uint32(&cursor);
+    note->lap = (uint64_t)wire_read_int64(&cursor);
+    note->lap_bytes = wire_read_uint32(&cursor);
+    note->file_bytes = wire_read_uint32(&cursor);
+    return crc == crc_of(data, WAL_NOTE_BYTES);
 }
 
 /* Returns false when no head with this salt stands at the position. */
@@ -111,14 +142,29 @@ static bool take_records(const uint8_t *parcel, const struct wal_head *head, str
     return end == head->length_bytes;
 }
 
+/* Nothing but the head of a parcel is ever written to the position of a lap. */
+static bool has_foreign_beginning(const uint8_t *data, size_t length)
+{
+    static const uint8_t zeros[WAL_HEAD_BYTES];
+    if (length < WAL_HEAD_BYTES || memcmp(data, zeros, WAL_HEAD_BYTES) == 0) {
+        return false;
+    }
+    struct wire_cursor cursor;
+    wire_cursor_init(&cursor, data, WAL_HEAD_BYTES, NULL);
+    return wire_read_uint32(&cursor) != crc_of(data, WAL_HEAD_BYTES);
+}
+
 /* A parcel is written only when the one before is durable.  Any head of the lap behind a gap
  * therefore proves damage, and the search goes on to the end of the file. */
 const char *wal_lap_read(const uint8_t *data, size_t length, uint64_t salt, uint64_t number,
                          struct wal_lap *lap)
 {
     *lap = (struct wal_lap){0};
-    if (length < WAL_BLOCK_BYTES || length > WAL_FILE_BYTES_MAX) {
+    if (length > WAL_FILE_BYTES_MAX) {
         return "the file has an impossible size";
+    }
+    if (has_foreign_beginning(data, length)) {
+        return "the file was overwritten";
     }
     for (uint32_t at = 0; at + WAL_HEAD_BYTES <= length; at += WAL_BLOCK_BYTES) {
         struct wal_head head;
@@ -143,7 +189,28 @@ const char *wal_lap_read(const uint8_t *data, size_t length, uint64_t salt, uint
                 return "the records contradict their length";
             }
             lap->length_bytes += wal_whole_blocks(head.length_bytes);
+        } else {
+            lap->torn_bytes = head.length_bytes;
         }
     }
     return NULL;
+}
+
+uint64_t wal_lap_gather(const uint8_t *data, size_t length, uint64_t salt, uint64_t number,
+                        struct wal_lap *lap)
+{
+    uint64_t newest = 0;
+    for (uint32_t at = 0; at + WAL_HEAD_BYTES <= length; at += WAL_BLOCK_BYTES) {
+        struct wal_head head;
+        size_t record_count = lap->record_count;
+        if (!decode_head(data, at, salt, &head)) {
+            continue;
+        }
+        newest = head.lap > newest ? head.lap : newest;
+        if (head.lap == number && is_whole(data + at, length - at, &head) &&
+            !take_records(data + at, &head, lap)) {
+            lap->record_count = record_count;
+        }
+    }
+    return newest;
 }

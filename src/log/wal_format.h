@@ -14,6 +14,14 @@
  *
  *     slot:   crc32c (4), version (4), salt (8), first live lap (8)
  *
+ * In version 2 a lap begins in the second block of its file, and its positions and sizes count from
+ * there.  The first block holds a note, the label of the file.  The note file holds another one:
+ *
+ *     note:   crc32c (4), salt (8), time of the stream's creation (8), shard (4), lap (8),
+ *             durable length of the lap (4), durable size of its file (4)
+ *
+ * A note lies within one sector, so a power cut leaves the old one or the new one.  Both are true.
+ *
  * Files are recycled, so old parcels lie behind the end of a lap.  Their lap tells them apart.  The
  * salt is secret, so that no payload of a client can pass for a head.
  *
@@ -26,19 +34,31 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#define WAL_FORMAT_VERSION 1
+#define WAL_FORMAT_VERSION_1 1
+#define WAL_FORMAT_VERSION_NOTES 2
 #define WAL_BLOCK_BYTES 4096u /* no write touches a block of an earlier parcel */
 #define WAL_HEAD_BYTES 44u
 #define WAL_RECORD_BYTES 24u
 #define WAL_SLOT_BYTES 24u
+#define WAL_NOTE_BYTES 40u
 #define WAL_STATE_BYTES (WAL_BLOCK_BYTES + WAL_SLOT_BYTES)
 #define WAL_FILE_BYTES_MAX (64u << 20)
 #define WAL_CONTROL_LOG UINT64_MAX /* in place of a segment's base offset */
 
 struct wal_state {
+    uint32_t version;
     uint64_t salt;
     uint64_t first_lap; /* this lap and the next one are live; 0: the stream is closed */
     uint32_t slot;      /* when read: the slot that held the state, 0 or 1 */
+};
+
+struct wal_note {
+    uint64_t salt;
+    int64_t made_ms; /* tells which of two streams is the newer one */
+    uint32_t shard;
+    uint64_t lap;
+    uint32_t lap_bytes;
+    uint32_t file_bytes;
 };
 
 struct wal_head {
@@ -66,12 +86,21 @@ static inline uint32_t wal_whole_blocks(uint32_t bytes)
     return (bytes + WAL_BLOCK_BYTES - 1) / WAL_BLOCK_BYTES * WAL_BLOCK_BYTES;
 }
 
+/* Returns the position of a lap in its file. */
+static inline uint32_t wal_lap_position(uint32_t version)
+{
+    return version == WAL_FORMAT_VERSION_NOTES ? WAL_BLOCK_BYTES : 0;
+}
+
+void wal_note_encode(uint8_t bytes[WAL_NOTE_BYTES], const struct wal_note *note);
 void wal_slot_encode(uint8_t slot[WAL_SLOT_BYTES], const struct wal_state *state);
 void wal_head_encode(uint8_t bytes[WAL_HEAD_BYTES], const struct wal_head *head);
 void wal_record_encode(uint8_t bytes[WAL_RECORD_BYTES], const struct wal_record *record);
 
-/* Reads a state file.  Returns false when neither slot is whole and of this version. */
+/* Reads a state file.  Returns false when neither slot is whole and of a known version. */
 bool wal_state_decode(const uint8_t *data, size_t length, struct wal_state *state);
+/* Returns false when the data does not begin with a whole note. */
+bool wal_note_decode(const uint8_t *data, size_t length, struct wal_note *note);
 
 struct wal_lap {
     struct wal_record *records; /* the caller frees them, also after a problem */
@@ -79,11 +108,16 @@ struct wal_lap {
     size_t record_capacity;
     uint32_t length_bytes;       /* of the whole parcels; after a problem, its position */
     uint32_t previous_lap_bytes; /* 0: no head tells it */
+    uint32_t torn_bytes;         /* length of a last parcel that is not whole; 0: none */
 };
 
-/* Reads a lap from the content of its file, up to a torn last parcel.  Returns NULL, or the problem
- * when the file is damaged. */
+/* Reads a lap from its position in the file on, up to a torn last parcel.  Returns NULL, or the
+ * problem when the file is damaged. */
 const char *wal_lap_read(const uint8_t *data, size_t length, uint64_t salt, uint64_t number,
                          struct wal_lap *lap);
+/* Adds the records of all whole parcels of a lap that stand anywhere in a damaged file.  Returns
+ * the newest lap of which the file holds a head, or 0. */
+uint64_t wal_lap_gather(const uint8_t *data, size_t length, uint64_t salt, uint64_t number,
+                        struct wal_lap *lap);
 
 #endif

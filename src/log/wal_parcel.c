@@ -16,13 +16,17 @@
  * at once would show in the slowest acknowledgements. */
 #define SHORT_PARCEL_BYTES (32u << 10)
 #define AHEAD_BYTES_MAX (64u << 10)
+/* A label adds a block to the sync of a parcel, so it is renewed only this often. */
+#define LABEL_NS 1000000000ull
 
 struct parcel {
     struct log_wal *wal;
     struct log_flush *flush;
     uint64_t length_bytes;
     uint32_t record_count;
-    struct buf *table; /* head and records */
+    uint64_t segment_block_bytes; /* of the blocks that the appends add to their segments */
+    bool defers;
+    struct buf *table; /* head and records; behind its length, label and note */
 };
 
 static struct log_wal_mark *mark_of(const struct log_flush *flush, struct log *log, size_t step)
@@ -71,8 +75,14 @@ static bool is_chosen(const struct parcel *parcel, struct log *log, size_t step)
 static void count_step(struct parcel *parcel, struct log *log, size_t step)
 {
     if (is_chosen(parcel, log, step)) {
-        parcel->length_bytes += WAL_RECORD_BYTES + log_flush_step_bytes(parcel->flush, step);
+        uint64_t bytes = log_flush_step_bytes(parcel->flush, step);
+        uint32_t begin = (uint32_t)(parcel->flush->steps[step].position % WAL_BLOCK_BYTES);
+        parcel->length_bytes += WAL_RECORD_BYTES + bytes;
         parcel->record_count++;
+        if (parcel->flush->step_segments[step] != NULL) {
+            parcel->segment_block_bytes +=
+                wal_whole_blocks(begin + (uint32_t)bytes) - wal_whole_blocks(begin);
+        }
     }
 }
 
@@ -87,7 +97,7 @@ static void hold_file(struct log_wal *wal, struct log_wal_mark *mark, struct io_
 }
 
 /* On a nearly full disk an append takes its space before it is acknowledged. */
-static bool defers(const struct parcel *parcel)
+static bool may_defer(const struct parcel *parcel)
 {
     return parcel->record_count >= WAL_DEFERRED_APPENDS_MIN && !parcel->wal->is_ending &&
            !parcel->wal->stream->spares_disk;
@@ -115,7 +125,7 @@ static void cover_step(struct parcel *parcel, struct log *log, size_t step)
     hold_file(parcel->wal, mark, segment != NULL ? segment->file : log->control_log.file);
     mark->covered_number = flush->number;
     log->wal_lap = parcel->wal->lap;
-    if (segment != NULL && defers(parcel)) {
+    if (segment != NULL && parcel->defers) {
         wal_defer(parcel->wal, log, flush, step);
     }
 }
@@ -169,6 +179,35 @@ static void add_zeros(const struct parcel *parcel)
     }
 }
 
+/* The label tells what was durable before this parcel.  It shares the parcel's sync, and so
+ * survives a power cut, which the note may not. */
+static void add_label(const struct parcel *parcel, uint8_t bytes[WAL_NOTE_BYTES])
+{
+    struct log_wal *wal = parcel->wal;
+    uint64_t now_ns = io_now_ns(wal->stream->loop);
+    uint32_t file_bytes = wal->file_bytes[wal->lap % 2];
+    if (wal->lap_bytes > 0) {
+        if (file_bytes == wal->label_file_bytes && now_ns - wal->label_ns < LABEL_NS) {
+            return;
+        }
+        wal_files_encode_note(&wal->files, wal->lap, wal->lap_bytes, file_bytes, bytes);
+        log_flush_begin_parcel(parcel->flush, wal->files.laps[wal->lap % 2], 0);
+        log_flush_extend(parcel->flush, (struct buf_slice){parcel->table, bytes, WAL_NOTE_BYTES});
+    }
+    wal->label_file_bytes = file_bytes;
+    wal->label_ns = now_ns;
+}
+
+/* The note is written after the parcel's sync and before its acknowledgement. */
+static void add_note(const struct parcel *parcel, uint8_t bytes[WAL_NOTE_BYTES])
+{
+    struct log_wal *wal = parcel->wal;
+    uint32_t lap_bytes = wal->lap_bytes + wal_whole_blocks((uint32_t)parcel->length_bytes);
+    wal_files_encode_note(&wal->files, wal->lap, lap_bytes, wal->file_bytes[wal->lap % 2], bytes);
+    log_flush_end_with(parcel->flush, wal->files.note,
+                       (struct buf_slice){parcel->table, bytes, WAL_NOTE_BYTES});
+}
+
 static bool fits(const struct log_wal *wal, uint64_t length_bytes)
 {
     uint64_t end = wal->lap_bytes + length_bytes;
@@ -178,7 +217,7 @@ static bool fits(const struct log_wal *wal, uint64_t length_bytes)
 
 void log_wal_cover(struct log_wal *wal, struct log_batch_of_units *batch)
 {
-    if (wal == NULL || !wal->is_open) {
+    if (wal == NULL || !wal->is_open || log_wal_is_outdated(wal)) {
         return;
     }
     struct parcel parcel = {.wal = wal, .flush = &batch->flush, .length_bytes = WAL_HEAD_BYTES};
@@ -193,9 +232,15 @@ void log_wal_cover(struct log_wal *wal, struct log_batch_of_units *batch)
         return;
     }
     size_t table_bytes = WAL_HEAD_BYTES + (size_t)parcel.record_count * WAL_RECORD_BYTES;
-    parcel.table = buf_new(table_bytes);
+    parcel.defers = may_defer(&parcel) && wal_deferred_take_room(wal, parcel.segment_block_bytes);
+    parcel.table = buf_new(table_bytes + (size_t)2 * WAL_NOTE_BYTES);
     parcel.table->length_bytes = WAL_HEAD_BYTES;
-    log_flush_begin_parcel(parcel.flush, wal->files.laps[wal->lap % 2], wal->lap_bytes);
+    if (wal_files_have_notes(&wal->files)) {
+        add_label(&parcel, parcel.table->data + table_bytes);
+        add_note(&parcel, parcel.table->data + table_bytes + WAL_NOTE_BYTES);
+    }
+    log_flush_begin_parcel(parcel.flush, wal->files.laps[wal->lap % 2],
+                           wal_lap_position(wal->files.version) + wal->lap_bytes);
     log_flush_extend(parcel.flush,
                      (struct buf_slice){parcel.table, parcel.table->data, table_bytes});
     visit_steps(&parcel, batch, cover_step);

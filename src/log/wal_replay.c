@@ -6,13 +6,15 @@
  * matter, and a replay that a crash interrupts is simply repeated.  Bytes that a file seems to have
  * are written all the same: after a failed sync the page cache shows more than the disk has.
  */
+#include "log/wal_replay.h"
+
 #include "base/array.h"
 #include "base/trace.h"
 #include "io/file_pool.h"
 #include "log/control_log.h"
 #include "log/log.h"
 #include "log/segment.h"
-#include "log/wal_files.h"
+#include "log/wal.h"
 
 #include <errno.h>
 #include <inttypes.h>
@@ -24,31 +26,18 @@
 #define JOINED_BYTES (256u << 10)
 #define SHARD_DIGITS_MAX 9
 
-struct found_stream {
-    uint32_t shard;
-    bool has_laps;
-};
-
-struct replay {
-    const char *directory;
-    const char *logs_directory;
-    struct found_stream *streams;
-    size_t stream_count;
-    size_t stream_capacity;
-    char *error;
-    size_t error_size;
-};
-
 /* A file of a log, with its records of one lap. */
 struct target {
     char *path;
     struct io_file_pool *pool; /* its sync will follow; NULL: none */
     const struct wal_record *records;
     size_t record_count;
+    bool stops_at_gaps;
     int result;
 };
 
-static int damaged(struct replay *replay, const char *path, uint32_t position, const char *problem)
+static int damaged(struct wal_replay *replay, const char *path, uint32_t position,
+                   const char *problem)
 {
     snprintf(replay->error, replay->error_size,
              "the write-ahead stream is damaged: %s: position %" PRIu32
@@ -57,11 +46,11 @@ static int damaged(struct replay *replay, const char *path, uint32_t position, c
     return -EBADMSG;
 }
 
-/* Returns result, and describes it if it is a failure. */
-static int checked(struct replay *replay, const char *path, int result)
+int wal_replay_checked(struct wal_replay *replay, const char *path, int result)
 {
-    if (result == -ENOENT) {
-        return damaged(replay, path, 0, "the file is missing");
+    if (wal_is_lost(result)) {
+        return damaged(replay, path, 0,
+                       result == -ENOENT ? "the file is missing" : "the content is invalid");
     }
     if (result < 0) {
         snprintf(replay->error, replay->error_size, "cannot replay the write-ahead stream: %s: %s",
@@ -91,7 +80,7 @@ static int compare_records(const void *left, const void *right)
     return order != 0 ? order : compare_numbers(one->position, other->position);
 }
 
-static char *path_of(const struct replay *replay, const struct wal_record *record)
+static char *path_of(const struct wal_replay *replay, const struct wal_record *record)
 {
     char name[24];
     snprintf(name, sizeof name, "%" PRIu64, record->log_number);
@@ -124,6 +113,18 @@ static int write_records(struct io_file *file, const struct wal_record *records,
     return result;
 }
 
+/* Returns how many of the records continue a file of this size without a gap. */
+static size_t count_before_gap(const struct target *target, uint64_t size)
+{
+    size_t count = 0;
+    for (; count < target->record_count && target->records[count].position <= size; count++) {
+        const struct wal_record *record = &target->records[count];
+        uint64_t end = (uint64_t)record->position + record->length_bytes;
+        size = end > size ? end : size;
+    }
+    return count;
+}
+
 static void write_target(void *item)
 {
     struct target *target = item;
@@ -132,14 +133,15 @@ static void write_target(void *item)
     uint64_t size = 0;
     const struct wal_record *last = &target->records[target->record_count - 1];
     int result = io_file_open(&file, target->path, IO_OPEN_WRITE);
-    if (result == -ENOENT) {
+    if (wal_is_lost(result)) {
         return; /* retention removed the file, or the opening of its log will miss it */
     }
     bool is_covered =
         result == 0 && target->pool != NULL && io_file_pool_add(target->pool, file, target->path);
     result = result < 0 ? result : io_file_modified_ms(file, &modified_ms);
     result = result < 0 ? result : io_file_size(file, &size);
-    result = result < 0 ? result : write_records(file, target->records, target->record_count);
+    size_t count = target->stops_at_gaps ? count_before_gap(target, size) : target->record_count;
+    result = result < 0 ? result : write_records(file, target->records, count);
     if (result == 0) {
         /* The file's time is the age of records without a timestamp.  A file that had lost its end
          * has lost that time too. */
@@ -152,8 +154,8 @@ static void write_target(void *item)
     target->result = result;
 }
 
-static int write_targets(struct replay *replay, const struct wal_lap *lap,
-                         struct io_file_pool *pool)
+static int write_targets(struct wal_replay *replay, const struct wal_lap *lap,
+                         struct io_file_pool *pool, bool stops_at_gaps)
 {
     struct target targets[TARGETS_AT_ONCE];
     void *items[TARGETS_AT_ONCE];
@@ -162,8 +164,10 @@ static int write_targets(struct replay *replay, const struct wal_lap *lap,
         uint32_t count = 0;
         for (; count < TARGETS_AT_ONCE && next < lap->record_count; count++) {
             const struct wal_record *first = &lap->records[next];
-            targets[count] =
-                (struct target){.path = path_of(replay, first), .pool = pool, .records = first};
+            targets[count] = (struct target){.path = path_of(replay, first),
+                                             .pool = pool,
+                                             .records = first,
+                                             .stops_at_gaps = stops_at_gaps};
             items[count] = &targets[count];
             for (; next < lap->record_count && compare_files(first, &lap->records[next]) == 0;
                  next++) {
@@ -172,7 +176,8 @@ static int write_targets(struct replay *replay, const struct wal_lap *lap,
         }
         io_run_side_by_side(write_target, items, count);
         for (uint32_t i = 0; i < count; i++) {
-            result = result < 0 ? result : checked(replay, targets[i].path, targets[i].result);
+            result = result < 0 ? result
+                                : wal_replay_checked(replay, targets[i].path, targets[i].result);
             memory_free(targets[i].path);
         }
     }
@@ -187,20 +192,20 @@ static bool visit_log(const char *name, void *context)
 }
 
 /* Without this check, all files on a disk that is not mounted would pass for removed ones. */
-static int check_logs_are_there(struct replay *replay)
+static int check_logs_are_there(struct wal_replay *replay)
 {
     bool has_logs = false;
     int result = io_directory_list(replay->logs_directory, visit_log, &has_logs);
-    if (result == -ENOENT || (result == 0 && !has_logs)) {
+    if (wal_is_lost(result) || (result == 0 && !has_logs)) {
         snprintf(replay->error, replay->error_size,
                  "cannot replay the write-ahead stream: %s is missing or empty; mount its disk",
                  replay->logs_directory);
-        return -ENOENT;
+        return WAL_LOGS_MISSING;
     }
-    return checked(replay, replay->logs_directory, result);
+    return wal_replay_checked(replay, replay->logs_directory, result);
 }
 
-static int write_lap(struct replay *replay, struct wal_lap *lap)
+int wal_replay_write(struct wal_replay *replay, struct wal_lap *lap, bool stops_at_gaps)
 {
     if (lap->record_count == 0) {
         return 0;
@@ -217,9 +222,9 @@ static int write_lap(struct replay *replay, struct wal_lap *lap)
     struct io_file_pool *pool =
         file_count > TARGETS_AT_ONCE ? io_file_pool_new(replay->logs_directory) : NULL;
     bool is_bulk = io_file_pool_sync_pays(pool, file_count);
-    result = write_targets(replay, lap, is_bulk ? pool : NULL);
+    result = write_targets(replay, lap, is_bulk ? pool : NULL, stops_at_gaps);
     if (result == 0 && is_bulk) {
-        result = checked(replay, replay->logs_directory, io_file_pool_sync(pool));
+        result = wal_replay_checked(replay, replay->logs_directory, io_file_pool_sync(pool));
     }
     io_file_pool_release(pool);
     return result;
@@ -227,65 +232,166 @@ static int write_lap(struct replay *replay, struct wal_lap *lap)
 
 /* ---- One stream ---- */
 
-/* Leaves only the lengths and the count in lap. */
-static int replay_lap(struct replay *replay, const struct wal_files *files, uint64_t number,
-                      struct wal_lap *lap)
+/* A stream whose state file is whole. */
+struct reading {
+    struct wal_replay *replay;
+    struct wal_files files;
+    uint64_t first_lap;
+    bool has_note;
+    struct wal_note note;
+    struct wal_note known[2]; /* the durable parts of the even and the odd file */
+};
+
+static int damaged_lap(const struct reading *reading, uint64_t lap, uint32_t position,
+                       const char *problem)
 {
-    char *path = wal_files_lap_path(files, number);
-    struct buf *content = NULL;
-    int result = checked(replay, path, io_path_read(path, WAL_FILE_BYTES_MAX, &content));
-    if (result == 0) {
-        const char *problem =
-            wal_lap_read(content->data, content->length_bytes, files->salt, number, lap);
-        result = problem != NULL ? damaged(replay, path, lap->length_bytes, problem)
-                                 : write_lap(replay, lap);
-        memory_free(lap->records);
-        lap->records = NULL;
-        buf_release(content);
+    char *path = wal_files_lap_path(&reading->files, lap);
+    int result = damaged(reading->replay, path, wal_lap_position(reading->files.version) + position,
+                         problem);
+    memory_free(path);
+    return result;
+}
+
+/* The label of the first lap's file is two laps ahead after a crash at the end of a write-back. */
+static int read_label(struct reading *reading, uint64_t lap)
+{
+    struct wal_note *label = &reading->known[lap % 2];
+    char *path = wal_files_lap_path(&reading->files, lap);
+    int result = wal_replay_checked(reading->replay, path,
+                                    wal_files_read_label(&reading->files, lap, label));
+    bool is_retired = lap == reading->first_lap && label->lap == lap + 2;
+    if (result == 0 && (label->salt != reading->files.salt || (label->lap != lap && !is_retired))) {
+        result = damaged(reading->replay, path, 0, "the file does not match the state file");
     }
     memory_free(path);
     return result;
 }
 
-static int replay_laps(struct replay *replay, const struct wal_files *files, uint64_t first_lap)
+static int read_labels(struct reading *reading)
 {
-    struct wal_lap first = {0};
-    struct wal_lap second = {0};
-    int result = replay_lap(replay, files, first_lap, &first);
-    result = result < 0 ? result : replay_lap(replay, files, first_lap + 1, &second);
-    if (result == 0 && second.previous_lap_bytes > first.length_bytes) {
-        char *path = wal_files_lap_path(files, first_lap);
-        result = damaged(replay, path, first.length_bytes,
-                         "writes that had been made durable are missing");
-        memory_free(path);
+    uint64_t first = reading->first_lap;
+    int result = read_label(reading, first);
+    result = result < 0 ? result : read_label(reading, first + 1);
+    if (result < 0) {
+        return result;
     }
-    if (result == 0 && first.record_count > 0) {
-        trace_info("Replayed %zu writes from the write-ahead stream of shard %" PRIu32,
-                   first.record_count + second.record_count, files->shard);
+    reading->first_lap += reading->known[first % 2].lap != first;
+    const struct wal_note *note = &reading->note;
+    struct wal_note *known = &reading->known[note->lap % 2];
+    if (reading->has_note && note->lap > known->lap) {
+        return damaged_lap(reading, note->lap, 0, "the file is an older copy");
     }
+    if (reading->has_note && note->lap == known->lap && note->lap_bytes > known->lap_bytes) {
+        known->lap_bytes = note->lap_bytes;
+    }
+    return 0;
+}
+
+/* before is the lap before, or NULL when that one is not live. */
+static int check_lap(const struct reading *reading, const struct buf *content, uint64_t number,
+                     const struct wal_lap *before, struct wal_lap *lap)
+{
+    static const char lost[] = "writes that had been made durable are missing";
+    const struct wal_note *known = &reading->known[number % 2];
+    size_t position = wal_lap_position(reading->files.version);
+    if (content->length_bytes < WAL_BLOCK_BYTES ||
+        content->length_bytes < position + known->file_bytes) {
+        return damaged_lap(reading, number, 0, "the end of the file is missing");
+    }
+    const char *problem = wal_lap_read(content->data + position, content->length_bytes - position,
+                                       reading->files.salt, number, lap);
+    if (problem != NULL || lap->length_bytes < known->lap_bytes) {
+        return damaged_lap(reading, number, lap->length_bytes, problem != NULL ? problem : lost);
+    }
+    if (before != NULL && lap->previous_lap_bytes > before->length_bytes) {
+        return damaged_lap(reading, number - 1, before->length_bytes, lost);
+    }
+    return 0;
+}
+
+/* Leaves only the lengths and the count in lap. */
+static int replay_lap(const struct reading *reading, uint64_t number, const struct wal_lap *before,
+                      struct wal_lap *lap)
+{
+    char *path = wal_files_lap_path(&reading->files, number);
+    struct buf *content = NULL;
+    int result = io_path_read(path, WAL_LAP_FILE_BYTES_MAX, &content);
+    if (result < 0) {
+        result = wal_replay_checked(reading->replay, path, result);
+    } else {
+        result = check_lap(reading, content, number, before, lap);
+        result = result < 0 ? result : wal_replay_write(reading->replay, lap, false);
+    }
+    if (result == 0 && lap->torn_bytes > 0) {
+        trace_warn("the write-ahead stream ends in a torn write, which is dropped: %s: %" PRIu32
+                   " bytes at position %" PRIu32,
+                   path, lap->torn_bytes,
+                   wal_lap_position(reading->files.version) + lap->length_bytes);
+    }
+    memory_free(lap->records);
+    lap->records = NULL;
+    buf_release(content);
+    memory_free(path);
     return result;
 }
 
-static int replay_stream(struct replay *replay, const struct found_stream *found)
+static int replay_laps(struct reading *reading)
 {
-    struct wal_files files = {.directory = replay->directory, .shard = found->shard};
-    struct wal_state state = {0};
-    struct buf *content = NULL;
-    char *path = wal_files_state_path(&files);
-    int result = checked(replay, path, io_path_read(path, WAL_STATE_BYTES, &content));
-    if (result == 0 && !wal_state_decode(content->data, content->length_bytes, &state)) {
-        result = damaged(replay, path, 0, "the content is invalid");
+    struct wal_lap first = {0};
+    struct wal_lap second = {0};
+    bool has_notes = wal_files_have_notes(&reading->files);
+    int result = has_notes ? read_labels(reading) : 0;
+    result = result < 0 ? result : replay_lap(reading, reading->first_lap, NULL, &first);
+    result = result < 0 ? result : replay_lap(reading, reading->first_lap + 1, &first, &second);
+    if (result < 0 || first.record_count == 0) {
+        return result;
     }
-    buf_release(content);
-    files.salt = state.salt;
-    files.first_slot = state.slot ^ 1;
+    trace_info("Replayed %zu writes from the write-ahead stream of shard %" PRIu32,
+               first.record_count + second.record_count, reading->files.shard);
+    if (has_notes && !reading->has_note) {
+        trace_warn("the write-ahead stream has lost its note file, so the end of its last second "
+                   "was not checked: shard %" PRIu32,
+                   reading->files.shard);
+    }
+    return 0;
+}
+
+/* A lost note file loses no record, so it is no damage. */
+static int read_note(struct reading *reading, const char *state_path)
+{
+    int result = wal_files_read_note(&reading->files, &reading->note);
+    reading->has_note = result == 0;
+    if (reading->has_note &&
+        (reading->note.salt != reading->files.salt || !wal_files_have_notes(&reading->files))) {
+        return damaged(reading->replay, state_path, 0, "the file does not match the note file");
+    }
+    char *path = wal_files_note_path(&reading->files);
+    result = wal_replay_checked(reading->replay, path, wal_is_lost(result) ? 0 : result);
+    memory_free(path);
+    return result;
+}
+
+int wal_replay_stream(struct wal_replay *replay, const struct wal_found *found)
+{
+    struct reading reading = {.replay = replay,
+                              .files = {.directory = replay->directory, .shard = found->shard}};
+    struct wal_files *files = &reading.files;
+    struct wal_state state = {0};
+    char *path = wal_files_state_path(files);
+    int result = wal_replay_checked(replay, path, wal_files_read_state(files, &state));
+    files->version = state.version;
+    files->salt = state.salt;
+    files->first_slot = state.slot ^ 1;
+    reading.first_lap = state.first_lap;
+    (void)wal_files_free_room(files); /* its space is for the writes that follow */
+    result = result < 0 ? result : read_note(&reading, path);
     if (result == 0 && state.first_lap > 0) {
-        result = replay_laps(replay, &files, state.first_lap);
+        result = replay_laps(&reading);
     }
     /* While laps exist, "closed" may be in the page cache or in one slot only. */
     if (result == 0 && found->has_laps) {
-        result = io_file_open(&files.state, path, IO_OPEN_WRITE);
-        result = checked(replay, path, result < 0 ? result : wal_files_remove(&files));
+        result = io_file_open(&files->state, path, IO_OPEN_WRITE);
+        result = wal_replay_checked(replay, path, result < 0 ? result : wal_files_remove(files));
     }
     memory_free(path);
     return result;
@@ -293,8 +399,8 @@ static int replay_stream(struct replay *replay, const struct found_stream *found
 
 /* ---- Finding the streams ---- */
 
-/* Notes the stream if name is a shard's number followed by suffix. */
-static void note_stream(struct replay *replay, const char *name, const char *suffix, bool is_lap)
+/* Adds the stream if name is a shard's number followed by suffix. */
+static void add_stream(struct wal_replay *replay, const char *name, const char *suffix, bool is_lap)
 {
     size_t digits = strspn(name, "0123456789");
     if (digits == 0 || digits > SHARD_DIGITS_MAX || strcmp(name + digits, suffix) != 0) {
@@ -308,42 +414,51 @@ static void note_stream(struct replay *replay, const char *name, const char *suf
         }
     }
     array_reserve(replay->streams, replay->stream_capacity, replay->stream_count + 1);
-    replay->streams[replay->stream_count++] = (struct found_stream){shard, is_lap};
+    replay->streams[replay->stream_count++] = (struct wal_found){shard, is_lap};
 }
 
 static bool visit_state(const char *name, void *context)
 {
     if (strncmp(name, WAL_STATE_PREFIX, strlen(WAL_STATE_PREFIX)) == 0) {
-        note_stream(context, name + strlen(WAL_STATE_PREFIX), WAL_STATE_SUFFIX, false);
+        add_stream(context, name + strlen(WAL_STATE_PREFIX), WAL_STATE_SUFFIX, false);
+    } else if (strncmp(name, WAL_NOTE_PREFIX, strlen(WAL_NOTE_PREFIX)) == 0) {
+        add_stream(context, name + strlen(WAL_NOTE_PREFIX), WAL_NOTE_SUFFIX, false);
     }
     return true;
 }
 
 static bool visit_lap(const char *name, void *context)
 {
-    note_stream(context, name, ".0", true);
-    note_stream(context, name, ".1", true);
+    add_stream(context, name, ".0", true);
+    add_stream(context, name, ".1", true);
     return true;
 }
 
-int log_wal_replay(const char *directory, const char *logs_folder, char *error, size_t error_size)
+int wal_replay_each(const char *directory, const char *logs_folder, char *error, size_t error_size,
+                    int (*visit)(struct wal_replay *replay, const struct wal_found *found))
 {
     char *folder = log_path(directory, WAL_FOLDER);
     char *logs_directory = log_path(directory, logs_folder);
-    struct replay replay = {.directory = directory,
-                            .logs_directory = logs_directory,
-                            .error = error,
-                            .error_size = error_size};
+    struct wal_replay replay = {.directory = directory,
+                                .logs_directory = logs_directory,
+                                .error = error,
+                                .error_size = error_size};
     int result = io_directory_list(folder, visit_lap, &replay);
-    result = checked(&replay, folder, result == -ENOENT ? 0 : result);
+    result = wal_replay_checked(&replay, folder, result == -ENOENT ? 0 : result);
     if (result == 0) {
-        result = checked(&replay, directory, io_directory_list(directory, visit_state, &replay));
+        result = wal_replay_checked(&replay, directory,
+                                    io_directory_list(directory, visit_state, &replay));
     }
     for (size_t i = 0; i < replay.stream_count && result == 0; i++) {
-        result = replay_stream(&replay, &replay.streams[i]);
+        result = visit(&replay, &replay.streams[i]);
     }
     memory_free(replay.streams);
     memory_free(logs_directory);
     memory_free(folder);
     return result;
+}
+
+int log_wal_replay(const char *directory, const char *logs_folder, char *error, size_t error_size)
+{
+    return wal_replay_each(directory, logs_folder, error, error_size, wal_replay_stream);
 }

@@ -758,7 +758,8 @@ static bool check_left_file(const char *path, uint64_t size_bytes, void *context
     struct drill *drill = context;
     bool is_level_1 = drill->swarm.has[SWARM_LEVEL_1] && !drill->upgrader.has_asked;
     /* A creation that met a full disk leaves laps of one empty block. */
-    bool is_lap = strstr(path, "/wal/") != NULL && size_bytes > WAL_BLOCK_BYTES;
+    bool is_lap = strstr(path, "/wal/") != NULL && strstr(path, ".damaged-") == NULL &&
+                  size_bytes > WAL_BLOCK_BYTES;
     if (is_lap || (is_level_1 && strstr(path, WAL_STATE_SUFFIX) != NULL)) {
         sim_world_fail(drill->world, "stray-stream: a broker has left %s", path);
     }

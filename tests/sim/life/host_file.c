@@ -209,6 +209,13 @@ int io_path_room(const char *path, struct io_room *room)
     return 0;
 }
 
+int io_path_hold(const char *path, uint64_t bytes)
+{
+    (void)path;
+    (void)bytes;
+    return -EOPNOTSUPP;
+}
+
 bool io_path_exists(const char *path)
 {
     struct sim_inode *inode;

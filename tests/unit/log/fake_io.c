@@ -26,6 +26,7 @@ struct io_file {
     uint32_t references;
     bool is_cold;
     int64_t modified_ms;
+    uint64_t held_bytes;
     struct content seen;
     struct content durable;
     bool *lost; /* by sector: clean, but never written; no sync writes it before a write does */
@@ -46,6 +47,7 @@ static struct {
     struct list long_works;
     uint64_t sync_count;
     uint64_t free_bytes;
+    int hold_error;
     uint32_t step;
     int error;
     uint32_t countdown; /* to the operation that fails; 0: none does */
@@ -460,6 +462,23 @@ int io_path_room(const char *path, struct io_room *room)
     return 0;
 }
 
+int io_path_hold(const char *path, uint64_t bytes)
+{
+    struct io_file *file = NULL;
+    int result = disk.hold_error != 0 ? disk.hold_error : io_file_open(&file, path, IO_OPEN_CREATE);
+    if (result == 0) {
+        file->held_bytes = bytes;
+        io_file_release(file);
+    }
+    return result;
+}
+
+bool io_path_exists(const char *path)
+{
+    const struct name *name = find_name(path, false);
+    return name != NULL && name->seen != NULL;
+}
+
 /* ---- Flushes and works ---- */
 
 void io_flush_submit(struct io_loop *loop, struct io_flush *flush)
@@ -717,6 +736,16 @@ uint64_t fake_sync_count(void)
 void fake_set_free_bytes(uint64_t bytes)
 {
     disk.free_bytes = bytes;
+}
+
+uint64_t fake_held_bytes(const char *path)
+{
+    return io_path_exists(path) ? find_name(path, false)->seen->held_bytes : 0;
+}
+
+void fake_refuse_holding(int error)
+{
+    disk.hold_error = error;
 }
 
 size_t fake_file_count(void)

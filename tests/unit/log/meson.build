@@ -4,9 +4,15 @@ log_fixture_dependency = declare_dependency(dependencies: log_fixture_dependenci
   link_whole: static_library('log_fixture', 'fake_io.c', 'log_fixture.c', dependencies: log_fixture_dependencies))
 
 foreach name : ['cache', 'checked', 'control_log', 'damage', 'faults', 'model', 'recovery', 'retention', 'scrub',
-  'settle', 'transactions', 'wal']
+  'settle', 'transactions']
   test('log_' + name,
     executable('test_log_' + name, 'test_' + name + '.c', dependencies: [log_fixture_dependency, cmocka_dependency]),
+    suite: ['unit', 'one_thread'], timeout: 120)
+endforeach
+foreach name : ['wal', 'wal_accidents']
+  test('log_' + name,
+    executable('test_log_' + name, 'test_' + name + '.c', 'wal_shard.c',
+      dependencies: [log_fixture_dependency, cmocka_dependency]),
     suite: ['unit', 'one_thread'], timeout: 120)
 endforeach
 test('log_compaction',

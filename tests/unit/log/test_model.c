@@ -52,6 +52,7 @@ struct model {
     uint64_t acked_term;
     uint64_t seed;
     bool has_wal;
+    bool keeps_notes;
 };
 
 static struct model model;
@@ -164,6 +165,7 @@ static void begin_wal(void)
     fake_set_free_bytes(0); /* short laps */
     log_stream_begin_wal(model.stream, &(struct log_wal_options){.directory = "/data",
                                                                  .salt = prng_next(&model.prng),
+                                                                 .keeps_notes = model.keeps_notes,
                                                                  .failed = wal_failed});
 }
 
@@ -584,6 +586,7 @@ static void run_history(uint64_t seed, int rounds, bool with_cuts, bool has_wal)
     memset(&model, 0, sizeof(model));
     prng_init(&model.prng, seed);
     model.has_wal = has_wal;
+    model.keeps_notes = seed % 4 >= 2;
     fake_reset();
     open_log();
     for (int round = 0; round < rounds; round++) {
@@ -645,5 +648,6 @@ int main(void)
         cmocka_unit_test(test_clean_histories),
         cmocka_unit_test(test_power_cuts),
     };
+    fixture_silence_errors();
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,15 +1,16 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * test_wal.c -- the write-ahead stream under several logs: its cost, its bounds, a crash at every
- * file operation, and damage to its files.  test_model.c adds random histories.
+ * file operation, and damage to its files, in both versions.  test_model.c adds random histories,
+ * and test_wal_accidents.c every accident to every file.
  */
 #include "fake_io.h"
 #include "log_fixture.h"
+#include "wal_shard.h"
 
 #include "log/compaction.h"
 #include "log/stream.h"
-#include "log/wal_deferred.h"
-#include "log/wal_format.h"
+#include "log/wal.h"
 
 #include <errno.h>
 #include <setjmp.h>
@@ -19,183 +20,9 @@
 
 #include <cmocka.h>
 
-#define LOGS 20
-#define SMALL 700
-#define LARGE 140000
-#define LAP_MS 10000
-#define PAUSE_MS 30000
-#define SEGMENT "/data/groups/1/00000000000000000000.log"
-#define STATE "/data/shard-3.state"
-#define EVEN "/data/wal/3.0"
-#define ODD "/data/wal/3.1"
-
-struct member {
-    struct log *log;
-    uint64_t term;
-    uint64_t acked_index;
-    uint64_t acked_term;
-};
-
-static struct {
-    struct log_stream *stream;
-    struct member members[LOGS];
-    size_t count;
-    int failure;
-    uint64_t salt;
-    char error[512];
-} shard;
-
-static void failed(void *owner, int result)
+static size_t lap_position(void)
 {
-    (void)owner;
-    shard.failure = result;
-}
-
-static void written(void *owner, uint64_t last_index, int result)
-{
-    struct member *member = owner;
-    if (result == 0) {
-        member->acked_index = last_index;
-        member->acked_term = member->term;
-    } else {
-        shard.failure = result;
-    }
-}
-
-/* Flushes all logs, and leaves write-backs waiting. */
-static void flush(bool with_vote)
-{
-    struct log_write writes[LOGS];
-    for (size_t i = 0; i < shard.count; i++) {
-        struct member *member = &shard.members[i];
-        writes[i] = (struct log_write){.log = member->log,
-                                       .write_id = log_last_index(member->log),
-                                       .hard_state_changed = with_vote,
-                                       .term = member->term,
-                                       .vote = 2,
-                                       .owner = member};
-    }
-    log_stream_submit(shard.stream, writes, shard.count, written);
-    while (fake_step_short()) {
-    }
-}
-
-static void elect(void)
-{
-    for (size_t i = 0; i < shard.count; i++) {
-        fixture_append_term(shard.members[i].log, ++shard.members[i].term);
-    }
-    flush(true);
-}
-
-static void produce(size_t bytes)
-{
-    for (size_t i = 0; i < shard.count; i++) {
-        struct member *member = &shard.members[i];
-        fixture_append_batch(member->log, member->term, 1, bytes, 1000, member->term + i);
-    }
-    flush(false);
-}
-
-static int replay(void)
-{
-    return log_wal_replay("/data", "groups", shard.error, sizeof shard.error);
-}
-
-/* Replays, opens the logs, and checks that they have all that was acknowledged. */
-static void start(void)
-{
-    const struct log_options options = {
-        .segment_bytes = 2 * LARGE, .segment_ms = UINT32_MAX, .index_interval_bytes = 4096};
-    if (replay() != 0) {
-        fail_msg("%s", shard.error);
-    }
-    shard.failure = 0;
-    shard.stream = log_stream_new(fake_loop());
-    log_stream_begin_wal(shard.stream, &(struct log_wal_options){.directory = "/data",
-                                                                 .shard = 3,
-                                                                 .salt = ++shard.salt,
-                                                                 .failed = failed});
-    for (size_t i = 0; i < shard.count; i++) {
-        struct member *member = &shard.members[i];
-        struct log_found found;
-        char directory[64];
-        snprintf(directory, sizeof directory, "/data/groups/%zu", i + 1);
-        if (log_open(&member->log, shard.stream, directory, &options, &found, shard.error,
-                     sizeof shard.error) != 0) {
-            fail_msg("%s", shard.error);
-        }
-        assert_true(found.last_index >= member->acked_index && found.term >= member->acked_term);
-        assert_true(found.term == 0 || found.term > member->acked_term || found.vote == 2);
-    }
-}
-
-static void begin_empty(size_t count)
-{
-    fake_reset();
-    memset(&shard, 0, sizeof shard);
-    shard.count = count;
-    start();
-}
-
-static void begin(size_t count)
-{
-    begin_empty(count);
-    elect();
-    fake_run();
-}
-
-static void kill_process(void)
-{
-    fake_fail(-EIO);
-    fake_run();
-    for (size_t i = 0; i < shard.count; i++) {
-        log_detach(shard.members[i].log);
-        log_abandon(shard.members[i].log);
-    }
-    log_stream_free(shard.stream);
-    fake_restart();
-}
-
-static void cut_power(uint64_t seed)
-{
-    struct prng prng;
-    prng_init(&prng, seed);
-    fake_cut_power(&prng);
-}
-
-/* Ends a test with a power cut in which nothing unsynced survives. */
-static void survive_and_end(void)
-{
-    kill_process();
-    fake_lose_unsynced();
-    cut_power(1);
-    start();
-    kill_process();
-    fake_reset();
-}
-
-static size_t size_of(const char *path)
-{
-    size_t size = 0;
-    (void)fake_file(path, &size);
-    return size;
-}
-
-#define COUNTED(name) counter_read(&log_stream_stats(shard.stream)->name)
-
-static void truncate_last(void)
-{
-    for (size_t i = 0; i < shard.count; i++) {
-        struct member *member = &shard.members[i];
-        uint64_t last = log_last_index(member->log);
-        member->acked_index = member->acked_index < last ? member->acked_index : last - 1;
-        log_truncate(member->log, last);
-    }
-    elect();
-    if (!log_is_idle(shard.members[0].log)) {
-        fake_run(); /* only a flush that waits gets its write-back */
-    }
+    return keeps_notes ? WAL_BLOCK_BYTES : 0;
 }
 
 /* ---- Cost and bounds ---- */
@@ -365,6 +192,92 @@ static void test_a_flush_waits_only_since_its_last_step(void **state)
     survive_and_end();
 }
 
+/* ---- Room for deferred batches ---- */
+
+/* Returns the space that the segments lack for their acknowledged batches. */
+static uint64_t missing_bytes(void)
+{
+    uint64_t bytes = 0;
+    for (size_t i = 0; i < shard.count; i++) {
+        char path[64];
+        snprintf(path, sizeof path, "/data/groups/%zu/00000000000000000000.log", i + 1);
+        bytes += wal_whole_blocks((uint32_t)log_size_bytes(shard.members[i].log)) -
+                 wal_whole_blocks((uint32_t)size_of(path));
+    }
+    return bytes;
+}
+
+/* Returns the most space that was ever missing. */
+static uint64_t produce_within_room(void)
+{
+    uint64_t most = 0;
+    for (int i = 0; i < 13; i++) {
+        produce(20000);
+        assert_true(missing_bytes() <= fake_held_bytes(ROOM));
+        most = missing_bytes() > most ? missing_bytes() : most;
+        fake_run();
+    }
+    return most;
+}
+
+static void test_the_room_grows_with_the_deferred_batches(void **state)
+{
+    (void)state;
+    begin(LOGS);
+    assert_int_equal(fake_held_bytes(ROOM), WAL_ROOM_BYTES_MIN);
+    assert_true(produce_within_room() > 2 * WAL_ROOM_BYTES_MIN);
+    for (int i = 0; i < 2; i++) {
+        fake_advance_ms(PAUSE_MS);
+        fake_run();
+    }
+    assert_int_equal(fake_held_bytes(ROOM), WAL_ROOM_BYTES_MIN);
+    assert_false(log_stream_end_wal(shard.stream, false));
+    fake_run();
+    assert_false(io_path_exists(ROOM));
+    kill_process();
+    fake_reset();
+}
+
+static void test_a_room_that_cannot_grow_limits_the_deferred_batches(void **state)
+{
+    (void)state;
+    begin(LOGS);
+    fake_refuse_holding(-ENOSPC);
+    assert_in_range(produce_within_room(), 1, WAL_ROOM_BYTES_MIN);
+    kill_process();
+    fake_reset();
+}
+
+static void test_a_file_system_that_holds_no_room_limits_nothing(void **state)
+{
+    (void)state;
+    begin_empty(LOGS);
+    fake_refuse_holding(-EOPNOTSUPP);
+    elect();
+    fake_run();
+    for (int i = 0; i < 4; i++) {
+        produce(20000);
+    }
+    assert_int_equal(size_of(SEGMENT), 0);
+    survive_and_end();
+}
+
+static void test_a_replay_frees_the_room_before_it_writes(void **state)
+{
+    (void)state;
+    bool has_written = false;
+    for (uint32_t operation = 1; !has_written; operation++) {
+        begin(WAL_DEFERRED_APPENDS_MIN);
+        produce(SMALL);
+        kill_process();
+        fake_fail_at(operation, -EIO, true);
+        assert_int_equal(replay(), -EIO);
+        has_written = size_of(SEGMENT) > 0;
+    }
+    assert_false(io_path_exists(ROOM));
+    fake_reset();
+}
+
 /* ---- Old bytes never return ---- */
 
 static void test_a_truncated_batch_does_not_return(void **state)
@@ -525,6 +438,57 @@ static void test_a_power_cut_at_every_operation_with_deferred_batches(void **sta
     }
 }
 
+/* The stream changes its version under load, and shrinks afterwards. */
+static void test_a_power_cut_at_every_operation_of_an_upgrade(void **state)
+{
+    (void)state;
+    bool is_over = false;
+    for (uint32_t round = 0; !is_over; round++) {
+        keeps_notes = false;
+        begin(2);
+        produce(SMALL);
+        fake_fail_at(1 + round / 4, -EIO, true);
+        keeps_notes = true;
+        begin_wal(true);
+        do {
+            produce(SMALL);
+        } while (fake_step_long());
+        uint64_t parcels = COUNTED(wal_flushes);
+        for (int i = 0; i < 2; i++) {
+            fake_advance_ms(PAUSE_MS);
+            fake_run();
+        }
+        produce(SMALL);
+        is_over = fake_fault_is_ahead();
+        assert_true(!is_over || (parcels == 2 && COUNTED(wal_flushes) == 3 && size_of(NOTE) > 0));
+        kill_process();
+        cut_power(round);
+        start();
+        survive_and_end();
+    }
+}
+
+/* A creation meets the closed state and the note of the start before. */
+static void test_a_power_cut_at_every_operation_of_a_later_creation(void **state)
+{
+    (void)state;
+    bool is_over = false;
+    for (uint32_t round = 0; !is_over; round++) {
+        begin(1);
+        produce(SMALL);
+        kill_process();
+        start();
+        fake_fail_at(1 + round / 8, -EIO, true);
+        log_stream_prepare_wal(shard.stream);
+        fake_run();
+        is_over = fake_fault_is_ahead();
+        kill_process();
+        cut_power(round);
+        start();
+        survive_and_end();
+    }
+}
+
 /* Leaves two parcels in each of two live laps, and none of their bytes in the logs. */
 static void crash_with_two_laps(void)
 {
@@ -559,7 +523,7 @@ static void test_the_laps_stay_while_the_logs_are_away(void **state)
     (void)state;
     crash_with_two_laps();
     assert_int_equal(log_wal_replay("/data", "unmounted", shard.error, sizeof shard.error),
-                     -ENOENT);
+                     WAL_LOGS_MISSING);
     start();
     survive_and_end();
 }
@@ -571,7 +535,7 @@ static void test_other_files_are_no_logs(void **state)
     fake_file_put("/data/unmounted/.keep", "x", 1);
     fake_file_put("/data/unmounted/lost+found", "x", 1);
     assert_int_equal(log_wal_replay("/data", "unmounted", shard.error, sizeof shard.error),
-                     -ENOENT);
+                     WAL_LOGS_MISSING);
     start();
     survive_and_end();
 }
@@ -638,7 +602,7 @@ static void test_damage_before_the_last_parcel_is_refused(void **state)
     for (size_t parcel = 0; parcel < 3; parcel++) {
         for (size_t at = 0; at < WAL_HEAD_BYTES + 3 * WAL_RECORD_BYTES; at++) {
             crash_with_two_laps();
-            flip(parcel < 2 ? ODD : EVEN, parcel % 2 * WAL_BLOCK_BYTES + at);
+            flip(parcel < 2 ? ODD : EVEN, lap_position() + parcel % 2 * WAL_BLOCK_BYTES + at);
             assert_refused(parcel < 2 ? ODD : EVEN);
         }
     }
@@ -667,7 +631,7 @@ static void test_a_cut_or_exchanged_file_is_refused(void **state)
         produce(SMALL);
     }
     kill_process();
-    fake_file_put(ODD, fake_file(ODD, &size), (size_t)3 * WAL_BLOCK_BYTES);
+    fake_file_put(ODD, fake_file(ODD, &size), lap_position() + (size_t)3 * WAL_BLOCK_BYTES);
     assert_refused(ODD);
     crash_with_two_laps();
     fake_file_put(EVEN, fake_file(ODD, &size), size_of(ODD));
@@ -704,6 +668,10 @@ int main(void)
         cmocka_unit_test(test_an_idle_stream_shrinks_and_rests),
         cmocka_unit_test(test_a_stop_leaves_laps_only_in_a_hurry),
         cmocka_unit_test(test_a_flush_waits_only_since_its_last_step),
+        cmocka_unit_test(test_the_room_grows_with_the_deferred_batches),
+        cmocka_unit_test(test_a_room_that_cannot_grow_limits_the_deferred_batches),
+        cmocka_unit_test(test_a_file_system_that_holds_no_room_limits_nothing),
+        cmocka_unit_test(test_a_replay_frees_the_room_before_it_writes),
         cmocka_unit_test(test_a_truncated_batch_does_not_return),
         cmocka_unit_test(test_a_reset_log_gets_no_old_bytes),
         cmocka_unit_test(test_compaction_waits_a_second_for_the_write_back),
@@ -713,6 +681,7 @@ int main(void)
         cmocka_unit_test(test_a_power_cut_at_every_operation),
         cmocka_unit_test(test_a_power_cut_at_every_operation_with_deferred_batches),
         cmocka_unit_test(test_a_power_cut_at_every_operation_of_a_replay),
+        cmocka_unit_test(test_a_power_cut_at_every_operation_of_a_later_creation),
         cmocka_unit_test(test_the_laps_stay_while_the_logs_are_away),
         cmocka_unit_test(test_other_files_are_no_logs),
         cmocka_unit_test(test_a_replay_leaves_files_of_other_names_alone),
@@ -722,6 +691,12 @@ int main(void)
         cmocka_unit_test(test_a_cut_or_exchanged_file_is_refused),
         cmocka_unit_test(test_one_slot_of_the_state_is_enough),
     };
+    const struct CMUnitTest upgrades[] = {
+        cmocka_unit_test(test_a_power_cut_at_every_operation_of_an_upgrade),
+    };
     fixture_silence_errors();
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    int failures = cmocka_run_group_tests_name("version 1", tests, NULL, NULL);
+    keeps_notes = true;
+    failures += cmocka_run_group_tests_name("version 2", tests, NULL, NULL);
+    return failures + cmocka_run_group_tests(upgrades, NULL, NULL);
 }
