@@ -1,7 +1,7 @@
 producer_sources = files(
   'aborts.c',
-  'newcomers.c',
   'producer.c',
+  'refusals.c',
   'snapshot.c',
   'transactions.c',
 )

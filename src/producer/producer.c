@@ -29,8 +29,8 @@ static void table_init(struct producer_table *table)
     list_init(&table->idle.producers);
     list_init(&table->pending);
     list_init(&table->spare);
-    map_init(&table->newcomers);
-    list_init(&table->newcomer_order);
+    map_init(&table->refusals);
+    list_init(&table->refusal_order);
 }
 
 struct producer_table *producer_table_new(void)
@@ -53,7 +53,7 @@ void producer_table_reset(struct producer_table *table)
         memory_free(container_of(node, struct producer_pending, node));
     }
     map_free(&table->producers);
-    producer_newcomers_clear(table);
+    producer_refusals_free(table);
     producer_aborts_free(&table->aborts);
     table_init(table);
 }
@@ -75,22 +75,11 @@ size_t producer_count(const struct producer_table *table)
 
 /* ---- The state of one producer ---- */
 
-/* Sequences run from 0 to 2^31 - 1 and then from 0 again. */
-static int32_t sequence_after(int32_t sequence, int32_t steps)
-{
-    return (int32_t)(((uint32_t)sequence + (uint32_t)steps) & INT32_MAX);
-}
-
-static bool has_sequences(const struct wire_batch *batch)
-{
-    return batch->producer_id >= 0 && !wire_batch_is_control(batch);
-}
-
 static struct producer_batch remembered_form(const struct wire_batch *batch, int64_t base_offset)
 {
     return (struct producer_batch){
         .first_sequence = batch->base_sequence,
-        .last_sequence = sequence_after(batch->base_sequence, batch->last_offset_delta),
+        .last_sequence = producer_sequence_after(batch->base_sequence, batch->last_offset_delta),
         .base_offset = base_offset,
         .log_append_time_ms = wire_batch_is_log_append_time(batch) ? batch->max_timestamp : -1,
     };
@@ -181,7 +170,7 @@ enum producer_verdict producer_check(const struct producer_table *table,
                                      const struct wire_batch *batch, int64_t *base_offset,
                                      int64_t *log_append_time_ms, enum wire_error *error)
 {
-    if (!has_sequences(batch)) {
+    if (!producer_has_sequences(batch)) {
         return PRODUCER_APPEND;
     }
     if (batch->producer_epoch < 0 || batch->base_sequence < 0 || batch->last_offset_delta < 0) {
@@ -191,9 +180,7 @@ enum producer_verdict producer_check(const struct producer_table *table,
     if (newest == NULL) {
         /* An unknown producer may be new, or retention may have deleted its batches.  Both may
          * write. */
-        return producer_newcomer_skips(table, batch)
-                   ? refuse(error, WIRE_ERROR_OUT_OF_ORDER_SEQUENCE_NUMBER)
-                   : PRODUCER_APPEND;
+        return PRODUCER_APPEND;
     }
     if (batch->producer_epoch < newest->epoch) {
         return refuse(error, WIRE_ERROR_INVALID_PRODUCER_EPOCH);
@@ -205,7 +192,8 @@ enum producer_verdict producer_check(const struct producer_table *table,
         *log_append_time_ms = duplicate->log_append_time_ms;
         return PRODUCER_DUPLICATE;
     }
-    if (batch->base_sequence != (is_new_epoch ? 0 : sequence_after(last_sequence(newest), 1))) {
+    if (batch->base_sequence !=
+        (is_new_epoch ? 0 : producer_sequence_after(last_sequence(newest), 1))) {
         return refuse(error, WIRE_ERROR_OUT_OF_ORDER_SEQUENCE_NUMBER);
     }
     /* The commit of a later epoch must not take along the records of an abandoned transaction. */
@@ -217,7 +205,7 @@ enum producer_verdict producer_check(const struct producer_table *table,
 
 bool producer_misses_batches(const struct producer_table *table, const struct wire_batch *batch)
 {
-    if (!has_sequences(batch) || batch->base_sequence <= 0) {
+    if (!producer_has_sequences(batch) || batch->base_sequence <= 0) {
         return false; /* a producer begins at 0, also with a new epoch */
     }
     const struct producer_state *newest = producer_newest_state(table, batch->producer_id);
@@ -227,9 +215,14 @@ bool producer_misses_batches(const struct producer_table *table, const struct wi
     if (batch->producer_epoch != newest->epoch) {
         return batch->producer_epoch > newest->epoch;
     }
-    int32_t expected = sequence_after(last_sequence(newest), 1);
-    uint32_t ahead = ((uint32_t)batch->base_sequence - (uint32_t)expected) & INT32_MAX;
-    return ahead > 0 && ahead <= INT32_MAX / 2;
+    return producer_is_ahead(batch->base_sequence,
+                             producer_sequence_after(last_sequence(newest), 1));
+}
+
+bool producer_resumes(const struct producer_table *table, const struct wire_batch *batch)
+{
+    return producer_misses_batches(table, batch) &&
+           producer_newest_state(table, batch->producer_id) == NULL;
 }
 
 /* ---- Following the log ---- */
@@ -244,7 +237,6 @@ struct producer *producer_find_or_add(struct producer_table *table, int64_t id)
         producer->committed = PRODUCER_STATE_NONE;
         list_node_init(&producer->node);
         map_put(&table->producers, (uint64_t)id, producer);
-        producer_newcomer_forget(table, id);
     }
     return producer;
 }
@@ -387,7 +379,6 @@ void producer_drop_pending(struct producer_table *table)
             forget(table, producer);
         }
     }
-    producer_newcomers_clear(table);
     ensure(list_is_empty(&table->pending));
 }
 
@@ -430,6 +421,7 @@ void producer_expire(struct producer_table *table, int64_t now_ms, int64_t kept_
             forget_committed(table, producer);
         }
     }
+    producer_refusals_expire(table, now_ms, kept_ms);
 }
 
 static int compare_offsets(const void *left, const void *right)

@@ -28,8 +28,8 @@
 /* Maximum number of a partition's producers without an open transaction; the one that is silent
  * for longest is forgotten first. */
 #define PRODUCERS_MAX 100000
-/* Maximum number of producers that producer_expect() remembers. */
-#define PRODUCER_NEWCOMERS_MAX 10000
+/* Maximum number of producers that producer_refused() remembers. */
+#define PRODUCER_REFUSALS_MAX 10000
 
 struct producer_table;
 
@@ -50,10 +50,18 @@ enum producer_verdict {
 enum producer_verdict producer_check(const struct producer_table *table,
                                      const struct wire_batch *batch, int64_t *base_offset,
                                      int64_t *log_append_time_ms, enum wire_error *error);
-/* Notes on the leader that a producer, if it is unknown, must begin with this sequence or below. */
-void producer_expect(struct producer_table *table, int64_t id, int16_t epoch, int32_t sequence);
 /* Returns true when earlier batches of this producer are missing here. */
 bool producer_misses_batches(const struct producer_table *table, const struct wire_batch *batch);
+
+/* These three follow every batch that a client sends: its arrival, a retriable error, and the
+ * moment at which it is appended or recognized as a duplicate. */
+void producer_arrived(struct producer_table *table, const struct wire_batch *batch);
+void producer_refused(struct producer_table *table, const struct wire_batch *batch);
+void producer_taken(struct producer_table *table, const struct wire_batch *batch);
+/* Returns true when the batch might overtake one that the client will send again.  The batch then
+ * gets a retriable error, whatever producer_check() says. */
+bool producer_must_wait(const struct producer_table *table, const struct wire_batch *batch);
+
 /* Notes that the leader has appended the batch at base_offset, not committed yet. */
 void producer_appended(struct producer_table *table, const struct wire_batch *batch,
                        int64_t base_offset);

@@ -16,6 +16,8 @@
 #include "producer/aborts.h"
 #include "producer/producer.h"
 
+#define PRODUCER_UNDATED INT64_MIN
+
 struct producer_batch {
     int32_t first_sequence;
     int32_t last_sequence; /* below first_sequence when the batch passes the wrap */
@@ -63,9 +65,9 @@ struct producer_table {
     struct producer_line open; /* inside a transaction, by its first offset; never forgotten */
     struct producer_line idle; /* all others, by their newest batch, oldest first */
     struct list pending;
-    struct list spare;    /* pending parts for reuse, so that appending allocates nothing */
-    struct map newcomers; /* by id (newcomers.c) */
-    struct list newcomer_order;
+    struct list spare;   /* pending parts for reuse, so that appending allocates nothing */
+    struct map refusals; /* by producer id (refusals.c) */
+    struct list refusal_order;
     struct producer_aborts aborts;
     int64_t start_offset; /* see producer_start_offset() */
     bool knows_transactions;
@@ -76,6 +78,23 @@ static inline bool producer_is_open(const struct producer_state *state)
     return state->transaction_offset >= 0;
 }
 
+static inline bool producer_has_sequences(const struct wire_batch *batch)
+{
+    return batch->producer_id >= 0 && !wire_batch_is_control(batch);
+}
+
+/* Sequences run from 0 to 2^31 - 1 and then from 0 again. */
+static inline int32_t producer_sequence_after(int32_t sequence, int32_t steps)
+{
+    return (int32_t)(((uint32_t)sequence + (uint32_t)steps) & INT32_MAX);
+}
+
+static inline bool producer_is_ahead(int32_t sequence, int32_t other)
+{
+    uint32_t steps = ((uint32_t)sequence - (uint32_t)other) & INT32_MAX;
+    return steps > 0 && steps <= INT32_MAX / 2;
+}
+
 /* Returns the base offset of the newest batch or marker; -1: none. */
 int64_t producer_newest_offset(const struct producer_state *state);
 /* Returns the pending state, else the committed one, or NULL for an unknown producer. */
@@ -84,9 +103,10 @@ struct producer *producer_find_or_add(struct producer_table *table, int64_t id);
 /* Puts a producer that stands in no line at the end of the line for its committed state. */
 void producer_join_line(struct producer_table *table, struct producer *producer);
 
-/* Returns true when an unknown producer must begin with an earlier sequence than the batch's. */
-bool producer_newcomer_skips(const struct producer_table *table, const struct wire_batch *batch);
-void producer_newcomer_forget(struct producer_table *table, int64_t id);
-void producer_newcomers_clear(struct producer_table *table);
+/* Returns true when the batch continues a sequence whose end the table does not know. */
+bool producer_resumes(const struct producer_table *table, const struct wire_batch *batch);
+
+void producer_refusals_expire(struct producer_table *table, int64_t now_ms, int64_t kept_ms);
+void producer_refusals_free(struct producer_table *table);
 
 #endif

@@ -133,7 +133,8 @@ def produce_in_sequence(side: Side) -> None:
     for label, epoch, sequence in (("gap", 0, 5), ("old", 0, 0),
                                    ("new epoch in the middle", 1, 7), ("new epoch", 1, 0), ("epoch gone", 0, 2)):
         produce(side, label, "sequences", batch(["v"], producer=(number, epoch, sequence)))
-    produce(side, "unknown producer in the middle", "sequences", batch(["v"], producer=(number + 100000, 0, 9)))
+    fill(side, "sequences", batch(["v"], producer=(number + 100000, 0, 9)))  # Flotilla takes the second attempt
+    produce(side, "unknown producer in the middle", "sequences", batch(["v"], producer=(number + 100000, 0, 10)))
 
 
 @case

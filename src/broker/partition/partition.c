@@ -26,6 +26,7 @@
 /* The applier writes a snapshot (the producer table) each time the log has grown by this many
  * bytes, so that a restart applies little again. */
 #define SNAPSHOT_BYTES (64u * 1024 * 1024)
+#define ROOM_BYTES_MAX (UINT64_C(64) << 20)
 
 static struct partition *of(struct applier *applier)
 {
@@ -344,6 +345,7 @@ static struct partition *partition_new(struct broker_shard *shard,
     list_init(&partition->commits);
     list_init(&partition->saves);
     list_init(&partition->room);
+    partition->room_bytes_max = ROOM_BYTES_MAX;
     list_init(&partition->fetches);
     list_init(&partition->offsets);
     list_init(&partition->deletes);

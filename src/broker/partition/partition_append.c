@@ -12,14 +12,16 @@
  * batches of a connection are appended in the order in which they came.
  * Transactional batches pass partition_entrance.c before, which keeps the order of each producer.
  *
- * Elections: clients send several batches ahead.  Suppose that a new leader refused the first batch
- * because it was not ready, and accepted the second a moment later.  The second would leave a gap
- * in the producer's sequence.  On an error about this gap some clients stop, because they believe
- * that data was lost; others begin a new epoch and send appended batches again.  Therefore:
+ * Gaps: clients send several batches ahead.  Suppose that a leader refused the first batch for the
+ * moment, and judged the second a moment later.  The second would take the place of the first, or
+ * leave a gap in the producer's sequence.  On an error about this gap some clients stop, because
+ * they believe that data was lost; others begin a new epoch and send appended batches again.
+ * Therefore:
  *
  *   - batches wait in line while the leader is elected but not ready;
- *   - for a while after an election or a start, a gap is answered with NOT_LEADER_OR_FOLLOWER, and
- *     the client sends everything again, in order;
+ *   - the batches behind a refused one get NOT_LEADER_OR_FOLLOWER (producer/refusals.c), and the
+ *     client sends everything again, in order;
+ *   - for a while after an election or a start, every gap gets this answer;
  *   - a leader asks a majority whether it still leads before it reports a gap: a replaced leader
  *     sees gaps where its successor has appended.
  *
@@ -33,10 +35,6 @@
 #include "broker/partition/partition_compression.h"
 #include "broker/partition/replica_error.h"
 #include "broker/state/broker_shard.h"
-
-/* Limit of the batches that wait in line in one partition.  Further batches are refused, and
- * clients send them again later. */
-#define ROOM_BYTES_MAX (64u * 1024 * 1024)
 
 #define NO_TIMESTAMP (-1)
 
@@ -75,6 +73,14 @@ static void leave_list(struct produce_item *item)
 
 /* ---- Answers ---- */
 
+static void note_refusal(const struct produce_item *item)
+{
+    struct partition *partition = partition_find(item->ask->shard, item->head.group_id);
+    if (partition != NULL && wire_error_is_retriable(item->head.error)) {
+        producer_refused(partition->producers, &item->batch);
+    }
+}
+
 static void answer(struct produce_item *item, enum wire_error error, const char *message)
 {
     require(!item->is_answered);
@@ -90,6 +96,7 @@ static void answer(struct produce_item *item, enum wire_error error, const char 
         item->base_offset = -1;
         item->append_time_ms = -1;
         counter_add(&ask->shard->stats.produce_errors, 1);
+        note_refusal(item);
     }
     ensure(ask->ask.unanswered > 0);
     ask->ask.unanswered--;
@@ -210,6 +217,7 @@ static void insert_by_offset(struct list *list, struct produce_item *item)
  * demands. */
 static void wait_until_safe(struct partition *partition, struct produce_item *item)
 {
+    producer_taken(partition->producers, &item->batch);
     leave_list(item);
     uint64_t last = (uint64_t)item->last_offset;
     uint64_t high_watermark = replica_high_watermark(partition->group);
@@ -353,6 +361,22 @@ static enum append_outcome question_gap(struct partition *partition, struct prod
     return APPEND_ASKING;
 }
 
+/* Returns true when the client may still send an earlier batch of the item's producer. */
+static bool is_early(const struct partition *partition, const struct produce_item *item)
+{
+    return producer_must_wait(partition->producers, &item->batch) ||
+           (has_just_begun_to_serve(partition) &&
+            producer_misses_batches(partition->producers, &item->batch));
+}
+
+/* In the second protocol each transaction has a new epoch, and so begins with sequence 0. */
+static bool lacks_begin_of_transaction(const struct partition *partition,
+                                       const struct produce_item *item)
+{
+    return item->ask->adds_partitions && wire_batch_is_transactional(&item->batch) &&
+           producer_misses_batches(partition->producers, &item->batch);
+}
+
 /* Appends the item's batch if that is possible now. */
 static enum append_outcome try_append(struct partition *partition, struct produce_item *item)
 {
@@ -366,10 +390,12 @@ static enum append_outcome try_append(struct partition *partition, struct produc
         answer(item, error, message);
         return APPEND_DONE;
     }
-    if (has_just_begun_to_serve(partition) &&
-        producer_misses_batches(partition->producers, &item->batch)) {
+    if (is_early(partition, item)) {
         answer_not_leader(partition, item);
         return APPEND_DONE;
+    }
+    if (lacks_begin_of_transaction(partition, item)) {
+        return question_gap(partition, item, WIRE_ERROR_OUT_OF_ORDER_SEQUENCE_NUMBER);
     }
     item->append_time_ms = -1;
     switch (producer_check(partition->producers, &item->batch, &known_offset, &item->append_time_ms,
@@ -401,7 +427,7 @@ static void append_or_hold(struct partition *partition, struct produce_item *ite
     if (list_is_empty(&partition->room) && try_append(partition, item) != APPEND_LATER) {
         return;
     }
-    if (partition->room_bytes > ROOM_BYTES_MAX) {
+    if (partition->room_bytes > partition->room_bytes_max) {
         answer(item, WIRE_ERROR_NOT_ENOUGH_REPLICAS,
                "Too many writes already wait for the replicas.");
     } else {
@@ -452,9 +478,6 @@ static void entered(struct partition_entrant *entrant, enum wire_error error)
 static void enter_transaction(struct partition *partition, struct produce_item *item)
 {
     const struct wire_batch *batch = &item->batch;
-    /* In the second protocol each transaction has a new epoch, and so begins with sequence 0. */
-    producer_expect(partition->producers, batch->producer_id, batch->producer_epoch,
-                    item->ask->adds_partitions ? 0 : batch->base_sequence);
     item->entrant = (struct partition_entrant){
         .transactional_id = item->ask->transactional_id,
         .producer_id = batch->producer_id,
@@ -469,6 +492,7 @@ static void enter_transaction(struct partition *partition, struct produce_item *
 
 static void append(struct partition *partition, struct produce_item *item)
 {
+    producer_arrived(partition->producers, &item->batch);
     const char *problem = partition_judge_compressed(partition, item);
     if (problem != NULL) {
         answer(item, WIRE_ERROR_INVALID_RECORD, problem);

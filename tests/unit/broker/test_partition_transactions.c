@@ -290,8 +290,37 @@ static void a_second_batch_takes_neither_the_answer_nor_the_place_of_the_first(v
     produce(&batch, FIRST, 1, 0, 6);
     verify(1, WIRE_ERROR_NONE);
     verify(1, WIRE_ERROR_NONE);
-    expect(&batch, WIRE_ERROR_OUT_OF_ORDER_SEQUENCE_NUMBER, -1);
+    expect(&batch, WIRE_ERROR_NOT_LEADER_OR_FOLLOWER, -1);
     begin(1, 5, 0);
+}
+
+/* librdkafka aborts its transaction when it hears of a gap. */
+static void a_coordinator_that_is_away_causes_no_gap(void **state)
+{
+    (void)state;
+    struct exchange batch;
+    begin(1, 0, 0);
+    abort_now(1);
+    produce(&batch, OLD, 1, 0, 1);
+    verify(1, WIRE_ERROR_COORDINATOR_NOT_AVAILABLE);
+    expect(&batch, WIRE_ERROR_NOT_ENOUGH_REPLICAS, -1);
+    produce(&batch, OLD, 1, 0, 2);
+    verify(1, WIRE_ERROR_NONE);
+    expect(&batch, WIRE_ERROR_NOT_LEADER_OR_FOLLOWER, -1);
+    begin(1, 1, 2);
+}
+
+static void a_transaction_of_the_second_protocol_begins_with_sequence_zero(void **state)
+{
+    (void)state;
+    static const enum wire_error errors[] = {WIRE_ERROR_NOT_LEADER_OR_FOLLOWER,
+                                             WIRE_ERROR_OUT_OF_ORDER_SEQUENCE_NUMBER};
+    for (size_t i = 0; i < 2; i++) {
+        struct exchange batch;
+        produce(&batch, SECOND, 1, 0, 1);
+        verify(1, WIRE_ERROR_NONE);
+        expect(&batch, errors[i], -1);
+    }
 }
 
 static void a_verification_holds_only_in_its_term(void **state)
@@ -400,6 +429,8 @@ int main(void)
         TEST(the_marker_of_the_epoch_before_costs_no_second_question),
         TEST(each_version_gets_the_errors_that_it_knows),
         TEST(a_second_batch_takes_neither_the_answer_nor_the_place_of_the_first),
+        TEST(a_coordinator_that_is_away_causes_no_gap),
+        TEST(a_transaction_of_the_second_protocol_begins_with_sequence_zero),
         TEST(a_verification_holds_only_in_its_term),
         TEST(a_replaced_leader_tells_of_no_open_transaction),
         TEST(a_repeated_marker_shares_the_fate_of_its_first_copy),

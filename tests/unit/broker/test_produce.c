@@ -399,11 +399,113 @@ static void a_gap_in_the_sequence_is_refused(void **state)
     produce(&exchange, &fixture, -1, "t", &gap);
     expect(&exchange, WIRE_ERROR_OUT_OF_ORDER_SEQUENCE_NUMBER, -1);
     /* The broker knows nothing of this producer.  Its batches may be older than the log. */
-    produce(&exchange, &fixture, -1, "t",
-            &(struct batch_spec){.producer_id = 10, .base_sequence = 5});
+    const struct batch_spec resumed = {.producer_id = 10, .base_sequence = 5};
+    produce(&exchange, &fixture, -1, "t", &resumed);
+    expect(&exchange, WIRE_ERROR_NOT_LEADER_OR_FOLLOWER, -1);
+    produce(&exchange, &fixture, -1, "t", &resumed);
     fake_group_commit_all(group);
     expect(&exchange, WIRE_ERROR_NONE, 2);
     fixture_close(&fixture);
+}
+
+enum obstacle {
+    FULL_LINE,
+    LATE_IN_LINE,
+    FULL_DISK,
+    FEW_IN_SYNC,
+    OTHER_LEADER,
+    CUT_FROM_LOG,
+    BAD_CHECKSUM,
+    UNKNOWN_TOPIC,
+    OBSTACLES,
+};
+
+/* Lets the batch meet the obstacle, and removes the obstacle.  Returns the batch's error. */
+static enum wire_error obstruct(struct fixture *fixture, struct partition *partition,
+                                enum obstacle obstacle, const struct batch_spec *spec)
+{
+    struct exchange exchange;
+    struct exchange other;
+    struct sent sent = {obstacle == UNKNOWN_TOPIC ? "unknown" : "t", 0, batch_make(spec)};
+    uint64_t term = partition->leadership.term;
+    partition->room_bytes_max = 0;
+    fake_group_set_full(partition->group, obstacle == FULL_LINE || obstacle == LATE_IN_LINE);
+    fixture->shard.is_short_of_room = obstacle == FULL_DISK;
+    fake_leaders_say_in_sync(obstacle == FEW_IN_SYNC ? 2 : 3);
+    sent.batch->data[sent.batch->length_bytes - 1] ^= obstacle == BAD_CHECKSUM;
+    if (obstacle == FULL_LINE) {
+        produce(&other, fixture, -1, "t", &(struct batch_spec){0});
+    } else if (obstacle == OTHER_LEADER) {
+        fake_group_follow(partition->group, 2, term + 1);
+    }
+    produce_with(&exchange, fixture, VERSION, -1, obstacle == LATE_IN_LINE ? 1 : 300000, &sent, 1);
+    if (obstacle == CUT_FROM_LOG) {
+        fake_group_follow(partition->group, 2, term + 1);
+    }
+    shard_turn_until_answered(&fixture->shard, &exchange);
+    enum wire_error error = (enum wire_error)take(&exchange, 0).error_code;
+    exchange_free(&exchange);
+
+    fixture->shard.is_short_of_room = false;
+    fake_leaders_say_in_sync(3);
+    fake_group_set_full(partition->group, false);
+    fake_group_lead(partition->group, partition->leadership.is_leader ? term : term + 2);
+    partition->leads_since_ns = 0; /* long ago */
+    fake_group_commit_all(partition->group);
+    if (obstacle == FULL_LINE) {
+        exchange_free(&other);
+    }
+    return error;
+}
+
+/* Sends a batch as often as a client would, and expects it at the log's end. */
+static void deliver(struct fixture *fixture, const struct batch_spec *spec)
+{
+    struct exchange exchange;
+    struct replica_group *group = fixture_group(fixture, "t", 0);
+    int64_t end = (int64_t)fake_group_end(group);
+    produce(&exchange, fixture, -1, "t", spec);
+    if (exchange.is_answered) {
+        expect(&exchange, WIRE_ERROR_NOT_LEADER_OR_FOLLOWER, -1);
+        produce(&exchange, fixture, -1, "t", spec);
+    }
+    fake_group_commit_all(group);
+    expect(&exchange, WIRE_ERROR_NONE, end);
+}
+
+static void no_batch_overtakes_one_that_the_client_will_send_again(void **state)
+{
+    (void)state;
+    enum { NEW, FORGOTTEN, KNOWN, STANDINGS };
+    const char *const config[] = {"min.insync.replicas", "3", NULL};
+    for (int i = 0; i < OBSTACLES * STANDINGS; i++) {
+        struct fixture fixture;
+        struct exchange exchange;
+        enum obstacle obstacle = (enum obstacle)(i / STANDINGS);
+        int standing = i % STANDINGS;
+        const struct batch_spec first = {.producer_id = 9, .base_sequence = standing != NEW};
+        const struct batch_spec second = {.producer_id = 9,
+                                          .base_sequence = first.base_sequence + 1};
+        fixture_open(&fixture);
+        const struct cluster_topic *topic = fixture_add_topic(&fixture, "t", 1, config);
+        struct partition *partition = partition_find(&fixture.shard, topic->partitions[0].group_id);
+        if (standing == KNOWN) {
+            deliver(&fixture, &(struct batch_spec){.producer_id = 9});
+        }
+        bool is_seen = obstacle < BAD_CHECKSUM; /* by the partition */
+        for (int round = 0; round < (is_seen ? 4 : 1); round++) {
+            assert_true(wire_error_is_retriable(obstruct(&fixture, partition, obstacle, &first)));
+            produce(&exchange, &fixture, -1, "t", &second);
+            fake_groups_turn();
+            expect(&exchange,
+                   is_seen || standing != KNOWN ? WIRE_ERROR_NOT_LEADER_OR_FOLLOWER
+                                                : WIRE_ERROR_OUT_OF_ORDER_SEQUENCE_NUMBER,
+                   -1);
+        }
+        deliver(&fixture, &first);
+        deliver(&fixture, &second);
+        fixture_close(&fixture);
+    }
 }
 
 /* This leader was paused, for example, and the log of its successor has the missing batch. */
@@ -470,9 +572,7 @@ static void the_first_leader_takes_any_sequence(void **state)
     produce(&exchange, &fixture, -1, "t", &first);
     fake_group_commit_all(fixture_group(&fixture, "t", 0));
     expect(&exchange, WIRE_ERROR_NONE, 0);
-    produce(&exchange, &fixture, -1, "t", &second);
-    fake_group_commit_all(fixture_group(&fixture, "t", 0));
-    expect(&exchange, WIRE_ERROR_NONE, 1);
+    deliver(&fixture, &second);
     fixture_close(&fixture);
 }
 
@@ -808,6 +908,7 @@ int main(void)
         cmocka_unit_test(min_insync_replicas_beyond_the_majority_count),
         cmocka_unit_test(a_repeated_batch_is_answered_with_its_first_place),
         cmocka_unit_test(a_gap_in_the_sequence_is_refused),
+        cmocka_unit_test(no_batch_overtakes_one_that_the_client_will_send_again),
         cmocka_unit_test(a_replaced_leader_tells_of_no_gap),
         cmocka_unit_test(who_follows_an_idle_leader_waits_for_first_batches),
         cmocka_unit_test(the_first_leader_takes_any_sequence),

@@ -151,22 +151,6 @@ static void an_open_transaction_takes_only_its_own_batches(void **state)
     assert_int_equal(producer_standing(table, 1, 1), PRODUCER_OUTSIDE);
 }
 
-static void a_newcomer_begins_with_its_lowest_sequence(void **state)
-{
-    struct producer_table *table = *state;
-    producer_expect(table, 1, 2, 8);
-    producer_expect(table, 1, 2, 7);
-    producer_expect(table, 1, 2, 9);
-    producer_expect(table, 1, 1, 0);
-    assert_refused(table, transactional(1, 2, 8), WIRE_ERROR_OUT_OF_ORDER_SEQUENCE_NUMBER);
-    assert_append(table, transactional(1, 2, 7));
-    for (int64_t id = 2; id < 2 + PRODUCER_NEWCOMERS_MAX; id++) {
-        producer_expect(table, id, 0, 0);
-    }
-    assert_append(table, transactional(1, 2, 8));
-    assert_refused(table, transactional(2, 0, 1), WIRE_ERROR_OUT_OF_ORDER_SEQUENCE_NUMBER);
-}
-
 static void neither_age_nor_a_crowd_removes_an_open_transaction(void **state)
 {
     struct producer_table *table = *state;
@@ -315,7 +299,6 @@ int main(void)
         TEST(the_newest_marker_alone_gives_the_same_table),
         TEST(sequences_begin_again_only_with_an_epoch),
         TEST(an_open_transaction_takes_only_its_own_batches),
-        TEST(a_newcomer_begins_with_its_lowest_sequence),
         TEST(neither_age_nor_a_crowd_removes_an_open_transaction),
         TEST(open_transactions_have_a_limit),
         TEST(only_transactions_need_the_new_snapshot),
