@@ -160,6 +160,23 @@ static const struct producer_batch *find_duplicate(const struct producer_state *
     return NULL;
 }
 
+/* Returns true when the batch has a sequence number of a transaction that has ended.  librdkafka
+ * gives the numbers of unanswered batches to new records after an abort.  A late copy looks the
+ * same, but no client waits for its answer. */
+static bool reuses_sequence(const struct producer_state *state, const struct wire_batch *batch)
+{
+    if (!wire_batch_is_transactional(batch) || batch->producer_epoch != state->epoch) {
+        return false;
+    }
+    for (uint32_t i = state->count; i > 0; i--) {
+        const struct producer_batch *known = &state->batches[i - 1];
+        if (known->base_offset < state->marker_offset) {
+            return !producer_is_ahead(batch->base_sequence, known->last_sequence);
+        }
+    }
+    return false;
+}
+
 static enum producer_verdict refuse(enum wire_error *error, enum wire_error why)
 {
     *error = why;
@@ -184,6 +201,10 @@ enum producer_verdict producer_check(const struct producer_table *table,
     }
     if (batch->producer_epoch < newest->epoch) {
         return refuse(error, WIRE_ERROR_INVALID_PRODUCER_EPOCH);
+    }
+    if (reuses_sequence(newest, batch)) {
+        /* Clients abort and raise their epoch.  A gap would be fatal for librdkafka. */
+        return refuse(error, WIRE_ERROR_UNKNOWN_PRODUCER_ID);
     }
     bool is_new_epoch = batch->producer_epoch > newest->epoch;
     const struct producer_batch *duplicate = is_new_epoch ? NULL : find_duplicate(newest, batch);

@@ -314,6 +314,8 @@ static void answer_refused(struct produce_item *item, enum wire_error error)
     const char *message = does_not_follow;
     if (error == WIRE_ERROR_INVALID_TXN_STATE) {
         message = "The producer has an open transaction here, and the batch is no part of it.";
+    } else if (error == WIRE_ERROR_UNKNOWN_PRODUCER_ID) {
+        message = "The batch has a sequence number of a transaction that has ended.";
     }
     answer(item, error, message);
 }
@@ -404,6 +406,10 @@ static enum append_outcome try_append(struct partition *partition, struct produc
         if (error == WIRE_ERROR_OUT_OF_ORDER_SEQUENCE_NUMBER ||
             error == WIRE_ERROR_INVALID_TXN_STATE) {
             return question_gap(partition, item, error);
+        }
+        if (error ==
+            WIRE_ERROR_UNKNOWN_PRODUCER_ID) { /* Java's client repeats it without a start */
+            item->log_start_offset = (int64_t)log_start_offset(replica_group_log(partition->group));
         }
         answer_refused(item, error);
         return APPEND_DONE;

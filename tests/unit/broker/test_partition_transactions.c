@@ -323,6 +323,17 @@ static void a_transaction_of_the_second_protocol_begins_with_sequence_zero(void 
     }
 }
 
+static void an_aborted_batch_does_not_answer_for_the_next(void **state)
+{
+    (void)state;
+    struct exchange batch;
+    begin(1, 0, 0);
+    abort_now(1);
+    produce(&batch, OLD, 1, 0, 0);
+    verify(1, WIRE_ERROR_NONE);
+    expect(&batch, WIRE_ERROR_UNKNOWN_PRODUCER_ID, -1);
+}
+
 static void a_verification_holds_only_in_its_term(void **state)
 {
     (void)state;
@@ -431,6 +442,7 @@ int main(void)
         TEST(a_second_batch_takes_neither_the_answer_nor_the_place_of_the_first),
         TEST(a_coordinator_that_is_away_causes_no_gap),
         TEST(a_transaction_of_the_second_protocol_begins_with_sequence_zero),
+        TEST(an_aborted_batch_does_not_answer_for_the_next),
         TEST(a_verification_holds_only_in_its_term),
         TEST(a_replaced_leader_tells_of_no_open_transaction),
         TEST(a_repeated_marker_shares_the_fate_of_its_first_copy),

@@ -128,12 +128,45 @@ static void sequences_begin_again_only_with_an_epoch(void **state)
     struct producer_table *table = *state;
     fixture_commit(table, transactional(1, 0, 0), 0);
     end(table, 1, 0, COMMIT, 1);
-    assert_duplicate(table, transactional(1, 0, 0), 0);
     assert_append(table, transactional(1, 0, 1));
     end(table, 1, 1, ABORT, 2);
     assert_refused(table, transactional(1, 0, 1), WIRE_ERROR_INVALID_PRODUCER_EPOCH);
     assert_refused(table, transactional(1, 1, 1), WIRE_ERROR_OUT_OF_ORDER_SEQUENCE_NUMBER);
     assert_append(table, transactional(1, 1, 0));
+}
+
+static void no_batch_of_an_ended_transaction_answers_for_a_later_one(void **state)
+{
+    struct producer_table *table = *state;
+    struct wire_batch longer = fixture_batch(1, 0, 1, 3);
+    longer.attributes = 16;
+    fixture_commit(table, transactional(1, 0, 0), 0);
+    fixture_commit(table, transactional(1, 0, 1), 1);
+    assert_duplicate(table, transactional(1, 0, 1), 1);
+    end(table, 1, 0, ABORT, 2);
+    /* A later transaction may have the partition without a batch, and so hide the abort. */
+    for (int64_t offset = 3; offset < 5; offset++) {
+        assert_refused(table, transactional(1, 0, 0), WIRE_ERROR_UNKNOWN_PRODUCER_ID);
+        assert_refused(table, transactional(1, 0, 1), WIRE_ERROR_UNKNOWN_PRODUCER_ID);
+        assert_refused(table, longer, WIRE_ERROR_UNKNOWN_PRODUCER_ID);
+        end(table, 1, 0, COMMIT, offset);
+        restart(table);
+    }
+    fixture_append(table, transactional(1, 0, 2), 5);
+    assert_refused(table, transactional(1, 0, 1), WIRE_ERROR_UNKNOWN_PRODUCER_ID);
+    assert_duplicate(table, transactional(1, 0, 2), 5);
+}
+
+static void the_batch_behind_a_reused_sequence_waits(void **state)
+{
+    struct producer_table *table = *state;
+    const struct wire_batch reused = transactional(1, 0, 0);
+    const struct wire_batch next = transactional(1, 0, 1);
+    fixture_commit(table, reused, 0);
+    producer_refused(table, &reused);
+    assert_false(producer_must_wait(table, &next));
+    end(table, 1, 0, ABORT, 1);
+    assert_true(producer_must_wait(table, &next));
 }
 
 static void an_open_transaction_takes_only_its_own_batches(void **state)
@@ -298,6 +331,8 @@ int main(void)
         TEST(a_late_marker_of_the_second_protocol_ends_nothing),
         TEST(the_newest_marker_alone_gives_the_same_table),
         TEST(sequences_begin_again_only_with_an_epoch),
+        TEST(no_batch_of_an_ended_transaction_answers_for_a_later_one),
+        TEST(the_batch_behind_a_reused_sequence_waits),
         TEST(an_open_transaction_takes_only_its_own_batches),
         TEST(neither_age_nor_a_crowd_removes_an_open_transaction),
         TEST(open_transactions_have_a_limit),
