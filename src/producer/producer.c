@@ -91,9 +91,14 @@ static int32_t last_sequence(const struct producer_state *state)
     return state->count > 0 ? state->batches[state->count - 1].last_sequence : -1;
 }
 
+static int64_t last_batch_offset(const struct producer_state *state)
+{
+    return state->count > 0 ? state->batches[state->count - 1].base_offset : -1;
+}
+
 int64_t producer_newest_offset(const struct producer_state *state)
 {
-    int64_t offset = state->count > 0 ? state->batches[state->count - 1].base_offset : -1;
+    int64_t offset = last_batch_offset(state);
     return offset > state->marker_offset ? offset : state->marker_offset;
 }
 
@@ -194,7 +199,7 @@ enum producer_verdict producer_check(const struct producer_table *table,
         return refuse(error, WIRE_ERROR_INVALID_RECORD);
     }
     const struct producer_state *newest = producer_newest_state(table, batch->producer_id);
-    if (newest == NULL) {
+    if (newest == NULL || producer_resumes(table, batch)) {
         /* An unknown producer may be new, or retention may have deleted its batches.  Both may
          * write. */
         return PRODUCER_APPEND;
@@ -242,8 +247,20 @@ bool producer_misses_batches(const struct producer_table *table, const struct wi
 
 bool producer_resumes(const struct producer_table *table, const struct wire_batch *batch)
 {
-    return producer_misses_batches(table, batch) &&
-           producer_newest_state(table, batch->producer_id) == NULL;
+    if (!producer_misses_batches(table, batch)) {
+        return false;
+    }
+    /* An open transaction holds compaction back, so none of its batches is gone. */
+    const struct producer_state *newest = producer_newest_state(table, batch->producer_id);
+    return newest == NULL || (!producer_is_open(newest) && table->filler_offset > 0 &&
+                              last_batch_offset(newest) < table->filler_offset);
+}
+
+void producer_assume_fillers(struct producer_table *table)
+{
+    if (table->filler_offset < table->restored_offset) {
+        table->filler_offset = table->restored_offset;
+    }
 }
 
 /* ---- Following the log ---- */
@@ -369,6 +386,9 @@ void producer_committed(struct producer_table *table, const struct wire_batch *b
                         int64_t base_offset)
 {
     struct wire_marker marker = {0};
+    if (wire_batch_is_filler(batch)) {
+        table->filler_offset = base_offset + batch->last_offset_delta + 1;
+    }
     if (!is_tracked(batch, &marker)) {
         return;
     }

@@ -8,6 +8,10 @@
  * all replicas have the same.  The leader keeps uncommitted batches apart, in the pending part.  It
  * checks them first and drops them all when it loses its leadership.
  *
+ * Compaction removes the last batches of forgotten producers, and may leave earlier ones.  A
+ * replica that applies such a log learns an old sequence.  A producer whose newest known batch
+ * stands before a filler may therefore continue with any later sequence, like an unknown one.
+ *
  * transactions.h has the part of the table that concerns transactions.
  *
  * Does no I/O.  Locality: the shard of the partition.
@@ -52,6 +56,9 @@ enum producer_verdict producer_check(const struct producer_table *table,
                                      int64_t *log_append_time_ms, enum wire_error *error);
 /* Returns true when earlier batches of this producer are missing here. */
 bool producer_misses_batches(const struct producer_table *table, const struct wire_batch *batch);
+/* Notes that the log is compacted.  A snapshot does not tell whether its table has met fillers, so
+ * each of its producers may have sent later batches than those that the table knows. */
+void producer_assume_fillers(struct producer_table *table);
 
 /* These three follow every batch that a client sends: its arrival, a retriable error, and the
  * moment at which it is appended or recognized as a duplicate. */

@@ -160,6 +160,10 @@ static void read_producer(struct wire_cursor *cursor, struct producer_table *tab
     producer->newest_timestamp_ms = newest_timestamp_ms;
     producer->committed = state;
     producer_join_line(table, producer);
+    int64_t offset = producer_newest_offset(&state);
+    if (offset >= table->restored_offset && offset < INT64_MAX) {
+        table->restored_offset = offset + 1;
+    }
     if (table->idle.count > PRODUCERS_MAX) {
         wire_fail(cursor, "too many producers");
     }

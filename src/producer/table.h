@@ -70,6 +70,9 @@ struct producer_table {
     struct list refusal_order;
     struct producer_aborts aborts;
     int64_t start_offset; /* see producer_start_offset() */
+    /* Compaction may have removed the batches of forgotten producers below this offset; 0: none. */
+    int64_t filler_offset;
+    int64_t restored_offset; /* behind the newest offset of the restored snapshot; 0: none */
     bool knows_transactions;
 };
 

@@ -392,6 +392,10 @@ static enum append_outcome try_append(struct partition *partition, struct produc
         answer(item, error, message);
         return APPEND_DONE;
     }
+    if (partition->rules.compacts ||
+        log_compacted_offset(replica_group_log(partition->group)) > 0) {
+        producer_assume_fillers(partition->producers);
+    }
     if (is_early(partition, item)) {
         answer_not_leader(partition, item);
         return APPEND_DONE;

@@ -3,7 +3,7 @@
  * partition_compaction.c -- chooses the next partition to compact, and takes the result.
  *
  * The log keeps the headers of those batches that the producer table remembers, with or without
- * records.  A replica that is filled from the log then knows the same producers as the others.
+ * records.  A replica that is filled from the log then knows these producers as the others do.
  */
 #include "broker/partition/partition_compaction.h"
 

@@ -508,6 +508,35 @@ static void no_batch_overtakes_one_that_the_client_will_send_again(void **state)
     }
 }
 
+/* Compaction has removed the producer's second batch, after the producer was forgotten. */
+static void a_replica_holds_no_forgotten_producer_to_an_old_sequence(void **state)
+{
+    (void)state;
+    const char *const config[] = {"cleanup.policy", "compact", NULL};
+    for (int restarts = 0; restarts < 2; restarts++) {
+        struct fixture fixture;
+        fixture_open(&fixture);
+        const struct cluster_topic *topic = fixture_add_topic(&fixture, "t", 1, config);
+        struct partition *partition = partition_find(&fixture.shard, topic->partitions[0].group_id);
+        struct buf *content = wire_batch_filler(1, 0, FIXTURE_TERM + 1);
+        deliver(&fixture, &(struct batch_spec){.producer_id = 9});
+        fake_group_follow(partition->group, 2, FIXTURE_TERM + 1);
+        fake_group_receive(partition->group, content);
+        buf_release(content);
+        fake_group_commit_all(partition->group);
+        if (restarts > 0) {
+            partition->applier.type->snapshot_write(&partition->applier, &content);
+            assert_true(partition->applier.type->snapshot_restore(
+                &partition->applier, content->data, content->length_bytes));
+            buf_release(content);
+        }
+        fake_group_lead(partition->group, FIXTURE_TERM + 2);
+        partition->leads_since_ns = 0;
+        deliver(&fixture, &(struct batch_spec){.producer_id = 9, .base_sequence = 2});
+        fixture_close(&fixture);
+    }
+}
+
 /* This leader was paused, for example, and the log of its successor has the missing batch. */
 static void a_replaced_leader_tells_of_no_gap(void **state)
 {
@@ -909,6 +938,7 @@ int main(void)
         cmocka_unit_test(a_repeated_batch_is_answered_with_its_first_place),
         cmocka_unit_test(a_gap_in_the_sequence_is_refused),
         cmocka_unit_test(no_batch_overtakes_one_that_the_client_will_send_again),
+        cmocka_unit_test(a_replica_holds_no_forgotten_producer_to_an_old_sequence),
         cmocka_unit_test(a_replaced_leader_tells_of_no_gap),
         cmocka_unit_test(who_follows_an_idle_leader_waits_for_first_batches),
         cmocka_unit_test(the_first_leader_takes_any_sequence),

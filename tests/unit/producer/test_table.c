@@ -224,6 +224,39 @@ static void test_heads_are_those_remembered(void **state)
     memory_free(heads);
 }
 
+static bool may_continue(int64_t id, int16_t epoch, int32_t sequence)
+{
+    int64_t offset;
+    enum wire_error error;
+    return fixture_check(table, fixture_batch(id, epoch, sequence, 1), &offset, &error) ==
+           PRODUCER_APPEND;
+}
+
+static void test_a_filler_may_hide_later_batches(void **state)
+{
+    (void)state;
+    struct wire_batch filler = fixture_batch(-1, -1, -1, 2);
+    const struct wire_batch next = fixture_batch(1, 0, 7, 1);
+    filler.record_count = 0;
+    fixture_commit(table, fixture_batch(1, 0, 3, 1), 0);
+    assert_false(may_continue(1, 0, 7));
+    fixture_commit(table, filler, 1);
+    fixture_commit(table, fixture_batch(2, 0, 0, 1), 3);
+    assert_true(may_continue(1, 0, 7) && may_continue(1, 1, 7));
+    assert_true(producer_must_wait(table, &next));
+    assert_false(may_continue(1, 0, 2) || may_continue(2, 0, 7));
+    assert_duplicate(table, fixture_batch(1, 0, 3, 1), 0);
+
+    struct buf *content = NULL;
+    producer_snapshot_write(table, &content);
+    assert_true(producer_snapshot_restore(table, content->data, content->length_bytes));
+    buf_release(content);
+    assert_false(may_continue(1, 0, 7));
+    producer_assume_fillers(table);
+    fixture_append(table, next, 4);
+    assert_false(may_continue(1, 0, 9));
+}
+
 static void test_silent_producers_expire(void **state)
 {
     (void)state;
@@ -406,6 +439,7 @@ int main(void)
         rule(test_sequences_wrap),
         rule(test_append_time_comes_back),
         rule(test_heads_are_those_remembered),
+        rule(test_a_filler_may_hide_later_batches),
         rule(test_silent_producers_expire),
         rule(test_timestamps_make_no_producer_older),
         rule(test_what_is_committed_is_described),
