@@ -271,7 +271,7 @@ struct producer *producer_find_or_add(struct producer_table *table, int64_t id)
     if (producer == NULL) {
         producer = memory_allocate_zeroed(sizeof *producer);
         producer->id = id;
-        producer->heard_ms = -1;
+        producer->heard_ms = PRODUCER_UNDATED;
         producer->committed = PRODUCER_STATE_NONE;
         list_node_init(&producer->node);
         map_put(&table->producers, (uint64_t)id, producer);
@@ -399,7 +399,7 @@ void producer_committed(struct producer_table *table, const struct wire_batch *b
     }
     advance_committed(table, producer, batch, &marker, base_offset);
     producer->newest_timestamp_ms = batch->max_timestamp;
-    producer->heard_ms = -1;
+    producer->heard_ms = PRODUCER_UNDATED;
     if (wire_batch_is_transactional(batch) || wire_batch_is_control(batch)) {
         table->knows_transactions = true;
     }
@@ -450,13 +450,15 @@ size_t producer_describe(const struct producer_table *table,
     return count;
 }
 
-void producer_expire(struct producer_table *table, int64_t now_ms, int64_t kept_ms)
+void producer_expire(struct producer_table *table, int64_t now_ms, int64_t kept_ms,
+                     producer_age_function age_ms, void *context)
 {
     list_for_each(&table->idle.producers, node)
     {
         struct producer *producer = container_of(node, struct producer, node);
-        if (producer->heard_ms < 0 || producer->heard_ms > now_ms) { /* the clock was set back */
-            producer->heard_ms = now_ms;
+        if (producer->heard_ms == PRODUCER_UNDATED) {
+            int64_t offset = producer_newest_offset(&producer->committed);
+            producer->heard_ms = now_ms - (age_ms != NULL ? age_ms(context, offset) : 0);
         }
         if (now_ms - producer->heard_ms > kept_ms && producer->pending == NULL) {
             forget_committed(table, producer);

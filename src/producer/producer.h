@@ -78,10 +78,14 @@ void producer_committed(struct producer_table *table, const struct wire_batch *b
                         int64_t base_offset);
 /* Drops the pending part after the leadership was lost. */
 void producer_drop_pending(struct producer_table *table);
+/* Returns a time of 0 or more that has surely passed since the offset was written. */
+typedef int64_t (*producer_age_function)(void *context, int64_t offset);
 /* Forgets producers without pending batches or an open transaction that have committed nothing for
- * kept_ms.  Only the time between calls counts: timestamps of records may be old although their
- * producer is active.  After a restore the time begins with the next call. */
-void producer_expire(struct producer_table *table, int64_t now_ms, int64_t kept_ms);
+ * kept_ms.  now_ms is monotonic.  age_ms (may be NULL) tells the time before the first call that
+ * sees a batch.  Timestamps of records do not count: they may be old although their producer is
+ * active. */
+void producer_expire(struct producer_table *table, int64_t now_ms, int64_t kept_ms,
+                     producer_age_function age_ms, void *context);
 /* Returns the base offsets of the remembered batches and markers in ascending order, which the
  * caller frees; NULL: none. */
 uint64_t *producer_heads(const struct producer_table *table, size_t *count);

@@ -49,7 +49,7 @@ struct producer_pending {
 struct producer {
     int64_t id;
     int64_t newest_timestamp_ms; /* largest timestamp of the newest committed batch */
-    int64_t heard_ms; /* time of the first producer_expire() after that batch; -1: none yet */
+    int64_t heard_ms;            /* the latest time at which that batch can have come, or UNDATED */
     struct producer_state committed;
     struct producer_pending *pending; /* NULL: nothing appended is uncommitted */
     struct list_node node;            /* in a line; in none without a committed state */

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * partition_producers.c -- lists the producers that the replicas here remember.
+ * partition_producers.c -- lists the producers that the replicas here remember, and forgets silent
+ * ones.
  *
  * Followers answer too, because `kafka-transactions.sh --broker-id` asks for all replicas of a
  * broker.
@@ -11,7 +12,27 @@
 
 #include "base/memory.h"
 #include "broker/state/broker_shard.h"
+#include "log/write_age.h"
 #include "producer/producer.h"
+
+struct dating {
+    const struct log *log;
+    int64_t wall_ms;
+};
+
+static int64_t write_age_ms(void *context, int64_t offset)
+{
+    const struct dating *dating = context;
+    return log_write_age_ms(dating->log, (uint64_t)offset, dating->wall_ms);
+}
+
+void partition_expire_producers(struct partition *partition, int64_t wall_ms)
+{
+    const struct broker_shard *shard = partition->shard;
+    struct dating dating = {replica_group_log(partition->group), wall_ms};
+    producer_expire(partition->producers, (int64_t)(io_now_ns(shard->loop) / 1000000u),
+                    (int64_t)shard->config->producer_id_expiration_ms, write_age_ms, &dating);
+}
 
 static void describe(const struct partition *partition, struct producers_item *item)
 {

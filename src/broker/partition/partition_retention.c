@@ -35,6 +35,5 @@ void partition_apply_retention(struct partition *partition, int64_t now_ms)
     }
     producer_forget_aborts(partition->producers, (int64_t)log_start_offset(log),
                            (int64_t)partition->tombstone_floor);
-    producer_expire(partition->producers, now_ms,
-                    (int64_t)partition->shard->config->producer_id_expiration_ms);
+    partition_expire_producers(partition, now_ms);
 }

@@ -113,6 +113,8 @@ void partition_answer_committed(struct partition *partition, uint64_t high_water
 void partition_answer_saved(struct partition *partition);
 /* Appends or refuses waiting batches, as far as possible now. */
 void partition_append_held(struct partition *partition);
+/* Forgets silent producers.  wall_ms: the time for deletions by age; 0: unknown. */
+void partition_expire_producers(struct partition *partition, int64_t wall_ms);
 /* Call these when the leadership is lost. */
 void partition_fail_produces(struct partition *partition);
 void partition_fail_deletes(struct partition *partition);

@@ -9,6 +9,7 @@
 #include "broker/partition/leader_table.h"
 #include "log/compaction.h"
 #include "log/log.h"
+#include "log/write_age.h"
 #include "replica/replica.h"
 #include "wire/batch.h"
 
@@ -576,6 +577,14 @@ bool log_awaits_snapshot(const struct log *log, const struct log_retention *rete
     (void)retention;
     (void)now_ms;
     return false;
+}
+
+int64_t log_write_age_ms(const struct log *log, uint64_t offset, int64_t wall_ms)
+{
+    (void)log;
+    (void)offset;
+    (void)wall_ms;
+    return 0;
 }
 
 struct fake_compaction fake_compaction;

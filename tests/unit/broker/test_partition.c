@@ -10,6 +10,7 @@
 #include "broker/partition/partition.h"
 #include "broker/partition/partition_ask.h"
 #include "broker/partition/partition_retention.h"
+#include "broker/partition/partition_state.h"
 #include "broker/partition/upkeep.h"
 #include "exchange.h"
 #include "io/file.h"
@@ -399,6 +400,36 @@ static void what_was_acknowledged_outlives_a_restart(void **state)
     world_close(&world);
 }
 
+static size_t producers_left(struct world *world, int64_t wall_ms)
+{
+    struct partition *partition = partition_find(&world->shard, GROUP_ID);
+    partition_expire_producers(partition, wall_ms);
+    return producer_count(partition->producers);
+}
+
+static void the_age_of_a_producer_outlives_a_restart(void **state)
+{
+    (void)state;
+    struct world world;
+    world_open(&world);
+    int64_t now_ms = io_wall_ms(world.shard.loop);
+    int64_t kept_ms = world.config.producer_id_expiration_ms;
+    assert_int_equal(start(&world), REPLICA_OK);
+    assert_int_equal(produce_to_leader(&world, &(struct batch_spec){.producer_id = 9}), 0);
+    assert_int_equal(producers_left(&world, 0), 1); /* the clock is not trusted yet */
+    assert_int_equal(producers_left(&world, now_ms), 1);
+    for (int64_t later_ms = kept_ms / 2; later_ms < 2 * kept_ms; later_ms += kept_ms) {
+        assert_int_equal(stop(&world, false), REPLICA_OK);
+        assert_int_equal(start(&world), REPLICA_OK);
+        while (!partition_find(&world.shard, GROUP_ID)->leadership.is_leader) {
+            shard_turn(&world.shard);
+        }
+        assert_int_equal(producers_left(&world, now_ms + later_ms), later_ms < kept_ms);
+    }
+    assert_int_equal(stop(&world, false), REPLICA_OK);
+    world_close(&world);
+}
+
 static void apply_retention_until_records_go(struct world *world, int64_t now_ms)
 {
     uint64_t end_ns = io_clock_ns(world->shard.loop) + PATIENCE_NS;
@@ -651,6 +682,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(what_was_acknowledged_outlives_a_restart),
+        cmocka_unit_test(the_age_of_a_producer_outlives_a_restart),
         cmocka_unit_test(old_records_go_and_stay_gone),
         cmocka_unit_test(deleted_records_stay_deleted_and_take_no_offset),
         cmocka_unit_test(the_space_of_deleted_records_is_given_back),

@@ -139,11 +139,11 @@ static void a_forgotten_refusal_costs_a_round_and_no_record(void **state)
         assert_false(offer(fixture_batch(id, 0, 0, 1), true));
     }
     assert_false(offer(batch_at(4), false));
-    producer_expire(table, 0, 10);
-    producer_expire(table, 11, 10);
+    producer_expire(table, 0, 10, NULL, NULL);
+    producer_expire(table, 11, 10, NULL, NULL);
     assert_false(offer(batch_at(4), false));
-    producer_expire(table, 20, 10);
-    producer_expire(table, 30, 10);
+    producer_expire(table, 20, 10, NULL, NULL);
+    producer_expire(table, 30, 10, NULL, NULL);
     assert_true(offer(batch_at(4), false));
 }
 

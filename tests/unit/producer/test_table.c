@@ -263,20 +263,39 @@ static void test_silent_producers_expire(void **state)
     fixture_commit(table, fixture_batch(1, 0, 0, 1), 0);
     fixture_commit(table, fixture_batch(2, 0, 0, 1), 1);
     fixture_append(table, fixture_batch(2, 0, 1, 1), 2);
-    producer_expire(table, 150, 50);
+    producer_expire(table, 150, 50, NULL, NULL);
     fixture_commit(table, fixture_batch(3, 0, 0, 1), 3);
-    producer_expire(table, 200, 50);
+    producer_expire(table, 200, 50, NULL, NULL);
     assert_int_equal(producer_count(table), 3);
-    producer_expire(table, 201, 50);
+    producer_expire(table, 201, 50, NULL, NULL);
     assert_int_equal(producer_count(table), 2);
     assert_append(table, fixture_batch(1, 0, 55, 1));
     assert_duplicate(table, fixture_batch(3, 0, 0, 1), 3);
     producer_drop_pending(table);
-    producer_expire(table, 201, 50);
+    producer_expire(table, 201, 50, NULL, NULL);
     assert_int_equal(producer_count(table), 1);
-    producer_expire(table, 150, 50); /* the clock was set back */
-    producer_expire(table, 201, 50);
+    producer_expire(table, 251, 50, NULL, NULL);
     assert_int_equal(producer_count(table), 0);
+}
+
+static int64_t age_by_offset(void *context, int64_t offset)
+{
+    return ((const int64_t *)context)[offset];
+}
+
+static void test_the_time_before_a_start_counts(void **state)
+{
+    (void)state;
+    int64_t ages_ms[] = {51, 40, 0};
+    for (int64_t i = 0; i < 3; i++) {
+        fixture_commit(table, fixture_batch(i, 0, 0, 1), i);
+    }
+    producer_expire(table, 1, 50, age_by_offset, ages_ms);
+    assert_int_equal(producer_count(table), 2);
+    ages_ms[2] = 1000; /* the wall clock jumps */
+    producer_expire(table, 12, 50, age_by_offset, ages_ms);
+    assert_int_equal(producer_count(table), 1);
+    assert_duplicate(table, fixture_batch(2, 0, 0, 1), 2);
 }
 
 /* Some clients send none, and who copies a topic sends those of long ago. */
@@ -289,7 +308,7 @@ static void test_timestamps_make_no_producer_older(void **state)
     batch.producer_id = 2;
     batch.max_timestamp = 100;
     fixture_commit(table, batch, 1);
-    producer_expire(table, 1000, 50);
+    producer_expire(table, 1000, 50, NULL, NULL);
     assert_duplicate(table, fixture_batch(1, 0, 0, 1), 0);
     assert_duplicate(table, fixture_batch(2, 0, 0, 1), 1);
     struct producer_description found[2];
@@ -441,6 +460,7 @@ int main(void)
         rule(test_heads_are_those_remembered),
         rule(test_a_filler_may_hide_later_batches),
         rule(test_silent_producers_expire),
+        rule(test_the_time_before_a_start_counts),
         rule(test_timestamps_make_no_producer_older),
         rule(test_what_is_committed_is_described),
         rule(test_number_of_producers_is_bounded),

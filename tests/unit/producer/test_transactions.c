@@ -192,8 +192,8 @@ static void neither_age_nor_a_crowd_removes_an_open_transaction(void **state)
         fixture_commit(table, fixture_batch(id, 0, 0, 1), id);
     }
     restart(table);
-    producer_expire(table, 0, 10);
-    producer_expire(table, 99, 10);
+    producer_expire(table, 0, 10, NULL, NULL);
+    producer_expire(table, 99, 10, NULL, NULL);
     struct producer_description left;
     assert_int_equal(producer_count(table), 1);
     assert_int_equal(producer_describe(table, &left), 1);

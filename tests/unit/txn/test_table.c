@@ -184,6 +184,22 @@ static void only_idle_ids_expire(void **state)
     rig_close(&rig);
 }
 
+static void the_age_of_an_id_outlasts_its_coordinators(void **state)
+{
+    (void)state;
+    struct rig rig;
+    rig_open(&rig, ROOMY);
+    struct txn_producer producer = succeed(&rig, TXN_INIT, RIG_NOBODY);
+    for (int i = 0; i < 4; i++) {
+        assert_int_equal(error_of(&rig, TXN_DESCRIBE, producer), WIRE_ERROR_NONE);
+        rig_fail_over(&rig);
+        rig_pass(&rig, RIG_EXPIRATION_MS / 4);
+        rig_settle(&rig);
+    }
+    assert_int_equal(error_of(&rig, TXN_DESCRIBE, producer), WIRE_ERROR_TRANSACTIONAL_ID_NOT_FOUND);
+    rig_close(&rig);
+}
+
 static void a_verification_stores_the_group_of_a_topic_made_anew(void **state)
 {
     (void)state;
@@ -315,6 +331,7 @@ int main(void)
         cmocka_unit_test(the_last_epoch_leads_to_a_new_producer_id),
         cmocka_unit_test(a_timeout_counts_across_coordinators_and_ignores_a_jumping_clock),
         cmocka_unit_test(only_idle_ids_expire),
+        cmocka_unit_test(the_age_of_an_id_outlasts_its_coordinators),
         cmocka_unit_test(a_verification_stores_the_group_of_a_topic_made_anew),
         cmocka_unit_test(limits_refuse_growth_and_let_known_ids_work),
         cmocka_unit_test(no_request_waits_for_a_stalled_log_for_ever),
