@@ -126,12 +126,28 @@ static enum txn_status decision_of(const struct txn_request *request)
     return request->kind == TXN_COMMIT ? TXN_PREPARE_COMMIT : TXN_PREPARE_ABORT;
 }
 
+/* librdkafka sends an abort right behind AddPartitionsToTxn, without waiting for the answer.  The
+ * abort must not pass that request and meet the commit before: INVALID_TXN_STATE would be fatal. */
+static bool follows_held_add(const struct txn_entry *entry, const struct txn_request *request)
+{
+    list_for_each(&entry->held, node)
+    {
+        if (container_of(node, struct txn_request, held_node)->kind == TXN_ADD) {
+            return request->kind == TXN_ABORT && txn_status_of(entry) == TXN_PREPARE_COMMIT;
+        }
+    }
+    return false;
+}
+
 static enum wire_error end_in_first_protocol(struct txn_table *table, struct txn_entry *entry,
                                              struct txn_request *request)
 {
     enum wire_error error = check_producer(&entry->state, request->producer);
     if (error != WIRE_ERROR_NONE) {
         return error;
+    }
+    if (follows_held_add(entry, request)) {
+        return WIRE_ERROR_CONCURRENT_TRANSACTIONS;
     }
     if (txn_status_of(entry) != TXN_ONGOING) {
         return repeat_end(table, entry, request);

@@ -82,6 +82,30 @@ static void the_next_transaction_waits_for_the_markers_and_shares_their_record(v
     rig_close(&rig);
 }
 
+static void an_abort_of_the_first_protocol_does_not_pass_the_add_before_it(void **state)
+{
+    (void)state;
+    static const enum txn_request_kind kinds[] = {TXN_COMMIT, TXN_ABORT, TXN_ADD, TXN_ABORT};
+    static const enum wire_error errors[] = {WIRE_ERROR_NONE, WIRE_ERROR_INVALID_TXN_STATE,
+                                             WIRE_ERROR_NONE, WIRE_ERROR_NONE};
+    struct rig rig;
+    struct rig_request asked[4];
+    struct txn_producer producer = open_transaction(&rig, 0);
+    for (size_t i = 0; i < 4; i++) {
+        rig_prepare(&rig, &asked[i], kinds[i], producer);
+        asked[i].request.is_second_protocol = false;
+        txn_table_submit(rig.table, &asked[i].request);
+    }
+    rig_settle(&rig);
+    for (size_t i = 0; i < 4; i++) {
+        assert_true(asked[i].is_answered);
+        assert_int_equal(asked[i].request.error, errors[i]);
+    }
+    assert_int_equal(txn_table_counts(rig.table).committed_total, 1);
+    assert_int_equal(rig_status(&rig), TXN_COMPLETE_ABORT);
+    rig_close(&rig);
+}
+
 static void a_repeated_end_waits_for_the_first_and_a_late_one_is_fenced(void **state)
 {
     (void)state;
@@ -330,6 +354,7 @@ int main(void)
         cmocka_unit_test(a_fenced_producer_cannot_learn_the_next_epoch),
         cmocka_unit_test(the_last_epoch_leads_to_a_new_producer_id),
         cmocka_unit_test(a_timeout_counts_across_coordinators_and_ignores_a_jumping_clock),
+        cmocka_unit_test(an_abort_of_the_first_protocol_does_not_pass_the_add_before_it),
         cmocka_unit_test(only_idle_ids_expire),
         cmocka_unit_test(the_age_of_an_id_outlasts_its_coordinators),
         cmocka_unit_test(a_verification_stores_the_group_of_a_topic_made_anew),
