@@ -231,17 +231,15 @@ enum producer_verdict producer_check(const struct producer_table *table,
 
 bool producer_misses_batches(const struct producer_table *table, const struct wire_batch *batch)
 {
-    if (!producer_has_sequences(batch) || batch->base_sequence <= 0) {
-        return false; /* a producer begins at 0, also with a new epoch */
+    if (!producer_has_sequences(batch) || batch->base_sequence < 0) {
+        return false;
     }
     const struct producer_state *newest = producer_newest_state(table, batch->producer_id);
-    if (newest == NULL) {
-        return true;
+    if (newest == NULL || batch->producer_epoch > newest->epoch) {
+        return batch->base_sequence > 0; /* a producer begins at 0, also with a new epoch */
     }
-    if (batch->producer_epoch != newest->epoch) {
-        return batch->producer_epoch > newest->epoch;
-    }
-    return producer_is_ahead(batch->base_sequence,
+    return batch->producer_epoch == newest->epoch &&
+           producer_is_ahead(batch->base_sequence,
                              producer_sequence_after(last_sequence(newest), 1));
 }
 

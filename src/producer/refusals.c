@@ -128,13 +128,13 @@ void producer_taken(struct producer_table *table, const struct wire_batch *batch
     }
 }
 
-/* The batches before a marker prove nothing: the refused batch may have reused their sequence. */
-static bool is_first_after_marker(const struct producer_table *table,
-                                  const struct wire_batch *batch)
+/* Returns true when the table shows that the batches before this one are stored.  Batches before a
+ * marker prove nothing: a refused batch may have reused their sequence. */
+static bool follows_stored(const struct producer_table *table, const struct wire_batch *batch)
 {
     const struct producer_state *state = producer_newest_state(table, batch->producer_id);
-    return state != NULL && state->epoch == batch->producer_epoch &&
-           state->marker_offset == producer_newest_offset(state);
+    return state != NULL && !producer_misses_batches(table, batch) &&
+           state->marker_offset < producer_newest_offset(state);
 }
 
 bool producer_must_wait(const struct producer_table *table, const struct wire_batch *batch)
@@ -146,5 +146,5 @@ bool producer_must_wait(const struct producer_table *table, const struct wire_ba
         return refusal == NULL || refusal->awaited != batch->base_sequence;
     }
     return refusal != NULL && producer_is_ahead(batch->base_sequence, refusal->awaited) &&
-           (producer_misses_batches(table, batch) || is_first_after_marker(table, batch));
+           !follows_stored(table, batch);
 }
