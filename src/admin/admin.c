@@ -66,9 +66,7 @@ struct admin {
 struct visit {
     struct visitor visitor;
     struct io_address address;
-    gnutls_session_t session; /* NULL: plain */
-    struct admin_tls_keys *keys;
-    bool is_established; /* the TLS handshake is complete */
+    struct admin_tls_session *tls; /* NULL: plain */
     uint64_t began_ns;
     struct gate_pass pass;
 };
@@ -112,9 +110,9 @@ static struct visit *begin_visit(struct admin *admin, struct MHD_Connection *con
     visit->began_ns = now_ns();
     visitors_add(admin->visitors, &visit->visitor, socket, &visit->address, visit->began_ns);
     if (admin->tls != NULL) {
-        visit->session =
+        gnutls_session_t session =
             MHD_get_connection_info(connection, MHD_CONNECTION_INFO_GNUTLS_SESSION)->tls_session;
-        visit->keys = admin_tls_begin(admin->tls, visit->session, &visit->is_established);
+        visit->tls = admin_tls_begin(admin->tls, session);
     }
     return visit;
 }
@@ -123,9 +121,8 @@ static struct visit *begin_visit(struct admin *admin, struct MHD_Connection *con
 static void end_visit(struct admin *admin, struct visit *visit)
 {
     visitors_remove(admin->visitors, &visit->visitor);
-    if (visit->keys != NULL) {
-        counter_add(&admin->stats.handshakes_failed, visit->is_established ? 0 : 1);
-        admin_tls_end(visit->keys);
+    if (visit->tls != NULL && !admin_tls_end(visit->tls)) {
+        counter_add(&admin->stats.handshakes_failed, 1);
     }
     explicit_bzero(&visit->pass, sizeof visit->pass);
     memory_free(visit);
@@ -216,10 +213,9 @@ static void describe_stranger(struct page_request *request)
     };
 }
 
-static enum gate_verdict ask_gate(struct gate *gate, struct visit *visit,
+static enum gate_verdict ask_gate(struct gate *gate, struct visit *visit, const char *subject,
                                   struct page_request *request)
 {
-    char *subject = visit->session != NULL ? admin_tls_subject(visit->session) : NULL;
     const struct gate_request question = {
         .pass = &visit->pass,
         .address = visit->address,
@@ -229,7 +225,6 @@ static enum gate_verdict ask_gate(struct gate *gate, struct visit *visit,
         .now_ns = request->now_ns,
     };
     enum gate_verdict verdict = gate_check(gate, &question);
-    memory_free(subject);
     if (verdict == GATE_PASSED && visit->pass.is_user) {
         request->sender.kind = SENDER_USER;
         request->sender.is_administrator = visit->pass.may_alter;
@@ -277,8 +272,14 @@ static enum MHD_Result take_headers(struct admin *admin, struct http_exchange *e
     struct page_work *work = &exchange->work;
     struct page_request *request = &work->request;
     struct visit *visit = visit_of(request->connection);
+    char *subject = NULL;
+    if (visit != NULL && visit->tls != NULL && !admin_tls_identify(visit->tls, &subject)) {
+        return MHD_NO; /* the certificate was revoked or has expired since the handshake */
+    }
     describe_stranger(request);
-    request->verdict = admin->gate != NULL ? ask_gate(admin->gate, visit, request) : GATE_PASSED;
+    request->verdict =
+        admin->gate != NULL ? ask_gate(admin->gate, visit, subject, request) : GATE_PASSED;
+    memory_free(subject);
     if (visit != NULL && request->verdict == GATE_PASSED) {
         visitors_welcome(admin->visitors, &visit->visitor, now_ns());
     }

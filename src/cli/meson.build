@@ -5,5 +5,5 @@ subdir('client')
 subdir('command')
 flotillad_sources = manual_sources + files('config_check.c', 'config_file.c', 'config_sources.c', 'confinement.c',
   'flotillad.c', 'flotillad_help.c', 'kafka_config_page.c', 'log_sink.c', 'service_manager.c', 'tool/suggestion.c')
-flotilla_sources = auth_client_sources + cli_tool_sources + cli_client_sources + cli_command_sources
+flotilla_sources = auth_client_sources + io_trust_sources + cli_tool_sources + cli_client_sources + cli_command_sources
 flotilla_sources += manual_sources + files('flotilla.c')

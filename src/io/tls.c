@@ -8,13 +8,14 @@
  *
  * Locality: see tls.h.
  */
-#define _DEFAULT_SOURCE
 #include "io/tls.h"
 
 #include "base/assert.h"
 #include "base/memory.h"
+#include "io/tls_files.h"
 #include "io/tls_internal.h"
 #include "io/tls_outgoing.h"
+#include "io/tls_trust.h"
 
 #include <errno.h>
 #include <openssl/err.h>
@@ -22,20 +23,13 @@
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
-#include <time.h>
 
 /* AES-128 comes first, because it takes the least processor time. */
 #define TLS_1_2_CIPHERS "ECDHE+AESGCM+AES128:ECDHE+AESGCM:ECDHE+CHACHA20"
 #define TLS_1_3_CIPHERS "TLS_AES_128_GCM_SHA256:TLS_AES_256_GCM_SHA384:TLS_CHACHA20_POLY1305_SHA256"
 #define TLS_CHAIN_BYTES_MAX 32768 /* as in Java */
-
-const char *io_tls_error_text(void)
-{
-    unsigned long code = ERR_peek_error();
-    const char *text = ERR_SYSTEM_ERROR(code) ? strerror((int)ERR_GET_REASON(code))
-                                              : ERR_reason_error_string(code);
-    return text != NULL ? text : "unknown error";
-}
+/* More names would pass the size of a message that Java accepts. */
+#define NAMED_AUTHORITIES_MAX 32
 
 static bool tls_explain(char *error, size_t error_size, const char *what, const char *path,
                         const char *cause)
@@ -58,32 +52,6 @@ static bool tls_check_key_mode(const char *path, char *error, size_t error_size)
                            "0640 if the group must read the key");
     }
     return true;
-}
-
-/* OpenSSL would ask for the passphrase on the terminal, in the middle of the start. */
-static int tls_refuse_passphrase(char *text, int size, int is_writing, void *is_asked)
-{
-    (void)text;
-    (void)size;
-    (void)is_writing;
-    *(bool *)is_asked = true;
-    return -1;
-}
-
-static bool tls_load_key(SSL_CTX *context, const char *path, char *error, size_t error_size)
-{
-    bool is_asked = false;
-    if (!tls_check_key_mode(path, error, error_size)) {
-        return false;
-    }
-    SSL_CTX_set_default_passwd_cb(context, tls_refuse_passphrase);
-    SSL_CTX_set_default_passwd_cb_userdata(context, &is_asked);
-    bool good = SSL_CTX_use_PrivateKey_file(context, path, SSL_FILETYPE_PEM) == 1 &&
-                SSL_CTX_check_private_key(context) == 1;
-    SSL_CTX_set_default_passwd_cb_userdata(context, NULL);
-    return good || tls_explain(error, error_size, "private key", path,
-                               is_asked ? "the key has a passphrase; store the key without one"
-                                        : io_tls_error_text());
 }
 
 /* Checks the URI here, because with another one all peers would refuse this process, and its own
@@ -113,24 +81,50 @@ static bool tls_check_uri(SSL_CTX *context, const struct io_tls_options *options
            tls_explain(error, error_size, "certificate", options->certificate_path, cause);
 }
 
+STACK_OF(X509) * io_tls_named_authorities(SSL_CTX *context)
+{
+    if (SSL_CTX_get_verify_mode(context) == SSL_VERIFY_NONE) {
+        return NULL;
+    }
+    STACK_OF(X509) *authorities = X509_STORE_get1_all_certs(SSL_CTX_get_cert_store(context));
+    if (sk_X509_num(authorities) > NAMED_AUTHORITIES_MAX) {
+        sk_X509_pop_free(authorities, X509_free);
+        return NULL;
+    }
+    return authorities;
+}
+
+static bool tls_ask_for_certificates(SSL_CTX *context, const struct io_tls_options *options)
+{
+    int demand = options->admits_anonymous ? 0 : SSL_VERIFY_FAIL_IF_NO_PEER_CERT;
+    SSL_CTX_set_verify(context, SSL_VERIFY_PEER | demand, NULL);
+    STACK_OF(X509) *authorities = io_tls_named_authorities(context);
+    bool good = true;
+    for (int i = 0; good && i < sk_X509_num(authorities); i++) {
+        good = SSL_CTX_add_client_CA(context, sk_X509_value(authorities, i)) == 1;
+    }
+    sk_X509_pop_free(authorities, X509_free);
+    return good;
+}
+
 static bool tls_load(SSL_CTX *context, const struct io_tls_options *options, char *error,
                      size_t error_size)
 {
-    ERR_clear_error();
-    if (options->ca_path != NULL &&
-        (SSL_CTX_load_verify_locations(context, options->ca_path, NULL) != 1 ||
-         !io_tls_trust_set(context, options))) {
-        return tls_explain(error, error_size, "certificate authority", options->ca_path,
-                           io_tls_error_text());
+    const char *fault =
+        options->ca_path != NULL ? io_tls_trust_load(context, options->ca_path) : NULL;
+    if (fault == NULL && options->verify_peer && !tls_ask_for_certificates(context, options)) {
+        fault = io_tls_error_text();
+    }
+    if (fault != NULL) {
+        return tls_explain(error, error_size, "certificate authority", options->ca_path, fault);
     }
     if (options->certificate_path == NULL) {
         return true;
     }
-    if (SSL_CTX_use_certificate_chain_file(context, options->certificate_path) != 1) {
-        return tls_explain(error, error_size, "certificate", options->certificate_path,
-                           io_tls_error_text());
-    }
-    return tls_load_key(context, options->key_path, error, error_size) &&
+    SSL_CTX_set_default_passwd_cb(context, io_tls_refuse_passphrase);
+    return io_tls_load_identity(context, options->certificate_path, options->key_path, error,
+                                error_size) &&
+           tls_check_key_mode(options->key_path, error, error_size) &&
            (options->certificate_uri[0] == 0 || tls_check_uri(context, options, error, error_size));
 }
 
@@ -199,52 +193,11 @@ static bool tls_set_rules(SSL_CTX *context)
 
 /* ---- Validity ---- */
 
-static int64_t tls_end_of(const X509 *certificate)
-{
-    struct tm end;
-    return ASN1_TIME_to_tm(X509_get0_notAfter(certificate), &end) == 1 ? (int64_t)timegm(&end) : 0;
-}
-
-/* A file of authorities may hold old ones beside the new: the last to end of those that signed our
- * certificate counts. */
-static int64_t tls_end_of_authority(SSL_CTX *context, X509 *own)
-{
-    int64_t end_s = 0;
-    const STACK_OF(X509_OBJECT) *objects = X509_STORE_get0_objects(SSL_CTX_get_cert_store(context));
-    for (int i = 0; i < sk_X509_OBJECT_num(objects); i++) {
-        X509 *authority = X509_OBJECT_get0_X509(sk_X509_OBJECT_value(objects, i));
-        if (authority != NULL && X509_check_issued(authority, own) == X509_V_OK &&
-            tls_end_of(authority) > end_s) {
-            end_s = tls_end_of(authority);
-        }
-    }
-    return end_s != 0 ? end_s : INT64_MAX; /* signed by one in between, which stands in our chain */
-}
-
-static struct io_tls_validity tls_validity_of(SSL_CTX *context)
-{
-    X509 *own = SSL_CTX_get0_certificate(context);
-    STACK_OF(X509) *chain = NULL;
-    struct io_tls_validity validity = {INT64_MAX, INT64_MAX};
-    if (own == NULL) {
-        return validity;
-    }
-    validity.certificate_end_s = tls_end_of(own);
-    validity.authority_end_s = tls_end_of_authority(context, own);
-    SSL_CTX_get0_chain_certs(context, &chain);
-    for (int i = 0; i < sk_X509_num(chain); i++) {
-        int64_t end_s = tls_end_of(sk_X509_value(chain, i));
-        if (end_s < validity.certificate_end_s) {
-            validity.certificate_end_s = end_s;
-        }
-    }
-    return validity;
-}
-
 struct io_tls_validity io_tls_validity(const struct io_tls *tls)
 {
     return (struct io_tls_validity){atomic_load(&tls->certificate_end_s),
-                                    atomic_load(&tls->authority_end_s)};
+                                    atomic_load(&tls->authority_end_s),
+                                    atomic_load(&tls->extra_end_s)};
 }
 
 /* Returns why peers would refuse this process's certificate, or NULL.  Only brokers, which have a
@@ -270,7 +223,7 @@ static const char *tls_own_fault(SSL_CTX *context, const struct io_tls_options *
     }
     STACK_OF(X509) *chain = NULL;
     SSL_CTX_get0_chain_certs(context, &chain);
-    int fault = io_tls_trust_verify(context, own, chain);
+    int fault = io_tls_trust_verify(context, own, chain, IO_TLS_PEER_CONNECTED);
     return fault != X509_V_OK ? X509_verify_cert_error_string(fault) : NULL;
 }
 
@@ -305,7 +258,7 @@ static void tls_free_keys(struct io_tls_keys *keys)
 
 static void tls_use(struct io_tls *tls, SSL_CTX *context)
 {
-    struct io_tls_validity validity = tls_validity_of(context);
+    struct io_tls_validity validity = io_tls_validity_of(context);
     struct io_tls_keys *before = atomic_load(&tls->keys);
     struct io_tls_keys *keys = memory_allocate(sizeof *keys);
     *keys = (struct io_tls_keys){context, before != NULL ? before->trust_version : 0, before};
@@ -316,6 +269,7 @@ static void tls_use(struct io_tls *tls, SSL_CTX *context)
     atomic_store(&tls->keys, keys);
     atomic_store(&tls->certificate_end_s, validity.certificate_end_s);
     atomic_store(&tls->authority_end_s, validity.authority_end_s);
+    atomic_store(&tls->extra_end_s, validity.extra_end_s);
     atomic_fetch_add(&tls->readings, 1);
     if (atomic_load(&tls->borrowers) == 0) { /* later borrowers find the new keys */
         tls_free_keys(before);

@@ -36,15 +36,12 @@ struct io_tls *io_tls_new(const struct io_tls_options *options, char *error, siz
 struct io_tls_validity {
     int64_t certificate_end_s;
     int64_t authority_end_s;
+    int64_t extra_end_s; /* of a certificate in the chain file that peers should not need */
 };
 
 struct io_tls_validity io_tls_validity(const struct io_tls *tls);
 /* Returns how often the files were taken up.  Any thread may call this. */
 uint64_t io_tls_readings(const struct io_tls *tls);
-
-/* Returns the subject of a certificate as io_stream_peer_subject() does, or NULL when the bytes are
- * no certificate.  The caller frees it with memory_free(). */
-char *io_tls_subject_of(const uint8_t *der, size_t length);
 
 enum io_tls_refreshed {
     IO_TLS_UNCHANGED,

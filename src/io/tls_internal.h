@@ -33,6 +33,7 @@ struct io_tls {
     _Atomic uint32_t borrowers;
     _Atomic int64_t certificate_end_s;
     _Atomic int64_t authority_end_s;
+    _Atomic int64_t extra_end_s;
     _Atomic uint64_t readings;
     BIO_METHOD *outgoing;                     /* of io_tls_outgoing_method_new() */
     struct io_tls_stamp stamps[IO_TLS_FILES]; /* at the last reading */
@@ -44,14 +45,10 @@ struct io_tls {
 const struct io_tls_keys *io_tls_keys_borrow(struct io_tls *tls);
 void io_tls_keys_return(struct io_tls *tls);
 
-/* tls_trust.c: sets the rules for the certificates of peers, once the authorities are loaded. */
-bool io_tls_trust_set(SSL_CTX *context, const struct io_tls_options *options);
-/* Returns X509_V_OK when a trusted authority has signed the certificate and has not revoked it, or
- * else the fault.  Dates do not count. */
-int io_tls_trust_verify(SSL_CTX *context, X509 *certificate, STACK_OF(X509) * chain);
-
-/* Returns the oldest error of the thread's OpenSSL queue as text; "unknown error" when the queue is
- * empty. */
-const char *io_tls_error_text(void);
+/* Returns the authorities that a server names to its clients, or NULL for none.  The caller frees
+ * the stack and its certificates. */
+STACK_OF(X509) * io_tls_named_authorities(SSL_CTX *context);
+/* tls_validity.c */
+struct io_tls_validity io_tls_validity_of(SSL_CTX *context);
 
 #endif

@@ -14,9 +14,11 @@
 
 #include "base/assert.h"
 #include "base/memory.h"
+#include "io/tls_files.h"
 #include "io/tls_internal.h"
 #include "io/tls_outgoing.h"
 #include "io/tls_subject.h"
+#include "io/tls_trust.h"
 
 #include <arpa/inet.h>
 #include <errno.h>
@@ -230,7 +232,7 @@ bool io_tls_session_verify_again(struct io_tls_session *session)
     if (session->subject != NULL && session->trust_version != keys->trust_version) {
         session->trust_version = keys->trust_version;
         fault = io_tls_trust_verify(keys->context, SSL_get0_peer_certificate(session->ssl),
-                                    SSL_get_peer_cert_chain(session->ssl));
+                                    SSL_get_peer_cert_chain(session->ssl), IO_TLS_PEER_CONNECTED);
     }
     io_tls_keys_return(session->tls);
     if (fault != X509_V_OK) {

@@ -8,7 +8,6 @@
 #include "io/tls_subject.h"
 
 #include "base/memory.h"
-#include "io/tls.h"
 
 #include <stdbool.h>
 #include <string.h>
@@ -154,13 +153,4 @@ char *io_tls_subject_format(const X509_NAME *name)
     put_name(&text, name);
     put(&text, "", 1);
     return text.data;
-}
-
-char *io_tls_subject_of(const uint8_t *der, size_t length)
-{
-    X509 *certificate = d2i_X509(NULL, &der, (long)length);
-    char *subject =
-        certificate != NULL ? io_tls_subject_format(X509_get_subject_name(certificate)) : NULL;
-    X509_free(certificate);
-    return subject;
 }

@@ -1,21 +1,63 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * tls_trust.c -- decides which certificates of peers are trusted.
- *
- * Locality: any thread.
+ * tls_trust.c -- see tls_trust.h.  Every verdict comes from trust_judge().
  */
-#include "io/tls_internal.h"
+#include "io/tls_trust.h"
+
+#include "io/tls_files.h"
 
 #include <openssl/err.h>
 #include <openssl/x509v3.h>
 
 #define CHAIN_DEPTH_MAX 8
-/* More names would pass the size of a message that Java accepts. */
-#define NAMED_AUTHORITIES_MAX 32
 
-/* Every list of the issuer counts, whatever its dates.  The lists come from the file of authorities
- * and are trusted like these.  OpenSSL's own check reads only one list of each issuer, and fails at
- * an intermediate authority that ends the chain. */
+/* ---- The issuer ---- */
+
+static bool trust_has_begun(const X509 *certificate)
+{
+    return X509_cmp_current_time(X509_get0_notBefore(certificate)) < 0;
+}
+
+static bool trust_is_better(const X509 *one, const X509 *other)
+{
+    if (trust_has_begun(one) != trust_has_begun(other)) {
+        return trust_has_begun(one);
+    }
+    return ASN1_TIME_compare(X509_get0_notAfter(one), X509_get0_notAfter(other)) > 0;
+}
+
+X509 *io_tls_trust_signer(STACK_OF(X509) * candidates, X509 *certificate)
+{
+    X509 *signer = NULL;
+    ERR_set_mark();
+    for (int i = 0; i < sk_X509_num(candidates); i++) {
+        X509 *candidate = sk_X509_value(candidates, i);
+        if ((signer == NULL || trust_is_better(candidate, signer)) &&
+            X509_check_issued(candidate, certificate) == X509_V_OK &&
+            X509_verify(certificate, X509_get0_pubkey(candidate)) == 1) {
+            signer = candidate;
+        }
+    }
+    ERR_pop_to_mark();
+    return signer;
+}
+
+/* An authority with a new key may keep its name.  OpenSSL tells the two apart only by a key
+ * identifier, which not every certificate has. */
+static int trust_find_issuer(X509 **issuer, X509_STORE_CTX *check, X509 *certificate)
+{
+    STACK_OF(X509) *namesakes = X509_STORE_CTX_get1_certs(check, X509_get_issuer_name(certificate));
+    *issuer = sk_X509_num(namesakes) > 1 ? io_tls_trust_signer(namesakes, certificate) : NULL;
+    bool is_found = *issuer != NULL && X509_up_ref(*issuer) == 1;
+    sk_X509_pop_free(namesakes, X509_free);
+    return is_found ? 1 : X509_STORE_CTX_get1_issuer(issuer, check, certificate);
+}
+
+/* ---- The verdict ---- */
+
+/* The lists come from the file of authorities and are trusted like these.  OpenSSL's own check
+ * reads only one list of each issuer, and fails at an intermediate authority that ends the chain.
+ */
 static bool trust_is_revoked(X509_STORE_CTX *check, X509 *certificate)
 {
     STACK_OF(X509_CRL) *lists = X509_STORE_CTX_get1_crls(check, X509_get_issuer_name(certificate));
@@ -28,7 +70,7 @@ static bool trust_is_revoked(X509_STORE_CTX *check, X509 *certificate)
 }
 
 /* OpenSSL calls this for each certificate of a chain. */
-static int trust_judge(int is_good, X509_STORE_CTX *check)
+static int trust_refuse_revoked(int is_good, X509_STORE_CTX *check)
 {
     if (is_good != 0 && trust_is_revoked(check, X509_STORE_CTX_get_current_cert(check))) {
         X509_STORE_CTX_set_error(check, X509_V_ERR_CERT_REVOKED);
@@ -37,41 +79,57 @@ static int trust_judge(int is_good, X509_STORE_CTX *check)
     return is_good;
 }
 
-bool io_tls_trust_set(SSL_CTX *context, const struct io_tls_options *options)
+/* Returns 1 for a trusted chain, and else 0 with the fault in check. */
+static int trust_judge(X509_STORE_CTX *check, void *unused)
 {
-    if (!options->verify_peer) {
-        return true;
-    }
-    X509_STORE *store = SSL_CTX_get_cert_store(context);
-    const STACK_OF(X509_OBJECT) *objects = X509_STORE_get0_objects(store);
-    int count = sk_X509_OBJECT_num(objects);
-    for (int i = 0; i < count && count <= NAMED_AUTHORITIES_MAX; i++) {
-        X509 *authority = X509_OBJECT_get0_X509(sk_X509_OBJECT_value(objects, i));
-        if (authority != NULL && SSL_CTX_add_client_CA(context, authority) != 1) {
-            return false;
-        }
-    }
-    /* Each certificate in the authority's file is trusted, as in a Java trust store: an
-     * intermediate one needs no root beside it. */
-    X509_VERIFY_PARAM_set_flags(SSL_CTX_get0_param(context), X509_V_FLAG_PARTIAL_CHAIN);
-    SSL_CTX_set_verify_depth(context, CHAIN_DEPTH_MAX);
-    SSL_CTX_set_verify(context,
-                       SSL_VERIFY_PEER |
-                           (options->admits_anonymous ? 0 : SSL_VERIFY_FAIL_IF_NO_PEER_CERT),
-                       trust_judge);
-    return true;
+    (void)unused;
+    X509_STORE_CTX_set_flags(check, X509_V_FLAG_PARTIAL_CHAIN);
+    X509_STORE_CTX_set_depth(check, CHAIN_DEPTH_MAX);
+    X509_STORE_CTX_set_verify_cb(check, trust_refuse_revoked);
+    return X509_verify_cert(check) == 1;
 }
 
-int io_tls_trust_verify(SSL_CTX *context, X509 *certificate, STACK_OF(X509) * chain)
+const char *io_tls_trust_load(SSL_CTX *context, const char *ca_path)
+{
+    ERR_clear_error();
+    X509_STORE_set_get_issuer(SSL_CTX_get_cert_store(context), trust_find_issuer);
+    SSL_CTX_set_cert_verify_callback(context, trust_judge, NULL);
+    if (ca_path == NULL) {
+        return SSL_CTX_set_default_verify_paths(context) == 1 ? NULL : io_tls_error_text();
+    }
+    return SSL_CTX_load_verify_file(context, ca_path) == 1
+               ? NULL
+               : io_tls_file_fault(ca_path, IO_TLS_FILE_CERTIFICATES);
+}
+
+bool io_tls_trust_lend(SSL_CTX *loaded, SSL_CTX *borrower)
+{
+    SSL_CTX_set_cert_verify_callback(borrower, trust_judge, NULL);
+    return SSL_CTX_set1_verify_cert_store(borrower, SSL_CTX_get_cert_store(loaded)) == 1;
+}
+
+/* Demands what a handshake of the context would: key usage, and strength of keys and signatures. */
+static bool trust_demand(X509_STORE_CTX *check, const SSL_CTX *context, enum io_tls_peer peer)
+{
+    if (peer == IO_TLS_PEER_CONNECTED) {
+        X509_STORE_CTX_set_flags(check, X509_V_FLAG_NO_CHECK_TIME);
+        return true;
+    }
+    X509_VERIFY_PARAM_set_auth_level(X509_STORE_CTX_get0_param(check),
+                                     SSL_CTX_get_security_level(context));
+    const char *purpose = peer == IO_TLS_PEER_CLIENT ? "ssl_client" : "ssl_server";
+    return X509_STORE_CTX_set_default(check, purpose) == 1;
+}
+
+int io_tls_trust_verify(SSL_CTX *loaded, X509 *certificate, STACK_OF(X509) * chain,
+                        enum io_tls_peer peer)
 {
     int fault = X509_V_ERR_UNSPECIFIED;
     X509_STORE_CTX *check = X509_STORE_CTX_new();
     if (check != NULL &&
-        X509_STORE_CTX_init(check, SSL_CTX_get_cert_store(context), certificate, chain) == 1) {
-        X509_STORE_CTX_set_flags(check, X509_VERIFY_PARAM_get_flags(SSL_CTX_get0_param(context)) |
-                                            X509_V_FLAG_NO_CHECK_TIME);
-        X509_STORE_CTX_set_verify_cb(check, trust_judge);
-        if (X509_verify_cert(check) == 1) {
+        X509_STORE_CTX_init(check, SSL_CTX_get_cert_store(loaded), certificate, chain) == 1 &&
+        trust_demand(check, loaded, peer)) {
+        if (trust_judge(check, NULL) == 1) {
             fault = X509_V_OK;
         } else if (X509_STORE_CTX_get_error(check) != X509_V_OK) {
             fault = X509_STORE_CTX_get_error(check);

@@ -8,10 +8,10 @@
 #include "base/memory.h"
 #include "base/trace.h"
 #include "broker/state/broker_process.h"
-#include "io/tls.h"
+#include "io/tls_bridge.h"
 
-#include <gnutls/x509.h>
 #include <stdio.h>
+#include <string.h>
 
 #define HANDSHAKE_BYTES_MAX (64 * 1024)
 
@@ -22,11 +22,18 @@ struct admin_tls_keys {
 
 struct admin_tls {
     const struct listener_config *listener;
-    const struct io_tls *watched;
+    struct io_tls *watched;
     uint64_t readings; /* of the watched files, when they were last taken up here */
     bool has_warned;
     _Atomic(struct admin_tls_keys *) offered; /* from the refreshing thread to the admin thread */
     struct admin_tls_keys *in_use;
+};
+
+struct admin_tls_session {
+    gnutls_session_t session;
+    struct io_tls *judge;
+    struct admin_tls_keys *keys;
+    bool is_established; /* the handshake is complete */
 };
 
 static void release(struct admin_tls_keys *keys)
@@ -37,39 +44,53 @@ static void release(struct admin_tls_keys *keys)
     }
 }
 
-static bool is_trusted(gnutls_session_t session)
+bool admin_tls_identify(const struct admin_tls_session *own, char **subject)
 {
-    unsigned char client_usage[] = GNUTLS_KP_TLS_WWW_CLIENT;
-    gnutls_typed_vdata_st purpose = {.type = GNUTLS_DT_KEY_PURPOSE_OID, .data = client_usage};
-    unsigned int faults;
-    return gnutls_certificate_verify_peers(session, &purpose, 1, &faults) == 0 && faults == 0;
+    unsigned int count = 0;
+    const gnutls_datum_t *sent = gnutls_certificate_get_peers(own->session, &count);
+    *subject = NULL;
+    if (sent == NULL) {
+        return true; /* GnuTLS fails the handshake when a required certificate is missing */
+    }
+    struct io_tls_der *certificates = memory_allocate(count * sizeof *certificates);
+    for (unsigned int i = 0; i < count; i++) {
+        certificates[i] = (struct io_tls_der){sent[i].data, sent[i].size};
+    }
+    *subject = io_tls_judge_client(own->judge, certificates, count);
+    memory_free(certificates);
+    return *subject != NULL;
 }
 
-/* Fails the handshake for a bad certificate.  GnuTLS fails it when a required one is missing. */
 static int verify_client(gnutls_session_t session)
 {
-    bool is_fine = gnutls_certificate_get_peers(session, NULL) == NULL || is_trusted(session);
+    char *subject;
+    bool is_fine = admin_tls_identify(gnutls_db_get_ptr(session), &subject);
+    memory_free(subject);
     return is_fine ? 0 : GNUTLS_E_CERTIFICATE_ERROR;
 }
 
-/* Returns a negative code of GnuTLS on failure. */
-static int read_files(gnutls_certificate_credentials_t credentials,
-                      const struct listener_config *listener)
+static gnutls_datum_t datum_of(char *text)
 {
-    int code = gnutls_certificate_set_x509_key_file(credentials, listener->tls_certificate,
-                                                    listener->tls_key, GNUTLS_X509_FMT_PEM);
-    if (code < 0 || listener->client_certificates == LISTENER_CERTIFICATES_NONE) {
-        return code;
-    }
+    return (gnutls_datum_t){(unsigned char *)text, (unsigned int)strlen(text)};
+}
+
+/* Returns a negative code of GnuTLS on failure.  GnuTLS gets the authorities only to name them. */
+static int take_files(gnutls_certificate_credentials_t credentials, struct io_tls *watched)
+{
+    struct io_tls_texts texts;
+    int code = GNUTLS_E_MEMORY_ERROR;
     gnutls_certificate_set_verify_function(credentials, verify_client);
-    code =
-        gnutls_certificate_set_x509_trust_file(credentials, listener->tls_ca, GNUTLS_X509_FMT_PEM);
-    if (code < 0) {
-        return code;
+    if (io_tls_texts_make(watched, &texts)) {
+        const gnutls_datum_t chain = datum_of(texts.chain);
+        const gnutls_datum_t key = datum_of(texts.key);
+        const gnutls_datum_t named = datum_of(texts.authorities);
+        code = gnutls_certificate_set_x509_key_mem(credentials, &chain, &key, GNUTLS_X509_FMT_PEM);
+        if (code >= 0 && named.size > 0) {
+            code = gnutls_certificate_set_x509_trust_mem(credentials, &named, GNUTLS_X509_FMT_PEM);
+        }
     }
-    code = gnutls_certificate_set_x509_crl_file(credentials, listener->tls_ca, GNUTLS_X509_FMT_PEM);
-    /* A file without a revocation list gives this code.  The watch refuses a damaged list. */
-    return code == GNUTLS_E_BASE64_DECODING_ERROR ? 0 : code;
+    io_tls_texts_free(&texts);
+    return code;
 }
 
 /* Returns the cause of a failure, or NULL. */
@@ -81,7 +102,7 @@ static const char *offer_files(struct admin_tls *tls)
     if (code < 0) {
         return gnutls_strerror(code);
     }
-    code = read_files(credentials, tls->listener);
+    code = take_files(credentials, tls->watched);
     if (code < 0) {
         gnutls_certificate_free_credentials(credentials);
         return gnutls_strerror(code);
@@ -133,13 +154,12 @@ static int note_finished(gnutls_session_t session, unsigned int type, unsigned i
     (void)type;
     (void)when;
     (void)message;
-    bool *is_established = gnutls_db_get_ptr(session);
-    *is_established |= is_incoming != 0;
+    struct admin_tls_session *own = gnutls_db_get_ptr(session);
+    own->is_established |= is_incoming != 0;
     return 0;
 }
 
-struct admin_tls_keys *admin_tls_begin(struct admin_tls *tls, gnutls_session_t session,
-                                       bool *is_established)
+struct admin_tls_session *admin_tls_begin(struct admin_tls *tls, gnutls_session_t session)
 {
     static const gnutls_certificate_request_t requests[] = {
         [LISTENER_CERTIFICATES_NONE] = GNUTLS_CERT_IGNORE,
@@ -151,26 +171,24 @@ struct admin_tls_keys *admin_tls_begin(struct admin_tls *tls, gnutls_session_t s
         release(tls->in_use);
         tls->in_use = offered;
     }
+    struct admin_tls_session *own = memory_allocate(sizeof *own);
+    *own = (struct admin_tls_session){session, tls->watched, tls->in_use, false};
     /* After a failure the session has no certificate, and its handshake fails. */
     (void)gnutls_credentials_set(session, GNUTLS_CRD_CERTIFICATE, tls->in_use->credentials);
     gnutls_certificate_server_set_request(session, requests[tls->listener->client_certificates]);
     gnutls_handshake_set_max_packet_length(session, HANDSHAKE_BYTES_MAX);
     /* libmicrohttpd has taken the session's own pointer.  No cache of sessions needs this one. */
-    gnutls_db_set_ptr(session, is_established);
+    gnutls_db_set_ptr(session, own);
     gnutls_handshake_set_hook_function(session, GNUTLS_HANDSHAKE_FINISHED, GNUTLS_HOOK_POST,
                                        note_finished);
     tls->in_use->references++;
-    return tls->in_use;
+    return own;
 }
 
-void admin_tls_end(struct admin_tls_keys *keys)
+bool admin_tls_end(struct admin_tls_session *own)
 {
-    release(keys);
-}
-
-char *admin_tls_subject(gnutls_session_t session)
-{
-    const gnutls_datum_t *chain = gnutls_certificate_get_peers(session, NULL);
-    return chain != NULL && is_trusted(session) ? io_tls_subject_of(chain->data, chain->size)
-                                                : NULL;
+    bool is_established = own->is_established;
+    release(own->keys);
+    memory_free(own);
+    return is_established;
 }

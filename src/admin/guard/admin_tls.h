@@ -2,9 +2,9 @@
  *
  * admin_tls.h -- TLS of the admin port, by the rules of the listeners for clients.
  *
- * libmicrohttpd uses GnuTLS and cannot change its files.  So every new session gets its certificate
- * and its authorities from here.  The broker's certificate watch decides when the files are fit to
- * be read again.
+ * libmicrohttpd uses GnuTLS and cannot change its files.  So every new session gets from here the
+ * certificate that the broker's certificate watch has last read.  GnuTLS judges no client's
+ * certificate: io/tls_bridge.h does.
  *
  * Locality: the admin thread, except admin_tls_refresh().
  */
@@ -21,7 +21,7 @@
     "-GROUP-DH-ALL:%PROFILE_MEDIUM:%SERVER_PRECEDENCE"
 
 struct admin_tls;
-struct admin_tls_keys; /* one reading of the files */
+struct admin_tls_session;
 
 /* Returns NULL when the files cannot be used, with the cause in error. */
 struct admin_tls *admin_tls_new(const struct broker *broker, char *error, size_t error_size);
@@ -30,14 +30,13 @@ void admin_tls_free(struct admin_tls *tls);
 /* Takes up renewed files.  One other thread may call this. */
 void admin_tls_refresh(struct admin_tls *tls);
 
-/* Prepares a session for its handshake, whose end sets is_established.  The caller passes the
- * result to admin_tls_end(). */
-struct admin_tls_keys *admin_tls_begin(struct admin_tls *tls, gnutls_session_t session,
-                                       bool *is_established);
-void admin_tls_end(struct admin_tls_keys *keys);
+/* Prepares a session for its handshake.  The caller passes the result to admin_tls_end(). */
+struct admin_tls_session *admin_tls_begin(struct admin_tls *tls, gnutls_session_t session);
+/* Returns false when the handshake was never completed.  GnuTLS's session may be gone. */
+bool admin_tls_end(struct admin_tls_session *own);
 
-/* Returns the subject of the client's verified certificate, or NULL.  The caller frees it with
- * memory_free(). */
-char *admin_tls_subject(gnutls_session_t session);
+/* Judges the client's certificate by the authorities of now.  Returns false for a refusal.  subject
+ * gets a text that the caller frees with memory_free(), or NULL without a trusted certificate. */
+bool admin_tls_identify(const struct admin_tls_session *own, char **subject);
 
 #endif

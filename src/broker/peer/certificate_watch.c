@@ -99,6 +99,11 @@ static void report(struct certificate_watch *watch, struct certificate_files *fi
         struct io_tls_validity validity = io_tls_validity(files->tls);
         warn_of_end(files, files->listener->tls_certificate, validity.certificate_end_s, now_s);
         warn_of_end(files, files->listener->tls_ca, validity.authority_end_s, now_s);
+        if (validity.extra_end_s <= now_s) {
+            trace_warn("The chain in %s holds an expired certificate of an authority, which only "
+                       "peers without a newer one need: remove or replace that certificate",
+                       files->listener->tls_certificate);
+        }
         files->warn_ns = io_now_ns(watch->loop) + DAY_NS;
     }
 }

@@ -7,9 +7,11 @@
 #include "cli/client/admin_client.h"
 #include "cli/client/addresses.h"
 #include "cli/client/channel.h"
+#include "cli/client/client_tls.h"
 #include "cli/tool/names.h"
 #include "cli/tool/output.h"
 #include "cli/tool/tool.h"
+#include "io/tls_trust.h"
 
 #include <curl/curl.h>
 #include <signal.h>
@@ -25,7 +27,7 @@ struct call {
     bool uses_tls;
     CURLcode result;
     long status;
-    char detail[CURL_ERROR_SIZE];
+    char detail[CURL_ERROR_SIZE + 128]; /* also for a path with its fault */
 };
 
 struct answer {
@@ -82,15 +84,27 @@ static void set_credentials(CURL *curl, const struct security *security)
     }
 }
 
-static void set_tls(CURL *curl, const struct security *security)
+static CURLcode lend_trust(CURL *curl, void *context, void *trust)
 {
+    (void)curl;
+    return io_tls_trust_lend(trust, context) ? CURLE_OK : CURLE_OUT_OF_MEMORY;
+}
+
+static CURLcode set_tls(CURL *curl, struct call *call)
+{
+    const struct security *security = call->options->security;
+    SSL_CTX *trust = client_tls_trust(security, call->detail, sizeof call->detail);
+    if (trust == NULL) {
+        return CURLE_SSL_CACERT_BADFILE;
+    }
     curl_easy_setopt(curl, CURLOPT_SSLVERSION, (long)CURL_SSLVERSION_TLSv1_2);
     curl_easy_setopt(curl, CURLOPT_SSLCERT, security->tls_certificate);
     curl_easy_setopt(curl, CURLOPT_SSLKEY, security->tls_key);
-    if (security->tls_ca != NULL) {
-        curl_easy_setopt(curl, CURLOPT_CAINFO, security->tls_ca);
-        curl_easy_setopt(curl, CURLOPT_CAPATH, NULL); /* else the system's are trusted as well */
-    }
+    /* libcurl needs authorities only to complete the client's chain. */
+    curl_easy_setopt(curl, CURLOPT_CAINFO, security->tls_ca);
+    curl_easy_setopt(curl, CURLOPT_CAPATH, NULL);
+    curl_easy_setopt(curl, CURLOPT_SSL_CTX_DATA, trust);
+    return curl_easy_setopt(curl, CURLOPT_SSL_CTX_FUNCTION, lend_trust);
 }
 
 static void perform(struct call *call, const char *path, struct answer *answer)
@@ -109,15 +123,20 @@ static void perform(struct call *call, const char *path, struct answer *answer)
     curl_easy_setopt(curl, CURLOPT_ERRORBUFFER, call->detail);
     curl_easy_setopt(curl, CURLOPT_WRITEFUNCTION, take_bytes);
     curl_easy_setopt(curl, CURLOPT_WRITEDATA, answer);
-    set_tls(curl, call->options->security);
+    call->result = call->uses_tls ? set_tls(curl, call) : CURLE_OK;
     if (may_send_secret(call)) {
         set_credentials(curl, call->options->security);
     }
     sighandler_t handler = signal(SIGPIPE, SIG_IGN); /* OpenSSL may write to a closed socket */
-    call->result = curl_easy_perform(curl);
+    if (call->result == CURLE_OK) {
+        call->result = curl_easy_perform(curl);
+    }
     curl_easy_getinfo(curl, CURLINFO_RESPONSE_CODE, &call->status);
     curl_easy_cleanup(curl);
     signal(SIGPIPE, handler);
+    if (call->result == CURLE_SSL_CERTPROBLEM) {
+        client_tls_explain_identity(call->options->security, call->detail, sizeof call->detail);
+    }
 }
 
 /* Returns why the broker has refused the caller, or NULL for another HTTP status. */

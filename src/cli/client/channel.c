@@ -4,6 +4,8 @@
  */
 #include "cli/client/channel.h"
 
+#include "cli/client/client_tls.h"
+
 #include <arpa/inet.h>
 #include <errno.h>
 #include <netdb.h>
@@ -255,26 +257,6 @@ bool channel_send(struct channel *channel, const uint8_t *data, size_t length)
 
 /* ---- TLS ---- */
 
-static bool load_files(struct channel *channel, SSL_CTX *context, const struct security *security)
-{
-    const char *unusable = NULL;
-    ERR_clear_error();
-    if (security->tls_ca == NULL) {
-        SSL_CTX_set_default_verify_paths(context);
-    } else if (SSL_CTX_load_verify_file(context, security->tls_ca) != 1) {
-        unusable = security->tls_ca;
-    }
-    if (unusable == NULL && security->tls_certificate != NULL) {
-        if (SSL_CTX_use_certificate_chain_file(context, security->tls_certificate) != 1) {
-            unusable = security->tls_certificate;
-        } else if (SSL_CTX_use_PrivateKey_file(context, security->tls_key, SSL_FILETYPE_PEM) != 1) {
-            unusable = security->tls_key;
-        }
-    }
-    return unusable == NULL ||
-           channel_fail(channel, CHANNEL_REFUSED, "%s cannot be used: %s", unusable, tls_reason());
-}
-
 /* Demands a certificate for the host.  A name is also sent to the server (SNI), an address is not.
  */
 static bool expect_host(struct channel *channel)
@@ -299,12 +281,10 @@ static bool shake_hands(struct channel *channel, SSL_CTX *context)
 
 bool channel_start_tls(struct channel *channel, const struct security *security)
 {
-    SSL_CTX *context = SSL_CTX_new(TLS_client_method());
-    if (context != NULL && !load_files(channel, context, security)) {
-        SSL_CTX_free(context);
-        return false;
-    }
-    return shake_hands(channel, context);
+    char error[sizeof channel->error];
+    SSL_CTX *context = client_tls_context(security, error, sizeof error);
+    return context != NULL ? shake_hands(channel, context)
+                           : channel_fail(channel, CHANNEL_REFUSED, "%s", error);
 }
 
 bool channel_finds_tls(const char *address, int timeout_ms)

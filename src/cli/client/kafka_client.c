@@ -4,6 +4,7 @@
  */
 #include "cli/client/kafka_client.h"
 #include "cli/client/addresses.h"
+#include "cli/client/client_tls.h"
 #include "cli/client/kafka_request.h"
 
 #include <stdio.h>
@@ -57,6 +58,20 @@ static void give_token(rd_kafka_t *client, const char *unused, void *context)
     secret_wipe(&token);
 }
 
+/* Runs on a thread of librdkafka, for each certificate of a broker's chain. */
+static int judge_certificate(rd_kafka_t *client, const char *broker, int32_t broker_id, int *fault,
+                             int depth, const char *der, size_t length, char *error,
+                             size_t error_size, void *context)
+{
+    (void)client;
+    (void)broker;
+    (void)broker_id;
+    (void)context;
+    *fault = client_tls_judge(der, length, depth, *fault);
+    snprintf(error, error_size, "%s", X509_verify_cert_error_string(*fault));
+    return *fault == X509_V_OK;
+}
+
 /* Sets pairs of names and values, up to the name NULL.  Skips the value NULL. */
 static bool set_all(rd_kafka_conf_t *config, const char *const *set, char error[ERROR_BYTES])
 {
@@ -86,6 +101,12 @@ static bool set_connection(rd_kafka_conf_t *config, const struct tool_options *o
     if (brokers == NULL) {
         snprintf(error, ERROR_BYTES, "%s", problem.text);
         return false;
+    }
+    if (security->uses_tls) {
+        if (client_tls_trust(security, error, ERROR_BYTES) == NULL) {
+            return false;
+        }
+        rd_kafka_conf_set_ssl_cert_verify_cb(config, judge_certificate);
     }
     /* clang-format off */
     const char *const set[] = {
@@ -166,6 +187,9 @@ rd_kafka_t *tool_client(const struct tool_options *options, rd_kafka_type_t type
     rd_kafka_t *client = good ? rd_kafka_new(type, config, error, sizeof error) : NULL;
     if (client == NULL) {
         rd_kafka_conf_destroy(config);
+        if (good) {
+            client_tls_explain_identity(options->security, error, sizeof error);
+        }
         tool_fail("%s", error);
         return NULL;
     }

@@ -5,6 +5,7 @@ cli_client_sources = files(
   'admin_operation.c',
   'blockers.c',
   'channel.c',
+  'client_tls.c',
   'cluster_view.c',
   'configs.c',
   'coordinators.c',

@@ -19,7 +19,7 @@ struct io_tls *io_tls_new(const struct io_tls_options *options, char *error, siz
 struct io_tls_validity io_tls_validity(const struct io_tls *tls)
 {
     (void)tls;
-    return (struct io_tls_validity){INT64_MAX, INT64_MAX};
+    return (struct io_tls_validity){INT64_MAX, INT64_MAX, INT64_MAX};
 }
 
 enum io_tls_refreshed io_tls_refresh(struct io_tls *tls, const struct io_tls_options *options,

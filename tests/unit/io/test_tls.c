@@ -9,6 +9,7 @@
 #include "directory.h"
 #include "echo.h"
 #include "io/file.h"
+#include "io/tls_bridge.h"
 #include "io/tls_subject.h"
 
 #include <setjmp.h>
@@ -133,6 +134,53 @@ static void test_an_intermediate_authority_is_enough(void **state)
     echo_send_pattern(fixture.echo.client, 0, 100);
     assert_true(echo_run(&fixture.echo, LIMIT_MS));
     assert_int_equal(fixture.echo.client_received, 100);
+    fixture_end(&fixture);
+}
+
+static X509 *read_certificate(const char *path)
+{
+    BIO *file = BIO_new_file(path, "r");
+    X509 *certificate = PEM_read_bio_X509(file, NULL, NULL, NULL);
+    BIO_free(file);
+    assert_non_null(certificate);
+    return certificate;
+}
+
+/* Asks as the admin port does.  cut_bytes: missing at the end of the certificate. */
+static bool judge_client_of(struct fixture *fixture, struct authority *signer, size_t cut_bytes)
+{
+    const char *path = directory_join(&fixture->directory, "client.pem");
+    authority_issue(signer, &good_client, path, directory_join(&fixture->directory, "client.key"));
+    X509 *certificate = read_certificate(path);
+    uint8_t *bytes = NULL;
+    size_t length = (size_t)i2d_X509(certificate, &bytes) - cut_bytes;
+    char *subject = io_tls_judge_client(fixture->server, &(struct io_tls_der){bytes, length}, 1);
+    bool is_trusted = subject != NULL && strcmp(subject, "CN=test peer") == 0;
+    memory_free(subject);
+    OPENSSL_free(bytes);
+    X509_free(certificate);
+    return is_trusted;
+}
+
+/* All authorities of these tests have one name, and no certificate has a key identifier. */
+static void test_two_authorities_of_one_name_are_both_trusted(void **state)
+{
+    (void)state;
+    struct fixture fixture;
+    fixture_begin(&fixture);
+    const char *path = directory_join(&fixture.directory, "second.pem");
+    struct authority *second = authority_new(path);
+    X509 *certificate = read_certificate(path);
+    BIO *file = BIO_new_file(directory_join(&fixture.directory, "ca.pem"), "a");
+    assert_int_equal(PEM_write_bio_X509(file, certificate), 1);
+    BIO_free(file);
+    X509_free(certificate);
+    fixture.server = fixture_tls(&fixture, fixture.authority, &good_server, true);
+    assert_true(judge_client_of(&fixture, fixture.authority, 0));
+    assert_true(judge_client_of(&fixture, second, 0));
+    assert_false(judge_client_of(&fixture, second, 1));
+    assert_false(judge_client_of(&fixture, fixture.stranger, 0));
+    authority_free(second);
     fixture_end(&fixture);
 }
 
@@ -727,6 +775,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_both_ends_know_each_other_and_bytes_survive),
         cmocka_unit_test(test_an_intermediate_authority_is_enough),
+        cmocka_unit_test(test_two_authorities_of_one_name_are_both_trusted),
         cmocka_unit_test(test_file_ranges_and_small_slices_mix),
         cmocka_unit_test(test_a_client_without_certificate_is_refused),
         cmocka_unit_test(test_a_client_of_another_authority_is_refused),
