@@ -1,251 +1,271 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * download.c -- OpenSSL's HTTP client on a blocking socket.  shutdown() of the socket interrupts
- * every step, however slowly the server sends.
+ * download.c -- one transfer of libcurl for each address.  This file follows redirects itself, so
+ * that every address passes the same checks.
  */
 #include "io/download.h"
 
 #include "base/memory.h"
+#include "io/curl_library.h"
 #include "io/stream.h"
 #include "io/thread.h"
+#include "io/tls_files.h"
+#include "io/tls_trust.h"
 
-#include <errno.h>
-#include <netdb.h>
 #include <openssl/err.h>
 #include <openssl/http.h>
-#include <openssl/ssl.h>
 #include <stdio.h>
 #include <string.h>
-#include <sys/socket.h>
-#include <unistd.h>
 
 #define STACK_BYTES (512 * 1024)
-#define HEADER_LINE_BYTES_MAX (32 * 1024)
-#define CONNECT_S_MAX 3 /* for each address of the host */
+#define REDIRECTS_MAX 5
+#define CONNECT_MS_MAX 10000L /* libcurl divides this among the addresses of the host */
+#define INTERRUPT_LOOK_MS 50
+#define HTTP_OK 200
 
 struct url {
     int has_tls;
-    char authority[272]; /* host and port as written */
-    char host[256];      /* without brackets */
-    char port[8];
-    char path[2048]; /* with the query */
+    bool is_loopback;
 };
 
 struct io_download {
     struct io_download_options options;
     pthread_t thread;
     bool has_thread;
-    pthread_mutex_t mutex; /* keeps an interruption from a descriptor that is being closed */
-    int socket;            /* -1: none */
     _Atomic bool is_interrupted;
     _Atomic bool is_over;
+    const struct io_curl *curl;
+    SSL_CTX *trust; /* NULL until an address has TLS */
     struct buf *document;
     char error[256];
 };
 
-static bool copy_part(char *part, size_t size, const char *text, const char *ends)
-{
-    return (size_t)snprintf(part, size, "%.*s", (int)strcspn(text, ends), text) < size;
-}
+/* The request to one address. */
+struct transfer {
+    CURL *easy;
+    struct buf *body;
+    bool is_too_large;
+    char detail[CURL_ERROR_SIZE];
+};
 
-static bool parse_url(const char *text, struct url *url)
-{
-    const char *slashes = strstr(text, "://");
-    char *host = NULL;
-    char *port = NULL;
-    char *path = NULL;
-    bool is_good =
-        slashes != NULL && strpbrk(text, " \t\r\n") == NULL &&
-        OSSL_HTTP_parse_url(text, &url->has_tls, NULL, &host, &port, NULL, &path, NULL, NULL) &&
-        copy_part(url->authority, sizeof url->authority, slashes + strlen("://"), "/?#") &&
-        copy_part(url->host, sizeof url->host, host + strspn(host, "["), "]") &&
-        copy_part(url->port, sizeof url->port, port, "") &&
-        copy_part(url->path, sizeof url->path, path, "");
-    OPENSSL_free(host);
-    OPENSSL_free(port);
-    OPENSSL_free(path);
-    ERR_clear_error();
-    return is_good && url->host[0] != '\0' && strchr(text, '@') == NULL;
-}
+/* ---- Addresses ---- */
 
-const char *io_download_url_fault(const char *text)
+static bool is_loopback(const char *bracketed)
 {
-    struct url url;
+    char host[256];
     struct io_address address;
-    if (!parse_url(text, &url)) {
+    const char *bare = bracketed + strspn(bracketed, "[");
+    snprintf(host, sizeof host, "%.*s", (int)strcspn(bare, "]"), bare);
+    return strcmp(host, "localhost") == 0 || /* libcurl asks no name server for this name */
+           (io_address_parse(&address, host, 0) && io_address_is_loopback(&address));
+}
+
+/* Returns the reason why the address is refused, or NULL. */
+static const char *parse_url(const char *text, struct url *url)
+{
+    char *host = NULL;
+    bool is_good =
+        strstr(text, "://") != NULL && strpbrk(text, " \t\r\n@") == NULL &&
+        OSSL_HTTP_parse_url(text, &url->has_tls, NULL, &host, NULL, NULL, NULL, NULL, NULL) &&
+        host[0] != '\0';
+    url->is_loopback = is_good && is_loopback(host);
+    OPENSSL_free(host);
+    ERR_clear_error();
+    if (!is_good) {
         return "write the address as https://host[:port]/path, without a user";
     }
-    bool is_loopback =
-        strcmp(url.host, "localhost") == 0 ||
-        (io_address_parse(&address, url.host, 0) && io_address_is_loopback(&address));
-    return url.has_tls || is_loopback ? NULL : "http:// is for loopback alone; use https://";
+    return url->has_tls || url->is_loopback ? NULL : "http:// is for loopback alone; use https://";
 }
+
+const char *io_download_prepare(const char *text)
+{
+    struct url url;
+    const char *fault = parse_url(text, &url);
+    if (fault == NULL) {
+        (void)io_curl_load(&fault);
+    }
+    return fault;
+}
+
+/* ---- One transfer ---- */
 
 static void fail(struct io_download *download, const char *step, const char *cause)
 {
-    snprintf(download->error, sizeof download->error, "%s: %s", step,
-             download->is_interrupted ? "the server takes too long" : cause);
+    snprintf(download->error, sizeof download->error, "%.50s: %.200s", step, cause);
 }
 
-static void fail_in_openssl(struct io_download *download, const char *step)
+static bool load_trust(struct io_download *download)
 {
-    const char *details = "";
-    unsigned long code = ERR_peek_error_data(&details, NULL);
-    const char *cause =
-        ERR_SYSTEM_ERROR(code) ? strerror(ERR_GET_REASON(code)) : ERR_reason_error_string(code);
-    if (ERR_GET_LIB(code) == ERR_LIB_HTTP && details[0] != '\0') {
-        cause = details;
-    }
-    fail(download, step, cause != NULL ? cause : "the connection has ended");
-}
-
-static void replace_socket(struct io_download *download, int descriptor)
-{
-    pthread_mutex_lock(&download->mutex);
-    if (download->socket >= 0) {
-        close(download->socket);
-    }
-    download->socket = descriptor;
-    pthread_mutex_unlock(&download->mutex);
-}
-
-static bool dial_address(struct io_download *download, const struct addrinfo *address)
-{
-    const struct timeval patience = {.tv_sec = CONNECT_S_MAX};
-    int descriptor = socket(address->ai_family, SOCK_STREAM | SOCK_CLOEXEC, 0);
-    replace_socket(download, descriptor);
-    if (descriptor < 0 || download->is_interrupted ||
-        setsockopt(descriptor, SOL_SOCKET, SO_SNDTIMEO, &patience, sizeof patience) != 0 ||
-        connect(descriptor, address->ai_addr, address->ai_addrlen) != 0 ||
-        download->is_interrupted) {
-        fail(download, "cannot connect", strerror(errno == EINPROGRESS ? ETIMEDOUT : errno));
-        return false;
-    }
-    return true;
-}
-
-static bool dial(struct io_download *download, const struct url *url)
-{
-    const struct addrinfo hints = {.ai_socktype = SOCK_STREAM, .ai_flags = AI_NUMERICSERV};
-    struct addrinfo *addresses;
-    /* NULL gives the loopback addresses, so no name server decides where plain HTTP goes. */
-    const char *host = strcmp(url->host, "localhost") == 0 ? NULL : url->host;
-    int result = getaddrinfo(host, url->port, &hints, &addresses);
-    if (result != 0) {
-        fail(download, "cannot find the host", gai_strerror(result));
-        return false;
-    }
-    bool is_connected = false;
-    for (struct addrinfo *each = addresses; each != NULL && !is_connected; each = each->ai_next) {
-        is_connected = dial_address(download, each);
-    }
-    freeaddrinfo(addresses);
-    return is_connected;
-}
-
-static BIO *make_tls_filter(const char *ca_path)
-{
-    BIO *filter = NULL;
-    SSL_CTX *context = SSL_CTX_new(TLS_client_method());
-    if (context != NULL && SSL_CTX_set_min_proto_version(context, TLS1_2_VERSION) &&
-        (ca_path[0] != '\0' ? SSL_CTX_load_verify_file(context, ca_path)
-                            : SSL_CTX_set_default_verify_paths(context))) {
-        SSL_CTX_set_verify(context, SSL_VERIFY_PEER, NULL);
-        /* Many servers end a document of unknown length without close_notify. */
-        SSL_CTX_set_options(context, SSL_OP_IGNORE_UNEXPECTED_EOF);
-        filter = BIO_new_ssl(context, 1);
-    }
-    SSL_CTX_free(context);
-    return filter;
-}
-
-/* Puts TLS in front of the stream.  Returns false unless the server proves to be the host. */
-static bool shake_hands(struct io_download *download, struct url *url, BIO **stream)
-{
-    BIO *filter = make_tls_filter(download->options.ca_path);
-    if (filter == NULL) {
-        fail_in_openssl(download, "cannot load the authorities");
-        return false;
-    }
-    *stream = BIO_push(filter, *stream);
-    SSL *session = NULL;
-    struct io_address literal;
-    BIO_get_ssl(filter, &session);
-    if (SSL_set1_host(session, url->host) &&
-        (io_address_parse(&literal, url->host, 0) ||
-         SSL_set_tlsext_host_name(session, url->host)) &&
-        SSL_connect(session) == 1) {
+    const char *ca_path = download->options.ca_path;
+    if (download->trust != NULL) {
         return true;
     }
-    long verdict = SSL_get_verify_result(session);
-    if (verdict != X509_V_OK) {
-        fail(download, "the server's certificate is refused",
-             X509_verify_cert_error_string(verdict));
-    } else {
-        fail_in_openssl(download, "the TLS handshake has failed");
+    download->trust = SSL_CTX_new(TLS_client_method());
+    const char *fault = download->trust != NULL
+                            ? io_tls_trust_load(download->trust, *ca_path != 0 ? ca_path : NULL)
+                            : io_tls_error_text();
+    if (fault != NULL) {
+        fail(download, "cannot load the authorities", fault);
     }
-    return false;
+    return fault == NULL;
 }
 
-/* declared_bytes: 0 when the document ends with the connection. */
-static void read_document(struct io_download *download, BIO *stream, size_t declared_bytes)
+static CURLcode lend_trust(CURL *easy, void *context, void *trust)
 {
-    size_t bytes_max = download->options.bytes_max;
-    size_t wanted =
-        declared_bytes > 0 && declared_bytes <= bytes_max ? declared_bytes : bytes_max + 1;
-    struct buf *document = buf_new(wanted);
-    size_t count;
-    while (document->length_bytes < wanted &&
-           BIO_read_ex(stream, document->data + document->length_bytes,
-                       wanted - document->length_bytes, &count)) {
-        document->length_bytes += count;
+    (void)easy;
+    /* Many servers end a document of unknown length without close_notify. */
+    SSL_CTX_set_options(context, SSL_OP_IGNORE_UNEXPECTED_EOF);
+    return io_tls_trust_lend(trust, context) ? CURLE_OK : CURLE_OUT_OF_MEMORY;
+}
+
+static size_t take_bytes(char *data, size_t size, size_t count, void *context)
+{
+    struct transfer *transfer = context;
+    struct buf *body = transfer->body;
+    size_t length = size * count;
+    transfer->is_too_large = length > body->capacity_bytes - body->length_bytes;
+    if (transfer->is_too_large) {
+        return 0;
     }
-    if (document->length_bytes > bytes_max) {
+    memcpy(body->data + body->length_bytes, data, length);
+    body->length_bytes += length;
+    return length;
+}
+
+static bool set_options(const struct io_download *download, struct transfer *transfer,
+                        const char *text, const struct url *url)
+{
+    const struct io_curl *curl = download->curl;
+    CURL *easy = transfer->easy;
+    curl->easy_setopt(easy, CURLOPT_NOSIGNAL, 1L);
+    curl->easy_setopt(easy, CURLOPT_HTTP_VERSION, (long)CURL_HTTP_VERSION_1_1);
+    curl->easy_setopt(easy, CURLOPT_USERAGENT, "flotilla");
+    curl->easy_setopt(easy, CURLOPT_CONNECTTIMEOUT_MS, CONNECT_MS_MAX);
+    curl->easy_setopt(easy, CURLOPT_ERRORBUFFER, transfer->detail);
+    curl->easy_setopt(easy, CURLOPT_WRITEFUNCTION, take_bytes);
+    curl->easy_setopt(easy, CURLOPT_WRITEDATA, transfer);
+    curl->easy_setopt(easy, CURLOPT_SSLVERSION, (long)CURL_SSLVERSION_TLSv1_2);
+    /* libcurl need not read authorities that lend_trust() replaces. */
+    curl->easy_setopt(easy, CURLOPT_CAINFO, NULL);
+    curl->easy_setopt(easy, CURLOPT_CAPATH, NULL);
+    curl->easy_setopt(easy, CURLOPT_SSL_CTX_DATA, download->trust);
+    return curl->easy_setopt(easy, CURLOPT_SSL_CTX_FUNCTION, lend_trust) == CURLE_OK &&
+           curl->easy_setopt(easy, CURLOPT_PROXY, url->is_loopback ? "" : NULL) == CURLE_OK &&
+           curl->easy_setopt(easy, CURLOPT_URL, text) == CURLE_OK;
+}
+
+/* Does what curl_easy_perform() does, but ends soon after an interruption. */
+static CURLcode perform(const struct io_download *download, CURL *easy)
+{
+    const struct io_curl *curl = download->curl;
+    CURLM *multi = curl->multi_init();
+    int count = 0;
+    if (multi == NULL) {
+        return CURLE_OUT_OF_MEMORY;
+    }
+    bool goes_on = curl->multi_add_handle(multi, easy) == CURLM_OK;
+    while (goes_on && !download->is_interrupted) {
+        goes_on = curl->multi_perform(multi, &count) == CURLM_OK && count > 0 &&
+                  curl->multi_poll(multi, NULL, 0, INTERRUPT_LOOK_MS, NULL) == CURLM_OK;
+    }
+    const CURLMsg *end = curl->multi_info_read(multi, &count);
+    CURLcode unfinished = download->is_interrupted ? CURLE_OPERATION_TIMEDOUT : CURLE_FAILED_INIT;
+    CURLcode result = end != NULL ? end->data.result : unfinished;
+    curl->multi_remove_handle(multi, easy);
+    curl->multi_cleanup(multi);
+    return result;
+}
+
+static void explain(struct io_download *download, const struct transfer *transfer, CURLcode result)
+{
+    const char *cause =
+        transfer->detail[0] != '\0' ? transfer->detail : download->curl->easy_strerror(result);
+    if (transfer->is_too_large) {
         snprintf(download->error, sizeof download->error, "the document has more than %zu bytes",
-                 bytes_max);
-    } else if (document->length_bytes < declared_bytes || download->is_interrupted) {
+                 download->options.bytes_max);
+    } else if (result == CURLE_OPERATION_TIMEDOUT) {
+        snprintf(download->error, sizeof download->error, "the server takes too long");
+    } else if (result == CURLE_PEER_FAILED_VERIFICATION) {
+        fail(download, "the server's certificate is refused", cause);
+    } else if (result == CURLE_PARTIAL_FILE) {
         fail(download, "the document is incomplete", "the connection has ended");
+    } else if (result == CURLE_COULDNT_CONNECT) {
+        /* libcurl's own text has a duration, so the log would take each failure for a new one. */
+        long number = 0;
+        download->curl->easy_getinfo(transfer->easy, CURLINFO_OS_ERRNO, &number);
+        fail(download, "cannot connect to the server or its proxy",
+             number != 0 ? strerror((int)number) : cause);
     } else {
-        download->document = buf_reference(document);
+        fail(download, "the server gives no document", cause);
     }
-    buf_release(document);
 }
 
-static void exchange(struct io_download *download, const struct url *url, BIO *stream)
+/* Sets the document or the error, or returns the target of a redirect, which the caller frees. */
+static char *ask(struct io_download *download, const char *text, const struct url *url)
 {
-    OSSL_HTTP_REQ_CTX *request = OSSL_HTTP_REQ_CTX_new(stream, stream, HEADER_LINE_BYTES_MAX);
-    if (request != NULL) {
-        OSSL_HTTP_REQ_CTX_set_max_response_length(request, download->options.bytes_max);
-    }
-    if (request != NULL && OSSL_HTTP_REQ_CTX_set_request_line(request, 0, NULL, NULL, url->path) &&
-        OSSL_HTTP_REQ_CTX_add1_header(request, "Host", url->authority) &&
-        OSSL_HTTP_REQ_CTX_add1_header(request, "User-Agent", "flotilla") &&
-        OSSL_HTTP_REQ_CTX_exchange(request) != NULL) {
-        read_document(download, stream, OSSL_HTTP_REQ_CTX_get_resp_len(request));
-    } else if (ERR_peek_error() == 0) {
-        /* OpenSSL takes a redirect for no error. */
-        fail(download, "the server gives no document", "a redirect is not followed");
+    const struct io_curl *curl = download->curl;
+    struct transfer transfer = {.easy = curl->easy_init(),
+                                .body = buf_new(download->options.bytes_max)};
+    bool is_set = transfer.easy != NULL && set_options(download, &transfer, text, url);
+    CURLcode result = is_set ? perform(download, transfer.easy) : CURLE_FAILED_INIT;
+    long status = 0;
+    char *location = NULL;
+    char *target = NULL;
+    if (result != CURLE_OK) {
+        explain(download, &transfer, result);
     } else {
-        fail_in_openssl(download, "the server gives no document");
+        curl->easy_getinfo(transfer.easy, CURLINFO_RESPONSE_CODE, &status);
+        curl->easy_getinfo(transfer.easy, CURLINFO_REDIRECT_URL, &location);
+        if (status == HTTP_OK) {
+            download->document = buf_reference(transfer.body);
+        } else if (location != NULL) {
+            target = memory_duplicate_string(location);
+        } else {
+            snprintf(download->error, sizeof download->error,
+                     "the server gives no document: HTTP status %ld", status);
+        }
     }
-    OSSL_HTTP_REQ_CTX_free(request);
+    curl->easy_cleanup(transfer.easy);
+    buf_release(transfer.body);
+    return target;
+}
+
+/* ---- The download ---- */
+
+static void follow(struct io_download *download)
+{
+    char *text = memory_duplicate_string(download->options.url);
+    for (int redirects = 0; text != NULL; redirects++) {
+        struct url url;
+        char *target = NULL;
+        const char *fault = parse_url(text, &url);
+        if (redirects > REDIRECTS_MAX) {
+            fault = "the server redirects too often";
+        } else if (fault == NULL && !url.has_tls && download->trust != NULL) {
+            fault = "it leads from https:// to http://";
+        }
+        if (fault != NULL) {
+            fail(download, redirects > 0 ? "a redirect is refused" : "the address is refused",
+                 fault);
+        } else if (!url.has_tls || load_trust(download)) {
+            target = ask(download, text, &url);
+        }
+        memory_free(text);
+        text = target;
+    }
 }
 
 static void *run(void *argument)
 {
     struct io_download *download = argument;
-    struct url url;
-    const char *fault = io_download_url_fault(download->options.url);
-    if (fault != NULL) {
-        fail(download, "the address is refused", fault);
-    } else if (parse_url(download->options.url, &url) && dial(download, &url)) {
-        BIO *stream = BIO_new_socket(download->socket, BIO_NOCLOSE);
-        if (!url.has_tls || shake_hands(download, &url, &stream)) {
-            exchange(download, &url, stream);
-        }
-        BIO_free_all(stream);
+    const char *fault = NULL;
+    download->curl = io_curl_load(&fault);
+    if (download->curl != NULL) {
+        follow(download);
+    } else {
+        fail(download, "cannot download", fault);
     }
-    replace_socket(download, -1);
+    SSL_CTX_free(download->trust);
     download->is_over = true;
     return NULL;
 }
@@ -254,8 +274,6 @@ struct io_download *io_download_begin(const struct io_download_options *options)
 {
     struct io_download *download = memory_allocate_zeroed(sizeof *download);
     download->options = *options;
-    download->socket = -1;
-    pthread_mutex_init(&download->mutex, NULL);
     int result = io_thread_start(&download->thread, "download", STACK_BYTES, run, download);
     download->has_thread = result == 0;
     if (result != 0) {
@@ -272,12 +290,7 @@ bool io_download_is_over(const struct io_download *download)
 
 void io_download_interrupt(struct io_download *download)
 {
-    pthread_mutex_lock(&download->mutex);
     download->is_interrupted = true;
-    if (download->socket >= 0) {
-        shutdown(download->socket, SHUT_RDWR);
-    }
-    pthread_mutex_unlock(&download->mutex);
 }
 
 struct buf *io_download_end(struct io_download *download, char *error, size_t error_size)
@@ -287,7 +300,6 @@ struct buf *io_download_end(struct io_download *download, char *error, size_t er
     }
     struct buf *document = download->document;
     snprintf(error, error_size, "%s", document == NULL ? download->error : "");
-    pthread_mutex_destroy(&download->mutex);
     memory_free(download);
     return document;
 }

@@ -2,8 +2,9 @@
  *
  * download.h -- gets a small document by HTTPS, on a thread of its own.
  *
- * Plain HTTP works with loopback addresses alone.  A download follows no redirect and uses no
- * proxy.
+ * Plain HTTP works with loopback addresses alone.  A download follows up to five redirects, but
+ * none from HTTPS to HTTP.  Hosts other than loopback are reached through the proxy that the
+ * environment names (https_proxy, no_proxy).
  *
  * Locality: one thread at a time for each download.
  */
@@ -23,8 +24,8 @@ struct io_download_options {
     size_t bytes_max;
 };
 
-/* Returns the reason why no download can use the URL, or NULL. */
-const char *io_download_url_fault(const char *url);
+/* Loads libcurl.  Returns the reason why no download can use the URL, or NULL. */
+const char *io_download_prepare(const char *url);
 
 /* Starts a download.  Failures are told at its end. */
 struct io_download *io_download_begin(const struct io_download_options *options);

@@ -1,5 +1,7 @@
 openssl_dependency = dependency('openssl', version: '>=3.0')
 seccomp_dependency = dependency('libseccomp')
+# curl_library.c loads libcurl when it is needed.
+curl_headers = dependency('libcurl').partial_dependency(compile_args: true, includes: true)
 # The tool takes these, to judge certificates as a broker does.
 io_trust_sources = files('tls_files.c', 'tls_trust.c')
 io_sources = io_trust_sources + files(
@@ -8,10 +10,10 @@ io_sources = io_trust_sources + files(
   'sandbox_calls.c', 'sandbox_paths.c', 'sandbox_user.c', 'shard.c', 'side_by_side.c', 'stream.c',
   'stream_receive.c', 'stream_send.c', 'sync_pool.c', 'thread.c', 'timer.c', 'tls.c', 'tls_outgoing.c',
   'tls_session.c', 'tls_subject.c', 'volume.c', 'worker.c',
-  'tls_bridge.c', 'tls_validity.c',
+  'curl_library.c', 'tls_bridge.c', 'tls_validity.c',
 )
 io_dependencies = [base_dependency, thread_dependency, openssl_dependency, seccomp_dependency, dependency('dl')]
 io_library = static_library('io', io_sources, include_directories: source_include,
-  dependencies: [io_dependencies])
+  dependencies: [io_dependencies, curl_headers])
 io_dependency = declare_dependency(link_with: io_library, include_directories: source_include,
   dependencies: io_dependencies)

@@ -1,4 +1,5 @@
 """OAUTHBEARER with keys from a file and from an identity provider."""
+import pathlib
 import socket
 import time
 
@@ -24,6 +25,13 @@ def make_broker(make_cluster):
 
 def started(broker):
     broker.cluster.start()
+    return broker
+
+
+def listening(broker):
+    """Starts a broker that may never get keys."""
+    broker.start()
+    broker.wait_for_log(" listens")
     return broker
 
 
@@ -121,16 +129,68 @@ def test_an_unknown_key_causes_one_download_by_https(make_broker, tmp_path):
         assert not accepts(broker, OLD.token("ann"))
 
 
-@pytest.mark.parametrize(("is_trusted", "message"), [(True, "IP address mismatch"), (False, "local issuer")])
+@pytest.mark.parametrize(("is_trusted", "message"), [(True, "subject name"), (False, "local issuer")])
 def test_a_provider_must_prove_its_name(make_broker, tmp_path, is_trusted, message):
     authority = Authority(tmp_path)
     issued = authority.issue("provider", hosts=["other.invalid" if is_trusted else "127.0.0.1"])
     with TokenServer(OLD, tls=(issued.certificate, issued.key)) as server:
         trust = {"oauth_jwks_ca": authority.certificate} if is_trusted else {}
-        broker = started(make_broker(server.jwks_url, **trust))
+        broker = listening(make_broker(server.jwks_url, **trust))
         wait_for_line(broker, "certificate is refused")
         broker.wait_for_log(message)
         assert (server.downloads, broker.metric("flotilla_oauth_keys")) == (0, 0)
+
+
+def redirect(url):
+    return f"HTTP/1.1 302 Found\r\nLocation: {url}\r\n\r\n".encode()
+
+
+def test_keys_arrive_by_http_1_1_in_chunks_behind_a_redirect_and_a_proxy(make_broker, tmp_path):
+    authority, keys = Authority(tmp_path), jwks(OLD)
+    issued = authority.issue("provider", hosts=["provider.invalid"])
+    with TokenServer() as first, TokenServer(tls=(issued.certificate, issued.key)) as provider, TokenServer() as proxy:
+        first.raw_answer = redirect("https://provider.invalid/jwks")
+        provider.raw_answer = b"HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n" + b"".join(
+            b"%x\r\n%s\r\n" % (len(chunk), chunk) for chunk in (keys[:10], keys[10:], b""))
+        proxy.tunnel_port = provider.server_port
+        broker = make_broker(first.jwks_url, oauth_jwks_ca=authority.certificate)
+        address = f"http://127.0.0.1:{proxy.server_port}"
+        broker.environment.update(http_proxy=address, https_proxy=address, no_proxy="", NO_PROXY="")
+        listening(broker)
+        wait_for(lambda: broker.log_has("the keys of oauth_jwks") or broker.log_has("cannot read"), "the download")
+        assert first.requests == provider.requests == ["GET /jwks HTTP/1.1"]
+        assert proxy.requests == ["CONNECT provider.invalid:443 HTTP/1.1"]
+        assert accepts(broker, OLD.token("ann"))
+
+
+@pytest.mark.parametrize(("has_tls", "host", "message"), [(True, "127.0.0.1", "from https:// to http://"),
+                                                         (False, "ann@127.0.0.1", "without a user")])
+def test_a_redirect_keeps_tls_and_the_rules_for_addresses(make_broker, tmp_path, has_tls, host, message):
+    authority = Authority(tmp_path)
+    issued = authority.issue("provider")
+    with TokenServer(tls=has_tls and (issued.certificate, issued.key)) as first, TokenServer(OLD) as plain:
+        first.raw_answer = redirect(plain.jwks_url.replace("127.0.0.1", host))
+        wait_for_line(listening(make_broker(first.jwks_url, oauth_jwks_ca=authority.certificate)), message)
+        assert plain.downloads == 0
+
+
+def test_only_an_address_loads_libcurl(make_broker, tmp_path):
+    def has_libcurl(source):
+        broker = started(make_broker(source, sandbox="off"))
+        return "libcurl" in pathlib.Path(f"/proc/{broker.process.pid}/maps").read_text()
+
+    with TokenServer(OLD) as server:
+        assert (has_libcurl(write_jwks(tmp_path / "jwks", OLD)), has_libcurl(server.jwks_url)) == (False, True)
+
+
+def test_an_address_without_a_usable_libcurl_refuses_the_start(make_broker, tmp_path):
+    (tmp_path / "libcurl.so.4").write_text("no library")
+    with TokenServer(OLD) as server:
+        broker = make_broker(server.jwks_url)
+        broker.environment["LD_LIBRARY_PATH"] = tmp_path
+        broker.start()
+        assert broker.ended() == 2
+        broker.wait_for_log("oauth_jwks: cannot load libcurl")
 
 
 def test_the_old_keys_outlast_bad_answers(make_broker):
@@ -138,8 +198,8 @@ def test_the_old_keys_outlast_bad_answers(make_broker):
         broker = started(make_broker(server.jwks_url, oauth_jwks_refresh_ms=100))
         assert accepts(broker, OLD.token("ann"))
         for message, answer in {
-            "code=500": b"500 Broken\r\n\r\n" + jwks(NEW),
-            "redirect": f"302 Found\r\nLocation: {server.jwks_url}\r\n\r\n".encode(),
+            "HTTP status 500": b"500 Broken\r\n\r\n" + jwks(NEW),
+            "redirects too often": f"302 Found\r\nLocation: {server.jwks_url}\r\n\r\n".encode(),
             "incomplete": b"200 OK\r\nContent-Length: 9999\r\n\r\n" + jwks(NEW),
             "more than 262144 bytes": b"200 OK\r\n\r\n" + jwks(NEW).ljust(262145),
         }.items():
@@ -154,7 +214,7 @@ def test_the_old_keys_outlast_bad_answers(make_broker):
 def test_a_silent_provider_is_given_up_and_holds_up_neither_start_nor_stop(make_broker):
     with socket.create_server(("127.0.0.1", 0)) as silent:
         silent.settimeout(PATIENCE_SECONDS)
-        broker = started(make_broker(f"http://127.0.0.1:{silent.getsockname()[1]}/jwks"))
+        broker = listening(make_broker(f"http://127.0.0.1:{silent.getsockname()[1]}/jwks"))
         with silent.accept()[0], silent.accept()[0]:
             wait_for_line(broker, "the server takes too long")
             assert broker.stop() == 0

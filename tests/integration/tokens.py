@@ -3,6 +3,8 @@ import base64
 import http.server
 import json
 import os
+import select
+import socket
 import ssl
 import threading
 import time
@@ -69,10 +71,20 @@ class Handler(http.server.BaseHTTPRequestHandler):
 
     def do_GET(self):
         self.server.downloads += 1
+        self.server.requests.append(self.requestline)
         if self.server.raw_answer is None:
             self.answer(200, jwks(*self.server.keys))
         else:
             self.wfile.write(self.server.raw_answer)
+
+    def do_CONNECT(self):
+        """Acts as a proxy whose tunnels all lead to tunnel_port."""
+        self.server.requests.append(self.requestline)
+        with socket.create_connection(("127.0.0.1", self.server.tunnel_port)) as far:
+            self.wfile.write(b"HTTP/1.1 200 OK\r\n\r\n")
+            other = {self.connection: far, far: self.connection}
+            while data := (source := select.select(list(other), [], [])[0][0]).recv(65536):
+                other[source].sendall(data)
 
     def do_POST(self):
         self.rfile.read(int(self.headers.get("Content-Length", 0)))
@@ -100,6 +112,8 @@ class TokenServer(http.server.ThreadingHTTPServer):
         self.clients = clients or {}
         self.raw_answer = None  # replaces the whole answer with the keys
         self.downloads = 0
+        self.requests = []  # the first lines of GET and CONNECT
+        self.tunnel_port = None
         if tls:
             context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
             context.load_cert_chain(*tls)

@@ -165,11 +165,11 @@ static bool is_address(const char *source)
     return strstr(source, "://") != NULL;
 }
 
-/* Checks the form of an address, or reads the keys of a file into fresh. */
+/* Prepares the downloads from an address, or reads the keys of a file into fresh. */
 static bool try_source(struct jwks_keeper *keeper, char *error, size_t error_size)
 {
     if (keeper->is_address) {
-        const char *fault = io_download_url_fault(keeper->config->oauth_jwks);
+        const char *fault = io_download_prepare(keeper->config->oauth_jwks);
         if (fault != NULL) {
             snprintf(error, error_size, "oauth_jwks: %s", fault);
         }

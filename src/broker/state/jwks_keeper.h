@@ -16,8 +16,8 @@
 struct jwks_keeper;
 
 /* Sets broker->token_keys if the config has oauth_jwks.  Returns false when the file or the form of
- * the address is wrong.  A server that fails only causes a warning.  Call this before the shards
- * run. */
+ * the address is wrong, or libcurl is missing.  A server that fails only causes a warning.  Call
+ * this before the shards run. */
 bool jwks_keeper_start(struct broker *broker, char *error, size_t error_size);
 /* Returns what jwks_keeper_start() would, without asking a server. */
 bool jwks_keeper_check(const struct broker_config *config, char *error, size_t error_size);
