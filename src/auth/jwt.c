@@ -116,6 +116,9 @@ static bool audience_fits(const json_t *claim, const char *audience)
     if (audience == NULL || audience[0] == '\0') {
         return claim == NULL;
     }
+    if (span_equals(span_of(audience), span_of(JWT_ANY_AUDIENCE))) {
+        return true;
+    }
     for (struct span rest = span_of(audience); rest.length > 0;) {
         struct span name;
         span_cut(&rest, ',', &name);
@@ -142,8 +145,10 @@ static const char *check_claims(const json_t *claims, const struct jwt_rules *ru
         !claim_equals(json_object_get(claims, "iss"), span_of(rules->issuer))) {
         return "the token's issuer differs from oauth_issuer";
     }
-    if (!audience_fits(json_object_get(claims, "aud"), rules->audience)) {
-        return "the token's audience differs from oauth_audience";
+    const json_t *audience = json_object_get(claims, "aud");
+    if (!audience_fits(audience, rules->audience)) {
+        return audience != NULL ? "the token's audience differs from oauth_audience"
+                                : "the token names no audience, and oauth_audience is not *";
     }
     return check_times(claims, rules->clock_skew_ms, wall_ms, result);
 }

@@ -14,6 +14,7 @@
 #include <stdint.h>
 
 #define JWT_BYTES_MAX (32 * 1024)
+#define JWT_ANY_AUDIENCE "*" /* as the whole of audience: aud may be anything, or missing */
 
 struct jwt_rules {
     const char *issuer;   /* the claim iss; NULL or "": any */

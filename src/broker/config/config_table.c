@@ -103,7 +103,8 @@ static const struct config_row rows[] = {
     TEXT("oauth_issuer", oauth_issuer, "", "sasl.oauthbearer.expected.issuer",
          "Issuer (iss) that a token must name."),
     TEXT("oauth_audience", oauth_audience, "", "sasl.oauthbearer.expected.audience",
-         "Audience (aud) that a token must name."),
+         "Audience (aud) that a token must name. '*': any or none, so the issuer's tokens for "
+         "other services pass too."),
     TEXT("oauth_principal_claim", oauth_principal_claim, "sub", "sasl.oauthbearer.sub.claim.name",
          "Claim of a token that holds the user's name."),
     UINT("oauth_clock_skew_ms", oauth_clock_skew_ms, "30000", 0, 3600000, "",

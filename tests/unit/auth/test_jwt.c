@@ -195,6 +195,29 @@ static void wrong_claims_are_refused(void **state)
     }
 }
 
+static void only_a_lone_star_waives_the_audience(void **state)
+{
+    (void)state;
+    const struct {
+        const char *audience;
+        const char *claims;
+        bool is_accepted;
+    } cases[] = {
+        {"*", "{'sub':'ann','iss':'idp','exp':2000}", true},
+        {"*", GOOD_CLAIMS, true},
+        {"*", "{'sub':'ann','iss':'idp2','exp':2000}", false},
+        {"other,*", "{'sub':'ann','iss':'idp','exp':2000}", false},
+        {"kafk*", GOOD_CLAIMS, false},
+        {"kafka", "{'sub':'ann','iss':'idp','aud':'*','exp':2000}", false},
+    };
+    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+        const struct jwt_rules own = {"idp", cases[i].audience, "sub", 0};
+        const char *text = sign(ec, HEADER, cases[i].claims);
+        assert_int_equal(jwt_check(keys, &own, NOW_MS, text, strlen(text), &result),
+                         cases[i].is_accepted);
+    }
+}
+
 #define TIMES_4(text) text text text text
 #define TIMES_32(text) TIMES_4(TIMES_4(text text))
 
@@ -265,6 +288,7 @@ int main(void)
         cmocka_unit_test_setup(no_token_passes_without_keys, set_up),
         cmocka_unit_test_setup(times_hold_with_the_skew, set_up),
         cmocka_unit_test_setup(wrong_claims_are_refused, set_up),
+        cmocka_unit_test_setup(only_a_lone_star_waives_the_audience, set_up),
         cmocka_unit_test_setup(deep_nesting_is_refused_outside_of_strings, set_up),
         cmocka_unit_test_setup(a_set_skips_unfit_keys, set_up),
         cmocka_unit_test_setup(a_bearer_message_holds_one_token_for_its_own_user, set_up),
