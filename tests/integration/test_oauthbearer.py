@@ -95,6 +95,7 @@ def test_a_file_rotates_and_withdraws_keys_and_survives_damage(make_broker, tmp_
     assert accepts(broker, NEW.token("ann"))
     write_jwks(path)
     wait_for(lambda: broker.metric("flotilla_oauth_keys") == 0, "the empty set")
+    assert broker.is_ready()
     assert not accepts(broker, NEW.token("ann"))
 
 
@@ -191,6 +192,25 @@ def test_an_address_without_a_usable_libcurl_refuses_the_start(make_broker, tmp_
         broker.start()
         assert broker.ended() == 2
         broker.wait_for_log("oauth_jwks: cannot load libcurl")
+
+
+def test_a_broker_without_keys_is_neither_ready_nor_healthy(make_cluster):
+    with TokenServer(OLD) as good, TokenServer(OLD) as down:
+        down.raw_answer = b"HTTP/1.1 503 Down\r\n\r\n"
+        cluster = make_cluster(size=2, **oauth_config(good.jwks_url), oauth_jwks_refresh_ms=100)
+        secure(cluster, tokens={"sasl": ["OAUTHBEARER"], "allow_plain_without_tls": True})
+        whole, keyless = cluster.brokers.values()
+        keyless.extra["oauth_jwks"] = down.jwks_url
+        for broker in (whole, keyless):
+            listening(broker)
+        wait_for(whole.is_ready, "the broker with keys")
+        wait_for(lambda: "oauth_jwks" in (keyless.status("/v1/cluster")["waits_for"] or ""), "the reason")
+        assert not keyless.is_ready()
+        wait_for(lambda: "Broker 2 has no keys for tokens" in whole.get("/v1/health"), "the other broker's verdict")
+        health = cluster.tool("cluster", "health", check=False)
+        assert (health.returncode, "Broker 1 has no keys" in health.stdout) == (3, False)
+        down.raw_answer = None
+        wait_for(keyless.is_ready, "the keys")
 
 
 def test_the_old_keys_outlast_bad_answers(make_broker):

@@ -5,6 +5,7 @@
 #include "admin/monitor/readiness.h"
 
 #include "admin/call/shard_report.h"
+#include "broker/state/jwks_keeper.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -50,6 +51,10 @@ void readiness_look(struct broker *broker, struct readiness *readiness)
         snprintf(readiness->waits_for, sizeof readiness->waits_for, "%s", reason);
     } else {
         vote_census_text(&readiness->votes, readiness->waits_for, sizeof readiness->waits_for);
+    }
+    if (readiness->waits_for[0] == '\0' && jwks_keeper_awaits_first_keys(broker)) {
+        snprintf(readiness->waits_for, sizeof readiness->waits_for,
+                 "the broker has no keys from oauth_jwks yet, so it refuses every token");
     }
     readiness->is_ready = readiness->waits_for[0] == '\0';
 }

@@ -4,7 +4,8 @@
  * lose its disk.
  *
  * Ready means: every shard answers and has the metadata, the controllers have a leader, and the
- * replicas of this broker that are meant to vote can.
+ * replicas of this broker that are meant to vote can.  A broker that takes tokens has also got
+ * keys for them.  Keys that the issuer withdraws later do not count, because all brokers lose them.
  *
  * Locality: the admin thread; asks the shards.
  */

@@ -18,6 +18,7 @@ enum problem {
     LEADERLESS,
     DISK_FULL,
     CERTIFICATE_EXPIRED,
+    NO_TOKEN_KEYS,
     BROKER_DOWN,
     BROKER_SILENT,
     UNDER_REPLICATED,
@@ -47,6 +48,9 @@ static const struct problem_row {
                     "`flotilla cluster recover --help`."},
     [DISK_FULL] = {"disk_full", true, MAKE_ROOM},
     [CERTIFICATE_EXPIRED] = {"certificate_expired", true, RENEW},
+    [NO_TOKEN_KEYS] = {"no_token_keys", true,
+                       "The broker's log says why oauth_jwks gives no keys. Restart no other "
+                       "broker meanwhile, because it would lose its keys too."},
     [BROKER_DOWN] = {"broker_down", false,
                      "Read the end of its log and start it; if it runs, check its disk and "
                      "network. `flotilla cluster decommission` removes a broker for good."},
@@ -104,6 +108,10 @@ static void check_survey(struct findings *findings, const struct picture_broker 
         report(findings, REPLICAS_FAILED,
                "Broker %u has stopped %" PRId64 " replica%s after an error.", broker->id,
                broker->failed_replicas, plural(broker->failed_replicas));
+    }
+    if (survey->lacks_token_keys) {
+        report(findings, NO_TOKEN_KEYS, "Broker %u has no keys for tokens, and refuses them all.",
+               broker->id);
     }
     if (survey->certificate_days < 0) {
         report(findings, CERTIFICATE_EXPIRED, "A certificate of broker %u has expired.",

@@ -45,15 +45,19 @@ static int64_t clock_ms(void)
 
 /* ---- Making a picture ---- */
 
-static struct broker_call survey_call(uint32_t broker_id)
+static struct broker_call survey_call(const struct picture_broker *broker)
 {
     struct survey_broker_request request;
     struct wire_writer body;
     survey_broker_request_init(&request);
     wire_writer_init(&body, 8);
-    survey_broker_request_encode(&request, 0, &body);
+    survey_broker_request_encode(&request, broker->survey_version, &body);
     return (struct broker_call){
-        .broker_id = broker_id, .type = SURVEY_BROKER_TYPE, .body = wire_writer_take(&body)};
+        .broker_id = broker->id,
+        .type = SURVEY_BROKER_TYPE,
+        .version = broker->survey_version,
+        .body = wire_writer_take(&body),
+    };
 }
 
 static void survey(const struct observer *observer, struct picture *picture, bool surveys_all)
@@ -64,7 +68,7 @@ static void survey(const struct observer *observer, struct picture *picture, boo
         struct picture_broker *broker = &picture->brokers[i];
         if (broker->id == picture->own_id ||
             (surveys_all && broker->is_live && !broker->is_too_old)) {
-            calls[count++] = survey_call(broker->id);
+            calls[count++] = survey_call(broker);
         } else if (surveys_all) {
             broker->answer = broker->is_live ? ANSWER_TOO_OLD : ANSWER_DOWN;
         }

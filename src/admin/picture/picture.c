@@ -142,7 +142,7 @@ void picture_take_survey(struct picture *picture, struct picture_broker *broker,
     broker->survey_bytes = body;
     wire_cursor_init(&cursor, body->data, body->length_bytes, &picture->arena);
     picture->arena.limit_bytes = picture->arena.used_bytes + 32 * body->length_bytes + 4096;
-    bool is_read = survey_broker_response_decode(&survey, 0, &cursor);
+    bool is_read = survey_broker_response_decode(&survey, broker->survey_version, &cursor);
     picture->arena.limit_bytes = ARENA_BYTES_MAX;
     broker->answer = is_read ? ANSWER_GIVEN : ANSWER_SILENT;
     if (!is_read) {

@@ -44,6 +44,7 @@ struct picture_broker {
     bool is_live;
     bool is_leaving;
     bool is_too_old; /* for surveys */
+    int16_t survey_version;
     int64_t replicas;
     int64_t leaders;
     int64_t replicas_without_vote;

@@ -39,6 +39,7 @@ static void lay_profile(struct picture *picture, struct picture_broker *broker,
                         ? keep_address(picture, profile->admin_host, profile->admin_port)
                         : NULL;
     broker->is_too_old = !peer_profile_serves(profile, SURVEY_BROKER_TYPE, 0);
+    broker->survey_version = peer_profile_serves(profile, SURVEY_BROKER_TYPE, 1) ? 1 : 0;
 }
 
 static void lay_broker(struct broker_shard *shard, struct picture *picture,

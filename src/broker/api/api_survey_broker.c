@@ -11,6 +11,7 @@
 #include "broker/partition/upkeep.h"
 #include "broker/peer/certificate_watch.h"
 #include "broker/state/broker_process.h"
+#include "broker/state/jwks_keeper.h"
 
 #define GROUPS_BYTES_MAX (32u << 20) /* of all shards */
 
@@ -70,6 +71,7 @@ void api_survey_broker(struct request *request)
         .disk_free_bytes = (int64_t)upkeep->disk_room.known.free_bytes,
         .disk_total_bytes = (int64_t)upkeep->disk_room.known.total_bytes,
         .certificate_days = fewest_certificate_days(request->shard),
+        .lacks_token_keys = jwks_keeper_lacks_keys(request->shard->broker),
         .shards = work->answers,
         .shards_count = (int32_t)count,
     };

@@ -37,6 +37,7 @@ struct jwks_keeper {
     struct io_download *download;
     uint64_t download_start_ns;
     _Atomic bool is_hurried;
+    _Atomic bool has_had_keys;
 
     struct buf *text;   /* of the keys in use */
     struct jwks *fresh; /* the round's result; NULL: no change */
@@ -95,6 +96,7 @@ static void publish(struct jwks_keeper *keeper)
     if (count == 0) {
         trace_warn("oauth_jwks has no key for signatures, so the broker refuses every token");
     } else {
+        keeper->has_had_keys = true;
         trace_info("Took the keys of oauth_jwks: %zu for signatures", count);
     }
 }
@@ -260,6 +262,22 @@ void jwks_keeper_hurry(struct broker_shard *shard)
     if (shard->broker->token_keys != NULL) {
         shard->broker->token_keys->is_hurried = true;
     }
+}
+
+bool jwks_keeper_lacks_keys(const struct broker *broker)
+{
+    const struct broker_config *config = broker->config;
+    bool takes_tokens = false;
+    for (size_t i = 0; i < config->listener_count; i++) {
+        takes_tokens |= (config->listeners[i].sasl & LISTENER_SASL_OAUTHBEARER) != 0;
+    }
+    return takes_tokens && broker->token_keys != NULL &&
+           jwks_keeper_key_count(broker->token_keys) == 0;
+}
+
+bool jwks_keeper_awaits_first_keys(const struct broker *broker)
+{
+    return jwks_keeper_lacks_keys(broker) && !broker->token_keys->has_had_keys;
 }
 
 uint64_t jwks_keeper_key_count(const struct jwks_keeper *keeper)

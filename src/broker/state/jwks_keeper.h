@@ -29,6 +29,11 @@ struct jwks *jwks_keeper_keys(struct broker_shard *shard);
 /* Asks for an early download, because a token has named an unknown key.  On any thread. */
 void jwks_keeper_hurry(struct broker_shard *shard);
 
+/* Returns true when a listener offers OAUTHBEARER and no token can pass.  On any thread. */
+bool jwks_keeper_lacks_keys(const struct broker *broker);
+/* Returns true when that has been so since the start.  On any thread. */
+bool jwks_keeper_awaits_first_keys(const struct broker *broker);
+
 /* Return the keys in use, and the reads that have failed.  On any thread. */
 uint64_t jwks_keeper_key_count(const struct jwks_keeper *keeper);
 uint64_t jwks_keeper_failures(const struct jwks_keeper *keeper);

@@ -146,7 +146,8 @@ static void look_after(int64_t ms)
         struct wire_writer writer;
         wire_writer_init(&writer, 64);
         world.survey.shards = &world.shards[i];
-        survey_broker_response_encode(&world.survey, 0, &writer);
+        picture->brokers[i].survey_version = (int16_t)i; /* broker 1 runs the release before */
+        survey_broker_response_encode(&world.survey, picture->brokers[i].survey_version, &writer);
         picture_take_survey(picture, &picture->brokers[i], wire_writer_take(&writer));
     }
     picture_sum(picture, world.picture);
@@ -301,6 +302,9 @@ static void health_names_the_worst_first(void **state)
     look_after(0);
     expect("/v1/health", "'status':'critical','problems':[{'code':'disk_full'");
     expect("/v1/health", "1 partition has no leader: orders-1.");
+    world.survey.lacks_token_keys = true;
+    look_after(0);
+    expect("/v1/health", "'code':'no_token_keys','severity':'critical','text':'Broker 2 has no");
 }
 
 static void no_page_names_what_the_visitor_may_not_describe(void **state)
