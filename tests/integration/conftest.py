@@ -1,11 +1,14 @@
 """Fixtures: one cluster of three brokers for all tests that leave it whole, and a factory for other clusters.
 Markers and order: which tests run side by side, and which come first."""
 import contextlib
+import faulthandler
 import gc
 import os
 import pathlib
 import shutil
+import signal
 import sys
+import threading
 import traceback
 
 import pytest
@@ -13,7 +16,7 @@ import pytest
 sys.path.insert(0, str(pathlib.Path(__file__).parent))
 sys.path.append(str(pathlib.Path(__file__).parent.parent / "chaos"))  # the exactly-once loop
 
-from cluster import Cluster  # noqa: E402
+from cluster import PATIENCE_SECONDS, Cluster  # noqa: E402
 
 # With two shards, requests cross from one shard to another as those of users do.
 Cluster.shards = int(os.environ.get("FLOTILLA_TEST_SHARDS", "2"))
@@ -36,6 +39,26 @@ def pytest_collection_modifyitems(config, items):
     for item in filter(has_module_fixture, items):
         item.add_marker(pytest.mark.xdist_group(item.path.stem))
     items.sort(key=lambda item: (not item.get_closest_marker("slow"), not has_module_fixture(item)))
+
+
+def end_hung_test(name):
+    """Ends this process and its children; pytest-xdist reports the test as failed and starts another worker."""
+    print(f"{name} hangs:", file=sys.__stderr__, flush=True)
+    faulthandler.dump_traceback(sys.__stderr__)
+    for children in pathlib.Path("/proc/self/task").glob("*/children"):
+        for child in children.read_text().split():
+            os.kill(int(child), signal.SIGKILL)
+    os._exit(1)
+
+
+@pytest.hookimpl(hookwrapper=True)
+def pytest_runtest_protocol(item):
+    """Bounds a test that waits inside a client library, where no timeout of ours applies."""
+    watchdog = threading.Timer(5 * PATIENCE_SECONDS, end_hung_test, [item.nodeid])
+    watchdog.daemon = True
+    watchdog.start()
+    yield
+    watchdog.cancel()
 
 
 def forget_locals(trace):

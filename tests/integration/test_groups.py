@@ -69,7 +69,10 @@ class Member(threading.Thread):
         self.wanted = False
         self.join(20)
         assert not self.is_alive()
-        self.consumer.close()
+        # librdkafka 2.0.2 may hang in close() during a rebalance, after the member has left its group.
+        closing = threading.Thread(target=self.consumer.close, daemon=True)
+        closing.start()
+        closing.join(20)
 
     def crash(self):
         """Stops without leaving the group or committing."""
