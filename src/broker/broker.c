@@ -19,6 +19,7 @@
 #include "broker/connection/listener_address.h"
 #include "broker/controller/first_admin.h"
 #include "broker/peer/certificate_watch.h"
+#include "broker/peer/generation_keeper.h"
 #include "broker/peer/given_up_directories.h"
 #include "broker/peer/peer_guard.h"
 #include "broker/quota/quota_ledger.h"
@@ -85,6 +86,13 @@ static struct uuid random_uuid(struct io_loop *loop)
 
 static bool prepare_shards(struct broker *broker, char *error, size_t error_size)
 {
+    struct generations generations = {0};
+    int result = generations_load(broker, &generations);
+    if (result != 0) {
+        snprintf(error, error_size, "cannot read the generations of data directory %s: %s",
+                 broker->config->data_directory, strerror(-result));
+        return false;
+    }
     broker->shard_states =
         memory_allocate_zeroed(broker->shard_count * sizeof broker->shard_states[0]);
     for (uint32_t i = 0; i < broker->shard_count; i++) {
@@ -95,6 +103,7 @@ static bool prepare_shards(struct broker *broker, char *error, size_t error_size
         state->shard = shards_get(broker->shards, i);
         state->cluster_id = broker->directory.cluster_id;
         state->data_format = broker->directory.format;
+        state->generations = generations;
         state->broker_id = broker->config->broker_id;
         if (!broker_shard_prepare(state, error, error_size)) {
             return false;

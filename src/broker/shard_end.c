@@ -29,6 +29,7 @@
 #include "broker/partition/tombstone_rounds.h"
 #include "broker/partition/topic_place.h"
 #include "broker/partition/upkeep.h"
+#include "broker/peer/generation_keeper.h"
 #include "broker/peer/live_brokers.h"
 #include "broker/peer/peer_link.h"
 #include "broker/reconcile/leader_balance.h"
@@ -145,6 +146,7 @@ static bool everything_is_gone(const struct broker_shard *state)
     }
     return is_gone && state->forwarder == NULL && raft_group_flows_are_done(state->flows) &&
            registration_is_idle(state->registration) && founding_is_idle(state->founding) &&
+           generation_keeper_is_idle(state->generation_keeper) &&
            controller_upkeep_is_idle(state->controller_upkeep) && !state->broker->is_raising_format;
 }
 
@@ -287,6 +289,7 @@ static void stop_groups(struct shard *shard, struct shard_message *message)
     vote_watch_stop(state);
     if (state->controller != NULL) {
         alive_mark_stop(&state->upkeep->alive_mark);
+        generation_keeper_stop(state->generation_keeper);
         founding_stop(state->founding);
         controller_upkeep_stop(state->controller_upkeep);
         registration_stop(state->registration);

@@ -28,6 +28,7 @@
 #include "broker/partition/partition.h"
 #include "broker/partition/tombstone_rounds.h"
 #include "broker/partition/upkeep.h"
+#include "broker/peer/generation_keeper.h"
 #include "broker/peer/peer_link.h"
 #include "broker/peer/peer_presence.h"
 #include "broker/reconcile/leader_balance.h"
@@ -140,6 +141,7 @@ bool broker_shard_prepare(struct broker_shard *state, char *error, size_t error_
     if (broker_shard_id(state) == 0) {
         state->controller = controller_new(state);
         state->presence = peer_presence_new();
+        state->generation_keeper = generation_keeper_new(state);
         state->founding = founding_new(state);
         state->controller_upkeep = controller_upkeep_new(state);
         state->forwarder = forwarder_new(state);
@@ -223,6 +225,7 @@ void broker_shard_run(struct shard *shard)
     if (state->controller != NULL) {
         alive_mark_start(&state->upkeep->alive_mark, state);
         controller_upkeep_start(state->controller_upkeep);
+        generation_keeper_start(state->generation_keeper);
         repairs_start(state->repairs);
         registration_wake(state->registration);
     }
@@ -241,6 +244,7 @@ static void free_members(struct broker_shard *state)
         peer_presence_free(state->presence);
         metadata_waits_free(state->metadata_waits);
         controller_upkeep_free(state->controller_upkeep);
+        generation_keeper_free(state->generation_keeper);
         founding_free(state->founding);
         controller_free(state->controller);
     }

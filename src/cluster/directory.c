@@ -111,7 +111,8 @@ const char *cluster_directory_text(enum cluster_directory_verdict verdict)
                "the broker with an empty one, and it is filled again";
     case CLUSTER_DIRECTORY_OLD_COPY:
         return "the data directory is an older copy of itself, which has forgotten what the broker "
-               "promised since; start the broker with an empty one, and it is filled again";
+               "promised since; start the broker with the newest one, or remove the file meta from "
+               "this one, and it is filled again";
     }
     unreachable_code();
 }

@@ -24,7 +24,8 @@ enum cluster_feature {
 #define CLUSTER_LEVEL_FIRST 1
 #define CLUSTER_LEVEL_WRITE_AHEAD 2
 #define CLUSTER_LEVEL_TRANSACTIONS 2 /* and groups of the consumer protocol */
-#define CLUSTER_LEVEL_NEWEST CLUSTER_LEVEL_WRITE_AHEAD
+#define CLUSTER_LEVEL_LOSS_DETECTION 3
+#define CLUSTER_LEVEL_NEWEST CLUSTER_LEVEL_LOSS_DETECTION
 
 /* The levels of the other features mean what they mean in Kafka. */
 #define CLUSTER_GROUP_CONSUMER_PROTOCOL 1      /* KIP-848 */

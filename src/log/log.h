@@ -50,13 +50,21 @@ struct log;
 struct log_stream;
 struct io_file_pool;
 
+/* How far a log is known to have come, from a source outside its directory. */
+struct log_durable {
+    uint64_t term;         /* of the hard state */
+    uint64_t commit_index; /* committed and saved */
+    uint64_t saved_index;  /* no less; counts only as long as the log has seen no later term */
+};
+
 struct log_options {
     uint64_t segment_bytes;        /* size at which the log begins a new segment */
     uint64_t segment_ms;           /* age of the first record at which it does so too */
     uint64_t index_interval_bytes; /* distance between two index entries, about */
     /* Time after the last read from which large writes leave the page cache; 0: they stay. */
     uint32_t page_cache_keep_ms;
-    bool defers_syncs; /* for log_open(); see settle.h */
+    bool defers_syncs;          /* for log_open(); see settle.h */
+    struct log_durable durable; /* for log_open(): a log that has less is damaged */
 };
 
 /* The state that log_open() found; spans and memberships serve raft_new(). */

@@ -580,6 +580,31 @@ static int cut_controls(struct recovery *recovery)
     return 0;
 }
 
+/* Returns -EBADMSG when the log has less than its caller knows to have been durable.  The record of
+ * a truncation may be durable before the term that allowed it. */
+static int check_durable(struct recovery *recovery)
+{
+    const struct log_durable *durable = &recovery->log->options.durable;
+    const struct control_log_state *state = &recovery->state;
+    uint64_t end_offset = log_active(recovery->log)->end_offset;
+    uint64_t last_index =
+        end_offset + log_history_controls_before_offset(&state->history, end_offset);
+    uint64_t term = log_history_last_term(&state->history);
+    term = state->term > term ? state->term : term;
+    uint64_t wanted =
+        term > durable->term || state->was_truncated ? durable->commit_index : durable->saved_index;
+    if (term >= durable->term && last_index >= wanted) {
+        return 0;
+    }
+    snprintf(
+        recovery->error, recovery->error_size,
+        "%s: a file was shortened or replaced by an older copy: the log ends at offset %" PRIu64
+        " in term %" PRIu64 ", but had %" PRIu64 " more entries and term %" PRIu64,
+        recovery->log->directory, end_offset, term, wanted > last_index ? wanted - last_index : 0,
+        durable->term);
+    return -EBADMSG;
+}
+
 /* ---- Repairing ---- */
 
 /* Cuts the last segment after its last good batch. */
@@ -717,6 +742,9 @@ static int finish_reset(struct recovery *recovery)
 static int recover_new(struct recovery *recovery)
 {
     require(!recovery->found_control_log);
+    if (recovery->log->options.durable.term > 0) {
+        return damaged(recovery, CONTROL_LOG_NAME, 0, "the file is missing");
+    }
     for (size_t i = 0; i < recovery->base_count; i++) {
         struct log_segment *segment;
         uint64_t file_size;
@@ -755,6 +783,9 @@ static int recover_existing(struct recovery *recovery)
     result = recover_segments(recovery);
     if (result == 0) {
         result = cut_controls(recovery);
+    }
+    if (result == 0) {
+        result = check_durable(recovery);
     }
     if (result == 0) {
         result = mend(recovery);

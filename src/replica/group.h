@@ -23,6 +23,7 @@
 #include "replica/group_directory.h"
 #include "replica/replica.h"
 
+struct commit_checkpoint_slot;
 struct replica_manager;
 
 /* Name, and text in log lines.  Absent and tombstoned groups have no struct replica_group. */
@@ -102,6 +103,10 @@ struct replica_group {
     uint64_t high_watermark;              /* as last reported to the applier */
     uint64_t seen_commit_index;           /* commit index at the last report to the applier */
     uint64_t seen_saved_index;
+    struct commit_checkpoint_slot *checkpoint_slot; /* NULL: none, or not RUNNING yet */
+    uint64_t saved_term;                            /* durable */
+    uint64_t submitted_term;                        /* durable with the write below */
+    uint64_t submitted_term_write_id;
     struct replica_expectation expectations[RAFT_MEMBERS_MAX];
 
     /* Record of the empty replica that takes this one's place after the stop; NULL: none. */

@@ -96,17 +96,35 @@ static void save_record(struct replica_open *open)
     }
 }
 
+/* A replica that has run here must not be founded a second time: it would vote without its past. */
+static void fail_lost(struct replica_open *open, enum replica_record_state state)
+{
+    open->result = REPLICA_DAMAGED;
+    snprintf(open->error, sizeof open->error,
+             "%s is missing; the replica had %llu entries on this broker",
+             state == RECORD_ABSENT ? "its directory" : "the content of its file \"group\"",
+             (unsigned long long)open->log_options.durable.saved_index);
+}
+
 static void open_record(struct replica_open *open)
 {
     require(open->record_file == NULL);
     const char *data_directory = open->manager->options.data_directory;
     struct replica_group_record found;
     int result = 0;
-    switch (replica_record_find(data_directory, open->record.group_id, &found, &result)) {
+    enum replica_record_state state =
+        replica_record_find(data_directory, open->record.group_id, &found, &result);
+    if (open->has_run_here && !open->record.join &&
+        (state == RECORD_ABSENT || state == RECORD_INCOMPLETE)) {
+        fail_lost(open, state);
+        return;
+    }
+    switch (state) {
     case RECORD_WHOLE:
         check_record(open, &found);
         break;
     case RECORD_INCOMPLETE:
+        open->log_options.durable = (struct log_durable){0};
         open->result = replica_directory_remove_incomplete(
             data_directory, open->record.group_id, open->manager->stream, &open->log_options);
         if (open->result == REPLICA_OK) {
@@ -130,6 +148,9 @@ static void open_log(struct replica_open *open, const char *path, bool defers_sy
     require(open->log == NULL);
     struct log_options options = open->log_options;
     options.defers_syncs = defers_syncs;
+    if (open->record.join) {
+        options.durable = (struct log_durable){0}; /* without a vote it may have less */
+    }
     int result = log_open(&open->log, open->manager->stream, path, &options, &open->found,
                           open->error, sizeof open->error);
     if (result < 0) {

@@ -116,6 +116,13 @@ void replica_group_start(struct replica_manager *manager, const struct replica_g
     open->floor = replica_tombstones_floor(&manager->tombstones, spec->group_id);
     open->first_candidate = spec->first_candidate;
     fill_record(&open->record, manager, spec);
+    const struct commit_checkpoint_entry *entry =
+        commit_checkpoint_find(manager->checkpoint, spec->group_id);
+    if (entry != NULL) {
+        open->has_run_here = true;
+        open->is_in_doubt = entry->is_in_doubt;
+        open->log_options.durable = entry->durable;
+    }
     list_node_init(&open->node);
     ensure(group->state == GROUP_STARTING && open->floor <= spec->placement);
     list_append(&manager->opens_waiting, &open->node);
@@ -219,6 +226,19 @@ static struct raft *new_core(const struct replica_open *open,
     return raft_new(&options, &state, replica_now_ticks(manager));
 }
 
+/* A replica in doubt keeps its vote only as the single voter, which no leader could readmit. */
+static bool must_join(const struct replica_open *open, const struct raft_membership *membership)
+{
+    bool is_only_voter =
+        membership->voter_count == 1 && membership->voters[0] == open->manager->options.broker_id;
+    if (open->is_in_doubt && is_only_voter && !open->record.join) {
+        trace_info("group %llu: its only replica goes on from offset %llu, unproven",
+                   (unsigned long long)open->record.group_id,
+                   (unsigned long long)open->found.end_offset);
+    }
+    return open->record.join || (open->is_in_doubt && !is_only_voter);
+}
+
 static bool make_core(struct replica_open *open)
 {
     require(open->group->raft == NULL);
@@ -227,7 +247,7 @@ static bool make_core(struct replica_open *open)
     if (!find_memberships(open, memberships)) {
         return false;
     }
-    group->is_joining = open->record.join;
+    group->is_joining = must_join(open, &memberships[0].membership);
     group->is_proof_taken = false;
     struct raft_term_span *spans =
         memory_allocate((open->found.term_start_count + 1) * sizeof *spans);
@@ -279,7 +299,10 @@ static enum replica_result bring_to_life(struct replica_open *open)
     }
     group->leadership.term = raft_term(group->raft);
     log_set_commit(group->log, raft_commit_index(group->raft));
+    group->saved_term = open->found.term;
+    group->submitted_term = open->found.term;
     replica_group_move(group, GROUP_RUNNING);
+    commit_checkpoint_attach(group, open->record.join);
     replica_group_touched(group);
     replica_apply_mark(group);
     return REPLICA_OK;

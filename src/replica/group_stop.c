@@ -219,6 +219,7 @@ struct replica_close *replica_close_new(struct replica_group *group)
     }
     /* The turn calls the core of each group in these lists. */
     ensure(!list_is_linked(&group->dirty_node) && !list_is_linked(&group->due_node));
+    commit_checkpoint_detach(group);
     raft_free(group->raft);
     group->raft = NULL;
     close->log = group->log;
@@ -364,6 +365,9 @@ void replica_close_done(struct replica_close *close)
     if (group->state == GROUP_DELETING && !was_delete) {
         replica_group_released(group); /* a request to delete came during the close */
         return;
+    }
+    if (was_delete && result == REPLICA_OK) {
+        commit_checkpoint_forget(group->manager->checkpoint, group->id);
     }
     replica_group_move(group, GROUP_GONE);
     answer_waiters(group, result);

@@ -102,7 +102,7 @@ static void remember(struct replica_group *group, const struct raft_membership *
 void replica_group_check_joined(struct replica_group *group)
 {
     if (!group->is_joining || group->is_proof_taken || !raft_is_vote_proven(group->raft) ||
-        replica_membership_is_empty(&group->membership)) {
+        replica_membership_is_empty(&group->membership) || !commit_checkpoint_confirm(group)) {
         return;
     }
     group->is_proof_taken = true;

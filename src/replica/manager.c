@@ -91,6 +91,14 @@ struct replica_manager *replica_manager_new(const struct replica_manager_options
         memory_free(manager);
         return NULL;
     }
+    int result = commit_checkpoint_new(&manager->checkpoint, manager);
+    if (result != 0) {
+        snprintf(error, error_size, "cannot read or write %s/" COMMIT_CHECKPOINT_NAME ": %s",
+                 options->data_directory, strerror(-result));
+        replica_tombstones_close(&manager->tombstones);
+        memory_free(manager);
+        return NULL;
+    }
     map_init(&manager->groups);
     map_init(&manager->peers);
     map_init(&manager->quarantine_failed);
@@ -111,6 +119,7 @@ void replica_manager_free(struct replica_manager *manager)
     replica_turn_end(manager);
     replica_peers_free(manager);
     replica_sends_free(manager);
+    commit_checkpoint_free(manager->checkpoint);
     replica_tombstones_close(&manager->tombstones);
     replica_frame_reader_free(&manager->reader);
     log_stream_free(manager->stream);
@@ -384,8 +393,10 @@ static void scan_group(struct scan *scan, const struct scanned *found,
                    (unsigned long long)group_id);
         break;
     case RECORD_INCOMPLETE:
-        (void)replica_directory_remove_incomplete(manager->options.data_directory, group_id,
-                                                  manager->stream, &log_options);
+        if (commit_checkpoint_find(manager->checkpoint, group_id) == NULL) {
+            (void)replica_directory_remove_incomplete(manager->options.data_directory, group_id,
+                                                      manager->stream, &log_options);
+        } /* else the replica has run, and its start reports the damage */
         break;
     case RECORD_DAMAGED:
         trace_error("group %llu: its file \"group\" is damaged; the directory stays",
@@ -535,7 +546,8 @@ void replica_manager_stop_progress(struct replica_manager *manager)
     ensure(!manager->is_transferring);
     bool is_idle = end_write_ahead(manager) && manager->groups.count == 0 && manager->works == 0 &&
                    list_is_empty(&manager->answers) &&
-                   !replica_tombstones_are_busy(&manager->tombstones);
+                   !replica_tombstones_are_busy(&manager->tombstones) &&
+                   commit_checkpoint_finish(manager->checkpoint);
     if (is_idle && manager->stop_done != NULL) {
         void (*done)(void *context) = manager->stop_done;
         manager->stop_done = NULL;

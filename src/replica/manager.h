@@ -11,6 +11,7 @@
 #include "base/map.h"
 #include "io/file_pool.h"
 #include "io/loop.h"
+#include "replica/commit_checkpoint.h"
 #include "replica/due.h"
 #include "replica/frame.h"
 #include "replica/group.h"
@@ -56,6 +57,7 @@ struct replica_manager {
     uint64_t hook_ns; /* time of the turn in which the hook last ran */
     struct map groups;
     struct replica_tombstones tombstones;
+    struct commit_checkpoint *checkpoint;
     struct map peers;
     /* The peers of the map in an array, because each turn reads them often. */
     struct replica_peer **peers_all;
@@ -152,6 +154,8 @@ struct replica_open {
     struct replica_group_record record; /* first as requested, then as found on disk */
     uint32_t floor;                     /* minimum placement that may start */
     uint32_t first_candidate;           /* broker id; see struct replica_group_spec */
+    bool has_run_here;                  /* the commit checkpoint has an entry of the group */
+    bool is_in_doubt;                   /* as this entry says */
 
     enum replica_result result;
     bool is_bulk; /* opened with many others */

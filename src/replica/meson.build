@@ -3,6 +3,8 @@ replica_sources = files(
   'append_sender.c',
   'apply.c',
   'barriers.c',
+  'commit_checkpoint.c',
+  'commit_checkpoint_file.c',
   'due.c',
   'expectations.c',
   'frame_read.c',

@@ -194,8 +194,9 @@ enum replica_result replica_directory_quarantine(const char *data_directory,
     }
     replica_group_path(data_directory, record->group_id, "", path);
     replica_group_path(data_directory, record->group_id, REPLICA_JOINING_SUFFIX, joining);
+    bool is_there = io_path_exists(path);
     int result = make_successor(data_directory, record);
-    result = result < 0 ? result : io_path_rename(path, aside);
+    result = result < 0 || !is_there ? result : io_path_rename(path, aside);
     result = result < 0 ? result : io_path_rename(joining, path);
     result = result < 0 ? result : sync_groups(data_directory);
     if (result < 0) {
@@ -204,8 +205,11 @@ enum replica_result replica_directory_quarantine(const char *data_directory,
         *disk_error = result;
         return REPLICA_DISK_FAILED;
     }
-    trace_warn("group %llu: its damaged directory is now %s; an empty replica joins in its place",
-               group_id, aside);
+    if (is_there) {
+        trace_warn(
+            "group %llu: its damaged directory is now %s; an empty replica joins in its place",
+            group_id, aside);
+    }
     return REPLICA_OK;
 }
 

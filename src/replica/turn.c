@@ -71,6 +71,10 @@ static void saved(void *owner, uint64_t write_id, int result)
         replica_group_fail(group, REPLICA_DISK_FAILED, "a write or sync failed");
         replica_manager_disk_failed(group->manager, result);
     } else if (group->state == GROUP_RUNNING && write_id != 0) {
+        if (write_id >= group->submitted_term_write_id) {
+            group->saved_term = group->submitted_term;
+        }
+        commit_checkpoint_note_progress(group);
         raft_saved(group->raft, write_id, replica_now_ticks(group->manager));
         replica_group_touched(group);
     }
@@ -89,6 +93,10 @@ static void add_write(struct replica_group *group, const struct raft_write *writ
                            .term = write->term,
                            .vote = write->vote,
                            .owner = group};
+    if (write->hard_state_changed) {
+        group->submitted_term = write->term;
+        group->submitted_term_write_id = write->id;
+    }
     group->is_write_queued = true;
     replica_group_hold(group);
 }
@@ -135,6 +143,7 @@ static void take_effects(struct replica_group *group, const struct raft_effects 
     replica_barriers_decided(group, effects->barriers_failed, effects->barrier_failed_count, false);
     if (effects->commit_changed) {
         log_set_commit(group->log, raft_commit_index(group->raft));
+        commit_checkpoint_note_progress(group);
     }
 }
 

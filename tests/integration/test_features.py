@@ -1,5 +1,6 @@
 """Founds clusters at chosen levels of transaction.version and group.version, and raises them."""
 from cluster import wait_for
+from levels import NEWEST
 from messages import Client
 
 FORMATS, GROUPS, TRANSACTIONS = "flotilla.version", "group.version", "transaction.version"
@@ -16,9 +17,9 @@ def wait_for_levels(cluster, wanted):
 def test_the_lowest_wish_of_a_founder_holds_until_the_upgrade(make_cluster):
     cluster = make_cluster(tls=False)
     cluster.brokers[2].extra["founding_transaction_version"] = 0
-    wait_for_levels(cluster.start(), {FORMATS: 2, GROUPS: 1})
+    wait_for_levels(cluster.start(), {FORMATS: NEWEST, GROUPS: 1})
     wait_for(lambda: cluster.tool("cluster", "upgrade", check=False).returncode == 0, "the upgrade")
-    wait_for_levels(cluster, {FORMATS: 2, GROUPS: 1, TRANSACTIONS: 2})
+    wait_for_levels(cluster, {FORMATS: NEWEST, GROUPS: 1, TRANSACTIONS: 2})
 
 
 def test_features_rise_one_by_one_after_the_formats(make_cluster):

@@ -43,7 +43,8 @@ static bool asks_for_profile(const struct request *request)
     return wire_string_equal(request->client_id, PEER_PROFILE_CLIENT_ID);
 }
 
-static void peer_hello_answer(struct request *request, enum wire_error error, const char *message)
+static void peer_hello_answer(struct request *request, const struct peer_hello_request *hello,
+                              enum wire_error error, const char *message)
 {
     const struct broker_shard *shard = request->shard;
     struct cluster_directory own = shard->broker->own_directory;
@@ -65,6 +66,9 @@ static void peer_hello_answer(struct request *request, enum wire_error error, co
     if (asks_for_profile(request)) {
         struct peer_profile profile;
         peer_profile_own(shard, &profile);
+        profile.generation = (int64_t)atomic_load(&shard->broker->generation);
+        profile.caller_generation =
+            (int64_t)generations_find(&shard->generations, hello->broker_id, &hello->directory_id);
         peer_profile_write(&profile, &body);
     }
     request_respond(request, &body);
@@ -72,7 +76,8 @@ static void peer_hello_answer(struct request *request, enum wire_error error, co
 
 /* Returns false after refusing a build without profiles in a cluster above the first level.  Such a
  * build logs the message and ends.  Later builds find the level in the profile. */
-static bool admit_build(struct request *request, const struct io_stream *stream)
+static bool admit_build(struct request *request, const struct peer_hello_request *hello,
+                        const struct io_stream *stream)
 {
     struct peer_profile own;
     if (asks_for_profile(request)) {
@@ -88,7 +93,7 @@ static bool admit_build(struct request *request, const struct io_stream *stream)
                                  cluster_feature_table[CLUSTER_FEATURE_FLOTILLA].name, level);
     listener_report_unauthorized(request->shard, io_stream_peer_address(stream),
                                  "its build is too old for the cluster's feature level", "");
-    peer_hello_answer(request, WIRE_ERROR_STALE_BROKER_EPOCH, message);
+    peer_hello_answer(request, hello, WIRE_ERROR_STALE_BROKER_EPOCH, message);
     return false;
 }
 
@@ -127,11 +132,11 @@ void api_peer_hello(struct request *request)
     if (directory_verdict != CLUSTER_DIRECTORY_CURRENT) {
         listener_report_unauthorized(request->shard, io_stream_peer_address(stream),
                                      "its data directory is out of date", "");
-        peer_hello_answer(request, cluster_directory_error(directory_verdict),
+        peer_hello_answer(request, &hello, cluster_directory_error(directory_verdict),
                           cluster_directory_text(directory_verdict));
         return; /* the sender closes the connection */
     }
-    if (!admit_build(request, stream)) {
+    if (!admit_build(request, &hello, stream)) {
         return;
     }
     struct peer_identity peer = {
@@ -143,5 +148,5 @@ void api_peer_hello(struct request *request)
     connection_set_peer(connection, &peer);
     peer_links_introduce(request->shard->links, peer.broker_id, hello.peer_host, hello.peer_port);
     peer_links_redial(request->shard, peer.broker_id, &peer.incarnation);
-    peer_hello_answer(request, WIRE_ERROR_NONE, "");
+    peer_hello_answer(request, &hello, WIRE_ERROR_NONE, "");
 }

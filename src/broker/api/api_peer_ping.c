@@ -6,6 +6,7 @@
  * Locality: shard 0.
  */
 #include "broker/api/api.h"
+#include "broker/peer/generation_keeper.h"
 #include "broker/reconcile/vote_watch.h"
 #include "broker/state/broker_process.h"
 #include "wire/peer_ping.h"
@@ -24,6 +25,7 @@ void api_peer_ping(struct request *request)
     peer_ping_response_init(&response);
     response.disk_answers = atomic_load(&request->shard->broker->shards_with_hung_disk) == 0;
     response.replicas_without_vote = vote_watch_without(request->shard);
+    response.generation = (int64_t)generation_to_tell(request->shard->broker);
     wire_writer_init(&body, 16);
     peer_ping_response_encode(&response, request->version, &body);
     request_respond(request, &body);

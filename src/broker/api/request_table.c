@@ -122,7 +122,7 @@ static const struct request_configuration configurations[] = {
     {COMPLETE_REASSIGNMENT_TYPE, "CompleteReassignment", REQUEST_INTER_BROKER, 0, 0, 0,
      NOT_FLEXIBLE, api_complete_reassignment},
     {PASS_LEAD_TYPE, "PassLead", REQUEST_INTER_BROKER, 0, 0, 0, NOT_FLEXIBLE, api_pass_lead},
-    {PEER_PING_TYPE, "PeerPing", REQUEST_INTER_BROKER, 0, 0, 0, NOT_FLEXIBLE, api_peer_ping},
+    {PEER_PING_TYPE, "PeerPing", REQUEST_INTER_BROKER, 0, 1, 0, NOT_FLEXIBLE, api_peer_ping},
     {TELL_COMPACTED_TYPE, "TellCompacted", REQUEST_INTER_BROKER, 0, 0, 0, NOT_FLEXIBLE,
      api_tell_compacted},
     {AWAIT_METADATA_TYPE, "AwaitMetadata", REQUEST_INTER_BROKER, 0, 0, 0, NOT_FLEXIBLE,

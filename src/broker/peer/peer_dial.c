@@ -131,6 +131,23 @@ static bool check_directories(struct peer_dial *dial, const struct peer_hello_re
     return true;
 }
 
+/* Ends this process when the other broker has heard of a later generation of its data directory.
+ * Returns false when the other broker's directory is the older copy. */
+static bool check_generations(struct peer_dial *dial, const struct peer_profile *profile)
+{
+    const struct broker_shard *shard = dial->shard;
+    if (profile->caller_generation > (int64_t)atomic_load(&shard->broker->generation)) {
+        broker_abandon_outdated(
+            wire_string_from(cluster_directory_text(CLUSTER_DIRECTORY_OLD_COPY)));
+    }
+    uint64_t known = generations_find(&shard->generations, dial->broker_id, &dial->directory_id);
+    if (profile->generation >= 0 && (uint64_t)profile->generation < known) {
+        fail(dial, "its data directory is out of date");
+        return false;
+    }
+    return true;
+}
+
 /* Ends this process when the cluster is beyond this build.  Returns false when the other broker
  * lacks the versions of the two requests that every link sends. */
 static bool take_profile(struct peer_dial *dial, const struct peer_profile *profile)
@@ -173,9 +190,10 @@ static bool check_hello_answer(struct peer_dial *dial, struct wire_cursor *curso
         return false;
     }
     dial->incarnation = answer.incarnation;
+    dial->directory_id = answer.directory_id;
     dial->shard_count = answer.shard_count;
     return check_error(dial, &answer) && check_directories(dial, &answer) &&
-           take_profile(dial, &profile);
+           check_generations(dial, &profile) && take_profile(dial, &profile);
 }
 
 static bool take_hello_answer(struct peer_dial *dial, const uint8_t *frame, size_t length)

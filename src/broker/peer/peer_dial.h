@@ -57,6 +57,7 @@ struct peer_dial {
     uint64_t greeted_ns;
     /* Known from READY on. */
     struct uuid incarnation;
+    struct uuid directory_id;
     uint32_t shard_count;
     bool has_profile;
     struct peer_profile profile; /* stays until the dial is READY again */

@@ -116,6 +116,11 @@ static void link_closed(struct peer_dial *dial, const char *reason, bool process
 
 /* ---- Does it live? ---- */
 
+static int16_t ping_version(const struct peer_link *link)
+{
+    return peer_profile_serves(&link->dial.profile, PEER_PING_TYPE, 1) ? 1 : 0;
+}
+
 static bool link_answered(struct peer_dial *dial, const uint8_t *frame, size_t length)
 {
     struct peer_link *link = link_of(dial);
@@ -123,7 +128,7 @@ static bool link_answered(struct peer_dial *dial, const uint8_t *frame, size_t l
     struct wire_cursor cursor;
     wire_cursor_init(&cursor, frame, length, NULL);
     (void)wire_read_int32(&cursor); /* the correlation id, as there is one ping at a time */
-    if (link->asked_ns == 0 || !peer_ping_response_decode(&answer, 0, &cursor) ||
+    if (link->asked_ns == 0 || !peer_ping_response_decode(&answer, ping_version(link), &cursor) ||
         !wire_expect_end(&cursor)) {
         return false;
     }
@@ -133,6 +138,10 @@ static bool link_answered(struct peer_dial *dial, const uint8_t *frame, size_t l
     link->disk_answers = answer.disk_answers;
     link->has_told_votes = true;
     link->replicas_without_vote = answer.replicas_without_vote;
+    if (answer.generation > 0) {
+        generations_note(&link->links->shard->generations, link->broker_id, &dial->directory_id,
+                         (uint64_t)answer.generation);
+    }
     return true;
 }
 
@@ -142,7 +151,8 @@ static void ask(struct peer_link *link)
     struct wire_writer writer;
     peer_ping_request_init(&ping);
     peer_request_frame_begin(&writer, PEER_PING_TYPE, 0);
-    peer_ping_request_encode(&ping, 0, &writer);
+    peer_request_frame_set_version(&writer, ping_version(link));
+    peer_ping_request_encode(&ping, ping_version(link), &writer);
     peer_request_frame_send(&writer, link->dial.stream);
     link->asked_ns = io_clock_ns(link->links->shard->loop);
     link->way = io_stream_way(link->dial.stream);

@@ -52,6 +52,8 @@ void peer_profile_assume(struct peer_profile *profile)
     *profile = (struct peer_profile){
         .features[CLUSTER_FEATURE_FLOTILLA] = {CLUSTER_LEVEL_FIRST, CLUSTER_LEVEL_FIRST,
                                                CLUSTER_LEVEL_FIRST, CLUSTER_LEVEL_FIRST},
+        .generation = -1,
+        .caller_generation = -1,
         .request_count = sizeof assumed_requests / sizeof assumed_requests[0],
     };
     memcpy(profile->requests, assumed_requests, sizeof assumed_requests);
@@ -84,8 +86,10 @@ void peer_profile_write(const struct peer_profile *profile, struct wire_writer *
         .features_count = CLUSTER_FEATURES,
         .requests = requests,
         .requests_count = (int32_t)profile->request_count,
+        .generation = profile->generation,
+        .caller_generation = profile->caller_generation,
     };
-    broker_profile_record_encode(&message, 0, writer);
+    broker_profile_record_encode(&message, BROKER_PROFILE_VERSION_MAX, writer);
 }
 
 /* Cuts and cleans the text, which ends up in logs and terminals. */
@@ -120,13 +124,15 @@ static void take_feature(struct peer_profile *profile,
 bool peer_profile_read(struct peer_profile *profile, struct wire_cursor *cursor)
 {
     struct broker_profile_record message;
-    if (!broker_profile_record_decode(&message, 0, cursor) ||
+    if (!broker_profile_record_decode(&message, BROKER_PROFILE_VERSION_MAX, cursor) ||
         message.requests_count > PEER_PROFILE_REQUESTS_MAX) {
         return false;
     }
     *profile = (struct peer_profile){
         .admin_port = message.admin_port,
         .admin_has_tls = message.admin_has_tls,
+        .generation = message.generation,
+        .caller_generation = message.caller_generation,
         .request_count = (uint32_t)message.requests_count,
     };
     take_text(profile->build, sizeof profile->build, message.build);

@@ -28,6 +28,13 @@ void peer_request_frame_begin(struct wire_writer *writer, int16_t type, int32_t 
     peer_request_frame_begin_as(writer, type, correlation_id, (struct wire_string){NULL, -1});
 }
 
+void peer_request_frame_set_version(struct wire_writer *writer, int16_t version)
+{
+    require(version >= 0 && wire_writer_length(writer) >= VERSION_POSITION + sizeof version);
+    writer->buf->data[VERSION_POSITION] = (uint8_t)(version >> 8);
+    writer->buf->data[VERSION_POSITION + 1] = (uint8_t)version;
+}
+
 struct buf *peer_request_frame_take(struct wire_writer *writer)
 {
     size_t length = wire_writer_length(writer);

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * peer_request_frame.h -- the bytes of a request between brokers: size, classic request header
- * (version 0 of every type) and body; and the counting of requests for the metrics.
+ * and body; and the counting of requests for the metrics.
  *
  * Locality: any thread; counting on the shard that has sent the request.
  */
@@ -22,6 +22,8 @@ void peer_request_frame_begin(struct wire_writer *writer, int16_t type, int32_t 
 /* The same with a client id, which only PeerHello has. */
 void peer_request_frame_begin_as(struct wire_writer *writer, int16_t type, int32_t correlation_id,
                                  struct wire_string client_id);
+/* Changes the version in the header, which is 0 at first. */
+void peer_request_frame_set_version(struct wire_writer *writer, int16_t version);
 /* Completes the size field and returns the frame, whose reference the caller owns. */
 struct buf *peer_request_frame_take(struct wire_writer *writer);
 /* Completes the frame and queues it on the stream. */

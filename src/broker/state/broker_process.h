@@ -50,6 +50,7 @@ struct broker {
     /* A replica joins groups with a lower id instead of founding them (data_directory.h).  Shard 0
      * writes this. */
     _Atomic uint64_t first_founded_group_id;
+    _Atomic uint64_t generation; /* of the data directory, durable; shard 0 writes this */
     _Atomic uint32_t shards_with_hung_disk; /* disk_pulse.h */
 
     struct shard_message stop; /* from broker_request_stop() to shard 0 */

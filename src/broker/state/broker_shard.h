@@ -17,6 +17,7 @@
 #include "broker/config/config.h"
 #include "broker/state/broker_stats.h"
 #include "broker/state/effective_config.h"
+#include "broker/state/generations.h"
 #include "broker/state/line_limit.h"
 #include "cluster/cluster.h"
 #include "io/shard.h"
@@ -35,6 +36,7 @@ struct disk_pulse;
 struct fetch_session_table;
 struct forwarder;
 struct founding;
+struct generation_keeper;
 struct leader_balance;
 struct leader_feed;
 struct leader_table;
@@ -74,13 +76,15 @@ struct broker_shard {
     struct connection_table *connections;
     struct fetch_session_table *fetch_sessions; /* sessions of its connections */
     struct listeners *listeners;
-    struct peer_links *links; /* connections to the other brokers */
+    struct peer_links *links;       /* connections to the other brokers */
+    struct generations generations; /* of the other brokers */
     struct reconciler *reconciler;
     struct leader_balance *leader_balance;
     struct repairs *repairs;
     struct tombstone_rounds *tombstone_rounds;
     struct disk_pulse *disk_pulse;
-    struct forwarder *forwarder; /* shard 0 only, as are the next six */
+    struct forwarder *forwarder; /* shard 0 only, as are the next seven */
+    struct generation_keeper *generation_keeper;
     struct metadata_waits *metadata_waits;
     struct founding *founding;
     struct controller_upkeep *controller_upkeep;

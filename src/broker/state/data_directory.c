@@ -19,6 +19,7 @@
 #include "broker/state/held_room.h"
 #include "cluster/cluster.h"
 #include "io/file.h"
+#include "replica/commit_checkpoint_file.h"
 #include "wire/cursor.h"
 #include "wire/writer.h"
 
@@ -210,34 +211,74 @@ static bool check_owner(const struct data_directory *found, const struct broker_
     return true;
 }
 
-/* Decodes and releases the content.  Returns false when this broker may not use the directory. */
-static bool meta_take(struct data_directory *directory, struct buf *content,
-                      const struct broker_config *config, char *error, size_t error_size)
+/* The two files that say whose directory this is.  Each result is 0, -ENOENT or -EBADMSG. */
+struct identity_files {
+    int meta;
+    int checkpoint;
+    struct commit_checkpoint_owner owner;
+};
+
+static int meta_read(struct data_directory *directory)
+{
+    char path[PATH_BYTES_MAX];
+    struct buf *content = NULL;
+    struct data_directory found = *directory;
+    int result = path_of(path, directory->path, "meta")
+                     ? io_path_read(path, META_BYTES_MAX, &content)
+                     : -ENAMETOOLONG;
+    if (result == 0 && meta_decode(&found, content)) {
+        *directory = found;
+    } else if (result == 0) {
+        result = -EBADMSG;
+    }
+    buf_release(content);
+    return result;
+}
+
+static bool check_readable(const struct data_directory *directory, const char *name, int result,
+                           char *error, size_t error_size)
+{
+    if (result == 0 || result == -ENOENT || result == -EBADMSG) {
+        return true;
+    }
+    snprintf(error, error_size, "cannot read %s/%s: %s", directory->path, name, strerror(-result));
+    return false;
+}
+
+/* Reads both files.  Returns false when this broker may not use the directory. */
+static bool identity_read(struct data_directory *directory, struct identity_files *files,
+                          const struct broker_config *config, char *error, size_t error_size)
 {
     struct uuid cluster_id = data_directory_cluster_id(config->cluster_name);
-    bool is_meta = meta_decode(directory, content);
-    buf_release(content);
-    if (!is_meta) {
-        snprintf(error, error_size, "%s/meta is damaged or of an unknown format", directory->path);
+    files->meta = meta_read(directory);
+    files->checkpoint = commit_checkpoint_read_owner(directory->path, &files->owner);
+    if (!check_readable(directory, "meta", files->meta, error, error_size) ||
+        !check_readable(directory, COMMIT_CHECKPOINT_NAME, files->checkpoint, error, error_size)) {
         return false;
     }
-    return check_format(directory, error, error_size) &&
-           check_owner(directory, config, &cluster_id, error, error_size);
+    if (files->meta == 0) {
+        return check_format(directory, error, error_size) &&
+               check_owner(directory, config, &cluster_id, error, error_size);
+    }
+    if (files->checkpoint == 0) {
+        struct data_directory found = {.cluster_id = files->owner.cluster_id,
+                                       .broker_id = files->owner.broker_id};
+        return check_owner(&found, config, &cluster_id, error, error_size);
+    }
+    if (files->meta == -EBADMSG) {
+        snprintf(error, error_size,
+                 "%s/meta is damaged or of an unknown format; if this is the right directory, "
+                 "remove that file",
+                 directory->path);
+    }
+    return files->meta == -ENOENT;
 }
 
 bool data_directory_check(const struct broker_config *config, char *error, size_t error_size)
 {
     struct data_directory directory = {.path = config->data_directory};
-    char path[PATH_BYTES_MAX];
-    struct buf *content = NULL;
-    int result = path_of(path, directory.path, "meta")
-                     ? io_path_read(path, META_BYTES_MAX, &content)
-                     : -ENAMETOOLONG;
-    if (result != 0 && result != -ENOENT) {
-        snprintf(error, error_size, "cannot read %s/meta: %s", directory.path, strerror(-result));
-        return false;
-    }
-    return result == -ENOENT || meta_take(&directory, content, config, error, error_size);
+    struct identity_files files;
+    return identity_read(&directory, &files, config, error, error_size);
 }
 
 /* Without this file nothing is known about an existing directory: all its data may be new. */
@@ -339,35 +380,75 @@ static int note_start(struct data_directory *directory, const struct uuid *start
     return result;
 }
 
+/* Returns why the directory cannot prove that its replicas are whole, or NULL when it can. */
+static const char *doubt_of(const struct data_directory *directory,
+                            const struct identity_files *files)
+{
+    if (files->meta != 0) {
+        return files->meta == -ENOENT ? "meta is missing" : "meta is damaged";
+    }
+    if (files->checkpoint == -ENOENT) {
+        return directory->format < DATA_FORMAT_LOSS_DETECTION ? NULL
+                                                              : COMMIT_CHECKPOINT_NAME
+                   " is missing";
+    }
+    if (files->checkpoint != 0) {
+        return COMMIT_CHECKPOINT_NAME " is damaged";
+    }
+    return uuid_equal(&files->owner.directory_id, &directory->id) ? NULL
+                                                                  : COMMIT_CHECKPOINT_NAME
+               " belongs to another directory";
+}
+
+/* Gives a new or doubtful directory its id, and every directory its checkpoint.  The doubt is
+ * durable before `meta` is written, so after a crash the next start comes to the same result. */
+static int identity_settle(struct data_directory *directory, const struct identity_files *files,
+                           const struct uuid *fresh_id)
+{
+    const char *doubt = doubt_of(directory, files);
+    if (doubt == NULL && files->checkpoint == 0) {
+        return 0;
+    }
+    if (doubt != NULL) {
+        directory->id = *fresh_id;
+        directory->first_founded_group_id = DATA_DIRECTORY_NO_LIMIT;
+        directory->start_count = 0;
+    }
+    struct commit_checkpoint_owner owner = {directory->cluster_id, directory->broker_id,
+                                            directory->id};
+    int64_t replicas = commit_checkpoint_create(directory->path, &owner, doubt != NULL);
+    directory->is_renewed = replicas > 0;
+    if (directory->is_renewed) {
+        trace_warn("data directory %s cannot prove that its %" PRId64
+                   " replicas are whole, because its file %s; they keep their data, and vote again "
+                   "when their leaders have readmitted them",
+                   directory->path, replicas, doubt);
+    }
+    return replicas < 0 ? (int)replicas : 0;
+}
+
 bool data_directory_open(struct data_directory *directory, const struct broker_config *config,
                          const struct uuid *fresh_id, const struct uuid *start_id, char *error,
                          size_t error_size)
 {
-    char path[PATH_BYTES_MAX];
-    struct uuid cluster_id = data_directory_cluster_id(config->cluster_name);
+    struct identity_files files;
+    *directory = (struct data_directory){
+        .path = config->data_directory,
+        .format = DATA_FORMAT_FIRST,
+        .cluster_id = data_directory_cluster_id(config->cluster_name),
+        .broker_id = config->broker_id,
+    };
     if (!prepare(directory, config, error, error_size) ||
-        !path_of(path, config->data_directory, "meta")) {
+        !identity_read(directory, &files, config, error, error_size)) {
         return false;
     }
-    struct buf *content = NULL;
-    int result = io_path_read(path, META_BYTES_MAX, &content);
-    directory->path = config->data_directory;
-    directory->has_joined = false;
-    if (result == 0) {
-        if (!meta_take(directory, content, config, error, error_size)) {
-            return false;
-        }
-    } else if (result == -ENOENT) {
-        directory->format = DATA_FORMAT_FIRST;
-        directory->cluster_id = cluster_id;
-        directory->broker_id = config->broker_id;
-        directory->id = *fresh_id;
-        directory->first_founded_group_id = DATA_DIRECTORY_NO_LIMIT;
-        result = sync_name(directory);
-    }
+    int result = files.meta == -ENOENT ? sync_name(directory) : 0;
+    result = result != 0 ? result : identity_settle(directory, &files, fresh_id);
+    const char *name = result != 0 ? COMMIT_CHECKPOINT_NAME : "meta";
     result = result != 0 ? result : note_start(directory, start_id);
     if (result != 0) {
-        snprintf(error, error_size, "cannot read or write %s: %s", path, strerror(-result));
+        snprintf(error, error_size, "cannot read or write %s/%s: %s", directory->path, name,
+                 strerror(-result));
     }
     return result == 0;
 }

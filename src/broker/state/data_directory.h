@@ -11,6 +11,10 @@
  * has heard of.  An older copy of the directory lacks this start, and is recognised by that
  * (cluster/directory.c).
  *
+ * A directory whose `meta` or `commit-checkpoint` is lost cannot prove that its replicas are whole.
+ * It gets a new id as well, and its replicas keep their data but are in doubt
+ * (docs/design/loss.md).
+ *
  * Locality: the main thread before the shards run.  The setters block: call them where blocking is
  * allowed, one at a time.
  */
@@ -32,7 +36,8 @@
  * level that brings it. */
 #define DATA_FORMAT_FIRST 1
 #define DATA_FORMAT_WRITE_AHEAD 2
-#define DATA_FORMAT_NEWEST DATA_FORMAT_WRITE_AHEAD
+#define DATA_FORMAT_LOSS_DETECTION 3 /* `commit-checkpoint` must exist */
+#define DATA_FORMAT_NEWEST DATA_FORMAT_LOSS_DETECTION
 
 /* A broker that founded the controller group, with the directory that it had then. */
 struct data_directory_founder {
@@ -52,6 +57,7 @@ struct data_directory {
     uint64_t first_start;
     struct uuid starts[CLUSTER_DIRECTORY_STARTS_MAX];
     uint32_t start_count;
+    bool is_renewed; /* this start gave a directory with replicas a new id */
     bool has_joined; /* the cluster has heard of this start */
     /* In ascending order of broker ids; empty until the founders are known. */
     struct data_directory_founder founders[DATA_DIRECTORY_FOUNDERS_MAX];

@@ -4,6 +4,7 @@ broker_sources += files(
   'broker_shard.c',
   'data_directory.c',
   'effective_config.c',
+  'generations.c',
   'held_room.c',
   'jwks_keeper.c',
   'sasl_facts.c',

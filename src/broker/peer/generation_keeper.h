@@ -1,0 +1,35 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * generation_keeper.h -- raises the generation of this broker's data directory, and stores it with
+ * those of the other brokers (state/generations.h).
+ *
+ * The generation rises only while the cluster has accepted this start and another broker is
+ * connected.  So an older copy cannot catch up by itself, and a single broker writes nothing.
+ *
+ * Locality: shard 0.
+ */
+#ifndef BROKER_PEER_GENERATION_KEEPER_H
+#define BROKER_PEER_GENERATION_KEEPER_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+struct broker;
+struct broker_shard;
+struct generation_keeper;
+struct generations;
+
+/* Reads the stored generations, and sets the broker's own.  Blocks.  Returns 0 or a negative errno.
+ */
+int generations_load(struct broker *broker, struct generations *others);
+/* Returns the generation that the other brokers may remember.  It lags one step, so that copies of
+ * all brokers from about the same moment fit together. */
+uint64_t generation_to_tell(const struct broker *broker);
+
+struct generation_keeper *generation_keeper_new(struct broker_shard *shard);
+void generation_keeper_start(struct generation_keeper *keeper);
+void generation_keeper_stop(struct generation_keeper *keeper);
+bool generation_keeper_is_idle(const struct generation_keeper *keeper);
+void generation_keeper_free(struct generation_keeper *keeper);
+
+#endif

@@ -1,0 +1,68 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * commit_checkpoint_file.h -- the file `commit-checkpoint`, which says how far each replica of a
+ * data directory had come (docs/design/loss.md).
+ *
+ * A log cannot tell that its end was cut off, or that it is an older copy of itself.  This file
+ * lies outside `groups`, and so can.  Its entries claim only what was durable already, so a stale
+ * or invalid entry weakens the check and never raises a false alarm.
+ *
+ * The file consists of pages.  The first page names the owner, and has room for the owner's
+ * generations.  Each further page holds entries, and belongs to one shard.
+ *
+ * Locality: every function with a directory blocks, and runs before the shards do.
+ */
+#ifndef REPLICA_COMMIT_CHECKPOINT_FILE_H
+#define REPLICA_COMMIT_CHECKPOINT_FILE_H
+
+#include "base/buf.h"
+#include "base/uuid.h"
+#include "io/file.h"
+#include "log/log.h"
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#define COMMIT_CHECKPOINT_NAME "commit-checkpoint"
+#define COMMIT_CHECKPOINT_PAGE_BYTES 4096
+#define COMMIT_CHECKPOINT_ENTRY_BYTES 32
+#define COMMIT_CHECKPOINT_PAGE_ENTRIES                                                             \
+    (COMMIT_CHECKPOINT_PAGE_BYTES / COMMIT_CHECKPOINT_ENTRY_BYTES)
+/* The owner may use the first page from here on; a new file has zeros there. */
+#define COMMIT_CHECKPOINT_OWNER_POSITION 512
+
+struct commit_checkpoint_owner {
+    struct uuid cluster_id;
+    uint32_t broker_id;
+    struct uuid directory_id;
+};
+
+struct commit_checkpoint_entry {
+    uint64_t group_id; /* 0: unused */
+    struct log_durable durable;
+    bool is_in_doubt; /* the replica may have lost more than `durable` shows, and must not vote */
+};
+
+/* Returns 0, -ENOENT, -EBADMSG when the first page is damaged, or another errno. */
+int commit_checkpoint_read_owner(const char *directory, struct commit_checkpoint_owner *owner);
+/* Replaces the file durably by one without positions.  With is_in_doubt, every replica in `groups`
+ * gets an entry that is in doubt.  Returns the number of entries, or a negative errno. */
+int64_t commit_checkpoint_create(const char *directory, const struct commit_checkpoint_owner *owner,
+                                 bool is_in_doubt);
+/* Puts every entry, and every replica in `groups`, in doubt durably.  Returns the number of
+ * entries, or a negative errno. */
+int64_t commit_checkpoint_doubt_all(const char *directory);
+/* Moves the entries to the pages of their shards, if the number of shards has changed.  Returns 0
+ * also when there is no file. */
+int commit_checkpoint_arrange(const char *directory, uint32_t shard_count);
+
+int commit_checkpoint_read(const char *directory, struct buf **content);
+int commit_checkpoint_open(const char *directory, struct io_file **file);
+/* Returns the position in the file of a shard's page; both count from 0. */
+uint64_t commit_checkpoint_page_position(uint32_t shard, uint32_t shard_count, uint32_t page);
+void commit_checkpoint_entry_encode(const struct commit_checkpoint_entry *entry, uint8_t *bytes);
+/* Returns an unused entry for invalid bytes, and for a position beyond the content. */
+struct commit_checkpoint_entry commit_checkpoint_entry_at(const struct buf *content,
+                                                          uint64_t position);
+
+#endif
