@@ -42,7 +42,8 @@ void broker_shard_follow_format(struct broker_shard *state, uint32_t format)
     if (format >= DATA_FORMAT_WRITE_AHEAD) {
         uint64_t salt = 0;
         io_random_secure(state->loop, &salt, sizeof salt);
-        replica_manager_begin_write_ahead(state->replicas, salt);
+        replica_manager_begin_write_ahead(state->replicas, salt,
+                                          format >= DATA_FORMAT_LOSS_DETECTION);
     }
 }
 

@@ -15,6 +15,7 @@
 #include "broker/connection/connection.h"
 #include "broker/connection/descriptor_room.h"
 #include "broker/connection/listener.h"
+#include "broker/controller/controller.h"
 #include "broker/controller/controller_applier.h"
 #include "broker/controller/controller_upkeep.h"
 #include "broker/controller/forward.h"
@@ -105,9 +106,11 @@ static bool prepare_replicas(struct broker_shard *state, char *error, size_t err
         .are_files_left = are_files_left,
         .owner = state,
     };
+    /* A single broker has nobody to fill its replicas, so its operator must accept the loss. */
+    bool may_salvage = !controller_is_alone(state) || state->broker->directory.is_renewed;
     /* Shard 0 is prepared first, and no shard runs yet. */
     if (broker_shard_id(state) == 0 &&
-        !replica_replay_write_ahead(options.data_directory, error, error_size)) {
+        !replica_replay_write_ahead(options.data_directory, may_salvage, error, error_size)) {
         return false;
     }
     state->replicas = replica_manager_new(&options, error, error_size);

@@ -10,7 +10,6 @@
 #include "base/trace.h"
 #include "replica/quarantine.h"
 #include "replica/turn.h"
-#include "replica/write_ahead.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -155,30 +154,6 @@ void replica_manager_refuse_data(struct replica_manager *manager, bool refuses)
 {
     manager->refuses_data = refuses;
     log_stream_spare_disk(manager->stream, refuses);
-}
-
-bool replica_replay_write_ahead(const char *data_directory, char *error, size_t error_size)
-{
-    return log_wal_replay(data_directory, "groups", error, error_size) == 0;
-}
-
-static void write_ahead_failed(void *owner, int result)
-{
-    replica_manager_disk_failed(owner, result);
-}
-
-void replica_manager_begin_write_ahead(struct replica_manager *manager, uint64_t salt)
-{
-    const struct log_wal_options options = {
-        .directory = manager->options.data_directory,
-        .shard = manager->shard,
-        .salt = salt,
-        .failed = write_ahead_failed,
-        .owner = manager,
-    };
-    if (!manager->is_stopping) {
-        log_stream_begin_wal(manager->stream, &options);
-    }
 }
 
 /* ---- Groups ---- */

@@ -32,6 +32,7 @@ replica_sources = files(
   'tombstones.c',
   'turn.c',
   'view.c',
+  'write_ahead.c',
 )
 replica_library = static_library('replica', replica_sources,
   include_directories: source_include,

@@ -148,8 +148,7 @@ static struct raft_membership founding_members(const struct broker_shard *shard)
     return members;
 }
 
-/* Returns true when this broker is the only controller, so that no other could fill its replica. */
-static bool is_alone(const struct broker_shard *shard)
+bool controller_is_alone(const struct broker_shard *shard)
 {
     const struct broker_config *config = shard->config;
     return config->controller_count == 0 ||
@@ -163,7 +162,7 @@ static void group_started(void *context, enum replica_result result, struct repl
     if (result != REPLICA_OK && shard->broker->is_stopping) {
         return; /* the broker stopped before the group had started */
     }
-    if (result == REPLICA_DAMAGED && !is_alone(shard)) {
+    if (result == REPLICA_DAMAGED && !controller_is_alone(shard)) {
         return; /* broker/reconcile/repair.h replaces the replica */
     }
     if (result != REPLICA_OK) {

@@ -21,6 +21,8 @@ struct broker_shard;
 /* Returns true when this broker is the controller leader and has applied every entry that was
  * committed before its term. */
 bool controller_is_leader(const struct broker_shard *shard);
+/* Returns true when this broker is the only controller, so that no other could fill its replica. */
+bool controller_is_alone(const struct broker_shard *shard);
 /* Returns the broker id of the controller leader, or 0 when the leader is unknown. */
 uint32_t controller_leader(const struct broker_shard *shard);
 

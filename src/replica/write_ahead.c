@@ -1,0 +1,51 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * write_ahead.c -- see write_ahead.h.
+ */
+#include "replica/write_ahead.h"
+
+#include "base/trace.h"
+#include "log/wal.h"
+#include "replica/manager.h"
+
+#define LOGS_FOLDER "groups"
+
+bool replica_replay_write_ahead(const char *data_directory, bool may_salvage, char *error,
+                                size_t error_size)
+{
+    int result = log_wal_replay(data_directory, LOGS_FOLDER, error, error_size);
+    if (!may_salvage || (result != -EBADMSG && result != WAL_LOGS_MISSING)) {
+        return result == 0;
+    }
+    /* The salvage removes the evidence, so the doubt must be durable first.  Without any entry,
+     * nothing would keep a missing replica from being founded again. */
+    int64_t replicas = commit_checkpoint_doubt_all(data_directory);
+    if (replicas < 0 || (replicas == 0 && result == WAL_LOGS_MISSING)) {
+        return false;
+    }
+    trace_error("the broker goes on with what is left, and its replicas vote again when their "
+                "leaders have readmitted them: %s",
+                error);
+    return wal_salvage(data_directory, LOGS_FOLDER, error, error_size) == 0;
+}
+
+static void write_ahead_failed(void *owner, int result)
+{
+    replica_manager_disk_failed(owner, result);
+}
+
+void replica_manager_begin_write_ahead(struct replica_manager *manager, uint64_t salt,
+                                       bool keeps_notes)
+{
+    const struct log_wal_options options = {
+        .directory = manager->options.data_directory,
+        .shard = manager->shard,
+        .salt = salt,
+        .keeps_notes = keeps_notes,
+        .failed = write_ahead_failed,
+        .owner = manager,
+    };
+    if (!manager->is_stopping) {
+        log_stream_begin_wal(manager->stream, &options);
+    }
+}
