@@ -244,6 +244,32 @@ static void sum_topic(struct picture *picture, struct picture_topic *topic,
     picture->under_replicated += topic->under_replicated;
 }
 
+/* Among groups with the same text, the shorter name is the one that picture_text() has escaped. */
+static int compare_groups(const void *left, const void *right)
+{
+    const struct picture_group *one = left;
+    const struct picture_group *other = right;
+    int order = strcmp(one->name, other->name);
+    return order != 0 ? order : one->told->name.length - other->told->name.length;
+}
+
+/* The byte 0xFF is shown as "%FF", which may be the true name of another group.  The escaped text
+ * then gives way: it gets a final '%', as often as needed.  No other escaped text ends so. */
+static void separate_namesakes(struct picture *picture)
+{
+    for (size_t i = 0; i + 1 < picture->group_count; i++) {
+        struct picture_group *group = &picture->groups[i];
+        size_t later_count = picture->group_count - i - 1;
+        while (bsearch(group, group + 1, later_count, sizeof *group, compare_names) != NULL) {
+            size_t size = strlen(group->name) + sizeof "%";
+            char *longer = picture_allocate(picture, size, 1);
+            snprintf(longer, size, "%s%%", group->name);
+            group->name = longer;
+        }
+    }
+    qsort(picture->groups, picture->group_count, sizeof *picture->groups, compare_names);
+}
+
 /* Two brokers can name one group for a moment, while its coordinator changes. */
 static void list_groups(struct picture *picture)
 {
@@ -262,14 +288,15 @@ static void list_groups(struct picture *picture)
             }
         }
     }
-    qsort(groups, count, sizeof *groups, compare_names);
+    qsort(groups, count, sizeof *groups, compare_groups);
     picture->groups = groups;
     picture->group_count = 0;
     for (size_t i = 0; i < count; i++) {
-        if (i == 0 || strcmp(groups[i].name, groups[i - 1].name) != 0) {
+        if (i == 0 || compare_groups(&groups[i], &groups[i - 1]) != 0) {
             groups[picture->group_count++] = groups[i];
         }
     }
+    separate_namesakes(picture);
 }
 
 void picture_sum(struct picture *picture, const struct picture *before)

@@ -336,6 +336,27 @@ static void names_of_any_bytes_stay_text(void **state)
     expect("/metrics", "{group='a\\'\\n\\\\',");
 }
 
+static void an_escaped_name_hides_no_other_group(void **state)
+{
+    (void)state;
+    static const char *const names[] = {"%FF", "\xff", "%FF%", "\xff", "%FF!", "\xff%"};
+    static const char *const shown[] = {"%FF", "%FF%%", "%FF%", "%FF%%", "%FF!", "%FF%25"};
+    enum { COUNT = sizeof names / sizeof names[0] };
+    static struct survey_broker_response_group groups[COUNT];
+    for (int i = 0; i < COUNT; i++) {
+        groups[i] = world.group;
+        groups[i].name = wire_string_from(names[i]);
+    }
+    world.shards[0].groups = groups;
+    world.shards[0].groups_count = COUNT;
+    look_after(0);
+    assert_int_equal(world.picture->group_count, COUNT - 1);
+    for (int i = 0; i < COUNT; i++) {
+        const struct picture_group *group = picture_group(world.picture, shown[i]);
+        assert_true(group != NULL && wire_string_equal(group->told->name, names[i]));
+    }
+}
+
 static void history_keeps_ten_minutes(void **state)
 {
     (void)state;
@@ -387,6 +408,7 @@ int main(void)
         TEST(health_names_the_worst_first),
         TEST(no_page_names_what_the_visitor_may_not_describe),
         TEST(names_of_any_bytes_stay_text),
+        TEST(an_escaped_name_hides_no_other_group),
         TEST(history_keeps_ten_minutes),
         TEST(metrics_keep_the_largest_lags),
     };
