@@ -130,6 +130,10 @@ struct acl_decision {
 };
 
 struct acl_decision acl_decide(const struct acl_table *table, const struct acl_question *question);
+/* Decides in the same way, but allows everything on a resource that no ACL of any principal covers
+ * (Kafka's allow.everyone.if.no.acl.found).  The first such decision builds an index. */
+struct acl_decision acl_decide_or_allow(const struct acl_table *table,
+                                        const struct acl_question *question);
 /* Decides whether the operation is allowed on some resource of the type, and ignores the question's
  * resource name.  May look at all ACLs that the principal has for this type. */
 struct acl_decision acl_decide_any(const struct acl_table *table,

@@ -121,6 +121,17 @@ struct acl_decision acl_decide(const struct acl_table *table, const struct acl_q
     return decision;
 }
 
+struct acl_decision acl_decide_or_allow(const struct acl_table *table,
+                                        const struct acl_question *question)
+{
+    struct acl_decision decision = acl_decide(table, question);
+    if (decision.reason == NULL) {
+        decision.is_allowed =
+            !acl_index_covers(table, question->resource_type, question->resource_name);
+    }
+    return decision;
+}
+
 struct acl_decision acl_decide_any(const struct acl_table *table,
                                    const struct acl_question *question)
 {

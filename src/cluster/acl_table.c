@@ -59,12 +59,14 @@ struct acl_table *acl_table_new(void)
 {
     struct acl_table *table = memory_allocate_zeroed(sizeof *table);
     ordered_set_init(&table->entries, compare_search);
+    table->index = acl_index_new();
     return table;
 }
 
 void acl_table_free(struct acl_table *table)
 {
     if (table != NULL) {
+        acl_index_free(table->index);
         ordered_set_clear(&table->entries);
         memory_free(table->cache.slots);
         memory_free(table);
@@ -96,6 +98,7 @@ bool acl_table_add(struct acl_table *table, const struct acl *acl)
     (void)cluster_block_parse(&entry->block, acl->host);
     struct acl_search search = {.key = acl, .last = ACL_FIELD_ALL};
     ordered_set_add(&table->entries, &search, &entry->node);
+    acl_index_add(table->index, &entry->acl);
     table->text_bytes += acl_text_bytes(acl);
     acl_cache_reset(&table->cache, table->entries.count);
     return true;
@@ -105,6 +108,7 @@ bool acl_table_remove(struct acl_table *table, const struct acl *acl)
 {
     size_t bytes = acl_text_bytes(acl);
     struct acl_search search = {.key = acl, .last = ACL_FIELD_ALL};
+    acl_index_remove(table->index, acl);
     if (!ordered_set_remove(&table->entries, &search)) {
         return false;
     }

@@ -9,6 +9,7 @@
 
 #include "cluster/acl.h"
 #include "cluster/acl_cache.h"
+#include "cluster/acl_index.h"
 #include "cluster/ordered_set.h"
 
 /* The fields by which ACLs are ordered, most significant first. */
@@ -32,6 +33,7 @@ struct acl_entry {
 struct acl_table {
     struct ordered_set entries;
     struct acl_cache cache;
+    struct acl_index *index;
     size_t text_bytes; /* sum of acl_text_bytes() */
 };
 

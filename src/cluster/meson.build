@@ -2,6 +2,7 @@ cluster_sources = files(
   'acl.c',
   'acl_cache.c',
   'acl_decide.c',
+  'acl_index.c',
   'acl_record.c',
   'acl_table.c',
   'address.c',

@@ -170,7 +170,7 @@ static void decide_right(struct broker_shard *shard, void *data)
         call->verdict = GATE_UNDECIDED;
         return;
     }
-    struct acl_decision decision = acl_decide(cluster_acls(shard->metadata), &call->question);
+    struct acl_decision decision = access_decide(shard, &call->question);
     call->verdict = decision.is_allowed ? GATE_PASSED : GATE_DENIED;
     if (decision.reason != NULL) {
         acl_format(decision.reason, call->reason);
@@ -179,7 +179,7 @@ static void decide_right(struct broker_shard *shard, void *data)
                  acl_operation_name((int)call->question.operation));
     }
     call->question.operation = ACL_OPERATION_ALTER;
-    call->may_alter = acl_decide(cluster_acls(shard->metadata), &call->question).is_allowed;
+    call->may_alter = access_decide(shard, &call->question).is_allowed;
 }
 
 static enum gate_verdict accept_user(struct gate *gate, const struct gate_request *request,

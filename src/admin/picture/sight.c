@@ -33,7 +33,6 @@ static void free_call(void *data)
 static void decide(struct broker_shard *shard, void *data)
 {
     struct sight_call *call = data;
-    const struct acl_table *acls = cluster_acls(shard->metadata);
     struct acl_question question = {
         .principal = wire_string_from(call->visitor.principal),
         .address = cluster_address_from(call->visitor.address.family, call->visitor.address.bytes),
@@ -46,10 +45,10 @@ static void decide(struct broker_shard *shard, void *data)
         question.resource_name =
             (struct wire_string){(const char *)wire_read_raw(&names, (size_t)length), length};
         question.operation = ACL_OPERATION_DESCRIBE;
-        if (acl_decide(acls, &question).is_allowed) {
+        if (access_decide(shard, &question).is_allowed) {
             question.operation = ACL_OPERATION_DESCRIBE_CONFIGS;
             call->rights[i] =
-                SIGHT_DESCRIBE | (acl_decide(acls, &question).is_allowed ? SIGHT_CONFIGS : 0);
+                SIGHT_DESCRIBE | (access_decide(shard, &question).is_allowed ? SIGHT_CONFIGS : 0);
         }
     }
     call->is_decided = shard->metadata_is_loaded;

@@ -49,6 +49,14 @@ bool access_depends_on_acls(const struct request *request)
 
 /* ---- Decisions ---- */
 
+struct acl_decision access_decide(const struct broker_shard *shard,
+                                  const struct acl_question *question)
+{
+    const struct acl_table *acls = cluster_acls(shard->metadata);
+    return shard->config->allow_everyone_if_no_acl_found ? acl_decide_or_allow(acls, question)
+                                                         : acl_decide(acls, question);
+}
+
 static struct access_right right_on(const struct request *request, enum access_target target)
 {
     return access_rights_of(request->configuration->type)->on[target];
@@ -77,15 +85,14 @@ static struct acl_decision decide(const struct broker_shard *shard, const struct
     if (right.operation == 0) {
         return (struct acl_decision){.is_allowed = false};
     }
-    const struct acl_table *acls = cluster_acls(shard->metadata);
     struct acl_question question = question_about(request, target, name);
-    struct acl_decision decision = acl_decide(acls, &question);
+    struct acl_decision decision = access_decide(shard, &question);
     if (decision.is_allowed || right.or_on_cluster == 0) {
         return decision;
     }
     question = question_about(request, ACCESS_CLUSTER, cluster_name);
     question.operation = right.or_on_cluster;
-    struct acl_decision on_cluster = acl_decide(acls, &question);
+    struct acl_decision on_cluster = access_decide(shard, &question);
     return on_cluster.is_allowed ? on_cluster : decision;
 }
 
@@ -122,8 +129,10 @@ enum wire_error access_check_some_topic(const struct request *request)
     if (access_allows(request, ACCESS_CLUSTER, cluster_name)) {
         return WIRE_ERROR_NONE;
     }
+    /* The empty name stands for the topics that only a wildcard can cover. */
     struct acl_question question = question_about(request, ACCESS_TOPIC, wire_string_from(""));
-    if (acl_decide_any(cluster_acls(request->shard->metadata), &question).is_allowed) {
+    if (access_decide(request->shard, &question).is_allowed ||
+        acl_decide_any(cluster_acls(request->shard->metadata), &question).is_allowed) {
         return WIRE_ERROR_NONE;
     }
     return access_check_cluster(request);
@@ -141,11 +150,10 @@ static int32_t allowed_among(const struct request *request, enum access_target t
     if (has_every_right(request)) {
         return (int32_t)bits;
     }
-    const struct acl_table *acls = cluster_acls(request->shard->metadata);
     struct acl_question question = question_about(request, target, name);
     for (uint32_t operation = ACL_OPERATION_READ; operation < ACL_OPERATION_END; operation++) {
         question.operation = operation;
-        if ((bits & 1u << operation) != 0 && !acl_decide(acls, &question).is_allowed) {
+        if ((bits & 1u << operation) != 0 && !access_decide(request->shard, &question).is_allowed) {
             bits &= ~(1u << operation);
         }
     }

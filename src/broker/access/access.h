@@ -3,8 +3,8 @@
  * access.h -- decides whether the sender of a request has the right that the request needs.
  *
  * Brokers and super users have every right, and so has every client while authorization is off.
- * Other clients have only the rights that ACLs grant.  A change of the ACLs
- * holds for open connections at once.
+ * Other clients have the rights that ACLs grant, and with allow_everyone_if_no_acl_found all rights
+ * on resources without an ACL.  A change of the ACLs holds for open connections at once.
  *
  * Invariant: a decision sees all ACLs that were committed before this broker started.
  * request_dispatch() holds requests back until then, and a controller leader has them anyway.
@@ -15,6 +15,7 @@
 #define BROKER_ACCESS_ACCESS_H
 
 #include "broker/access/rights_table.h"
+#include "cluster/acl.h"
 #include "wire/cursor.h"
 #include "wire/error.h"
 
@@ -30,6 +31,9 @@ struct request;
 
 /* Returns true when the config gives the principal every right.  Any thread may ask. */
 bool access_exempts(const struct broker_config *config, const char *principal);
+/* Decides by the shard's ACLs and config, for a principal that is not exempt. */
+struct acl_decision access_decide(const struct broker_shard *shard,
+                                  const struct acl_question *question);
 /* Returns true when ACLs can change the response. */
 bool access_depends_on_acls(const struct request *request);
 

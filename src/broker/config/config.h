@@ -78,6 +78,7 @@ struct broker_config {
     char *run_as;
 
     bool authorization;
+    bool allow_everyone_if_no_acl_found;
     char **super_users; /* "User:name"; broker_config_finish() adds first_admin */
     size_t super_user_count;
     char *first_admin; /* a user name; "": none */

@@ -77,6 +77,10 @@ static const struct config_row rows[] = {
         "hosts in that key and for all brokers that these know."),
     BOOLEAN("authorization", authorization, "false", "",
             "Allows clients nothing but what ACLs grant. Set the same value on every broker."),
+    BOOLEAN("allow_everyone_if_no_acl_found", allow_everyone_if_no_acl_found, "false",
+            "allow.everyone.if.no.acl.found",
+            "With authorization, allows every client everything on a resource that no ACL covers, "
+            "the cluster included. Set the same value on every broker."),
     LIST("super_users", PRINCIPAL, super_users, super_user_count, "", "super.users",
          "Principals that need no ACL. In a flag, semicolons separate them."),
     TEXT("first_admin", first_admin, "", "",

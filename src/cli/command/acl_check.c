@@ -7,28 +7,35 @@
  * brokers' config files, so the command cannot know them.
  */
 #include "cli/client/acl_request.h"
+#include "cli/client/configs.h"
 #include "cli/command/acl_words.h"
 #include "cli/command/command_table.h"
 #include "cli/tool/output.h"
 
 #include <stdio.h>
+#include <string.h>
 
-static struct acl_decision decide(const struct acl_table *table, const struct acl *asked,
-                                  struct cluster_address address)
+#define ALLOW_EVERYONE "allow.everyone.if.no.acl.found"
+
+typedef struct acl_decision (*acl_judge)(const struct acl_table *table,
+                                         const struct acl_question *question);
+
+static struct acl_decision decide(acl_judge judge, const struct acl_table *table,
+                                  const struct acl *asked, struct cluster_address address)
 {
     struct acl_question question = {.principal = asked->principal,
                                     .address = address,
                                     .operation = (enum acl_operation)asked->operation,
                                     .resource_type = (enum acl_resource_type)asked->resource_type,
                                     .resource_name = asked->resource_name};
-    struct acl_decision decision = acl_decide(table, &question);
+    struct acl_decision decision = judge(table, &question);
     if (decision.is_allowed || asked->operation != ACL_OPERATION_CREATE) {
         return decision;
     }
     /* Create on the cluster allows every topic, as in Kafka. */
     question.resource_type = ACL_RESOURCE_CLUSTER;
     question.resource_name = wire_string_from(ACL_CLUSTER_NAME);
-    struct acl_decision of_cluster = acl_decide(table, &question);
+    struct acl_decision of_cluster = judge(table, &question);
     return of_cluster.is_allowed ? of_cluster : decision;
 }
 
@@ -43,7 +50,7 @@ static bool depends_on_host(const struct acl_table *table, const struct acl *ask
         if (cluster_block_parse(&block, acl->host) &&
             (acl->permission == ACL_PERMISSION_ALLOW) != is_allowed) {
             acl_table_add(alone, acl);
-            depends = decide(alone, asked, block.address).reason != NULL;
+            depends = decide(acl_decide, alone, asked, block.address).reason != NULL;
             acl_table_remove(alone, acl);
         }
     }
@@ -68,7 +75,9 @@ static void print_decision(const json_t *row)
     printf("%s %s ", tool_shown_member(row, "principal"),
            json_is_true(json_object_get(row, "allowed")) ? "may" : "may NOT");
     acl_words_print_action(row);
-    if (json_is_null(acl)) {
+    if (json_is_null(acl) && json_is_true(json_object_get(row, "allowed"))) {
+        printf("\n  because no ACL guards it, and allow_everyone_if_no_acl_found is set\n");
+    } else if (json_is_null(acl)) {
         printf("\n  because no ACL allows it (only super users need none)\n");
     } else {
         printf("\n  because of the ACL: ");
@@ -77,12 +86,12 @@ static void print_decision(const json_t *row)
 }
 
 static int answer(const struct tool_options *options, const struct acl_words *words,
-                  const struct acl_table *table, struct cluster_address address)
+                  acl_judge judge, const struct acl_table *table, struct cluster_address address)
 {
     json_t *rows = json_array();
     int status = TOOL_DONE;
     for (int32_t i = 0; i < words->count; i++) {
-        struct acl_decision decision = decide(table, &words->acls[i], address);
+        struct acl_decision decision = decide(judge, table, &words->acls[i], address);
         if (address.family == 0 && depends_on_host(table, &words->acls[i], decision.is_allowed)) {
             json_decref(rows);
             return tool_usage("the answer depends on the client's address: add --host ADDRESS");
@@ -95,6 +104,41 @@ static int answer(const struct tool_options *options, const struct acl_words *wo
     return status;
 }
 
+/* Asks one broker after another.  Returns false too when the user may not read configs. */
+static bool brokers_allow_everyone(const struct tool_options *options)
+{
+    struct survey survey;
+    json_t *configs = NULL;
+    bool is_open = survey_open(&survey, options);
+    for (int32_t i = 0; is_open && configs == NULL && i < survey.broker_count; i++) {
+        configs = configs_of_broker(&survey, &survey.brokers[i], ALLOW_EVERYONE);
+    }
+    if (!json_is_object(configs)) {
+        (void)tool_fail("the answer assumes that allow_everyone_if_no_acl_found is not set, "
+                        "because the brokers' config cannot be read: %s",
+                        survey.error);
+    }
+    const json_t *config = json_object_get(configs, ALLOW_EVERYONE);
+    bool allows = strcmp(tool_shown_member(config, "value"), "true") == 0;
+    json_decref(configs);
+    survey_close(&survey);
+    return allows;
+}
+
+/* Returns true when allow_everyone_if_no_acl_found could change an answer. */
+static bool leaves_open(const struct acl_table *table, const struct acl_words *words,
+                        struct cluster_address address)
+{
+    for (int32_t i = 0; i < words->count; i++) {
+        const struct acl *asked = &words->acls[i];
+        struct acl_decision decision = decide(acl_decide, table, asked, address);
+        if (decision.is_allowed != decide(acl_decide_or_allow, table, asked, address).is_allowed) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static int check(const struct tool_options *options, const struct acl_words *words,
                  struct cluster_address address)
 {
@@ -104,7 +148,12 @@ static int check(const struct tool_options *options, const struct acl_words *wor
     int status = TOOL_FAILED;
     if (acl_request_describe(options, &of_user, table) == TOOL_DONE &&
         acl_request_describe(options, &of_everybody, table) == TOOL_DONE) {
-        status = answer(options, words, table, address);
+        const struct acl of_all = acl_request_filter(NULL);
+        if (!leaves_open(table, words, address) || !brokers_allow_everyone(options)) {
+            status = answer(options, words, acl_decide, table, address);
+        } else if (acl_request_describe(options, &of_all, table) == TOOL_DONE) {
+            status = answer(options, words, acl_decide_or_allow, table, address);
+        }
     }
     acl_table_free(table);
     return status;

@@ -117,6 +117,24 @@ static void a_target_that_the_table_omits_is_denied(void **state)
     assert_false(may_touch_topic(*state, &client, HEARTBEAT_TYPE));
 }
 
+static void with_the_opt_in_the_first_acl_of_any_kind_closes_a_resource(void **state)
+{
+    struct fixture *fixture = *state;
+    const struct client client = {.principal = CLIENT_ANONYMOUS};
+    struct request request = {.shard = &fixture->shard,
+                              .client = &client,
+                              .configuration = request_configuration_find(METADATA_TYPE)};
+    const struct wire_string name = wire_string_from("t");
+    fixture->config.allow_everyone_if_no_acl_found = true;
+    assert_true(may_touch_topic(fixture, &client, FETCH_TYPE));
+    assert_false(may_touch_topic(fixture, &client, HEARTBEAT_TYPE));
+    assert_true(access_topic_operations(&request, name) & 1 << ACL_OPERATION_DELETE);
+    add_acl(fixture, ACL_PERMISSION_DENY, ACL_OPERATION_WRITE);
+    assert_false(may_touch_topic(fixture, &client, FETCH_TYPE));
+    assert_int_equal(access_topic_operations(&request, name), 0);
+    assert_true(access_group_operations(&request, name) & 1 << ACL_OPERATION_READ);
+}
+
 /* ---- Fetches ---- */
 
 static void dispatch_fetch(struct request *request)
@@ -264,6 +282,7 @@ int main(void)
         TEST(every_request_of_clients_is_open_or_needs_a_right),
         TEST(without_acls_only_super_users_and_brokers_have_rights),
         TEST(a_target_that_the_table_omits_is_denied),
+        TEST(with_the_opt_in_the_first_acl_of_any_kind_closes_a_resource),
         TEST(a_waiting_fetch_loses_a_revoked_right),
         TEST(another_principal_can_neither_use_nor_end_a_fetch_session),
         TEST(requests_wait_in_their_order_until_the_acls_are_loaded),

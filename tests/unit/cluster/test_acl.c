@@ -106,6 +106,25 @@ static struct acl random_acl(struct prng *prng)
     return acl;
 }
 
+static bool model_covers(const struct acl *acl, const struct acl_question *question)
+{
+    const char *name = question->resource_name.data;
+    bool has_name = acl->pattern_type == ACL_PATTERN_PREFIXED
+                        ? strncmp(name, acl->resource_name.data, acl->resource_name.length) == 0
+                        : wire_string_equal(acl->resource_name, name) ||
+                              wire_string_equal(acl->resource_name, "*");
+    return has_name && acl->resource_type == (int)question->resource_type;
+}
+
+static bool model_is_covered(const struct model *model, const struct acl_question *question)
+{
+    bool is_covered = false;
+    for (size_t i = 0; i < MODEL_ACLS && !is_covered; i++) {
+        is_covered = model->is_used[i] && model_covers(&model->acls[i], question);
+    }
+    return is_covered;
+}
+
 static bool model_applies(const struct acl *acl, const struct acl_question *question)
 {
     static const int implied[ACL_OPERATION_END] = {
@@ -116,13 +135,8 @@ static bool model_applies(const struct acl *acl, const struct acl_question *ques
         [ACL_OPERATION_ALTER_CONFIGS] = ACL_OPERATION_DESCRIBE_CONFIGS,
     };
     int operation = question->operation;
-    const char *name = question->resource_name.data;
     const char *host = question->address.bytes[3] == 1 ? "10.0.0.1" : "10.0.0.2/31";
-    bool has_name = acl->pattern_type == ACL_PATTERN_PREFIXED
-                        ? strncmp(name, acl->resource_name.data, acl->resource_name.length) == 0
-                        : wire_string_equal(acl->resource_name, name) ||
-                              wire_string_equal(acl->resource_name, "*");
-    return has_name && acl->resource_type == (int)question->resource_type &&
+    return model_covers(acl, question) &&
            (wire_string_equal(acl->principal, question->principal.data) ||
             wire_string_equal(acl->principal, "User:*")) &&
            (wire_string_equal(acl->host, host) || wire_string_equal(acl->host, "*")) &&
@@ -160,6 +174,10 @@ static void check_decisions(const struct acl_table *table, const struct model *m
         assert_true(decision.reason == NULL || model_applies(decision.reason, &question));
         allows_some = allows_some || decision.is_allowed;
         outcomes[expected]++;
+        bool is_open = !model_is_covered(model, &question);
+        assert_int_equal(acl_decide_or_allow(table, &question).is_allowed,
+                         decision.is_allowed || is_open);
+        outcomes[ACL_PERMISSION_ANY] += is_open;
     }
     assert_int_equal(acl_decide_any(table, &question).is_allowed, allows_some);
 }
@@ -217,6 +235,7 @@ static void test_the_table_agrees_with_the_model(void **state)
         check_filter(table, &model, model.is_used[slot] ? model.acls[slot] : asked,
                      prng_next(&prng));
     }
+    assert_true(outcomes[ACL_PERMISSION_ANY] > 10000); /* resources without an ACL */
     assert_true(outcomes[0] > 10000 && outcomes[ACL_PERMISSION_ALLOW] > 10000 &&
                 outcomes[ACL_PERMISSION_DENY] > 10000);
     acl_table_free(table);
