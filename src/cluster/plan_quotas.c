@@ -26,6 +26,17 @@ struct filter {
     bool is_strict; /* an entity may have no further parts */
 };
 
+/* Kafka's order in responses.  The protocol promises none, but libraries hand out these lists. */
+static const enum cluster_entity_type told_types[] = {CLUSTER_ENTITY_CLIENT_ID, CLUSTER_ENTITY_USER,
+                                                      CLUSTER_ENTITY_IP};
+static const enum cluster_quota_key told_keys[] = {
+    CLUSTER_QUOTA_CONSUMER_BYTE_RATE,
+    CLUSTER_QUOTA_REQUEST_PERCENTAGE,
+    CLUSTER_QUOTA_PRODUCER_BYTE_RATE,
+    CLUSTER_QUOTA_CONNECTION_CREATION_RATE,
+};
+_Static_assert(sizeof told_keys / sizeof told_keys[0] == CLUSTER_QUOTA_KEYS, "every key is told");
+
 static const char unknown_type[] = "The entity types are user, client-id and ip.";
 static const char type_twice[] = "An entity type occurs more than once.";
 
@@ -119,14 +130,16 @@ static void describe_quota(struct security_plan *plan, const struct cluster_quot
 {
     entry->entity = security_plan_array(plan, CLUSTER_ENTITY_TYPES, sizeof *entry->entity);
     entry->values = security_plan_array(plan, CLUSTER_QUOTA_KEYS, sizeof *entry->values);
-    for (int type = 0; type < CLUSTER_ENTITY_TYPES; type++) {
+    for (size_t i = 0; i < CLUSTER_ENTITY_TYPES; i++) {
+        enum cluster_entity_type type = told_types[i];
         if (quota->entity.has[type]) {
             entry->entity[entry->entity_count].entity_type =
                 wire_string_from(cluster_entity_type_name(type));
             entry->entity[entry->entity_count++].entity_name = quota->entity.names[type];
         }
     }
-    for (int key = 0; key < CLUSTER_QUOTA_KEYS; key++) {
+    for (size_t i = 0; i < CLUSTER_QUOTA_KEYS; i++) {
+        enum cluster_quota_key key = told_keys[i];
         if (quota->values[key] > 0) {
             entry->values[entry->values_count].key = wire_string_from(cluster_quota_key_name(key));
             entry->values[entry->values_count++].value = quota->values[key];
@@ -297,6 +310,23 @@ static void plan_entries(struct security_plan *plan,
     }
 }
 
+/* Repeats the parts of the entity, valid or not, with the client id first. */
+static void tell_entity(struct security_plan *plan,
+                        const struct alter_client_quotas_request_entry_data *asked,
+                        struct alter_client_quotas_response_entry_data *entry)
+{
+    entry->entity = security_plan_array(plan, asked->entity_count, sizeof *entry->entity);
+    for (int pass = 0; pass < 2; pass++) {
+        for (int32_t i = 0; i < asked->entity_count; i++) {
+            const struct alter_client_quotas_request_entity_data *part = &asked->entity[i];
+            if ((find_type(part->entity_type) == CLUSTER_ENTITY_CLIENT_ID) == (pass == 0)) {
+                entry->entity[entry->entity_count].entity_type = part->entity_type;
+                entry->entity[entry->entity_count++].entity_name = part->entity_name;
+            }
+        }
+    }
+}
+
 void cluster_plan_alter_quotas(struct security_plan *plan,
                                const struct alter_client_quotas_request *request,
                                struct alter_client_quotas_response *response)
@@ -307,15 +337,8 @@ void cluster_plan_alter_quotas(struct security_plan *plan,
         security_plan_array(plan, request->entries_count, sizeof *response->entries);
     response->entries_count = request->entries_count;
     for (int32_t i = 0; i < request->entries_count; i++) {
-        const struct alter_client_quotas_request_entry_data *asked = &request->entries[i];
-        struct alter_client_quotas_response_entry_data *entry = &response->entries[i];
-        entry->entity = security_plan_array(plan, asked->entity_count, sizeof *entry->entity);
-        entry->entity_count = asked->entity_count;
-        for (int32_t j = 0; j < asked->entity_count; j++) {
-            entry->entity[j].entity_type = asked->entity[j].entity_type;
-            entry->entity[j].entity_name = asked->entity[j].entity_name;
-        }
-        security_plan_answer(entry, plan->refusal);
+        tell_entity(plan, &request->entries[i], &response->entries[i]);
+        security_plan_answer(&response->entries[i], plan->refusal);
     }
     if (!security_plan_is_refused(plan)) {
         plan_entries(plan, request, response);

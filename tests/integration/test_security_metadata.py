@@ -189,7 +189,8 @@ def quota(entity, **values):
 
 def alter_quotas(client, *entries, version=1, **fields):
     results = client.ask("alter_client_quotas", version, entries=entries, **fields)["entries"]
-    assert [result["entity"] for result in results] == [entry["entity"] for entry in entries]
+    assert [result["entity"] for result in results] == [
+        sorted(entry["entity"], key=lambda part: part["entity_type"] != "client-id") for entry in entries]
     return codes(results)
 
 
@@ -216,6 +217,17 @@ def test_quotas_are_set_filtered_and_removed(admin, version):
     assert quotas(admin, ("ip", EXACT, "fd00:0::1")) == [9]
     assert alter_quotas(admin, *[quota(entity, producer_byte_rate=None, other=None) for entity in entities]) == [0] * 3
     assert quotas(admin, app) == []
+
+
+def test_quotas_are_told_in_the_order_of_kafka(admin):
+    keys = ["consumer_byte_rate", "request_percentage", "producer_byte_rate"]
+    entity = {"user": "orderly", "client-id": "till"}
+    assert alter_quotas(admin, quota(entity, **dict.fromkeys(sorted(keys), 5000))) == [0]
+    (entry,) = admin.ask("describe_client_quotas", 1, components=[
+        {"entity_type": "user", "match_type": EXACT, "match": "orderly"}])["entries"]
+    assert [part["entity_type"] for part in entry["entity"]] == ["client-id", "user"]
+    assert [value["key"] for value in entry["values"]] == keys
+    assert alter_quotas(admin, quota(entity, **dict.fromkeys(keys))) == [0]
 
 
 def test_invalid_quotas_and_filters_are_refused(admin):
