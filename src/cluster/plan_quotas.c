@@ -6,6 +6,7 @@
  *
  * Locality: the shard that owns the copy.
  */
+#include "cluster/feature.h"
 #include "cluster/metadata.h"
 #include "cluster/name.h"
 #include "cluster/plan.h"
@@ -30,9 +31,8 @@ struct filter {
 static const enum cluster_entity_type told_types[] = {CLUSTER_ENTITY_CLIENT_ID, CLUSTER_ENTITY_USER,
                                                       CLUSTER_ENTITY_IP};
 static const enum cluster_quota_key told_keys[] = {
-    CLUSTER_QUOTA_CONSUMER_BYTE_RATE,
-    CLUSTER_QUOTA_REQUEST_PERCENTAGE,
-    CLUSTER_QUOTA_PRODUCER_BYTE_RATE,
+    CLUSTER_QUOTA_CONSUMER_BYTE_RATE,       CLUSTER_QUOTA_CONTROLLER_MUTATION_RATE,
+    CLUSTER_QUOTA_REQUEST_PERCENTAGE,       CLUSTER_QUOTA_PRODUCER_BYTE_RATE,
     CLUSTER_QUOTA_CONNECTION_CREATION_RATE,
 };
 _Static_assert(sizeof told_keys / sizeof told_keys[0] == CLUSTER_QUOTA_KEYS, "every key is told");
@@ -194,7 +194,7 @@ static const char *value_error(enum cluster_quota_key key, double value)
     if (!isfinite(value) || value <= 0) {
         return "A quota is a finite number above 0.";
     }
-    if (key == CLUSTER_QUOTA_REQUEST_PERCENTAGE) {
+    if (key == CLUSTER_QUOTA_REQUEST_PERCENTAGE || key == CLUSTER_QUOTA_CONTROLLER_MUTATION_RATE) {
         return NULL;
     }
     if (value > (key == CLUSTER_QUOTA_CONNECTION_CREATION_RATE ? INT32_MAX : (double)INT64_MAX)) {
@@ -204,7 +204,19 @@ static const char *value_error(enum cluster_quota_key key, double value)
     return is_whole ? NULL : "A rate of bytes or connections is a whole number.";
 }
 
-static const char *read_settings(const struct alter_client_quotas_request_entry_data *asked,
+/* A record with the key, even one that removes it, would stop the brokers of a lower level. */
+static const char *level_error(const struct cluster_metadata *metadata, enum cluster_quota_key key)
+{
+    if (key == CLUSTER_QUOTA_CONTROLLER_MUTATION_RATE &&
+        cluster_feature_level(metadata, CLUSTER_FEATURE_FLOTILLA) < CLUSTER_LEVEL_LOSS_DETECTION) {
+        return "controller_mutation_rate needs a higher feature level: run flotilla cluster "
+               "upgrade.";
+    }
+    return NULL;
+}
+
+static const char *read_settings(const struct cluster_metadata *metadata,
+                                 const struct alter_client_quotas_request_entry_data *asked,
                                  const struct cluster_entity *entity,
                                  struct quotas_changed_record_change *change)
 {
@@ -213,6 +225,9 @@ static const char *read_settings(const struct alter_client_quotas_request_entry_
         const struct alter_client_quotas_request_op_data *operation = &asked->ops[i];
         enum cluster_quota_key key = find_key(operation->key);
         const char *reason = quota_key_error(entity, key);
+        if (reason == NULL) {
+            reason = level_error(metadata, key);
+        }
         if (operation->remove && reason != NULL) {
             continue; /* such a quota is absent, as the client wants */
         }
@@ -283,7 +298,7 @@ static const char *plan_entry(struct security_plan *plan, const struct quota_tab
     change->parts = security_plan_array(plan, CLUSTER_ENTITY_TYPES, sizeof *change->parts);
     change->parts_count = quota_entity_to_record(&entity, change->parts);
     change->settings = security_plan_array(plan, CLUSTER_QUOTA_KEYS, sizeof *change->settings);
-    return read_settings(asked, &entity, change);
+    return read_settings(plan->metadata, asked, &entity, change);
 }
 
 static void plan_entries(struct security_plan *plan,

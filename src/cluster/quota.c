@@ -31,10 +31,8 @@ enum reference { BY_NAME, BY_DEFAULT, NOT_AT_ALL, REFERENCES };
 const char *cluster_quota_key_name(enum cluster_quota_key key)
 {
     static const char *const names[CLUSTER_QUOTA_KEYS] = {
-        "producer_byte_rate",
-        "consumer_byte_rate",
-        "request_percentage",
-        "connection_creation_rate",
+        "producer_byte_rate",       "consumer_byte_rate",       "request_percentage",
+        "connection_creation_rate", "controller_mutation_rate",
     };
     require(key < CLUSTER_QUOTA_KEYS);
     return names[key];
@@ -84,8 +82,8 @@ const char *quota_key_error(const struct cluster_entity *entity, int key)
                    : "The only quota of an ip is connection_creation_rate.";
     }
     if (key < 0 || key >= CLUSTER_QUOTA_KEYS || key == CLUSTER_QUOTA_CONNECTION_CREATION_RATE) {
-        return "The quotas of users and client ids are producer_byte_rate, consumer_byte_rate "
-               "and request_percentage.";
+        return "The quotas of users and client ids are producer_byte_rate, consumer_byte_rate, "
+               "request_percentage and controller_mutation_rate.";
     }
     return NULL;
 }

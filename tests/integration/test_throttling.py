@@ -1,5 +1,6 @@
 """Exceeds quotas. A delay is only checked against the least time that it must take, so load cannot fail a test."""
 import contextlib
+import select
 import struct
 import time
 
@@ -13,6 +14,7 @@ from secured import SASL_WITHOUT_TLS, SaslClient, secure
 from test_pitfalls import FILLED, advertised
 
 WINDOW_SECONDS = 10
+THROTTLING_QUOTA_EXCEEDED, TOPIC_ALREADY_EXISTS = 89, 36
 
 
 class NamedClient(SaslClient):
@@ -167,6 +169,54 @@ def test_a_forwarded_response_tells_the_delay(shared_cluster, topic_name):
     follower = next(broker for broker in shared_cluster.brokers.values() if broker is not controller)
     with quota(follower, {"client-id": topic_name}, "request_percentage", 1e-9):
         wait_for(is_delayed, "a delay in the controller's response")
+
+
+def mutate(broker, client_id, api, version, name, count=1, **fields):
+    """Creates, extends or deletes a topic by a new connection. Returns the error and the delay."""
+    topics = {"create_topics": {"topics": [{"name": name, "num_partitions": count, "replication_factor": 1}]},
+              "create_partitions": {"topics": [{"name": name, "count": count, "assignments": None}]},
+              "delete_topics": {"topic_names": [name], "topics": [{"name": name}]}}[api]
+    with NamedClient(broker.kafka_port, client_id) as client:
+        answer = client.ask(api, version, timeout_ms=0, **topics, **fields)
+    (result,) = answer.get("topics") or answer.get("results") or answer["responses"]
+    return result["error_code"], answer["throttle_time_ms"]
+
+
+def test_each_mutation_costs_its_partitions_and_only_new_versions_are_refused(broker, topic_name):
+    def expect(api, version, error, partitions, name=topic_name, **fields):
+        """A partition costs 25 seconds, of which 11 are saved up."""
+        answer = mutate(broker, topic_name, api, version, name, **fields)
+        owed_ms = partitions * 25000 - 11000
+        assert answer[0] == error
+        assert owed_ms - (time.monotonic() - begun) * 1000 - 1000 <= answer[1] <= owed_ms
+
+    with quota(broker, {"client-id": topic_name}, "controller_mutation_rate", 0.04):
+        begun = time.monotonic()
+        assert mutate(broker, topic_name, "create_topics", 6, topic_name, 4, validate_only=True) == (0, 0)
+        assert mutate(broker, topic_name, "create_topics", 6, "work") == (TOPIC_ALREADY_EXISTS, 0)
+        assert mutate(broker, topic_name, "create_topics", 6, topic_name, 4) == (0, 0)
+        assert mutate(broker, topic_name, "create_partitions", 3, topic_name, 5, validate_only=True) == (0, 0)
+        expect("create_topics", 6, THROTTLING_QUOTA_EXCEEDED, 4, topic_name + "2")
+        expect("create_partitions", 3, THROTTLING_QUOTA_EXCEEDED, 4, count=5)
+        expect("delete_topics", 5, THROTTLING_QUOTA_EXCEEDED, 4)
+        expect("create_topics", 5, 0, 5, topic_name + "2", count=-1)
+        expect("create_partitions", 2, 0, 6, count=5)
+        expect("delete_topics", 4, 0, 11)
+    assert mutate(broker, topic_name, "delete_topics", 6, topic_name + "2") == (0, 0)
+
+
+def test_the_mutation_rate_is_one_account_through_all_brokers_and_mutes_there(shared_cluster, topic_name):
+    controller = shared_cluster.controller()
+    follower = next(broker for broker in shared_cluster.brokers.values() if broker is not controller)
+    with quota(follower, {"client-id": topic_name}, "controller_mutation_rate", 0.001):
+        assert mutate(follower, topic_name, "create_topics", 7, topic_name) == (0, 0)
+        for broker in shared_cluster.brokers.values():
+            assert mutate(broker, topic_name, "delete_topics", 6, topic_name) == (THROTTLING_QUOTA_EXCEEDED, 300000)
+            assert broker.metric("flotilla_quota_throttled_requests_total", 'quota="mutation"') >= 1
+        with NamedClient(follower.kafka_port, topic_name) as client:
+            assert client.ask("delete_topics", 4, topic_names=[topic_name])["throttle_time_ms"] == 300000
+            client.post("api_versions", 0)
+            assert not select.select([client.socket], [], [], 0.3)[0]
 
 
 def test_an_address_above_its_rate_gets_no_connection(broker):

@@ -350,6 +350,9 @@ def test_quotas_are_set_listed_and_removed(site):
     assert site.json("quota list --for-user erin") == [pair]
     assert "no such quota" in site.refusal("quota remove --for-user erin")
     site.refusal("quota set --for-address 192.0.2.1 --produce 1MB")
+    site.run("quota set --for-user frank --mutations 0.5 --fetch 1kB")
+    assert site.run("quota list --for-user frank").stdout == "user frank: fetch 1kB/s, mutations 0.5/s\n"
+    assert site.run("quota remove --for-user frank --mutations").stdout == "user frank: mutations removed\n"
 
 
 # ---- Certificates ----

@@ -19,7 +19,7 @@
 
 #define TIMEOUT_MS 10000
 #define WAIT_MS (TIMEOUT_MS + 2000)
-#define CREATE_TOPICS_VERSION 5
+#define CREATE_TOPICS_VERSION 6 /* the first that a quota can refuse */
 #define PRODUCE_VERSION 8
 #define OFFSET_COMMIT_VERSION 7
 #define CONFIGS_MAX 64

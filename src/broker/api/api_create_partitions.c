@@ -25,6 +25,7 @@ static void create_partitions_respond(struct topic_growth *growth)
     uint32_t count = growth->line.count;
     struct create_partitions_response response;
     create_partitions_response_init(&response);
+    response.throttle_time_ms = quota_mutations_delay_ms(request->shard, &growth->mutations);
     response.results = arena_allocate_array(&request->arena, count, sizeof(*response.results));
     if (response.results == NULL) {
         request_drop(request, "more topics than a request may name");
@@ -102,6 +103,7 @@ static void create_partitions_plan(struct topic_growth *growth, uint32_t positio
     cluster_plan_create_partitions(
         shard->metadata, topic->name, topic->name_length, asked->count, assignments, count, live,
         controller_live_brokers(shard, live, CLUSTER_BROKERS_MAX), record, &item->problem);
+    item->new_partition_count = (uint32_t)asked->count - topic->partition_count;
 }
 
 /* ---- The request ---- */
@@ -109,6 +111,7 @@ static void create_partitions_plan(struct topic_growth *growth, uint32_t positio
 static const struct topic_growth_kind extension_kind = {
     .plan = create_partitions_plan,
     .respond = create_partitions_respond,
+    .throttling_error_version = 3,
     .refused_message =
         "The controller did not commit the partitions: check the topic, then try again.",
     .late_message = "The partitions exist, but not all of them have a leader yet.",

@@ -99,6 +99,7 @@ static void create_topics_respond(struct topic_growth *growth)
     struct create_topics_response response;
     struct arena arena;
     create_topics_response_init(&response);
+    response.throttle_time_ms = quota_mutations_delay_ms(request->shard, &growth->mutations);
     arena_init(&arena, ANSWER_BYTES_MAX);
     response.topics = arena_allocate_array(&arena, count, sizeof(*response.topics));
     if (response.topics == NULL) {
@@ -161,13 +162,20 @@ static struct uuid new_topic_id(struct broker_shard *shard)
     return uuid_from_random(random[0], random[1]);
 }
 
+static int32_t partition_count_of(const struct cluster_topic_request *request)
+{
+    if (request->assignment_count > 0) {
+        return (int32_t)request->assignment_count;
+    }
+    return request->partition_count == -1 ? request->default_partition_count
+                                          : request->partition_count;
+}
+
 /* Keeps the properties of a valid topic for the response. */
 static void note_trial(const struct cluster_topic_request *request, struct trial *trial)
 {
     bool is_assigned = request->assignment_count > 0;
-    trial->partition_count = is_assigned                      ? (int32_t)request->assignment_count
-                             : request->partition_count == -1 ? request->default_partition_count
-                                                              : request->partition_count;
+    trial->partition_count = partition_count_of(request);
     trial->replication_factor = is_assigned ? (int32_t)request->assignments[0].replica_count
                                 : request->replication_factor == -1
                                     ? request->default_replication_factor
@@ -217,6 +225,7 @@ static void create_topics_plan(struct topic_growth *growth, uint32_t position, s
         .live_broker_count = controller_live_brokers(shard, live, CLUSTER_BROKERS_MAX),
     };
     cluster_plan_create_topic(shard->metadata, &request, record, &item->problem);
+    item->new_partition_count = (uint32_t)partition_count_of(&request);
     if (item->problem.error == WIRE_ERROR_NONE && !growth->is_committed) {
         note_trial(&request, &work->trials[position]);
     }
@@ -227,6 +236,7 @@ static void create_topics_plan(struct topic_growth *growth, uint32_t position, s
 static const struct topic_growth_kind creation_kind = {
     .plan = create_topics_plan,
     .respond = create_topics_respond,
+    .throttling_error_version = 6,
     .refused_message =
         "The controller did not commit the topic: check whether it exists, then try again.",
     .late_message = "The topic exists, but not all of its partitions have a leader yet.",

@@ -12,6 +12,7 @@
 #include "broker/access/access.h"
 #include "broker/api/api.h"
 #include "broker/api/audit.h"
+#include "broker/connection/client.h"
 #include "broker/controller/controller.h"
 #include "broker/controller/metadata_wait.h"
 #include "broker/controller/proposal_line.h"
@@ -19,10 +20,13 @@
 #include "broker/state/broker_shard.h"
 #include "wire/delete_topics.h"
 
+#include <stdio.h>
+
 /* Limit for the wait until the groups have stopped; the client may ask for a shorter one.  The
  * groups go on stopping after the response. */
 #define ANSWER_MS_MAX 2000
 #define ID_MIN_VERSION 6
+#define THROTTLING_ERROR_MIN_VERSION 5
 
 struct deletion_item {
     struct wire_string name; /* for the response; found by id if need be */
@@ -38,6 +42,7 @@ struct deletion_work {
     struct deletion_item *items;
     uint64_t answer_wait_ns;
     bool is_changed; /* a topic was deleted */
+    struct quota_mutations mutations;
     struct metadata_wait wait;
 };
 
@@ -48,6 +53,7 @@ static void delete_topics_respond(struct deletion_work *work)
     struct request *request = work->request;
     struct delete_topics_response response;
     delete_topics_response_init(&response);
+    response.throttle_time_ms = quota_mutations_delay_ms(request->shard, &work->mutations);
     response.responses =
         arena_allocate_array(&request->arena, work->line.count, sizeof(*response.responses));
     if (response.responses == NULL) {
@@ -81,6 +87,16 @@ static void delete_topics_stopped(void *context, enum wire_error error)
     proposal_line_release(context);
 }
 
+static void charge(struct deletion_work *work, struct deletion_item *item)
+{
+    struct broker_shard *shard = work->line.shard;
+    const struct cluster_topic *topic = cluster_topic_find_id(shard->metadata, &item->id);
+    if (!quota_mutations_charge(shard, &work->mutations, topic->partition_count)) {
+        item->problem.error = WIRE_ERROR_THROTTLING_QUOTA_EXCEEDED;
+        snprintf(item->problem.message, sizeof item->problem.message, QUOTA_MUTATIONS_MESSAGE);
+    }
+}
+
 static bool delete_topics_plan(struct proposal_line *line, uint32_t position,
                                struct wire_writer *record)
 {
@@ -88,6 +104,9 @@ static bool delete_topics_plan(struct proposal_line *line, uint32_t position,
     struct deletion_item *item = &work->items[position];
     if (item->problem.error == WIRE_ERROR_NONE) {
         cluster_plan_delete_topic(line->shard->metadata, &item->id, record, &item->problem);
+    }
+    if (item->problem.error == WIRE_ERROR_NONE) {
+        charge(work, item);
     }
     return item->problem.error == WIRE_ERROR_NONE;
 }
@@ -259,6 +278,9 @@ void api_delete_topics(struct request *request)
         return;
     }
     work->request = request;
+    work->mutations =
+        quota_mutations_find(request->shard, wire_string_from(request->client->principal),
+                             request->client_id, request->version >= THROTTLING_ERROR_MIN_VERSION);
     work->answer_wait_ns = answer_wait_ns(work->body.timeout_ms);
     work->line = (struct proposal_line){.shard = request->shard,
                                         .count = count,

@@ -12,6 +12,7 @@
 #include "base/map.h"
 #include "broker/access/access.h"
 #include "broker/api/audit.h"
+#include "broker/connection/client.h"
 #include "broker/connection/request.h"
 #include "broker/controller/controller.h"
 #include "broker/state/broker_shard.h"
@@ -95,7 +96,14 @@ static bool topic_growth_plan(struct proposal_line *line, uint32_t position,
     arena_init(&arena, PLAN_BYTES_MAX);
     growth->kind->plan(growth, position, &arena, record);
     arena_free(&arena);
-    return item->problem.error == WIRE_ERROR_NONE && growth->is_committed;
+    if (item->problem.error != WIRE_ERROR_NONE || !growth->is_committed) {
+        return false;
+    }
+    if (!quota_mutations_charge(line->shard, &growth->mutations, item->new_partition_count)) {
+        topic_growth_refuse(item, WIRE_ERROR_THROTTLING_QUOTA_EXCEEDED, QUOTA_MUTATIONS_MESSAGE);
+        return false;
+    }
+    return true;
 }
 
 static void audit_growth(const struct request *request, const struct cluster_change *change)
@@ -171,6 +179,9 @@ bool topic_growth_init(struct topic_growth *growth, const struct topic_growth_ki
     growth->request = request;
     growth->is_waited_for = wait_ms > 0;
     growth->is_committed = !validate_only;
+    growth->mutations = quota_mutations_find(
+        request->shard, wire_string_from(request->client->principal), request->client_id,
+        request->version >= kind->throttling_error_version);
     growth->deadline_ns = io_now_ns(request->shard->loop) + wait_ms * 1000000u;
     return true;
 }

@@ -10,7 +10,7 @@
  *  4. proposal_line_run() takes the topics one after another, and for each that the client has the
  *     right for:
  *     a. create_topics_plan() chooses brokers and Raft group ids (cluster_plan_create_topic()) and
- *        writes the controller record,
+ *        writes the controller record, whose partitions count for the client's quota,
  *     b. controller_propose() appends the record to the controller log,
  *     c. controller_apply() applies the committed record to the metadata of all shards and calls
  *        topic_growth_committed(),
@@ -34,6 +34,7 @@
 #include "base/uuid.h"
 #include "broker/controller/metadata_wait.h"
 #include "broker/controller/proposal_line.h"
+#include "broker/quota/quota.h"
 #include "cluster/cluster.h"
 #include "wire/cursor.h"
 
@@ -52,6 +53,7 @@ struct topic_growth_item {
     struct wire_string name;
     struct cluster_problem problem; /* error and message of the response */
     struct uuid topic_id;           /* of the new or changed topic; zero: nothing was committed */
+    uint32_t new_partition_count;   /* by the plan */
     bool is_repeat; /* the request names the topic before; the response has it there */
 };
 
@@ -63,8 +65,9 @@ struct topic_growth_kind {
                  struct wire_writer *record);
     /* Sends the response, which frees the request and the growth. */
     void (*respond)(struct topic_growth *growth);
-    const char *refused_message; /* message when the record was not committed */
-    const char *late_message;    /* message when leaders are missing at the deadline */
+    int16_t throttling_error_version; /* the first that knows THROTTLING_QUOTA_EXCEEDED */
+    const char *refused_message;      /* message when the record was not committed */
+    const char *late_message;         /* message when leaders are missing at the deadline */
 };
 
 /* Embedded in its owner, which lives in the request's arena. */
@@ -77,6 +80,7 @@ struct topic_growth {
     bool is_committed;  /* false: the request only validates */
     bool is_changed;    /* a record was committed */
     uint64_t deadline_ns;
+    struct quota_mutations mutations;
     struct metadata_wait wait;
 };
 

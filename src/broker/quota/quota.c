@@ -9,6 +9,7 @@
 #include "broker/quota/quota.h"
 
 #include "base/assert.h"
+#include "base/big_endian.h"
 #include "broker/quota/quota_ledger.h"
 #include "broker/state/broker_process.h"
 #include "cluster/quota.h"
@@ -22,6 +23,12 @@
 #define BYTES_DELAY_NS_MAX (300 * NS_PER_SECOND)
 /* As in Kafka: a pause of the machine inside a request must not cost the client its session. */
 #define TIME_DELAY_NS_MAX NS_PER_SECOND
+/* Kafka's token bucket holds controller.quota.window.num seconds of the rate. */
+#define MUTATION_BURST_NS (11 * NS_PER_SECOND)
+#define MUTATION_DEBT_NS_MAX (NS_PER_SECOND * 3600 * 24 * 30)
+/* Bounds the time for which a connection is muted.  The rest of the debt stays. */
+#define MUTATION_DELAY_NS_MAX (300 * NS_PER_SECOND)
+#define USER_PREFIX "User:"
 
 /* ---- Meters ---- */
 
@@ -76,6 +83,16 @@ static uint32_t meter_delay_ms(const struct broker_shard *shard, struct quota_me
         quota_ledger_debt_ns(shard->broker->quota_ledger, meter.account, io_now_ns(shard->loop)));
 }
 
+/* Returns the debt after the charge. */
+static uint64_t meter_add_debt(struct broker_shard *shard, struct quota_meter meter,
+                               uint64_t amount, uint64_t debt_ns_max)
+{
+    double cost_ns = (double)amount * NS_PER_SECOND / meter.per_second;
+    return quota_ledger_charge(shard->broker->quota_ledger, meter.account, io_now_ns(shard->loop),
+                               cost_ns < (double)debt_ns_max ? (uint64_t)cost_ns : debt_ns_max,
+                               debt_ns_max, &shard->stats.quota.accounts_evicted);
+}
+
 /* Returns the delay after the charge, in milliseconds. */
 static uint32_t meter_charge(struct broker_shard *shard, struct quota_meter meter, uint64_t amount,
                              uint64_t delay_ns_max)
@@ -83,12 +100,7 @@ static uint32_t meter_charge(struct broker_shard *shard, struct quota_meter mete
     if (meter.account == 0) {
         return 0;
     }
-    uint64_t debt_ns_max = WINDOW_NS + delay_ns_max;
-    double cost_ns = (double)amount * NS_PER_SECOND / meter.per_second;
-    return delay_of_debt_ms(
-        quota_ledger_charge(shard->broker->quota_ledger, meter.account, io_now_ns(shard->loop),
-                            cost_ns < (double)debt_ns_max ? (uint64_t)cost_ns : debt_ns_max,
-                            debt_ns_max, &shard->stats.quota.accounts_evicted));
+    return delay_of_debt_ms(meter_add_debt(shard, meter, amount, WINDOW_NS + delay_ns_max));
 }
 
 /* ---- Request time ---- */
@@ -119,11 +131,16 @@ void quota_work_end(struct broker_shard *shard)
 
 /* ---- Requests ---- */
 
+static bool is_user(struct wire_string principal)
+{
+    const int32_t length = sizeof USER_PREFIX - 1;
+    return principal.length >= length && memcmp(principal.data, USER_PREFIX, length) == 0;
+}
+
 static struct wire_string user_of_principal(struct wire_string principal)
 {
-    static const char prefix[] = "User:";
-    const int32_t length = sizeof prefix - 1;
-    require(principal.length >= length && memcmp(principal.data, prefix, length) == 0);
+    const int32_t length = sizeof USER_PREFIX - 1;
+    require(is_user(principal));
     return (struct wire_string){principal.data + length, principal.length - length};
 }
 
@@ -148,14 +165,29 @@ uint32_t quota_request_begin(struct broker_shard *shard, struct quota_use *use, 
     return use->bytes_delay_ms;
 }
 
+/* In a forwarded response, the position comes from another broker. */
+static bool has_delay_field(const struct wire_writer *response)
+{
+    return response != NULL && response->throttle_end >= sizeof(int32_t) &&
+           response->throttle_end <= wire_writer_length(response);
+}
+
+static uint32_t read_delay_ms(const struct wire_writer *response)
+{
+    if (!has_delay_field(response)) {
+        return 0;
+    }
+    const uint8_t *field = response->buf->data + response->throttle_end - sizeof(int32_t);
+    uint64_t delay_ms = big_endian_get(field, sizeof(int32_t));
+    return delay_ms <= MUTATION_DELAY_NS_MAX / NS_PER_MS ? (uint32_t)delay_ms : 0;
+}
+
 static void report_delay(struct broker_shard *shard, struct wire_writer *response,
                          enum quota_kind kind, uint32_t delay_ms)
 {
     counter_add(&shard->stats.quota.throttled_requests[kind], 1);
     counter_add(&shard->stats.quota.throttled_ms[kind], delay_ms);
-    /* In a forwarded response, the position comes from another broker. */
-    if (response != NULL && response->throttle_end >= sizeof(int32_t) &&
-        response->throttle_end <= wire_writer_length(response)) {
+    if (has_delay_field(response)) {
         wire_patch_int32(response, response->throttle_end - sizeof(int32_t), (int32_t)delay_ms);
     }
 }
@@ -163,7 +195,8 @@ static void report_delay(struct broker_shard *shard, struct wire_writer *respons
 uint32_t quota_request_end(struct broker_shard *shard, const struct quota_use *use,
                            struct wire_writer *response)
 {
-    if (use->bytes.account == 0 && use->time.account == 0) {
+    uint32_t mutation_ms = read_delay_ms(response);
+    if (use->bytes.account == 0 && use->time.account == 0 && mutation_ms == 0) {
         return 0;
     }
     uint32_t bytes_ms = use->bytes_delay_ms;
@@ -174,6 +207,10 @@ uint32_t quota_request_end(struct broker_shard *shard, const struct quota_use *u
     charge_work(shard);
     /* As in Kafka, request time does not delay a Produce with acks=0. */
     uint32_t time_ms = response != NULL ? meter_delay_ms(shard, use->time) : 0;
+    if (mutation_ms > time_ms) {
+        report_delay(shard, response, QUOTA_MUTATION, mutation_ms);
+        return mutation_ms;
+    }
     if (time_ms > bytes_ms) {
         report_delay(shard, response, QUOTA_REQUEST, time_ms);
     } else if (bytes_ms > 0) {
@@ -196,6 +233,52 @@ bool quota_withholds_fetch(const struct broker_shard *shard, struct quota_use *u
 {
     use->bytes_delay_ms = meter_delay_ms(shard, use->bytes);
     return use->bytes_delay_ms > 0;
+}
+
+/* ---- Mutations ---- */
+
+struct quota_mutations quota_mutations_find(const struct broker_shard *shard,
+                                            struct wire_string principal,
+                                            struct wire_string client_id, bool may_refuse)
+{
+    struct quota_mutations mutations = {.may_refuse = may_refuse};
+    if (is_user(principal)) {
+        mutations.meter = meter_of_client(shard, CLUSTER_QUOTA_CONTROLLER_MUTATION_RATE,
+                                          user_of_principal(principal), client_id);
+    }
+    return mutations;
+}
+
+/* As in Kafka, a bucket that is not overdrawn admits a topic of any size, and only the next topic
+ * is refused and delayed.  A request that cannot be refused is delayed for its own excess. */
+bool quota_mutations_charge(struct broker_shard *shard, struct quota_mutations *mutations,
+                            uint32_t partition_count)
+{
+    struct quota_meter meter = mutations->meter;
+    if (meter.account == 0) {
+        return true;
+    }
+    uint64_t now_ns = io_now_ns(shard->loop);
+    uint64_t debt_ns = quota_ledger_debt_ns(shard->broker->quota_ledger, meter.account, now_ns);
+    if (mutations->may_refuse && debt_ns > MUTATION_BURST_NS) {
+        mutations->delay_end_ns = now_ns + debt_ns - MUTATION_BURST_NS;
+        return false;
+    }
+    debt_ns = meter_add_debt(shard, meter, partition_count, MUTATION_DEBT_NS_MAX);
+    if (!mutations->may_refuse && debt_ns > MUTATION_BURST_NS) {
+        mutations->delay_end_ns = now_ns + debt_ns - MUTATION_BURST_NS;
+    }
+    return true;
+}
+
+/* The time that the request has waited for its commits counts towards the delay. */
+int32_t quota_mutations_delay_ms(const struct broker_shard *shard,
+                                 const struct quota_mutations *mutations)
+{
+    uint64_t now_ns = io_now_ns(shard->loop);
+    uint64_t left_ns = mutations->delay_end_ns > now_ns ? mutations->delay_end_ns - now_ns : 0;
+    left_ns = left_ns < MUTATION_DELAY_NS_MAX ? left_ns : MUTATION_DELAY_NS_MAX;
+    return (int32_t)((left_ns + NS_PER_MS - 1) / NS_PER_MS);
 }
 
 /* ---- Connections ---- */

@@ -9,12 +9,12 @@
 
 #include "base/counter.h"
 
-enum quota_kind { QUOTA_PRODUCE, QUOTA_FETCH, QUOTA_REQUEST, QUOTA_KINDS };
+enum quota_kind { QUOTA_PRODUCE, QUOTA_FETCH, QUOTA_REQUEST, QUOTA_MUTATION, QUOTA_KINDS };
 
 /* A quota, and the account of the clients that share it (broker/quota/quota_ledger.h). */
 struct quota_meter {
     uint64_t account;  /* 0: no quota applies */
-    double per_second; /* bytes, nanoseconds of work, or connections */
+    double per_second; /* bytes, nanoseconds of work, connections or partitions */
 };
 
 /* Measures the work that a shard does for a client with a quota of request time. */

@@ -16,7 +16,7 @@
 
 #define VERSION 1
 #define ENTITY_OPTIONS "--for-user --for-client-id --for-address"
-#define QUOTA_OPTIONS "--produce --fetch --request-time --connections"
+#define QUOTA_OPTIONS "--produce --fetch --request-time --connections --mutations"
 #define DEFAULT_NAME "*"
 /* clang-format off */
 #define ENTITY_ROWS \
@@ -46,6 +46,7 @@ static const struct {
     [CLUSTER_QUOTA_CONSUMER_BYTE_RATE] = {"--fetch", "/s", true},
     [CLUSTER_QUOTA_REQUEST_PERCENTAGE] = {"--request-time", "%", false},
     [CLUSTER_QUOTA_CONNECTION_CREATION_RATE] = {"--connections", "/s", false},
+    [CLUSTER_QUOTA_CONTROLLER_MUTATION_RATE] = {"--mutations", "/s", false},
 };
 
 static const struct {
@@ -344,10 +345,12 @@ const struct tool_command command_quota_set = {
     .name = "set",
     .usage = "WHOSE",
     .text = "Limits what clients may use of each broker in a second.",
-    .options = TOOL_OPTIONS(ENTITY_ROWS, {"--produce", 0, "BYTES", "bytes written"},
-                            {"--fetch", 0, "BYTES", "bytes read"},
-                            {"--request-time", 0, "PERCENT", "time spent on requests"},
-                            {"--connections", 0, "N", "new connections"}),
+    .options =
+        TOOL_OPTIONS(ENTITY_ROWS, {"--produce", 0, "BYTES", "bytes written"},
+                     {"--fetch", 0, "BYTES", "bytes read"},
+                     {"--request-time", 0, "PERCENT", "time spent on requests"},
+                     {"--connections", 0, "N", "new connections"},
+                     {"--mutations", 0, "N", "partitions created or deleted, on all brokers"}),
     .examples = TOOL_EXAMPLES("flotilla quota set --for-user alice --produce 10MiB"),
     .run = run_quota_set,
 };
@@ -372,7 +375,8 @@ const struct tool_command command_quota_remove = {
     .options = TOOL_OPTIONS(ENTITY_ROWS, {"--produce", 0, NULL, "the quota of bytes written"},
                             {"--fetch", 0, NULL, "the quota of bytes read"},
                             {"--request-time", 0, NULL, "the quota of time"},
-                            {"--connections", 0, NULL, "the quota of new connections"}),
+                            {"--connections", 0, NULL, "the quota of new connections"},
+                            {"--mutations", 0, NULL, "the quota of partitions created or deleted"}),
     .examples = TOOL_EXAMPLES("flotilla quota remove --for-user alice --fetch"),
     .run = run_quota_remove,
 };

@@ -219,6 +219,80 @@ static void work_on_any_shard_counts_and_waiting_does_not(void **state)
     expect_end(&use, 10, 4000, 1000);
 }
 
+static struct quota_mutations mutations_of(const char *principal, double rate, bool may_refuse)
+{
+    world.limits[CLUSTER_QUOTA_CONTROLLER_MUTATION_RATE] =
+        (struct cluster_quota_limit){rate, true, false};
+    return quota_mutations_find(world.shards, wire_string_from(principal), wire_string_from(NULL),
+                                may_refuse);
+}
+
+static void an_overdrawn_bucket_refuses_mutations_at_no_cost(void **state)
+{
+    (void)state;
+    struct quota_mutations mutations = mutations_of("User:a", 2, true);
+    assert_true(quota_mutations_charge(world.shards, &mutations, 22));
+    assert_true(quota_mutations_charge(world.shards, &mutations, 8));
+    assert_int_equal(quota_mutations_delay_ms(world.shards, &mutations), 0);
+    for (int32_t left_ms = 4000; left_ms > 0; left_ms -= 1000, world.now_ns += 1000 * MS) {
+        assert_false(quota_mutations_charge(world.shards, &mutations, 1));
+        assert_int_equal(quota_mutations_delay_ms(world.shards, &mutations), left_ms);
+    }
+    assert_true(quota_mutations_charge(world.shards, &mutations, 1));
+    assert_false(quota_mutations_charge(world.shards, &mutations, 1));
+    mutations = mutations_of("User:b", 2, true);
+    assert_true(quota_mutations_charge(world.shards, &mutations, 1));
+}
+
+static void mutations_of_old_versions_are_delayed_instead(void **state)
+{
+    (void)state;
+    struct quota_mutations mutations = mutations_of("User:a", 2, false);
+    assert_true(quota_mutations_charge(world.shards, &mutations, 22));
+    assert_int_equal(quota_mutations_delay_ms(world.shards, &mutations), 0);
+    assert_true(quota_mutations_charge(world.shards, &mutations, 8));
+    assert_true(quota_mutations_charge(world.shards, &mutations, 1));
+    world.now_ns += 300 * MS;
+    assert_int_equal(quota_mutations_delay_ms(world.shards, &mutations), 4200);
+}
+
+static void a_debt_of_mutations_outlasts_the_longest_delay_and_spares_brokers(void **state)
+{
+    (void)state;
+    struct quota_mutations mutations = mutations_of("User:a", 1e-300, true);
+    assert_true(quota_mutations_charge(world.shards, &mutations, UINT32_MAX));
+    world.now_ns += 3600000 * MS;
+    assert_false(quota_mutations_charge(world.shards, &mutations, 1));
+    assert_int_equal(quota_mutations_delay_ms(world.shards, &mutations), 300000);
+    mutations = mutations_of("", 1e-300, true);
+    assert_true(quota_mutations_charge(world.shards, &mutations, 1));
+    assert_true(quota_mutations_charge(world.shards, &mutations, 1));
+}
+
+/* Ends a request whose response has a delay of the controller leader.  Returns the time muted. */
+static uint32_t end_with_delay(const struct quota_use *use, int32_t delay_ms)
+{
+    struct wire_writer writer;
+    wire_writer_init(&writer, 0);
+    heartbeat_response_encode(&(struct heartbeat_response){.throttle_time_ms = delay_ms}, 1,
+                              &writer);
+    uint32_t muted_ms = quota_request_end(world.shards, use, &writer);
+    wire_writer_free(&writer);
+    return muted_ms;
+}
+
+static void the_longer_delay_of_leader_and_broker_mutes(void **state)
+{
+    (void)state;
+    assert_int_equal(end_with_delay(&(struct quota_use){0}, 700), 700);
+    assert_int_equal(end_with_delay(&(struct quota_use){0}, -1), 0);
+    world.limits[CLUSTER_QUOTA_REQUEST_PERCENTAGE] = (struct cluster_quota_limit){100, true, true};
+    struct quota_use use = begin(HEARTBEAT_TYPE, 0);
+    work(0, &use, 10500);
+    assert_int_equal(end_with_delay(&use, 700), 700);
+    assert_int_equal(end_with_delay(&use, 300), 500);
+}
+
 static void refused_connections_cost_nothing(void **state)
 {
     (void)state;
@@ -267,6 +341,10 @@ int main(void)
         QUOTA_TEST(endless_client_ids_neither_free_nor_burden_others),
         QUOTA_TEST(a_withheld_fetch_costs_nothing),
         QUOTA_TEST(work_on_any_shard_counts_and_waiting_does_not),
+        QUOTA_TEST(an_overdrawn_bucket_refuses_mutations_at_no_cost),
+        QUOTA_TEST(mutations_of_old_versions_are_delayed_instead),
+        QUOTA_TEST(a_debt_of_mutations_outlasts_the_longest_delay_and_spares_brokers),
+        QUOTA_TEST(the_longer_delay_of_leader_and_broker_mutes),
         QUOTA_TEST(refused_connections_cost_nothing),
         QUOTA_TEST(threads_lose_no_charge),
     };

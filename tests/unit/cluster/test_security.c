@@ -3,6 +3,7 @@
  * test_security.c -- records of ACLs, credentials, quotas and listeners: races, limits, snapshots,
  * and the precedence of quotas.
  */
+#include "cluster/feature.h"
 #include "cluster/metadata.h"
 #include "cluster/security_plan.h"
 #include "cluster_fixture.h"
@@ -272,6 +273,52 @@ static enum wire_error set_connection_rate(struct cluster_metadata *metadata, co
                      value);
 }
 
+/* Plans one operation on a user's controller_mutation_rate, and commits the record if there is one.
+ */
+static int16_t alter_mutation_rate(struct cluster_metadata *metadata, double value, bool is_written)
+{
+    struct alter_client_quotas_request_entity_data part = {wire_string_from("user"),
+                                                           wire_string_from("ann")};
+    struct alter_client_quotas_request_op_data operation = {
+        wire_string_from("controller_mutation_rate"), value, value == 0};
+    struct alter_client_quotas_request_entry_data entry = {&part, 1, &operation, 1};
+    struct alter_client_quotas_request request = {.entries = &entry, .entries_count = 1};
+    struct alter_client_quotas_response response;
+    struct security_plan plan;
+    security_plan_init(&plan, metadata, (struct security_outcome){0});
+    cluster_plan_alter_quotas(&plan, &request, &response);
+    int16_t error = response.entries[0].error_code;
+    assert_int_equal(wire_writer_length(&plan.record) > 0, is_written);
+    if (is_written) {
+        fixture_apply(metadata, &plan.record);
+    }
+    security_plan_free(&plan);
+    return error;
+}
+
+static void test_no_record_names_the_mutation_rate_below_its_level(void **state)
+{
+    (void)state;
+    struct cluster_metadata *metadata = cluster_metadata_new();
+    int16_t levels[CLUSTER_FEATURES] = {CLUSTER_LEVEL_FIRST};
+    while (levels[CLUSTER_FEATURE_FLOTILLA]++ < CLUSTER_LEVEL_LOSS_DETECTION) {
+        assert_int_equal(alter_mutation_rate(metadata, 0.5, false), WIRE_ERROR_INVALID_REQUEST);
+        assert_int_equal(alter_mutation_rate(metadata, 0, false), WIRE_ERROR_NONE);
+        struct wire_writer record;
+        wire_writer_init(&record, 64);
+        assert_true(cluster_features_write_raise(metadata, levels, &record));
+        fixture_apply(metadata, &record);
+    }
+    assert_int_equal(alter_mutation_rate(metadata, 0.5, true), WIRE_ERROR_NONE);
+    reload(metadata);
+    assert_true(cluster_quota_of_client(metadata, CLUSTER_QUOTA_CONTROLLER_MUTATION_RATE,
+                                        wire_string_from("ann"), wire_string_from(NULL))
+                    .value == 0.5);
+    assert_int_equal(alter_mutation_rate(metadata, 0, true), WIRE_ERROR_NONE);
+    assert_int_equal(cluster_quota_count(metadata), 0);
+    cluster_metadata_free(metadata);
+}
+
 static void test_an_address_has_one_quota_in_every_spelling(void **state)
 {
     (void)state;
@@ -377,6 +424,7 @@ int main(void)
         cmocka_unit_test(test_a_deletion_removes_only_the_acls_that_it_lists),
         cmocka_unit_test(test_a_record_with_a_garbled_acl_adds_none),
         cmocka_unit_test(test_the_most_specific_entity_with_the_key_decides),
+        cmocka_unit_test(test_no_record_names_the_mutation_rate_below_its_level),
         cmocka_unit_test(test_an_address_has_one_quota_in_every_spelling),
         cmocka_unit_test(test_entities_end_at_their_limit),
         cmocka_unit_test(test_change_counters_never_repeat),
