@@ -4,8 +4,10 @@
  *
  * Led by shard 0, one step on all shards before the next begins anywhere:
  *
- *     RUNNING -> GROUPS   leadership is handed over, groups stop
+ *     RUNNING -> REQUESTS running requests for the controller leader end; new ones wait
+ *             -> GROUPS   leadership is handed over, groups stop
  *             -> FAREWELL clients that ask are told who leads now
+ *             -> ANSWERS  no new request; forwarded requests get their responses
  *             -> CLOSING  no new connection; connections and links are closed, partitions let go
  *             -> ENDED    the loop stops
  *
@@ -19,6 +21,7 @@
 #include "broker/connection/admission.h"
 #include "broker/connection/connection.h"
 #include "broker/connection/listener.h"
+#include "broker/controller/controller.h"
 #include "broker/controller/controller_upkeep.h"
 #include "broker/controller/forward.h"
 #include "broker/controller/founding.h"
@@ -39,21 +42,28 @@
 #include "broker/shard_parts.h"
 #include "broker/state/broker_process.h"
 
+#define REQUESTS_LOOK_NS 5000000ull
+#define REQUESTS_LOOKS_MAX 400 /* two seconds */
 /* How long clients may still come after others lead.  A client that finds the door closed before
  * another broker answers for its group or partition takes a planned stop for a crash. */
 #define FAREWELL_NS 500000000ull
 #define FAREWELL_LOOK_NS 50000000ull
 #define FAREWELL_LOOKS_MAX 40 /* two seconds: some groups may find no other leader */
+#define ANSWERS_LOOK_NS 5000000ull
+#define ANSWERS_LOOKS_MAX 200 /* one second */
 #define CLOSING_LOOK_NS 5000000ull
 #define CLOSING_LOOKS_MAX                                                                          \
     600 /* three seconds of running: a process that was stopped has not had them */
 
 struct shard_end {
     struct broker_shard *state;
-    struct io_timer timer; /* FAREWELL: its end; CLOSING: looks whether all is gone */
+    struct io_timer timer; /* looks whether the present step is over */
+    uint32_t requests_looks;
     uint32_t farewell_looks;
+    uint32_t answers_looks;
     uint32_t closing_looks;
-    bool is_clean; /* everything was gone when the loop stopped */
+    bool led_controller; /* when the groups began to stop */
+    bool is_clean;       /* everything was gone when the loop stopped */
 };
 
 struct shard_end *shard_end_new(struct broker_shard *state)
@@ -199,6 +209,59 @@ static void close_shard(struct shard *shard, struct shard_message *message)
     io_timer_start(state->loop, &state->end->timer, io_now_ns(state->loop));
 }
 
+/* ---- The last answers ---- */
+
+static bool another_broker_is_live(const struct broker_shard *state)
+{
+    size_t position = 0;
+    const struct cluster_broker *broker;
+    while ((broker = cluster_broker_next(state->metadata, &position)) != NULL) {
+        if (broker->id != state->broker_id && broker_is_live(state, broker->id)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* A client that loses the response to a change repeats it, and hears that its topic exists already.
+ * Other brokers forward to this one until they know of its successor. */
+static bool owes_answers(const struct broker_shard *state)
+{
+    uint32_t leader = controller_leader(state);
+    bool lacks_successor =
+        state->end->led_controller && (leader == 0 || leader == state->broker_id);
+    return another_broker_is_live(state) &&
+           (lacks_successor || state->controller_requests > 0 ||
+            connection_table_awaits_controller(state->connections));
+}
+
+static void shard_answered(struct shard *shard, struct shard_message *message)
+{
+    struct broker_shard *state = take_step(shard, message);
+    if (is_last(state)) {
+        post_step_to_all(state, close_shard);
+    }
+}
+
+static void look_whether_answered(struct io_timer *timer)
+{
+    struct shard_end *end = container_of(timer, struct shard_end, timer);
+    struct broker_shard *state = end->state;
+    if (end->answers_looks++ < ANSWERS_LOOKS_MAX && owes_answers(state)) {
+        io_timer_start(state->loop, timer, io_now_ns(state->loop) + ANSWERS_LOOK_NS);
+    } else {
+        post_step(state, 0, shard_answered);
+    }
+}
+
+static void give_last_answers(struct shard *shard, struct shard_message *message)
+{
+    struct broker_shard *state = take_step(shard, message);
+    connection_table_stop_reading(state->connections);
+    io_timer_init(&state->end->timer, look_whether_answered);
+    look_whether_answered(&state->end->timer);
+}
+
 /* ---- The farewell ---- */
 
 /* Whether every partition of a topic has a leader, and another one than this broker. */
@@ -228,7 +291,7 @@ static bool others_lead_all(const struct broker_shard *state)
 
 static void farewell_over(struct io_timer *timer)
 {
-    post_step_to_all(container_of(timer, struct shard_end, timer)->state, close_shard);
+    post_step_to_all(container_of(timer, struct shard_end, timer)->state, give_last_answers);
 }
 
 static void look_whether_others_lead(struct io_timer *timer)
@@ -244,27 +307,16 @@ static void look_whether_others_lead(struct io_timer *timer)
     io_timer_start(state->loop, timer, now_ns + FAREWELL_NS);
 }
 
-static bool another_broker_is_live(const struct broker_shard *state)
-{
-    size_t position = 0;
-    const struct cluster_broker *broker;
-    while ((broker = cluster_broker_next(state->metadata, &position)) != NULL) {
-        if (broker->id != state->broker_id && broker_is_live(state, broker->id)) {
-            return true;
-        }
-    }
-    return false;
-}
-
 static void shard_groups_stopped(struct shard *shard, struct shard_message *message)
 {
     struct broker_shard *state = take_step(shard, message);
     if (!is_last(state)) {
         return;
     }
+    forwarder_pause(state->forwarder, false);
     bool has_clients = atomic_load(&state->broker->admission->total) > 0;
     if (!has_clients || !another_broker_is_live(state)) {
-        post_step_to_all(state, close_shard);
+        post_step_to_all(state, give_last_answers);
         return;
     }
     io_timer_init(&state->end->timer, look_whether_others_lead);
@@ -298,11 +350,30 @@ static void stop_groups(struct shard *shard, struct shard_message *message)
     replica_manager_stop(state->replicas, groups_stopped, state);
 }
 
+/* ---- Requests for the controller leader ---- */
+
+/* A transfer of the leadership would leave the outcome of a running change unknown.  And a
+ * forwarded creation may need this broker's replicas for its first election. */
+static void look_whether_requests_ended(struct io_timer *timer)
+{
+    struct shard_end *end = container_of(timer, struct shard_end, timer);
+    struct broker_shard *state = end->state;
+    bool is_busy = state->controller_requests > 0 || forwarder_awaits_leader(state->forwarder);
+    if (is_busy && end->requests_looks++ < REQUESTS_LOOKS_MAX) {
+        io_timer_start(state->loop, timer, io_now_ns(state->loop) + REQUESTS_LOOK_NS);
+        return;
+    }
+    end->led_controller = controller_is_leader(state);
+    post_step_to_all(state, stop_groups);
+}
+
 void broker_shard_stop_all(struct broker_shard *state)
 {
     require(broker_shard_id(state) == 0);
     if (!state->broker->is_stopping) {
-        state->broker->is_stopping = true;
-        post_step_to_all(state, stop_groups);
+        state->broker->is_stopping = true; /* controller_takes_requests() reads this */
+        forwarder_pause(state->forwarder, true);
+        io_timer_init(&state->end->timer, look_whether_requests_ended);
+        look_whether_requests_ended(&state->end->timer);
     }
 }

@@ -1,4 +1,6 @@
-"""Stops a broker as planned. The broker must name the new leaders to its clients before it closes its listener."""
+"""Stops a broker as planned. The broker must name the new leaders to its clients before it closes its listener, and
+must leave no change of the metadata with an unknown outcome."""
+import contextlib
 import signal
 import time
 
@@ -6,7 +8,7 @@ import pytest
 
 from messages import Client
 
-NOT_COORDINATOR = 16
+NOT_COORDINATOR, NOT_CONTROLLER = 16, 41
 
 
 @pytest.fixture
@@ -41,3 +43,36 @@ def test_clients_are_sent_to_the_next_coordinator(cluster):
     errors.add(member.ask("heartbeat", 4, group_id="g", generation_id=1, member_id="m")["error_code"])
     assert NOT_COORDINATOR in errors
     assert old.stop() == 0
+
+
+def create_until_stopped(cluster, stopped):
+    """Keeps creations under way at every broker while one stops. Returns {topic: error} of those with an answer."""
+    clients = {number: Client(broker.kafka_port) for number, broker in cluster.brokers.items()}
+    errors, round_number = {}, 0
+    while stopped.is_running():
+        for number, client in list(clients.items()):
+            with contextlib.suppress(OSError):  # the answer tells
+                client.post("create_topics", 7, timeout_ms=60000, topics=[
+                    {"name": f"t-{number}-{round_number}", "num_partitions": 1, "replication_factor": 2}])
+        if round_number == 1:
+            stopped.is_wanted = False
+            stopped.process.send_signal(signal.SIGTERM)
+        for number, client in list(clients.items()):
+            try:
+                errors |= {row["name"]: row["error_code"] for row in client.take("create_topics", 7)["topics"]}
+            except (OSError, EOFError):
+                assert number == stopped.number
+                del clients[number]
+        round_number += 1
+    assert stopped.stop() == 0
+    return errors
+
+
+@pytest.mark.parametrize("distance", [0, 1], ids=["the controller leader stops", "another broker stops"])
+def test_a_topic_is_created_if_and_only_if_its_client_hears_so(make_cluster, distance):
+    cluster = make_cluster(tls=False).start()
+    errors = create_until_stopped(cluster, cluster.brokers[(cluster.controller().number - 1 + distance) % 3 + 1])
+    assert set(errors.values()) <= {0, NOT_CONTROLLER}  # clients repeat a request after the second
+    client = Client(cluster.controller().kafka_port)
+    topics = {row["name"] for row in client.ask("metadata", 12, topics=None)["topics"]}
+    assert topics == {name for name, error in errors.items() if error == 0}

@@ -78,7 +78,7 @@ static enum wire_error check_forward(struct broker_shard *shard,
         configuration->class != REQUEST_CONTROLLER) {
         return WIRE_ERROR_UNSUPPORTED_VERSION;
     }
-    return controller_is_leader(shard) ? WIRE_ERROR_NONE : WIRE_ERROR_NOT_CONTROLLER;
+    return controller_takes_requests(shard) ? WIRE_ERROR_NONE : WIRE_ERROR_NOT_CONTROLLER;
 }
 
 static bool read_address(struct io_address *address, struct wire_bytes bytes, uint16_t port)

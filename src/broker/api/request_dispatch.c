@@ -27,9 +27,9 @@ static void forwarded(struct request *request, struct wire_writer *response, con
 static void route(struct request *request)
 {
     struct broker_shard *shard = request->shard;
-    bool is_here = shard->controller != NULL && controller_is_leader(shard);
-    if (request->configuration->class != REQUEST_ON_CONTROLLER || is_here) {
-        request->configuration->handler(request);
+    if (request->configuration->class != REQUEST_ON_CONTROLLER ||
+        controller_takes_requests(shard)) {
+        request_run(request);
         return;
     }
     forward_request(request, FORWARD_TIMEOUT_MS, forwarded);

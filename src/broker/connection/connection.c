@@ -257,6 +257,34 @@ struct connection_table *connection_table_new(struct broker_shard *shard)
     return table;
 }
 
+void connection_table_stop_reading(struct connection_table *table)
+{
+    table->ignores_clients = true;
+}
+
+static bool awaits_controller(const struct connection *connection)
+{
+    list_for_each(&connection->exchanges, node)
+    {
+        const struct request *request = container_of(node, struct request, node);
+        if (request->configuration->class == REQUEST_ON_CONTROLLER) {
+            return true;
+        }
+    }
+    return false;
+}
+
+bool connection_table_awaits_controller(const struct connection_table *table)
+{
+    list_for_each(&table->connections, node)
+    {
+        if (awaits_controller(container_of(node, struct connection, node))) {
+            return true;
+        }
+    }
+    return false;
+}
+
 void connection_table_close_all(struct connection_table *table)
 {
     table->is_closing = true;

@@ -74,6 +74,7 @@ struct connection_table {
     uint64_t credential_changes; /* cluster_credential_changes() at the last look */
     struct line_limit audit_lines;
     uint32_t relay_count; /* requests that run on shard 0 (peer_shard.h) */
+    bool ignores_clients; /* the broker ends, and begins no request of a client */
     bool is_closing;
 };
 

@@ -233,6 +233,7 @@ static bool may_read(const struct connection *connection)
                     !list_is_linked(&connection->partial);
     return !connection->is_closing && !is_muted && connection->session.stage != SESSION_BUSY &&
            connection->session.deleted_ns == 0 &&
+           (connection->is_peer || !connection->shard->connections->ignores_clients) &&
            connection->exchange_count < connection->shard->config->requests_in_flight_max &&
            (connection->is_peer || connection->unanswered_bytes < CLIENT_UNANSWERED_BYTES_MAX) &&
            io_stream_queued_bytes(connection->stream) < UNSENT_BYTES_MAX;

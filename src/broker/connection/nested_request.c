@@ -63,7 +63,7 @@ void nested_request_run(struct broker_shard *shard, const struct nested_request 
     if (nested->is_dispatched) {
         shard->hooks->dispatch_request(request);
     } else {
-        nested->configuration->handler(request);
+        request_run(request);
     }
 }
 

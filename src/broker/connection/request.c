@@ -1,12 +1,32 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * request.c -- the ways in which a request can end.
+ * request.c -- how a request begins, and the ways in which it can end.
  *
  * Locality: the shard of the request.
  */
 #include "broker/connection/request.h"
 
 #include "base/assert.h"
+#include "broker/state/broker_shard.h"
+
+void request_run(struct request *request)
+{
+    enum request_class class = request->configuration->class;
+    if (class == REQUEST_ON_CONTROLLER || class == REQUEST_CONTROLLER) {
+        request->is_counted = true;
+        request->shard->controller_requests++;
+    }
+    request->configuration->handler(request);
+}
+
+static void finish(struct request *request, struct wire_writer *body, bool close_connection)
+{
+    if (request->is_counted) {
+        ensure(request->shard->controller_requests > 0);
+        request->shard->controller_requests--;
+    }
+    request->finish(request, body, close_connection);
+}
 
 struct wire_cursor request_cursor(struct request *request)
 {
@@ -41,17 +61,17 @@ bool request_names_fit(struct request *request, int64_t count)
 void request_respond(struct request *request, struct wire_writer *body)
 {
     require(body != NULL);
-    request->finish(request, body, false);
+    finish(request, body, false);
 }
 
 void request_end(struct request *request)
 {
-    request->finish(request, NULL, false);
+    finish(request, NULL, false);
 }
 
 void request_drop(struct request *request, const char *reason)
 {
     require(reason != NULL);
     request->drop_reason = reason;
-    request->finish(request, NULL, true);
+    finish(request, NULL, true);
 }

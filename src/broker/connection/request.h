@@ -73,12 +73,17 @@ struct request {
     void (*abandoned)(struct request *request);
     const char *drop_reason; /* why request_drop() or request_malformed() ended the request */
     bool is_malformed;       /* the sender is at fault */
+    bool is_counted;         /* among the shard's controller_requests */
 
     /* Set by the maker of the request (connection, nested request).  Takes over the response and
      * frees the request. body NULL: there is no response; close_connection: there cannot be one. */
     void (*finish)(struct request *request, struct wire_writer *body, bool close_connection);
     void *finish_owner;
 };
+
+/* Calls the handler.  Counts a request for the controller leader until it ends, because a planned
+ * stop waits for these. */
+void request_run(struct request *request);
 
 /* Returns a cursor over the body that decodes into the request's arena. */
 struct wire_cursor request_cursor(struct request *request);

@@ -32,6 +32,11 @@ bool controller_is_leader(const struct broker_shard *shard)
     return shard->controller != NULL && shard->controller->leadership.is_leader;
 }
 
+bool controller_takes_requests(const struct broker_shard *shard)
+{
+    return controller_is_leader(shard) && !shard->broker->is_stopping;
+}
+
 uint32_t controller_leader(const struct broker_shard *shard)
 {
     uint32_t leader = 0;
@@ -55,8 +60,7 @@ bool controller_view(const struct broker_shard *shard, struct replica_group_view
 
 static enum wire_error error_of(enum replica_result result)
 {
-    bool is_full = result == REPLICA_FULL || result == REPLICA_BUSY;
-    return is_full ? WIRE_ERROR_REQUEST_TIMED_OUT : WIRE_ERROR_NOT_CONTROLLER;
+    return result == REPLICA_FULL ? WIRE_ERROR_REQUEST_TIMED_OUT : WIRE_ERROR_NOT_CONTROLLER;
 }
 
 static void propose_now(struct controller *controller, struct controller_proposal *proposal)

@@ -23,6 +23,9 @@ struct broker_shard;
 bool controller_is_leader(const struct broker_shard *shard);
 /* Returns true when this broker is the only controller, so that no other could fill its replica. */
 bool controller_is_alone(const struct broker_shard *shard);
+/* Returns true when this broker is the controller leader and does not stop.  A stopping leader only
+ * finishes the requests that it has begun. */
+bool controller_takes_requests(const struct broker_shard *shard);
 /* Returns the broker id of the controller leader, or 0 when the leader is unknown. */
 uint32_t controller_leader(const struct broker_shard *shard);
 
@@ -32,8 +35,8 @@ bool controller_view(const struct broker_shard *shard, struct replica_group_view
 
 /* Commits a record that was planned on this shard's metadata, and takes over the writer's content.
  * Calls done once: with the change, and NONE or change->error, after the record was applied here;
- * with NOT_CONTROLLER when this broker does not lead; with REQUEST_TIMED_OUT when it lost the
- * leadership and the outcome is unknown. */
+ * with NOT_CONTROLLER when this broker does not lead, or transfers the leadership; with
+ * REQUEST_TIMED_OUT when it lost the leadership and the outcome is unknown. */
 void controller_propose(struct broker_shard *shard, struct wire_writer *record,
                         void (*done)(void *context, enum wire_error error,
                                      const struct cluster_change *change),
@@ -45,8 +48,8 @@ void controller_confirm_leadership(struct broker_shard *shard,
                                    void (*done)(void *context, bool is_leader), void *context);
 
 /* Sends StartPartitionRaftGroup (1003) for the topic's partitions from first_partition on to all
- * brokers that hold their replicas, in parallel.  Calls done when every partition has a leader, or
- * with REQUEST_TIMED_OUT at the deadline (monotonic ns). */
+ * brokers that hold their replicas, in parallel.  Calls done when every partition has a leader or
+ * too few live brokers to elect one, or with REQUEST_TIMED_OUT at the deadline (monotonic ns). */
 void controller_start_groups(struct broker_shard *shard, const struct cluster_topic *topic,
                              uint32_t first_partition, uint64_t deadline_ns,
                              void (*done)(void *context, enum wire_error error), void *context);

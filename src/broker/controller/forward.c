@@ -4,7 +4,8 @@
  *
  * Every forward passes through shard 0.  If this broker leads the controller group, shard 0 runs
  * the request itself.  Otherwise it sends a Forward request (1002) to the leader over one standing
- * connection, or waits until a leader is known.
+ * connection, or waits until a leader is known.  A leader that stops begins no request, so these
+ * wait for its successor.
  *
  * When another broker becomes the leader, new requests go there at once.  The connection to the
  * former leader stays open for a while, because that broker may still answer the requests that it
@@ -59,8 +60,10 @@ struct forwarder {
     /* The last broker that answered that it does not lead; 0: none.  Counts more than the group's
      * replica here, which hears nothing when this broker is no member. */
     uint32_t denied;
-    size_t next_asked;   /* position of the next broker to ask when no leader is known */
-    struct relay *relay; /* NULL: has stopped */
+    size_t next_asked;    /* position of the next broker to ask when no leader is known */
+    struct relay *relay;  /* NULL: has stopped */
+    uint32_t client_asks; /* requests of clients that a leader has not answered yet */
+    bool is_paused;       /* requests of clients wait */
     bool is_stopping;
 };
 
@@ -311,6 +314,7 @@ static void leader_answered(void *context, struct wire_cursor *cursor, bool was_
     if (forward == NULL) {
         return;
     }
+    forwarder->client_asks -= forward->client.is_broker ? 0 : 1;
     struct forward_response response;
     if (cursor == NULL && !was_sent) {
         wait_for_leader(forwarder, forward);
@@ -443,6 +447,8 @@ static void ask_leader(struct forwarder *forwarder, struct forward *forward)
     io_timer_init(&ask->timer, ask_timed_out);
     if (forward->client.is_broker) {
         io_timer_start(forwarder->shard->loop, &ask->timer, forward->deadline_ns);
+    } else {
+        forwarder->client_asks++;
     }
     peer_client_ask(forwarder->link->client, &writer, leader_answered, ask);
 }
@@ -450,7 +456,7 @@ static void ask_leader(struct forwarder *forwarder, struct forward *forward)
 static void forward_try(struct forwarder *forwarder, struct forward *forward)
 {
     struct broker_shard *shard = forwarder->shard;
-    if (controller_is_leader(shard)) {
+    if (controller_takes_requests(shard)) {
         run_here(forwarder, forward);
         return;
     }
@@ -458,7 +464,8 @@ static void forward_try(struct forwarder *forwarder, struct forward *forward)
         give_up(forwarder, forward, WIRE_ERROR_NOT_CONTROLLER);
         return;
     }
-    uint32_t leader = choose_leader(forwarder);
+    bool is_held = forwarder->is_paused && !forward->client.is_broker;
+    uint32_t leader = is_held ? 0 : choose_leader(forwarder);
     if (leader == 0 || leader == shard->broker_id || !link_to(forwarder, leader)) {
         wait_for_leader(forwarder, forward);
     } else if (peer_client_lacks(forwarder->link->client, forward->configuration->type,
@@ -573,6 +580,16 @@ void forwarder_wake(struct forwarder *forwarder)
         io_timer_start(forwarder->shard->loop, &forwarder->retry,
                        io_now_ns(forwarder->shard->loop));
     }
+}
+
+void forwarder_pause(struct forwarder *forwarder, bool is_paused)
+{
+    forwarder->is_paused = is_paused;
+}
+
+bool forwarder_awaits_leader(const struct forwarder *forwarder)
+{
+    return forwarder->client_asks > 0;
 }
 
 static void relay_stopped(void *context)

@@ -15,6 +15,7 @@
 #include "wire/error.h"
 #include "wire/writer.h"
 
+#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
@@ -32,6 +33,10 @@ void forwarder_stop(struct forwarder *forwarder);
 struct relay *forwarder_relay(const struct forwarder *forwarder);
 /* Tries again, because the controller leader may have changed. */
 void forwarder_wake(struct forwarder *forwarder);
+/* Sends no request of a client to a leader during the pause. */
+void forwarder_pause(struct forwarder *forwarder, bool is_paused);
+/* Returns true while a leader has a request of a client and has not answered. */
+bool forwarder_awaits_leader(const struct forwarder *forwarder);
 
 /* Sends the body, which is taken over, to the controller leader, and waits for a leader and for the
  * response until the timeout.  Calls done once: with NONE and the response's body, which stands in

@@ -103,8 +103,13 @@ static void deliver_ask(struct shard *shard, struct shard_message *message)
 static bool is_applied(struct upkeep_condition *condition)
 {
     const struct metadata_ask *asked = container_of(condition, struct metadata_ask, condition);
+    const struct broker_shard *shard = asked->waits->shard;
+    if (shard->broker->is_stopping &&
+        !replica_group_is_running(shard->replicas, CLUSTER_CONTROLLER_GROUP_ID)) {
+        return true; /* this broker applies nothing more, so no change should wait for it */
+    }
     const struct replica_group *group =
-        replica_group_find(asked->waits->shard->replicas, CLUSTER_CONTROLLER_GROUP_ID);
+        replica_group_find(shard->replicas, CLUSTER_CONTROLLER_GROUP_ID);
     if (group == NULL) {
         return false;
     }

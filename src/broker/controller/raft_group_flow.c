@@ -5,6 +5,9 @@
  * The caller of a start flow is answered when every group has a leader, even if some responses are
  * still missing.  The flow itself stays until the last response.
  *
+ * The change is committed before its flow begins.  So a flow that cannot see its end succeeds, as
+ * in Kafka: when this broker stops, or when a group loses the majority that it was planned with.
+ *
  * Locality: shard 0.
  */
 #include "broker/controller/raft_group_flow.h"
@@ -15,6 +18,7 @@
 #include "broker/controller/controller.h"
 #include "broker/controller/raft_group_flow_internal.h"
 #include "broker/partition/leader_table.h"
+#include "broker/peer/live_brokers.h"
 #include "broker/state/broker_shard.h"
 #include "wire/start_partition_raft_group.h"
 #include "wire/stop_partition_raft_group.h"
@@ -22,6 +26,8 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
+
+#define LOOK_NS 250000000ull
 
 static const struct flow_kind flow_start = {START_PARTITION_RAFT_GROUP_TYPE, "Starting Raft groups",
                                             "StartPartitionRaftGroup request",
@@ -32,10 +38,21 @@ static const struct flow_kind flow_stop = {STOP_PARTITION_RAFT_GROUP_TYPE, "Stop
 
 /* ---- Ending a flow ---- */
 
+static bool can_elect(const struct flow_group *group)
+{
+    uint32_t live = 0;
+    for (uint32_t i = 0; i < group->replica_count; i++) {
+        live += broker_is_live(group->flow->flows->shard, group->replicas[i]) ? 1 : 0;
+    }
+    uint32_t half = group->replica_count / 2;
+    return live > half && group->replica_count - group->stopping_count > half;
+}
+
+/* Stops waiting for the groups that cannot elect a leader, and for all when the flow is done. */
 static void stop_awaiting(struct flow *flow)
 {
     for (uint32_t i = 0; i < flow->group_count && flow->awaited > 0; i++) {
-        if (flow->groups[i].is_awaited) {
+        if (flow->groups[i].is_awaited && (flow->is_done || !can_elect(&flow->groups[i]))) {
             flow->groups[i].is_awaited = false;
             flow->awaited--;
             map_take(&flow->flows->awaited, flow->groups[i].group_id);
@@ -73,11 +90,23 @@ void flow_look(struct flow *flow)
     }
 }
 
-static void deadline_passed(struct io_timer *timer)
+static void look_later(struct flow *flow)
+{
+    struct io_loop *loop = flow->flows->shard->loop;
+    uint64_t look_ns = io_now_ns(loop) + (is_complete(flow) ? 0 : LOOK_NS);
+    io_timer_start(loop, &flow->timer, look_ns < flow->deadline_ns ? look_ns : flow->deadline_ns);
+}
+
+static void look_due(struct io_timer *timer)
 {
     struct flow *flow = container_of(timer, struct flow, timer);
-    if (is_complete(flow) && !flow->flows->is_stopped) {
+    stop_awaiting(flow);
+    if (is_complete(flow)) {
         flow_look(flow);
+        return;
+    }
+    if (io_now_ns(flow->flows->shard->loop) < flow->deadline_ns) {
+        look_later(flow);
         return;
     }
     if (flow->awaited > 0) {
@@ -139,7 +168,7 @@ static struct flow *flow_new(struct broker_shard *shard, const struct flow_kind 
     list_init(&flow->targets);
     list_node_init(&flow->node);
     list_append(&shard->flows->flows, &flow->node);
-    io_timer_init(&flow->timer, deadline_passed);
+    io_timer_init(&flow->timer, look_due);
     return flow;
 }
 
@@ -158,7 +187,7 @@ static void send_to_all(struct flow *flow)
     map_free(&reached);
 }
 
-static void flow_run(struct broker_shard *shard, struct flow *flow, uint64_t deadline_ns)
+static void flow_run(struct flow *flow)
 {
     trace_info("%s for %" PRIu32 " partitions across multiple brokers", flow->kind->begins,
                flow->group_count);
@@ -166,22 +195,18 @@ static void flow_run(struct broker_shard *shard, struct flow *flow, uint64_t dea
         await_leaders(flow);
     }
     send_to_all(flow);
-    flow->is_begun = true;
-    /* The timer answers the caller in a later turn, after this call has returned. */
-    io_timer_start(shard->loop, &flow->timer,
-                   is_complete(flow) ? io_now_ns(shard->loop) : deadline_ns);
 }
 
 /* A stopping broker sends no requests, because a broker that does not answer would delay the stop.
  * The reconcilers of all brokers do the work instead. */
 static void flow_begin(struct broker_shard *shard, struct flow *flow, uint64_t deadline_ns)
 {
-    if (shard->flows->is_stopped) {
-        flow->is_begun = true;
-        io_timer_start(shard->loop, &flow->timer, io_now_ns(shard->loop));
-    } else {
-        flow_run(shard, flow, deadline_ns);
+    flow->deadline_ns = deadline_ns;
+    if (!shard->flows->is_stopped) {
+        flow_run(flow);
     }
+    flow->is_begun = true;
+    look_later(flow); /* the timer answers the caller after this call has returned */
 }
 
 void controller_start_groups(struct broker_shard *shard, const struct cluster_topic *topic,
@@ -220,7 +245,7 @@ void raft_group_flows_stop(struct raft_group_flows *flows)
     {
         struct flow *flow = container_of(node, struct flow, node);
         flow_close_targets(flow);
-        answer_caller(flow, WIRE_ERROR_REQUEST_TIMED_OUT);
+        answer_caller(flow, WIRE_ERROR_NONE);
         flow_look(flow);
     }
 }

@@ -20,8 +20,7 @@ struct broker_shard;
 struct raft_group_flows;
 
 struct raft_group_flows *raft_group_flows_new(struct broker_shard *shard);
-/* Ends all flows with REQUEST_TIMED_OUT, present and later ones.  The flows are gone some turns
- * later. */
+/* Ends all flows without an error, present and later ones.  The flows are gone some turns later. */
 void raft_group_flows_stop(struct raft_group_flows *flows);
 bool raft_group_flows_are_done(const struct raft_group_flows *flows);
 void raft_group_flows_free(struct raft_group_flows *flows);

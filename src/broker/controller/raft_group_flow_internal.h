@@ -43,6 +43,7 @@ struct flow_group {
     uint32_t partition;
     uint32_t replica_count;
     uint32_t replicas[CLUSTER_REPLICAS_MAX];
+    uint32_t stopping_count; /* brokers that have refused the start, because they stop */
     bool is_awaited;
 };
 
@@ -64,7 +65,8 @@ struct flow {
     bool is_serving;
     bool is_begun;         /* all requests are sent, so the flow may end */
     bool is_done;          /* the caller was answered */
-    struct io_timer timer; /* the caller's deadline */
+    struct io_timer timer; /* looks at the deadline and at the live brokers */
+    uint64_t deadline_ns;  /* the caller's */
     void (*done)(void *context, enum wire_error error);
     void *context;
 };

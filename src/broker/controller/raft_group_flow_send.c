@@ -44,8 +44,9 @@ static void note_failure(struct flow *flow, const char *what, int32_t length)
     }
 }
 
-/* The responses to both requests have the same form. */
-static void take_answer(struct flow *flow, struct wire_cursor *cursor, const char *reason)
+/* The responses to both requests have the same form.  group: NULL for this broker's own. */
+static void take_answer(struct flow *flow, struct flow_group *group, struct wire_cursor *cursor,
+                        const char *reason)
 {
     struct start_partition_raft_group_response answer;
     if (cursor == NULL) {
@@ -54,6 +55,9 @@ static void take_answer(struct flow *flow, struct wire_cursor *cursor, const cha
         note_failure(flow, cursor->error, (int32_t)strlen(cursor->error));
     } else if (!answer.success) {
         note_failure(flow, answer.message.data, answer.message.length);
+        if (group != NULL && answer.error_code == WIRE_ERROR_REQUEST_TIMED_OUT) {
+            group->stopping_count++; /* REPLICA_BUSY */
+        }
     }
     flow->unanswered--;
     flow_look(flow);
@@ -63,7 +67,8 @@ static void remote_answered(void *context, struct wire_cursor *cursor, bool was_
                             const char *reason)
 {
     (void)was_sent;
-    take_answer(context, cursor, reason);
+    struct flow_group *group = context;
+    take_answer(group->flow, group, cursor, reason);
 }
 
 static void serve_waiting(struct flow *flow);
@@ -77,7 +82,7 @@ static void local_answered(void *context, struct wire_writer *body, const char *
     if (body != NULL) {
         wire_cursor_init(&cursor, body->buf->data, wire_writer_length(body), NULL);
     }
-    take_answer(flow, body != NULL ? &cursor : NULL, reason);
+    take_answer(flow, NULL, body != NULL ? &cursor : NULL, reason);
 }
 
 /* ---- Sending ---- */
@@ -182,7 +187,7 @@ static void serve_waiting(struct flow *flow)
     flow->is_serving = false;
 }
 
-static void send(struct flow_target *target, const struct flow_group *group)
+static void send(struct flow_target *target, struct flow_group *group)
 {
     struct flow *flow = target->flow;
     const char *join = flow->kind->awaits_leaders ? " (join=false)" : "";
@@ -197,7 +202,7 @@ static void send(struct flow_target *target, const struct flow_group *group)
     struct wire_writer request;
     peer_client_begin(&request, flow->kind->type);
     encode(flow, group, &request);
-    peer_client_ask(target->client, &request, remote_answered, flow);
+    peer_client_ask(target->client, &request, remote_answered, group);
 }
 
 static void target_connected(void *context)

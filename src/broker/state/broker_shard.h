@@ -91,6 +91,7 @@ struct broker_shard {
     struct peer_presence *presence; /* brokers connected to this one */
     struct raft_group_flows *flows;
     struct registration *registration;
+    uint32_t controller_requests; /* requests for the controller leader that run here */
     struct quota_stopwatch quota_stopwatch;
     struct line_limit denial_lines;
     struct line_limit expulsion_lines;

@@ -146,6 +146,11 @@ bool controller_is_leader(const struct broker_shard *shard)
     return !is_following;
 }
 
+bool controller_takes_requests(const struct broker_shard *shard)
+{
+    return shard->controller != NULL && controller_is_leader(shard);
+}
+
 uint32_t controller_leader(const struct broker_shard *shard)
 {
     (void)shard;

@@ -186,7 +186,7 @@ bool access_depends_on_acls(const struct request *request)
     return false;
 }
 
-bool controller_is_leader(const struct broker_shard *shard)
+bool controller_takes_requests(const struct broker_shard *shard)
 {
     (void)shard;
     return false;

@@ -11,6 +11,7 @@
 #include "broker/controller/raft_group_flow.h"
 #include "broker/controller/raft_group_flow_internal.h"
 #include "broker/partition/leader_table.h"
+#include "broker/peer/live_brokers.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -20,11 +21,19 @@
 #include <cmocka.h>
 
 #define GROUP 1001
+#define SOON_NS 300000000ull
 #define FAR_NS 60000000000ull
 
 /* ---- Brokers that never answer ---- */
 
 static uint32_t sent;
+static uint32_t live_count; /* the brokers up to this id are live */
+
+bool broker_is_live(const struct broker_shard *shard, uint32_t broker_id)
+{
+    (void)shard;
+    return broker_id <= live_count;
+}
 
 void flow_send_to(struct flow *flow, uint32_t broker_id)
 {
@@ -55,6 +64,7 @@ static void open(struct fixture *fixture)
     struct broker_shard *shard = &fixture->shard;
     memset(fixture, 0, sizeof *fixture);
     sent = 0;
+    live_count = 3;
     fixture->shards = shards_new(1, 1);
     shard->shard = shards_get(fixture->shards, 0);
     shard->loop = shard_loop(shard->shard);
@@ -114,6 +124,43 @@ static void test_a_start_is_done_when_its_group_has_a_leader(void **state)
     close_all(&fixture);
 }
 
+static void turn_until_told(struct fixture *fixture)
+{
+    while (fixture->told == 0) {
+        turn(fixture);
+    }
+}
+
+static void test_a_start_waits_for_a_majority_until_its_deadline(void **state)
+{
+    struct fixture fixture;
+    (void)state;
+    open(&fixture);
+    uint64_t deadline_ns = io_clock_ns(fixture.shard.loop) + SOON_NS;
+    controller_start_groups(&fixture.shard, &fixture.topic, 0, deadline_ns, told, &fixture);
+    live_count = 2;
+    turn_until_told(&fixture);
+    assert_int_equal(fixture.error, WIRE_ERROR_REQUEST_TIMED_OUT);
+    assert_true(io_clock_ns(fixture.shard.loop) >= deadline_ns);
+    raft_group_flows_stop(fixture.shard.flows);
+    close_all(&fixture);
+}
+
+static void test_a_start_does_not_wait_for_a_group_that_has_lost_its_majority(void **state)
+{
+    struct fixture fixture;
+    (void)state;
+    open(&fixture);
+    uint64_t begin_ns = io_clock_ns(fixture.shard.loop);
+    start(&fixture);
+    live_count = 1;
+    turn_until_told(&fixture);
+    assert_int_equal(fixture.error, WIRE_ERROR_NONE);
+    assert_true(io_clock_ns(fixture.shard.loop) < begin_ns + FAR_NS);
+    raft_group_flows_stop(fixture.shard.flows);
+    close_all(&fixture);
+}
+
 static void test_a_stopping_broker_ends_its_flows(void **state)
 {
     struct fixture fixture;
@@ -122,7 +169,7 @@ static void test_a_stopping_broker_ends_its_flows(void **state)
     start(&fixture);
     raft_group_flows_stop(fixture.shard.flows);
     assert_int_equal(fixture.told, 1);
-    assert_int_equal(fixture.error, WIRE_ERROR_REQUEST_TIMED_OUT);
+    assert_int_equal(fixture.error, WIRE_ERROR_NONE);
     close_all(&fixture);
 }
 
@@ -139,7 +186,7 @@ static void test_a_flow_sends_nothing_while_the_broker_stops(void **state)
     turn(&fixture);
     assert_int_equal(sent, 0);
     assert_int_equal(fixture.told, 2);
-    assert_int_equal(fixture.error, WIRE_ERROR_REQUEST_TIMED_OUT);
+    assert_int_equal(fixture.error, WIRE_ERROR_NONE);
     close_all(&fixture);
 }
 
@@ -147,6 +194,8 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_a_start_is_done_when_its_group_has_a_leader),
+        cmocka_unit_test(test_a_start_waits_for_a_majority_until_its_deadline),
+        cmocka_unit_test(test_a_start_does_not_wait_for_a_group_that_has_lost_its_majority),
         cmocka_unit_test(test_a_stopping_broker_ends_its_flows),
         cmocka_unit_test(test_a_flow_sends_nothing_while_the_broker_stops),
     };
