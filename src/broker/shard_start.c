@@ -23,6 +23,7 @@
 #include "broker/controller/metadata_wait.h"
 #include "broker/controller/raft_group_flow.h"
 #include "broker/controller/registration.h"
+#include "broker/controller/start_wait.h"
 #include "broker/partition/disk_pulse.h"
 #include "broker/partition/leader_feed.h"
 #include "broker/partition/leader_table.h"
@@ -212,6 +213,7 @@ void broker_shard_run(struct shard *shard)
     trace_set_shard((int)broker_shard_id(state));
     broker_shard_follow_format(state, state->data_format);
     upkeep_start(state);
+    start_wait_begin(state);
     age_clock_begin(&state->upkeep->age_clock, io_wall_ms(state->loop), io_now_ns(state->loop),
                     state->broker->directory.alive_ms);
     disk_room_start(&state->upkeep->disk_room, state);

@@ -16,6 +16,7 @@
 #include "broker/partition/offsets_topic.h"
 #include "broker/partition/topic_place.h"
 #include "broker/partition/txn_topic.h"
+#include "broker/partition/upkeep.h"
 #include "broker/state/broker_shard.h"
 #include "consumer/consumer.h"
 #include "wire/error.h"
@@ -26,6 +27,8 @@
 #define KEY_TYPE_GROUP 0
 #define KEY_TYPE_TRANSACTION 1
 #define KEY_TYPE_SHARE 2 /* the highest key type */
+/* Delays a response while a coordinator changes.  Some clients end a transaction at any error. */
+#define LEADER_WAIT_NS 500000000ull
 
 typedef struct find_coordinator_response_coordinator found_coordinator;
 
@@ -35,6 +38,8 @@ struct find_work {
     struct topic_creation creation;
     struct wire_string topic_name;
     enum wire_error topic_error;
+    struct upkeep_condition leaders;
+    int32_t awaited_key; /* the keys before it have had their coordinators */
 };
 
 /* ---- One key ---- */
@@ -71,14 +76,21 @@ static void find_leader(const struct request *request, uint64_t raft_group,
     found->port = address.port;
 }
 
+/* Returns the Raft group of the key's partition, or 0 with the error. */
+static uint64_t group_of(const struct find_work *work, struct wire_string key,
+                         enum wire_error *error)
+{
+    const struct broker_shard *shard = work->request->shard;
+    return work->body.key_type == KEY_TYPE_GROUP ? offsets_topic_group(shard, key, error)
+                                                 : txn_topic_group(shard, key, error);
+}
+
 static void find_coordinator(const struct find_work *work, struct wire_string key,
                              found_coordinator *found)
 {
     struct broker_shard *shard = work->request->shard;
     enum wire_error error = WIRE_ERROR_NONE;
-    uint64_t raft_group = work->body.key_type == KEY_TYPE_GROUP
-                              ? offsets_topic_group(shard, key, &error)
-                              : txn_topic_group(shard, key, &error);
+    uint64_t raft_group = group_of(work, key, &error);
     if (raft_group != 0) {
         find_leader(work->request, raft_group, found);
     } else if (error == WIRE_ERROR_NOT_COORDINATOR && !txn_topic_is_enabled(shard)) {
@@ -89,7 +101,7 @@ static void find_coordinator(const struct find_work *work, struct wire_string ke
                        "allow: run `flotilla cluster upgrade`");
         }
     } else {
-        error = error == WIRE_ERROR_NOT_COORDINATOR ? WIRE_ERROR_COORDINATOR_NOT_AVAILABLE : error;
+        error = WIRE_ERROR_COORDINATOR_NOT_AVAILABLE; /* clients expect no other error here */
         set_unavailable(found, error, wire_error_text(error));
     }
 }
@@ -167,6 +179,38 @@ static void find_coordinator_respond(struct find_work *work)
     request_respond(request, &writer);
 }
 
+/* ---- An election on the way ---- */
+
+static bool have_leaders(struct upkeep_condition *condition)
+{
+    struct find_work *work = container_of(condition, struct find_work, leaders);
+    bool is_batch = work->request->version >= BATCH_MIN_VERSION;
+    const struct wire_string *keys = is_batch ? work->body.coordinator_keys : &work->body.key;
+    int32_t count = is_batch ? work->body.coordinator_keys_count : 1;
+    for (; work->awaited_key < count; work->awaited_key++) {
+        enum wire_error error = WIRE_ERROR_NONE;
+        uint64_t raft_group = group_of(work, keys[work->awaited_key], &error);
+        if (raft_group != 0 && topic_place_leader(work->request->shard, raft_group).id < 0) {
+            return false;
+        }
+    }
+    return true;
+}
+
+static void waited_for_leaders(struct upkeep_condition *condition, bool in_time)
+{
+    (void)in_time;
+    find_coordinator_respond(container_of(condition, struct find_work, leaders));
+}
+
+static void wait_for_leaders(struct find_work *work)
+{
+    const struct broker_shard *shard = work->request->shard;
+    work->leaders.holds = have_leaders;
+    work->leaders.done = waited_for_leaders;
+    upkeep_wait(shard->upkeep, &work->leaders, io_now_ns(shard->loop) + LEADER_WAIT_NS);
+}
+
 /* ---- The topic ---- */
 
 static void find_coordinator_created(struct topic_creation *creation)
@@ -232,6 +276,8 @@ void api_find_coordinator(struct request *request)
     if (is_served && topic_is_missing(request->shard, work->topic_name) &&
         may_see_a_key(work, is_group ? ACCESS_GROUP : ACCESS_TRANSACTIONAL_ID)) {
         create_topic(work);
+    } else if (is_served && !have_leaders(&work->leaders)) {
+        wait_for_leaders(work);
     } else {
         find_coordinator_respond(work);
     }

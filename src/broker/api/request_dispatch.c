@@ -13,7 +13,8 @@
 #include "broker/state/broker_shard.h"
 
 #define FORWARD_TIMEOUT_MS 30000
-#define ACL_WAIT_NS 10000000000ull
+#define ACL_WAIT_NS 10000000000ull /* longer than the wait of a starting broker */
+#define FEATURES_MIN_VERSION 3     /* of ApiVersions */
 
 static void forwarded(struct request *request, struct wire_writer *response, const char *reason)
 {
@@ -35,37 +36,52 @@ static void route(struct request *request)
     forward_request(request, FORWARD_TIMEOUT_MS, forwarded);
 }
 
-/* ---- Waiting for the ACLs after a start ---- */
+/* ---- Waiting after a start ---- */
 
 /* Lives in the request's arena. */
-struct acl_wait {
+struct held_request {
     struct upkeep_condition condition;
     struct request *request;
 };
 
-static bool acls_are_loaded(struct upkeep_condition *condition)
+/* The admin port must tell at once what a starting broker waits for, so its requests pass. */
+static bool needs_cluster(const struct request *request)
 {
-    return container_of(condition, struct acl_wait, condition)->request->shard->metadata_is_loaded;
+    bool is_constant = request->configuration->type == API_VERSIONS_TYPE &&
+                       request->version < FEATURES_MIN_VERSION;
+    return request->came_by_listener && !is_constant;
 }
 
-static void waited_for_acls(struct upkeep_condition *condition, bool in_time)
+/* Old ACLs could allow a revoked right, and clients take a wrong denial as final. */
+static bool is_too_early(const struct request *request)
 {
-    struct request *request = container_of(condition, struct acl_wait, condition)->request;
-    request->shard->upkeep->acl_waits--;
+    const struct broker_shard *shard = request->shard;
+    return (shard->upkeep->is_starting && needs_cluster(request)) ||
+           (!shard->metadata_is_loaded && access_depends_on_acls(request));
+}
+
+/* A request also waits behind earlier ones that still do, so that a producer's batches keep their
+ * order. */
+static bool must_wait(const struct request *request)
+{
+    return is_too_early(request) || (request->shard->upkeep->held_requests > 0 &&
+                                     (needs_cluster(request) || access_depends_on_acls(request)));
+}
+
+static bool may_begin(struct upkeep_condition *condition)
+{
+    return !is_too_early(container_of(condition, struct held_request, condition)->request);
+}
+
+static void waited(struct upkeep_condition *condition, bool in_time)
+{
+    struct request *request = container_of(condition, struct held_request, condition)->request;
+    request->shard->upkeep->held_requests--;
     if (in_time && !request->connection_is_gone) {
         route(request);
     } else {
         request_drop(request, "this broker has not loaded the cluster's ACLs yet");
     }
-}
-
-/* Old ACLs could allow a revoked right, and clients take a wrong denial as final.  A request also
- * waits behind earlier ones that still do, so that a producer's batches keep their order. */
-static bool must_wait_for_acls(const struct request *request)
-{
-    const struct broker_shard *shard = request->shard;
-    return (!shard->metadata_is_loaded || shard->upkeep->acl_waits > 0) &&
-           access_depends_on_acls(request);
 }
 
 void request_dispatch(struct request *request)
@@ -77,18 +93,18 @@ void request_dispatch(struct request *request)
         peer_shard_relay(request);
         return;
     }
-    if (!must_wait_for_acls(request)) {
+    if (!must_wait(request)) {
         route(request);
         return;
     }
-    struct acl_wait *wait = arena_allocate(&request->arena, sizeof *wait);
+    struct held_request *wait = arena_allocate(&request->arena, sizeof *wait);
     if (wait == NULL) {
         request_drop(request, "the request needs too much memory");
         return;
     }
     wait->request = request;
-    wait->condition.holds = acls_are_loaded;
-    wait->condition.done = waited_for_acls;
-    shard->upkeep->acl_waits++;
+    wait->condition.holds = may_begin;
+    wait->condition.done = waited;
+    shard->upkeep->held_requests++;
     upkeep_wait(shard->upkeep, &wait->condition, io_now_ns(shard->loop) + ACL_WAIT_NS);
 }

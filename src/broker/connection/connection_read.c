@@ -82,6 +82,7 @@ static struct exchange *exchange_begin(struct connection *connection,
     request->client = &exchange->sender->client;
     request->frame = buf_reference(buf);
     request->peer_broker_id = connection->peer.broker_id;
+    request->came_by_listener = !connection->is_peer;
     request->received_ns = io_now_ns(connection->shard->loop);
     request->finish = exchange_finish;
     arena_init(&request->arena, ARENA_BASE_BYTES + ARENA_FRAME_FACTOR * frame_length);

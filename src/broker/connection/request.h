@@ -63,6 +63,7 @@ struct request {
     size_t body_length;
     struct arena arena;      /* for all that lives as long as the request */
     uint32_t peer_broker_id; /* the authenticated broker that sent it; 0: a client */
+    bool came_by_listener;   /* for clients; false also for forwarded requests and the admin port */
     uint64_t received_ns;
     struct quota_use quota;
     bool wants_no_response;  /* Produce with acks=0: request_respond() sends nothing */

@@ -43,7 +43,8 @@ struct upkeep {
     struct map waiting_fetches; /* number -> struct fetch_ask, those that wait on this shard */
     uint64_t fetches_sent;      /* fetch asks that requests of this shard have sent */
     struct list conditions;     /* see struct upkeep_condition */
-    uint32_t acl_waits;         /* conditions among them that wait for ACLs (request_dispatch.c) */
+    uint32_t held_requests;     /* conditions among them that have not begun (request_dispatch.c) */
+    bool is_starting;           /* requests of clients wait (controller/start_wait.h) */
     bool is_closing;
     int64_t started_ms;             /* wall clock */
     struct line_limit rewind_lines; /* api_offset_commit.c */

@@ -631,6 +631,10 @@ static void the_coordinator_is_the_leader_of_the_groups_partition(void **state)
     fixture.config.offsets_topic_replication_factor = 1;
     fixture.config.group_max_size = 10;
     fake_controller_forwarded();
+    fixture.shard.metadata_is_loaded = false;
+    find_coordinator(&exchange, &fixture, 0, 0);
+    assert_coordinator(&exchange, 0, WIRE_ERROR_COORDINATOR_NOT_AVAILABLE, -1);
+    fixture.shard.metadata_is_loaded = true;
     find_coordinator(&exchange, &fixture, 0, 0); /* the first request creates the topic */
     assert_int_equal(fake_controller_forwarded(), 1);
     shard_turn_until_answered(&fixture.shard, &exchange); /* the topic gets no leader in time */
@@ -644,7 +648,11 @@ static void the_coordinator_is_the_leader_of_the_groups_partition(void **state)
     struct partition_spec spec = {.group_id = topic->partitions[0].group_id,
                                   .topic = "__consumer_offsets",
                                   .topic_id = topic->id};
+    find_coordinator(&exchange, &fixture, 4, 0); /* waits for the election */
+    assert_false(exchange.is_answered);
     fixture_host(&fixture, &spec);
+    shard_turn_until_answered(&fixture.shard, &exchange);
+    assert_coordinator(&exchange, 4, WIRE_ERROR_NONE, 1);
     for (int16_t version = 0; version <= 5; version++) {
         find_coordinator(&exchange, &fixture, version, 0);
         assert_coordinator(&exchange, version, WIRE_ERROR_NONE, 1);
