@@ -27,12 +27,18 @@ enum {
 
 struct pattern;
 
+/* The texts that a pattern will be matched against.  A dot or a class takes a few steps for ASCII,
+ * and up to a thousand for UTF-8. */
+enum pattern_alphabet { PATTERN_FOR_ASCII, PATTERN_FOR_UTF8 };
+
 /* Compiles UTF-8 text.  Returns NULL when the text is invalid or beyond a limit.  *problem is then
  * a static phrase that quotes nothing of the text. */
-struct pattern *pattern_compile(const char *text, size_t length, const char **problem);
+struct pattern *pattern_compile(const char *text, size_t length, enum pattern_alphabet alphabet,
+                                const char **problem);
 /* Accepts NULL. */
 void pattern_free(struct pattern *pattern);
 
+bool pattern_text_is_ascii(const char *text, size_t length);
 /* Returns whether the pattern matches the whole text. */
 bool pattern_matches(const struct pattern *pattern, const char *text, size_t length);
 /* Returns the size of the compiled program, by which callers divide long jobs. */

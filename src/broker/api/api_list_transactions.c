@@ -93,12 +93,24 @@ static void collect(struct coordinator_ask *ask, struct consumer_table *no_table
     coordinator_ask_return(ask);
 }
 
+static enum pattern_alphabet alphabet_of(const listed_id *ids, int32_t count)
+{
+    for (int32_t i = 0; i < count; i++) {
+        struct wire_string id = ids[i].transactional_id;
+        if (!pattern_text_is_ascii(id.data, (size_t)id.length)) {
+            return PATTERN_FOR_UTF8;
+        }
+    }
+    return PATTERN_FOR_ASCII;
+}
+
 /* Returns false when the pattern is invalid or takes too long. */
 static bool keep_matches(struct io_loop *loop, struct wire_string text, listed_id *ids,
                          int32_t *count)
 {
     const char *problem = NULL;
-    struct pattern *pattern = pattern_compile(text.data, (size_t)text.length, &problem);
+    struct pattern *pattern =
+        pattern_compile(text.data, (size_t)text.length, alphabet_of(ids, *count), &problem);
     uint64_t deadline_ns = io_clock_ns(loop) + MATCH_NS_MAX;
     uint64_t all_steps = 0;
     int32_t kept = 0;

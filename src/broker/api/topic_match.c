@@ -40,7 +40,8 @@ const char *topic_match(const struct broker_shard *shard, const struct request *
                         struct wire_string expression, modern_topic_found *found, void *collector)
 {
     const char *problem = NULL;
-    struct pattern *pattern = pattern_compile(expression.data, (size_t)expression.length, &problem);
+    struct pattern *pattern =
+        pattern_compile(expression.data, (size_t)expression.length, PATTERN_FOR_ASCII, &problem);
     if (pattern == NULL) {
         return problem;
     }
