@@ -158,6 +158,19 @@ def test_retention_waits_for_an_open_transaction_and_a_deletion_does_not(cluster
     wait_for(lambda: list_offset(brokers, topic_name, -2) > second, "retention after the marker")
 
 
+@pytest.mark.parametrize("compress", [False, True])
+def test_a_search_by_time_finds_no_open_transaction_after_a_deletion(cluster, brokers, topic_name, compress):
+    cluster.create_topic(topic_name)
+    producer = Producer(brokers, topic_name).init()
+    producer.send(topic_name, ["a", "b", "c"], step_ms=1, compress=compress)
+    producer.send(topic_name, ["d"])
+    for start in (1, 3):  # inside a batch, and between two
+        delete_records(brokers, topic_name, start)
+        assert [list_offset(brokers, topic_name, timestamp) for timestamp in (0, -3)] == [-1, -1]
+        assert list_offset(brokers, topic_name, 0, committed=False) == start
+    producer.abort()
+
+
 def test_console_and_lag_look_past_markers(cluster, brokers, topic_name):
     def lag():
         group = next((each for each in broker.status("/v1/groups")["groups"] if each["name"] == topic_name), {})

@@ -103,6 +103,12 @@ static void search_batch(struct offset_item *item, const struct wire_batch *batc
         }
     }
     wire_record_reader_close(reader);
+    /* DeleteRecords may have moved the last stable offset into a batch of an open transaction. */
+    if ((uint64_t)item->found_offset >= item->find.limit_offset) {
+        item->found_offset = -1;
+        item->found_timestamp_ms = -1;
+        item->found_epoch = -1;
+    }
 }
 
 static void search(struct offset_item *item)
