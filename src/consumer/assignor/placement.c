@@ -14,7 +14,7 @@ struct placement {
     struct pool *pool;
     struct parcel *parcels;
     int32_t count;
-    int32_t stride;
+    int32_t *order;     /* indexes of the parcels, in the order in which old owners keep them */
     struct seat **open; /* space for all seats */
 };
 
@@ -37,6 +37,21 @@ static int32_t stride_for(int32_t count)
         stride++;
     }
     return stride;
+}
+
+/* The stride chooses the topics, and each topic gives its partitions in ascending order.  So a
+ * member keeps the lowest ones, as in Kafka. */
+static int32_t *order_parcels(const struct parcel *parcels, int32_t count)
+{
+    int32_t *order = memory_allocate((size_t)count * sizeof *order);
+    int32_t *given = memory_allocate_zeroed((size_t)count * sizeof *given); /* by first parcel */
+    int32_t stride = stride_for(count);
+    for (int32_t i = 0, at = 0; i < count; i++, at = (at + stride) % count) {
+        int32_t first = at - parcels[at].number;
+        order[i] = first + given[first]++;
+    }
+    memory_free(given);
+    return order;
 }
 
 static void clear_seats(struct placement *placement)
@@ -73,13 +88,12 @@ static bool waits_for(const struct parcel *parcel, int32_t rack)
 
 static void keep(struct placement *placement, int32_t rack, bool only_near, int32_t *extras)
 {
-    for (int32_t i = 0, at = 0; i < placement->count; i++) {
-        struct parcel *parcel = &placement->parcels[at];
+    for (int32_t i = 0; i < placement->count; i++) {
+        struct parcel *parcel = &placement->parcels[placement->order[i]];
         if (waits_for(parcel, rack) && parcel->old != NULL && is_in(parcel->old, rack) &&
             (!only_near || (parcel->near >> parcel->old->subscriber->rack & 1) != 0)) {
             (void)give(parcel->old, parcel, extras);
         }
-        at = (at + placement->stride) % placement->count;
     }
 }
 
@@ -147,10 +161,11 @@ static bool racks_matter(const struct placement *placement)
 void placement_run(struct pool *pool, int32_t rack_count, struct parcel *parcels, int32_t count)
 {
     struct placement placement = {
-        pool, parcels, count, stride_for(count),
+        pool, parcels, count, order_parcels(parcels, count),
         memory_allocate((size_t)pool->seat_count * sizeof(struct seat *))};
     clear_seats(&placement);
     int32_t extras = racks_matter(&placement) ? fill_racks(&placement, rack_count) : pool->extras;
     fill(&placement, ANY_RACK, extras);
     memory_free(placement.open);
+    memory_free(placement.order);
 }

@@ -63,6 +63,7 @@ struct parcel {
     struct seat *old;  /* the seat that should keep the parcel, or NULL */
     struct seat *seat; /* the result */
     int32_t rack;      /* the rack that rack_match.c has chosen; -1: none */
+    int32_t number;    /* "uniform": of the partition; the parcels of a topic stand together */
 };
 
 void pools_init(struct pools *pools, const struct assignor_job *job);

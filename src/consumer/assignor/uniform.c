@@ -23,6 +23,7 @@ static struct parcel *read_owners(struct pools *pools, struct pool *pool, struct
                 parcel->old = seat;
                 seat->had++;
             }
+            parcel->number = partition;
             parcel->near = pools_near(pools, topic->index, partition);
         }
     }

@@ -304,6 +304,20 @@ static void a_new_member_gets_a_part_of_every_topic(void **state)
     }
 }
 
+static void members_keep_their_lowest_partitions_as_in_kafka(void **state)
+{
+    (void)state;
+    static const int32_t owners[3][6] = {
+        {0, 0, 0, 0, 0, 0}, {0, 0, 0, 1, 1, 1}, {0, 0, 2, 1, 1, 2}};
+    begin(0);
+    add_topic(6);
+    for (int32_t i = 0; i < 3; i++) {
+        add_members(1, 100);
+        (void)run(ASSIGNOR_UNIFORM);
+        assert_memory_equal(world.owners, owners[i], sizeof owners[i]);
+    }
+}
+
 static void large_groups_are_balanced_and_sticky(void **state)
 {
     (void)state;
@@ -429,6 +443,7 @@ int main(void)
         cmocka_unit_test(nested_subscriptions_move_only_the_share_of_a_new_member),
         cmocka_unit_test(a_crowd_that_joins_at_once_is_balanced_beyond_the_budget_for_chains),
         cmocka_unit_test(a_new_member_gets_a_part_of_every_topic),
+        cmocka_unit_test(members_keep_their_lowest_partitions_as_in_kafka),
         cmocka_unit_test(large_groups_are_balanced_and_sticky),
         cmocka_unit_test(ranges_follow_instance_ids_and_then_member_ids),
         cmocka_unit_test(topics_of_a_join_keep_the_same_owners_across_racks),
