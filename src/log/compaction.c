@@ -85,13 +85,26 @@ static size_t count_cleanable(const struct log *log, const struct log_compaction
     return count;
 }
 
+/* Returns true when the first record of a segment from before the opening may be over the lag. */
+static bool began_long_ago(const struct log *log, const struct log_segment *segment,
+                           int64_t max_lag_ms, int64_t now_ms)
+{
+    if (segment->first_timestamp >= 0) {
+        return now_ms - segment->first_timestamp > max_lag_ms;
+    }
+    /* The first record came at most segment_ms before the last one. */
+    return max_lag_ms < INT64_MAX &&
+           age_ms(log, segment, now_ms) > max_lag_ms - (int64_t)log->options.segment_ms;
+}
+
 static bool is_old(const struct log *log, const struct log_segment *segment,
                    const struct log_compaction_rules *rules, int64_t now_ms)
 {
     uint64_t since_ns =
         segment->created_ns > 0 ? io_now_ns(log->stream->loop) - segment->created_ns : 0;
     return since_ns / 1000000u > (uint64_t)rules->max_lag_ms ||
-           age_ms(log, segment, now_ms) > rules->max_lag_ms;
+           age_ms(log, segment, now_ms) > rules->max_lag_ms ||
+           (!segment->is_new && began_long_ago(log, segment, rules->max_lag_ms, now_ms));
 }
 
 void log_compaction_measure(const struct log *log, const struct log_compaction_rules *rules,
@@ -204,12 +217,34 @@ static void save_done(struct io_work *work)
     end(job, job->result);
 }
 
+/* Frees a place among full points.  The oldest one may go only when its successor has passed the
+ * retention: frequent compactions would otherwise keep every tombstone young.  So the point between
+ * the closest neighbours goes, and its tombstones take the time of the next one. */
+static void thin_points(struct compact_points *points, int64_t spent_ms)
+{
+    struct compact_point *at = points->points;
+    if (points->count < COMPACT_POINTS_MAX || at[1].time_ms <= spent_ms) {
+        return;
+    }
+    size_t chosen = 1;
+    for (size_t i = 2; i + 1 < points->count; i++) {
+        if (at[i + 1].time_ms - at[i - 1].time_ms <
+            at[chosen + 1].time_ms - at[chosen - 1].time_ms) {
+            chosen = i;
+        }
+    }
+    points->count--;
+    memmove(at + chosen, at + chosen + 1, (points->count - chosen) * sizeof(at[0]));
+}
+
 static void save(struct log_compaction_job *job)
 {
     require(job->pass.state == COMPACT_FINISHED);
     struct log_compaction *compaction = job->compaction;
     job->points = job->log->compacted;
-    compact_points_add(&job->points, job->pass.end_offset, compaction->now_ms);
+    thin_points(&job->points, compaction->now_ms - compaction->rules.delete_retention_ms);
+    compact_points_add(&job->points, job->pass.end_offset,
+                       compaction->now_ms + compaction->clock_lag_ms);
     compaction->end_offset = job->pass.end_offset;
     submit(job, save_run, save_done);
 }
@@ -293,6 +328,8 @@ static void put_in_table(struct log_compaction_job *job)
         struct log_segment *old = log->segments[place + i];
         ensure(old == job->segments[pass->group_first + i]);
         old_bytes += old->size_bytes;
+        made->first_timestamp = old->first_timestamp;
+        made->is_new = old->is_new;
         made->created_ns = old->created_ns;
         made->appended_ns = old->appended_ns;
         made->modified_ms = old->modified_ms;

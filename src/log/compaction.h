@@ -64,6 +64,7 @@ struct log_compaction {
     struct log_compaction_rules rules;
     uint64_t applied_index;    /* entries above this index are not touched */
     int64_t now_ms;            /* wall-clock time since 1970 */
+    int64_t clock_lag_ms;      /* how far now_ms may be behind; tombstones age from the sum on */
     uint64_t tombstone_offset; /* every replica has been compacted up to this offset */
     uint64_t marker_offset;    /* the same, and no applier will need a marker below this offset */
     /* The aborted transactions that reach into the dirty part.  The log frees the array. */

@@ -65,6 +65,7 @@ int log_open(struct log **log, struct log_stream *stream, const char *directory,
         log_free(opened);
         return result;
     }
+    log_segment_find_first_timestamp(log_active(opened));
     fill_found(opened, found);
     found->tail_was_cut = tail_was_cut;
     log_check_invariants(opened);
@@ -251,6 +252,18 @@ struct log_entry log_entry_of_tail(const struct log *log, const struct log_tail_
 
 /* ---- Appending ---- */
 
+/* Returns true when a segment from before the opening has reached segment_ms.  Only timestamps can
+ * tell, as in Kafka.  A segment of unknown age is closed, or else restarts could keep it open. */
+static bool is_old_by_timestamps(const struct log *log, const struct log_segment *active,
+                                 const struct wire_batch *head)
+{
+    int64_t first_ms = active->first_timestamp;
+    int64_t last_ms =
+        head->max_timestamp >= 0 ? head->max_timestamp : io_wall_ms(log->stream->loop);
+    return first_ms < 0 ||
+           (last_ms > first_ms && (uint64_t)(last_ms - first_ms) >= log->options.segment_ms);
+}
+
 static bool must_roll(const struct log *log, const struct log_segment *active,
                       const struct wire_batch *head, uint64_t now_ns)
 {
@@ -259,6 +272,7 @@ static bool must_roll(const struct log *log, const struct log_segment *active,
     }
     bool is_old = active->created_ns > 0 &&
                   (now_ns - active->created_ns) / 1000000u >= log->options.segment_ms;
+    is_old = is_old || (!active->is_new && is_old_by_timestamps(log, active, head));
     uint64_t size_bytes = active->size_bytes + head->total_bytes;
     return is_old || size_bytes > log->options.segment_bytes || size_bytes > UINT32_MAX ||
            log_scan_end_offset(head) - active->base_offset > UINT32_MAX;
@@ -273,7 +287,8 @@ static struct log_segment *segment_for(struct log *log, const struct wire_batch 
         active = log_segment_new(log->next_offset, log->options.index_interval_bytes);
         log_segments_push(log, active);
     }
-    if (active->created_ns == 0) {
+    active->is_new = active->is_new || active->size_bytes == 0;
+    if (active->created_ns == 0 || active->size_bytes == 0) {
         active->created_ns = now_ns;
     }
     active->appended_ns = now_ns;

@@ -12,6 +12,9 @@
 #include <stdio.h>
 #include <string.h>
 
+/* The default of message.timestamp.after.max.ms. */
+#define TIMESTAMP_AHEAD_MS_MAX 3600000
+
 struct log_segment *log_segment_new(uint64_t base_offset, uint64_t index_interval_bytes)
 {
     struct log_segment *segment = memory_allocate_zeroed(sizeof(*segment));
@@ -20,6 +23,7 @@ struct log_segment *log_segment_new(uint64_t base_offset, uint64_t index_interva
     segment->end_offset = base_offset;
     segment->max_timestamp = INT64_MIN;
     segment->max_timestamp_offset = base_offset;
+    segment->first_timestamp = -1;
     list_init(&segment->waiters);
     log_index_init(&segment->index, index_interval_bytes, 0);
     return segment;
@@ -83,6 +87,21 @@ void log_segment_note(struct log_segment *segment, const struct wire_batch *head
     segment->size_bytes += head->total_bytes;
     segment->end_offset = log_scan_end_offset(head);
     ensure(segment->end_offset > base_offset);
+}
+
+void log_segment_find_first_timestamp(struct log_segment *segment)
+{
+    if (segment->size_bytes == 0) {
+        return;
+    }
+    struct log_scan scan;
+    struct wire_batch head;
+    log_scan_init(&scan, segment->file, 0, segment->size_bytes, false);
+    /* Readers and the scrubber report a damaged head. */
+    if (log_scan_head(&scan, &head) == 0 &&
+        head.max_timestamp <= segment->modified_ms + TIMESTAMP_AHEAD_MS_MAX) {
+        segment->first_timestamp = head.max_timestamp;
+    }
 }
 
 int64_t log_segment_age_ms(const struct log_segment *segment, int64_t wall_ms, uint64_t now_ns)

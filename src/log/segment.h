@@ -30,7 +30,11 @@ struct log_segment {
     uint64_t submitted_bytes; /* length that the stream has taken.  Invariant: <= size_bytes */
     int64_t max_timestamp;    /* INT64_MIN: no record */
     uint64_t max_timestamp_offset;
-    uint64_t created_ns;  /* time of the first append; 0: before the log was opened */
+    /* Timestamp of the first batch, if this was the active segment when the log was opened and the
+     * timestamp is credible; else negative. */
+    int64_t first_timestamp;
+    bool is_new;          /* the first batch was appended since the log was opened */
+    uint64_t created_ns;  /* time of the first append since the log was opened; 0: none */
     uint64_t appended_ns; /* time of the last append; 0: before the log was opened */
     int64_t modified_ms;  /* wall-clock time of the file's last change before the log was opened */
     struct io_file *file; /* NULL: not open */
@@ -61,6 +65,8 @@ char *log_path(const char *directory, const char *name);
 
 /* Adds a batch at the segment's end to size, offsets, timestamps and index. */
 void log_segment_note(struct log_segment *segment, const struct wire_batch *head);
+/* Sets first_timestamp from the open file.  May block. */
+void log_segment_find_first_timestamp(struct log_segment *segment);
 /* Returns the age of the newest record.  Records without a timestamp are as old as the last append,
  * as in Kafka.  The age is negative for a timestamp in the future, and INT64_MAX when the segment
  * has no record. */

@@ -152,10 +152,12 @@ static void begin(struct partition_compactor *compactor, struct partition *parti
     uint64_t floor = is_hosting || producer_knows_transactions(partition->producers)
                          ? floor_for_appliers(partition)
                          : 0;
+    int64_t now_ms = upkeep_age_time_ms(shard);
     compactor->compaction = (struct log_compaction){
         .rules = partition->rules.compaction,
         .applied_index = applied_index(partition),
-        .now_ms = upkeep_age_time_ms(shard),
+        .now_ms = now_ms,
+        .clock_lag_ms = io_wall_ms(shard->loop) - now_ms,
         .tombstone_offset = is_hosting ? floor : partition->tombstone_floor,
         .marker_offset = floor,
         .memory_bytes = (size_t)config->compaction_memory_bytes,

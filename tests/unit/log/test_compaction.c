@@ -208,6 +208,48 @@ static void tombstones_stay_for_their_retention(void **state)
 }
 
 /* The batch with the value stays as a whole, so the tombstone must stay as well. */
+/* Compacts new records at this time.  Returns how many tombstones went. */
+static uint64_t compact_more(int64_t now_ms, int64_t clock_lag_ms)
+{
+    close_segments();
+    struct log_compaction compaction = compaction_at(now_ms);
+    compaction.clock_lag_ms = clock_lag_ms;
+    assert_int_equal(keyed_compact(&compaction), 0);
+    return compaction.tombstones_removed;
+}
+
+static void tombstones_go_however_often_the_log_is_compacted(void **state)
+{
+    (void)state;
+    const int64_t step_ms = always.delete_retention_ms / 100;
+    keyed_reset();
+    assert_int_equal(keyed_open(&options), 0);
+    keyed_append_term();
+    uint64_t gone = 0;
+    for (uint32_t step = 0; step < 300; step++) {
+        append_one(step, KEYED_TOMBSTONE, 1000);
+        gone += compact_more(5000 + step * step_ms, 0);
+        assert_in_range(gone, step > 110 ? step - 110 : 0, step >= 100 ? step - 99 : 0);
+    }
+    keyed_close();
+    keyed_reset();
+}
+
+/* After a downtime the clock of ages is behind, and then jumps ahead. */
+static void tombstones_do_not_age_by_a_downtime_before_their_compaction(void **state)
+{
+    (void)state;
+    keyed_reset();
+    assert_int_equal(keyed_open(&options), 0);
+    keyed_append_term();
+    append_one(1, KEYED_TOMBSTONE, 1000);
+    assert_int_equal(compact_more(5000, 20000), 0);
+    assert_int_equal(compact_more(25999, 0), 0);
+    assert_int_equal(compact_more(26000, 0), 1);
+    keyed_close();
+    keyed_reset();
+}
+
 static void tombstones_behind_an_unreadable_batch_stay(void **state)
 {
     (void)state;
@@ -816,6 +858,8 @@ int main(void)
         cmocka_unit_test(the_newest_of_each_key_stays),
         cmocka_unit_test(a_log_without_new_appends_is_compacted),
         cmocka_unit_test(tombstones_stay_for_their_retention),
+        cmocka_unit_test(tombstones_go_however_often_the_log_is_compacted),
+        cmocka_unit_test(tombstones_do_not_age_by_a_downtime_before_their_compaction),
         cmocka_unit_test(tombstones_behind_an_unreadable_batch_stay),
         cmocka_unit_test(young_records_stay),
         cmocka_unit_test(compaction_is_due_by_share_and_by_age),

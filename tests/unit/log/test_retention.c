@@ -147,9 +147,99 @@ static void test_compaction_lag_without_timestamp(void **state)
     fixture_close();
 }
 
+/* ---- The age of the active segment ---- */
+
+#define STEP_MS (KEPT_MS / 4)
+#define STEPS 16
+
+enum stamp { STAMP_NOW, STAMP_HISTORIC, STAMP_NONE, STAMP_FIRST_ONLY, STAMP_FAR_AHEAD, STAMPS };
+
+static const struct log_options by_age = {
+    .segment_bytes = 1 << 20, .segment_ms = KEPT_MS, .index_interval_bytes = 300};
+
+static int64_t stamp_of(enum stamp stamp, int step)
+{
+    int64_t now_ms = io_wall_ms(fake_loop());
+    const int64_t stamps[STAMPS] = {
+        [STAMP_NOW] = now_ms,
+        [STAMP_HISTORIC] = (int64_t)step * STEP_MS,
+        [STAMP_NONE] = NO_TIMESTAMP,
+        [STAMP_FIRST_ONLY] = step % 4 == 0 ? now_ms : NO_TIMESTAMP,
+        [STAMP_FAR_AHEAD] = step == 0 ? INT64_MAX : now_ms,
+    };
+    return stamps[stamp];
+}
+
+static void restart(void (*end)(void))
+{
+    end();
+    assert_int_equal(fixture_open(&by_age), 0);
+    submit();
+}
+
+/* Appends a batch in each step, and restarts after every period of steps. */
+static void trickle(enum stamp stamp, int period, void (*end)(void))
+{
+    begin();
+    log_set_options(fixture.log, &by_age);
+    for (int step = 0; step < STEPS; step++) {
+        fixture_append_batch(fixture.log, 1, 1, 100, stamp_of(stamp, step), 1);
+        submit();
+        if ((step + 1) % period == 0) {
+            restart(end);
+        }
+        fake_advance_ms(STEP_MS);
+    }
+}
+
+static void test_no_rhythm_of_restarts_keeps_a_segment_open(void **state)
+{
+    (void)state;
+    for (enum stamp stamp = 0; stamp < STAMPS; stamp++) {
+        for (int period = 1; period <= STEPS; period++) {
+            trickle(stamp, period, period % 2 == 0 ? fixture_close : fixture_kill);
+            for (size_t i = 0; i < fixture.log->segment_count; i++) {
+                const struct log_segment *segment = fixture.log->segments[i];
+                assert_in_range(segment->end_offset - segment->base_offset, 1, KEPT_MS / STEP_MS);
+            }
+            if (stamp != STAMP_NONE && stamp != STAMP_FAR_AHEAD) {
+                assert_int_equal(fixture.log->segment_count, STEPS * STEP_MS / KEPT_MS);
+            }
+            fixture_close();
+        }
+    }
+}
+
+/* The segment's first record is over the lag when the segment is closed, but not its last one. */
+static void test_compaction_lag_over_restarts(void **state)
+{
+    (void)state;
+    const struct log_compaction_rules rules = {.max_lag_ms = KEPT_MS, .dirty_ratio_min = 1};
+    for (int restart_step = 0; restart_step < 5; restart_step++) {
+        begin();
+        log_set_options(fixture.log, &by_age);
+        struct log_compaction_extent extent;
+        for (int step = 0; step < 5; step++) {
+            fixture_append_batch(fixture.log, 1, 1, 100, io_wall_ms(fake_loop()), 1);
+            submit();
+            submit(); /* the checkpoint */
+            if (step == restart_step) {
+                restart(fixture_close);
+            }
+            fake_advance_ms(STEP_MS);
+            log_compaction_measure(fixture.log, &rules, log_last_index(fixture.log),
+                                   io_wall_ms(fake_loop()), &extent);
+            assert_int_equal(extent.is_due, step == 4);
+        }
+        fixture_close();
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_no_rhythm_of_restarts_keeps_a_segment_open),
+        cmocka_unit_test(test_compaction_lag_over_restarts),
         cmocka_unit_test(test_without_timestamp_since_last_append),
         cmocka_unit_test(test_without_timestamp_over_restarts),
         cmocka_unit_test(test_timestamps),
