@@ -31,6 +31,7 @@ struct log_check {
     uint64_t begin;
     uint64_t truncations;
     struct log_term_spans terms;
+    bool has_empty_batches;
     const char *problem;
     struct log_wait *wait; /* NULL: the check runs ahead */
     struct list joined;    /* struct log_wait */
@@ -57,6 +58,7 @@ static void check_run(struct io_work *work)
             check->result = -EBADMSG;
             break;
         }
+        check->has_empty_batches = check->has_empty_batches || head.record_count == 0;
         part->position += head.total_bytes;
         part->offset = log_scan_end_offset(&head);
     }
@@ -76,6 +78,7 @@ static void remember(const struct log_check *check)
     }
     checked->next_position = check->result == 0 ? part->position : 0;
     checked->next_offset = part->offset;
+    check->segment->has_empty_batches |= check->has_empty_batches;
 }
 
 static void report(const struct log_check *check, struct log_wait *wait)

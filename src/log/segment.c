@@ -84,6 +84,7 @@ void log_segment_note(struct log_segment *segment, const struct wire_batch *head
         segment->max_timestamp = head->max_timestamp;
         segment->max_timestamp_offset = base_offset;
     }
+    segment->has_empty_batches = segment->has_empty_batches || head->record_count == 0;
     segment->size_bytes += head->total_bytes;
     segment->end_offset = log_scan_end_offset(head);
     ensure(segment->end_offset > base_offset);

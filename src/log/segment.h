@@ -43,6 +43,9 @@ struct log_segment {
     bool ignores_index_file; /* the index file was wrong: rebuild the index from the segment */
     /* The segment was closed since the log was opened, and its index file must be written. */
     bool index_is_unsaved;
+    /* An append or a check has met a batch without records.  Every fetched batch has passed one of
+     * them. */
+    bool has_empty_batches;
     uint64_t flush_number; /* number of the newest flush that syncs the segment */
     struct list waiters;   /* of struct log_wait, until the load ends */
     uint64_t check_number; /* unique among all segments of the stream; 0: not assigned yet */

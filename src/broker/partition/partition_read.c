@@ -232,9 +232,10 @@ static void read_item(const struct partition *partition, struct fetch_item *item
         return;
     }
     if (fetched.length_bytes > 0) {
-        /* The log returns only whole batches.  If they fill less than half of the limit, the
-         * partition has no more data. */
-        item->is_full = fetched.length_bytes >= limit / 2;
+        /* The log returns only whole batches, so half of the limit counts as full.  Waiting also
+         * adds nothing when the log has stopped before the end, as at the end of a segment. */
+        item->is_full =
+            fetched.length_bytes >= limit / 2 || fetched.end_offset < (uint64_t)end_offset;
         item->fetched = keep(item->ask, &fetched);
     }
 }
