@@ -278,6 +278,17 @@ static void aim_at_segment(struct log *log, struct log_scrub *scrub, struct step
     }
 }
 
+bool log_scrub_skip(const struct log *log, struct log_scrub *scrub, uint64_t bytes)
+{
+    require(scrub->segment == NULL && scrub->state == LOG_SCRUB_SEGMENTS);
+    size_t place = 0;
+    while (place + 1 < log->segment_count && log->segments[place]->size_bytes <= bytes) {
+        bytes -= log->segments[place++]->size_bytes;
+    }
+    scrub->next_base = log->segments[place]->base_offset;
+    return place > 0;
+}
+
 void log_scrub_step(struct log *log, struct log_scrub *scrub, uint64_t bytes_max)
 {
     require(bytes_max > 0);

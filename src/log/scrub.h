@@ -49,6 +49,9 @@ struct log_scrub {
     void *private_state;
 };
 
+/* Lets a pass, before its first step, skip the segments that end within the first bytes of the log.
+ * Returns true when it skips any. */
+bool log_scrub_skip(const struct log *log, struct log_scrub *scrub, uint64_t bytes);
 /* Begins a step that reads about bytes_max, but at least one batch or file if any is left.  No step
  * may be running, and state must not be LOG_SCRUB_END. */
 void log_scrub_step(struct log *log, struct log_scrub *scrub, uint64_t bytes_max);

@@ -21,6 +21,8 @@
 /* delay after a start, which needs the disk for other work \ */
 #define FIRST_PASS_NS 10000000000ull
 #define PAUSE_NS_MIN 20000000ull /* pause between steps, however few bytes they read */
+#define GROUP_SECONDS_MIN 0.08   /* the pauses of a group without data */
+#define SHORT_PASS_SECONDS 60    /* no restart is expected to interrupt such a pass */
 
 static void due_in(struct replica_scrubber *scrubber, uint64_t delay_ns)
 {
@@ -39,6 +41,50 @@ static int compare_ids(const void *left, const void *right)
     return a < b ? -1 : a > b;
 }
 
+static bool can_be_read(const struct replica_group *group)
+{
+    return group != NULL && !group->is_damaged && !group->is_installing;
+}
+
+/* Returns the estimated time for the group at this place of the pass. */
+static double seconds_at(const struct replica_scrubber *scrubber, size_t place)
+{
+    const struct replica_group *group = replica_group_find(scrubber->manager, scrubber->ids[place]);
+    double rate = (double)scrubber->manager->options.scrub_bytes_per_second;
+    return can_be_read(group) ? GROUP_SECONDS_MIN + (double)log_size_bytes(group->log) / rate : 0;
+}
+
+/* Turns a long pass so that it begins at a random moment of its time.  If this skips segments of a
+ * group, that group comes again at the end. */
+static void begin_anywhere(struct replica_scrubber *scrubber)
+{
+    struct replica_manager *manager = scrubber->manager;
+    size_t count = scrubber->id_count;
+    double seconds = 0;
+    for (size_t i = 0; i < count; i++) {
+        seconds += seconds_at(scrubber, i);
+    }
+    if (seconds < SHORT_PASS_SECONDS) {
+        return;
+    }
+    seconds *= (double)(uint32_t)io_random(manager->loop) / UINT32_MAX;
+    size_t first = 0;
+    for (; first + 1 < count && seconds >= seconds_at(scrubber, first); first++) {
+        seconds -= seconds_at(scrubber, first);
+    }
+    const struct replica_group *group = replica_group_find(manager, scrubber->ids[first]);
+    if (can_be_read(group)) {
+        double bytes = seconds / seconds_at(scrubber, first) * (double)log_size_bytes(group->log);
+        scrubber->id_count += log_scrub_skip(group->log, &scrubber->scrub, (uint64_t)bytes);
+    }
+    uint64_t *turned = memory_allocate(scrubber->id_count * sizeof turned[0]);
+    for (size_t i = 0; i < scrubber->id_count; i++) {
+        turned[i] = scrubber->ids[first + i < count ? first + i : first + i - count];
+    }
+    memory_free(scrubber->ids);
+    scrubber->ids = turned;
+}
+
 static void begin_pass(struct replica_scrubber *scrubber)
 {
     require(scrubber->ids == NULL && scrubber->group == NULL);
@@ -54,6 +100,10 @@ static void begin_pass(struct replica_scrubber *scrubber)
     }
     qsort(scrubber->ids, scrubber->id_count, sizeof scrubber->ids[0], compare_ids);
     scrubber->pass_began_ns = io_now_ns(manager->loop);
+    if (!scrubber->has_begun) {
+        scrubber->has_begun = true;
+        begin_anywhere(scrubber);
+    }
 }
 
 static void end_pass(struct replica_scrubber *scrubber)
@@ -86,7 +136,7 @@ static struct replica_group *find_group(struct replica_scrubber *scrubber)
     while (scrubber->at < scrubber->id_count) {
         struct replica_group *group =
             replica_group_find(scrubber->manager, scrubber->ids[scrubber->at]);
-        if (group != NULL && !group->is_damaged && !group->is_installing) {
+        if (can_be_read(group)) {
             return group;
         }
         next_group(scrubber);

@@ -4,9 +4,9 @@
  * while other replicas are still whole.
  *
  * The scrubber reads at a bounded rate, from the medium, and does not disturb the page cache.  A
- * pass covers the groups that run when it begins, one after the other.  A restart begins a new
- * pass.  Damage is handled by quarantine.h; a damaged snapshot is written again from the applier's
- * state.
+ * pass covers the groups that run when it begins, one after the other.  The first pass after a
+ * start begins at a random segment and wraps around, so that frequent restarts spare no data.
+ * Damage is handled by quarantine.h; a damaged snapshot is written again from the applier's state.
  *
  * Locality: one for each manager.
  */
@@ -30,6 +30,7 @@ struct replica_scrubber {
     size_t id_count;
     size_t at;
     uint64_t pass_began_ns;
+    bool has_begun;              /* a pass has begun since the start */
     struct replica_group *group; /* held during a step, else NULL */
     struct log_scrub scrub;      /* state of the scrub of the group ids[at] */
     struct io_work record_work;

@@ -1,7 +1,7 @@
 replica_nodes = static_library('replica_nodes', 'nodes.c',
   dependencies: [replica_dependency])
 
-foreach name : ['frame', 'in_sync', 'life', 'parts', 'quiesce', 'replication', 'snapshot']
+foreach name : ['frame', 'in_sync', 'life', 'parts', 'quiesce', 'replication', 'scrubber', 'snapshot']
   test('replica_' + name,
     executable('test_replica_' + name, 'test_' + name + '.c',
       link_with: replica_nodes,
