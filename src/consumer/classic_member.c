@@ -144,6 +144,7 @@ void consumer_member_attach(struct consumer_group *group, struct consumer_member
 {
     list_append(&group->members, &member->node);
     group->member_count++;
+    group->table->member_count++;
     map_put_bytes(&group->by_id, member->id.data, (size_t)member->id.length, member);
     if (member->instance_id.length >= 0) {
         void *other = map_put_bytes(&group->by_instance, member->instance_id.data,
@@ -157,6 +158,7 @@ void consumer_member_detach(struct consumer_group *group, struct consumer_member
     require(member->join == NULL && member->sync == NULL);
     list_remove(&member->node);
     group->member_count--;
+    group->table->member_count--;
     map_take_bytes(&group->by_id, member->id.data, (size_t)member->id.length);
     if (member->instance_id.length >= 0) {
         map_take_bytes(&group->by_instance, member->instance_id.data,

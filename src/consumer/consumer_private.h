@@ -73,6 +73,8 @@ struct promised_member {
 /* The committed offset of a group for one partition.  One allocation holds the struct, the key and
  * the metadata. */
 struct kept_offset {
+    struct consumer_group *group; /* set with in_topic, once the offset is committed */
+    struct list_node in_topic;    /* in topic_offsets.offsets */
     int64_t offset;
     int32_t leader_epoch;
     int64_t commit_ms;      /* wall clock */
@@ -85,6 +87,12 @@ struct kept_offset {
     int32_t topic_length;
     int32_t metadata_length;
     uint8_t bytes[]; /* partition (4, big-endian), topic, metadata; the first two are the key */
+};
+
+/* The committed offsets of all groups for one topic id, which may be zero; never empty. */
+struct topic_offsets {
+    struct uuid topic_id;
+    struct list offsets;
 };
 
 /* The writes of a modern group (modern_journal.c).  They may outlast its live layer. */
@@ -136,6 +144,8 @@ struct consumer_group {
     bool got_members_in_delay;      /* since the delay was last put off */
     int64_t sync_deadline_ms;       /* COMPLETING_REBALANCE */
     int64_t due_ms;                 /* earliest time at which a deadline can expire */
+    struct list_node in_awake;      /* in table->awake */
+    uint64_t swept_number;          /* table->sweep_number at the last sweep for deleted topics */
     struct metadata_write *writing; /* the assignment that is being written to the log, or NULL */
     int32_t
         returns; /* static members whose new id is being written; the join phase waits for them */
@@ -145,14 +155,19 @@ struct consumer_table {
     struct consumer_host host;
     struct modern_host modern_host;
     struct consumer_limits limits;
-    struct map groups;        /* by id */
-    struct map transactions;  /* producer id -> struct pending_transaction */
+    struct map groups;       /* by id */
+    struct map transactions; /* producer id -> struct pending_transaction */
+    struct map topics;       /* topic id -> struct topic_offsets */
+    struct list awake;       /* has every group with a deadline */
+    uint64_t sweep_number;
     uint64_t offsets_applied; /* the newest kept_offset.log_order */
     int64_t now_ms;
     int64_t wall_ms;
     bool leads;
     bool doubts_metadata; /* doubt.h */
     uint64_t offset_count;
+    uint64_t member_count; /* of both protocols */
+    uint64_t modern_count; /* modern groups */
     uint64_t rebalances;
     uint64_t records_unknown;
 };

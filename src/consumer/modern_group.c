@@ -39,12 +39,14 @@ struct modern_group *modern_group_new(struct consumer_group *group)
     modern->target_ms = group->table->wall_ms;
     list_init(&modern->members);
     list_init(&modern->unwritten);
+    list_init(&modern->departed);
     map_init(&modern->by_id);
     map_init(&modern->by_instance);
     map_init(&modern->owners);
     map_init(&modern->names);
     map_init(&modern->patterns);
     group->modern = modern;
+    group->table->modern_count++;
     group->state = CONSUMER_GROUP_EMPTY;
     consumer_text_set(&group->protocol_type, CONSUMER_PROTOCOL_TYPE,
                       sizeof CONSUMER_PROTOCOL_TYPE - 1);
@@ -60,6 +62,8 @@ void modern_group_free(struct consumer_group *group)
             modern_member_remove(modern, modern_member_at(node));
         }
         ensure(modern->owners.count == 0 && modern->names.count == 0 && modern->bytes == 0);
+        group->journal.has_removals |= !list_is_empty(&modern->departed);
+        modern_journal_forget_departures(modern);
         map_free(&modern->by_id);
         map_free(&modern->by_instance);
         map_free(&modern->owners);
@@ -67,6 +71,7 @@ void modern_group_free(struct consumer_group *group)
         map_free(&modern->patterns);
         memory_free(modern);
         group->modern = NULL;
+        group->table->modern_count--;
     }
     group->journal.has_changes = false;
 }

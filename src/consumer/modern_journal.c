@@ -43,6 +43,24 @@ void modern_journal_note_removal(struct consumer_group *group)
     group->journal.has_changes = true;
 }
 
+void modern_journal_note_departure(struct modern_group *modern, const struct modern_member *member)
+{
+    struct modern_departure *departure = memory_allocate(sizeof *departure);
+    departure->id = consumer_text_of(consumer_text_view(&member->id));
+    list_append(&modern->departed, &departure->node);
+    modern->group->journal.has_changes = true;
+}
+
+void modern_journal_forget_departures(struct modern_group *modern)
+{
+    struct list_node *node;
+    while ((node = list_take_first(&modern->departed)) != NULL) {
+        struct modern_departure *departure = container_of(node, struct modern_departure, node);
+        consumer_text_free(&departure->id);
+        memory_free(departure);
+    }
+}
+
 void modern_journal_note_all(struct consumer_group *group)
 {
     struct modern_group *modern = group->modern;
@@ -84,8 +102,11 @@ static void fill_batch(struct consumer_group *group, struct wire_batch_writer *b
     }
     if (journal->has_removals) {
         modern_write_tombstones(group, batch);
+    } else if (group->modern != NULL) {
+        modern_write_departures(group->modern, batch);
     }
     if (group->modern != NULL) {
+        modern_journal_forget_departures(group->modern);
         modern_write_changes(group->modern, batch);
     }
 }

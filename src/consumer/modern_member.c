@@ -199,6 +199,7 @@ static struct modern_member *add(struct modern_group *modern, struct wire_string
     list_node_init(&member->unwritten_node);
     list_append(&modern->members, &member->node);
     modern->member_count++;
+    modern->group->table->member_count++;
     modern->group->state = CONSUMER_GROUP_STABLE;
     if (instance_id.length > 0) {
         map_put_bytes(&modern->by_instance, member->instance_id.data, (size_t)instance_id.length,
@@ -223,7 +224,7 @@ struct modern_member *modern_member_admit(struct modern_group *modern, struct wi
         member = add(modern, instance_id);
     } else {
         map_take_bytes(&modern->by_id, member->id.data, (size_t)member->id.length);
-        modern_journal_note_removal(modern->group);
+        modern_journal_note_departure(modern, member);
     }
     consumer_text_set(&member->id, id.data, id.length);
     map_put_bytes(&modern->by_id, member->id.data, (size_t)id.length, member);
@@ -252,7 +253,8 @@ void modern_member_remove(struct modern_group *modern, struct modern_member *mem
                        (size_t)member->instance_id.length);
     }
     modern->is_outdated = true;
-    modern_journal_note_removal(group);
+    modern_journal_note_departure(modern, member);
+    group->table->member_count--;
     if (--modern->member_count == 0) {
         group->state = CONSUMER_GROUP_EMPTY;
         group->state_since_ms = group->table->wall_ms;

@@ -149,6 +149,13 @@ struct modern_group {
     struct map names;    /* of struct modern_name */
     struct map patterns; /* of struct modern_pattern */
     struct list unwritten;
+    struct list departed; /* of struct modern_departure, since the last write began */
+};
+
+/* A member id whose records need tombstones. */
+struct modern_departure {
+    struct list_node node;
+    struct consumer_text id;
 };
 
 /* The newest committed record of a key.  One allocation holds the struct, key and value. */
@@ -301,8 +308,11 @@ void modern_journal_note(struct modern_group *modern, struct modern_member *memb
                          enum modern_record_type type);
 /* Notes that any record may have changed or become needless. */
 void modern_journal_note_all(struct consumer_group *group);
-/* Notes that a member or a pattern is gone. */
+/* Notes that any record may have become needless.  The next write then looks at all of them. */
 void modern_journal_note_removal(struct consumer_group *group);
+/* Notes that the present id of the member goes. */
+void modern_journal_note_departure(struct modern_group *modern, const struct modern_member *member);
+void modern_journal_forget_departures(struct modern_group *modern);
 /* Writes the changes, now or after the present write.  The group may become classic. */
 void modern_journal_write(struct consumer_group *group);
 /* The same, and calls answer once the log has all changes so far, or has failed. */
@@ -327,6 +337,8 @@ const struct modern_kept *modern_kept_find(const struct consumer_group *group,
 void modern_write_changes(struct modern_group *modern, struct wire_batch_writer *batch);
 /* Writes tombstones for kept records of what is no longer live. */
 void modern_write_tombstones(const struct consumer_group *group, struct wire_batch_writer *batch);
+/* The same for the departed members alone. */
+void modern_write_departures(const struct modern_group *modern, struct wire_batch_writer *batch);
 /* Makes the live layer from the kept records, if any.  Returns false when some are invalid. */
 bool modern_group_restore(struct consumer_group *group);
 

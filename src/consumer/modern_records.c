@@ -218,3 +218,20 @@ void modern_write_tombstones(const struct consumer_group *group, struct wire_bat
         }
     }
 }
+
+void modern_write_departures(const struct modern_group *modern, struct wire_batch_writer *batch)
+{
+    static const enum modern_record_type types[] = {MODERN_RECORD_MEMBER, MODERN_RECORD_TARGET,
+                                                    MODERN_RECORD_CURRENT};
+    list_for_each(&modern->departed, node)
+    {
+        const struct modern_departure *gone = container_of(node, struct modern_departure, node);
+        for (size_t i = 0; i < sizeof types / sizeof types[0]; i++) {
+            const struct modern_kept *kept =
+                modern_kept_find(modern->group, types[i], consumer_text_view(&gone->id));
+            if (kept != NULL && !is_live(modern, kept)) {
+                wire_batch_writer_add(batch, kept->bytes, kept->key_length, NULL, -1);
+            }
+        }
+    }
+}

@@ -75,8 +75,35 @@ size_t kept_offset_key_bytes(const struct kept_offset *kept)
     return KEY_PARTITION_BYTES + (size_t)kept->topic_length;
 }
 
+static void join_topic(struct consumer_group *group, struct kept_offset *kept)
+{
+    struct map *topics = &group->table->topics;
+    struct topic_offsets *topic = map_get_bytes(topics, &kept->topic_id, sizeof kept->topic_id);
+    if (topic == NULL) {
+        topic = memory_allocate(sizeof *topic);
+        topic->topic_id = kept->topic_id;
+        list_init(&topic->offsets);
+        map_put_bytes(topics, &topic->topic_id, sizeof topic->topic_id, topic);
+    }
+    kept->group = group;
+    list_append(&topic->offsets, &kept->in_topic);
+}
+
+static void free_committed(struct kept_offset *kept)
+{
+    struct consumer_table *table = kept->group->table;
+    bool is_last_of_topic = kept->in_topic.next == kept->in_topic.previous;
+    list_remove(&kept->in_topic);
+    if (is_last_of_topic) {
+        memory_free(map_take_bytes(&table->topics, &kept->topic_id, sizeof kept->topic_id));
+    }
+    table->offset_count--;
+    memory_free(kept);
+}
+
 void consumer_offset_keep(struct consumer_group *group, struct kept_offset *kept)
 {
+    join_topic(group, kept); /* first, so that the topic does not go with the replaced offset */
     struct wire_string topic = kept_offset_topic(kept);
     const struct kept_offset *before = consumer_offset_find(group, topic, kept->partition);
     kept->moved_ms =
@@ -94,8 +121,7 @@ void consumer_offset_forget(struct consumer_group *group, struct wire_string top
         return;
     }
     map_take_bytes(&group->offsets, kept->bytes, kept_offset_key_bytes(kept));
-    memory_free(kept);
-    group->table->offset_count--;
+    free_committed(kept);
 }
 
 void consumer_offsets_clear(struct consumer_group *group)
@@ -103,8 +129,7 @@ void consumer_offsets_clear(struct consumer_group *group)
     size_t position = 0;
     struct kept_offset *kept;
     while ((kept = map_next(&group->offsets, &position)) != NULL) {
-        memory_free(kept);
-        group->table->offset_count--;
+        free_committed(kept);
     }
     map_free(&group->offsets);
     map_init(&group->offsets);

@@ -149,24 +149,46 @@ static void sweep_group(struct consumer_group *group, bool is_by_age)
     close_batch(&sweep);
 }
 
-static void sweep_table(struct consumer_table *table, bool is_by_age)
+/* ---- The table, which changes only when the log is applied ---- */
+
+/* Sweeps the groups that have offsets of the topic, unless it exists. */
+static void sweep_topic(struct consumer_table *table, const struct topic_offsets *topic)
 {
-    size_t position = 0;
-    struct consumer_group *group;
-    while (table->leads && (group = map_next(&table->groups, &position)) != NULL) {
-        if (group->state != CONSUMER_GROUP_DEAD) {
-            sweep_group(group, is_by_age); /* the table changes when the log is applied */
+    struct uuid topic_id;
+    const struct kept_offset *first =
+        container_of(list_first(&topic->offsets), struct kept_offset, in_topic);
+    if (!uuid_is_zero(&topic->topic_id) &&
+        consumer_offset_state(table, first, &topic_id) != CONSUMER_PARTITION_ABSENT) {
+        return;
+    }
+    list_for_each(&topic->offsets, node)
+    {
+        struct consumer_group *group = container_of(node, struct kept_offset, in_topic)->group;
+        if (group->swept_number != table->sweep_number && group->state != CONSUMER_GROUP_DEAD) {
+            group->swept_number = table->sweep_number;
+            sweep_group(group, false);
         }
     }
 }
 
 void consumer_table_forget_topics(struct consumer_table *table)
 {
-    sweep_table(table, false);
+    size_t position = 0;
+    const struct topic_offsets *topic;
+    table->sweep_number++;
+    while (table->leads && (topic = map_next(&table->topics, &position)) != NULL) {
+        sweep_topic(table, topic);
+    }
 }
 
 void consumer_table_expire(struct consumer_table *table)
 {
     consumer_table_forget_emptied(table);
-    sweep_table(table, true);
+    size_t position = 0;
+    struct consumer_group *group;
+    while (table->leads && (group = map_next(&table->groups, &position)) != NULL) {
+        if (group->state != CONSUMER_GROUP_DEAD) {
+            sweep_group(group, true);
+        }
+    }
 }

@@ -20,6 +20,8 @@ struct consumer_table *consumer_table_new(const struct consumer_host *host,
     table->limits = *limits;
     map_init(&table->groups);
     map_init(&table->transactions);
+    map_init(&table->topics);
+    list_init(&table->awake);
     return table;
 }
 
@@ -57,6 +59,9 @@ void consumer_group_enter(struct consumer_group *group, enum consumer_group_stat
 void consumer_group_wake_at(struct consumer_group *group, int64_t ms)
 {
     group->due_ms = ms < group->due_ms ? ms : group->due_ms;
+    if (!list_is_linked(&group->in_awake)) {
+        list_append(&group->table->awake, &group->in_awake);
+    }
 }
 
 struct consumer_group *consumer_group_find(const struct consumer_table *table,
@@ -78,6 +83,7 @@ struct consumer_group *consumer_group_make(struct consumer_table *table, struct 
     group->state = CONSUMER_GROUP_EMPTY;
     group->state_since_ms = table->wall_ms;
     group->due_ms = CONSUMER_NEVER_MS;
+    list_node_init(&group->in_awake);
     list_init(&group->members);
     list_init(&group->promised);
     list_init(&group->offsets_writes);
@@ -124,6 +130,7 @@ static void end_life(struct consumer_group *group)
     group->writing = NULL; /* its owner finds the group gone when the write ends */
     group->is_remembered = false;
     group->due_ms = CONSUMER_NEVER_MS;
+    list_remove(&group->in_awake);
 }
 
 static void consumer_group_free(struct consumer_group *group)
@@ -177,6 +184,7 @@ void consumer_table_reset(struct consumer_table *table)
     require(!table->leads);
     each_group(table, consumer_group_free);
     ensure(table->groups.count == 0 && table->offset_count == 0 && table->transactions.count == 0);
+    ensure(table->topics.count == 0 && table->member_count == 0 && table->modern_count == 0);
 }
 
 void consumer_table_free(struct consumer_table *table)
@@ -184,6 +192,7 @@ void consumer_table_free(struct consumer_table *table)
     consumer_table_reset(table);
     map_free(&table->groups);
     map_free(&table->transactions);
+    map_free(&table->topics);
     memory_free(table);
 }
 
@@ -232,6 +241,9 @@ void consumer_table_follow(struct consumer_table *table)
 
 static void tick(struct consumer_group *group)
 {
+    if (group->due_ms != CONSUMER_NEVER_MS) {
+        list_append(&group->table->awake, &group->in_awake);
+    }
     if (group->due_ms > group->table->now_ms) {
         return;
     }
@@ -242,10 +254,18 @@ static void tick(struct consumer_group *group)
     }
 }
 
+/* Groups without a deadline cost nothing here.  A group that a tick wakes waits for the next one.
+ */
 void consumer_table_tick(struct consumer_table *table)
 {
-    if (table->leads) {
-        each_group(table, tick);
+    struct list unvisited;
+    struct list_node *node;
+    list_init(&unvisited);
+    while (table->leads && (node = list_take_first(&table->awake)) != NULL) {
+        list_append(&unvisited, node);
+    }
+    while ((node = list_take_first(&unvisited)) != NULL) {
+        tick(container_of(node, struct consumer_group, in_awake));
     }
 }
 
@@ -263,14 +283,9 @@ void consumer_table_forget_emptied(struct consumer_table *table)
 void consumer_table_stats(const struct consumer_table *table, struct consumer_stats *stats)
 {
     *stats = (struct consumer_stats){.groups = table->groups.count,
+                                     .modern_groups = table->modern_count,
+                                     .members = table->member_count,
                                      .offsets = table->offset_count,
                                      .rebalances = table->rebalances,
                                      .records_unknown = table->records_unknown};
-    size_t position = 0;
-    const struct consumer_group *group;
-    while ((group = map_next(&table->groups, &position)) != NULL) {
-        const struct modern_group *modern = group->modern;
-        stats->members += (uint64_t)(modern != NULL ? modern->member_count : group->member_count);
-        stats->modern_groups += modern != NULL;
-    }
 }

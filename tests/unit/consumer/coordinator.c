@@ -38,7 +38,8 @@ static void unique_id(void *owner, char text[37])
 static enum consumer_partition_state find_partition(void *owner, struct wire_string topic,
                                                     int32_t partition, struct uuid *topic_id)
 {
-    const struct coordinator *coordinator = owner;
+    struct coordinator *coordinator = owner;
+    coordinator->partitions_found++;
     if (coordinator->is_metadata_missing) {
         return CONSUMER_PARTITION_UNSURE;
     }

@@ -22,6 +22,7 @@ struct coordinator {
     int append_count;
     int next_unique_id;
     int64_t now_ms;
+    int partitions_found; /* calls of find_partition */
     bool is_topic_gone;
     bool is_metadata_missing;  /* the broker has just started */
     uint8_t topic_incarnation; /* another number: all topics were deleted and made anew */

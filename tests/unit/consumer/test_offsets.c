@@ -6,6 +6,7 @@
 #include "consumer/doubt.h"
 #include "coordinator.h"
 
+#include "consumer/consumer_private.h"
 #include "consumer/progress.h"
 #include "wire/batch.h"
 
@@ -429,6 +430,89 @@ static void a_topic_made_anew_starts_without_commits(void **state)
     coordinator_free(&coordinator);
 }
 
+static void commit_for_group(struct coordinator *coordinator, char name)
+{
+    /* An offset record of version 4, of the topic with the coordinator's present id. */
+    uint8_t key[] = "\0\1\0\1?\0\10payments\0\0\0\0";
+    uint8_t value[23 + 2 + 1 + 16] = {0, 4, [14] = 1, [23] = 1, 0, 16, 0x70};
+    key[4] = (uint8_t)name;
+    value[27] = coordinator->topic_incarnation;
+    struct wire_batch_writer writer;
+    wire_batch_writer_begin(&writer, coordinator->now_ms);
+    wire_batch_writer_add(&writer, key, sizeof key - 1, value, sizeof value);
+    struct buf *batch = wire_batch_writer_finish(&writer);
+    consumer_table_apply(coordinator->leader, batch->data, batch->length_bytes);
+    buf_release(batch);
+}
+
+static void a_deleted_topic_costs_only_its_own_groups(void **state)
+{
+    (void)state;
+    struct coordinator coordinator;
+    struct consumer_stats stats;
+    coordinator_init(&coordinator, 0);
+    commit_for_group(&coordinator, '0');
+    coordinator.topic_incarnation++;
+    for (int name = 'a'; name <= 'z'; name++) {
+        commit_for_group(&coordinator, (char)name);
+    }
+    consumer_table_forget_topics(coordinator.leader);
+    assert_int_equal(coordinator.partitions_found, 3); /* two topics, and the one old offset */
+    coordinator_commit(&coordinator);
+    consumer_table_stats(coordinator.leader, &stats);
+    assert_int_equal(stats.offsets, 26);
+    coordinator_free(&coordinator);
+}
+
+static void ticks_pass_over_groups_without_members(void **state)
+{
+    (void)state;
+    struct coordinator coordinator;
+    struct client anna;
+    coordinator_init(&coordinator, 0);
+    commit_for_group(&coordinator, 'a');
+    one_member(&coordinator, &anna);
+    coordinator_pass(&coordinator, 1000);
+    assert_false(list_is_empty(&coordinator.leader->awake));
+    leave(&coordinator, &anna);
+    coordinator_pass(&coordinator, anna.rebalance_timeout_ms + anna.session_timeout_ms);
+    assert_int_equal(coordinator.leader->groups.count, 2);
+    assert_true(list_is_empty(&coordinator.leader->awake));
+    coordinator_free(&coordinator);
+    client_free(&anna);
+}
+
+/* Every day another coordinator takes over, from a snapshot. */
+static void offsets_expire_on_time_under_failovers(void **state)
+{
+    (void)state;
+    struct coordinator coordinator;
+    struct client anna;
+    struct client_commit commit;
+    coordinator_init(&coordinator, 0);
+    one_member(&coordinator, &anna);
+    client_commit(&coordinator, &anna, &commit, 9);
+    coordinator_commit(&coordinator);
+    coordinator.now_ms += DAY_MS;
+    consumer_table_set_time(coordinator.leader, coordinator.now_ms, coordinator.now_ms);
+    leave(&coordinator, &anna);
+    for (int day = 1; day <= 7; day++) {
+        struct buf *content;
+        coordinator.now_ms += DAY_MS;
+        consumer_table_set_time(coordinator.follower, coordinator.now_ms, coordinator.now_ms);
+        consumer_table_snapshot_write(coordinator.leader, &content);
+        assert_true(consumer_table_snapshot_restore(coordinator.follower, content->data,
+                                                    content->length_bytes));
+        buf_release(content);
+        coordinator_fail_over(&coordinator);
+        consumer_table_expire(coordinator.leader);
+        coordinator_commit(&coordinator);
+        assert_int_equal(committed(coordinator.leader, "payments", 0), day < 7 ? 9 : -1);
+    }
+    coordinator_free(&coordinator);
+    client_free(&anna);
+}
+
 static void an_empty_group_outlives_its_topics(void **state)
 {
     (void)state;
@@ -650,6 +734,9 @@ int main(void)
         cmocka_unit_test(offsets_of_deleted_topics_go),
         cmocka_unit_test(lagging_metadata_neither_hides_nor_deletes),
         cmocka_unit_test(a_topic_made_anew_starts_without_commits),
+        cmocka_unit_test(a_deleted_topic_costs_only_its_own_groups),
+        cmocka_unit_test(ticks_pass_over_groups_without_members),
+        cmocka_unit_test(offsets_expire_on_time_under_failovers),
         cmocka_unit_test(an_empty_group_outlives_its_topics),
         cmocka_unit_test(a_coordinator_that_was_away_finds_out),
         cmocka_unit_test(a_sweep_spares_what_is_committed_meanwhile),
