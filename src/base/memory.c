@@ -6,8 +6,10 @@
  */
 #include "base/memory.h"
 
+#include "base/memory_use.h"
 #include "base/trace.h"
 
+#include <malloc.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -17,31 +19,36 @@ static _Noreturn void memory_exhausted(size_t size)
     abort();
 }
 
-void *memory_allocate(size_t size)
+static void *hand_out(void *memory, size_t size)
 {
-    void *memory = malloc(size > 0 ? size : 1);
     if (memory == NULL) {
         memory_exhausted(size);
     }
+    memory_use_add((int64_t)malloc_usable_size(memory));
     return memory;
+}
+
+static void take_back(void *memory)
+{
+    if (memory != NULL) {
+        memory_use_add(-(int64_t)malloc_usable_size(memory));
+    }
+}
+
+void *memory_allocate(size_t size)
+{
+    return hand_out(malloc(size > 0 ? size : 1), size);
 }
 
 void *memory_allocate_zeroed(size_t size)
 {
-    void *memory = calloc(1, size > 0 ? size : 1);
-    if (memory == NULL) {
-        memory_exhausted(size);
-    }
-    return memory;
+    return hand_out(calloc(1, size > 0 ? size : 1), size);
 }
 
 void *memory_reallocate(void *memory, size_t size)
 {
-    void *moved = realloc(memory, size > 0 ? size : 1);
-    if (moved == NULL) {
-        memory_exhausted(size);
-    }
-    return moved;
+    take_back(memory);
+    return hand_out(realloc(memory, size > 0 ? size : 1), size);
 }
 
 char *memory_duplicate_string(const char *string)
@@ -54,5 +61,6 @@ char *memory_duplicate_string(const char *string)
 
 void memory_free(void *memory)
 {
+    take_back(memory);
     free(memory);
 }

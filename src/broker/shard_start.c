@@ -13,6 +13,7 @@
 #include "base/trace.h"
 #include "broker/api/fetch_session.h"
 #include "broker/connection/connection.h"
+#include "broker/connection/connection_trim.h"
 #include "broker/connection/descriptor_room.h"
 #include "broker/connection/listener.h"
 #include "broker/controller/controller.h"
@@ -229,6 +230,7 @@ void broker_shard_run(struct shard *shard)
     vote_watch_start(state);
     if (state->controller != NULL) {
         alive_mark_start(&state->upkeep->alive_mark, state);
+        connection_trim_watch_heap(state->connections);
         controller_upkeep_start(state->controller_upkeep);
         generation_keeper_start(state->generation_keeper);
         repairs_start(state->repairs);

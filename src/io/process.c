@@ -4,6 +4,8 @@
  */
 #include "io/process.h"
 
+#include "base/memory_use.h"
+
 #include <fcntl.h>
 #include <malloc.h>
 #include <stdatomic.h>
@@ -45,6 +47,11 @@ void io_process_trim_memory(void)
         (void)malloc_trim(0);
         atomic_flag_clear(&is_trimming);
     }
+}
+
+uint64_t io_process_take_memory_peak(void)
+{
+    return memory_use_take_peak();
 }
 
 _Noreturn void io_process_end(int status)

@@ -21,6 +21,11 @@ uint32_t io_process_descriptors_left(void);
  * so call this in a work. */
 void io_process_trim_memory(void);
 
+/* Returns the most heap bytes that were in use since the previous call.  Only one thread calls
+ * this.
+ */
+uint64_t io_process_take_memory_peak(void);
+
 /* Ends the process at once: no exit handler runs, and queued data is neither sent nor written. */
 _Noreturn void io_process_end(int status);
 

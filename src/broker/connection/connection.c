@@ -308,6 +308,7 @@ void connection_table_free(struct connection_table *table)
     io_timer_stop(table->shard->loop, &table->memory.timer);
     io_timer_stop(table->shard->loop, &table->trim.timer);
     io_timer_stop(table->shard->loop, &table->trim.load_timer);
+    io_timer_stop(table->shard->loop, &table->trim.heap_timer);
     fair_queue_free(&table->strangers);
     fair_queue_free(&table->checks);
     struct list_node *node = NULL;

@@ -52,6 +52,8 @@ struct memory_trim {
     bool is_running;
     struct io_timer timer;
     struct io_timer load_timer; /* fires when large frames have stopped coming */
+    struct io_timer heap_timer;
+    uint64_t heap_bytes; /* the most heap in use since its last fall */
     struct io_work work;
 };
 

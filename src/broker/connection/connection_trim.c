@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * connection_trim.c -- returns freed memory to the system after a flood of connections or of
- * large frames.
+ * large frames, and after the heap in use has fallen: by deleted groups, topics or anything else.
  *
  * The allocator keeps freed pages that lie between used ones.  Returning them takes milliseconds,
  * and is wasted while a fast flood lasts.  So a thread beside the loop does it in the first quiet
@@ -9,6 +9,8 @@
  *
  * Locality: the shard of the connections.
  */
+#include "broker/connection/connection_trim.h"
+
 #include "broker/connection/connection_internal.h"
 #include "broker/state/broker_shard.h"
 #include "io/process.h"
@@ -19,6 +21,9 @@
 #define FLOOD_BYTES (512u << 10) /* worth a trim; within one look, a fast flood */
 #define LARGE_FRAME_BYTES (256u << 10)
 #define LOAD_OVER_NS 3000000000ull /* by then idle logs have released the frames */
+#define HEAP_LOOK_NS 2000000000ull
+#define HEAP_FALL_BYTES_MIN (2u << 20) /* a fall is worth a trim from this size on, */
+#define HEAP_FALL_DIVISOR 8            /* and from this part of the heap on */
 
 static void run(struct io_work *work)
 {
@@ -51,13 +56,38 @@ static void look(struct io_timer *timer)
     io_work_submit(loop, &trim->work);
 }
 
-static void load_over(struct io_timer *timer)
+static void trim_soon(struct memory_trim *trim)
 {
-    struct memory_trim *trim = container_of(timer, struct memory_trim, load_timer);
     trim->freed_bytes += FLOOD_BYTES;
     if (!io_timer_is_running(&trim->timer)) {
         look(&trim->timer);
     }
+}
+
+static void load_over(struct io_timer *timer)
+{
+    trim_soon(container_of(timer, struct memory_trim, load_timer));
+}
+
+/* Compares peaks, so that a steady load that allocates and frees in turn causes no trim. */
+static void look_at_heap(struct io_timer *timer)
+{
+    struct connection_table *table = container_of(timer, struct connection_table, trim.heap_timer);
+    struct memory_trim *trim = &table->trim;
+    uint64_t recent_bytes = io_process_take_memory_peak();
+    trim->heap_bytes = recent_bytes > trim->heap_bytes ? recent_bytes : trim->heap_bytes;
+    uint64_t fall_bytes = trim->heap_bytes - recent_bytes;
+    if (fall_bytes >= HEAP_FALL_BYTES_MIN && fall_bytes >= trim->heap_bytes / HEAP_FALL_DIVISOR) {
+        trim->heap_bytes = recent_bytes;
+        trim_soon(trim);
+    }
+    connection_trim_watch_heap(table);
+}
+
+void connection_trim_watch_heap(struct connection_table *table)
+{
+    struct io_loop *loop = table->shard->loop;
+    io_timer_start(loop, &table->trim.heap_timer, io_now_ns(loop) + HEAP_LOOK_NS);
 }
 
 void connection_trim_note_frame(struct connection_table *table, size_t frame_bytes)
@@ -74,6 +104,7 @@ void connection_trim_init(struct connection_table *table)
     list_node_init(&table->trim.work.node);
     io_timer_init(&table->trim.timer, look);
     io_timer_init(&table->trim.load_timer, load_over);
+    io_timer_init(&table->trim.heap_timer, look_at_heap);
 }
 
 void connection_trim_note_end(const struct connection *connection)

@@ -160,6 +160,11 @@ uint32_t io_process_descriptors_max(void)
     return UINT32_MAX;
 }
 
+uint64_t io_process_take_memory_peak(void)
+{
+    return 0;
+}
+
 void io_process_trim_memory(void)
 {
     fake_broker.untrimmed_connections = 0;

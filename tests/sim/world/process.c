@@ -159,6 +159,11 @@ uint32_t io_process_descriptors_left(void)
     return UINT32_MAX;
 }
 
+uint64_t io_process_take_memory_peak(void)
+{
+    return 0;
+}
+
 void io_process_trim_memory(void)
 {
 }
