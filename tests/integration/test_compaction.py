@@ -2,6 +2,7 @@
 nothing that was not produced. FLOTILLA_COMPACTION_RECORDS sets how many records the large test writes, 100 to a key."""
 import contextlib
 import functools
+import itertools
 import os
 import pathlib
 import random
@@ -14,6 +15,8 @@ import pytest
 from confluent_kafka.admin import AdminClient, NewTopic
 
 from cluster import PATIENCE_SECONDS, wait_for
+from compacted_logs import BROKER_CONFIG, CompactedLog
+from messages import Client, batch, batches
 
 RECORDS = int(os.environ.get("FLOTILLA_COMPACTION_RECORDS", "60000"))
 HEAD = struct.Struct(">qiibIhiqqqhii")
@@ -268,3 +271,31 @@ def test_a_quiet_topic_is_compacted(make_cluster):
     wait_for(lambda: any(broker.metric("flotilla_compaction_removed_records_total") > 1000
                          for broker in cluster.brokers.values()), "the metric counts the removed records")
     assert consume_all(cluster, "rest", 3000) == produced.latest()
+
+
+def test_no_fetch_has_two_empty_batches_in_a_row(make_cluster):
+    cluster = make_cluster(size=1, tls=False, **BROKER_CONFIG).start()
+    for shape in CompactedLog.SHAPES:
+        log = CompactedLog(cluster, shape)
+        values = log.make(shape)
+        assert log.brokers.read(shape) == values
+        for offset in range(log.brokers.end_offset(shape)):
+            counts = [count for _, _, count, _ in batches(log.brokers.fetch(shape, offset=offset)["records"])]
+            assert all(one or two for one, two in itertools.pairwise([0, *counts])), (shape, offset, counts)
+
+
+def test_a_restart_does_not_renew_the_active_segment(make_cluster):
+    cluster = make_cluster(size=1, tls=False, compaction_check_ms=50).start()
+    create_compacted(cluster, "people", **{"max.compaction.lag.ms": "3600000"})
+    cluster.leader_of("people")
+
+    def write(value, age_ms):
+        records = batch([value], key=b"ann", first_timestamp=int(time.time() * 1000) - age_ms)
+        with Client(cluster.brokers[1].kafka_port) as client:
+            wait_for(lambda: client.produce("people", records)["error_code"] == 0, "an acknowledgement")
+
+    write("an address", 3600000)
+    write(None, 3000000)
+    cluster.kill_and_restart()
+    write("later", 0)
+    wait_for(lambda: cluster.brokers[1].metric("flotilla_compaction_removed_records_total") == 1, "the address goes")

@@ -96,6 +96,15 @@ TRANSACTION_CHECKS = {
     "restart": "an open transaction outlives kill -9 of all brokers, and is committed",
 }
 
+COMPACTION_CHECKS = {
+    "plain": "a compacted log of a plain producer is read, at both isolation levels, and then a later record",
+    "idempotent": "the same for an idempotent producer",
+    "several_producers": "the same for a new idempotent producer for each batch",
+    "several_terms": "the same for a log that several leaders wrote",
+    "interleaved": "the same for interleaved transactions",
+    "aborted": "the same where most transactions were aborted",
+}
+
 CONSUMER_PROTOCOL_CHECKS = {
     "rebalance": "members come and go: equal shares, no needless move, each record once",
     "range_assignor": "members choose the broker's range assignor",
@@ -126,6 +135,7 @@ FAULT_CHECKS = {
 
 SCENARIO_KINDS = {
     "transactions": ("Transactions", TRANSACTION_CHECKS),
+    "compaction": ("Compacted topics", COMPACTION_CHECKS),
     "consumer_protocol": ("The consumer protocol (KIP-848)", CONSUMER_PROTOCOL_CHECKS),
     "live_tool": ("Transactions and the consumer protocol with Apache Kafka's tools", LIVE_TOOL_CHECKS),
     "streams_once": ("Kafka Streams, exactly once", {

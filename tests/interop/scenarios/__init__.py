@@ -6,12 +6,13 @@ import clients
 from cluster import Cluster
 
 from .applications import Connect, Flink, Mirror, Streams
+from .compaction import Compaction
 from .consumer_protocol import ConsumerProtocol
 from .tools import Tools
 from .transactions import Transactions
 
-CLASSES = {"transactions": Transactions, "consumer_protocol": ConsumerProtocol, "live_tool": Tools,
-           "streams_once": Streams, "connect": Connect, "mirror": Mirror, "flink": Flink}
+CLASSES = {"transactions": Transactions, "compaction": Compaction, "consumer_protocol": ConsumerProtocol,
+           "live_tool": Tools, "streams_once": Streams, "connect": Connect, "mirror": Mirror, "flink": Flink}
 
 
 def run_check(scenario, name):
