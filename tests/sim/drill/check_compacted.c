@@ -72,7 +72,7 @@ static void add_record(struct content *content, const struct wire_batch *batch,
         .crc = crc32c(0, record->encoded.data, (size_t)record->encoded.length),
         .is_tombstone = record->value.length < 0,
     };
-    if (record->key.length >= HISTORY_KEY_BYTES_MIN) {
+    if (record->key.length >= HISTORY_KEY_BYTES_MIN && !wire_batch_is_control(batch)) {
         memcpy(&held.key, record->key.data, sizeof held.key);
     }
     if (content->record_count == content->record_capacity) {

@@ -17,6 +17,9 @@
 #include "drill/drill.h"
 #include "drill/replica_files.h"
 #include "drill/rest.h"
+#include "log/state.h"
+
+#include <string.h>
 
 /* The batches of the first host that was read. */
 struct held_batch {
@@ -85,6 +88,20 @@ static const struct history_topic *find_history(const struct drill *drill, const
     return NULL;
 }
 
+/* The internal topics are compacted once a segment is closed, as after a restart with timestamps of
+ * a clock that was ahead. */
+static bool may_be_compacted(struct drill *drill, const struct cluster_topic *topic,
+                             uint64_t group_id)
+{
+    bool has_closed_segment = false;
+    for (uint32_t i = 1; i <= drill->swarm.brokers; i++) {
+        struct broker *broker = sim_host_broker(drill->hosts[i]);
+        struct replica_group *group = broker == NULL ? NULL : rest_find_group(broker, group_id);
+        has_closed_segment |= group != NULL && replica_group_log(group)->segment_count > 1;
+    }
+    return has_closed_segment && strncmp(topic->name, "__", 2) == 0;
+}
+
 static void check_topic(struct drill *drill, const struct cluster_topic *topic)
 {
     const struct history_topic *known = find_history(drill, &topic->id);
@@ -93,7 +110,11 @@ static void check_topic(struct drill *drill, const struct cluster_topic *topic)
         if (known != NULL && known->key_count > 0) {
             check_compacted_equal(drill, group_id, known->keeps_tombstones);
         } else if (drill->pipeline == NULL || !pipeline_compacts(drill->pipeline, &topic->id)) {
-            check_group(drill, group_id);
+            if (may_be_compacted(drill, topic, group_id)) {
+                check_compacted_equal(drill, group_id, false);
+            } else {
+                check_group(drill, group_id);
+            }
         }
         if (known != NULL) {
             check_trimmed_everywhere(drill, group_id, known, i);
