@@ -86,28 +86,29 @@ static void remember(struct replica_tombstones *tombstones, uint64_t group_id, u
     }
 }
 
-/* Returns the length of the valid records at the beginning, or SIZE_MAX when a valid one follows a
- * damaged one. */
+/* Takes all valid records.  Returns the length of those at the beginning, or SIZE_MAX when a valid
+ * one follows a damaged one. */
 static size_t read_records(struct replica_tombstones *tombstones, const struct buf *content,
                            size_t record_bytes)
 {
     size_t whole = TOMBSTONE_HEAD_BYTES;
-    bool is_torn = false;
     for (size_t at = TOMBSTONE_HEAD_BYTES; at + record_bytes <= content->length_bytes;
          at += record_bytes) {
         uint64_t group_id;
         uint32_t floor;
-        if (!decode_record(content->data + at, record_bytes, &group_id, &floor)) {
-            is_torn = true;
-        } else if (is_torn) {
-            return SIZE_MAX;
-        } else {
+        if (decode_record(content->data + at, record_bytes, &group_id, &floor)) {
             remember(tombstones, group_id, floor);
-            whole = at + record_bytes;
+            whole = whole == at ? at + record_bytes : SIZE_MAX;
         }
     }
-    ensure(whole <= content->length_bytes);
     return whole;
+}
+
+static bool has_valid_head(const struct buf *content)
+{
+    struct wire_cursor cursor;
+    wire_cursor_init(&cursor, content->data + 24, 4, NULL);
+    return wire_read_uint32(&cursor) == crc32c(0, content->data, 24);
 }
 
 static bool is_all_zero(const uint8_t *bytes, size_t length)
@@ -124,9 +125,11 @@ static bool is_all_zero(const uint8_t *bytes, size_t length)
 struct found {
     size_t whole_bytes; /* 0: not even the head is valid */
     bool is_first_format;
+    bool is_damaged;
 };
 
-/* Reads the file of one shard. */
+/* Reads the file of one shard.  A lost tombstone deletes nothing: the metadata tells again which
+ * replicas are dead.  So only a file that is unreadable or foreign fails. */
 static bool read_file(struct replica_tombstones *tombstones,
                       const struct replica_tombstones_options *options, const char *path,
                       struct found *found, char *error, size_t error_size)
@@ -146,19 +149,18 @@ static bool read_file(struct replica_tombstones *tombstones,
     if (content->length_bytes < TOMBSTONE_HEAD_BYTES ||
         is_all_zero(content->data, content->length_bytes)) {
         /* Nothing is lost: the head is durable before the first record is written. */
+    } else if (!has_valid_head(content)) {
+        found->is_damaged = true;
     } else if (memcmp(content->data, head, sizeof head) != 0 &&
                memcmp(content->data, head_first, sizeof head_first) != 0) {
-        snprintf(error, error_size, "%s: damaged, or of another cluster or broker", path);
+        snprintf(error, error_size, "%s: belongs to another cluster or broker", path);
         is_good = false;
     } else {
         found->is_first_format = memcmp(content->data, head, sizeof head) != 0;
         found->whole_bytes = read_records(tombstones, content,
                                           found->is_first_format ? TOMBSTONE_RECORD_BYTES_FIRST
                                                                  : TOMBSTONE_RECORD_BYTES);
-        if (found->whole_bytes == SIZE_MAX) {
-            snprintf(error, error_size, "%s: a damaged record before whole ones", path);
-            is_good = false;
-        }
+        found->is_damaged = found->whole_bytes == SIZE_MAX;
     }
     buf_release(content);
     return is_good;
@@ -262,7 +264,10 @@ bool replica_tombstones_open(struct replica_tombstones *tombstones,
     if (result == 0 && all.is_good) {
         char path[TOMBSTONE_PATH_SIZE];
         snprintf(path, sizeof path, "%s/%u", options->directory, options->shard);
-        if (all.own.is_first_format) {
+        if (all.own.is_damaged) {
+            trace_warn("%s is damaged, and is written anew with the deletions that are left", path);
+        }
+        if (all.own.is_first_format || all.own.is_damaged) {
             result = write_anew(tombstones, options, path, &all.own.whole_bytes);
         }
         result = result < 0 ? result : open_own(tombstones, options, path, all.own.whole_bytes);

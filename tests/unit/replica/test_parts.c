@@ -259,29 +259,30 @@ static void membership_epochs_are_kept(void **state)
     assert_false(replica_membership_decode(&decoded, bytes, with - 1));
 }
 
-static void damaged_tombstones_are_refused(void **state)
+/* A wrong byte costs its record, or in the head all records.  It never makes up a tombstone. */
+static void damaged_tombstones_are_written_anew(void **state)
 {
     (void)state;
     struct replica_tombstones tombstones;
+    struct buf *content = NULL;
     assert_true(open_shard(&tombstones, 0, 1));
-    add(&tombstones, 1, 5);
+    add(&tombstones, 1, 3);
     replica_tombstones_close(&tombstones);
-    struct io_file *file;
-    assert_int_equal(io_file_open(&file, path, IO_OPEN_WRITE), 0);
-    uint64_t size;
-    assert_int_equal(io_file_size(file, &size), 0);
-    for (uint64_t at = 0; at < size - 16; at++) {
-        uint8_t byte;
-        size_t done;
-        assert_int_equal(io_file_read(file, at, &byte, 1, &done), 0);
-        uint8_t flipped = byte ^ 0x10;
-        assert_int_equal(io_file_write(file, at, &flipped, 1), 0);
-        assert_false(open_shard(&tombstones, 0, 1));
-        assert_int_equal(io_file_write(file, at, &byte, 1), 0);
+    assert_int_equal(io_path_read(path, 1000, &content), 0);
+    for (size_t at = 0; at < content->length_bytes; at += 3) {
+        content->data[at] ^= 0x10;
+        assert_int_equal(io_path_replace(path, content->data, content->length_bytes), 0);
+        content->data[at] ^= 0x10;
+        assert_true(open_shard(&tombstones, 0, 1));
+        add(&tombstones, 9, 9);
+        replica_tombstones_close(&tombstones);
+        assert_true(open_shard(&tombstones, 0, 1));
+        assert_int_equal(tombstones.stones.count, at < 28 ? 1 : 3);
+        assert_int_not_equal(replica_tombstones_floor(&tombstones, 9), 0);
+        assert_true(at < 28 || replica_tombstones_floor(&tombstones, 1 + (at - 28) / 16) == 0);
+        replica_tombstones_close(&tombstones);
     }
-    assert_true(open_shard(&tombstones, 0, 1));
-    replica_tombstones_close(&tombstones);
-    io_file_release(file);
+    buf_release(content);
 }
 
 /* ---- Memberships ---- */
@@ -313,7 +314,7 @@ int main(void)
         cmocka_unit_test(wheel_finds_the_next_one),
         cmocka_unit_test_setup_teardown(tombstones_outlive_a_changed_shard_count, begin, finish),
         cmocka_unit_test_setup_teardown(torn_tombstones_are_cut, begin, finish),
-        cmocka_unit_test_setup_teardown(damaged_tombstones_are_refused, begin, finish),
+        cmocka_unit_test_setup_teardown(damaged_tombstones_are_written_anew, begin, finish),
         cmocka_unit_test_setup_teardown(the_highest_floor_counts, begin, finish),
         cmocka_unit_test_setup_teardown(the_first_format_is_read_and_written_anew, begin, finish),
         cmocka_unit_test(membership_epochs_are_kept),
