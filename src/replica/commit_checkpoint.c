@@ -237,6 +237,13 @@ commit_checkpoint_find(const struct commit_checkpoint *checkpoint, uint64_t grou
     return slot != NULL ? &slot->entry : NULL;
 }
 
+const struct commit_checkpoint_entry *
+commit_checkpoint_next(const struct commit_checkpoint *checkpoint, size_t *position)
+{
+    const struct commit_checkpoint_slot *slot = map_next(&checkpoint->slots, position);
+    return slot != NULL ? &slot->entry : NULL;
+}
+
 void commit_checkpoint_forget(struct commit_checkpoint *checkpoint, uint64_t group_id)
 {
     struct commit_checkpoint_slot *slot = map_take(&checkpoint->slots, group_id);

@@ -30,6 +30,9 @@ void commit_checkpoint_free(struct commit_checkpoint *checkpoint);
 /* Returns the entry of a replica that has run here, or NULL. */
 const struct commit_checkpoint_entry *
 commit_checkpoint_find(const struct commit_checkpoint *checkpoint, uint64_t group_id);
+/* Walks all entries.  Begin with position 0. */
+const struct commit_checkpoint_entry *
+commit_checkpoint_next(const struct commit_checkpoint *checkpoint, size_t *position);
 /* Removes the entry of a deleted replica. */
 void commit_checkpoint_forget(struct commit_checkpoint *checkpoint, uint64_t group_id);
 

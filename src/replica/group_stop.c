@@ -62,6 +62,7 @@ static void stop(struct replica_manager *manager, uint64_t group_id, uint32_t fl
         replica_answer_stop(manager, done, context,
                             old_floor > 0 ? REPLICA_DELETED : REPLICA_NOT_RUNNING);
     } else if (floor <= old_floor) {
+        commit_checkpoint_forget(manager->checkpoint, group_id);
         replica_answer_stop(manager, done, context,
                             REPLICA_OK); /* deleted before: the same answer again */
     } else {

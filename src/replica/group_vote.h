@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * group_vote.h -- facts about a running group, for passes over all groups: a whole view of each
+ * group_vote.h -- facts about a group, for passes over all groups: a whole view of each
  * would cost several times as much.
  *
  * Locality: the shard of the group.
@@ -15,5 +15,8 @@ bool replica_group_is_voter(const struct replica_group *group);
 /* Returns false while a power cut could undo the promotion of this voter. */
 bool replica_group_vote_is_durable(const struct replica_group *group);
 bool replica_group_knows_leader(const struct replica_group *group);
+/* Returns the id of the next group that has run here before this start, but whose directory was not
+ * found; 0 at the end.  Begin with position 0. */
+uint64_t replica_next_unopened(struct replica_manager *manager, size_t *position);
 
 #endif

@@ -8,6 +8,7 @@
 #include "base/assert.h"
 #include "base/memory.h"
 #include "base/trace.h"
+#include "replica/group_vote.h"
 #include "replica/quarantine.h"
 #include "replica/turn.h"
 
@@ -209,6 +210,17 @@ struct replica_group *replica_group_next(struct replica_manager *manager, size_t
 struct replica_group *replica_group_next_failed(struct replica_manager *manager, size_t *position)
 {
     return next_in(manager, position, GROUP_FAILED);
+}
+
+uint64_t replica_next_unopened(struct replica_manager *manager, size_t *position)
+{
+    const struct commit_checkpoint_entry *entry;
+    while ((entry = commit_checkpoint_next(manager->checkpoint, position)) != NULL) {
+        if (map_get(&manager->groups, entry->group_id) == NULL) {
+            return entry->group_id;
+        }
+    }
+    return 0;
 }
 
 const struct replica_stats *replica_stats(const struct replica_manager *manager)

@@ -22,6 +22,7 @@
 #include "broker/reconcile/repair.h"
 #include "broker/state/broker_process.h"
 #include "io/process.h"
+#include "replica/group_vote.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -228,6 +229,26 @@ static bool is_dead(const struct broker_shard *shard, const struct replica_group
     return placement <= partition->assignment_version && !is_listed;
 }
 
+/* Judges a replica whose directory is missing or unreadable, so that its placement is unknown.  The
+ * replica is older than this start, and so than the loaded metadata. */
+static bool is_unopened_dead(const struct broker_shard *shard, uint64_t group_id,
+                             struct dead_replica *dead)
+{
+    const struct cluster_topic *topic = NULL;
+    uint32_t number = 0;
+    uint32_t position = 0;
+    *dead = (struct dead_replica){group_id, REPLICA_PLACEMENT_NONE};
+    if (group_id < CLUSTER_FIRST_PARTITION_GROUP_ID ||
+        group_id >= cluster_next_group_id(shard->metadata)) {
+        return false;
+    }
+    if (!cluster_group_find(shard->metadata, group_id, &topic, &number)) {
+        return true;
+    }
+    dead->placement = topic->partitions[number].assignment_version;
+    return !cluster_partition_find_replica(&topic->partitions[number], shard->broker_id, &position);
+}
+
 static void remove_replica(struct reconciler *reconciler, const struct dead_replica *dead)
 {
     struct broker_shard *shard = reconciler->shard;
@@ -259,6 +280,12 @@ static uint32_t find_dead(const struct broker_shard *shard, struct dead_replica 
            (group = replica_group_next_failed(shard->replicas, &position)) != NULL) {
         bool is_damaged = replica_group_is_damaged(shard->replicas, replica_group_id(group));
         count += is_damaged && is_dead(shard, group, &dead[count]) ? 1 : 0;
+    }
+    position = 0;
+    uint64_t group_id = 0;
+    while (count < count_max &&
+           (group_id = replica_next_unopened(shard->replicas, &position)) != 0) {
+        count += is_unopened_dead(shard, group_id, &dead[count]) ? 1 : 0;
     }
     return count;
 }
