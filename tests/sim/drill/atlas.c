@@ -12,12 +12,13 @@
 #include "base/list.h"
 #include "base/memory.h"
 #include "broker/state/broker_process.h"
+#include "drill/accident.h"
 #include "drill/drill.h"
 #include "drill/rest.h"
+#include "drill/segment_damage.h"
 #include "drill/signals.h"
 #include "log/compaction.h"
 #include "replica/group.h"
-#include "wire/batch.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -26,7 +27,6 @@
 #define MS 1000000ull
 #define EXCUSE_NS (60000 * MS)
 #define ROT_PATH_SIZE 128
-#define BATCH_OFFSET_BYTES 8
 #define SECTOR_BYTES 512u
 #define DAY_MS INT64_C(86400000)
 #define AHEAD_DAYS_MAX 60
@@ -55,7 +55,10 @@ struct atlas {
     struct sim_disk_copy *copy; /* a copy of the disk of a host; NULL: none */
     uint32_t copied;            /* the host of that copy */
     struct cluster_directory copied_directory;
-    bool is_old; /* the injured host runs on its old copy and has not been refused yet */
+    uint64_t copied_generation;
+    struct accident *accident;
+    bool has_accident; /* it is still to come, or its wrong bytes are still there */
+    bool is_old;       /* the injured host runs on its old copy and has not been refused yet */
     uint64_t excused_until_ns[SWARM_BROKERS_MAX + 1]; /* until when an injected disk fault explains
                                                          the end of a host's process */
     int64_t ahead_ms[SWARM_BROKERS_MAX +
@@ -385,20 +388,6 @@ static bool consider_segment(const char *path, uint64_t size_bytes, void *contex
     return true;
 }
 
-/* Returns whether the position lies in the base offset of a batch.  A broker verifies a batch once
- * and then sends it unchecked, and the consumer's checksum does not cover the base offset. */
-static bool is_base_offset(const struct buf *file, uint64_t position)
-{
-    struct wire_batch batch;
-    uint64_t at = 0;
-    while (at + BATCH_OFFSET_BYTES <= position &&
-           wire_batch_read(&batch, file->data + at, file->length_bytes - (size_t)at) &&
-           batch.data != NULL && at + batch.total_bytes <= position) {
-        at += batch.total_bytes;
-    }
-    return position < at + BATCH_OFFSET_BYTES;
-}
-
 /* Returns whether the segment lies below the checkpoint of its log.  Behind the checkpoint damage
  * may look like a write that a power cut tore (design/log.md).  A broker that is down may have
  * ended before it wrote the checkpoint. */
@@ -435,7 +424,7 @@ static void fault_rot(struct atlas *atlas)
     }
     do {
         atlas->rot_position = prng_below(&atlas->drill->prng, file->length_bytes);
-    } while (is_base_offset(file, atlas->rot_position));
+    } while (segment_byte_is_base_offset(file, atlas->rot_position));
     uint8_t byte = file->data[atlas->rot_position] ^ (uint8_t)(1u << draw(atlas, 8));
     atlas->rot_length = 1;
     atlas->rot_crc = crc32c(0, &byte, 1);
@@ -475,27 +464,6 @@ static void damage(struct atlas *atlas, uint32_t number, const char *path, const
                     (unsigned long)first, (unsigned long)end, path, what);
 }
 
-/* Returns whether the damage can be detected: no batch may differ in its base offset alone. */
-static bool can_be_told(const struct buf *file, const uint8_t *image)
-{
-    struct wire_batch batch;
-    size_t at = 0;
-    bool differs = false;
-    while (wire_batch_read(&batch, file->data + at, file->length_bytes - at) &&
-           batch.data != NULL) {
-        bool is_moved = memcmp(file->data + at, image + at, BATCH_OFFSET_BYTES) != 0;
-        bool is_altered =
-            memcmp(file->data + at + BATCH_OFFSET_BYTES, image + at + BATCH_OFFSET_BYTES,
-                   batch.total_bytes - BATCH_OFFSET_BYTES) != 0;
-        if (is_moved && !is_altered) {
-            return false;
-        }
-        differs = differs || is_altered;
-        at += batch.total_bytes;
-    }
-    return differs && at == file->length_bytes;
-}
-
 /* Zeroes a sector, as if its write had been lost.  A stray write also puts the sector at another
  * place of the file. */
 static void lose_sector(struct atlas *atlas, bool is_stray)
@@ -520,7 +488,7 @@ static void lose_sector(struct atlas *atlas, bool is_stray)
         if (is_stray) {
             memcpy(image + there, file->data + meant, SECTOR_BYTES);
         }
-        if (can_be_told(file, image)) {
+        if (segment_damage_is_visible(file, image)) {
             damage(atlas, number, segments.chosen, file, image,
                    is_stray ? "a write went astray" : "a write was lost");
         }
@@ -628,7 +596,8 @@ static bool is_told_to_go_on(struct atlas *atlas, uint32_t host)
 static void replace_next(struct atlas *atlas)
 {
     uint32_t host = atlas->replaced % atlas->drill->swarm.brokers + 1;
-    bool is_ours = atlas->injured == 0 || (atlas->is_wiped && atlas->injured == atlas->replaced);
+    bool is_ours = atlas->injured == 0 || (atlas->is_wiped && atlas->injured == atlas->replaced &&
+                                           !accident_is_on(atlas->accident));
     if (!is_ours || atlas->swapped[0] != 0 || !is_told_to_go_on(atlas, host)) {
         return;
     }
@@ -655,8 +624,11 @@ static bool is_judged_old(struct atlas *atlas, uint32_t judge)
     struct broker *broker = sim_host_broker(host_at(atlas, judge));
     bool is_old = broker != NULL;
     for (uint32_t i = 0; is_old && i < broker_shard_count(broker); i++) {
-        is_old = cluster_directory_judge(broker_shard_at(broker, i)->metadata, atlas->copied,
-                                         &atlas->copied_directory) == CLUSTER_DIRECTORY_OLD_COPY;
+        const struct broker_shard *shard = broker_shard_at(broker, i);
+        is_old = cluster_directory_judge(shard->metadata, atlas->copied,
+                                         &atlas->copied_directory) == CLUSTER_DIRECTORY_OLD_COPY ||
+                 generations_find(&shard->generations, atlas->copied, &atlas->copied_directory.id) >
+                     atlas->copied_generation;
     }
     return is_old;
 }
@@ -670,11 +642,12 @@ static void take_copy(struct atlas *atlas, uint32_t host)
     atlas->copy = sim_disk_copy(host_at(atlas, host));
     atlas->copied = host;
     atlas->copied_directory = broker->own_directory;
+    atlas->copied_generation = atomic_load(&broker->generation) + 1; /* one may be under way */
     sim_world_trace(atlas->drill->world, "host %u: its disk is copied", host);
 }
 
 /* Restores an old copy of the disk of a broker without a vote on the controllers.  The copy is
- * older than the broker's last start, and all other brokers know of that start; without such a
+ * older than the broker's last start or generation, and all other brokers know that; without such a
  * witness nothing is promised (design/membership.md).  No other fault comes until the broker is
  * refused. */
 static void fault_old_copy(struct atlas *atlas)
@@ -727,6 +700,27 @@ static void watch_old_copy(struct atlas *atlas)
         check_raft_injured(atlas->drill->raft, atlas->injured);
         sim_world_trace(atlas->drill->world, "host %u: its old copy was found out", atlas->injured);
     }
+}
+
+/* ---- Accidents with files ---- */
+
+static void fault_accident(struct atlas *atlas)
+{
+    uint32_t host = draw_host(atlas);
+    if (draw(atlas, 3) == 0 && atlas->swapped[0] == 0) {
+        for (uint32_t i = 1; i <= atlas->drill->swarm.brokers; i++) {
+            accident_take_copy(atlas->accident, i);
+        }
+    } else if (may_injure(atlas, host)) {
+        atlas->injured = host;
+        atlas->is_wiped = true;
+        accident_begin(atlas->accident, host);
+    }
+}
+
+static void watch_accident(struct atlas *atlas)
+{
+    atlas->has_accident = accident_watch(atlas->accident);
 }
 
 /* ---- Clocks ---- */
@@ -797,6 +791,7 @@ static const fault_act fault_acts[SWARM_FAULT_KINDS] = {
     [SWARM_OLD_COPY] = fault_old_copy,
     [SWARM_CLOCK_AHEAD] = fault_clock_ahead,
     [SWARM_REPLACE] = fault_replace,
+    [SWARM_ACCIDENT] = fault_accident,
 };
 
 static void strike(void *context);
@@ -875,6 +870,7 @@ struct atlas *atlas_new(struct drill *drill)
 {
     struct atlas *atlas = memory_allocate_zeroed(sizeof *atlas);
     atlas->drill = drill;
+    atlas->accident = accident_new(drill);
     list_init(&atlas->reliefs);
     return atlas;
 }
@@ -889,6 +885,7 @@ void atlas_free(struct atlas *atlas)
     if (atlas->copy != NULL) {
         sim_disk_copy_free(atlas->copy);
     }
+    accident_free(atlas->accident);
     memory_free(atlas);
 }
 
@@ -937,7 +934,8 @@ void atlas_calm(struct atlas *atlas)
 
 bool atlas_excuses(const struct atlas *atlas, uint32_t host)
 {
-    return sim_world_now_ns(atlas->drill->world) < atlas->excused_until_ns[host];
+    return sim_world_now_ns(atlas->drill->world) < atlas->excused_until_ns[host] ||
+           accident_excuses(atlas->accident, host);
 }
 
 bool atlas_has_injured(const struct atlas *atlas)
@@ -960,13 +958,19 @@ void atlas_watch(struct atlas *atlas)
     if (atlas->is_on && atlas->replaces) {
         check_raft_fault(atlas->drill->raft, replace_next, atlas);
     }
-    if (atlas->injured != 0 && !sim_disk_has_fault(host_at(atlas, atlas->injured)) &&
-        !has_rot(atlas) && rest_host_is_whole(atlas->drill, atlas->injured) &&
+    if (atlas->injured != 0) {
+        check_raft_fault(atlas->drill->raft, watch_accident, atlas);
+    }
+    check_no_false_alarm(atlas->drill, atlas->injured);
+    if (atlas->injured != 0 && !atlas->has_accident &&
+        !sim_disk_has_fault(host_at(atlas, atlas->injured)) && !has_rot(atlas) &&
+        rest_host_is_whole(atlas->drill, atlas->injured) &&
         !rest_vote_is_missing(atlas->drill, atlas->injured)) {
         sim_world_trace(atlas->drill->world, "host %u is whole again", atlas->injured);
         atlas->injured = 0;
         atlas->is_wiped = false;
         atlas->rot_path[0] = 0;
+        accident_end(atlas->accident);
         atlas->drill->history.has_rot = false;
     }
 }

@@ -8,6 +8,7 @@ broker_sim = executable('broker_sim',
   'pipeline/actor.c', 'pipeline/auditor.c', 'pipeline/courier.c', 'pipeline/founder.c',
   'pipeline/ledger.c', 'pipeline/pipeline.c', 'pipeline/reading.c', 'pipeline/sharer.c',
   'pipeline/sharer_classic.c', 'pipeline/sharer_consumer.c', 'pipeline/transactor.c', 'pipeline/transactor_calls.c',
+  'accident.c', 'segment_damage.c',
   sim_last_words,
   include_directories: sim_drill_include,
   dependencies: sim_world_dependency)

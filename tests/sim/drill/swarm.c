@@ -179,6 +179,14 @@ static void draw_newest_faults(struct swarm *swarm, uint64_t seed)
     }
 }
 
+static void draw_accidents(struct swarm *swarm, uint64_t seed)
+{
+    struct prng prng;
+    prng_init(&prng, seed ^ 0x66696c6573ull);
+    swarm->has[SWARM_ACCIDENT] =
+        seed >= SWARM_ACCIDENT_FIRST_SEED && chance(&prng, fault_rows[SWARM_ACCIDENT].percent);
+}
+
 uint32_t swarm_key_count(const struct swarm *swarm, uint32_t number)
 {
     require(swarm->topic_count > 0);
@@ -212,6 +220,7 @@ static void settle_joins(struct swarm *swarm)
     swarm->has[SWARM_REPLACE] = false;
     swarm->has[SWARM_SWAP] = false;
     swarm->has[SWARM_OLD_COPY] = false;
+    swarm->has[SWARM_ACCIDENT] = false;
 }
 
 #define VOTE_ELECTIONS_MAX 8
@@ -243,7 +252,8 @@ uint32_t swarm_crowd_sync_ms(const struct swarm *swarm, uint32_t votes)
  * and the world waits for that. */
 static bool has_damage(const struct swarm *swarm)
 {
-    return swarm->has[SWARM_ROT] || swarm->has[SWARM_LOST_WRITE] || swarm->has[SWARM_STRAY_WRITE];
+    return swarm->has[SWARM_ROT] || swarm->has[SWARM_LOST_WRITE] || swarm->has[SWARM_STRAY_WRITE] ||
+           swarm->has[SWARM_ACCIDENT];
 }
 
 /* Sets the pace.  Without haste a world runs at about the pace of real brokers, so that a simulated
@@ -372,6 +382,7 @@ void swarm_draw(struct swarm *swarm, uint64_t seed, const char *names)
     draw_later_faults(swarm, seed);
     draw_latest_faults(swarm, seed);
     draw_newest_faults(swarm, seed);
+    draw_accidents(swarm, seed);
     draw_group(swarm, &prng);
     add_faults(swarm, names);
     settle_losses(swarm);

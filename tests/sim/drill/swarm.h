@@ -67,6 +67,7 @@
     X(SWARM_TRANSACTIONS, "txn", 40)     /* a pipeline with transactions */                        \
     X(SWARM_GROUPS, "groups", 40)        /* a group with members of both protocols */              \
     X(SWARM_AMBUSH, "ambush", 50)        /* faults aim at the requests of these two */             \
+    X(SWARM_ACCIDENT, "accident", 60)    /* files of a broker are lost or put back */              \
     X(SWARM_SWEEP, "sweep", 0)           /* one broker, and a power cut at the seed's operation */
 /* First of the kinds that were added later.  Half of all seeds have none of the first group, half
  * none of the second, and half none of the newest; those seeds keep their old worlds.  haste is
@@ -78,6 +79,7 @@
 /* Lower seeds have txn and groups only on request.  Kept seeds and planted mistakes thus keep their
  * worlds and their cost. */
 #define SWARM_PIPELINE_FIRST_SEED 40000000
+#define SWARM_ACCIDENT_FIRST_SEED 50000000
 
 enum swarm_fault {
 #define SWARM_NAME(name, text, percent) name,

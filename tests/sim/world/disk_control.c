@@ -143,6 +143,70 @@ void sim_disk_set_byte(struct sim_host *host, const char *path, uint64_t positio
     inode_set_byte(inode, position, byte);
 }
 
+/* ---- Accidents ---- */
+
+void sim_disk_settle(struct sim_host *host)
+{
+    require(host->process == NULL);
+    struct sim_disk *settled = disk_copy(host->disk);
+    disk_free(host->disk);
+    host->disk = settled;
+}
+
+static void remove_tree(struct sim_disk *disk, const char *path)
+{
+    struct sim_inode *inode = NULL;
+    if (disk_find(disk, path, &inode) != 0) {
+        return;
+    }
+    while (inode_is_directory(inode) && disk_name_at(inode, 0) != NULL) {
+        char child[DISK_PATH_SIZE];
+        snprintf(child, sizeof child, "%.255s/%.255s", path, disk_name_at(inode, 0));
+        remove_tree(disk, child);
+    }
+    int result = disk_remove(disk, path);
+    ensure(result == 0);
+}
+
+void sim_disk_remove(struct sim_host *host, const char *path)
+{
+    remove_tree(host->disk, path);
+    sim_disk_settle(host);
+}
+
+static void copy_tree(struct sim_host *host, const struct sim_inode *inode, const char *path)
+{
+    if (!inode_is_directory(inode)) {
+        size_t length = (size_t)inode_size(inode);
+        uint8_t *bytes = own_allocate(length + 1);
+        sim_disk_write(host, path, bytes, inode_read(inode, 0, bytes, length));
+        own_free(bytes);
+        struct sim_inode *written = NULL;
+        int result = disk_find(host->disk, path, &written);
+        ensure(result == 0);
+        inode_set_modified_ms(written, inode_modified_ms(inode));
+        return;
+    }
+    int result = disk_make_directory(host->disk, path);
+    ensure(result == 0);
+    for (size_t i = 0; disk_name_at(inode, i) != NULL; i++) {
+        char child[DISK_PATH_SIZE];
+        snprintf(child, sizeof child, "%.255s/%.255s", path, disk_name_at(inode, i));
+        copy_tree(host, disk_child_at(inode, i), child);
+    }
+}
+
+void sim_disk_restore_path(struct sim_host *host, const struct sim_disk_copy *copy,
+                           const char *path)
+{
+    struct sim_inode *inode = NULL;
+    remove_tree(host->disk, path);
+    if (disk_find(copy->disk, path, &inode) == 0) {
+        copy_tree(host, inode, path);
+    }
+    sim_disk_settle(host);
+}
+
 /* ---- Walking all files, in order of name ---- */
 
 struct walk {

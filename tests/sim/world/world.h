@@ -290,6 +290,15 @@ struct sim_disk_copy *sim_disk_copy(const struct sim_host *host);
 void sim_disk_restore(struct sim_host *host, const struct sim_disk_copy *copy);
 void sim_disk_copy_free(struct sim_disk_copy *copy);
 
+/* The process has ended before the next three functions too.  Their changes are durable at once.
+ * The first one makes all visible data durable, as the kernel does in time. */
+void sim_disk_settle(struct sim_host *host);
+/* Removes a file or a whole folder, if it exists. */
+void sim_disk_remove(struct sim_host *host, const char *path);
+/* Makes a file or folder what it is in the copy; the folder above it exists. */
+void sim_disk_restore_path(struct sim_host *host, const struct sim_disk_copy *copy,
+                           const char *path);
+
 /* For checkers: returns the visible bytes of a file in a new buf that the caller releases, or NULL.
  */
 struct buf *sim_disk_read(const struct sim_host *host, const char *path);
