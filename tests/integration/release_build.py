@@ -1,5 +1,5 @@
-"""Builds the broker of an earlier commit, once, into build-before/. Run as a program, it builds the release before,
-which released/before.txt names, and prints the broker's path."""
+"""Builds the broker of an earlier commit, once, into build-before/. Run as a program, it builds all that the
+tests need, and prints the path of the release before, which released/before.txt names."""
 import fcntl
 import os
 import pathlib
@@ -9,6 +9,7 @@ import tempfile
 ROOT = pathlib.Path(__file__).resolve().parent.parent.parent
 RELEASED = ROOT / "tests" / "integration" / "released"
 BEFORE = (RELEASED / "before.txt").read_text().strip()
+WITHOUT_LEVELS = "cddb2996258cd504552b95115c8868750760a091"  # the last build that knows no feature levels
 CACHE = ROOT / "build-before"
 
 
@@ -42,4 +43,5 @@ def broker_of(commit):
 
 
 if __name__ == "__main__":
+    broker_of(WITHOUT_LEVELS)
     print(broker_of(BEFORE))

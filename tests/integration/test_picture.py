@@ -223,7 +223,7 @@ def test_lost_brokers_are_named_and_their_numbers_are_unknown(cluster, client):
 @pytest.mark.skipif(not (release_build.ROOT / ".git").exists(), reason="a source archive has no release before")
 def test_a_broker_of_the_release_before_is_a_gap_and_no_problem(make_cluster):
     mixed = make_cluster(**FEW_GROUPS)
-    mixed.brokers[3].program = release_build.broker_of(release_build.BEFORE)
+    mixed.brokers[3].program = release_build.broker_of(release_build.WITHOUT_LEVELS)
     watcher = mixed.start().brokers[1]
     with Client(watcher.kafka_port) as client:
         create_on(client, "old", [3, 1, 2])

@@ -1,4 +1,4 @@
-"""Tests feature levels, and clusters that mix this build with the release before."""
+"""Tests feature levels, and clusters that mix this build with earlier releases."""
 import json
 import socket
 import struct
@@ -22,11 +22,20 @@ RAFT_FRAME, FIND_FOUNDERS, PEER_PING = 1001, 1009, 1015
 GAVE_UP = 3  # exit status
 
 
-@pytest.fixture(scope="module")
-def old():
+def broker_of(commit):
     if not (release_build.ROOT / ".git").exists():
-        pytest.skip("a source archive has no release before")
-    return release_build.broker_of(release_build.BEFORE)
+        pytest.skip("a source archive has no earlier release")
+    return release_build.broker_of(commit)
+
+
+@pytest.fixture
+def before():
+    return broker_of(release_build.BEFORE)
+
+
+@pytest.fixture
+def old():
+    return broker_of(release_build.WITHOUT_LEVELS)
 
 
 def run_with(cluster, *programs):
@@ -81,17 +90,18 @@ def assert_no_misreading(cluster):
 
 
 @pytest.mark.slow
-def test_a_cluster_under_load_goes_forth_and_back_and_then_up_for_good(make_cluster, old):
-    cluster = run_with(make_cluster(**{**stored_content.CONFIG, **stored_content.USERS, "tls": True}), old, old, old)
+def test_a_cluster_under_load_goes_forth_and_back_and_then_up_for_good(make_cluster, before):
+    cluster = run_with(make_cluster(**{**stored_content.CONFIG, **stored_content.USERS, "tls": True}),
+                       before, before, before)
     cluster.create_topic("load", partitions=2)
     loads = [Load(cluster, "load", 0), Load(cluster, "load", 1, digits=1000)]
     roll(cluster, loads, NEW)
     stored_content.fill(cluster)
     wait_for(lambda: "nothing was changed" in cluster.tool("cluster", "upgrade", "--dry-run", check=False).stdout,
              "a trial run that succeeds")
-    wait_for_level(cluster, 1)
+    wait_for_level(cluster, NEWEST - 1)
 
-    roll(cluster, loads, old)
+    roll(cluster, loads, before)
     stored_content.check(cluster)
 
     for broker in cluster.brokers.values():
@@ -142,7 +152,7 @@ def test_transactional_clients_wait_for_the_upgrade_and_then_copy_exactly_once(m
     assert_no_misreading(cluster)
 
 
-def test_the_level_rises_only_with_all_brokers_and_then_shuts_out_the_release_before(make_cluster, old):
+def test_the_level_rises_only_with_all_brokers_and_then_shuts_out_a_build_without_levels(make_cluster, old):
     cluster = make_cluster(tls=False)
     first, second, third = cluster.brokers.values()
     third.extra["election_ms"] = 30000  # so that a new build founds the cluster
@@ -177,7 +187,7 @@ def test_the_level_rises_only_with_all_brokers_and_then_shuts_out_the_release_be
     wait_for_level(cluster, NEWEST)
 
 
-def test_a_controller_of_the_release_before_is_named(make_cluster, old):
+def test_a_controller_without_levels_is_named(make_cluster, old):
     cluster = run_with(make_cluster(tls=False), old, old, old)
     controller = cluster.controller()
     other = cluster.brokers[controller.number % 3 + 1]
