@@ -1,0 +1,280 @@
+"""Applies every accident to every path of one broker's data directory, while a second broker lags and the third is late.
+
+The paths are those that a real broker has left, so a new kind of file needs no change here. With
+FLOTILLA_TEST_EVERY_ACCIDENT=1 each test takes every path; otherwise the tests share the paths among them."""
+import os
+import random
+import re
+import shutil
+import signal
+import struct
+import time
+
+import pytest
+
+from cluster import wait_for
+from levels import NEWEST, wait_for_level
+from messages import Client, batch, batches
+from stored_content import append
+
+ELECTION_MS = 200
+KEYS = {"tls": False, "shards": 1, "heartbeat_ms": 40, "election_ms": ELECTION_MS, "compaction_check_ms": 100,
+        "scrub_interval_ms": 1000, "scrub_bytes_per_second": 1 << 26}
+EARLY, LATE = 8, 20  # records before and after the older copy
+GAVE_UP = 3  # exit status
+ADVICE = re.compile(r"remove the file meta|meta is damaged.*remove that file")
+NOTICE = re.compile(r"is damaged|cannot prove|what is left")
+
+
+# ---- Accidents ----
+
+def remove(path):
+    shutil.rmtree(path) if path.is_dir() else path.unlink()
+
+
+def on_files(change):
+    def accident(path, _older):
+        for file in [path] if path.is_file() else filter(os.path.isfile, path.rglob("*")):
+            file.write_bytes(change(file.read_bytes()))
+    return accident
+
+
+def put_back(path, older):
+    remove(path)
+    if older.exists():
+        (shutil.copytree if older.is_dir() else shutil.copy)(older, path)
+
+
+ACCIDENTS = {
+    "missing": lambda path, _older: remove(path),
+    "shortened": on_files(lambda content: content[:len(content) // 2]),
+    "zeroed": on_files(lambda content: bytes(len(content))),
+    "overwritten": on_files(lambda content: random.Random(1).randbytes(len(content))),
+    "older": put_back,
+}
+CASES = [(accident, end) for accident in ACCIDENTS for end in ("kill", "stop")]
+
+
+# ---- The setting ----
+
+def copy(source, target):
+    """Leaves out all but one of the reserve's equal files."""
+    def reserve(folder, names):
+        return sorted(names)[1:] if folder.endswith("/reserve") else []
+    shutil.rmtree(target, ignore_errors=True)
+    shutil.copytree(source, target, ignore=reserve)
+
+
+def copy_while_running(broker, target):
+    broker.pause()
+    copy(broker.directory, target)
+    broker.process.send_signal(signal.SIGCONT)
+
+
+def checkpoint_is_written(broker):
+    """Returns whether commit-checkpoint has the last index of every group."""
+    content = (broker.directory / "commit-checkpoint").read_bytes()[4096:]
+    saved = {group: commit + ahead for group, _, commit, ahead, _ in struct.iter_unpack(">QQQII", content)}
+    return all(saved.get(group["group"]) == group["last_index"] for group in broker.status()["groups"])
+
+
+def write(cluster, numbers, padding=0):
+    for number in numbers:
+        append(cluster, "t", batch([f"record {number:04}" + " " * padding], key=str(number).encode()))
+
+
+def write_early(cluster):
+    """Leaves a tombstone, closed and compacted segments, and the producers' snapshot."""
+    wait_for_level(cluster.start(), NEWEST)
+    cluster.create_topic("gone")
+    cluster.tool("topic", "delete", "gone", "--yes")
+    cluster.tool("topic", "create", "t", "--config", "cleanup.policy=compact,delete", "--config", "segment.bytes=1024",
+                 "--config", "min.cleanable.dirty.ratio=0")
+    write(cluster, range(EARLY), padding=200)
+    wait_for(lambda: cluster.replicas_agree("t"), "the early records on all replicas")
+
+
+def write_late(cluster, end="kill"):
+    """Lets broker 3 lag. Only brokers 1 and 2 have the late records and the last change of the metadata."""
+    first, second, third = cluster.brokers.values()
+    assert third.stop() == 0
+    write(cluster, range(EARLY, EARLY + LATE))
+    cluster.tool("topic", "configure", "t", "retention.ms=-1", "--brokers", first.kafka)
+    wait_for(lambda: cluster.replicas_agree("t") and checkpoint_is_written(second), "the checkpoint of broker 2")
+    first.pause()
+    getattr(second, end)()
+    first.kill()
+
+
+def stored_numbers(broker):
+    """Returns the numbers of the records that the broker serves, or None while it serves none."""
+    numbers, offset = [], 0
+    with Client(broker.kafka_port) as client:
+        while True:
+            answer = client.ask("fetch", 4, replica_id=-1, max_bytes=1 << 20, topics=[{"topic": "t", "partitions": [
+                {"partition": 0, "fetch_offset": offset, "partition_max_bytes": 1 << 20}]}])
+            part = answer["responses"][0]["partitions"][0]
+            if part["error_code"] != 0:
+                return None
+            if offset >= part["high_watermark"]:
+                return [numbers]
+            if not batches(part["records"]):
+                return None
+            numbers += [int(number) for number in re.findall(rb"record (\d{4})", part["records"])]
+            offset = batches(part["records"])[-1][0] + 1
+
+
+def reachable(question):
+    """Returns the answer of brokers that may be starting or ending, or None."""
+    try:
+        return question()
+    except (OSError, EOFError):
+        return None
+
+
+def has_leader(cluster):
+    return reachable(lambda: any(report["role"] == "leader" for report in cluster.groups("t").get(0, {}).values()))
+
+
+def start_late(cluster):
+    """Starts brokers 2 and 3, and broker 1 only after they had their chance to elect a leader."""
+    first, second, third = cluster.brokers.values()
+    second.log_path.write_text("")
+    is_new = not second.directory.exists()
+    third.start()
+    second.start()
+    wait_for(lambda: is_new or not second.is_running() or NOTICE.search(second.log()) or has_leader(cluster),
+             "a leader, or a broker 2 that notices")
+    if not has_leader(cluster):
+        time.sleep(3 * ELECTION_MS / 1000)  # a broker that noticed must still not vote
+    first.start()
+
+
+def wait_until_whole(cluster):
+    """Follows the advice of a refused broker 2."""
+    second = cluster.brokers[2]
+
+    def is_ready():
+        if not second.is_running():
+            assert ADVICE.search(second.log()), second.log()[-3000:]
+            (second.directory / "meta").unlink()
+            second.log_path.write_text("")
+            second.start()
+        return all(reachable(lambda broker=broker: broker.get("/readyz")) for broker in cluster.brokers.values())
+
+    wait_for(is_ready, "all brokers ready")
+    (numbers,) = wait_for(lambda: reachable(lambda: stored_numbers(cluster.leader_of("t"))), "the records")
+    assert numbers == list(range(EARLY + LATE))
+    (config,) = Client(cluster.brokers[3].kafka_port).ask("describe_configs", 1, resources=[
+        {"resource_type": 2, "resource_name": "t", "configuration_keys": ["retention.ms"]}])["results"][0]["configs"]
+    assert config["value"] == "-1"
+
+
+# ---- Three brokers ----
+
+@pytest.mark.slow
+@pytest.mark.parametrize(("accident", "end"), CASES)
+def test_no_accident_with_one_broker_loses_a_record(make_cluster, accident, end):
+    cluster = make_cluster(**KEYS)
+    second, older = cluster.brokers[2], cluster.directory / "older"
+    write_early(cluster)
+    copy_while_running(second, older)
+    write_late(cluster, end)
+    kept = {broker: cluster.directory / f"kept{broker.number}" for broker in cluster.brokers.values()}
+    for broker, place in kept.items():
+        copy(broker.directory, place)
+    paths = sorted(path.relative_to(kept[second]) for path in [kept[second], *kept[second].rglob("*")])
+    assert {"meta", "groups", "epochs", "tombstones"} <= {path.name for path in paths}
+    if accident == "older":
+        paths = paths[1:]  # the next test has the whole directory
+    if not os.environ.get("FLOTILLA_TEST_EVERY_ACCIDENT"):
+        paths = paths[CASES.index((accident, end))::len(CASES)]
+    for path in paths:
+        print(f"{path} is {accident}")
+        for broker, place in kept.items():
+            copy(place, broker.directory)
+        ACCIDENTS[accident](second.directory / path, older / path)
+        start_late(cluster)
+        wait_until_whole(cluster)
+        for broker in cluster.brokers.values():
+            broker.kill()
+
+
+def stored_generation(broker, of=None):
+    """Returns the broker's own stored generation, or the one that it has stored of another broker."""
+    content = (broker.directory / "commit-checkpoint").read_bytes()
+    record = max(content[512:1024], content[1024:1536])
+    own, count = struct.unpack_from(">QI", record)
+    others = {number: generation for number, _, generation in struct.iter_unpack(">I16sQ", record[12:12 + 28 * count])}
+    return own if of is None else others.get(of.number, 0)
+
+
+@pytest.mark.slow
+def test_a_snapshot_of_a_running_broker_is_refused(make_cluster):
+    cluster = make_cluster(**KEYS)
+    second, third, older = cluster.brokers[2], cluster.brokers[3], cluster.directory / "older"
+    write_early(cluster)
+    copy_while_running(second, older)
+    copied = stored_generation(second)
+    wait_for(lambda: stored_generation(third, of=second) > copied, "a later generation on broker 3")
+    write_late(cluster)
+    copy(older, second.directory)
+    start_late(cluster)
+    assert second.ended() == GAVE_UP
+    assert "the data directory is an older copy of itself" in second.log()
+    wait_until_whole(cluster)
+
+
+# ---- A single broker ----
+
+@pytest.fixture
+def single(make_cluster):
+    """Returns a stopped broker with the late records, and an older copy of its directory."""
+    cluster = make_cluster(size=1, **KEYS)
+    broker, older = cluster.brokers[1], cluster.directory / "older"
+    write_early(cluster)
+    assert broker.stop() == 0
+    copy(broker.directory, older)
+    write(cluster.start(), range(EARLY, EARLY + LATE))
+    assert broker.stop() == 0
+    return broker, older
+
+
+@pytest.mark.parametrize(("accident", "words"), [
+    ("missing", "its directory is missing"), ("older", f"the log ends at offset {EARLY} ")])
+def test_a_single_broker_names_its_loss_and_serves_again_with_the_files(single, accident, words):
+    broker, older = single
+    (folder,) = (path for path in (broker.directory / "groups").iterdir() if path.name != "1")
+    kept = shutil.copytree(folder, older.with_name("kept"))
+    ACCIDENTS[accident](folder, older / "groups" / folder.name)
+    broker.start()
+    broker.wait_for_log("(t-0): its replica here is damaged, and it is the only one")
+    assert words in broker.log()
+    assert stored_numbers(broker) is None
+    assert broker.stop() == 0
+    shutil.rmtree(folder, ignore_errors=True)
+    kept.rename(folder)
+    broker.cluster.start()
+    assert wait_for(lambda: stored_numbers(broker), "the records") == [list(range(EARLY + LATE))]
+
+
+def test_a_single_broker_goes_on_when_its_operator_accepts_the_loss(single):
+    broker, older = single
+    (folder,) = (path for path in (broker.directory / "groups").iterdir() if path.name != "1")
+    put_back(folder, older / "groups" / folder.name)
+    (broker.directory / "meta").unlink()
+    broker.cluster.start()
+    assert wait_for(lambda: stored_numbers(broker), "the records") == [list(range(EARLY))]
+    broker.wait_for_log(f"its only replica goes on from offset {EARLY},")
+
+
+@pytest.mark.parametrize("has_meta", [True, False])
+def test_a_single_broker_without_its_metadata_ends_and_gives_no_harmful_advice(single, has_meta):
+    broker, _ = single
+    remove(broker.directory / "groups" / "1")
+    if not has_meta:
+        remove(broker.directory / "meta")
+    broker.start()
+    assert broker.ended() != 0
+    assert "group 1: not served any more" in broker.log() and "its directory is missing" in broker.log()
+    assert "empty" not in broker.log()
