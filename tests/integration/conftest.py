@@ -8,6 +8,7 @@ import pathlib
 import shutil
 import signal
 import sys
+import tempfile
 import threading
 import traceback
 
@@ -24,6 +25,7 @@ Cluster.shards = int(os.environ.get("FLOTILLA_TEST_SHARDS", "2"))
 
 def pytest_configure(config):
     config.addinivalue_line("markers", "alone: has a tight bound on time or memory; tools/run_tests runs nothing beside it")
+    config.addinivalue_line("markers", "real_disk: is about files, so its data never lies on tmpfs")
     config.addinivalue_line("markers", "slow: takes about 15 seconds or more; begins early, so that no run ends waiting for it")
 
 
@@ -91,6 +93,15 @@ def shared_cluster(tmp_path_factory):
     finally:
         show_logs(cluster)
         cluster.end()
+
+
+@pytest.fixture
+def tmp_path(request):
+    if not request.node.get_closest_marker("real_disk"):
+        yield request.getfixturevalue("tmp_path")  # pytest's own
+        return
+    with tempfile.TemporaryDirectory(prefix="flotilla-test-", ignore_cleanup_errors=True) as directory:
+        yield pathlib.Path(directory)
 
 
 @pytest.fixture

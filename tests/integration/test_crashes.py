@@ -9,6 +9,8 @@ import pytest
 from cluster import wait_for
 from load import Load, check
 
+pytestmark = pytest.mark.real_disk
+
 
 def run_with_kills(cluster, choose, rounds=3):
     cluster.create_topic("load")

@@ -13,6 +13,8 @@ from cluster import wait_for
 from disk import Disk
 from load import Load, check, read_all
 
+pytestmark = pytest.mark.real_disk
+
 POWER_CUT_SECONDS = float(os.environ.get("FLOTILLA_POWER_CUT_SECONDS", "30"))
 POWER_CUT_SEED = int(os.environ.get("FLOTILLA_POWER_CUT_SEED", "7"))
 STATUS_ABANDONED = 1

@@ -8,6 +8,8 @@ import pytest
 
 from cluster import PATIENCE_SECONDS
 
+pytestmark = pytest.mark.real_disk
+
 MESSAGES, MESSAGE_BYTES = 8, 900_000
 
 

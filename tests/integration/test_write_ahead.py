@@ -8,6 +8,8 @@ import pytest
 from cluster import PATIENCE_SECONDS, wait_for
 from disk import Disk
 
+pytestmark = pytest.mark.real_disk
+
 PARTITIONS = 300  # enough for a write-back by one sync of the file system
 
 
