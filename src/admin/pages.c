@@ -69,7 +69,8 @@ static struct page serve_bare_readiness(const struct page_request *request)
 
 static struct page serve_readiness(const struct page_request *request)
 {
-    if (request->verdict != GATE_PASSED) {
+    if (request->verdict != GATE_PASSED ||
+        console_refuses_host(request->broker->config, &request->sender) != NULL) {
         return serve_bare_readiness(request);
     }
     struct readiness readiness;
@@ -199,6 +200,23 @@ static struct page list_pages(void)
     return page;
 }
 
+/* Returns the reason why the sender may not use the route, or NULL.  Probes of load balancers come
+ * under any host name, and learn nothing. */
+static const char *judge_sender(const struct page_request *request, const struct route *route)
+{
+    const struct broker_config *config = request->broker->config;
+    bool is_probe = route->serve == serve_health || route->serve == serve_readiness;
+    bool is_guarded = request->verdict != GATE_PASSED;
+    const char *reason =
+        is_probe || is_guarded ? NULL : console_refuses_host(config, &request->sender);
+    if (reason == NULL && route->audience == PAGE_FOR_READERS) {
+        reason = console_refuses_messages(config, &request->sender);
+    } else if (reason == NULL && route->audience == PAGE_FOR_ADMINISTRATORS) {
+        reason = console_refuses_change(&request->sender);
+    }
+    return reason;
+}
+
 const struct route *page_route(const struct page_request *request, struct page *refusal)
 {
     const struct route *route = find_route(request);
@@ -214,12 +232,7 @@ const struct route *page_route(const struct page_request *request, struct page *
                        : make_page(strdup("use GET\n"), MHD_HTTP_METHOD_NOT_ALLOWED);
         return NULL;
     }
-    const char *reason = NULL;
-    if (route->audience == PAGE_FOR_READERS) {
-        reason = console_refuses_messages(request->broker->config, &request->sender);
-    } else if (route->audience == PAGE_FOR_ADMINISTRATORS) {
-        reason = console_refuses_change(&request->sender);
-    }
+    const char *reason = judge_sender(request, route);
     if (reason != NULL) {
         *refusal = page_of_error(MHD_HTTP_FORBIDDEN, reason);
         return NULL;

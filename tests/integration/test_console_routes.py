@@ -204,9 +204,22 @@ def test_an_open_port_changes_nothing_and_shows_no_records_to_other_sites(shared
     broker = shared_cluster.brokers[1]
     for path in ("/v1/topics", "/v1/records", "/v1/rewind"):
         assert ask(broker, path, b"", login=basic()).status == 403
-    for headers in ({"Host": "rebound.test"}, {"Sec-Fetch-Site": "cross-site"}, {"X-Forwarded-For": "192.0.2.1"}):
+    for headers in ({"Host": "192.0.2.1"}, {"Sec-Fetch-Site": "cross-site"}, {"X-Forwarded-For": "192.0.2.1"}):
         assert ask(broker, f"/v1/records?topic={spread}", headers=headers).status == 403
         assert ask(broker, "/v1/cluster", headers=headers).status == 200
+
+
+def test_an_open_port_answers_only_under_known_host_names(make_cluster):
+    broker = make_cluster(size=1, tls=False, admin_host_names="[proxy.test]").start().brokers[1]
+    paths = {word.rstrip(",") for word in ask(broker, "/nothing").text.split() if word.startswith("/")}
+    assert {"/", "/metrics", "/v1/topics", "/v1/records"} < paths
+
+    def open_paths(host):
+        headers = {"Host": host, "Accept": "text/html", "X-Forwarded-For": "192.0.2.1"}
+        return {path for path in paths if ask(broker, path, headers=headers).status != 403}
+
+    assert open_paths("rebound.test:9644") == {"/healthz", "/readyz"}
+    assert open_paths("proxy.test:8080") == open_paths("localhost") == paths - {"/v1/records"}
 
 
 def test_no_open_port_shows_the_records_of_a_broker_whose_clients_log_in(make_cluster):

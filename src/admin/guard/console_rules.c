@@ -47,8 +47,29 @@ static bool cannot_be_rebound(const struct broker_config *config, const char *ho
             return true;
         }
     }
+    for (size_t i = 0; i < config->admin_host_name_count; i++) {
+        if (strcasecmp(host, config->admin_host_names[i]) == 0) {
+            return true;
+        }
+    }
     struct io_address address;
     return names_loopback(host) || io_address_parse(&address, host, 0);
+}
+
+/* Only a port on loopback relies on being out of reach.  Monitoring calls any other port by names
+ * that the broker cannot know.  A request without Host comes from no browser. */
+const char *console_refuses_host(const struct broker_config *config, const struct sender *sender)
+{
+    if (sender->kind != SENDER_ANONYMOUS || sender->host == NULL ||
+        !names_loopback(config->admin_host)) {
+        return NULL;
+    }
+    char host[HOST_SIZE];
+    read_host(sender->host, host);
+    return cannot_be_rebound(config, host)
+               ? NULL
+               : "Without a login, this port does not answer under this host name. Use localhost, "
+                 "or add the name to admin_host_names.";
 }
 
 static bool comes_from_another_site(const struct sender *sender)

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * console_rules.h -- decides who may try to read messages and to change the cluster.  The ACLs of
- * topics and groups come on top, in the handlers of the Kafka requests.
+ * console_rules.h -- decides under which host names the port answers, and who may try to read
+ * messages and to change the cluster.  The ACLs of topics and groups come on top, in the handlers
+ * of the Kafka requests.
  *
  * Locality: any thread.
  */
@@ -30,6 +31,7 @@ struct sender {
 };
 
 /* Return the reason of the refusal as a static text, or NULL when the sender may go on. */
+const char *console_refuses_host(const struct broker_config *config, const struct sender *sender);
 const char *console_refuses_messages(const struct broker_config *config,
                                      const struct sender *sender);
 const char *console_refuses_change(const struct sender *sender);

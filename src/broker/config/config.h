@@ -84,6 +84,8 @@ struct broker_config {
     char *first_admin; /* a user name; "": none */
     char *first_admin_password_file;
     char *admin_tokens_file;
+    char **admin_host_names;
+    size_t admin_host_name_count;
     bool console_open_messages;
     uint32_t authentication_timeout_ms;
     uint32_t reauthentication_ms; /* 0: only the end of a token ends a session */

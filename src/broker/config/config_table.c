@@ -89,6 +89,9 @@ static const struct config_row rows[] = {
          "File with the first password of first_admin."),
     PATH("admin_tokens_file", admin_tokens_file, "", "",
          "File with bearer tokens for the admin port (security/admin-port.md)."),
+    LIST("admin_host_names", TEXT, admin_host_names, admin_host_name_count, "", "",
+         "Further host names, without a port, under which an admin port without a login answers, "
+         "such as that of a proxy (security/admin-port.md)."),
     BOOLEAN("console_open_messages", console_open_messages, "false", "",
             "Lets the console show messages to other machines without a login, if clients need "
             "none either."),

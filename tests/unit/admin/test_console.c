@@ -52,6 +52,41 @@ static void open_messages_need_a_known_name_and_clients_without_a_login(void **s
     assert_null(console_refuses_messages(&config, &(struct sender){.kind = SENDER_USER}));
 }
 
+static bool answers(const struct broker_config *config, enum sender_kind kind, const char *host)
+{
+    const struct sender sender = {.kind = kind, .host = host, .is_proxied = true};
+    return console_refuses_host(config, &sender) == NULL;
+}
+
+static void an_open_port_on_loopback_answers_only_under_known_names(void **state)
+{
+    (void)state;
+    static const char *const known[] = {
+        "localhost", "LocalHost:9644",    "127.0.0.1:9644",  "[::1]:9644",
+        "192.0.2.2", "broker1.test:9644", "Proxy.test:8080", NULL};
+    static const char *const foreign[] = {"rebound.test:9644", "localhost.rebound.test",
+                                          "proxy.test.rebound.test", "127.0.0.1.rebound.test", ""};
+    char loopback[] = "127.0.0.1";
+    char everywhere[] = "0.0.0.0";
+    char proxy[] = "proxy.test";
+    char *names[] = {proxy};
+    struct broker_config config = plain;
+    config.admin_host = loopback;
+    assert_false(answers(&config, SENDER_ANONYMOUS, proxy));
+    config.admin_host_names = names;
+    config.admin_host_name_count = 1;
+    for (size_t i = 0; i < sizeof known / sizeof known[0]; i++) {
+        assert_true(answers(&config, SENDER_ANONYMOUS, known[i]));
+    }
+    for (size_t i = 0; i < sizeof foreign / sizeof foreign[0]; i++) {
+        assert_false(answers(&config, SENDER_ANONYMOUS, foreign[i]));
+        assert_true(answers(&config, SENDER_LISTED_TOKEN, foreign[i]));
+        assert_true(answers(&config, SENDER_USER, foreign[i]));
+    }
+    config.admin_host = everywhere;
+    assert_true(answers(&config, SENDER_ANONYMOUS, foreign[0]));
+}
+
 static bool changes(const char *origin, const char *fetch_site, const char *content_type)
 {
     const struct sender sender = {
@@ -111,6 +146,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(strangers_read_only_at_localhost),
+        cmocka_unit_test(an_open_port_on_loopback_answers_only_under_known_names),
         cmocka_unit_test(open_messages_need_a_known_name_and_clients_without_a_login),
         cmocka_unit_test(changes_come_only_from_the_own_page_or_from_no_browser),
         cmocka_unit_test(a_spent_budget_skips_no_record_and_an_unreadable_batch_is_named),
