@@ -23,7 +23,9 @@
 #include <string.h>
 #include <time.h>
 
-#define CONNECTION_BYTES_MAX (16 * 1024)
+#define HEADER_BYTES_MAX ((size_t)16 * 1024) /* beside Authorization, which may be as long */
+/* libmicrohttpd keeps the headers here, a second copy of the cookies, and an index of both. */
+#define CONNECTION_BYTES_MAX (64 * 1024)
 #define CONNECTION_TIMEOUT_S 10
 #define DISMISSED_MAX 8 /* connections that libmicrohttpd has yet to close */
 #define UPKEEP_NS 100000000
@@ -265,6 +267,17 @@ static enum MHD_Result respond(const struct admin *admin, struct http_exchange *
     return result;
 }
 
+static bool has_too_large_headers(const struct page_request *request)
+{
+    const char *login = page_header(request, MHD_HTTP_HEADER_AUTHORIZATION);
+    size_t login_bytes = login != NULL ? strlen(login) : 0;
+    size_t bytes =
+        MHD_get_connection_info(request->connection, MHD_CONNECTION_INFO_REQUEST_HEADER_SIZE)
+            ->header_size;
+    return login_bytes > strlen("Bearer ") + HEADER_BYTES_MAX ||
+           bytes > login_bytes + HEADER_BYTES_MAX;
+}
+
 /* Strangers and refused requests get their answer here, at the end of the headers.  libmicrohttpd
  * then reads no body and no further request. */
 static enum MHD_Result take_headers(struct admin *admin, struct http_exchange *exchange)
@@ -272,6 +285,11 @@ static enum MHD_Result take_headers(struct admin *admin, struct http_exchange *e
     struct page_work *work = &exchange->work;
     struct page_request *request = &work->request;
     struct visit *visit = visit_of(request->connection);
+    if (has_too_large_headers(request)) {
+        work->page =
+            page_of_error(MHD_HTTP_REQUEST_HEADER_FIELDS_TOO_LARGE, "The headers exceed 16 KiB.");
+        return respond(admin, exchange);
+    }
     char *subject = NULL;
     if (visit != NULL && visit->tls != NULL && !admin_tls_identify(visit->tls, &subject)) {
         return MHD_NO; /* the certificate was revoked or has expired since the handshake */

@@ -175,6 +175,15 @@ def test_a_certificate_does_not_replace_sasl(port, monkeypatch):
     assert (port.status(), port.status(basic())) == (401, 200)
 
 
+@pytest.mark.parametrize("cookies", [1, 180])
+def test_cookies_and_a_token_may_each_have_16_kb(port, cookies):
+    """A browser sends the cookies of all programs at localhost."""
+    header = "Cookie: " + "; ".join(f"c{number:03}=".ljust(16_000 // cookies - 2, "x") for number in range(cookies))
+    assert port.status(LISTED, more=header + "\r\n") == 200
+    assert port.status("Bearer " + "x" * 16_384, source="127.0.0.9", more=header + "\r\n") == 401
+    assert port.status("Bearer " + "x" * 16_385, source="127.0.0.9") == 431
+
+
 def test_large_headers_bodies_and_other_protocols_are_refused(port):
     for size in (20_000, 1 << 20):
         assert port.status(LISTED, more=f"X: {'x' * size}\r\n") in (431, None)
