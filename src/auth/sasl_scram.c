@@ -81,11 +81,16 @@ static void take_first(struct sasl_server *server, const struct sasl_context *co
     send_challenge(server, context, nonce);
 }
 
+/* franz-go leaves the authorization id out of the repeated header.  Kafka accepts that, and the id
+ * can only be the user's own name, which the proof covers. */
 static bool repeats_header(const struct sasl_server *server, struct span binding)
 {
     char header[BASE64_TEXT_SIZE(MESSAGE_BYTES_MAX)];
+    const uint8_t without_id[] = {(uint8_t)server->kept[0], ',', ','};
+    char short_header[BASE64_TEXT_SIZE(sizeof without_id)];
     base64_encode((const uint8_t *)server->kept, server->header_bytes, header);
-    return span_equals(binding, span_of(header));
+    base64_encode(without_id, sizeof without_id, short_header);
+    return span_equals(binding, span_of(header)) || span_equals(binding, span_of(short_header));
 }
 
 /* librdkafka before 2.6.1 puts its own nonce once more in front of both.  Kafka accepts that. */

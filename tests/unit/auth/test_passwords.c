@@ -182,6 +182,8 @@ static void the_channel_binding_repeats_the_header(void **state)
     (void)state;
     expect_user(scram("y,,n=ann,r=NONCE", "c=eSws,r=", "secret"), "ann");
     expect_refusal(scram(FIRST, "c=eSws,r=", "secret"), "channel binding");
+    expect_user(scram("n,a=ann,n=ann,r=NONCE", "c=biws,r=", "secret"), "ann");
+    expect_refusal(scram("y,a=ann,n=ann,r=NONCE", "c=biws,r=", "secret"), "channel binding");
 }
 
 static void no_user_acts_as_another(void **state)
