@@ -75,31 +75,48 @@ static void check_data_access(const char *directory, struct config_faults *fault
     }
 }
 
-/* Binds any free port, because a running broker holds the configured one. */
-static bool is_of_this_machine(const char *host)
+/* Binds any free port, because a running broker holds the configured one.  Returns 0 or an errno.
+ */
+static int try_address(const char *host)
 {
     struct io_address address;
     struct sockaddr_storage kernel;
     if (!io_address_parse(&address, host, 0)) {
-        return strcmp(host, "localhost") == 0; /* the only name that a listener takes */
+        return strcmp(host, "localhost") == 0 ? 0 : EINVAL; /* a listener takes no other name */
     }
     socklen_t length = io_address_to_kernel(&address, &kernel);
     int probe = socket(kernel.ss_family, SOCK_STREAM | SOCK_CLOEXEC, 0);
     if (probe < 0) {
-        return false;
+        return errno;
     }
-    bool is_bound = bind(probe, (struct sockaddr *)&kernel, length) == 0;
+    int error = bind(probe, (struct sockaddr *)&kernel, length) == 0 ? 0 : errno;
     close(probe);
-    return is_bound;
+    return error;
+}
+
+static bool is_switched_off(const struct listener_config *listener)
+{
+    return listener->purpose == LISTENER_FOR_ADMIN && listener->port == 0;
+}
+
+const struct listener_config *config_check_find_missing_address(const struct broker_config *config)
+{
+    for (size_t i = 0; i < config->listener_count; i++) {
+        const struct listener_config *listener = &config->listeners[i];
+        if (!is_switched_off(listener) && try_address(listener->host) == EADDRNOTAVAIL) {
+            return listener;
+        }
+    }
+    return NULL;
 }
 
 static void check_address(const struct broker_config *config,
                           const struct listener_config *listener, struct config_faults *faults)
 {
-    if (listener->purpose == LISTENER_FOR_ADMIN && listener->port == 0) {
+    if (is_switched_off(listener)) {
         return;
     }
-    if (!is_of_this_machine(listener->host)) {
+    if (try_address(listener->host) != 0) {
         config_faults_add(faults,
                           "listener %s: %s is no IP address of this machine: use one that `ip "
                           "address` shows, or 0.0.0.0",

@@ -14,4 +14,7 @@
 void config_check(const struct broker_config *config, const char *path,
                   struct config_faults *faults);
 
+/* Returns a listener whose IP address this machine does not have at present, or NULL. */
+const struct listener_config *config_check_find_missing_address(const struct broker_config *config);
+
 #endif

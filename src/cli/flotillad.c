@@ -3,8 +3,8 @@
  * flotillad.c -- the broker's main: reads flags and config file, and runs a broker until a signal.
  *
  * Exit status: 0 after a signal, or when the broker has left the cluster; 2 when it refused to
- * start (wrong flag, wrong config, busy port, data of another broker).  broker_end.h explains 1
- * and 3.
+ * start (wrong flag, wrong config, busy port, data of another broker); 1 when a listener's address
+ * is not there yet.  broker_end.h explains the other causes of 1, and 3.
  */
 #include "admin/admin.h"
 #include "base/hash.h"
@@ -30,6 +30,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#define EXIT_TRY_AGAIN 1
 #define EXIT_REFUSED 2
 #define STOP_SECONDS_MAX 8
 
@@ -195,6 +196,20 @@ static int confine_and_run(const struct broker_config *config)
     return status;
 }
 
+/* The address of a VPN, or a floating one, may come after the boot, so a service manager must start
+ * the broker again.  Runs before the data directory is opened, which would record each try. */
+static bool lacks_address(const struct broker_config *config)
+{
+    const struct listener_config *listener = config_check_find_missing_address(config);
+    if (listener != NULL) {
+        fprintf(stderr,
+                "flotillad: listener %s: %s is no IP address of this machine at present: start the "
+                "broker again when `ip address` shows it, or correct the address\n",
+                listener->name, listener->host);
+    }
+    return listener != NULL;
+}
+
 static int refuse_config(const struct config_faults *faults)
 {
     for (size_t i = 0; i < faults->count; i++) {
@@ -237,6 +252,8 @@ int main(int count, char **arguments)
     } else if (sources.is_check) {
         printf("The config of broker %u of cluster %s has no faults.\n", config.broker_id,
                config.cluster_name);
+    } else if (lacks_address(&config)) {
+        status = EXIT_TRY_AGAIN;
     } else {
         status = confine_and_run(&config);
     }

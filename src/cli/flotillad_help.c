@@ -127,7 +127,9 @@ static void print_manual(void)
     roff_section("EXIT STATUS");
     roff_item("0", NULL,
               "The broker was stopped or has left the cluster, or --check found no fault.");
-    roff_item("1", NULL, "The broker could not go on safely. A new start may help.");
+    roff_item("1", NULL,
+              "The broker could not go on safely, or the machine lacks the address of a listener. "
+              "A new start may help.");
     roff_item("2", NULL, "The broker refused to start, or --check found a fault.");
     roff_item("3", NULL,
               "The broker has given up: every new start would end the same way. The log says what "

@@ -63,6 +63,16 @@ def test_a_wrong_or_open_listener_refuses_the_start(tmp_path, text, message):
     assert message in refusal(tmp_path, text)
 
 
+@pytest.mark.parametrize("key", ["kafka_listener", "peer_listener", "admin_listener"])
+def test_an_address_that_is_not_there_yet_asks_for_another_start(make_cluster, key):
+    broker = make_cluster(size=1, tls=False, allow_insecure="true").brokers[1]
+    broker.extra = {key: "192.0.2.77:9093", "controllers": "[]"}  # reserved for documentation
+    broker.start()
+    assert broker.ended() == 1
+    assert "192.0.2.77 is no IP address of this machine at present" in broker.log()
+    assert not broker.directory.exists()
+
+
 def test_the_flag_replaces_the_list_of_the_file(tmp_path):
     flag = "[{name: a, address: '127.0.0.1:0', sasl: PLAIN}]"
     assert "--listeners:1: listener a: PLAIN without TLS" in refusal(tmp_path, GOOD, "--listeners", flag)
