@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * principal_rules.c -- parses Kafka's rules and runs them with PCRE2, whose patterns are nearly
- * Java's.
+ * principal_rules.c -- parses Kafka's rules and runs them with PCRE2.
  */
 #include "auth/principal_rules.h"
 
+#include "auth/java_pattern.h"
 #include "auth/span.h"
 #include "base/array.h"
 
@@ -108,8 +108,10 @@ static const char *read_rule(struct span *rest, struct rule *rule, char *scratch
     }
     int code;
     PCRE2_SIZE offset;
-    rule->pattern = pcre2_compile((PCRE2_SPTR)pattern.data, pattern.length,
+    char *translated = java_pattern_translate(pattern);
+    rule->pattern = pcre2_compile((PCRE2_SPTR)translated, PCRE2_ZERO_TERMINATED,
                                   PCRE2_UTF | PCRE2_NEVER_BACKSLASH_C, &code, &offset, NULL);
+    memory_free(translated);
     if (rule->pattern == NULL) {
         pcre2_get_error_message(code, (PCRE2_UCHAR *)scratch, size);
         return scratch;
