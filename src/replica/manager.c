@@ -46,6 +46,7 @@ static bool open_directories(struct replica_manager *manager, char *error, size_
     snprintf(path, sizeof path, "%s/tombstones", manager->options.data_directory);
     struct replica_tombstones_options options = {.loop = manager->loop,
                                                  .directory = path,
+                                                 .data_directory = manager->options.data_directory,
                                                  .shard = manager->shard,
                                                  .broker_id = manager->options.broker_id,
                                                  .cluster_id = manager->options.cluster_id,

@@ -15,6 +15,7 @@
 #include "base/memory.h"
 #include "base/trace.h"
 #include "log/torn.h"
+#include "replica/group_directory.h"
 #include "replica/replica.h"
 #include "wire/cursor.h"
 
@@ -188,6 +189,50 @@ static int write_anew(struct replica_tombstones *tombstones,
     return result;
 }
 
+/* ---- Forgetting ---- */
+
+static bool may_forget(const struct replica_tombstones_options *options, const uint8_t *record)
+{
+    uint64_t group_id;
+    uint32_t floor;
+    char path[REPLICA_PATH_SIZE];
+    bool is_valid = decode_record(record, TOMBSTONE_RECORD_BYTES, &group_id, &floor);
+    replica_group_path(options->data_directory, group_id, "", path);
+    return is_valid && floor == REPLICA_PLACEMENT_NONE && !io_path_exists(path);
+}
+
+/* Rewrites the shard's own file without the old records of groups that are gone.  Leaves a file
+ * that is damaged or foreign to read_file().  Any failure only keeps the file as it is. */
+static void forget_old(const struct replica_tombstones_options *options, const char *path)
+{
+    const size_t kept_bytes = (size_t)REPLICA_TOMBSTONES_KEPT * TOMBSTONE_RECORD_BYTES;
+    uint8_t head[TOMBSTONE_HEAD_BYTES];
+    struct buf *content = NULL;
+    encode_head(head, TOMBSTONE_MAGIC, options);
+    if (io_path_read(path, TOMBSTONE_FILE_BYTES_MAX, &content) < 0) {
+        return;
+    }
+    size_t length = content->length_bytes;
+    size_t from = sizeof head;
+    size_t to = sizeof head;
+    bool is_long = length > from + kept_bytes && memcmp(content->data, head, sizeof head) == 0;
+    for (; is_long && from + TOMBSTONE_RECORD_BYTES + kept_bytes <= length;
+         from += TOMBSTONE_RECORD_BYTES) {
+        if (!may_forget(options, content->data + from)) {
+            memmove(content->data + to, content->data + from, TOMBSTONE_RECORD_BYTES);
+            to += TOMBSTONE_RECORD_BYTES;
+        }
+    }
+    /* Without the sync, a power cut could bring back a directory whose record is gone. */
+    if (to < from && replica_directories_sync(options->data_directory) == 0) {
+        memmove(content->data + to, content->data + from, length - from);
+        (void)io_path_replace(path, content->data, to + length - from);
+    }
+    buf_release(content);
+}
+
+/* ---- Opening ---- */
+
 /* Opens the shard's own file for appending after the valid part. */
 static int open_own(struct replica_tombstones *tombstones,
                     const struct replica_tombstones_options *options, const char *path,
@@ -259,11 +304,12 @@ bool replica_tombstones_open(struct replica_tombstones *tombstones,
     list_node_init(&tombstones->flush.node);
     tombstones->flush.done = flush_done;
     struct read_all all = {tombstones, options, {0}, true, error, error_size};
+    char path[TOMBSTONE_PATH_SIZE];
+    snprintf(path, sizeof path, "%s/%u", options->directory, options->shard);
+    forget_old(options, path);
     int result = io_directory_make(options->directory);
     result = result < 0 ? result : io_directory_list(options->directory, read_one, &all);
     if (result == 0 && all.is_good) {
-        char path[TOMBSTONE_PATH_SIZE];
-        snprintf(path, sizeof path, "%s/%u", options->directory, options->shard);
         if (all.own.is_damaged) {
             trace_warn("%s is damaged, and is written anew with the deletions that are left", path);
         }

@@ -9,6 +9,10 @@
  * cut, because its deletion had not begun.  Any other damage is refused, because a lost record
  * could let a deleted replica start again.
  *
+ * A start forgets old records of groups that were deleted as a whole, once their directories are
+ * gone.  Such a record only stops a late request to start the group, and the metadata removes an
+ * empty replica that a still later request makes.  Records of placements stay: their group lives.
+ *
  * Locality: the shard of its manager; opening may block.
  */
 #ifndef REPLICA_TOMBSTONES_H
@@ -22,6 +26,9 @@
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
+
+/* The newest records of a file, which a start never forgets. */
+#define REPLICA_TOMBSTONES_KEPT 1024
 
 struct replica_tombstones {
     struct io_loop *loop;
@@ -44,7 +51,8 @@ struct replica_tombstones {
 
 struct replica_tombstones_options {
     struct io_loop *loop;
-    const char *directory; /* created when missing */
+    const char *directory;      /* created when missing */
+    const char *data_directory; /* holds the directories of the groups */
     uint32_t shard;
     uint32_t broker_id;
     struct uuid cluster_id;

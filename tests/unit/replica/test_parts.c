@@ -122,6 +122,7 @@ static bool open_shard(struct replica_tombstones *tombstones, uint32_t shard, ui
 {
     struct replica_tombstones_options options = {.loop = loop,
                                                  .directory = directory,
+                                                 .data_directory = directory,
                                                  .shard = shard,
                                                  .broker_id = broker_id,
                                                  .cluster_id = uuid_from_random(5, 6),
@@ -205,6 +206,36 @@ static void the_highest_floor_counts(void **state)
     assert_int_equal(replica_tombstones_floor(&tombstones, 8), 2);
     assert_int_equal(replica_tombstones_floor(&tombstones, 9), REPLICA_PLACEMENT_NONE);
     replica_tombstones_close(&tombstones);
+}
+
+static void old_tombstones_of_groups_that_are_gone_are_forgotten(void **state)
+{
+    (void)state;
+    const uint64_t last = 3000;
+    const uint64_t first_kept = last - REPLICA_TOMBSTONES_KEPT + 1;
+    struct replica_tombstones tombstones;
+    char remains[256];
+    snprintf(remains, sizeof remains, "%s/groups", directory);
+    assert_int_equal(io_directory_make(remains), 0);
+    snprintf(remains, sizeof remains, "%s/groups/5", directory);
+    assert_int_equal(io_directory_make(remains), 0);
+    assert_true(open_shard(&tombstones, 0, 1));
+    replica_tombstones_add(&tombstones, 1, 4);
+    add(&tombstones, 2, last);
+    replica_tombstones_close(&tombstones);
+    assert_false(open_shard(&tombstones, 0, 2)); /* another broker's */
+    for (int start = 0; start < 2; start++) {
+        assert_true(open_shard(&tombstones, 0, 1));
+        assert_int_equal(replica_tombstones_floor(&tombstones, 1), 4);
+        for (uint64_t id = 2; id <= last; id++) {
+            assert_int_equal(replica_tombstones_floor(&tombstones, id),
+                             id == 5 || id >= first_kept ? REPLICA_PLACEMENT_NONE : 0);
+        }
+        uint64_t size = 0;
+        assert_int_equal(io_file_size(tombstones.file, &size), 0);
+        assert_int_equal(size, 28 + 16 * (2 + REPLICA_TOMBSTONES_KEPT));
+        replica_tombstones_close(&tombstones);
+    }
 }
 
 /* The first format has another magic, and records of an id and its checksum only. */
@@ -316,6 +347,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(torn_tombstones_are_cut, begin, finish),
         cmocka_unit_test_setup_teardown(damaged_tombstones_are_written_anew, begin, finish),
         cmocka_unit_test_setup_teardown(the_highest_floor_counts, begin, finish),
+        cmocka_unit_test_setup_teardown(old_tombstones_of_groups_that_are_gone_are_forgotten, begin,
+                                        finish),
         cmocka_unit_test_setup_teardown(the_first_format_is_read_and_written_anew, begin, finish),
         cmocka_unit_test(membership_epochs_are_kept),
         cmocka_unit_test(memberships_as_bytes),
