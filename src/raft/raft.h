@@ -364,6 +364,9 @@ uint64_t raft_saved_index(const struct raft *raft);
 uint64_t raft_commit_index(const struct raft *raft);
 const struct raft_membership *raft_membership(const struct raft *raft);
 uint64_t raft_membership_index(const struct raft *raft);
+/* Returns the index of the latest membership if it has removed a voter, else 0.  A recovery waits
+ * for that voter unless the commit index has reached this one, so the host should store it. */
+uint64_t raft_removal_index(const struct raft *raft);
 /* Returns false when index lies outside [first_index - 1, last_index]. */
 bool raft_term_at(const struct raft *raft, uint64_t index, uint64_t *term);
 /* Returns the absolute tick at which raft_tick() has something to do; UINT64_MAX: never. */

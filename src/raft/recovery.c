@@ -34,14 +34,19 @@
 /* Campaigns after which a recovery is given up. */
 #define CAMPAIGNS_MAX 64
 
+uint64_t raft_removal_index(const struct raft *raft)
+{
+    bool is_removal = raft->membership_previous.voter_count > raft->membership.voter_count;
+    return is_removal ? raft->membership_index : 0;
+}
+
 /* Returns the larger of the two latest memberships while the latest has not committed.  Either may
  * be in force, and they differ by one server; the larger one names every voter that may know more
  * than this node. */
 static const struct raft_membership *widest_membership(const struct raft *raft)
 {
-    bool is_settled = raft->membership_index <= raft->commit_index;
-    bool is_wider = raft->membership_previous.voter_count > raft->membership.voter_count;
-    return !is_settled && is_wider ? &raft->membership_previous : &raft->membership;
+    bool is_in_doubt = raft_removal_index(raft) > raft->commit_index;
+    return is_in_doubt ? &raft->membership_previous : &raft->membership;
 }
 
 static uint16_t bits_of(const struct raft_membership *electorate, const uint32_t *nodes,

@@ -134,6 +134,17 @@ static void read_done(struct log_read *read, int result, const struct log_entry 
     replica_group_unhold(group);
 }
 
+/* After a start, only a snapshot proves that the removal of a voter has committed.  Without it, a
+ * recovery would wait for a broker that has long been gone (raft/recovery.c). */
+static void store_removal(struct replica_group *group)
+{
+    uint64_t index = raft_removal_index(group->raft);
+    if (index > group->snapshot_index && index <= group->applied_index &&
+        group->snapshot_bytes > 0 && !group->has_snapshot_failed) {
+        replica_snapshot_renew(group);
+    }
+}
+
 static uint64_t apply_limit(const struct replica_group *group)
 {
     return smaller(raft_commit_index(group->raft), raft_saved_index(group->raft));
@@ -277,7 +288,7 @@ void replica_apply_run(struct replica_group *group)
         tell_committed,         tell_saved,
         tell_leadership,        tell_proposable,
         replica_barriers_serve, replica_snapshot_if_due,
-        keep_needed_entries};
+        store_removal,          keep_needed_entries};
     for (size_t i = 0; i < sizeof steps / sizeof steps[0]; i++) {
         if (group->state != GROUP_RUNNING || group->is_installing) {
             return;

@@ -165,3 +165,19 @@ def test_the_longer_of_two_remaining_copies_wins(make_cluster):
         cluster.brokers[number].replace_disk()
     cluster.wait_until_ready()
     wait_for(lambda: all_vote(cluster), "the empty brokers are filled and vote again")
+
+
+def test_the_broker_of_a_removed_replica_need_not_be_named(make_cluster):
+    cluster = make_cluster(size=3, tls=False, election_ms=200, heartbeat_ms=50).start()
+    cluster.create_topic(TOPIC, 1, 3)
+    produce(cluster, MESSAGES)
+    wait_for(lambda: cluster.replicas_agree(TOPIC), "the replicas agree")
+    cluster.tool("topic", "reassign", TOPIC, "--replicas", "1,2", "--wait")
+    survivor = cluster.brokers[1]
+    wait_for((survivor.directory / "groups/1001/snapshot").exists, "broker 1 has stored the removal of broker 3")
+    survivor.kill()
+    cluster.brokers[2].kill()
+    survivor.start()
+    wait_for(lambda: survivor.log().count("Connected to broker 3") >= 2, "the start")
+    recover(cluster, 1, "2", "--yes")  # broker 3 runs, but has no replica that could answer
+    assert sorted(consume(cluster)) == sorted(MESSAGES)

@@ -51,6 +51,7 @@ foreach name : [
   'prevote-and-stickiness-elect',
   'prevote-no-disruption',
   'promoted-learner-votes-when-asked',
+  'recovery-after-a-removal',
   'recovery-counts-voteless-voters-as-lost',
   'recovery-ends-when-a-lost-voter-answers',
   'recovery-from-a-leader-that-commits-nothing',

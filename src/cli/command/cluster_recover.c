@@ -163,8 +163,8 @@ static int tell_outcome(const struct tool_options *options, const struct report 
     }
     if (report->leaderless > 0) {
         return tool_fail("start every broker that still has its data, and run this command again: "
-                         "all remaining copies of a group have to agree.  Add brokers that were "
-                         "removed earlier to --lost");
+                         "all remaining copies of a group have to agree.  If a copy has "
+                         "missed the removal of a broker, add that broker to --lost");
     }
     return is_good ? TOOL_DONE
                    : tool_fail("the controllers have not recorded yet that the old data "
