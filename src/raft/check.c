@@ -92,7 +92,7 @@ static void check_leader(const struct raft *raft)
     ensure(!raft_membership_has_learner(membership, raft->options.node_id));
     uint32_t others = membership->voter_count + membership->learner_count - (is_member ? 1 : 0);
     ensure(raft->progress_count == others); /* I4 */
-    ensure(raft_hard_state_is_saved(raft));
+    ensure(raft_hard_state_is_saved(raft) && raft->comparison == NULL);
     for (uint32_t i = 0; i < raft->progress_count; i++) {
         const struct raft_progress *progress = &raft->progress[i];
         ensure(raft_membership_has_voter(membership, progress->node_id) ||

@@ -67,7 +67,8 @@ static void set_role(struct raft *raft, enum raft_role role)
 
 bool raft_is_electable(const struct raft *raft)
 {
-    if (raft_membership_has_voter(&raft->membership, raft->options.node_id)) {
+    if (raft_membership_has_voter(&raft->membership, raft->options.node_id) ||
+        raft->recovery != NULL) {
         return true;
     }
     /* The removal may be truncated, or this node may be needed to commit it because no other node

@@ -165,8 +165,9 @@ void raft_progress_refresh(struct raft *raft, uint64_t next_index)
         }
     }
     raft->progress_count = kept;
-    /* A leader is a voter or was removed: no voter becomes a learner. */
-    bool is_member = raft_membership_has_voter(membership, raft->options.node_id);
+    /* A learner leads only in a recovery, until it has appended the new membership. */
+    bool is_member = raft_membership_has_voter(membership, raft->options.node_id) ||
+                     raft_membership_has_learner(membership, raft->options.node_id);
     uint32_t others = membership->voter_count + membership->learner_count - (is_member ? 1 : 0);
     if (others > raft->progress_capacity) {
         raft->progress_capacity = others;

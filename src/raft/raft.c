@@ -184,7 +184,7 @@ void raft_free(struct raft *raft)
     memory_free(raft->messages);
     memory_free(raft->sends);
     memory_free(raft->snapshots);
-    memory_free(raft->recovery);
+    raft_recovery_end(raft);
     memory_free(raft);
 }
 

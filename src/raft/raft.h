@@ -152,6 +152,10 @@ enum raft_message_kind {
  *                     hint_term           the follower's nonce
  *   SNAPSHOT_REPLY    index               the index that the snapshot restored
  *
+ * With `forced`, PRE_VOTE and its reply compare logs (comparison.c).  Both then hold the sender's
+ * term and last entry, and in `barrier` the id of the comparison.  The reply's hint_index is that
+ * of the sender's latest membership.
+ *
  * A nonce identifies a replica that may not vote (vote_return.c); 0: the sender may vote. */
 struct raft_message {
     enum raft_message_kind kind;
@@ -297,6 +301,22 @@ enum raft_result raft_recover(struct raft *raft, const uint32_t *lost, uint32_t 
 /* Returns the result that raft_recover() would have, and changes nothing. */
 enum raft_result raft_can_recover(const struct raft *raft, const uint32_t *lost,
                                   uint32_t lost_count);
+
+/* Lets a group go on from its most up-to-date log although too few replicas may vote; only an
+ * operator may decide this (comparison.c).  All members that are not among the lost must get the
+ * order and answer; it may be repeated.  The replica with that log becomes the only member.
+ * Entries that no copy holds are gone, acknowledged or not.  A group in which a majority of the
+ * voters has votes stays as it is.
+ *
+ * Returns RAFT_OK when the comparison has begun; it ends when this replica hears a leader.  With a
+ * leader, returns RAFT_BAD_REQUEST when the survivors are a majority, else RAFT_BUSY.  Returns
+ * RAFT_NOT_READY when this replica knows no members or is among the lost. */
+enum raft_result raft_recover_from_newest(struct raft *raft, const uint32_t *lost,
+                                          uint32_t lost_count, uint64_t now_ticks);
+/* Returns the result that raft_recover_from_newest() would have, and changes nothing. */
+enum raft_result raft_can_recover_from_newest(const struct raft *raft, const uint32_t *lost,
+                                              uint32_t lost_count);
+/* Returns true during either kind of recovery. */
 bool raft_is_recovering(const struct raft *raft);
 
 /* Retention has removed the beginning of the log, which now starts at first_index.  Invariant:
@@ -347,7 +367,8 @@ uint32_t raft_leader(const struct raft *raft); /* 0: unknown */
 /* Returns whether this replica may vote.  The answer changes from false to true at most once. */
 bool raft_may_vote(const struct raft *raft);
 /* Returns true when this replica may not vote yet, but its leader has proven that no forgotten vote
- * matters.  The host then notes durably that the replica may vote, and calls raft_return_vote(). */
+ * matters, or it has the newest log in raft_recover_from_newest().  The host then notes durably
+ * that the replica may vote, and calls raft_return_vote(). */
 bool raft_is_vote_proven(const struct raft *raft);
 /* Returns true when a voter reports that it has forgotten its votes, because its disk was lost.
  * Only a leader or the last candidate knows; false: not known. */

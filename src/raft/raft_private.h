@@ -11,6 +11,7 @@
  *   lag.c           which followers lag         replication.c   a leader's log and the commit index
  *   progress.c      what each follower has      terms.c         the table of term spans
  *   unreadable.c    a leader with damaged data  writes.c        writes that the host carries out
+ *   comparison.c    the search for the newest copy, on an operator's order
  *
  * Locality: this module only.
  */
@@ -244,11 +245,13 @@ struct raft {
 
     /* Membership (reconfigure.c). */
     struct raft_membership membership;
-    uint16_t voteless; /* bit i: membership.voters[i] reported that it may not vote */
+    uint16_t voteless;    /* bit i: membership.voters[i] reported that it may not vote */
+    bool is_vote_ordered; /* a comparison was won, which replaces the proof of the vote */
     uint64_t membership_index;
     struct raft_membership membership_previous; /* returns if the latest one is truncated */
     uint64_t membership_previous_index;
-    struct raft_recovery *recovery; /* NULL: none is under way */
+    struct raft_recovery *recovery;     /* NULL: none is under way */
+    struct raft_comparison *comparison; /* likewise */
 };
 
 static inline uint64_t raft_min(uint64_t left, uint64_t right)
@@ -286,7 +289,7 @@ void raft_writes_cap(struct raft *raft, uint64_t index);
 bool raft_hard_state_is_saved(const struct raft *raft);
 
 /* ---- election.c ---- */
-/* Returns true for a voter, and for one whose removal has not committed. */
+/* Returns true for a voter, for one whose removal has not committed, and in a recovery. */
 bool raft_is_electable(const struct raft *raft);
 bool raft_can_campaign(const struct raft *raft);
 bool raft_leader_is_alive(const struct raft *raft);
@@ -395,7 +398,23 @@ void raft_membership_truncated(struct raft *raft, uint64_t from_index);
 /* Steps down when the commit index has reached a membership without this leader. */
 void raft_step_down_if_removed(struct raft *raft);
 
+/* ---- comparison.c ---- */
+/* Returns false, and does nothing, when the message belongs to no comparison. */
+bool raft_comparison_receive(struct raft *raft, const struct raft_message *message);
+void raft_comparison_tick(struct raft *raft);
+uint64_t raft_comparison_due_ticks(const struct raft *raft);
+void raft_comparison_vote_returned(struct raft *raft);
+void raft_comparison_end(struct raft *raft);
+
 /* ---- recovery.c ---- */
+/* Returns true when the group has a working leader.  A leader whose only voters have forgotten
+ * their votes does not count, because it commits nothing. */
+bool raft_is_led(const struct raft *raft);
+/* Campaigns as the only survivor, after this node has won a comparison. */
+void raft_recovery_lead_alone(struct raft *raft);
+/* Returns true from that call until this node leads. */
+bool raft_recovery_is_alone(const struct raft *raft);
+/* Ends a recovery and a comparison. */
 void raft_recovery_end(struct raft *raft);
 /* Ends a recovery when a message proves that the group or a lost voter still works. */
 void raft_recovery_heard(struct raft *raft, const struct raft_message *message);

@@ -4,7 +4,7 @@
  * handles its kind.
  *
  * This table shows the effect of a message by its term, compared with this node's (thesis 3.3).
- * The first row that fits counts.
+ * The first row that fits counts.  The messages of comparison.c pass by this table.
  *
  *   kind                 older                 same         newer
  *   reply of a
@@ -145,7 +145,8 @@ void raft_receive(struct raft *raft, const struct raft_message *message, uint64_
     if (message->kind == RAFT_MESSAGE_APPEND) {
         *accepted = (struct raft_accepted){.first_entry = message->entry_count};
     }
-    if (!is_addressed_here(raft, message) || !settle_term(raft, message)) {
+    if (!is_addressed_here(raft, message) || raft_comparison_receive(raft, message) ||
+        !settle_term(raft, message)) {
         return;
     }
     if (message->from == raft->lost_leader) {

@@ -19,8 +19,8 @@
  * lost ones included.  A lost voter that answers with a vote, or a leader that is heard, ends the
  * recovery.
  *
- * Invariants: a replica that may have forgotten its votes never recovers a group.  The electorate
- * does not change during a recovery.
+ * Invariants: a replica that may have forgotten its votes recovers no group, unless comparison.c
+ * has returned its vote.  The electorate does not change during a recovery.
  *
  * Locality: the shard of the group.
  */
@@ -87,9 +87,7 @@ static uint64_t contact_with_vote(const struct raft_progress *progress)
     return progress->nonce == 0 ? progress->contact_ticks : 0;
 }
 
-/* Returns true when the group has a working leader.  A leader whose only voters have forgotten
- * their votes does not count, because it commits nothing. */
-static bool is_led(const struct raft *raft)
+bool raft_is_led(const struct raft *raft)
 {
     if (raft->role != RAFT_LEADER) {
         return raft_leader_is_alive(raft);
@@ -110,7 +108,7 @@ enum raft_result raft_can_recover(const struct raft *raft, const uint32_t *lost,
     if (!raft->options.may_vote || own_bit == 0 || (lost_bits & own_bit) != 0) {
         return RAFT_NOT_READY;
     }
-    return is_led(raft) ? RAFT_BUSY : RAFT_OK;
+    return raft_is_led(raft) ? RAFT_BUSY : RAFT_OK;
 }
 
 enum raft_result raft_recover(struct raft *raft, const uint32_t *lost, uint32_t lost_count,
@@ -137,13 +135,30 @@ enum raft_result raft_recover(struct raft *raft, const uint32_t *lost, uint32_t 
     return RAFT_OK;
 }
 
+void raft_recovery_lead_alone(struct raft *raft)
+{
+    require(raft->options.may_vote);
+    raft_recovery_end(raft);
+    raft->recovery = memory_allocate_zeroed(sizeof(*raft->recovery));
+    raft->recovery->electorate.voters[0] = raft->options.node_id;
+    raft->recovery->electorate.voter_count = 1;
+    raft_become_follower(raft, raft->term, 0);
+    raft_campaign(raft, true);
+}
+
+bool raft_recovery_is_alone(const struct raft *raft)
+{
+    return raft->recovery != NULL && raft->recovery->electorate.voter_count == 1;
+}
+
 bool raft_is_recovering(const struct raft *raft)
 {
-    return raft->recovery != NULL;
+    return raft->recovery != NULL || raft->comparison != NULL;
 }
 
 void raft_recovery_end(struct raft *raft)
 {
+    raft_comparison_end(raft);
     memory_free(raft->recovery);
     raft->recovery = NULL;
 }
@@ -157,11 +172,14 @@ static void give_up(struct raft *raft)
 
 void raft_recovery_heard(struct raft *raft, const struct raft_message *message)
 {
+    bool is_leader =
+        message->kind == RAFT_MESSAGE_APPEND || message->kind == RAFT_MESSAGE_HEARTBEAT;
+    if (is_leader && raft->comparison != NULL) {
+        raft_comparison_end(raft);
+    }
     if (raft->recovery == NULL) {
         return;
     }
-    bool is_leader =
-        message->kind == RAFT_MESSAGE_APPEND || message->kind == RAFT_MESSAGE_HEARTBEAT;
     /* A node that has forgotten its votes answers with its nonce, and never campaigns. */
     bool is_refuted = is_lost(raft, message->from) && message->hint_term == 0;
     if (is_refuted) {

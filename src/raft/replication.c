@@ -25,6 +25,7 @@ void raft_lead(struct raft *raft)
     require(raft->role == RAFT_LEADER);
     ensure(raft_hard_state_is_saved(raft));
     ensure(raft->progress_count == 0); /* match indexes of an earlier term prove nothing */
+    raft_comparison_end(raft);
     raft->term_first_index = raft->last_index + 1;
     raft->is_noop_due = true;
     raft->transfer_target = 0;

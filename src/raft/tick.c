@@ -64,6 +64,7 @@ void raft_tick(struct raft *raft, uint64_t now_ticks)
             tick_leader(raft);
         }
     } else {
+        raft_comparison_tick(raft);
         tick_follower(raft);
     }
 }
@@ -71,7 +72,7 @@ void raft_tick(struct raft *raft, uint64_t now_ticks)
 uint64_t raft_due_ticks(const struct raft *raft)
 {
     if (raft->role != RAFT_LEADER) {
-        return raft->election_deadline_ticks;
+        return raft_min(raft->election_deadline_ticks, raft_comparison_due_ticks(raft));
     }
     return raft->progress_count > 0 ? raft->heartbeat_due_ticks : RAFT_NEVER;
 }

@@ -26,6 +26,8 @@
  * its nonce, and may be made a voter.  A voter that had to ask for its proof again after a crash
  * could be the one without which no leader can be elected to give it.
  *
+ * Without a leader, only an operator's order replaces steps 1 to 4 (comparison.c).
+ *
  * Invariant: the nonce is 0 exactly when the replica may vote.
  *
  * Locality: the shard of the group.
@@ -50,6 +52,9 @@ bool raft_may_vote(const struct raft *raft)
 
 bool raft_is_vote_proven(const struct raft *raft)
 {
+    if (raft->is_vote_ordered) {
+        return true;
+    }
     return raft->nonce != 0 && raft->proof_index != 0 && raft->commit_index >= raft->proof_index &&
            raft->saved_index >= raft->proof_index;
 }
@@ -62,10 +67,12 @@ void raft_return_vote(struct raft *raft, uint64_t now_ticks)
     raft->now_ticks = raft_max(raft->now_ticks, now_ticks);
     raft->options.may_vote = true;
     raft->nonce = 0;
+    raft->is_vote_ordered = false;
     if (raft->election_deadline_ticks == RAFT_NEVER) {
         /* The election timeout passed while this replica could not campaign. */
         raft_draw_deadline(raft);
     }
+    raft_comparison_vote_returned(raft);
 }
 
 void raft_receive_proof(struct raft *raft, const struct raft_message *message)

@@ -101,12 +101,18 @@ static void remember(struct replica_group *group, const struct raft_membership *
 
 void replica_group_check_joined(struct replica_group *group)
 {
-    if (!group->is_joining || group->is_proof_taken || !raft_is_vote_proven(group->raft) ||
-        replica_membership_is_empty(&group->membership) || !commit_checkpoint_confirm(group)) {
+    if (!group->is_joining || group->is_proof_taken || !raft_is_vote_proven(group->raft)) {
         return;
     }
-    group->is_proof_taken = true;
-    remember(group, &group->membership);
+    /* In a recovery no leader tells that a membership has committed, so the latest must do. */
+    const struct raft_membership *membership = &group->membership;
+    if (replica_membership_is_empty(membership) && raft_is_recovering(group->raft)) {
+        membership = raft_membership(group->raft);
+    }
+    if (!replica_membership_is_empty(membership) && commit_checkpoint_confirm(group)) {
+        group->is_proof_taken = true;
+        remember(group, membership);
+    }
 }
 
 bool replica_group_is_joining(const struct replica_group *group)

@@ -153,6 +153,23 @@ enum replica_result replica_group_recover(struct replica_group *group, const uin
     return result_of(result);
 }
 
+enum replica_result replica_group_recover_from_newest(struct replica_group *group,
+                                                      const uint32_t *lost, uint32_t lost_count,
+                                                      bool with_effect)
+{
+    require(!group->manager->is_in_apply);
+    if (group->state != GROUP_RUNNING || group->is_installing) {
+        return REPLICA_NOT_RUNNING;
+    }
+    if (!with_effect) {
+        return result_of(raft_can_recover_from_newest(group->raft, lost, lost_count));
+    }
+    enum raft_result result =
+        raft_recover_from_newest(group->raft, lost, lost_count, replica_now_ticks(group->manager));
+    replica_group_touched(group);
+    return result_of(result);
+}
+
 bool replica_group_is_recovering(const struct replica_group *group)
 {
     return group->state == GROUP_RUNNING && raft_is_recovering(group->raft);

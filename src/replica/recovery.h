@@ -17,6 +17,13 @@
  * no vote.  Must not be called from inside an applier. */
 enum replica_result replica_group_recover(struct replica_group *group, const uint32_t *lost,
                                           uint32_t lost_count, bool with_effect);
+/* Lets a group in which too few replicas may vote go on from its most up-to-date log, once all
+ * members but the lost ones have this order too (raft/comparison.c).  lost_count may be 0.  Returns
+ * as replica_group_recover() does, but REPLICA_OK for every group without a leader, and
+ * REPLICA_NOT_READY when this replica knows no members or is among the lost. */
+enum replica_result replica_group_recover_from_newest(struct replica_group *group,
+                                                      const uint32_t *lost, uint32_t lost_count,
+                                                      bool with_effect);
 /* Returns true while a recovery runs. */
 bool replica_group_is_recovering(const struct replica_group *group);
 /* Returns true when the broker is a voter of the group but has reported that its vote was lost with

@@ -10,8 +10,8 @@ MESSAGES = [f"message-{number}" for number in range(2000)]
 
 def recover(cluster, number, lost, *flags, check=True):
     directory = cluster.brokers[number].directory
-    return cluster.tool("cluster", "recover", "--lost", lost, "--data-directory", directory, *flags, check=check,
-                        timeout=200)
+    flags += ("--lost", lost) if lost else ()
+    return cluster.tool("cluster", "recover", "--data-directory", directory, *flags, check=check, timeout=200)
 
 
 def produce(cluster, messages):
@@ -52,6 +52,7 @@ def test_two_of_three_disks_replaced_at_once(three):
 
     refused = recover(three, 2, "1,3", "--yes", check=False)
     assert refused.returncode == 1 and "run this where a broker still has its data" in refused.stderr
+    assert "add --newest-copy" in refused.stderr
     refused = recover(three, 1, "2,3", check=False)
     assert refused.returncode == 2 and "--yes" in refused.stderr
     assert "the newest messages, although they were acknowledged" in refused.stderr
@@ -139,6 +140,8 @@ def test_nothing_is_given_up_while_a_majority_is_left(three):
 
     refused = recover(three, 1, "2,3", "--yes", check=False)  # wrong: both brokers run
     assert refused.returncode == 1 and "nothing is lost here" in refused.stderr
+    refused = recover(three, 1, None, "--newest-copy", "--yes", check=False)
+    assert refused.returncode == 1 and "nothing is lost here" in refused.stderr
     produce(three, ["after"])
     wait_for(lambda: all_vote(three), "everybody votes as before")
 
@@ -168,7 +171,7 @@ def test_the_longer_of_two_remaining_copies_wins(make_cluster):
 
 
 def test_the_broker_of_a_removed_replica_need_not_be_named(make_cluster):
-    cluster = make_cluster(size=3, tls=False, election_ms=200, heartbeat_ms=50).start()
+    cluster = make_cluster(size=3, tls=False, election_ms=300, heartbeat_ms=50).start()
     cluster.create_topic(TOPIC, 1, 3)
     produce(cluster, MESSAGES)
     wait_for(lambda: cluster.replicas_agree(TOPIC), "the replicas agree")
@@ -181,3 +184,30 @@ def test_the_broker_of_a_removed_replica_need_not_be_named(make_cluster):
     wait_for(lambda: survivor.log().count("Connected to broker 3") >= 2, "the start")
     recover(cluster, 1, "2", "--yes")  # broker 3 runs, but has no replica that could answer
     assert sorted(consume(cluster)) == sorted(MESSAGES)
+
+
+@pytest.mark.parametrize(("missing", "lost"), [("meta", None), ("commit-checkpoint", "3")])
+def test_brokers_without_votes_go_on_from_the_newest_copy(make_cluster, missing, lost):
+    """Broker 1 comes back with an older copy than the others, and gets the order."""
+    cluster = make_cluster(size=3, tls=False, election_ms=300, heartbeat_ms=50).start()
+    first, _, third = cluster.brokers.values()
+    cluster.create_topic(TOPIC, 6, 3)
+    produce(cluster, MESSAGES)
+    wait_for(lambda: all_vote(cluster), "all replicas vote and agree")
+    first.kill()
+    later = [f"later-{number}" for number in range(1000)]
+    produce(cluster, later)
+    for broker in cluster.brokers.values():
+        broker.kill()
+        (broker.directory / missing).unlink()
+    for broker in cluster.brokers.values():
+        if not (lost and broker is third):
+            broker.start()
+    wait_for(lambda: first.log().count(" listens") == 2, "the start")
+
+    recover(cluster, 1, lost, "--newest-copy", "--yes")
+    if lost:
+        third.replace_disk()
+    cluster.wait_until_ready()
+    wait_for(lambda: all_vote(cluster), "all replicas vote again")
+    assert sorted(consume(cluster)) == sorted(MESSAGES + later)

@@ -15,7 +15,7 @@
  * - cluster nodes=3 voters=3 [election= heartbeat= quiesce= inflight= inflight_bytes= uncommitted=
  *   hold=1]
  * - disk N term=2 vote=1 log=1-3:1,4..6:2 (a batch of three, three entries)
- * - start [N], crash N [saved=1], wipe N
+ * - start [N], crash N [saved=1], wipe N, forget N [last=5]: it keeps its log, but not its vote
  * - timeout N: time passes until N has something to do, and it alone does it
  * - run 10: ticks; every one: all nodes tick, all disks save, all messages arrive
  * - wait 10: ticks; all nodes tick, but nothing is saved and nothing arrives
@@ -24,6 +24,7 @@
  * - cut N->M, isolate N, heal, disconnect N M, connect N M, miss N M since=TICK
  * - propose N [span=1 bytes=10], change N voters=1,2 [learners=3], barrier N, transfer N [M]
  * - recover N lost=2,3: an operator tells N which voters are lost for good
+ * - newest N [lost=2,3]: an operator tells N that the group goes on from its newest log
  * - compact N 5, carry N, damage N first=5 last=7: it can read none of these entries of its own
  * - inject KIND from= to= term= [index= index_term= commit= entries=5-6:1]
  * - status, time, quiet COMMAND (the same without a word)
@@ -268,6 +269,11 @@ static void do_wipe(struct play *play)
     cluster_wipe(play->cluster, node_word(play, 1), 0);
 }
 
+static void do_forget(struct play *play)
+{
+    cluster_forget(play->cluster, node_word(play, 1), number_option(play, "last", UINT64_MAX));
+}
+
 static void do_timeout(struct play *play)
 {
     uint32_t id = node_word(play, 1);
@@ -414,6 +420,13 @@ static void do_recover(struct play *play)
     print_result(play, cluster_recover(play->cluster, node_word(play, 1), lost, count));
 }
 
+static void do_newest(struct play *play)
+{
+    uint32_t lost[RAFT_MEMBERS_MAX] = {0};
+    uint32_t count = parse_list(option(play, "lost"), lost);
+    print_result(play, cluster_recover_from_newest(play->cluster, node_word(play, 1), lost, count));
+}
+
 static void do_transfer(struct play *play)
 {
     print_result(play, cluster_transfer(play->cluster, node_word(play, 1),
@@ -513,7 +526,7 @@ static void do_status(struct play *play)
                     node->log.snapshot_term);
         }
         print_log(play->output, &node->log);
-        fprintf(play->output, "\n");
+        fprintf(play->output, "%s\n", raft_is_recovering(node->raft) ? " recovering" : "");
     }
 }
 
@@ -526,6 +539,7 @@ static const struct command {
     {"start", do_start},
     {"crash", do_crash},
     {"wipe", do_wipe},
+    {"forget", do_forget},
     {"timeout", do_timeout},
     {"run", do_run},
     {"wait", do_wait},
@@ -545,6 +559,7 @@ static const struct command {
     {"change", do_change},
     {"barrier", do_barrier},
     {"recover", do_recover},
+    {"newest", do_newest},
     {"transfer", do_transfer},
     {"compact", do_compact},
     {"carry", do_carry},

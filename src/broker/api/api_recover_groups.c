@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * api_recover_groups.c -- RecoverGroups (1019): an operator has told another broker that brokers
- * are lost for good (lost_brokers.h).  The groups here go on without them, too.
+ * are lost for good, or that groups go on from their newest copy (lost_brokers.h).  The groups here
+ * follow that order, too.
  *
  * Locality: shard 0.
  */
@@ -11,24 +12,27 @@
 #include "wire/recover_groups.h"
 
 #include <inttypes.h>
-#include <string.h>
 
 void api_recover_groups(struct request *request)
 {
     struct recover_groups_request message;
     struct wire_cursor cursor = request_cursor(request);
     if (!recover_groups_request_decode(&message, request->version, &cursor) ||
-        !request_body_ends(request, &cursor) || message.broker_ids_count < 1 ||
+        !request_body_ends(request, &cursor) ||
+        message.broker_ids_count < (message.from_newest_copy ? 0 : 1) ||
         message.broker_ids_count > LOST_BROKERS_MAX) {
         request_malformed(request, &cursor);
         return;
     }
-    struct lost_brokers_order order = {.count = (uint32_t)message.broker_ids_count};
-    memcpy(order.ids, message.broker_ids, order.count * sizeof order.ids[0]);
+    struct lost_brokers_order order = {.is_from_newest = message.from_newest_copy,
+                                       .count = (uint32_t)message.broker_ids_count};
+    for (uint32_t i = 0; i < order.count; i++) {
+        order.ids[i] = message.broker_ids[i];
+    }
     trace_info("Broker %" PRIu32 " was told that %" PRIu32
-               " brokers are lost for good: groups that "
-               "they leave without a majority go on with the copies that are left",
-               request->peer_broker_id, order.count);
+               " brokers are lost for good: groups without a majority go on with %s",
+               request->peer_broker_id, order.count,
+               order.is_from_newest ? "their newest copy" : "the copies that are left");
     lost_brokers_follow(request->shard, &order);
     request_end(request);
 }

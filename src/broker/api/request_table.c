@@ -129,7 +129,7 @@ static const struct request_configuration configurations[] = {
      api_await_metadata},
     {GIVE_UP_DIRECTORIES_TYPE, "GiveUpDirectories", REQUEST_CONTROLLER, 0, 0, 0, NOT_FLEXIBLE,
      api_give_up_directories},
-    {RECOVER_GROUPS_TYPE, "RecoverGroups", REQUEST_INTER_BROKER, 0, 0, 0, NOT_FLEXIBLE,
+    {RECOVER_GROUPS_TYPE, "RecoverGroups", REQUEST_INTER_BROKER, 0, 1, 0, NOT_FLEXIBLE,
      api_recover_groups},
     {SURVEY_BROKER_TYPE, "SurveyBroker", REQUEST_INTER_BROKER, 0, 1, 0, 0, api_survey_broker},
     {MEASURE_LAG_TYPE, "MeasureLag", REQUEST_INTER_BROKER, 0, 0, 0, 0, api_measure_lag},

@@ -162,8 +162,11 @@ static void count_group(struct count_message *count, struct replica_group *group
         census->recovering += replica_group_is_recovering(group) ? 1 : 0;
         return;
     }
+    const struct lost_brokers_order *order = &count->order;
     enum replica_result result =
-        replica_group_recover(group, count->order.ids, count->order.count, !count->order.is_trial);
+        order->is_from_newest
+            ? replica_group_recover_from_newest(group, order->ids, order->count, !order->is_trial)
+            : replica_group_recover(group, order->ids, order->count, !order->is_trial);
     if (result == REPLICA_OK) {
         census->recoverable++;
         census->controllers += replica_group_id(group) == CLUSTER_CONTROLLER_GROUP_ID ? 1 : 0;
@@ -253,15 +256,20 @@ void lost_brokers_follow(struct broker_shard *shard, const struct lost_brokers_o
     post_to_shards(shard, NULL, order, false);
 }
 
-/* Tells all connected brokers. */
+/* Tells all connected brokers.  A broker that serves only version 0 gets no order of version 1. */
 static void tell_others(struct lost_brokers *lost)
 {
     struct recover_groups_request request;
     recover_groups_request_init(&request);
     request.broker_ids = lost->order.ids;
     request.broker_ids_count = (int32_t)lost->order.count;
-    peer_links_tell(lost->shard->links, RECOVER_GROUPS_TYPE, recover_groups_request_encode,
-                    &request);
+    request.from_newest_copy = lost->order.is_from_newest;
+    int16_t version = lost->order.is_from_newest ? 1 : 0;
+    struct wire_writer writer;
+    peer_request_frame_begin(&writer, RECOVER_GROUPS_TYPE, 0);
+    peer_request_frame_set_version(&writer, version);
+    recover_groups_request_encode(&request, version, &writer);
+    peer_links_send_written(lost->shard->links, &writer);
 }
 
 /* ---- The controller ---- */
@@ -301,7 +309,10 @@ static void tell_controller(struct lost_brokers *lost)
 static void take_count(struct lost_brokers *lost, bool is_watch)
 {
     uint64_t now_ns = io_now_ns(lost->shard->loop);
-    bool is_recovered = is_watch && lost->census.recovering == 0 && lost->is_told_controller &&
+    /* A copy that cannot compare logs waits for a leader without recovering. */
+    bool waits =
+        lost->census.recovering > 0 || (lost->order.is_from_newest && lost->census.leaderless > 0);
+    bool is_recovered = is_watch && !waits && lost->is_told_controller &&
                         given_up_keeper_is_up_to_date(&lost->keeper);
     bool is_done = lost->order.is_trial ? lost->census.led == 0 : is_recovered;
     if (is_done || now_ns >= lost->deadline_ns) {
@@ -316,7 +327,11 @@ static void begin(struct lost_brokers *lost, const struct lost_brokers_order *or
     lost->has_order = true;
     lost->is_told_controller = false;
     lost->deadline_ns = io_now_ns(lost->shard->loop) + (order->is_trial ? TRIAL_NS : ORDER_NS);
-    if (!order->is_trial) {
+    if (!order->is_trial && order->is_from_newest) {
+        trace_warn("An operator has ordered that groups without a voting majority continue from "
+                   "their newest copy");
+    }
+    if (!order->is_trial && order->count > 0) {
         trace_warn(
             "An operator has declared brokers %s lost: groups without a majority continue with "
             "the replicas that are left",
@@ -381,7 +396,11 @@ void lost_brokers_pass(struct lost_brokers *lost)
     } else if (lost->order.is_trial) {
         ask_shards(lost, false);
     } else {
-        if (now_ns < lost->deadline_ns - ORDER_NS + TELL_OTHERS_NS) {
+        if (lost->order.is_from_newest) {
+            /* Every copy needs this order at the same time, and it spares a voting majority. */
+            lost_brokers_follow(lost->shard, &lost->order);
+            tell_others(lost);
+        } else if (now_ns < lost->deadline_ns - ORDER_NS + TELL_OTHERS_NS) {
             tell_others(lost);
         }
         if (!lost->is_told_controller && !lost->is_telling_controller) {

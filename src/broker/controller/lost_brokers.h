@@ -7,6 +7,9 @@
  * (raft/recovery.c).  This broker tells the other brokers, and asks the controller to give up the
  * data directories of the lost brokers.  From then on a lost broker that comes back is refused.
  *
+ * A second kind of order lets groups whose replicas have lost their votes continue from the newest
+ * copy (raft/comparison.c).  It may name no lost broker at all.
+ *
  * The operator writes the order into a file in the data directory.  So only a user who may write
  * there can give it, and nobody can over the network.  The broker removes the file before it acts,
  * so it carries out an order once; after a crash in the middle the operator gives it again.

@@ -40,6 +40,11 @@ bool lost_brokers_order_parse(struct lost_brokers_order *order, const char *text
     if (!order->is_trial && !take_word(&text, end, "recover ")) {
         return false;
     }
+    order->is_from_newest = take_word(&text, end, "newest");
+    if (order->is_from_newest && !take_word(&text, end, " ")) {
+        (void)take_word(&text, end, "\n");
+        return text == end;
+    }
     do {
         uint32_t id = 0;
         if (order->count == LOST_BROKERS_MAX || !take_id(&text, end, &id) ||

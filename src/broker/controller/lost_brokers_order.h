@@ -22,9 +22,11 @@
 
 #define LOST_BROKERS_TEXT_BYTES (LOST_BROKERS_MAX * 11)
 
-/* The text is "recover 2,3", or "try 2,3" for an answer without any change. */
+/* The text is "recover 2,3", or "try 2,3" for an answer without any change.  "recover newest 2,3"
+ * and "recover newest" let copies without a vote count too. */
 struct lost_brokers_order {
     bool is_trial;
+    bool is_from_newest;
     uint32_t count;
     uint32_t ids[LOST_BROKERS_MAX]; /* ascending */
 };

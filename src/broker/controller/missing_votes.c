@@ -134,11 +134,12 @@ static void log_missing(const struct missing_votes_census *census)
     }
     trace_warn(
         "No majority for %s%s: %s%s%s%s%s.  Start every broker that still has its data.  If most "
-        "copies are lost for good, flotilla cluster recover brings back what is left",
+        "copies are lost for good, flotilla cluster recover brings back what is left%s",
         census->has_controller ? "the controller group" : "", partitions,
         has_voteless ? "these brokers have lost their votes with their data: " : "",
         brokers_text(&census->voteless, voteless), has_voteless && has_away ? "; " : "",
-        has_away ? "these do not answer: " : "", brokers_text(&census->away, away));
+        has_away ? "these do not answer: " : "", brokers_text(&census->away, away),
+        has_voteless ? "; with --newest-copy it uses copies without a vote too" : "");
 }
 
 static void looked(struct shard *shard, struct shard_message *message)

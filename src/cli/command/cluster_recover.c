@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * cluster_recover.c -- flotilla cluster recover: an operator tells a broker that others
- * have lost their data for good (broker/controller/lost_brokers.h).
+ * have lost their data for good, or that groups go on from their newest copy
+ * (broker/controller/lost_brokers.h).
  *
  * The tool exchanges files with the broker in its data directory, so that only users with write
  * permission can do this.  It removes an order that the broker does not take in time.
@@ -26,7 +27,8 @@
 
 struct talk {
     const char *directory;
-    char lost[LIST_BYTES_MAX]; /* "2,3" */
+    bool is_from_newest;
+    char lost[LIST_BYTES_MAX]; /* "2,3"; may be empty with is_from_newest */
 };
 
 /* The broker's answer. */
@@ -55,8 +57,9 @@ static bool write_order(const struct talk *talk, const char *verb)
     if (file == NULL) {
         return false;
     }
-    bool is_written =
-        fprintf(file, "%s %s\n", verb, talk->lost) > 0 && fchmod(fileno(file), 0644) == 0;
+    bool is_written = fprintf(file, "%s%s%s%s\n", verb, talk->is_from_newest ? " newest" : "",
+                              talk->lost[0] != '\0' ? " " : "", talk->lost) > 0 &&
+                      fchmod(fileno(file), 0644) == 0;
     is_written = fclose(file) == 0 && is_written;
     return is_written && rename(new_path, path) == 0;
 }
@@ -111,19 +114,37 @@ static int ask(const struct talk *talk, const char *verb, int seconds, struct re
 
 static void print_plan(const struct talk *talk, const struct report *report)
 {
-    fprintf(
-        stderr,
-        "Without brokers %s, %u Raft groups on this broker%s have no majority.\n"
-        "These groups will continue with the remaining copies.\n\n"
-        "  - Data that only the lost brokers had is gone for good.  If a remaining copy was\n"
-        "    behind, this includes the newest messages, although they were acknowledged, and\n"
-        "    the newest committed offsets, topics and configs.\n"
-        "  - The cluster refuses the old data directories of the lost brokers from now on.  A\n"
-        "    broker that comes back with an empty directory is filled again.\n"
-        "  - A broker that still has its data is not lost: start it instead.  If it runs where\n"
-        "    the others cannot reach it, there will be two clusters with contradicting data.\n\n",
-        talk->lost, report->recoverable,
-        report->controllers > 0 ? " (the controller group is one of them)" : "");
+    const char *controllers =
+        report->controllers > 0 ? " (the controller group is one of them)" : "";
+    if (talk->is_from_newest) {
+        fprintf(stderr,
+                "%u Raft groups on this broker%s have no leader.\n"
+                "Each group of the cluster in which too few replicas may vote will continue from "
+                "its newest copy.\n\n"
+                "  - Data that no copy holds any more is gone for good, although it was "
+                "acknowledged:\n"
+                "    messages, committed offsets, topics and configs.  New messages get the same "
+                "offsets.\n"
+                "  - Every broker that is not declared lost must run.\n%s",
+                report->recoverable + report->voteless, controllers,
+                talk->lost[0] == '\0' ? "\n" : "");
+    } else {
+        fprintf(stderr,
+                "Without brokers %s, %u Raft groups on this broker%s have no majority.\n"
+                "These groups will continue with the remaining copies.\n\n",
+                talk->lost, report->recoverable, controllers);
+    }
+    if (talk->lost[0] == '\0') {
+        return;
+    }
+    fputs("  - Data that only the lost brokers had is gone for good.  If a remaining copy was\n"
+          "    behind, this includes the newest messages, although they were acknowledged, and\n"
+          "    the newest committed offsets, topics and configs.\n"
+          "  - The cluster refuses the old data directories of the lost brokers from now on.  A\n"
+          "    broker that comes back with an empty directory is filled again.\n"
+          "  - A broker that still has its data is not lost: start it instead.  If it runs where\n"
+          "    the others cannot reach it, there will be two clusters with contradicting data.\n\n",
+          stderr);
 }
 
 /* Returns TOOL_DONE when the operator confirms, another status after a message. */
@@ -137,11 +158,16 @@ static int confirm(const struct tool_options *options, const struct talk *talk)
         return tool_usage("the command cannot ask for a confirmation, as standard input is no "
                           "terminal: add --yes to confirm");
     }
-    fprintf(stderr, "To continue, type the ids of the lost brokers (%s): ", talk->lost);
+    const char *wanted = talk->lost[0] != '\0' ? talk->lost : "yes";
+    if (wanted == talk->lost) {
+        fprintf(stderr, "To continue, type the ids of the lost brokers (%s): ", wanted);
+    } else {
+        fprintf(stderr, "To continue, type %s: ", wanted);
+    }
     bool is_answered = fgets(answer, sizeof answer, stdin) != NULL;
     answer[strcspn(answer, "\n")] = 0;
-    return is_answered && strcmp(answer, talk->lost) == 0 ? TOOL_DONE
-                                                          : tool_fail("nothing was changed");
+    return is_answered && strcmp(answer, wanted) == 0 ? TOOL_DONE
+                                                      : tool_fail("nothing was changed");
 }
 
 static int tell_outcome(const struct tool_options *options, const struct report *report)
@@ -211,32 +237,47 @@ static bool take_lost(const char *text, struct talk *talk)
     return true;
 }
 
+/* Returns TOOL_DONE when the trial has found work, another status after a message. */
+static int judge_trial(const struct talk *talk, const struct report *report)
+{
+    if (report->recoverable == 0 && report->voteless > 0) {
+        return tool_fail("this broker has lost its own votes in %u Raft groups: run this where a "
+                         "broker still has its data%s",
+                         report->voteless,
+                         talk->is_from_newest ? ""
+                                              : ".  If brokers without votes have data too, add "
+                                                "--newest-copy");
+    }
+    if (report->recoverable > 0 || report->refusable > 0) {
+        return TOOL_DONE;
+    }
+    return talk->is_from_newest
+               ? tool_fail("nothing is lost here: every Raft group of this broker has a leader; a "
+                           "broker without a majority says \"No majority\" in its log")
+               : tool_fail("nothing is lost here: every Raft group of this broker has a leader, or "
+                           "a majority without brokers %s; a broker without a majority says \"No "
+                           "majority\" in its log",
+                           talk->lost);
+}
+
 static int run_cluster_recover(const struct tool_options *options)
 {
-    struct talk talk = {.directory = tool_take_option(options, "--data-directory")};
+    struct talk talk = {.directory = tool_take_option(options, "--data-directory"),
+                        .is_from_newest = tool_has_flag(options, "--newest-copy")};
     const char *lost = tool_take_option(options, "--lost");
     struct report report = {0};
-    if (lost == NULL || talk.directory == NULL) {
-        return tool_usage("cluster recover needs --lost with the ids of the lost brokers, and "
+    if ((lost == NULL && !talk.is_from_newest) || talk.directory == NULL) {
+        return tool_usage("cluster recover needs --lost with the ids of the lost brokers or "
+                          "--newest-copy, and "
                           "--data-directory with the data_directory of the broker on this machine");
     }
-    if (!take_lost(lost, &talk)) {
+    if (lost != NULL && !take_lost(lost, &talk)) {
         return TOOL_USAGE;
     }
     int status = ask(&talk, "try", TRIAL_SECONDS, &report);
+    status = status == TOOL_DONE ? judge_trial(&talk, &report) : status;
     if (status != TOOL_DONE) {
         return status;
-    }
-    if (report.recoverable == 0 && report.voteless > 0) {
-        return tool_fail("this broker has lost its own votes in %u Raft groups: run this where a "
-                         "broker still has its data",
-                         report.voteless);
-    }
-    if (report.recoverable == 0 && report.refusable == 0) {
-        return tool_fail(
-            "nothing is lost here: every Raft group of this broker has a leader, or a majority "
-            "without brokers %s; a broker without a majority says \"No majority\" in its log",
-            talk.lost);
     }
     print_plan(&talk, &report);
     status = confirm(options, &talk);
@@ -249,16 +290,19 @@ static int run_cluster_recover(const struct tool_options *options)
 const struct tool_command command_cluster_recover = {
     .group = "cluster",
     .name = "recover",
-    .usage = "--lost 2,3 --data-directory DIR",
+    .usage = "[--lost 2,3] [--newest-copy] --data-directory DIR",
     .text = "Continues with the remaining copies when most are lost for good.",
     .details = "The last resort.  Shows the cost and asks before it changes anything.  Run the\n"
-               "command on the machine of a broker that still has its data.",
+               "command on the machine of a broker that still has its data.  Use --newest-copy\n"
+               "when most brokers run with data but have lost their votes, as after a restore.",
     .options = TOOL_OPTIONS(
         {"--lost", 0, "LIST", "the brokers whose data is lost"},
+        {"--newest-copy", 0, NULL, "go on from the newest copy, even if it has no vote"},
         {"--data-directory", 0, "DIR", "the data_directory of the broker on this machine"},
         {"--yes", 0, NULL, "do not ask"}),
     .examples =
-        TOOL_EXAMPLES("flotilla cluster recover --lost 2,3 --data-directory /var/lib/flotilla"),
+        TOOL_EXAMPLES("flotilla cluster recover --lost 2,3 --data-directory /var/lib/flotilla",
+                      "flotilla cluster recover --newest-copy --data-directory /var/lib/flotilla"),
     .is_local = true,
     .run = run_cluster_recover,
 };

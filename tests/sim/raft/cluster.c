@@ -778,6 +778,15 @@ void cluster_wipe(struct cluster *cluster, uint32_t id, uint32_t leader)
             cluster_committed_membership(cluster_node(cluster, leader), &node->amnesia_index), id);
 }
 
+void cluster_forget(struct cluster *cluster, uint32_t id, uint64_t keep_to)
+{
+    struct cluster_node *node = cluster_node(cluster, id);
+    require(node->raft == NULL);
+    log_copy(&node->lost_disk, &node->disk);
+    log_cut(&node->disk, keep_to);
+    node->may_vote = false;
+}
+
 void cluster_returned(struct cluster *cluster, uint32_t id)
 {
     struct cluster_node *node = cluster_node(cluster, id);
@@ -885,6 +894,16 @@ enum raft_result cluster_recover(struct cluster *cluster, uint32_t id, const uin
 {
     struct cluster_node *node = cluster_node(cluster, id);
     enum raft_result result = raft_recover(node->raft, lost, lost_count, cluster->now_ticks);
+    turn(cluster, node);
+    return result;
+}
+
+enum raft_result cluster_recover_from_newest(struct cluster *cluster, uint32_t id,
+                                             const uint32_t *lost, uint32_t lost_count)
+{
+    struct cluster_node *node = cluster_node(cluster, id);
+    enum raft_result result =
+        raft_recover_from_newest(node->raft, lost, lost_count, cluster->now_ticks);
     turn(cluster, node);
     return result;
 }

@@ -166,6 +166,8 @@ const struct raft_membership *cluster_committed_membership(const struct cluster_
  * that time, whose newest committed membership tells whether the node was a voter; 0: it was
  * none. */
 void cluster_wipe(struct cluster *cluster, uint32_t id, uint32_t leader);
+/* The node's disk loses the entries after keep_to, and the node comes back without a vote. */
+void cluster_forget(struct cluster *cluster, uint32_t id, uint64_t keep_to);
 /* The node is a voter with a vote again. */
 void cluster_returned(struct cluster *cluster, uint32_t id);
 
@@ -180,6 +182,9 @@ enum raft_result cluster_barrier(struct cluster *cluster, uint32_t id);
 /* An operator tells the node which others are lost for good. */
 enum raft_result cluster_recover(struct cluster *cluster, uint32_t id, const uint32_t *lost,
                                  uint32_t lost_count);
+/* The same, and that the group is to go on from its newest log. */
+enum raft_result cluster_recover_from_newest(struct cluster *cluster, uint32_t id,
+                                             const uint32_t *lost, uint32_t lost_count);
 enum raft_result cluster_transfer(struct cluster *cluster, uint32_t id, uint32_t target);
 void cluster_disconnect(struct cluster *cluster, uint32_t id, uint32_t peer);
 void cluster_connect(struct cluster *cluster, uint32_t id, uint32_t peer);

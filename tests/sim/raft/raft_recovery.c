@@ -11,6 +11,10 @@
  * has every committed entry, so the oracle still checks all of Raft's guarantees.  In the end the
  * group must commit, and the lost nodes, which came back empty, must vote again.
  *
+ * In other worlds most nodes keep a part of their logs and lose only their votes, and the operator
+ * orders that the group go on from its newest log.  Nothing may happen before that order, or when a
+ * majority has kept its votes.
+ *
  * In some worlds the operator is wrong: all nodes are there and answer.  Then the order must change
  * nothing.
  *
@@ -41,6 +45,7 @@ struct course {
     bool is_lost[NODES_MAX + 1];
     uint32_t lost[NODES_MAX];
     uint32_t lost_count;
+    bool is_from_newest; /* the kind of the operator's order */
 };
 
 static bool happens(struct course *course, uint32_t chance)
@@ -156,9 +161,8 @@ static bool is_whole(const struct course *course, uint32_t id)
     return raft_commit_index(raft) >= end && raft_saved_index(raft) >= end;
 }
 
-/* A node with every committed entry survives.  So many of the others are lost that the survivors
- * are no majority. */
-static void lose_most(struct course *course)
+/* Returns a node that has every committed entry. */
+static uint32_t find_keeper(struct course *course)
 {
     uint32_t keeper = 0;
     for (uint32_t i = 0; keeper == 0 && i < PATIENCE_TICKS; i++) {
@@ -169,6 +173,14 @@ static void lose_most(struct course *course)
         }
     }
     ensure(keeper != 0);
+    return keeper;
+}
+
+/* A node with every committed entry survives.  So many of the others are lost that the survivors
+ * are no majority. */
+static void lose_most(struct course *course)
+{
+    uint32_t keeper = find_keeper(course);
     uint32_t left_max = (course->node_count - 1) / 2;
     uint32_t left = 1 + (uint32_t)prng_below(&course->prng, left_max);
     uint32_t first = (uint32_t)prng_below(&course->prng, course->node_count);
@@ -185,6 +197,35 @@ static void lose_most(struct course *course)
     }
 }
 
+/* All nodes crash, and all but `voting` of them lose their votes.  The keeper has every committed
+ * entry; the others may lose the end of their logs, or everything. */
+static void forget(struct course *course, uint32_t voting)
+{
+    uint32_t keeper = find_keeper(course);
+    uint32_t first = (uint32_t)prng_below(&course->prng, course->node_count);
+    uint64_t end = cluster_ledger_end(course->cluster);
+    course->is_from_newest = true;
+    for (uint32_t i = 0; i < course->node_count; i++) {
+        uint32_t id = 1 + (first + i) % course->node_count;
+        cluster_crash(course->cluster, id, 0);
+        if (i < voting) {
+            continue;
+        }
+        if (id != keeper && happens(course, 150)) {
+            course->is_lost[id] = true;
+            course->lost[course->lost_count++] = id;
+            cluster_wipe(course->cluster, id, 0);
+        } else {
+            bool is_cut = id != keeper && happens(course, 700);
+            cluster_forget(course->cluster, id,
+                           is_cut ? prng_below(&course->prng, end + 1) : UINT64_MAX);
+        }
+    }
+    while (cluster_flight_count(course->cluster) > 0) {
+        cluster_drop(course->cluster, 0);
+    }
+}
+
 static void restart(struct course *course, uint32_t id, uint32_t chance)
 {
     if (!is_up(course, id) && happens(course, chance)) {
@@ -194,7 +235,9 @@ static void restart(struct course *course, uint32_t id, uint32_t chance)
 
 static void tell(struct course *course, uint32_t id)
 {
-    if (is_up(course, id)) {
+    if (is_up(course, id) && course->is_from_newest) {
+        (void)cluster_recover_from_newest(course->cluster, id, course->lost, course->lost_count);
+    } else if (is_up(course, id)) {
         (void)cluster_recover(course->cluster, id, course->lost, course->lost_count);
     }
 }
@@ -213,7 +256,7 @@ static void storm(struct course *course)
                               prng_below(&course->prng, node->write_count + 1));
             }
             restart(course, id, 20);
-            if (happens(course, 2)) {
+            if (happens(course, course->is_from_newest ? 20 : 2)) {
                 tell(course, id);
             }
         }
@@ -225,6 +268,22 @@ static void storm(struct course *course)
 }
 
 /* ---- Return of the lost nodes ---- */
+
+/* Removes a voter without a vote.  Returns false when there is none. */
+static bool remove_voteless(struct course *course, uint32_t leader)
+{
+    struct raft_membership members = *raft_membership(cluster_node(course->cluster, leader)->raft);
+    for (uint32_t i = 0; i < members.voter_count; i++) {
+        if (!cluster_node(course->cluster, members.voters[i])->may_vote) {
+            members.voter_count -= 1;
+            memmove(&members.voters[i], &members.voters[i + 1],
+                    (members.voter_count - i) * sizeof(members.voters[0]));
+            (void)cluster_change(course->cluster, leader, &members);
+            return true;
+        }
+    }
+    return false;
+}
 
 /* Takes one step for one lost node: first a learner, then a voter when it has its vote back. */
 static void readmit(struct course *course, uint32_t leader)
@@ -263,6 +322,11 @@ static bool is_healed(const struct course *course)
     if (leader == 0) {
         return false;
     }
+    for (uint32_t id = 1; id <= course->node_count; id++) {
+        if (!cluster_node(course->cluster, id)->may_vote) {
+            return false;
+        }
+    }
     const struct raft *raft = cluster_node(course->cluster, leader)->raft;
     return raft_membership(raft)->voter_count == course->node_count &&
            raft_commit_index(raft) == raft_last_index(raft);
@@ -277,7 +341,7 @@ static void heal(struct course *course)
             restart(course, id, 1000);
         }
         uint32_t leader = ready_leader(course);
-        if (leader != 0) {
+        if (leader != 0 && !remove_voteless(course, leader)) {
             readmit(course, leader);
         }
         for (uint32_t id = 1;
@@ -320,6 +384,53 @@ static void lie(struct course *course)
     }
 }
 
+/* ---- Most nodes have lost their votes ---- */
+
+static uint32_t count_votes(const struct course *course)
+{
+    uint32_t votes = 0;
+    for (uint32_t id = 1; id <= course->node_count; id++) {
+        votes += cluster_node(course->cluster, id)->may_vote;
+    }
+    return votes;
+}
+
+/* Too few nodes have votes.  Neither time nor an order to all but one of them gives a leader. */
+static void forget_most(struct course *course)
+{
+    uint32_t voting = (uint32_t)prng_below(&course->prng, course->node_count / 2 + 1);
+    forget(course, voting);
+    uint32_t untold = 1;
+    while (course->is_lost[untold]) {
+        untold++;
+    }
+    for (uint32_t i = 0; i < 8 * ELECTION_TICKS; i++) {
+        for (uint32_t id = 1; id <= course->node_count; id++) {
+            restart(course, id, 1000);
+            if (id != untold && i % ELECTION_TICKS == 0) {
+                tell(course, id);
+            }
+        }
+        pass_tick(course);
+        ensure(ready_leader(course) == 0 && count_votes(course) == voting);
+    }
+}
+
+/* A majority has kept its votes, so no order may return a vote or change the members. */
+static void forget_some(struct course *course)
+{
+    uint32_t voting = course->node_count / 2 + 1;
+    forget(course, voting);
+    course->loss = (uint32_t)prng_below(&course->prng, 700);
+    storm(course);
+    ensure(count_votes(course) == voting);
+    for (uint32_t id = 1; id <= course->node_count; id++) {
+        restart(course, id, 1000);
+        uint32_t voters = raft_membership(cluster_node(course->cluster, id)->raft)->voter_count;
+        ensure(voters == course->node_count || course->is_lost[id]);
+    }
+}
+
 static void run(uint64_t seed)
 {
     struct course course = {0};
@@ -340,10 +451,13 @@ static void run(uint64_t seed)
         cluster_start(course.cluster, id);
     }
     live(&course);
-    if (prng_below(&course.prng, 4) == 0) {
+    uint64_t kind = prng_below(&course.prng, 8);
+    if (kind == 0) {
         lie(&course);
+    } else if (kind == 1) {
+        forget_some(&course);
     } else {
-        lose_most(&course);
+        (kind < 5 ? lose_most : forget_most)(&course);
         course.loss = (uint32_t)prng_below(&course.prng, 200);
         storm(&course);
         heal(&course);

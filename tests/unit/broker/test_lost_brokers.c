@@ -34,6 +34,12 @@ static void test_an_order_names_brokers(void **state)
     assert_true(parse(&order, "try 2147483647"));
     assert_true(order.is_trial);
     assert_string_equal(lost_brokers_text(&order, text), "2147483647");
+    assert_false(order.is_from_newest);
+    assert_true(parse(&order, "recover newest\n"));
+    assert_true(order.is_from_newest && !order.is_trial && order.count == 0);
+    assert_true(parse(&order, "try newest 2,3"));
+    assert_true(order.is_from_newest && order.is_trial);
+    assert_string_equal(lost_brokers_text(&order, text), "2,3");
 }
 
 static void test_other_texts_are_no_order(void **state)
@@ -52,6 +58,10 @@ static void test_other_texts_are_no_order(void **state)
                                         "recover -2",
                                         "recover 2x",
                                         "recovers 2,3",
+                                        "recover newest ",
+                                        "recover newest2",
+                                        "recover 2 newest",
+                                        "newest",
                                         "2,3",
                                         "recover 99999999999999999999"};
     struct lost_brokers_order order;

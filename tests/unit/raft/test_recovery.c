@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * test_recovery.c -- one core in a recovery that an operator orders: when it is refused, and how it
- * ends.  The scenarios "recovery-..." show whole groups.
+ * ends.  The scenarios "recovery-..." and "newest-copy-..." show whole groups.
  */
 #include "raft_fixture.h"
 
@@ -95,6 +95,152 @@ static void candidate_learns_which_voters_have_no_vote(void **state)
     raft_free(raft);
 }
 
+/* ---- From the newest copy ---- */
+
+/* Node 2 of three, without a vote, whose log is one entry of term 1. */
+static struct raft *new_voteless_node(void)
+{
+    static const struct raft_term_span span = {.term = 1, .first_index = 1};
+    struct raft_options options = fixture_options(2);
+    struct raft_state found = fixture_state(3);
+    options.may_vote = false;
+    found.term = 1;
+    found.last_index = 1;
+    found.span_count = 1;
+    found.spans = &span;
+    return raft_new(&options, &found, 0);
+}
+
+/* Returns the last message that the node wants to send. */
+static struct raft_message take_message(struct raft *raft)
+{
+    struct raft_effects effects;
+    assert_true(raft_collect(raft, &effects));
+    assert_int_not_equal(effects.message_count, 0);
+    struct raft_message message = effects.messages[effects.message_count - 1];
+    raft_release(raft, &effects);
+    return message;
+}
+
+/* Returns the id of the comparison that the order begins. */
+static uint64_t order(struct raft *raft, const uint32_t *nodes, uint32_t count)
+{
+    assert_int_equal(raft_recover_from_newest(raft, nodes, count, 0), RAFT_OK);
+    return take_message(raft).barrier;
+}
+
+static void hear_yield(struct raft *raft, uint32_t from, uint64_t id)
+{
+    fixture_receive(raft,
+                    (struct raft_message){.kind = RAFT_MESSAGE_PRE_VOTE_REPLY,
+                                          .from = from,
+                                          .to = 2,
+                                          .barrier = id,
+                                          .hint_term = 77,
+                                          .granted = true,
+                                          .forced = true},
+                    0);
+}
+
+static bool yields_to(struct raft *raft, uint32_t from, uint64_t index)
+{
+    fixture_receive(raft,
+                    (struct raft_message){.kind = RAFT_MESSAGE_PRE_VOTE,
+                                          .from = from,
+                                          .to = 2,
+                                          .index = index,
+                                          .index_term = index > 0,
+                                          .forced = true},
+                    0);
+    return take_message(raft).granted;
+}
+
+static bool wins_soon(struct raft *raft)
+{
+    for (int i = 0; i < 10; i++) {
+        let_a_deadline_pass(raft);
+    }
+    return raft_is_vote_proven(raft);
+}
+
+static struct raft *new_winner(void)
+{
+    struct raft *raft = new_voteless_node();
+    uint64_t id = order(raft, NULL, 0);
+    hear_yield(raft, 1, id);
+    hear_yield(raft, 3, id);
+    assert_true(wins_soon(raft));
+    return raft;
+}
+
+static void only_answers_of_members_to_this_order_count(void **state)
+{
+    (void)state;
+    struct raft *raft = new_voteless_node();
+    hear_yield(raft, 3, 0);
+    uint64_t id = order(raft, NULL, 0);
+    hear_yield(raft, 1, id);
+    hear_yield(raft, 3, id + 1);
+    hear_yield(raft, 4, id);
+    assert_false(wins_soon(raft));
+    hear_yield(raft, 3, id);
+    assert_true(wins_soon(raft));
+    raft_free(raft);
+}
+
+static void replica_yields_until_the_newer_copy_is_declared_lost(void **state)
+{
+    (void)state;
+    static const uint32_t gone[] = {1, 3, 4};
+    struct raft *raft = new_voteless_node();
+    (void)order(raft, gone, 2);
+    assert_true(yields_to(raft, 4, 2));
+    assert_false(wins_soon(raft));
+    (void)order(raft, gone, 3);
+    assert_true(wins_soon(raft));
+    raft_free(raft);
+}
+
+static void winner_yields_to_nobody_and_leads_when_its_vote_is_stored(void **state)
+{
+    (void)state;
+    struct raft *raft = new_winner();
+    assert_false(yields_to(raft, 4, 2));
+    assert_int_equal(raft_role(raft), RAFT_FOLLOWER);
+    raft_return_vote(raft, 0);
+    assert_false(raft_is_vote_proven(raft));
+    assert_int_equal(raft_recover_from_newest(raft, NULL, 0, 0), RAFT_OK); /* changes nothing */
+    fixture_drain(raft);
+    assert_true(raft_is_ready_leader(raft));
+    assert_int_equal(raft_membership(raft)->voter_count, 1);
+    raft_free(raft);
+}
+
+static void winner_does_not_lead_under_a_later_order(void **state)
+{
+    (void)state;
+    struct raft *raft = new_winner();
+    (void)order(raft, lost + 1, 1);
+    raft_return_vote(raft, 0);
+    fixture_drain(raft);
+    assert_int_equal(raft_role(raft), RAFT_FOLLOWER);
+    raft_free(raft);
+}
+
+/* Such a replica has been filled up to an entry before its first membership. */
+static void replica_without_members_yields_to_no_shorter_log(void **state)
+{
+    (void)state;
+    static const struct raft_term_span span = {.term = 1, .first_index = 1};
+    const struct raft_state found = {
+        .term = 1, .first_index = 1, .last_index = 1, .spans = &span, .span_count = 1};
+    struct raft_options options = fixture_options(2);
+    struct raft *raft = raft_new(&options, &found, 0);
+    assert_false(yields_to(raft, 1, 0));
+    assert_true(yields_to(raft, 3, 1));
+    raft_free(raft);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -102,6 +248,11 @@ int main(void)
         cmocka_unit_test(recovery_ends_when_the_survivors_never_agree),
         cmocka_unit_test(second_recovery_request_replaces_the_first),
         cmocka_unit_test(candidate_learns_which_voters_have_no_vote),
+        cmocka_unit_test(only_answers_of_members_to_this_order_count),
+        cmocka_unit_test(replica_yields_until_the_newer_copy_is_declared_lost),
+        cmocka_unit_test(winner_yields_to_nobody_and_leads_when_its_vote_is_stored),
+        cmocka_unit_test(winner_does_not_lead_under_a_later_order),
+        cmocka_unit_test(replica_without_members_yields_to_no_shorter_log),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
