@@ -6,8 +6,8 @@
  * Each shard appends to a file of its own, tombstones/<shard>.  A start reads the files of all
  * shards, so the number of shards may change.  A record holds a group id, the first placement
  * that may live, and a checksum; the largest placement of a group counts.  A torn last record is
- * cut, because its deletion had not begun.  Any other damage is refused, because a lost record
- * could let a deleted replica start again.
+ * cut, because its deletion had not begun.  After any other damage the valid records are written
+ * anew, and the metadata tells again which other replicas are dead.
  *
  * A start forgets old records of groups that were deleted as a whole, once their directories are
  * gone.  Such a record only stops a late request to start the group, and the metadata removes an
