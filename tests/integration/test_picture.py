@@ -6,6 +6,7 @@ import pty
 import re
 import select
 import struct
+import shutil
 import subprocess
 import termios
 import time
@@ -264,3 +265,26 @@ def test_users_see_only_what_they_may_describe(make_cluster):
         hidden, absent = (port.ask(guest, f"/v1/{kind}?name={name}") for name in ("classified", "absent"))
         assert (hidden.status, hidden.text) == (404, absent.text)
     port.broker.wait_for_log("User:admin has created topic classified")
+
+
+def test_health_does_not_wait_for_the_connection_to_a_vanished_process(make_cluster):
+    """The machine of broker 3 vanishes without closing its connections, and its disk comes back on another one."""
+    cluster = make_cluster(size=3, tls=False)
+    first, second, moving = cluster.brokers.values()
+    cluster.extra["controllers"] = f"[1@{first.host}:{first.peer_port}, 2@{second.host}:{second.peer_port}]"
+    cluster.start()
+    wait_for(lambda: first.status("/v1/health")["status"] == "ok", "a healthy cluster")
+    moving.pause()
+    vanished = moving.process
+    try:
+        moving.process = None
+        moving.directory = shutil.copytree(moving.directory, cluster.directory / "moved")
+        moving.kafka_port, moving.peer_port, moving.admin_port = (cluster.ports.take() for _ in range(3))
+        moving.start()
+        first.wait_for_log(f"Connected to broker 3 at {moving.host}:{moving.peer_port}")
+        wait_for(moving.is_ready, "broker 3 on its new machine")
+        time.sleep(first.status("/v1/health")["refresh_ms"] / 1000)  # an earlier verdict is repeated so long
+        wait_for(lambda: first.status("/v1/health")["status"] == "ok", "a healthy cluster again", seconds=12)
+    finally:
+        vanished.kill()
+        vanished.wait()

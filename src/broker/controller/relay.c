@@ -10,6 +10,7 @@
 #include "base/memory.h"
 #include "broker/connection/nested_request.h"
 #include "broker/peer/peer_dial.h"
+#include "broker/peer/peer_link.h"
 #include "broker/peer/peer_request.h"
 #include "broker/state/broker_hooks.h"
 #include "broker/state/broker_shard.h"
@@ -32,6 +33,7 @@ struct relay_link {
     struct relay *relay;
     struct peer_client *client;
     struct io_timer idle;
+    uint64_t opened_ns;
     uint32_t broker_id; /* 0: the link closes */
     bool is_for_visitors;
 };
@@ -106,11 +108,25 @@ static void link_closed(void *context)
     free_if_stopped(relay);
 }
 
-static void close_idle_link(struct io_timer *timer)
+static void close_link(struct relay_link *link)
 {
-    struct relay_link *link = container_of(timer, struct relay_link, idle);
     link->broker_id = 0;
     peer_client_close(link->client);
+}
+
+static void close_idle_link(struct io_timer *timer)
+{
+    close_link(container_of(timer, struct relay_link, idle));
+}
+
+/* Returns true when the connection for Raft was made anew after this one.  A machine that vanishes
+ * closes nothing, so this link would notice only after ASK_MS that nobody is at its other end. */
+static bool is_outdated(const struct relay_link *link)
+{
+    const struct broker_shard *shard = link->relay->shard;
+    uint64_t age_ns = io_now_ns(shard->loop) - link->opened_ns;
+    return peer_link_answers(shard->links, link->broker_id) &&
+           !peer_link_has_held(shard->links, link->broker_id, age_ns);
 }
 
 /* Returns NULL when the broker's address is unknown. */
@@ -124,9 +140,13 @@ static struct relay_link *link_to(struct relay *relay, uint32_t broker_id, bool 
     list_for_each(&relay->links, node)
     {
         struct relay_link *link = container_of(node, struct relay_link, node);
-        if (link->broker_id == broker_id && link->is_for_visitors == is_for_visitors) {
+        if (link->broker_id != broker_id || link->is_for_visitors != is_for_visitors) {
+            continue;
+        }
+        if (!is_outdated(link)) {
             return link;
         }
+        close_link(link); /* it is freed in a later turn */
     }
     struct relay_link *link = memory_allocate_zeroed(sizeof *link);
     const struct peer_client_options options = {
@@ -139,6 +159,7 @@ static struct relay_link *link_to(struct relay *relay, uint32_t broker_id, bool 
     };
     link->relay = relay;
     link->broker_id = broker_id;
+    link->opened_ns = io_now_ns(relay->shard->loop);
     link->is_for_visitors = is_for_visitors;
     link->client = peer_client_open(relay->shard, &options);
     io_timer_init(&link->idle, close_idle_link);

@@ -212,6 +212,12 @@ bool peer_link_answers(const struct peer_links *links, uint32_t broker_id)
     return broker_id != SILENT_BROKER;
 }
 
+bool peer_link_has_held(const struct peer_links *links, uint32_t broker_id, uint64_t time_ns)
+{
+    (void)time_ns;
+    return peer_link_answers(links, broker_id);
+}
+
 void peer_links_introduce(struct peer_links *links, uint32_t broker_id, struct wire_string host,
                           uint16_t port)
 {
