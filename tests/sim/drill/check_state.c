@@ -45,7 +45,7 @@ static uint64_t digest_of(struct buf *content)
 
 /* Leaves out the aborted transactions, which each replica forgets with its own retention and
  * compaction.  Readers judge these. */
-static uint64_t digest_producers(const struct producer_table *table)
+static uint64_t digest_producers(const struct drill *drill, const struct producer_table *table)
 {
     struct producer_table *copy = producer_table_new();
     struct buf *content = NULL;
@@ -55,6 +55,7 @@ static uint64_t digest_producers(const struct producer_table *table)
     buf_release(content);
     producer_forget_aborts(copy, 0, INT64_MAX);
     copy->start_offset = 0;
+    expiry_remove_sleepers(&drill->expiry, copy);
     producer_snapshot_write(copy, &content);
     producer_table_free(copy);
     return digest_of(content);
@@ -119,7 +120,7 @@ static bool state_of_partition(struct drill *drill, uint32_t host, uint64_t grou
                        partition->spec.topic, partition->spec.partition, host);
     }
     state->applied_index = group->applied_index;
-    state->digest = digest_producers(partition->producers);
+    state->digest = digest_producers(drill, partition->producers);
     if (partition->coordinator != NULL) {
         state->digest += digest_groups(coordinator_table(partition->coordinator));
     } else if (partition->hosted != NULL) {

@@ -156,6 +156,9 @@ static void configure_pipeline(const struct pipeline_plan *plan, struct broker_c
 {
     config->founding_transaction_version = plan->transaction_version;
     config->transaction_topic_partitions = plan->coordinators;
+    if (plan->id_expiration_ms > 0) {
+        config->transactional_id_expiration_ms = plan->id_expiration_ms;
+    }
     config->enable_follower_read = plan->reads_followers;
     config->consumer_session =
         (struct config_group_time){plan->session_ms, plan->session_ms, plan->session_ms};
@@ -221,8 +224,12 @@ static void add_producer(struct drill *drill)
 {
     const struct swarm *swarm = &drill->swarm;
     uint64_t kind = prng_below(&drill->prng, 10);
+    bool changes_ids = swarm->has[SWARM_OVERLOAD] || swarm->has[SWARM_EXPIRY];
+    kind = changes_ids && drill->producer_count == 0 ? 0 : kind;
     struct producer_options options = {
         .is_idempotent = kind < 6,
+        .changes_ids = changes_ids && kind < 6,
+        .has_sleepers = swarm->has[SWARM_EXPIRY],
         .is_timeless = swarm->has[SWARM_TIMELESS],
         .acks = kind == 9 ? 1 : -1,
         .mean_ms = swarm->produce_mean_ms,
@@ -293,6 +300,10 @@ static void watch(struct drill *drill)
     for (uint32_t i = 1; i <= drill->swarm.brokers; i++) {
         watch_host(drill, i);
     }
+    if (drill->swarm.has[SWARM_OVERLOAD]) {
+        overload_watch(&drill->overload, drill);
+    }
+    expiry_watch(&drill->expiry, drill);
     atlas_watch(drill->atlas);
     drill->next_watch_ns = sim_world_now_ns(drill->world) + WATCH_NS;
 }
@@ -840,6 +851,7 @@ static void free_all(struct drill *drill)
     check_leaders_free(drill->leaders);
     check_groups_free(drill->groups);
     history_free(&drill->history);
+    expiry_free(&drill->expiry);
     for (uint32_t i = 1; i <= drill->swarm.brokers; i++) {
         broker_config_free(&drill->configs[i]);
     }

@@ -23,10 +23,12 @@
 #include "drill/crew.h"
 #include "drill/crowd.h"
 #include "drill/curator.h"
+#include "drill/expiry.h"
 #include "drill/history.h"
 #include "drill/keeper.h"
 #include "drill/member.h"
 #include "drill/mover.h"
+#include "drill/overload.h"
 #include "drill/pipeline/pipeline.h"
 #include "drill/producer.h"
 #include "drill/swarm.h"
@@ -69,6 +71,9 @@ struct drill {
     struct check_groups *groups;
     struct check_raft *raft;
     struct atlas *atlas;
+
+    struct overload overload;
+    struct expiry expiry;
 
     struct client *clients[DRILL_CLIENTS_MAX];
     uint32_t client_count;

@@ -40,6 +40,9 @@
 #define BATCH_PRODUCER_EPOCH 51
 #define BATCH_BASE_SEQUENCE 53
 #define TOMBSTONE_ONE_IN 6
+#define NEW_ID_ONE_IN 3
+#define WAKE_ONE_IN 8
+#define SLEEPERS_MAX 32
 #define NO_TIMESTAMP (-1)
 #define NS_PER_MS UINT64_C(1000000)
 
@@ -83,6 +86,16 @@ struct batch {
     bool is_open; /* an attempt had no answer */
 };
 
+/* A producer id in one partition. */
+struct identity {
+    int64_t own_id; /* -1: the id of the whole producer */
+    uint32_t session;
+    int32_t next_sequence;
+    int16_t epochs_begun;  /* epochs begun in this lane, beyond the producer's */
+    uint32_t last_value;   /* HISTORY_NO_VALUE: none in this session */
+    bool has_open_attempt; /* a copy of a batch may arrive at any time */
+};
+
 struct lane {
     struct drill_producer *producer;
     uint32_t topic;
@@ -93,11 +106,14 @@ struct lane {
     uint32_t sent_count;
     bool is_draining; /* after an error: sends nothing until all answers are in */
     uint64_t pause_until_ns;
-    uint32_t session;
-    int32_t next_sequence;
-    int16_t epochs_begun; /* epochs begun in this lane, beyond the producer's */
-    bool has_lost_count;  /* the brokers expect another sequence, and this lane cannot reach it */
-    uint32_t last_value;  /* HISTORY_NO_VALUE: none in this session */
+    struct identity identity;
+    bool has_lost_count; /* the brokers expect another sequence, and this lane cannot reach it */
+};
+
+struct sleeper {
+    struct lane *lane;
+    struct identity identity;
+    bool is_reported;
 };
 
 struct call {
@@ -118,6 +134,10 @@ struct drill_producer {
     bool is_asking_for_id;
     int64_t producer_id; /* -1: none yet */
     int16_t producer_epoch;
+    int64_t spare_id;       /* -1: none */
+    struct lane *next_lane; /* gets the next batch; NULL: any lane */
+    struct sleeper sleepers[SLEEPERS_MAX];
+    uint32_t sleeper_count;
     struct list calls; /* produce requests in flight */
     struct lane lanes[HISTORY_TOPICS_MAX][HISTORY_PARTITIONS_MAX];
 };
@@ -203,6 +223,7 @@ static void judge(struct lane *lane, struct batch *batch, enum verdict verdict, 
         return;
     }
     batch->is_open = batch->is_open || verdict == VERDICT_OPEN;
+    lane->identity.has_open_attempt |= batch->is_open;
     if (verdict == VERDICT_GAP && list_first(&lane->batches) == &batch->node) {
         check_gap(lane, batch);
         lane->has_lost_count = true;
@@ -338,8 +359,8 @@ static void begin_epoch(struct lane *lane)
         settle(lane, container_of(node, struct batch, node), VERDICT_OPEN, -1);
     }
     lane->has_lost_count = false;
-    lane->epochs_begun++;
-    lane->next_sequence = 0;
+    lane->identity.epochs_begun++;
+    lane->identity.next_sequence = 0;
 }
 
 /* Returns the oldest batch of a lane that is to be sent now, or NULL. */
@@ -432,9 +453,10 @@ static struct buf *build(struct lane *lane, const struct batch *batch)
     if (producer->options.is_idempotent) {
         struct wire_writer head;
         wire_writer_init(&head, 16);
-        wire_write_int64(&head, producer->producer_id);
-        wire_write_int16(&head, (int16_t)(producer->producer_epoch + lane->epochs_begun));
-        wire_write_int32(&head, lane->next_sequence);
+        wire_write_int64(&head, lane->identity.own_id >= 0 ? lane->identity.own_id
+                                                           : producer->producer_id);
+        wire_write_int16(&head, (int16_t)(producer->producer_epoch + lane->identity.epochs_begun));
+        wire_write_int32(&head, lane->identity.next_sequence);
         memcpy(buf->data + BATCH_PRODUCER_ID, head.buf->data, wire_writer_length(&head));
         wire_writer_free(&head);
         wire_batch_write_crc(buf->data, buf->length_bytes);
@@ -459,13 +481,13 @@ static void add_batch(struct lane *lane, uint32_t count)
             bytes = prng_below(prng, TOMBSTONE_ONE_IN) == 0 ? 0 : bytes;
         }
         uint32_t value =
-            history_send(history_of(producer), lane->topic, lane->partition, lane->session,
-                         lane->last_value, producer->options.acks, key, bytes);
+            history_send(history_of(producer), lane->topic, lane->partition, lane->identity.session,
+                         lane->identity.last_value, producer->options.acks, key, bytes);
         batch->first_value = i == 0 ? value : batch->first_value;
-        lane->last_value = producer->options.is_idempotent ? value : HISTORY_NO_VALUE;
+        lane->identity.last_value = producer->options.is_idempotent ? value : HISTORY_NO_VALUE;
     }
     batch->bytes = build(lane, batch);
-    lane->next_sequence += (int32_t)count;
+    lane->identity.next_sequence += (int32_t)count;
     lane->batch_count++;
     list_append(&lane->batches, &batch->node);
 }
@@ -501,6 +523,8 @@ static void id_given(void *context, enum client_result result, struct wire_curso
             &response, client_version(producer->client, CLIENT_INIT_PRODUCER_ID), body)) {
         sim_world_fail(client_world(producer->client),
                        "protocol: an InitProducerId answer makes no sense");
+    } else if (response.error_code == 0 && producer->producer_id >= 0) {
+        producer->spare_id = response.producer_id;
     } else if (response.error_code == 0) {
         producer->producer_id = response.producer_id;
         producer->producer_epoch = response.producer_epoch;
@@ -526,6 +550,81 @@ static void ask_for_id(struct drill_producer *producer)
                 &writer, 5000, id_given, producer);
 }
 
+/* ---- Changing ids ---- */
+
+static struct identity new_identity(struct drill_producer *producer, int64_t own_id)
+{
+    return (struct identity){
+        .own_id = own_id,
+        .session = producer->options.is_idempotent ? ++history_of(producer)->session_count : 0,
+        .last_value = HISTORY_NO_VALUE,
+    };
+}
+
+static void replace_identity(struct lane *lane, struct identity identity)
+{
+    struct drill_producer *producer = lane->producer;
+    require(lane->batch_count == 0);
+    if (producer->options.has_sleepers && !producer->is_quiet && lane->identity.own_id >= 0 &&
+        !lane->identity.has_open_attempt && producer->sleeper_count < SLEEPERS_MAX &&
+        !history_of(producer)->topics[lane->topic].churns) {
+        producer->sleepers[producer->sleeper_count++] =
+            (struct sleeper){.lane = lane, .identity = lane->identity};
+    }
+    lane->identity = identity;
+    lane->has_lost_count = false;
+}
+
+/* Lets a sleeper write a batch, unless its lane is busy. */
+static void wake(struct drill_producer *producer, uint32_t number)
+{
+    struct sleeper sleeper = producer->sleepers[number];
+    if (sleeper.lane->batch_count == 0) {
+        producer->sleepers[number] = producer->sleepers[--producer->sleeper_count];
+        replace_identity(sleeper.lane, sleeper.identity);
+        add_batch(sleeper.lane, 1);
+        producer->next_lane = sleeper.lane;
+    }
+}
+
+/* Returns the lane of the next batch.  A new or a woken id sends two batches in a row, so that the
+ * second is under way while the first waits. */
+static struct lane *change_ids(struct drill_producer *producer)
+{
+    struct prng *prng = client_prng(producer->client);
+    struct lane *lane = producer->next_lane;
+    producer->next_lane = NULL;
+    if (lane != NULL && !topic_is_going(lane)) {
+        return lane;
+    }
+    if (producer->sleeper_count > 0 && prng_below(prng, WAKE_ONE_IN) == 0) {
+        wake(producer, (uint32_t)prng_below(prng, producer->sleeper_count));
+        return NULL;
+    }
+    lane = draw_lane(producer);
+    if (producer->spare_id < 0) {
+        ask_for_id(producer);
+    } else if (lane != NULL && lane->batch_count == 0 && prng_below(prng, NEW_ID_ONE_IN) == 0) {
+        replace_identity(lane, new_identity(producer, producer->spare_id));
+        producer->spare_id = -1;
+        producer->next_lane = lane;
+    }
+    return lane;
+}
+
+int64_t drill_producer_new_sleeper(struct drill_producer *producer)
+{
+    for (uint32_t i = 0; i < producer->sleeper_count; i++) {
+        if (!producer->sleepers[i].is_reported) {
+            producer->sleepers[i].is_reported = true;
+            return producer->sleepers[i].identity.own_id;
+        }
+    }
+    return -1;
+}
+
+/* ---- Load ---- */
+
 /* Returns how long the current pause of the load lasts; 0: there is none. */
 static uint64_t lull_left_ns(const struct drill_producer *producer)
 {
@@ -542,8 +641,12 @@ static void load(struct io_timer *timer)
     struct io_loop *loop = client_loop(producer->client);
     struct prng *prng = client_prng(producer->client);
     uint64_t pause_ms = 1 + prng_below(prng, 2ull * producer->options.mean_ms);
-    uint64_t lull_ns = lull_left_ns(producer);
+    uint64_t lull_ns =
+        producer->is_quiet && producer->sleeper_count > 0 ? 0 : lull_left_ns(producer);
     io_timer_start(loop, timer, io_now_ns(loop) + lull_ns + pause_ms * NS_PER_MS);
+    for (uint32_t i = producer->sleeper_count; producer->is_quiet && i > 0; i--) {
+        wake(producer, i - 1);
+    }
     if (producer->is_quiet || lull_ns > 0) {
         pump(producer);
         return;
@@ -552,7 +655,7 @@ static void load(struct io_timer *timer)
         ask_for_id(producer);
         return;
     }
-    struct lane *lane = draw_lane(producer);
+    struct lane *lane = producer->options.changes_ids ? change_ids(producer) : draw_lane(producer);
     if (lane != NULL) {
         add_batch(lane, 1 + (uint32_t)prng_below(prng, producer->options.records_max));
     }
@@ -575,14 +678,14 @@ struct drill_producer *drill_producer_new(struct client *client,
     producer->client = client;
     producer->options = *options;
     producer->producer_id = -1;
+    producer->spare_id = -1;
     for (uint32_t i = 0; i < HISTORY_TOPICS_MAX; i++) {
         for (uint32_t j = 0; j < HISTORY_PARTITIONS_MAX; j++) {
             struct lane *lane = &producer->lanes[i][j];
             lane->producer = producer;
             lane->topic = i;
             lane->partition = j;
-            lane->last_value = HISTORY_NO_VALUE;
-            lane->session = options->is_idempotent ? ++client_history(client)->session_count : 0;
+            lane->identity = new_identity(producer, -1);
             list_init(&lane->batches);
         }
     }
@@ -644,5 +747,5 @@ bool drill_producer_is_done(const struct drill_producer *producer)
             }
         }
     }
-    return true;
+    return producer->sleeper_count == 0;
 }

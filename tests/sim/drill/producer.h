@@ -14,8 +14,10 @@
 
 struct producer_options {
     bool is_idempotent;
-    bool is_timeless; /* records have no timestamp */
-    int8_t acks;      /* an idempotent producer takes -1 */
+    bool is_timeless;  /* records have no timestamp */
+    bool changes_ids;  /* partitions get ever new producer ids, which their leaders do not know */
+    bool has_sleepers; /* a replaced id sleeps, and writes again later */
+    int8_t acks;       /* an idempotent producer takes -1 */
     uint32_t mean_ms;
     uint32_t burst_ms; /* duration of load, followed by */
     uint32_t lull_ms;  /* a pause of all producers, in which groups quiesce; 0: no pauses */
@@ -31,12 +33,16 @@ struct drill_producer;
 struct drill_producer *drill_producer_new(struct client *client,
                                           const struct producer_options *options);
 void drill_producer_free(struct drill_producer *producer);
-/* Sends no new values.  An idempotent producer still repeats unfinished batches. */
+/* Sends no new values.  An idempotent producer still repeats unfinished batches, and each sleeper
+ * writes a last one. */
 void drill_producer_quiet(struct drill_producer *producer);
 /* Returns whether the producer can send; an idempotent one needs its id. */
 bool drill_producer_is_ready(const struct drill_producer *producer);
 /* Sends one value to a partition at once, whatever the load. */
 void drill_producer_send_one(struct drill_producer *producer, uint32_t topic, uint32_t partition);
+/* Returns an id that has fallen asleep since the last call; -1: none.  No request of such an id is
+ * on its way. */
+int64_t drill_producer_new_sleeper(struct drill_producer *producer);
 /* Returns whether no batch for a live topic is unfinished. */
 bool drill_producer_is_done(const struct drill_producer *producer);
 

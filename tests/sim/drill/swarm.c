@@ -342,6 +342,35 @@ static void settle_pipeline(struct swarm *swarm)
     plan->snapshot_bytes = chance(&prng, 50) ? between(&prng, 200, 4000) : 0;
 }
 
+/* A requested kind of transactions brings the pipeline along. */
+static void settle_requested_transactions(struct swarm *swarm)
+{
+    for (uint32_t i = SWARM_REUSE; i <= SWARM_TXN_CHURN; i++) {
+        swarm->has[SWARM_TRANSACTIONS] |= swarm->has[i];
+    }
+}
+
+static void settle_producers(struct swarm *swarm)
+{
+    struct prng prng;
+    prng_init(&prng, swarm->seed ^ 0x70726f6475636572ull);
+    for (uint32_t i = SWARM_OVERLOAD; i <= SWARM_TXN_CHURN; i++) {
+        swarm->has[i] |= chance(&prng, fault_rows[i].percent) &&
+                         swarm->seed >= SWARM_PRODUCERS_FIRST_SEED &&
+                         (i < SWARM_REUSE || swarm->has[SWARM_TRANSACTIONS]);
+    }
+    uint32_t id_expiration_ms = between(&prng, 300, 3000);
+    swarm->pipeline.id_expiration_ms = swarm->has[SWARM_ID_EXPIRY] ? id_expiration_ms : 0;
+    if (!swarm->has[SWARM_EXPIRY]) {
+        return;
+    }
+    swarm->has[SWARM_COMPACT] = true;
+    swarm->has[SWARM_RESTART] = true;
+    swarm->retention_check_ms = between(&prng, 100, 1000);
+    swarm->compaction_check_ms = between(&prng, 100, 1000);
+    swarm->topics[0].key_count = between(&prng, 2, SWARM_KEYS_MAX);
+}
+
 /* Makes a small world without other faults, and without a replica that could hide a loss. */
 static void settle_sweep(struct swarm *swarm)
 {
@@ -389,7 +418,9 @@ void swarm_draw(struct swarm *swarm, uint64_t seed, const char *names)
     settle_joins(swarm);
     settle_pace(swarm);
     settle_crowd(swarm);
+    settle_requested_transactions(swarm);
     settle_pipeline(swarm);
+    settle_producers(swarm);
     if (swarm->has[SWARM_SWEEP]) {
         settle_sweep(swarm);
     }

@@ -68,6 +68,12 @@
     X(SWARM_GROUPS, "groups", 40)        /* a group with members of both protocols */              \
     X(SWARM_AMBUSH, "ambush", 50)        /* faults aim at the requests of these two */             \
     X(SWARM_ACCIDENT, "accident", 60)    /* files of a broker are lost or put back */              \
+    X(SWARM_OVERLOAD, "overload", 30)    /* flushes of seconds fill logs and waiting lines */      \
+    X(SWARM_EXPIRY, "expiry", 25)        /* producers are forgotten in compacted topics */         \
+    X(SWARM_REUSE, "reuse", 50)          /* txn: sequences are used again after an abort */        \
+    X(SWARM_ID_EXPIRY, "idexpiry", 35)   /* txn: transactional ids expire */                       \
+    X(SWARM_EPOCHS, "epochs", 35)        /* txn: producer ids run out of epochs */                 \
+    X(SWARM_TXN_CHURN, "txnchurn", 35)   /* txn: a topic is deleted inside transactions */         \
     X(SWARM_SWEEP, "sweep", 0)           /* one broker, and a power cut at the seed's operation */
 /* First of the kinds that were added later.  Half of all seeds have none of the first group, half
  * none of the second, and half none of the newest; those seeds keep their old worlds.  haste is
@@ -80,6 +86,8 @@
  * worlds and their cost. */
 #define SWARM_PIPELINE_FIRST_SEED 40000000
 #define SWARM_ACCIDENT_FIRST_SEED 50000000
+/* The same for the kinds from overload to txnchurn. */
+#define SWARM_PRODUCERS_FIRST_SEED SWARM_ACCIDENT_FIRST_SEED
 
 enum swarm_fault {
 #define SWARM_NAME(name, text, percent) name,

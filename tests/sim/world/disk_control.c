@@ -45,6 +45,12 @@ void sim_disk_set_options(struct sim_host *host, const struct sim_disk_options *
     disk_set_capacity(host->disk, options->capacity_bytes);
 }
 
+void sim_disk_set_syncs(struct sim_host *host, uint64_t min_ns, uint64_t max_ns)
+{
+    host->disk_options.sync_min_ns = min_ns;
+    host->disk_options.sync_max_ns = max_ns;
+}
+
 void sim_disk_set_capacity(struct sim_host *host, uint64_t capacity_bytes)
 {
     disk_set_capacity(host->disk, capacity_bytes);

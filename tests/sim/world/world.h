@@ -270,6 +270,8 @@ void sim_disk_fault(struct sim_host *host, enum sim_disk_fault fault, const char
 bool sim_disk_has_fault(const struct sim_host *host);
 void sim_disk_drop_faults(struct sim_host *host);
 void sim_disk_set_options(struct sim_host *host, const struct sim_disk_options *options);
+/* Sets the duration of later syncs, and leaves the other options alone. */
+void sim_disk_set_syncs(struct sim_host *host, uint64_t min_ns, uint64_t max_ns);
 /* A smaller capacity makes writes fail with ENOSPC. */
 void sim_disk_set_capacity(struct sim_host *host, uint64_t capacity_bytes);
 uint64_t sim_disk_used(const struct sim_host *host);

@@ -5,9 +5,12 @@
 #include "drill/pipeline/founder.h"
 
 #include "cluster/cluster.h"
+#include "drill/drill.h"
 #include "drill/pipeline/pipeline_internal.h"
+#include "drill/pipeline/scratch.h"
 #include "drill/rest.h"
 #include "wire/create_topics.h"
+#include "wire/delete_topics.h"
 #include "wire/incremental_alter_configs.h"
 
 #include <stdio.h>
@@ -18,6 +21,7 @@
 #define CONFIG_VALUE_SIZE 16
 #define RESOURCE_TOPIC 2
 #define PAUSE_MS 200
+#define DELETE_PERCENT 4 /* after each pause */
 
 static const char *const config_names[CONFIGS] = {"segment.bytes", "delete.retention.ms",
                                                   "retention.bytes", "cleanup.policy",
@@ -36,7 +40,9 @@ static void write_configs(const struct founder *founder, char values[CONFIGS][CO
     (void)snprintf(values[1], CONFIG_VALUE_SIZE, "%u", plan->marker_ms);
     (void)snprintf(values[2], CONFIG_VALUE_SIZE, "%d", trims ? (int)plan->segment_bytes : -1);
     (void)snprintf(values[3], CONFIG_VALUE_SIZE, "%s",
-                   founder->topic >= PIPELINE_TABLE ? "compact" : "delete");
+                   founder->topic >= PIPELINE_TABLE && founder->topic != PIPELINE_SCRATCH
+                       ? "compact"
+                       : "delete");
     (void)snprintf(values[4], CONFIG_VALUE_SIZE, "0.1");
 }
 
@@ -112,10 +118,59 @@ static void alter(struct founder *founder)
     actor_send(actor, client_any_broker(actor->client), &writer, altered);
 }
 
+static bool deleted(struct actor *actor, int16_t version, struct wire_cursor *body)
+{
+    struct delete_topics_response response;
+    actor_retry(actor);
+    return delete_topics_response_decode(&response, version, body);
+}
+
+static void delete_scratch(struct founder *founder)
+{
+    struct actor *actor = &founder->actor;
+    struct delete_topics_request_delete_topic_state topic = {
+        .name = wire_string_from(actor_topic(actor, PIPELINE_SCRATCH)->name)};
+    struct delete_topics_request body = {.topics = &topic,
+                                         .topics_count = 1,
+                                         .topic_names = &topic.name,
+                                         .topic_names_count = 1,
+                                         .timeout_ms = ACTOR_REQUEST_MS / 2};
+    struct wire_writer writer;
+    actor_trace(actor, "deletes %s", SCRATCH_TOPIC);
+    delete_topics_request_encode(&body, actor_begin(actor, CLIENT_DELETE_TOPICS, &writer), &writer);
+    actor_send(actor, client_any_broker(actor->client), &writer, deleted);
+}
+
+/* Never ends, because a late deletion may take the topic from a worker that still needs it. */
+static void churn(struct actor *actor)
+{
+    struct founder *founder = founder_of(actor);
+    struct history_topic *topic = actor_topic(actor, PIPELINE_SCRATCH);
+    const struct cluster_metadata *metadata = rest_metadata(actor->pipeline->drill);
+    const struct cluster_topic *made =
+        metadata == NULL ? NULL : cluster_topic_find(metadata, topic->name, strlen(topic->name));
+    if (made != NULL) {
+        topic->id = made->id;
+        topic->state = HISTORY_TOPIC_LIVE;
+    }
+    if (made == NULL && metadata != NULL) {
+        create(founder);
+    } else if (made != NULL && actor_whim(actor, founder->is_urged ? 100 : DELETE_PERCENT)) {
+        founder->is_urged = false;
+        delete_scratch(founder);
+    } else {
+        actor_next(actor, churn, PAUSE_MS);
+    }
+}
+
 static void found_next(struct actor *actor)
 {
     struct founder *founder = founder_of(actor);
     if (founder->topic == actor->pipeline->history.topic_count || actor->pipeline->is_quiet) {
+        return;
+    }
+    if (founder->topic == PIPELINE_SCRATCH) {
+        actor_next(actor, churn, 0);
         return;
     }
     struct history_topic *topic = actor_topic(actor, founder->topic);
@@ -153,4 +208,7 @@ void founder_start(struct founder *founder, struct pipeline *pipeline)
     (void)history_topic_add(&pipeline->history, "__consumer_offsets", 1, REPLICAS);
     (void)history_topic_add(&pipeline->history, "__transaction_state", plan->coordinators,
                             REPLICAS);
+    if (pipeline->drill->swarm.has[SWARM_TXN_CHURN]) {
+        (void)history_topic_add(&pipeline->history, SCRATCH_TOPIC, plan->partitions, REPLICAS);
+    }
 }

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * founder.h -- creates the topics of the pipeline.  In some worlds the founder then gives the
- * internal topics small segments, so that they are compacted too.
+ * internal topics small segments, so that they are compacted too.  In worlds with txnchurn it goes
+ * on to create and delete the scratch topic.
  */
 #ifndef TESTS_SIM_DRILL_PIPELINE_FOUNDER_H
 #define TESTS_SIM_DRILL_PIPELINE_FOUNDER_H
@@ -11,6 +12,7 @@
 struct founder {
     struct actor actor;
     uint32_t topic; /* the topics before this one are done */
+    bool is_urged;  /* a transaction with the scratch topic waits for its deletion */
     uint64_t group_ids[PIPELINE_TOPICS][PIPELINE_PARTITIONS_MAX];
 };
 

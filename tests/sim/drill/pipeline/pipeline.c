@@ -150,7 +150,7 @@ struct replica_group *pipeline_replica(struct pipeline *pipeline, uint32_t broke
 
 bool pipeline_compacts(const struct pipeline *pipeline, const struct uuid *topic_id)
 {
-    for (uint32_t i = PIPELINE_TABLE; i < pipeline->history.topic_count; i++) {
+    for (uint32_t i = PIPELINE_TABLE; i < PIPELINE_SCRATCH; i++) {
         if (uuid_equal(&pipeline->history.topics[i].id, topic_id)) {
             return i == PIPELINE_TABLE || pipeline->drill->swarm.pipeline.compacts_internal_topics;
         }

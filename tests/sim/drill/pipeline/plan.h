@@ -14,6 +14,9 @@
 
 /* The numbers of the topics in the pipeline's own history.  The internal topics follow. */
 enum pipeline_topic { PIPELINE_INPUT, PIPELINE_OUTPUT, PIPELINE_TABLE, PIPELINE_TOPICS };
+/* Behind the internal topics, in worlds with txnchurn: a topic that is deleted and made anew.  The
+ * ledger ignores its values. */
+#define PIPELINE_SCRATCH (PIPELINE_TOPICS + 2)
 
 struct pipeline_plan {
     uint32_t partitions;      /* of each topic */
@@ -26,8 +29,9 @@ struct pipeline_plan {
     uint32_t delayed_percent;     /* requests that arrive late, or again */
     uint32_t keys;                /* of the table */
     uint32_t segment_bytes;
-    uint32_t marker_ms;      /* delete.retention.ms */
-    uint32_t snapshot_bytes; /* applied between two snapshots; 0: as in real brokers */
+    uint32_t marker_ms;        /* delete.retention.ms */
+    uint32_t snapshot_bytes;   /* applied between two snapshots; 0: as in real brokers */
+    uint32_t id_expiration_ms; /* 0: as in real brokers */
     bool reads_followers;
     bool trims_output; /* by retention.bytes */
     bool compacts_internal_topics;

@@ -12,6 +12,9 @@
  * protocol the producer goes on, and the brokers must refuse the late request.
  *
  * - epoch-twice: a new producer gets an epoch above all earlier ones of its transactional id.
+ * - epoch-too-high: no producer gets the last epoch, which markers need.
+ * - expired-early: the coordinator knows an id for transactional_id_expiration_ms after its last
+ * use.
  * - fenced-for-nothing: only a rival or a time-out fences a producer.  Applications end at such an
  *   error.
  */
@@ -19,12 +22,15 @@
 
 #include "base/assert.h"
 #include "drill/drill.h"
+#include "drill/pipeline/epochs.h"
 #include "drill/pipeline/pipeline_internal.h"
 
 #include <inttypes.h>
 #include <string.h>
 
 #define IDLE_MS 200
+#define CLOCKS_APART_MS 200 /* where the wall clocks count as true */
+#define DELETION_MS_MAX 1500
 #define RESTART_MS_MAX 3000
 #define TWIN_RESTART_MS_MAX 10000
 
@@ -38,6 +44,16 @@ static struct ledger *ledger_of(const struct transactor *transactor)
 static bool is_worker(const struct transactor *transactor)
 {
     return transactor->partitions != 0 || transactor->member != NULL;
+}
+
+static bool world_has(const struct transactor *transactor, enum swarm_fault fault)
+{
+    return transactor->reading.actor.pipeline->drill->swarm.has[fault];
+}
+
+bool transactor_reuses_sequences(const struct transactor *transactor)
+{
+    return world_has(transactor, SWARM_REUSE) && !transactor->is_second_protocol;
 }
 
 /* Sources and twins end with the faults, wherever they are.  Only time-outs end their transactions.
@@ -87,7 +103,7 @@ static void add_batch(struct transactor *transactor, uint32_t topic, const uint3
         .sequence = transactor->sequences[topic][partition],
     };
     transactor->sequences[topic][partition] += (int32_t)count;
-    for (uint32_t i = 0; i < count; i++) {
+    for (uint32_t i = 0; topic != PIPELINE_SCRATCH && i < count; i++) {
         (void)ledger_add(ledger_of(transactor), topic, partition,
                          actor_draw(actor, actor->plan->keys), inputs == NULL ? 0 : inputs[i]);
     }
@@ -104,6 +120,11 @@ static void open_transaction(struct transactor *transactor, int64_t offset)
     actor_trace(actor, "transaction %u of %s, producer %" PRId64 " epoch %d, protocol %d",
                 transactor->transaction, transactor->id->name, transactor->producer_id,
                 transactor->epoch, transactor->is_second_protocol ? 2 : 1);
+    if (world_has(transactor, SWARM_TXN_CHURN) &&
+        actor_topic(actor, PIPELINE_SCRATCH)->state == HISTORY_TOPIC_LIVE &&
+        actor_whim(actor, 60)) {
+        add_batch(transactor, PIPELINE_SCRATCH, NULL, 1);
+    }
     actor_next(actor,
                transactor->is_second_protocol ? transactor_produce : transactor_add_partitions, 0);
 }
@@ -112,7 +133,7 @@ static void invent(struct transactor *transactor)
 {
     struct actor *actor = &transactor->reading.actor;
     open_transaction(transactor, 0);
-    for (uint32_t left = 1 + actor_draw(actor, TRANSACTOR_BATCHES_MAX); left > 0; left--) {
+    for (uint32_t left = 1 + actor_draw(actor, TRANSACTOR_DRAWN_BATCHES_MAX); left > 0; left--) {
         uint32_t topic = actor_draw(actor, 3) == 0 ? PIPELINE_TABLE : PIPELINE_INPUT;
         add_batch(transactor, topic, NULL, 1 + actor_draw(actor, 2));
     }
@@ -189,11 +210,24 @@ static void begin(struct actor *actor)
 
 /* ---- Its end ---- */
 
+static void give_up(struct transactor *transactor, const struct transactor_batch *batch)
+{
+    int32_t *sequence = &transactor->sequences[batch->topic][batch->partition];
+    if (!transactor_reuses_sequences(transactor)) {
+        transactor->is_epoch_spoiled = true;
+    } else if (*sequence == batch->sequence + (int32_t)batch->count) {
+        *sequence = batch->sequence;
+        transactor->has_rewound = true;
+    }
+}
+
 static void abort_it(struct actor *actor)
 {
     struct transactor *transactor = transactor_of(actor);
-    for (uint32_t i = 0; i < transactor->batch_count; i++) {
-        transactor->is_epoch_spoiled |= !transactor->batches[i].is_acked;
+    for (uint32_t i = transactor->batch_count; i > 0; i--) {
+        if (!transactor->batches[i - 1].is_acked) {
+            give_up(transactor, &transactor->batches[i - 1]);
+        }
     }
     transactor->commits = false;
     transactor->resumed = 0;
@@ -222,21 +256,30 @@ static void begin_epoch(struct transactor *transactor)
         id->producer_id = transactor->producer_id;
         id->epoch = transactor->epoch;
     }
+    if (transactor->epoch > EPOCHS_GRANTED_MAX || transactor->epoch < 0) {
+        sim_world_fail(client_world(transactor->reading.actor.client),
+                       "epoch-too-high: %s gets epoch %d", id->name, transactor->epoch);
+    }
     transactor->is_epoch_spoiled = false;
+    transactor->has_rewound = false;
     memset(transactor->sequences, 0, sizeof transactor->sequences);
 }
 
 static void initialized(struct transactor *transactor)
 {
     struct actor *actor = &transactor->reading.actor;
-    if (transactor->producer_id == transactor->id->producer_id &&
+    if (transactor->producer_id == transactor->id_before &&
         transactor->epoch <= transactor->epoch_before) {
         sim_world_fail(client_world(actor->client), "epoch-twice: %s gets epoch %d after %d",
                        transactor->id->name, transactor->epoch, transactor->epoch_before);
     }
     begin_epoch(transactor);
     transactor->resumed = 0;
-    actor_next(actor, begin, 0);
+    transactor->used_ms = transactor->init_ms;
+    /* Only a new producer may find the epochs spent. */
+    bool restarts = world_has(transactor, SWARM_EPOCHS) && transactor->epoch < EPOCHS_SPENT_MIN &&
+                    actor_whim(actor, 70);
+    actor_next(actor, restarts ? start_anew : begin, 0);
 }
 
 static void ended(struct transactor *transactor)
@@ -245,6 +288,7 @@ static void ended(struct transactor *transactor)
     actor_trace(actor, "transaction %u is %s", transactor->transaction,
                 transactor->commits ? "committed" : "aborted");
     if (transactor->commits) {
+        transactor->used_ms = transactor->begin_ms;
         ledger_committed(ledger_of(transactor), transactor->transaction, "wrong-outcome",
                          "its commit is confirmed");
     }
@@ -254,6 +298,9 @@ static void ended(struct transactor *transactor)
     transactor->transaction = 0;
     bool bumps = transactor->is_epoch_spoiled || actor_whim(actor, 3);
     uint32_t pause_ms = actor_whim(actor, 60) ? actor_draw(actor, actor->plan->pause_ms) : 0;
+    if (actor->plan->id_expiration_ms > 0 && actor_whim(actor, 15)) {
+        pause_ms = actor_draw(actor, 2 * actor->plan->id_expiration_ms);
+    }
     actor_next(actor, bumps ? transactor_choose_protocol : begin, pause_ms);
 }
 
@@ -267,6 +314,9 @@ static void advance(struct transactor *transactor, actor_step step)
         die(transactor);
     } else if (actor_whim(actor, 7)) {
         actor_next(actor, abort_it, 0);
+    } else if (transactor->batches[0].topic == PIPELINE_SCRATCH && actor_whim(actor, 5)) {
+        actor->pipeline->founder.is_urged = true;
+        actor_next(actor, step, actor_draw(actor, DELETION_MS_MAX));
     } else {
         actor_next(actor, step, actor_whim(actor, 2) ? actor_draw(actor, 5000) : 0);
     }
@@ -314,13 +364,27 @@ static bool may_be_fenced(const struct transactor *transactor)
            !swarm_has_true_clocks(&actor->pipeline->drill->swarm);
 }
 
+/* The transactional id has another producer id, or none, after its expiry or its last epoch. */
+static bool may_have_lost_id(const struct transactor *transactor)
+{
+    const struct actor *actor = &transactor->reading.actor;
+    bool may_be_idle = actor_now_ms(actor) - transactor->used_ms + CLOCKS_APART_MS >
+                           actor->plan->id_expiration_ms * 3 / 4 ||
+                       transactor->id->is_contested ||
+                       !swarm_has_true_clocks(&actor->pipeline->drill->swarm);
+    return (world_has(transactor, SWARM_ID_EXPIRY) && may_be_idle) ||
+           (world_has(transactor, SWARM_EPOCHS) && may_be_fenced(transactor));
+}
+
 static void fenced(struct transactor *transactor, int16_t error)
 {
     struct actor *actor = &transactor->reading.actor;
-    if (!may_be_fenced(transactor)) {
-        sim_world_fail(
-            client_world(actor->client), "fenced-for-nothing: %s of %s is answered with %s",
-            client_api_name(actor->api), actor->name, wire_error_name((enum wire_error)error));
+    bool has_lost_id = error == WIRE_ERROR_INVALID_PRODUCER_ID_MAPPING;
+    if (has_lost_id ? !may_have_lost_id(transactor) : !may_be_fenced(transactor)) {
+        sim_world_fail(client_world(actor->client), "%s: %s of %s is answered with %s",
+                       has_lost_id ? "expired-early" : "fenced-for-nothing",
+                       client_api_name(actor->api), actor->name,
+                       wire_error_name((enum wire_error)error));
     }
     if (actor->api == CLIENT_END_TXN && transactor->ends_sent == 1) {
         ledger_aborted(ledger_of(transactor), transactor->transaction, "wrong-outcome",
@@ -341,10 +405,15 @@ static void refused(struct transactor *transactor, int16_t error)
     struct actor *actor = &transactor->reading.actor;
     switch (error) {
     case WIRE_ERROR_INVALID_PRODUCER_EPOCH:
+    case WIRE_ERROR_INVALID_PRODUCER_ID_MAPPING:
     case WIRE_ERROR_INVALID_TXN_STATE:
     case WIRE_ERROR_PRODUCER_FENCED:
     case WIRE_ERROR_TRANSACTION_ABORTABLE:
         fenced(transactor, error);
+        break;
+    case WIRE_ERROR_UNKNOWN_PRODUCER_ID: /* transactor_calls.c has judged the reason */
+        transactor->is_epoch_spoiled = true;
+        actor_next(actor, abort_it, 0);
         break;
     case WIRE_ERROR_FENCED_INSTANCE_ID:
     case WIRE_ERROR_GROUP_ID_NOT_FOUND:
@@ -377,7 +446,8 @@ void transactor_answered(struct transactor *transactor, int16_t error)
         refused(transactor, error);
     } else if (transactor->transaction != 0 && actor->api != CLIENT_END_TXN &&
                actor_whim(actor, 25)) {
-        transactor->is_epoch_spoiled = true;
+        transactor->is_epoch_spoiled |=
+            actor->api != CLIENT_PRODUCE || !transactor_reuses_sequences(transactor);
         actor_next(actor, abort_it, 0);
     } else {
         actor_retry(actor);

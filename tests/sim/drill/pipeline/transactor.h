@@ -14,7 +14,9 @@
 #include "drill/pipeline/reading.h"
 #include "drill/pipeline/sharer.h"
 
-#define TRANSACTOR_BATCHES_MAX 4
+#define TRANSACTOR_DRAWN_BATCHES_MAX 4
+#define TRANSACTOR_BATCHES_MAX                                                                     \
+    (TRANSACTOR_DRAWN_BATCHES_MAX + 1) /* with that for the scratch topic */
 
 /* A transactional id, and what all its producers together know. */
 struct transactor_id {
@@ -33,6 +35,9 @@ struct transactor_batch {
     int32_t sequence;
     bool is_oldest; /* when it was sent, the earlier batches of its partition were acknowledged */
     bool is_acked;
+    bool is_to_repeat; /* the newest answer was a temporary error */
+    bool is_implied;   /* a later batch was then acknowledged: librdkafka reports this one as
+                          delivered */
 };
 
 struct transactor {
@@ -48,9 +53,13 @@ struct transactor {
     uint32_t timeout_ms;
     int64_t producer_id; /* -1: none */
     int16_t epoch;
+    int64_t id_before;     /* the id's producer id when InitProducerId left */
+    uint64_t init_ms;      /* time at which that request left */
+    uint64_t used_ms;      /* the coordinator has changed the id at this time or later */
     int16_t epoch_before;  /* the id's newest epoch when InitProducerId left */
     bool is_epoch_spoiled; /* a request of this epoch may still arrive, or a sequence is skipped */
-    int32_t sequences[PIPELINE_TOPICS][PIPELINE_PARTITIONS_MAX];
+    bool has_rewound;      /* sequences of this epoch were taken back at an abort */
+    int32_t sequences[PIPELINE_SCRATCH + 1][PIPELINE_PARTITIONS_MAX];
     uint32_t resumed; /* a bit for each valid position */
     int64_t positions[PIPELINE_PARTITIONS_MAX];
     struct sharer_identity identity; /* the member when the positions became valid */
@@ -62,6 +71,7 @@ struct transactor {
     uint32_t batch_count;
     uint32_t batches_in_flight;
     int16_t produce_error; /* the gravest one of these batches */
+    bool loses_answers;    /* the remaining ones of these batches, as on a broken connection */
     bool commits;
     uint32_t ends_sent;
 };
@@ -74,6 +84,9 @@ static inline struct transactor *transactor_of(struct actor *actor)
 /* ---- transactor.c: decisions ---- */
 
 void transactor_start(struct transactor *transactor, struct pipeline *pipeline, uint32_t number);
+/* Returns whether the transactor takes back the sequences of unanswered batches when it aborts, as
+ * librdkafka does. */
+bool transactor_reuses_sequences(const struct transactor *transactor);
 /* Takes the outcome of the current request.  After NONE the transactor has the told id and epoch.
  */
 void transactor_answered(struct transactor *transactor, int16_t error);

@@ -2,10 +2,16 @@
  *
  * transactor_calls.c -- encodes the requests of a transactional producer and decodes the answers.
  * The courier gets a copy of some requests, or the only one.
+ *
+ * - overtaken: a batch is stored when a later one of its partition was acknowledged after its
+ *   temporary error.  librdkafka reports such a batch as delivered.
  */
 #include "drill/pipeline/transactor.h"
 
+#include "drill/drill.h"
+#include "drill/pipeline/epochs.h"
 #include "drill/pipeline/pipeline_internal.h"
+#include "drill/pipeline/scratch.h"
 #include "wire/add_offsets_to_txn.h"
 #include "wire/add_partitions_to_txn.h"
 #include "wire/api_versions.h"
@@ -29,6 +35,7 @@
 #define BATCH_PRODUCER_ID 43
 #define BATCH_TRANSACTIONAL 16
 #define VALUE_WORDS 16
+#define LOST_ANSWERS_PERCENT 10
 
 /* Returns true when the courier has the only copy.  The writer is freed then. */
 static bool is_withheld(struct actor *actor, uint32_t broker, struct wire_writer *writer)
@@ -145,6 +152,13 @@ void transactor_init(struct actor *actor)
     struct wire_writer writer;
     uint32_t broker = coordinator_of(actor);
     if (broker != 0) {
+        struct drill *drill = actor->pipeline->drill;
+        if (drill->swarm.has[SWARM_EPOCHS] && transactor->producer_id < 0) {
+            uint32_t spent = actor_draw(actor, EPOCHS_GRANTED_MAX - EPOCHS_SPENT_MIN + 1);
+            epochs_spend(drill, transactor->id->name, (int16_t)(EPOCHS_SPENT_MIN + spent));
+        }
+        transactor->init_ms = actor_now_ms(actor);
+        transactor->id_before = transactor->id->producer_id;
         transactor->epoch_before = transactor->id->epoch;
         init_producer_id_request_encode(&body, actor_begin(actor, CLIENT_INIT_PRODUCER_ID, &writer),
                                         &writer);
@@ -162,7 +176,7 @@ static bool partitions_added(struct actor *actor, int16_t version, struct wire_c
         response.results_by_topic_v3_and_below[0].results_by_partition_count < 1) {
         return false;
     }
-    /* The coordinator adds all partitions or none. */
+    /* The coordinator adds all partitions or none; the others get OPERATION_NOT_ATTEMPTED. */
     transactor_answered(
         transactor_of(actor),
         response.results_by_topic_v3_and_below[0].results_by_partition[0].partition_error_code);
@@ -187,8 +201,8 @@ static int32_t list_partitions(const struct transactor *transactor, uint32_t top
 void transactor_add_partitions(struct actor *actor)
 {
     struct transactor *transactor = transactor_of(actor);
-    struct add_partitions_to_txn_request_add_partitions_to_txn_topic topics[PIPELINE_TOPICS];
-    int32_t partitions[PIPELINE_TOPICS][PIPELINE_PARTITIONS_MAX];
+    struct add_partitions_to_txn_request_add_partitions_to_txn_topic topics[PIPELINE_SCRATCH + 1];
+    int32_t partitions[PIPELINE_SCRATCH + 1][PIPELINE_PARTITIONS_MAX];
     struct add_partitions_to_txn_request body = {
         .v3_and_below_transactional_id = wire_string_from(transactor->id->name),
         .v3_and_below_producer_id = transactor->producer_id,
@@ -196,7 +210,7 @@ void transactor_add_partitions(struct actor *actor)
         .v3_and_below_topics = topics,
     };
     struct wire_writer writer;
-    for (uint32_t i = 0; i < PIPELINE_TOPICS; i++) {
+    for (uint32_t i = 0; i <= PIPELINE_SCRATCH; i++) {
         int32_t next = body.v3_and_below_topics_count;
         topics[next].name = wire_string_from(actor_topic(actor, i)->name);
         topics[next].partitions = partitions[i];
@@ -227,7 +241,8 @@ static struct buf *build(const struct transactor_batch *batch)
     wire_batch_writer_begin(&writer, io_wall_ms(client_loop(actor->client)));
     for (uint32_t i = 0; i < batch->count; i++) {
         uint32_t value[VALUE_WORDS] = {batch->first_value + i};
-        uint32_t key = actor->pipeline->ledger.values[value[0]].key;
+        uint32_t key =
+            batch->topic == PIPELINE_SCRATCH ? 0 : actor->pipeline->ledger.values[value[0]].key;
         wire_batch_writer_add(&writer, &key, sizeof key, value, sizeof value);
     }
     struct buf *bytes = wire_batch_writer_finish(&writer);
@@ -264,6 +279,33 @@ static void encode(const struct transactor_batch *batch, struct wire_writer *wri
     buf_release(bytes);
 }
 
+static void imply_earlier(struct transactor_batch *batch)
+{
+    for (struct transactor_batch *other = batch->owner->batches; other < batch; other++) {
+        other->is_implied |= other->is_to_repeat && other->topic == batch->topic &&
+                             other->partition == batch->partition;
+    }
+}
+
+/* Judges an error about the batch's sequence.  Returns the error that the transactor acts on. */
+static int16_t judge_sequence(struct transactor_batch *batch, int16_t error)
+{
+    struct actor *actor = &batch->owner->reading.actor;
+    if (batch->is_implied) {
+        sim_world_fail(client_world(actor->client), "overtaken: value %u of %s gets %s",
+                       batch->first_value, actor->name, wire_error_name((enum wire_error)error));
+    }
+    if (!batch->is_oldest) {
+        return WIRE_ERROR_OPERATION_NOT_ATTEMPTED;
+    }
+    /* The batches before may have reached another topic of the name. */
+    if (batch->topic != PIPELINE_SCRATCH &&
+        (error != WIRE_ERROR_UNKNOWN_PRODUCER_ID || !batch->owner->has_rewound)) {
+        actor_reject(actor, error);
+    }
+    return WIRE_ERROR_UNKNOWN_PRODUCER_ID;
+}
+
 /* Returns the error of a batch.  A gap behind an unacknowledged batch counts as temporary. */
 static int16_t take_answer(struct transactor_batch *batch, struct wire_cursor *body)
 {
@@ -278,14 +320,29 @@ static int16_t take_answer(struct transactor_batch *batch, struct wire_cursor *b
     actor_trace(actor, "value %u, sequence %d, %s-%u at %" PRId64 ": %s", batch->first_value,
                 batch->sequence, actor_topic(actor, batch->topic)->name, batch->partition, offset,
                 wire_error_name((enum wire_error)error));
-    batch->is_acked = error == WIRE_ERROR_NONE;
-    for (uint32_t i = 0; batch->is_acked && i < batch->count; i++) {
+    bool is_placed = error == WIRE_ERROR_NONE && batch->topic != PIPELINE_SCRATCH;
+    for (uint32_t i = 0; is_placed && i < batch->count; i++) {
         (void)ledger_place(&actor->pipeline->ledger, batch->first_value + i, batch->topic,
                            batch->partition, offset + i);
     }
-    if (!batch->is_oldest && (error == WIRE_ERROR_OUT_OF_ORDER_SEQUENCE_NUMBER ||
-                              error == WIRE_ERROR_UNKNOWN_PRODUCER_ID)) {
-        return WIRE_ERROR_OPERATION_NOT_ATTEMPTED;
+    if (error == WIRE_ERROR_NONE && batch->topic == PIPELINE_SCRATCH) {
+        scratch_check(actor->pipeline->drill, batch->owner->producer_id);
+    }
+    if (transactor_reuses_sequences(batch->owner) && actor_whim(actor, LOST_ANSWERS_PERCENT)) {
+        batch->owner->loses_answers = true;
+    }
+    if (batch->owner->loses_answers) {
+        actor_trace(actor, "loses the answer for value %u", batch->first_value);
+        error = WIRE_ERROR_REQUEST_TIMED_OUT;
+    }
+    batch->is_acked = error == WIRE_ERROR_NONE;
+    batch->is_to_repeat = actor_error_is_temporary(error);
+    if (batch->is_acked) {
+        imply_earlier(batch);
+    }
+    if (error == WIRE_ERROR_OUT_OF_ORDER_SEQUENCE_NUMBER ||
+        error == WIRE_ERROR_UNKNOWN_PRODUCER_ID) {
+        return judge_sequence(batch, error);
     }
     return error;
 }
@@ -316,7 +373,7 @@ static void produced(void *context, enum client_result result, struct wire_curso
 void transactor_produce(struct actor *actor)
 {
     struct transactor *transactor = transactor_of(actor);
-    bool is_sent_to[PIPELINE_TOPICS][PIPELINE_PARTITIONS_MAX] = {{false}};
+    bool is_sent_to[PIPELINE_SCRATCH + 1][PIPELINE_PARTITIONS_MAX] = {{false}};
     for (uint32_t i = 0; i < transactor->batch_count; i++) {
         const struct transactor_batch *batch = &transactor->batches[i];
         if (!batch->is_acked && actor_leader(actor, batch->topic, batch->partition) == 0) {
@@ -324,6 +381,7 @@ void transactor_produce(struct actor *actor)
         }
     }
     transactor->produce_error = WIRE_ERROR_NONE;
+    transactor->loses_answers = false;
     for (uint32_t i = 0; i < transactor->batch_count; i++) {
         struct transactor_batch *batch = &transactor->batches[i];
         uint32_t leader = client_leader(actor->client, batch->topic, batch->partition);
