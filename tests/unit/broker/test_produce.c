@@ -573,9 +573,11 @@ static void who_follows_an_idle_leader_waits_for_first_batches(void **state)
     fake_group_lead(group, FIXTURE_TERM + 2);
     partition->leads_since_ns = io_now_ns(fixture.shard.loop) - 600000000u;
     fixture.shard.metadata_loaded_ns = partition->leads_since_ns;
-    produce(&exchange, &fixture, -1, "t",
-            &(struct batch_spec){.producer_id = 9, .base_sequence = 1});
-    expect(&exchange, WIRE_ERROR_NOT_LEADER_OR_FOLLOWER, -1);
+    for (int attempt = 0; attempt < 2; attempt++) { /* every leader refuses the first one */
+        produce(&exchange, &fixture, -1, "t",
+                &(struct batch_spec){.producer_id = 9, .base_sequence = 1});
+        expect(&exchange, WIRE_ERROR_NOT_LEADER_OR_FOLLOWER, -1);
+    }
     produce(&exchange, &fixture, -1, "t", &(struct batch_spec){.producer_id = 9});
     fake_group_commit_all(group);
     expect(&exchange, WIRE_ERROR_NONE, 0);
