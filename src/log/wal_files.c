@@ -53,13 +53,14 @@ int wal_files_read_state(const struct wal_files *files, struct wal_state *state)
 }
 
 /* Frees the path. */
-static int read_note_at(const struct wal_files *files, char *path, struct wal_note *note)
+static int read_note_at(const struct wal_files *files, char *path, uint64_t position,
+                        struct wal_note *note)
 {
     uint8_t bytes[WAL_NOTE_BYTES];
     size_t length = 0;
     struct io_file *file = NULL;
     int result = io_file_open(&file, path, IO_OPEN_READ);
-    result = result < 0 ? result : io_file_read(file, 0, bytes, sizeof bytes, &length);
+    result = result < 0 ? result : io_file_read(file, position, bytes, sizeof bytes, &length);
     if (result == 0 && (!wal_note_decode(bytes, length, note) || note->shard != files->shard)) {
         result = -EBADMSG;
     }
@@ -70,12 +71,15 @@ static int read_note_at(const struct wal_files *files, char *path, struct wal_no
 
 int wal_files_read_note(const struct wal_files *files, struct wal_note *note)
 {
-    return read_note_at(files, wal_files_note_path(files), note);
+    return read_note_at(files, wal_files_note_path(files), 0, note);
 }
 
 int wal_files_read_label(const struct wal_files *files, uint64_t lap, struct wal_note *label)
 {
-    return read_note_at(files, wal_files_lap_path(files, lap), label);
+    int result = read_note_at(files, wal_files_lap_path(files, lap), 0, label);
+    return result == -EBADMSG ? read_note_at(files, wal_files_lap_path(files, lap),
+                                             WAL_SPARE_LABEL_POSITION, label)
+                              : result;
 }
 
 /* ---- Writing ---- */
@@ -98,7 +102,8 @@ int wal_files_label(struct wal_files *files, uint64_t lap, uint32_t file_bytes)
     }
     uint8_t label[WAL_NOTE_BYTES];
     wal_files_encode_note(files, lap, 0, file_bytes, label);
-    int result = io_file_write(files->laps[lap % 2], 0, label, sizeof label);
+    int result = io_file_write(files->laps[lap % 2], WAL_SPARE_LABEL_POSITION, label, sizeof label);
+    result = result < 0 ? result : io_file_write(files->laps[lap % 2], 0, label, sizeof label);
     return result < 0 ? result : io_file_sync(files->laps[lap % 2]);
 }
 

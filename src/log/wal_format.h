@@ -21,6 +21,7 @@
  *             durable length of the lap (4), durable size of its file (4)
  *
  * A note lies within one sector, so a power cut leaves the old one or the new one.  Both are true.
+ * A failed write may leave neither, so the second sector keeps the label with which the lap began.
  *
  * Files are recycled, so old parcels lie behind the end of a lap.  Their lap tells them apart.  The
  * salt is secret, so that no payload of a client can pass for a head.
@@ -41,6 +42,7 @@
 #define WAL_RECORD_BYTES 24u
 #define WAL_SLOT_BYTES 24u
 #define WAL_NOTE_BYTES 40u
+#define WAL_SPARE_LABEL_POSITION 512u
 #define WAL_STATE_BYTES (WAL_BLOCK_BYTES + WAL_SLOT_BYTES)
 #define WAL_FILE_BYTES_MAX (64u << 20)
 #define WAL_CONTROL_LOG UINT64_MAX /* in place of a segment's base offset */

@@ -41,7 +41,7 @@ static int damaged(struct wal_replay *replay, const char *path, uint32_t positio
 {
     snprintf(replay->error, replay->error_size,
              "the write-ahead stream is damaged: %s: position %" PRIu32
-             ": %s; delete nothing before you have read \"After a crash\" in docs/design/wal.md",
+             ": %s; delete nothing before you have read \"Files lost\" in docs/OPERATING.md",
              path, position, problem);
     return -EBADMSG;
 }
