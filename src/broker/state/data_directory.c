@@ -400,6 +400,20 @@ static const char *doubt_of(const struct data_directory *directory,
                " belongs to another directory";
 }
 
+/* Replaces a lost list of founders by one that names no existing directory.  Otherwise brokers with
+ * empty directories would take this one for new too, and found a second controller group. */
+static void assume_founders(struct data_directory *directory, const struct broker_config *config)
+{
+    struct data_directory_founder *founders = directory->founders;
+    for (size_t i = 0; i < config->controller_count && i < DATA_DIRECTORY_FOUNDERS_MAX; i++) {
+        uint32_t at = directory->founder_count++;
+        for (; at > 0 && founders[at - 1].broker_id > config->controllers[i].id; at--) {
+            founders[at] = founders[at - 1];
+        }
+        founders[at] = (struct data_directory_founder){.broker_id = config->controllers[i].id};
+    }
+}
+
 /* Gives a new or doubtful directory its id, and every directory its checkpoint.  The doubt is
  * durable before `meta` is written, so after a crash the next start comes to the same result. */
 static int identity_settle(struct data_directory *directory, const struct identity_files *files,
@@ -444,6 +458,9 @@ bool data_directory_open(struct data_directory *directory, const struct broker_c
     }
     int result = files.meta == -ENOENT ? sync_name(directory) : 0;
     result = result != 0 ? result : identity_settle(directory, &files, fresh_id);
+    if (directory->is_renewed && directory->founder_count == 0 && config->controller_count > 1) {
+        assume_founders(directory, config);
+    }
     const char *name = result != 0 ? COMMIT_CHECKPOINT_NAME : "meta";
     result = result != 0 ? result : note_start(directory, start_id);
     if (result != 0) {
