@@ -43,6 +43,7 @@ struct accident {
     struct sim_disk_copy *copies[SWARM_BROKERS_MAX + 1];
     uint32_t host; /* 0: no accident */
     bool is_to_come;
+    bool was_hit[SWARM_BROKERS_MAX + 1];
     uint64_t kill_until_ns; /* later the broker is asked to stop */
     bool hits_identity;
     struct sample *samples;
@@ -137,6 +138,7 @@ static void happen(struct accident *accident)
     struct paths files = {0};
     char path[PATH_SIZE];
     accident->is_to_come = false;
+    accident->was_hit[accident->host] = true;
     sim_disk_settle(host);
     sim_disk_set_capacity(host, UINT64_C(1) << 40);
     sim_disk_list(host, add_path, &files);
@@ -280,21 +282,47 @@ void accident_free(struct accident *accident)
     memory_free(accident);
 }
 
-void check_no_false_alarm(struct drill *drill, uint32_t injured)
+/* ---- False alarms ---- */
+
+uint64_t accident_find_damaged_group(struct drill *drill, uint32_t host)
 {
-    for (uint32_t host = 1; host <= drill->swarm.brokers; host++) {
-        struct broker *broker = host == injured ? NULL : sim_host_broker(drill->hosts[host]);
-        for (uint32_t i = 0; broker != NULL && i < broker_shard_count(broker); i++) {
-            struct replica_manager *replicas = broker_shard_at(broker, i)->replicas;
-            const struct replica_group *group = NULL;
-            size_t position = 0;
-            while (counter_read(&replica_stats(replicas)->groups_failed) > 0 &&
-                   (group = replica_group_next_failed(replicas, &position)) != NULL) {
-                if (group->failure == REPLICA_DAMAGED) {
-                    sim_world_fail(drill->world, "false-alarm: broker %u finds group %lu damaged",
-                                   host, (unsigned long)group->id);
-                }
+    struct broker *broker = sim_host_broker(drill->hosts[host]);
+    for (uint32_t i = 0; broker != NULL && i < broker_shard_count(broker); i++) {
+        struct replica_manager *replicas = broker_shard_at(broker, i)->replicas;
+        const struct replica_group *group = NULL;
+        size_t position = 0;
+        while (counter_read(&replica_stats(replicas)->groups_failed) > 0 &&
+               (group = replica_group_next_failed(replicas, &position)) != NULL) {
+            if (group->failure == REPLICA_DAMAGED) {
+                return group->id;
             }
+        }
+    }
+    return 0;
+}
+
+/* Returns whether the broker doubts its controller replica, as it does when it doubts all. */
+static bool is_in_doubt(struct drill *drill, uint32_t host)
+{
+    struct broker *broker = sim_host_broker(drill->hosts[host]);
+    const struct commit_checkpoint_entry *entry =
+        broker == NULL ? NULL
+                       : commit_checkpoint_find(broker_shard_at(broker, 0)->replicas->checkpoint,
+                                                CLUSTER_CONTROLLER_GROUP_ID);
+    return entry != NULL && entry->is_in_doubt;
+}
+
+void accident_check_alarms(struct accident *accident, uint32_t injured)
+{
+    struct drill *drill = accident->drill;
+    for (uint32_t host = 1; host <= drill->swarm.brokers; host++) {
+        uint64_t group_id = host == injured ? 0 : accident_find_damaged_group(drill, host);
+        if (group_id != 0) {
+            sim_world_fail(drill->world, "false-alarm: broker %u finds group %lu damaged", host,
+                           (unsigned long)group_id);
+        }
+        if (!accident->was_hit[host] && is_in_doubt(drill, host)) {
+            sim_world_fail(drill->world, "false-alarm: broker %u doubts its replicas", host);
         }
     }
 }

@@ -34,7 +34,10 @@ bool accident_is_on(const struct accident *accident);
 /* Forgets an accident from which the broker has recovered. */
 void accident_end(struct accident *accident);
 
-/* Checks the rule false-alarm: no broker but the injured one (0: none) finds a replica damaged. */
-void check_no_false_alarm(struct drill *drill, uint32_t injured);
+/* Returns a group that the host's broker could not open because of damage, or 0. */
+uint64_t accident_find_damaged_group(struct drill *drill, uint32_t host);
+/* Checks the rule false-alarm: no broker but the injured one (0: none) finds a replica damaged, and
+ * none doubts its replicas without an accident. */
+void accident_check_alarms(struct accident *accident, uint32_t injured);
 
 #endif

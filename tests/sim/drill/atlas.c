@@ -961,11 +961,12 @@ void atlas_watch(struct atlas *atlas)
     if (atlas->injured != 0) {
         check_raft_fault(atlas->drill->raft, watch_accident, atlas);
     }
-    check_no_false_alarm(atlas->drill, atlas->injured);
+    accident_check_alarms(atlas->accident, atlas->injured);
     if (atlas->injured != 0 && !atlas->has_accident &&
         !sim_disk_has_fault(host_at(atlas, atlas->injured)) && !has_rot(atlas) &&
         rest_host_is_whole(atlas->drill, atlas->injured) &&
-        !rest_vote_is_missing(atlas->drill, atlas->injured)) {
+        !rest_vote_is_missing(atlas->drill, atlas->injured) &&
+        accident_find_damaged_group(atlas->drill, atlas->injured) == 0) {
         sim_world_trace(atlas->drill->world, "host %u is whole again", atlas->injured);
         atlas->injured = 0;
         atlas->is_wiped = false;

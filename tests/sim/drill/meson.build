@@ -21,6 +21,8 @@ test('broker_sim_producers', broker_sim, args: ['--with', 'overload,expiry', '--
   suite: 'sim', timeout: 300)
 test('broker_sim_transactions', broker_sim, args: ['--with', 'reuse,idexpiry,epochs,txnchurn', '--seed', '1', '--seeds', '6'],
   suite: 'sim', timeout: 300)
+test('broker_sim_accidents', broker_sim, args: ['--with', 'accident', '--seed', '1000', '--seeds', '20'],
+  suite: 'sim', timeout: 300)
 test('broker_sim_sweep', broker_sim, args: ['--with', 'sweep', '--seed', '0', '--seeds', '1000'],
   suite: ['sim', 'many_seeds'], timeout: 300, priority: 1)
 test('broker_sim_kept_seeds', broker_sim, args: ['--seed-file', files('seeds.txt')], suite: ['sim', 'many_seeds'],
