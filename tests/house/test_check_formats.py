@@ -55,8 +55,8 @@ class CheckFormats(unittest.TestCase):
     def test_new_versions_and_comments_pass_after_add(self):
         self.change("log/index.c", "put_uint32(at, 0)", "put_uint32(at, 1)")
         self.change("log/index.c", "INDEX_VERSION 1u", "INDEX_VERSION 99u")
-        self.change("wire/schemas/peer_ping.schema", "versions 0-0", "versions 0-1")
-        self.change("wire/schemas/peer_ping.schema", "\nresponse\n", "\nresponse\n    Load int32 1+\n")
+        self.change("wire/schemas/peer_ping.schema", "versions 0-1", "versions 0-2")
+        self.change("wire/schemas/peer_ping.schema", "\nresponse\n", "\nresponse\n    Load int32 2+\n")
         self.change("log/snapshot.c", "put_uint64(at, term)", "put_uint64(at,\n /* of the entry */ term)")
         self.assertIn("index: version 99 is new", self.check(1))
         self.check(0, "--add")

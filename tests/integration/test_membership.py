@@ -289,7 +289,7 @@ def test_an_older_copy_of_a_data_directory_is_refused(three):
         broker.start()
         assert broker.ended() == 3
     assert broker.log().count("is an older copy of itself") >= 3
-    assert "start the broker with an empty one" in broker.log()
+    assert "or remove the file meta from this one" in broker.log()
     before = votes_given(three, 2)
     shutil.rmtree(broker.directory)
     broker.start()

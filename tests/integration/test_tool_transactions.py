@@ -122,6 +122,7 @@ def test_hanging_transactions_are_aborted_in_their_partition(make_cluster):
     assert broker.stop() == 0
     shutil.rmtree(replica)
     copy.rename(replica)
+    (broker.directory / "meta").unlink()  # accepts the loss
     cluster.start()
 
     wait_for(lambda: brokers.describe("known")["transaction_state"] == "Empty", "the older state")

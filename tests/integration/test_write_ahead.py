@@ -77,5 +77,5 @@ def test_a_broker_that_lost_its_stream_starts_only_when_the_operator_accepts_tha
     writing_broker.start()
     assert writing_broker.ended() != 0
     writing_broker.wait_for_log("the write-ahead stream is damaged")
-    (writing_broker.directory / "shard-0.state").unlink()
+    (writing_broker.directory / "meta").unlink()
     assert min(produce(writing_broker.cluster.start(), 1, b"small")) > 0

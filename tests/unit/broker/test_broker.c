@@ -312,6 +312,8 @@ static void test_damaged_meta_is_refused(void **state)
     assert_int_equal(io_file_open(&file, path, IO_OPEN_WRITE), 0);
     assert_int_equal(io_file_write(file, 20, "x", 1), 0);
     io_file_release(file);
+    snprintf(path, sizeof path, "%s/commit-checkpoint", fixture->directory);
+    assert_int_equal(io_path_remove(path), 0); /* the other file that names the owner */
     expect_refusal(fixture, "damaged");
 }
 

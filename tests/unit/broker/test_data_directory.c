@@ -6,6 +6,7 @@
 
 #include "broker/state/data_directory.h"
 #include "io/file.h"
+#include "replica/commit_checkpoint_file.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -25,8 +26,9 @@ static char error[512];
 
 static struct data_directory start(void)
 {
+    static uint64_t starts;
     struct data_directory directory = {0};
-    struct uuid id = uuid_from_random(1, 2);
+    struct uuid id = uuid_from_random(1, ++starts);
     (void)remove(directory_join(&place, "lock")); /* this process holds that of the start before */
     assert_true(data_directory_open(&directory, &config, &id, &id, error, sizeof error));
     return directory;
@@ -61,6 +63,7 @@ static void test_damage_never_passes_for_another_format(void **state)
     struct data_directory directory = start();
     assert_int_equal(data_directory_raise_format(&directory, DATA_FORMAT_NEWEST), 0);
     struct buf *meta = read_meta();
+    assert_int_equal(remove(directory_join(&place, COMMIT_CHECKPOINT_NAME)), 0);
     for (size_t i = 0; i < meta->length_bytes; i++) {
         meta->data[i] ^= 1;
         assert_int_equal(
@@ -73,10 +76,67 @@ static void test_damage_never_passes_for_another_format(void **state)
     directory_end(&place);
 }
 
+static bool is_in_doubt(uint64_t group_id)
+{
+    struct buf *content = NULL;
+    bool is_so = false;
+    assert_int_equal(commit_checkpoint_read(place.path, &content), 0);
+    for (uint64_t at = COMMIT_CHECKPOINT_PAGE_BYTES; at < content->length_bytes;
+         at += COMMIT_CHECKPOINT_ENTRY_BYTES) {
+        struct commit_checkpoint_entry entry = commit_checkpoint_entry_at(content, at);
+        is_so = is_so || (entry.group_id == group_id && entry.is_in_doubt);
+    }
+    buf_release(content);
+    return is_so;
+}
+
+static void test_a_lost_file_of_the_identity_puts_all_replicas_in_doubt(void **state)
+{
+    (void)state;
+    static const char *const names[] = {"meta", COMMIT_CHECKPOINT_NAME};
+    for (int i = 0; i < 4; i++) {
+        directory_begin(&place);
+        struct data_directory first = start();
+        assert_int_equal(data_directory_raise_format(&first, DATA_FORMAT_NEWEST), 0);
+        assert_int_equal(data_directory_set_joined(&first, 1001), 0);
+        assert_int_equal(io_directory_make(directory_join(&place, "groups")), 0);
+        assert_int_equal(io_directory_make(directory_join(&place, "groups/1002")), 0);
+        assert_false(start().is_renewed || is_in_doubt(1002));
+        const char *path = directory_join(&place, names[i % 2]);
+        assert_int_equal(i < 2 ? io_path_remove(path) : io_path_replace(path, "x", 1), 0);
+        struct data_directory second = start();
+        assert_true(second.is_renewed && !uuid_equal(&first.id, &second.id));
+        assert_int_equal(second.first_founded_group_id, DATA_DIRECTORY_NO_LIMIT);
+        struct data_directory third = start();
+        assert_true(!third.is_renewed && uuid_equal(&second.id, &third.id));
+        for (uint32_t shards = 3; shards > 0; shards--) {
+            assert_int_equal(commit_checkpoint_arrange(place.path, shards), 0);
+            assert_true(is_in_doubt(1) && is_in_doubt(1002));
+        }
+        directory_end(&place);
+    }
+}
+
+static void test_a_directory_of_an_earlier_format_gets_its_checkpoint_without_doubt(void **state)
+{
+    (void)state;
+    directory_begin(&place);
+    struct data_directory first = start();
+    assert_int_equal(data_directory_raise_format(&first, DATA_FORMAT_WRITE_AHEAD), 0);
+    assert_int_equal(io_directory_make(directory_join(&place, "groups")), 0);
+    assert_int_equal(io_directory_make(directory_join(&place, "groups/1002")), 0);
+    assert_int_equal(remove(directory_join(&place, COMMIT_CHECKPOINT_NAME)), 0);
+    struct data_directory second = start();
+    assert_true(uuid_equal(&first.id, &second.id) && !is_in_doubt(1002));
+    directory_end(&place);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_a_raised_format_outlasts_later_writes),
+        cmocka_unit_test(test_a_lost_file_of_the_identity_puts_all_replicas_in_doubt),
+        cmocka_unit_test(test_a_directory_of_an_earlier_format_gets_its_checkpoint_without_doubt),
         cmocka_unit_test(test_damage_never_passes_for_another_format),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
