@@ -17,7 +17,6 @@
 #include "drill/drill.h"
 #include "drill/replica_files.h"
 #include "drill/rest.h"
-#include "log/state.h"
 
 #include <string.h>
 
@@ -88,18 +87,11 @@ static const struct history_topic *find_history(const struct drill *drill, const
     return NULL;
 }
 
-/* The internal topics are compacted once a segment is closed, as after a restart with timestamps of
- * a clock that was ahead. */
-static bool may_be_compacted(struct drill *drill, const struct cluster_topic *topic,
-                             uint64_t group_id)
+/* The internal topics are compacted once a segment is closed.  Only the timestamps of a clock that
+ * was weeks ahead close one within a world. */
+static bool may_be_compacted(const struct drill *drill, const struct cluster_topic *topic)
 {
-    bool has_closed_segment = false;
-    for (uint32_t i = 1; i <= drill->swarm.brokers; i++) {
-        struct broker *broker = sim_host_broker(drill->hosts[i]);
-        struct replica_group *group = broker == NULL ? NULL : rest_find_group(broker, group_id);
-        has_closed_segment |= group != NULL && replica_group_log(group)->segment_count > 1;
-    }
-    return has_closed_segment && strncmp(topic->name, "__", 2) == 0;
+    return drill->swarm.has[SWARM_CLOCK_AHEAD] && strncmp(topic->name, "__", 2) == 0;
 }
 
 static void check_topic(struct drill *drill, const struct cluster_topic *topic)
@@ -110,7 +102,7 @@ static void check_topic(struct drill *drill, const struct cluster_topic *topic)
         if (known != NULL && known->key_count > 0) {
             check_compacted_equal(drill, group_id, known->keeps_tombstones);
         } else if (drill->pipeline == NULL || !pipeline_compacts(drill->pipeline, &topic->id)) {
-            if (may_be_compacted(drill, topic, group_id)) {
+            if (may_be_compacted(drill, topic)) {
                 check_compacted_equal(drill, group_id, false);
             } else {
                 check_group(drill, group_id);

@@ -85,7 +85,7 @@
 /* Lower seeds have txn and groups only on request.  Kept seeds and planted mistakes thus keep their
  * worlds and their cost. */
 #define SWARM_PIPELINE_FIRST_SEED 40000000
-#define SWARM_ACCIDENT_FIRST_SEED 50000000
+#define SWARM_ACCIDENT_FIRST_SEED 60000000
 /* The same for the kinds from overload to txnchurn. */
 #define SWARM_PRODUCERS_FIRST_SEED SWARM_ACCIDENT_FIRST_SEED
 
