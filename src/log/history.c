@@ -227,13 +227,7 @@ const struct log_control *log_history_at_or_after(const struct log_history *hist
 uint64_t log_history_term_at_offset(const struct log_history *history, uint64_t offset)
 {
     size_t place = upper_bound_offset(history, offset);
-    while (place > 0) {
-        if (history->controls[place - 1].kind == LOG_ENTRY_TERM_START) {
-            return history->controls[place - 1].term;
-        }
-        place--;
-    }
-    return history->prefix_term;
+    return place > 0 ? history->controls[place - 1].term : history->prefix_term;
 }
 
 uint64_t log_history_last_term(const struct log_history *history)

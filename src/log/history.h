@@ -73,7 +73,7 @@ uint64_t log_history_offset_after(const struct log_history *history, uint64_t in
 /* Returns the first control entry at or after an index, or NULL. */
 const struct log_control *log_history_at_or_after(const struct log_history *history,
                                                   uint64_t index);
-/* Returns the term of a record at an offset: that of the newest term start before it. */
+/* Returns the term of a record at an offset: that of the newest control entry before it. */
 uint64_t log_history_term_at_offset(const struct log_history *history, uint64_t offset);
 uint64_t log_history_last_term(const struct log_history *history);
 /* Fills the term spans that cover [first_index, last_index] into starts, at most control_count + 1

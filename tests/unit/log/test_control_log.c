@@ -15,6 +15,7 @@
 #include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
+#include <time.h>
 
 #include <cmocka.h>
 
@@ -249,6 +250,34 @@ static void test_truncation_voids_checkpoints(void **state)
     assert_int_equal(found.truncated_to, 1);
 }
 
+/* An opening asks for the term of every batch.  A walk back to the term start would take five
+ * billion steps here. */
+static void test_many_moved_starts_do_not_slow_the_search_for_a_term(void **state)
+{
+    (void)state;
+    enum { MOVES = 100000 };
+    uint8_t payload[LOG_START_MOVE_BYTES] = {0};
+    struct log_history history;
+    log_history_init(&history);
+    assert_true(log_history_add(
+        &history, &(struct log_control){.index = 1, .term = 3, .kind = LOG_ENTRY_TERM_START}));
+    for (uint64_t offset = 1; offset <= MOVES; offset++) {
+        assert_true(
+            log_history_add(&history, &(struct log_control){.index = 2 * offset + 1,
+                                                            .term = 3,
+                                                            .offset = offset,
+                                                            .kind = LOG_ENTRY_START_MOVE,
+                                                            .payload_length = sizeof payload,
+                                                            .payload = payload}));
+    }
+    clock_t begin = clock();
+    for (uint64_t offset = 0; offset <= MOVES; offset++) {
+        assert_int_equal(log_history_term_at_offset(&history, offset), 3);
+    }
+    assert_true(clock() - begin < CLOCKS_PER_SEC);
+    log_history_free(&history);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -258,6 +287,7 @@ int main(void)
         cmocka_unit_test(test_damage_below_a_later_record),
         cmocka_unit_test(test_damage_below_a_checkpoint),
         cmocka_unit_test(test_truncation_voids_checkpoints),
+        cmocka_unit_test(test_many_moved_starts_do_not_slow_the_search_for_a_term),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
