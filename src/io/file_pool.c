@@ -170,6 +170,11 @@ static bool close_one(struct io_file_pool *pool, bool is_process_full)
     return descriptor >= 0;
 }
 
+bool io_file_pool_yield(struct io_file_pool *pool)
+{
+    return pool != NULL && close_one(pool, true);
+}
+
 static void close_excess(struct io_file_pool *pool)
 {
     while (close_one(pool, false)) {

@@ -31,6 +31,9 @@ void io_file_pool_release(struct io_file_pool *pool);
 /* Gives a file to the pool.  The file is open for writing under this path, has no unsynced writes,
  * and is known to no other thread.  Returns true when io_file_pool_sync() covers the file. */
 bool io_file_pool_add(struct io_file_pool *pool, struct io_file *file, const char *path);
+/* Closes a descriptor that is not in use, for a caller that found none free.  Returns false when
+ * there is no such descriptor. */
+bool io_file_pool_yield(struct io_file_pool *pool);
 /* Returns false when the next call on the file has to open it. */
 bool io_file_is_open(const struct io_file *file);
 

@@ -9,6 +9,7 @@
 #include "base/memory.h"
 #include "base/trace.h"
 
+#include <errno.h>
 #include <string.h>
 
 #define STEP_SLICES_MAX 512 /* slices joined into one write */
@@ -139,8 +140,24 @@ void log_flush_create(struct log_flush *flush, struct log_segment *segment, cons
     flush->directories[flush->directory_count++] = directory;
 }
 
+static bool lacks_descriptor(int result)
+{
+    return result == -EMFILE || result == -ENFILE;
+}
+
+/* The stream logs a lack of descriptors itself, and far less often than it tries again. */
+static int logged(int result, const char *act, const char *path)
+{
+    if (result != 0 && !lacks_descriptor(result)) {
+        trace_error("%s %s failed: %s", act, path, strerror(-result));
+    }
+    return result;
+}
+
 /* A truncated segment may have left a file of the same name.  The file is empty, or a cut in this
- * flush empties it before the first write. */
+ * flush empties it before the first write.
+ *
+ * When the logs hold the last descriptors of the process, nobody else would ever free one. */
 int log_flush_make_files(struct log_flush *flush, struct io_file_pool *files,
                          _Atomic uint64_t *progress)
 {
@@ -150,8 +167,10 @@ int log_flush_make_files(struct log_flush *flush, struct io_file_pool *files,
             continue; /* an earlier attempt created it */
         }
         int result = io_file_open(&creation->file, creation->path, IO_OPEN_CREATE);
-        if (result != 0) {
-            trace_error("making %s failed: %s", creation->path, strerror(-result));
+        if (lacks_descriptor(result) && io_file_pool_yield(files)) {
+            result = io_file_open(&creation->file, creation->path, IO_OPEN_CREATE);
+        }
+        if (logged(result, "making", creation->path) != 0) {
             return result;
         }
         io_file_pool_add(files, creation->file, creation->path);
@@ -162,9 +181,10 @@ int log_flush_make_files(struct log_flush *flush, struct io_file_pool *files,
     int result = 0;
     for (size_t i = 0; i < flush->directory_count && result == 0; i++) {
         result = io_directory_sync(flush->directories[i]);
-        if (result != 0) {
-            trace_error("syncing %s failed: %s", flush->directories[i], strerror(-result));
+        if (lacks_descriptor(result) && io_file_pool_yield(files)) {
+            result = io_directory_sync(flush->directories[i]);
         }
+        result = logged(result, "syncing", flush->directories[i]);
         io_progress_note(progress);
     }
     return result;

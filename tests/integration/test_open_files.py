@@ -1,5 +1,10 @@
 """Limits the number of files that brokers may open. Each partition needs open files."""
-from cluster import Loopback, wait_for
+import os
+import resource
+
+import confluent_kafka
+
+from cluster import PATIENCE_SECONDS, Loopback, wait_for
 from messages import Client
 
 COORDINATOR_NOT_AVAILABLE, INVALID_PARTITIONS = 15, 37
@@ -74,3 +79,26 @@ def test_a_start_serves_the_partitions_that_it_may_open_and_names_the_others(mak
     cluster.wait_until_ready()
     wait_for(lambda: len(cluster.groups("many")) == 150, "all are served")
     assert sorted(map(int, read(cluster, "many"))) == list(range(1000))
+
+
+def test_logs_that_hold_the_last_descriptors_still_begin_new_segments(make_cluster):
+    """Nothing else would ever close a file, so the logs must take turns."""
+    cluster = make_cluster(size=1, tls=False, shards=1, place=limited(200)).start()
+    broker = cluster.brokers[1]
+    cluster.create_topic("rolling", partitions=20, config="segment.bytes=40000")
+    errors = []
+    producer = confluent_kafka.Producer({"bootstrap.servers": cluster.bootstrap})
+
+    def write_to_all():
+        for partition in range(20):
+            producer.produce("rolling", bytes(30000), partition=partition, on_delivery=lambda error, _: errors.append(error))
+        assert producer.flush(PATIENCE_SECONDS) == 0
+
+    write_to_all()
+    taken = set(map(int, os.listdir(f"/proc/{broker.process.pid}/fd")))
+    resource.prlimit(broker.process.pid, resource.RLIMIT_NOFILE, (min(set(range(200)) - taken), 200))
+    write_to_all()
+    write_to_all()
+    assert errors == [None] * 60
+    assert "failed: Too many open files" not in broker.log()
+    resource.prlimit(broker.process.pid, resource.RLIMIT_NOFILE, (200, 200))
