@@ -81,8 +81,8 @@ int io_path_replace(const char *path, const void *content, size_t length);
 int io_path_lock(const char *path);
 /* The space of the file system that holds path, with the limits of quotas for this process. */
 struct io_room {
-    uint64_t free_bytes;
-    uint64_t total_bytes; /* of the file system */
+    uint64_t free_bytes;  /* UINT64_MAX: not known; Kafka's -1 as a signed number */
+    uint64_t total_bytes; /* of the file system; likewise */
     uint64_t free_files;  /* UINT64_MAX: not limited */
 };
 int io_path_room(const char *path, struct io_room *room);

@@ -41,6 +41,9 @@ static void apply_quota(int directory, int kind, unsigned id, struct io_room *ro
     uint64_t files = lower_limit(quota.dqb_isoftlimit, quota.dqb_ihardlimit);
     if (blocks != 0) {
         lower(&room->free_bytes, blocks * QUOTA_BLOCK_BYTES, quota.dqb_curspace);
+        if (room->total_bytes == UINT64_MAX) {
+            room->total_bytes = blocks * QUOTA_BLOCK_BYTES;
+        }
     }
     if (files != 0) {
         lower(&room->free_files, files, quota.dqb_curinodes);
@@ -53,9 +56,11 @@ int io_path_room(const char *path, struct io_room *room)
     if (statvfs(path, &status) != 0) {
         return -errno;
     }
+    /* ramfs, tmpfs with size=0 and some FUSE file systems tell no size. */
+    bool has_size = status.f_blocks > 0;
     *room = (struct io_room){
-        .free_bytes = (uint64_t)status.f_bavail * status.f_frsize,
-        .total_bytes = (uint64_t)status.f_blocks * status.f_frsize,
+        .free_bytes = has_size ? (uint64_t)status.f_bavail * status.f_frsize : UINT64_MAX,
+        .total_bytes = has_size ? (uint64_t)status.f_blocks * status.f_frsize : UINT64_MAX,
         .free_files = status.f_files > 0 ? (uint64_t)status.f_favail : UINT64_MAX,
     };
     int directory = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);

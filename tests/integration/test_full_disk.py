@@ -19,10 +19,10 @@ OLD_BYTES = 24 << 20  # retention frees this much: more than the reserve and the
 class SmallDisk(Loopback):
     """Brokers see the disk in a mount namespace of its own, which a sleeping process keeps alive."""
 
-    def __init__(self, directory):
+    def __init__(self, directory, size=DISK_BYTES):
         as_root = os.geteuid() == 0
         directory.mkdir()
-        mount = f"mount -t tmpfs -o size={DISK_BYTES},nr_inodes={DISK_FILES} none '{directory}'"
+        mount = f"mount -t tmpfs -o size={size},nr_inodes={DISK_FILES} none '{directory}'"
         self.keeper = subprocess.Popen(
             ["unshare", "--mount", *([] if as_root else ["--user", "--map-root-user"]), "sh", "-c",
              f"{mount} && echo mounted && exec sleep infinity"], stdout=subprocess.PIPE, stderr=subprocess.DEVNULL)
@@ -58,8 +58,8 @@ class SmallDisk(Loopback):
 
 
 @pytest.fixture
-def small_disk(tmp_path):
-    disk = SmallDisk(tmp_path / "disk")
+def small_disk(tmp_path, request):
+    disk = SmallDisk(tmp_path / "disk", getattr(request, "param", DISK_BYTES))
     if not disk.is_there:
         disk.end()
         pytest.skip("no mount namespaces here")
@@ -118,6 +118,15 @@ def test_retention_frees_space_on_a_disk_that_was_full_at_the_start(small_disk, 
     assert write(cluster, "kept", 1, 100) == 1
     assert offsets(cluster, "kept") == (0, 4)
     assert broker.stop() == 0
+
+
+@pytest.mark.parametrize("small_disk", [0], indirect=True)
+def test_a_disk_that_tells_no_size_is_not_full(small_disk, make_cluster):
+    cluster, broker = start_on(small_disk, make_cluster)
+    assert not is_short(broker)
+    cluster.create_topic("kept")
+    assert write(cluster, "kept", 3, 100) == 3
+    assert "disk" not in cluster.tool("cluster", "health", check=False).stdout
 
 
 def test_a_disk_without_files_left(small_disk, make_cluster):

@@ -100,7 +100,8 @@ static void check_survey(struct findings *findings, const struct picture_broker 
     if (broker->is_short_of_room) {
         report(findings, DISK_FULL, "Broker %u takes no new data, because its disk is full.",
                broker->id);
-    } else if (survey->disk_free_bytes < survey->disk_total_bytes / DISK_FREE_PARTS) {
+    } else if (survey->disk_free_bytes >= 0 &&
+               survey->disk_free_bytes < survey->disk_total_bytes / DISK_FREE_PARTS) {
         report(findings, DISK_LOW, "The disk of broker %u has only %" PRId64 " MB free.",
                broker->id, survey->disk_free_bytes / 1000000);
     }

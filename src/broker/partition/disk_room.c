@@ -58,8 +58,12 @@ static void set_short(struct broker_shard *shard, bool is_short, const struct io
 
 /* ---- Looking, where it may block ---- */
 
+/* An unknown amount stays unknown. */
 static uint64_t less(uint64_t left, uint64_t taken)
 {
+    if (left == UINT64_MAX) {
+        return left;
+    }
     return left > taken ? left - taken : 0;
 }
 

@@ -287,6 +287,15 @@ static void a_follower_speaks_for_a_leader_of_an_older_release(void **state)
     expect("/v1/health", "'status':'ok'");
 }
 
+static void a_disk_without_a_size_is_not_low(void **state)
+{
+    (void)state;
+    world.survey.disk_free_bytes = -1;
+    world.survey.disk_total_bytes = -1;
+    look_after(0);
+    expect("/v1/health", "'status':'ok'");
+}
+
 static void health_names_the_worst_first(void **state)
 {
     (void)state;
@@ -405,6 +414,7 @@ int main(void)
         TEST(positions_take_turns_at_the_reads),
         TEST(an_unknown_lag_is_not_zero),
         TEST(a_follower_speaks_for_a_leader_of_an_older_release),
+        TEST(a_disk_without_a_size_is_not_low),
         TEST(health_names_the_worst_first),
         TEST(no_page_names_what_the_visitor_may_not_describe),
         TEST(names_of_any_bytes_stay_text),
