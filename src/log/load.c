@@ -24,9 +24,19 @@ struct load {
     uint64_t covered_from;      /* the index is loaded up to this position */
     uint64_t interval_bytes;
     bool by_scanning;
+    bool may_continue; /* the index file may date from a time when the segment had another size */
     struct log_index index; /* the loaded index */
     int result;
 };
+
+static struct log_index_entry first_entry(const struct load *load)
+{
+    return (struct log_index_entry){
+        .offset = load->summary.base_offset,
+        .max_timestamp_before = INT64_MIN,
+        .max_timestamp_offset_before = load->summary.base_offset,
+    };
+}
 
 /* Makes the index of a segment no longer than one interval, which names only the beginning. */
 static bool make_short_index(struct load *load)
@@ -34,14 +44,52 @@ static bool make_short_index(struct load *load)
     if (load->by_scanning || load->covered_from > load->interval_bytes) {
         return false;
     }
-    struct log_index_entry first = {
-        .offset = load->summary.base_offset,
-        .max_timestamp_before = INT64_MIN,
-        .max_timestamp_offset_before = load->summary.base_offset,
-    };
+    struct log_index_entry first = first_entry(load);
     log_index_init(&load->index, load->interval_bytes, 0);
     log_index_add(&load->index, &first);
     return true;
+}
+
+/* Builds the index from its entries before start, and from the batches from there on. */
+static int scan_from(struct load *load, struct log_index_entry start)
+{
+    require(load->file != NULL);
+    struct log_segment *scratch = log_segment_new(load->summary.base_offset, load->interval_bytes);
+    log_index_truncate(&load->index, start.position);
+    scratch->index = load->index;
+    scratch->end_offset = start.offset;
+    scratch->size_bytes = start.position;
+    scratch->max_timestamp = start.max_timestamp_before;
+    scratch->max_timestamp_offset = start.max_timestamp_offset_before;
+    struct log_scan scan;
+    log_scan_init(&scan, load->file, start.position, load->covered_from, false);
+    struct wire_batch head;
+    int result = log_scan_head(&scan, &head);
+    while (result == 0) {
+        if ((uint64_t)head.base_offset != scratch->end_offset) {
+            result = -EBADMSG;
+            break;
+        }
+        log_segment_note(scratch, &head);
+        log_scan_skip(&scan, &head);
+        result = log_scan_head(&scan, &head);
+    }
+    load->index = scratch->index;
+    log_index_init(&scratch->index, load->interval_bytes, 0);
+    log_segment_release(scratch);
+    if (result != -ENODATA) {
+        log_index_free(&load->index);
+        return result;
+    }
+    return 0;
+}
+
+/* The scan confirms the last entry that it takes from the file. */
+static bool continue_index(struct load *load)
+{
+    const struct log_index_entry *last =
+        log_index_floor_position(&load->index, load->covered_from - 1);
+    return load->may_continue && last != NULL && scan_from(load, *last) == 0;
 }
 
 static bool read_index_file(struct load *load)
@@ -55,7 +103,7 @@ static bool read_index_file(struct load *load)
     bool valid = log_index_decode(content->data, content->length_bytes, &summary, &load->index);
     buf_release(content);
     if (valid && (summary.base_offset != load->summary.base_offset ||
-                  summary.size_bytes != load->covered_from)) {
+                  (summary.size_bytes != load->covered_from && !continue_index(load)))) {
         log_index_free(&load->index);
         valid = false;
     }
@@ -65,31 +113,8 @@ static bool read_index_file(struct load *load)
 
 static int scan_segment(struct load *load)
 {
-    require(load->file != NULL);
     log_index_init(&load->index, load->interval_bytes, 0);
-    struct log_segment *scratch = log_segment_new(load->summary.base_offset, load->interval_bytes);
-    struct log_scan scan;
-    log_scan_init(&scan, load->file, 0, load->covered_from, false);
-    struct wire_batch head;
-    int result = log_scan_head(&scan, &head);
-    while (result == 0) {
-        if ((uint64_t)head.base_offset != scratch->end_offset) {
-            result = -EBADMSG;
-            break;
-        }
-        log_segment_note(scratch, &head);
-        log_scan_skip(&scan, &head);
-        result = log_scan_head(&scan, &head);
-    }
-    struct log_index found = scratch->index;
-    log_index_init(&scratch->index, load->interval_bytes, 0);
-    log_segment_release(scratch);
-    if (result != -ENODATA) {
-        log_index_free(&found);
-        return result;
-    }
-    load->index = found;
-    return 0;
+    return scan_from(load, first_entry(load));
 }
 
 static void load_run(struct io_work *work)
@@ -165,6 +190,7 @@ static struct load *load_new(struct log *log, struct log_segment *segment)
     load->covered_from = segment->index.covered_from;
     load->interval_bytes = log->options.index_interval_bytes;
     load->by_scanning = segment->ignores_index_file;
+    load->may_continue = segment == log_active(log) || segment->index_is_unsaved;
     load->work = (struct io_work){.run = load_run, .done = load_done};
     list_node_init(&load->work.node);
     return load;

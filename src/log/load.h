@@ -2,7 +2,9 @@
  *
  * load.h -- opens a segment's file and loads its index when a reader needs them.
  *
- * The index comes from the index file if that is valid, else from a scan of the segment.
+ * The index comes from the index file if that is valid, else from a scan of the segment.  The file
+ * of the last segment may be older than the segment's end; the scan then begins where the file
+ * ends.
  *
  * Locality: the shard; log_segment_load_blocking() also where blocking is allowed.
  */

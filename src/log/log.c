@@ -371,6 +371,7 @@ static void cut_segment(struct log *log, struct log_segment *segment, uint64_t s
     }
     segment->size_bytes = size_bytes;
     segment->end_offset = end_offset;
+    segment->read_position = 0;
     log_index_truncate(&segment->index, size_bytes);
     log_checked_forget(&segment->checked);
 }

@@ -215,6 +215,9 @@ void log_set_commit(struct log *log, uint64_t commit_index);
 /* Sets the index of the applier's snapshot on disk: retention drops no entry above it.  log_open()
  * reads the index from the snapshot's file. */
 void log_set_snapshot(struct log *log, uint64_t snapshot_index);
+/* Spares a start after a crash the batches before that snapshot: asks for a checkpoint, which may
+ * make the log dirty, and saves the index of the last segment up to there. */
+void log_shorten_opening(struct log *log);
 /* Returns the Kafka offset of the first record after a Raft index.  The high watermark for a commit
  * index c is log_offset_after(log, c). */
 uint64_t log_offset_after(const struct log *log, uint64_t index);

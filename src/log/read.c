@@ -22,8 +22,10 @@
 /* The source of the batches for one answer. */
 struct source {
     const struct log *log;
-    struct buf *content; /* NULL: the tail */
-    uint64_t position;   /* in content */
+    struct buf *content;  /* NULL: the tail */
+    uint64_t position;    /* in content */
+    uint64_t last_offset; /* of the last good batch in content, and its position there */
+    uint64_t last_position;
     size_t place;        /* in the tail */
     const char *problem; /* the fault of the next batch in content, or NULL */
 };
@@ -33,7 +35,7 @@ struct job {
     struct log_wait wait;
     struct log_segment *segment; /* a reference; the work reads only fields that do not change */
     struct io_file *file;
-    uint64_t position; /* position at which the search begins */
+    uint64_t position; /* position at which the search begins; afterwards that of content */
     uint64_t end;
     uint64_t offset;       /* offset of the first record wanted */
     uint64_t offset_limit; /* end of the search: no batch from here on is needed */
@@ -128,6 +130,8 @@ static bool next_of_content(struct source *source, uint64_t offset, struct log_e
             return false;
         }
         uint64_t base_offset = (uint64_t)head.base_offset;
+        source->last_offset = base_offset;
+        source->last_position = source->position - head.total_bytes;
         uint64_t first_index = log_history_index_of_offset(&source->log->history, base_offset);
         *entry = (struct log_entry){
             .first_index = first_index,
@@ -274,7 +278,11 @@ static void job_run(struct io_work *work)
     if (result == 0) {
         uint64_t length = job->end - scan.position;
         length = length < job->bytes_max ? length : job->bytes_max;
+        /* An answer holds only so many batches, and neighbours are mostly of similar size. */
+        uint64_t useful = (uint64_t)head.total_bytes * (LOG_READ_ENTRIES_MAX + 1);
+        length = length < useful ? length : useful;
         length = length > head.total_bytes ? length : head.total_bytes;
+        job->position = scan.position;
         job->content = buf_new((size_t)length);
         size_t done = 0;
         result = io_file_read(job->file, scan.position, job->content->data, (size_t)length, &done);
@@ -320,6 +328,8 @@ static void job_end(struct io_work *work)
     }
     int result = job->result;
     struct buf *content = buf_reference(job->content);
+    struct log_segment *segment = log_segment_reference(job->segment);
+    uint64_t position = job->position;
     job_free(job);
     if (result != 0) {
         read->done(read, result, NULL, 0);
@@ -328,6 +338,10 @@ static void job_end(struct io_work *work)
         struct source source = {.log = log, .content = content};
         answer_begin(&answer);
         gather(log, read, &source, &answer);
+        if (source.last_position > 0) {
+            segment->read_offset = source.last_offset;
+            segment->read_position = position + source.last_position;
+        }
         if (answer.count == 0 && source.problem != NULL) {
             trace_error("%s: index %" PRIu64 ": %s", log->directory, read->after_index + 1,
                         source.problem);
@@ -336,6 +350,7 @@ static void job_end(struct io_work *work)
             deliver(read, &answer);
         }
     }
+    log_segment_release(segment);
     buf_release(content);
 }
 
@@ -374,7 +389,9 @@ static void read_file(struct log *log, struct log_read *read, uint64_t offset)
     log_cache_note_read(log);
     job->segment = log_segment_reference(segment);
     job->file = io_file_reference(segment->file);
-    job->position = floor->position < job->end ? floor->position : job->end;
+    bool continues = segment->read_position > floor->position && segment->read_offset <= offset;
+    uint64_t position = continues ? segment->read_position : floor->position;
+    job->position = position < job->end ? position : job->end;
     ensure(job->position <= job->end && job->file != NULL);
     read->work = (struct io_work){.run = job_run, .done = job_end};
     list_node_init(&read->work.node);

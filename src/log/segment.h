@@ -49,6 +49,10 @@ struct log_segment {
     uint64_t flush_number; /* number of the newest flush that syncs the segment */
     struct list waiters;   /* of struct log_wait, until the load ends */
     uint64_t check_number; /* unique among all segments of the stream; 0: not assigned yet */
+    /* The last batch that a read from the file has reached.  The next read often continues there.
+     */
+    uint64_t read_offset;
+    uint64_t read_position; /* 0: none */
     struct log_wal_mark wal;
     struct log_checked checked;
     struct log_index index;

@@ -80,7 +80,8 @@ struct log {
     uint64_t checkpointed_base;
     /* Covers saved data; written once candidate_index is committed. */
     struct log_checkpoint candidate;
-    struct compact_points compacted;       /* content of the file `compaction` */
+    bool wants_checkpoint;           /* the next candidate need not be far from the checkpoint */
+    struct compact_points compacted; /* content of the file `compaction` */
     struct log_compaction_job *compaction; /* the running compaction; NULL: none */
     /* A compacted segment is replacing others: the segment table must not change. */
     bool is_swapping;

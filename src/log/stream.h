@@ -83,6 +83,8 @@ void log_submit_capture(struct log *log, struct log_flush *flush, struct log_uni
 int log_submit_blocking(struct log *log);
 /* Notes that the unit is durable, and starts the work that waited for it. */
 void log_submit_completed(struct log_unit *unit);
+/* Makes the end of the log a candidate for a checkpoint, as soon as it is durable. */
+void log_submit_want_checkpoint(struct log *log);
 /* Counts the durable batches as saved, unless some of them are deferred. */
 void log_note_saved(struct log *log);
 

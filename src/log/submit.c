@@ -17,6 +17,7 @@
 #include "base/assert.h"
 #include "base/memory.h"
 #include "log/cache.h"
+#include "log/save_index.h"
 #include "log/stream.h"
 #include "log/wal.h"
 #include "log/works.h"
@@ -176,6 +177,18 @@ static void capture_checkpoint(struct log *log, struct log_flush *flush)
     write_control_log(log, flush, slot, position);
 }
 
+static struct log_checkpoint end_of(const struct log *log)
+{
+    const struct log_segment *active = log_active(log);
+    return (struct log_checkpoint){
+        .segment_base = active->base_offset,
+        .position = active->size_bytes,
+        .offset = log->next_offset,
+        .max_timestamp = active->max_timestamp,
+        .max_timestamp_offset = active->max_timestamp_offset,
+    };
+}
+
 void log_submit_capture(struct log *log, struct log_flush *flush, struct log_unit *unit)
 {
     log_check_invariants(log);
@@ -183,19 +196,12 @@ void log_submit_capture(struct log *log, struct log_flush *flush, struct log_uni
     capture_cuts(log, flush);
     capture_batches(log, flush);
     capture_checkpoint(log, flush);
-    const struct log_segment *active = log_active(log);
     unit->step_end = flush->step_count;
     unit->sequence = log->sequence;
     unit->control_log_length = log->control_log.end_position;
     unit->truncations = log->truncations;
     unit->checkpointed_base = log->checkpoint.sequence > 0 ? log->checkpoint.segment_base : 0;
-    unit->reached = (struct log_checkpoint){
-        .segment_base = active->base_offset,
-        .position = active->size_bytes,
-        .offset = log->next_offset,
-        .max_timestamp = active->max_timestamp,
-        .max_timestamp_offset = active->max_timestamp_offset,
-    };
+    unit->reached = end_of(log);
     unit->reached_index = log->last_index;
     unit->unlinks = log->unlinks;
     log->unlinks = (struct log_unlinks){0};
@@ -238,12 +244,23 @@ static void consider_checkpoint(struct log *log, const struct log_unit *unit)
     const struct log_checkpoint *last = &log->checkpoint;
     const struct log_checkpoint *reached = &unit->reached;
     uint64_t from = last->segment_base == reached->segment_base ? last->position : 0;
-    bool is_far = reached->position >= from + LOG_CHECKPOINT_BYTES;
+    bool is_far = reached->position >= from + (log->wants_checkpoint ? 1 : LOG_CHECKPOINT_BYTES);
     /* An early checkpoint in each segment also lets recovery notice a missing segment. */
     bool is_new = reached->position > 0 && reached->segment_base > last->segment_base;
     if (log->candidate_index == 0 && (is_far || is_new) && unit->truncations == log->truncations) {
         log->candidate = *reached;
         log->candidate_index = unit->reached_index;
+        log->wants_checkpoint = false;
+    }
+}
+
+void log_submit_want_checkpoint(struct log *log)
+{
+    log->wants_checkpoint = true;
+    if (log->submissions == 0 && !log_is_dirty(log)) {
+        consider_checkpoint(log, &(struct log_unit){.reached = end_of(log),
+                                                    .reached_index = log->last_index,
+                                                    .truncations = log->truncations});
     }
 }
 
@@ -260,6 +277,8 @@ static void save_indexes(struct log *log)
             ensure(segment != log_active(log));
             segment->index_is_unsaved = false;
             log_work_write_index(log, segment);
+        } else if (is_saved) {
+            log_load_to_save_index(log, segment);
         }
     }
 }

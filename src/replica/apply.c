@@ -65,6 +65,7 @@ static void apply_batch(struct replica_group *group, const struct log_entry *ent
     group->applier->type->apply(group->applier, entry, (uint64_t)batch.base_offset);
     group->manager->is_in_apply = false;
     group->bytes_since_snapshot += entry->payload.length_bytes;
+    group->manager->snapshot_budget.applied_bytes += entry->payload.length_bytes;
 }
 
 static void apply_membership(struct replica_group *group, const struct log_entry *entry)

@@ -132,7 +132,8 @@ struct replica_group {
     /* The applier's snapshot. */
     uint64_t snapshot_bytes; /* applied bytes between two snapshots */
     uint64_t bytes_since_snapshot;
-    uint64_t snapshot_index; /* index of the newest durable snapshot; 0: none */
+    uint64_t snapshot_size_bytes; /* of the newest snapshot taken since the start */
+    uint64_t snapshot_index;      /* index of the newest durable snapshot; 0: none */
     bool is_snapshot_running;
     bool has_snapshot_failed; /* the latest snapshot failed, and the log says so */
     bool drops_prefix;

@@ -108,6 +108,7 @@ struct replica_manager *replica_manager_new(const struct replica_manager_options
     manager->stream = log_stream_new(manager->loop);
     replica_open_files_begin(manager);
     replica_turn_begin(manager);
+    replica_snapshot_budget_begin(manager);
     replica_scrubber_start(&manager->scrubber, manager);
     return manager;
 }
@@ -117,6 +118,7 @@ void replica_manager_free(struct replica_manager *manager)
     require(manager->groups.count == 0 && manager->works == 0);
     require(list_is_empty(&manager->answers) && list_is_empty(&manager->decided_barriers));
     replica_scrubber_free(&manager->scrubber);
+    replica_snapshot_budget_end(manager);
     replica_turn_end(manager);
     replica_peers_free(manager);
     replica_sends_free(manager);

@@ -19,6 +19,7 @@
 #include "replica/peer.h"
 #include "replica/replica.h"
 #include "replica/scrubber.h"
+#include "replica/snapshot_budget.h"
 #include "replica/tombstones.h"
 
 #define REPLICA_TICK_NS 10000000ull
@@ -110,6 +111,7 @@ struct replica_manager {
     void (*stop_done)(void *context);
     void *stop_context;
 
+    struct replica_snapshot_budget snapshot_budget;
     struct replica_scrubber scrubber;
     struct map quarantine_failed; /* ids of groups whose quarantine failed */
     bool refuses_data;            /* see replica_manager_refuse_data() */

@@ -247,12 +247,16 @@ static void done(struct io_work *work)
     require(group->is_snapshot_running && group->manager->works > 0);
     group->is_snapshot_running = false;
     group->manager->works--;
+    group->manager->snapshot_budget.running--;
+    replica_snapshot_budget_check(group->manager);
     if (writing->result < 0) {
         note_failure(group, writing->result);
     } else if (group->state == GROUP_RUNNING && !group->is_installing) {
         ensure(writing->snapshot.place.index >= group->snapshot_index);
         group->snapshot_index = writing->snapshot.place.index;
         log_set_snapshot(group->log, group->snapshot_index);
+        log_shorten_opening(group->log);
+        replica_log_changed(group);
         group->is_drop_due = group->drops_prefix;
         replica_snapshot_drop_prefix(group);
     }
@@ -287,8 +291,10 @@ static void start_writing(struct replica_group *group)
     list_node_init(&writing->work.node);
     group->is_snapshot_running = true;
     group->bytes_since_snapshot = 0;
+    group->snapshot_size_bytes = writing->snapshot.envelope->length_bytes;
     replica_group_hold(group);
     manager->works++;
+    manager->snapshot_budget.running++;
     io_work_submit(manager->loop, &writing->work);
     ensure(group->holds > 0);
 }
@@ -298,6 +304,7 @@ void replica_snapshot_if_due(struct replica_group *group)
     if (group->snapshot_bytes > 0 && group->bytes_since_snapshot >= group->snapshot_bytes) {
         replica_take_snapshot(group);
     }
+    replica_snapshot_budget_check(group->manager);
 }
 
 void replica_take_snapshot(struct replica_group *group)

@@ -46,6 +46,7 @@ static struct {
     struct list works;
     struct list long_works;
     uint64_t sync_count;
+    uint64_t read_bytes;
     uint64_t free_bytes;
     int hold_error;
     uint32_t step;
@@ -255,6 +256,7 @@ static void read_content(const struct io_file *file, uint64_t position, void *da
         uint64_t left = file->seen.size - position;
         *done = left < length ? (size_t)left : length;
         memcpy(data, file->seen.data + position, *done);
+        disk.read_bytes += *done;
     }
 }
 
@@ -731,6 +733,11 @@ void fake_file_put(const char *path, const void *data, size_t size)
 uint64_t fake_sync_count(void)
 {
     return disk.sync_count;
+}
+
+uint64_t fake_read_bytes(void)
+{
+    return disk.read_bytes;
 }
 
 void fake_set_free_bytes(uint64_t bytes)

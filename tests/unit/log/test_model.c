@@ -488,6 +488,7 @@ static void retain_some(void)
 {
     if (prng_below(&model.prng, 2) == 0) {
         log_set_snapshot(model.log, model.commit);
+        log_shorten_opening(model.log);
     }
     struct log_retention retention = {.retention_ms = -1,
                                       .retention_bytes = (int64_t)prng_below(&model.prng, 40000)};

@@ -117,6 +117,37 @@ static void failed_snapshot_is_taken_again(void **state)
     nodes_run_until(cluster, has_new_snapshot);
 }
 
+#define BUDGET_GROUPS 4
+
+static bool is_within_budget(struct nodes *nodes)
+{
+    uint64_t bytes = 0;
+    for (uint64_t id = GROUP; id < GROUP + BUDGET_GROUPS; id++) {
+        const struct replica_group *group = nodes_group(nodes, 0, id);
+        if (group->is_snapshot_running) {
+            return false;
+        }
+        bytes += group->bytes_since_snapshot;
+    }
+    return bytes <= REPLICA_SNAPSHOT_BUDGET_BYTES;
+}
+
+/* No group reaches its own limit, but together they would make a start long. */
+static void the_groups_of_a_shard_share_a_budget(void **state)
+{
+    (void)state;
+    for (uint64_t i = 0; i < BUDGET_GROUPS; i++) {
+        struct replica_group_spec spec = nodes_spec(cluster, 0, GROUP + i, 1);
+        spec.snapshot_bytes = 2 * REPLICA_SNAPSHOT_BUDGET_BYTES;
+        assert_int_equal(nodes_start_group(cluster, 0, &spec), REPLICA_OK);
+        nodes_write(cluster, GROUP + i, i == 1 ? 24 : 16, 500000);
+    }
+    nodes_run_until(cluster, is_within_budget);
+    for (uint64_t i = 0; i < BUDGET_GROUPS; i++) {
+        assert_int_equal(nodes_group(cluster, 0, GROUP + i)->snapshot_index > 0, i == 1);
+    }
+}
+
 static bool every_log_was_cut(struct nodes *nodes)
 {
     for (uint32_t i = 0; i < nodes->count; i++) {
@@ -332,6 +363,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(oldest_snapshot_is_reported, nodes_setup_three,
                                         nodes_teardown),
         cmocka_unit_test_setup_teardown(failed_snapshot_is_taken_again, nodes_setup_three,
+                                        nodes_teardown),
+        cmocka_unit_test_setup_teardown(the_groups_of_a_shard_share_a_budget, nodes_setup_one,
                                         nodes_teardown),
         cmocka_unit_test_setup_teardown(prefix_is_dropped_after_a_snapshot, nodes_setup_three,
                                         nodes_teardown),
