@@ -207,17 +207,25 @@ static uint64_t missing_bytes(void)
     return bytes;
 }
 
-/* Returns the most space that was ever missing. */
+static uint64_t most_missing_bytes;
+
+static void check_room(void)
+{
+    uint64_t bytes = missing_bytes();
+    assert_true(bytes <= fake_held_bytes(ROOM));
+    most_missing_bytes = bytes > most_missing_bytes ? bytes : most_missing_bytes;
+}
+
+/* Returns the most space that was ever missing.  Some parcels are larger than the one before. */
 static uint64_t produce_within_room(void)
 {
-    uint64_t most = 0;
+    most_missing_bytes = 0;
+    shard.acknowledged = check_room;
     for (int i = 0; i < 13; i++) {
-        produce(20000);
-        assert_true(missing_bytes() <= fake_held_bytes(ROOM));
-        most = missing_bytes() > most ? missing_bytes() : most;
+        produce(i % 3 == 2 ? 30000 : 15000);
         fake_run();
     }
-    return most;
+    return most_missing_bytes;
 }
 
 static void test_the_room_grows_with_the_deferred_batches(void **state)

@@ -31,6 +31,9 @@ void written(void *owner, uint64_t last_index, int result)
     if (result == 0) {
         member->acked_index = last_index;
         member->acked_term = member->term;
+        if (shard.acknowledged != NULL) {
+            shard.acknowledged();
+        }
     } else {
         shard.failure = result;
     }

@@ -31,6 +31,7 @@ struct wal_shard {
     struct member members[LOGS];
     size_t count;
     int failure;
+    void (*acknowledged)(void); /* NULL: nothing is called */
     uint64_t salt;
     char error[512];
 };
