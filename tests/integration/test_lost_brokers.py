@@ -186,7 +186,7 @@ def test_the_broker_of_a_removed_replica_need_not_be_named(make_cluster):
     assert sorted(consume(cluster)) == sorted(MESSAGES)
 
 
-@pytest.mark.parametrize(("missing", "lost"), [("meta", None), ("commit-checkpoint", "3")])
+@pytest.mark.parametrize(("missing", "lost"), [("commit-checkpoint", None), ("meta", "3")])
 def test_brokers_without_votes_go_on_from_the_newest_copy(make_cluster, missing, lost):
     """Broker 1 comes back with an older copy than the others, and gets the order."""
     cluster = make_cluster(size=3, tls=False, election_ms=300, heartbeat_ms=50).start()
