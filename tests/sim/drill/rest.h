@@ -43,7 +43,7 @@ bool rest_host_knows_the_metadata(struct drill *drill, uint32_t host);
 bool rest_vote_is_missing(struct drill *drill, uint32_t host);
 
 /* Returns whether the host needs a restart by an operator (design/replica.md): a disk fault kept a
- * group from being opened, or a read failed in the controller group. */
+ * group from being opened. */
 bool rest_host_awaits_restart(struct drill *drill, uint32_t host);
 
 /* Returns whether the whole cluster is at rest, except hosts that stay down.  All brokers know the
