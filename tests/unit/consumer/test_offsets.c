@@ -464,6 +464,30 @@ static void a_deleted_topic_costs_only_its_own_groups(void **state)
     coordinator_free(&coordinator);
 }
 
+/* Otherwise the group's next generation would be 1 again. */
+static void an_empty_group_outlives_the_topic_of_its_last_offset(void **state)
+{
+    (void)state;
+    struct coordinator coordinator;
+    struct client anna;
+    struct client_commit commit;
+    struct consumer_stats stats;
+    coordinator_init(&coordinator, 0);
+    one_member(&coordinator, &anna);
+    client_commit(&coordinator, &anna, &commit, 9);
+    coordinator_commit(&coordinator);
+    leave(&coordinator, &anna);
+    coordinator_pass(&coordinator, anna.rebalance_timeout_ms + anna.session_timeout_ms);
+    coordinator.topic_incarnation++;
+    consumer_table_forget_topics(coordinator.leader);
+    coordinator_commit(&coordinator);
+    consumer_table_stats(coordinator.leader, &stats);
+    assert_int_equal(stats.offsets, 0);
+    assert_int_equal(coordinator.leader->groups.count, 1);
+    coordinator_free(&coordinator);
+    client_free(&anna);
+}
+
 static void ticks_pass_over_groups_without_members(void **state)
 {
     (void)state;
@@ -735,6 +759,7 @@ int main(void)
         cmocka_unit_test(lagging_metadata_neither_hides_nor_deletes),
         cmocka_unit_test(a_topic_made_anew_starts_without_commits),
         cmocka_unit_test(a_deleted_topic_costs_only_its_own_groups),
+        cmocka_unit_test(an_empty_group_outlives_the_topic_of_its_last_offset),
         cmocka_unit_test(ticks_pass_over_groups_without_members),
         cmocka_unit_test(offsets_expire_on_time_under_failovers),
         cmocka_unit_test(an_empty_group_outlives_its_topics),
