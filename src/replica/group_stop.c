@@ -65,6 +65,9 @@ static void stop(struct replica_manager *manager, uint64_t group_id, uint32_t fl
         commit_checkpoint_forget(manager->checkpoint, group_id);
         replica_answer_stop(manager, done, context,
                             REPLICA_OK); /* deleted before: the same answer again */
+    } else if (manager->is_stopping && !manager->is_transferring) {
+        /* The tombstone's flush would outlast the stop.  The next start removes the replica. */
+        replica_answer_stop(manager, done, context, REPLICA_BUSY);
     } else {
         group = replica_group_new(manager, group_id, NULL);
         add_waiter(group, done, context);
