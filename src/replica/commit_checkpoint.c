@@ -112,8 +112,11 @@ static void take_positions(struct commit_checkpoint *checkpoint,
     if (!raft_term_at(group->raft, saved, &term) || term != group->saved_term) {
         saved = commit;
     }
+    uint64_t snapshot = group->snapshot_index < commit ? group->snapshot_index : commit;
     checkpoint->needs_sync |= commit < durable->commit_index ||
+                              snapshot < slot->entry.snapshot_index ||
                               (group->saved_term == durable->term && saved < durable->saved_index);
+    slot->entry.snapshot_index = snapshot;
     *durable = (struct log_durable){
         .term = group->saved_term, .commit_index = commit, .saved_index = saved};
 }
@@ -276,6 +279,7 @@ void commit_checkpoint_attach(struct replica_group *group, bool was_empty)
     }
     if (was_empty) {
         slot->entry.durable = (struct log_durable){0};
+        slot->entry.snapshot_index = 0;
     }
     slot->entry.is_in_doubt = slot->entry.is_in_doubt && group->is_joining;
     slot->group = group;

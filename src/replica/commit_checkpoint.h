@@ -40,7 +40,7 @@ void commit_checkpoint_forget(struct commit_checkpoint *checkpoint, uint64_t gro
 void commit_checkpoint_attach(struct replica_group *group, bool was_empty);
 /* Takes the last positions of a group that is being closed. */
 void commit_checkpoint_detach(struct replica_group *group);
-/* Notes that the group has saved or committed more. */
+/* Notes that the group has saved or committed more, or has a new snapshot. */
 void commit_checkpoint_note_progress(struct replica_group *group);
 /* Takes a joining replica out of doubt.  Returns true once its entry is durable, and until then
  * calls replica_group_check_joined() again when it is. */

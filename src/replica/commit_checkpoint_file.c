@@ -3,8 +3,11 @@
  * commit_checkpoint_file.c -- see commit_checkpoint_file.h.  All numbers are big-endian.
  *
  *     head:  magic (4), version (4), cluster id (16), broker id (4), directory id (16), crc32c (4)
- *     entry: group id (8), term (8), commit index (8), in doubt (1 bit),
- *            saved index minus commit index (31 bits), crc32c (4)
+ *     entry: group id (8), commit index minus snapshot index plus 1 (4), term (4),
+ *            commit index (8), in doubt (1 bit), saved index minus commit index (31 bits),
+ *            crc32c (4)
+ *
+ * A number that does not fit is stored as a weaker claim: a difference as 0, a term as the largest.
  */
 #include "replica/commit_checkpoint_file.h"
 
@@ -41,8 +44,12 @@ void commit_checkpoint_entry_encode(const struct commit_checkpoint_entry *entry,
     const struct log_durable *durable = &entry->durable;
     require(durable->commit_index <= durable->saved_index);
     uint64_t ahead = durable->saved_index - durable->commit_index;
+    require(entry->snapshot_index <= durable->commit_index);
+    uint64_t behind = durable->commit_index - entry->snapshot_index;
     uint8_t *at = put_uint64(bytes, entry->group_id);
-    at = put_uint64(put_uint64(at, durable->term), durable->commit_index);
+    at = put_uint32(at, behind < UINT32_MAX ? (uint32_t)behind + 1 : 0);
+    at = put_uint32(at, durable->term < UINT32_MAX ? (uint32_t)durable->term : UINT32_MAX);
+    at = put_uint64(at, durable->commit_index);
     at = put_uint32(at,
                     (ahead < IN_DOUBT ? (uint32_t)ahead : 0) | (entry->is_in_doubt ? IN_DOUBT : 0));
     (void)put_uint32(at, crc32c(0, bytes, COMMIT_CHECKPOINT_ENTRY_BYTES - CRC_BYTES));
@@ -59,10 +66,14 @@ struct commit_checkpoint_entry commit_checkpoint_entry_at(const struct buf *cont
     struct wire_cursor cursor;
     wire_cursor_init(&cursor, bytes, COMMIT_CHECKPOINT_ENTRY_BYTES, NULL);
     entry.group_id = (uint64_t)wire_read_int64(&cursor);
-    entry.durable.term = (uint64_t)wire_read_int64(&cursor);
+    uint32_t behind = wire_read_uint32(&cursor);
+    entry.durable.term = wire_read_uint32(&cursor);
     entry.durable.commit_index = (uint64_t)wire_read_int64(&cursor);
     uint32_t ahead = wire_read_uint32(&cursor);
     entry.durable.saved_index = entry.durable.commit_index + (ahead & ~IN_DOUBT);
+    if (behind > 0 && behind <= entry.durable.commit_index) {
+        entry.snapshot_index = entry.durable.commit_index - (behind - 1);
+    }
     entry.is_in_doubt = (ahead & IN_DOUBT) != 0;
     bool is_valid =
         wire_read_uint32(&cursor) == crc32c(0, bytes, COMMIT_CHECKPOINT_ENTRY_BYTES - CRC_BYTES) &&

@@ -212,7 +212,10 @@ static void check_snapshot(struct replica_open *open, const char *path)
     require(open->snapshot.envelope != NULL && open->log != NULL);
     const struct replica_snapshot_place *place = &open->snapshot.place;
     const struct log_found *found = &open->found;
-    if (open->snapshot.is_installed) {
+    if (place->index < open->snapshot_index_min && !open->record.join) {
+        /* Compaction may have removed the tombstones and markers that undo parts of it. */
+        fail(open, REPLICA_DAMAGED, "its file \"snapshot\" is an older copy");
+    } else if (open->snapshot.is_installed) {
         if (!log_reaches(found, place->log_index, place->log_term)) {
             finish_install(open, path);
         }

@@ -120,6 +120,7 @@ void replica_group_start(struct replica_manager *manager, const struct replica_g
         commit_checkpoint_find(manager->checkpoint, spec->group_id);
     if (entry != NULL) {
         open->has_run_here = true;
+        open->snapshot_index_min = entry->snapshot_index;
         open->is_in_doubt = entry->is_in_doubt;
         open->log_options.durable = entry->durable;
     }

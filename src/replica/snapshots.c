@@ -255,6 +255,7 @@ static void done(struct io_work *work)
         ensure(writing->snapshot.place.index >= group->snapshot_index);
         group->snapshot_index = writing->snapshot.place.index;
         log_set_snapshot(group->log, group->snapshot_index);
+        commit_checkpoint_note_progress(group);
         log_shorten_opening(group->log);
         replica_log_changed(group);
         group->is_drop_due = group->drops_prefix;
