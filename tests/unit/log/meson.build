@@ -19,3 +19,6 @@ test('log_compaction',
   executable('test_log_compaction', 'test_compaction.c', 'keyed.c',
     dependencies: [log_fixture_dependency, cmocka_dependency]),
   suite: ['unit', 'one_thread'], timeout: 120)
+# Its own wal_files_*() stand before the library's.
+test('log_wal_room', executable('test_log_wal_room', 'test_wal_room.c', dependencies: [log_dependency, cmocka_dependency]),
+  suite: ['unit', 'one_thread'])

@@ -29,7 +29,9 @@ static enum wire_error error_of(struct rig *rig, enum txn_request_kind kind,
 {
     struct rig_request asked;
     rig_prepare(rig, &asked, kind, producer);
-    return run(rig, &asked);
+    enum wire_error error = run(rig, &asked);
+    buf_release(asked.request.record);
+    return error;
 }
 
 /* Returns the producer that goes on. */

@@ -6,6 +6,7 @@
 #include "unit/wire/samples.h"
 
 #include "base/memory.h"
+#include "wire/broker_profile.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -138,6 +139,28 @@ static void every_message_in_every_version(void **state)
     }
 }
 
+/* Earlier releases read every profile as version 0. */
+static void the_first_version_of_a_profile_skips_later_fields(void **state)
+{
+    (void)state;
+    struct broker_profile_record profile;
+    struct wire_writer writer;
+    struct wire_cursor cursor;
+    struct arena arena;
+    broker_profile_record_init(&profile);
+    profile.admin_port = 9644;
+    profile.generation = 7;
+    profile.caller_generation = 8;
+    wire_writer_init(&writer, 0);
+    broker_profile_record_encode(&profile, BROKER_PROFILE_VERSION_MAX, &writer);
+    arena_init(&arena, arena_limit(0));
+    wire_cursor_init(&cursor, writer.buf->data, wire_writer_length(&writer), &arena);
+    assert_true(broker_profile_record_decode(&profile, 0, &cursor) && wire_expect_end(&cursor));
+    assert_true(profile.admin_port == 9644 && profile.generation == -1);
+    arena_free(&arena);
+    wire_writer_free(&writer);
+}
+
 static void versions_outside_the_range_are_refused(void **state)
 {
     (void)state;
@@ -159,6 +182,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(every_message_in_every_version),
+        cmocka_unit_test(the_first_version_of_a_profile_skips_later_fields),
         cmocka_unit_test(versions_outside_the_range_are_refused),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
