@@ -65,8 +65,8 @@ void overload_watch(struct overload *overload, struct drill *drill)
             shrink_limits(overload, broker_shard_at(broker, i));
         }
     }
-    if (drill->phase == DRILL_SAFETY ? sim_world_now_ns(drill->world) >= overload->change_ns
-                                     : overload->is_slow) {
+    /* After this phase atlas_calm() has set the disks, as in every other world. */
+    if (drill->phase == DRILL_SAFETY && sim_world_now_ns(drill->world) >= overload->change_ns) {
         change_flushes(overload, drill);
     }
 }
