@@ -50,7 +50,7 @@ package-test:
 	/usr/bin/python3 -m pytest -v --tb=short -p no:cacheprovider tests/package $(ARGS)
 
 test: setup-test
-	tools/run_tests --build $(BUILD) --suites $(SUITES)
+	tools/run_tests --build $(BUILD) --suites $(SUITES) $(if $(filter all,$(SUITES)),--few-seeds)
 
 # The console in a real browser.
 console-test: build

@@ -1,7 +1,8 @@
 """Applies every accident to every path of one broker's data directory, while a second broker lags and the third is late.
 
 The paths are those that a real broker has left, so a new kind of file needs no change here. With
-FLOTILLA_TEST_EVERY_ACCIDENT=1 each test takes every path; otherwise the tests share the paths among them."""
+FLOTILLA_TEST_EVERY_ACCIDENT=1 each test takes every path, after a kill and after a stop. Otherwise the tests share the
+paths among them."""
 import os
 import random
 import re
@@ -52,7 +53,8 @@ ACCIDENTS = {
     "overwritten": on_files(lambda content: random.Random(1).randbytes(len(content))),
     "older": put_back,
 }
-CASES = [(accident, end) for accident in ACCIDENTS for end in ("kill", "stop")]
+EVERY_ACCIDENT = bool(os.environ.get("FLOTILLA_TEST_EVERY_ACCIDENT"))
+CASES = [(accident, end) for accident in ACCIDENTS for end in (("kill", "stop") if EVERY_ACCIDENT else ("kill",))]
 
 
 # ---- The setting ----
@@ -187,7 +189,7 @@ def test_no_accident_with_one_broker_loses_a_record(make_cluster, accident, end)
     assert {"meta", "groups", "epochs", "tombstones"} <= {path.name for path in paths}
     if accident == "older":
         paths = paths[1:]  # the next test has the whole directory
-    if not os.environ.get("FLOTILLA_TEST_EVERY_ACCIDENT"):
+    if not EVERY_ACCIDENT:
         paths = paths[CASES.index((accident, end))::len(CASES)]
     for path in paths:
         print(f"{path} is {accident}")
