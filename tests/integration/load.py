@@ -105,6 +105,19 @@ def read_all(cluster, topic, partition=0):
     return found
 
 
+def fetch_offsets(consumer, partitions, timeout=20):
+    """Returns the group's commits. librdkafka passes on the retriable NOT_COORDINATOR of a fail-over, so ask again."""
+    def answer():
+        try:
+            return [consumer.committed(partitions, timeout=timeout)]
+        except confluent_kafka.KafkaException as refusal:
+            if refusal.args[0].code() != confluent_kafka.KafkaError.NOT_COORDINATOR:
+                raise
+            return None
+
+    return wait_for(answer, "a coordinator that answers OffsetFetch")[0]
+
+
 def check(cluster, load):
     assert not load.failed
     assert load.acknowledged

@@ -16,6 +16,7 @@ import confluent_kafka
 
 import stored_transactions
 from cluster import Cluster, wait_for
+from load import fetch_offsets
 from messages import Client, batch
 from test_kcat import kcat
 
@@ -141,7 +142,7 @@ def check(cluster):
     assert config_value(cluster, TOPIC, "anew", "max.message.bytes") == "54321"
     assert config_value(cluster, BROKER, "", "max.connections") == "4321"
     consumer = confluent_kafka.Consumer({"bootstrap.servers": cluster.bootstrap, "group.id": "readers"})
-    (committed,) = consumer.committed([confluent_kafka.TopicPartition("codecs", 0)], timeout=60)
+    (committed,) = fetch_offsets(consumer, [confluent_kafka.TopicPartition("codecs", 0)], timeout=60)
     consumer.close()
     assert committed.offset == 100
     if "authorization" in cluster.extra:

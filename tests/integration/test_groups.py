@@ -9,7 +9,7 @@ from kafka import KafkaConsumer
 from kafka.admin import ConfigResource, ConfigResourceType, KafkaAdminClient
 
 from cluster import wait_for
-from load import numbers, produce
+from load import fetch_offsets, numbers, produce
 
 OFFSETS_TOPIC = "__consumer_offsets"
 
@@ -41,7 +41,7 @@ class Member(threading.Thread):
         self.assigned |= {p.partition for p in partitions}
         if not self.wanted:
             return  # the consumer is closing and cannot send requests any more
-        for partition in self.consumer.committed(partitions, timeout=20):
+        for partition in fetch_offsets(self.consumer, partitions):
             known = self.committed.get(partition.partition, -1)
             if partition.offset >= 0 and partition.offset < known:
                 self.regressions.append((partition.partition, known, partition.offset))
@@ -116,7 +116,7 @@ def values(seen):
 def committed_offsets(cluster, group, topic, partitions=4):
     consumer = Consumer({"bootstrap.servers": cluster.bootstrap, "group.id": group})
     asked = [TopicPartition(topic, partition) for partition in range(partitions)]
-    offsets = [partition.offset for partition in consumer.committed(asked, timeout=20)]
+    offsets = [partition.offset for partition in fetch_offsets(consumer, asked)]
     consumer.close()
     return offsets
 
