@@ -82,7 +82,7 @@ interop-librdkafka: everything
 
 sim: everything
 	$(BUILD)/tests/sim/raft/raft_sim --seed $(SEED) --seeds 1000
-	$(BUILD)/tests/sim/drill/broker_sim --seed $(SEED) --seconds 60
+	$(BUILD)/tests/sim/cluster_sim/broker_sim --seed $(SEED) --seconds 60
 
 # Real brokers under kills, pauses, partitions, power cuts ...; tools/run_chaos --list names the faults.
 chaos: everything

@@ -4,7 +4,7 @@ sim_last_words = files('last_words.c')
 subdir('raft')
 subdir('life')
 subdir('world')
-subdir('drill')
+subdir('cluster_sim')
 
 test_last_words = executable('test_last_words', 'test_last_words.c', sim_last_words,
   dependencies: [base_dependency, cmocka_dependency])

@@ -1,6 +1,6 @@
 """A simulation that a signal ends names its seed, how to run it again, and what it had run through before.
 
-Runs by itself: RAFT_SIM=build/tests/sim/raft/raft_sim BROKER_SIM=build/tests/sim/drill/broker_sim pytest
+Runs by itself: RAFT_SIM=build/tests/sim/raft/raft_sim BROKER_SIM=build/tests/sim/cluster_sim/broker_sim pytest
 tests/sim/test_last_words.py
 """
 import os

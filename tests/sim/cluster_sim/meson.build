@@ -1,0 +1,29 @@
+# Whole brokers under load and faults, judged by rules; on the world of ../world.
+cluster_sim_include = include_directories('..')
+
+broker_sim = executable('broker_sim',
+  'admin.c', 'atlas.c', 'broker_sim.c', 'check_compacted.c', 'check_configs.c', 'check_groups.c', 'check_places.c', 'check_raft.c', 'check_reads.c', 'check_replicas.c',
+  'check_sends.c', 'check_state.c', 'check_topics.c', 'client.c', 'client_metadata.c', 'consumer.c', 'crew.c', 'crowd.c', 'curator.c', 'cluster_sim.c',
+  'history.c', 'keeper.c', 'member.c', 'member_calls.c', 'mover.c', 'producer.c', 'replica_files.c', 'rest.c', 'signals.c', 'swarm.c', 'upgrader.c',
+  'pipeline/actor.c', 'pipeline/auditor.c', 'pipeline/courier.c', 'pipeline/founder.c',
+  'expiry.c', 'overload.c', 'pipeline/epochs.c', 'pipeline/scratch.c',
+  'pipeline/ledger.c', 'pipeline/pipeline.c', 'pipeline/reading.c', 'pipeline/sharer.c',
+  'pipeline/sharer_classic.c', 'pipeline/sharer_consumer.c', 'pipeline/transactor.c', 'pipeline/transactor_calls.c',
+  'accident.c', 'segment_damage.c',
+  sim_last_words,
+  include_directories: cluster_sim_include,
+  dependencies: sim_world_dependency)
+# A higher priority starts a long test early.  Under sanitizers, the suite many_seeds runs only in .ci/full.
+test('broker_sim', broker_sim, args: ['--seed', '1', '--seeds', '100'], suite: 'sim', timeout: 300, priority: 1)
+test('broker_sim_pipeline', broker_sim, args: ['--seed', '40000000', '--seeds', '40'], suite: 'sim', timeout: 300,
+  priority: 1)
+test('broker_sim_producers', broker_sim, args: ['--with', 'overload,expiry', '--seed', '1', '--seeds', '8'],
+  suite: 'sim', timeout: 300)
+test('broker_sim_transactions', broker_sim, args: ['--with', 'reuse,idexpiry,epochs,txnchurn', '--seed', '1', '--seeds', '6'],
+  suite: 'sim', timeout: 300)
+test('broker_sim_accidents', broker_sim, args: ['--with', 'accident', '--seed', '1000', '--seeds', '20'],
+  suite: 'sim', timeout: 300)
+test('broker_sim_sweep', broker_sim, args: ['--with', 'sweep', '--seed', '0', '--seeds', '1000'],
+  suite: ['sim', 'many_seeds'], timeout: 300, priority: 1)
+test('broker_sim_kept_seeds', broker_sim, args: ['--seed-file', files('seeds.txt')], suite: ['sim', 'many_seeds'],
+  timeout: 120, priority: 1)

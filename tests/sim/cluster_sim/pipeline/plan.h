@@ -1,0 +1,40 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * plan.h -- the drawn shape of a pipeline, and the names that its clients share.
+ */
+#ifndef TESTS_SIM_CLUSTER_SIM_PIPELINE_PLAN_H
+#define TESTS_SIM_CLUSTER_SIM_PIPELINE_PLAN_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#define PIPELINE_GROUP "workers"
+#define PIPELINE_PARTITIONS_MAX 4
+#define PIPELINE_MEMBERS_MAX 4
+
+/* The numbers of the topics in the pipeline's own history.  The internal topics follow. */
+enum pipeline_topic { PIPELINE_INPUT, PIPELINE_OUTPUT, PIPELINE_TABLE, PIPELINE_TOPICS };
+/* Behind the internal topics, in worlds with txnchurn: a topic that is deleted and made anew.  The
+ * ledger ignores its values. */
+#define PIPELINE_SCRATCH (PIPELINE_TOPICS + 2)
+
+struct pipeline_plan {
+    uint32_t partitions;      /* of each topic */
+    uint32_t coordinators;    /* partitions of __transaction_state */
+    uint32_t members;         /* 0: workers have fixed partitions */
+    uint32_t classic_percent; /* joins with the classic protocol */
+    uint32_t session_ms;
+    uint32_t transaction_version; /* when the cluster is founded */
+    uint32_t pause_ms;            /* longest pause between two transactions of a producer */
+    uint32_t delayed_percent;     /* requests that arrive late, or again */
+    uint32_t keys;                /* of the table */
+    uint32_t segment_bytes;
+    uint32_t marker_ms;        /* delete.retention.ms */
+    uint32_t snapshot_bytes;   /* applied between two snapshots; 0: as in real brokers */
+    uint32_t id_expiration_ms; /* 0: as in real brokers */
+    bool reads_followers;
+    bool trims_output; /* by retention.bytes */
+    bool compacts_internal_topics;
+};
+
+#endif

@@ -1,0 +1,470 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * swarm.c -- draws the world of a seed.
+ *
+ * The swarm has its own generator of chance, so a new draw here changes nothing in the world but
+ * the drawn value.
+ */
+#include "cluster_sim/swarm.h"
+
+#include "base/assert.h"
+
+#include <string.h>
+
+/* short, so that scrubbing meets all other acts */
+#define SCRUB_MS_IN_HASTE 2000
+
+struct fault_row {
+    const char *name;
+    uint32_t percent;
+};
+
+static const struct fault_row fault_rows[SWARM_FAULT_KINDS] = {
+#define SWARM_ROW(name, text, percent) [name] = {text, percent},
+    SWARM_FAULTS(SWARM_ROW)
+#undef SWARM_ROW
+};
+
+const char *swarm_fault_name(enum swarm_fault fault)
+{
+    require(fault < SWARM_FAULT_KINDS);
+    return fault_rows[fault].name;
+}
+
+/* Finds the fault whose name stands first in names, and where the next name begins (NULL:
+ * nowhere).  Returns SWARM_FAULT_KINDS for an unknown name. */
+static enum swarm_fault first_of(const char *names, const char **next)
+{
+    size_t length = strcspn(names, ",");
+    *next = names[length] == 0 ? NULL : names + length + 1;
+    uint32_t fault = 0;
+    while (fault < SWARM_FAULT_KINDS && (strlen(fault_rows[fault].name) != length ||
+                                         strncmp(fault_rows[fault].name, names, length) != 0)) {
+        fault++;
+    }
+    return (enum swarm_fault)fault;
+}
+
+bool swarm_names_are_known(const char *names)
+{
+    const char *next = names[0] == 0 ? NULL : names;
+    bool are_known = true;
+    while (next != NULL && are_known) {
+        are_known = first_of(next, &next) != SWARM_FAULT_KINDS;
+    }
+    return are_known;
+}
+
+static uint32_t between(struct prng *prng, uint32_t min, uint32_t max)
+{
+    require(min <= max);
+    return min + (uint32_t)prng_below(prng, (uint64_t)max - min + 1);
+}
+
+static bool chance(struct prng *prng, uint32_t percent)
+{
+    return prng_below(prng, 100) < percent;
+}
+
+static void draw_size(struct swarm *swarm, struct prng *prng)
+{
+    static const uint32_t brokers[] = {3, 3, 3, 3, 4, 5, 5, 7};
+    swarm->brokers = brokers[prng_below(prng, sizeof brokers / sizeof brokers[0])];
+    swarm->controllers = swarm->brokers >= 5 && chance(prng, 50) ? 5 : 3;
+    swarm->shards = between(prng, 1, SWARM_SHARDS_MAX);
+    swarm->heartbeat_ms = between(prng, 20, 150);
+    swarm->election_ms = swarm->heartbeat_ms * between(prng, 4, 8);
+    swarm->election_ms = swarm->election_ms < 150 ? 150 : swarm->election_ms;
+    swarm->retention_check_ms = between(prng, 100, 3000);
+}
+
+static void draw_topics(struct swarm *swarm, struct prng *prng)
+{
+    swarm->topic_count = between(prng, 1, SWARM_TOPICS_MAX - 1);
+    bool has_few_replicas = chance(prng, 12);
+    for (uint32_t i = 0; i < swarm->topic_count; i++) {
+        struct swarm_topic *topic = &swarm->topics[i];
+        topic->partitions = between(prng, 1, 3);
+        topic->replicas = swarm->brokers >= 5 && chance(prng, 30) ? 5 : 3;
+        if (has_few_replicas && chance(prng, 60)) {
+            topic->replicas = between(prng, 1, 2);
+        }
+        topic->segment_bytes = chance(prng, 70) ? between(prng, 4096, 65536) : 1u << 20;
+        topic->retention_bytes = chance(prng, 30) ? (int64_t)topic->segment_bytes * 3 : -1;
+    }
+}
+
+static void draw_load(struct swarm *swarm, struct prng *prng)
+{
+    swarm->producers = between(prng, 1, 3);
+    swarm->consumers = between(prng, 1, 2);
+    swarm->produce_mean_ms = chance(prng, 25) ? between(prng, 5, 20) : between(prng, 30, 300);
+    swarm->records_max = between(prng, 1, 6);
+    swarm->record_bytes_max = chance(prng, 20) ? 4000 : between(prng, 20, 400);
+    swarm->window = between(prng, 1, 5);
+}
+
+static void draw_group(struct swarm *swarm, struct prng *prng)
+{
+    swarm->members = chance(prng, 50) ? between(prng, 1, 3) : 0;
+    swarm->group_delay_ms = chance(prng, 50) ? between(prng, 1, 1000) : 0;
+}
+
+static void draw_faults(struct swarm *swarm, struct prng *prng)
+{
+    swarm->safety_ms = between(prng, 8000, 40000);
+    swarm->fault_mean_ms = between(prng, 400, 4000);
+    for (uint32_t i = 0; i < SWARM_LATER_FAULTS; i++) {
+        swarm->has[i] = chance(prng, fault_rows[i].percent);
+    }
+}
+
+static void draw_compaction(struct swarm *swarm, struct prng *prng)
+{
+    swarm->compaction_check_ms =
+        chance(prng, 70) ? between(prng, 10, 300) : between(prng, 300, 3000);
+    for (uint32_t i = 0; i < swarm->topic_count; i++) {
+        struct swarm_topic *topic = &swarm->topics[i];
+        topic->key_count = chance(prng, 75) ? between(prng, 1, SWARM_KEYS_MAX) : 0;
+        topic->key_bytes = chance(prng, 80) ? between(prng, 4, 40) : between(prng, 2000, 6000);
+        topic->compacted_segment_bytes = between(prng, 2048, 16384);
+        topic->dirty_percent = chance(prng, 50) ? 0 : between(prng, 1, 60);
+        topic->min_lag_ms = chance(prng, 80) ? 0 : between(prng, 1, 2000);
+        topic->deletes_too = chance(prng, 30);
+        topic->keeps_tombstones = chance(prng, 50);
+        topic->tombstone_ms = chance(prng, 50) ? 0 : between(prng, 1, 3000);
+    }
+}
+
+static void draw_latest_faults(struct swarm *swarm, uint64_t seed)
+{
+    struct prng prng;
+    prng_init(&prng, seed ^ 0x6c6174657374ull);
+    draw_compaction(swarm, &prng);
+    if (chance(&prng, 50)) {
+        return;
+    }
+    for (uint32_t i = SWARM_LATEST_FAULTS; i < SWARM_LAST_FAULTS; i++) {
+        swarm->has[i] = chance(&prng, fault_rows[i].percent);
+    }
+}
+
+uint32_t swarm_key_bytes(const struct swarm *swarm, uint32_t number)
+{
+    bool has_keys = swarm_key_count(swarm, number) > 0;
+    return has_keys ? swarm->topics[number % swarm->topic_count].key_bytes : 0;
+}
+
+static void draw_later_faults(struct swarm *swarm, uint64_t seed)
+{
+    struct prng prng;
+    prng_init(&prng, seed ^ 0x6c61746572666cull);
+    if (chance(&prng, 50)) {
+        return;
+    }
+    for (uint32_t i = SWARM_LATER_FAULTS; i < SWARM_LATEST_FAULTS; i++) {
+        swarm->has[i] = chance(&prng, fault_rows[i].percent);
+    }
+}
+
+static void draw_newest_faults(struct swarm *swarm, uint64_t seed)
+{
+    struct prng prng;
+    prng_init(&prng, seed ^ 0x6e6577657374ull);
+    if (chance(&prng, 50)) {
+        return;
+    }
+    for (uint32_t i = SWARM_NEWEST_FAULTS; i < SWARM_TRANSACTIONS; i++) {
+        swarm->has[i] = chance(&prng, fault_rows[i].percent);
+    }
+}
+
+static void draw_accidents(struct swarm *swarm, uint64_t seed)
+{
+    struct prng prng;
+    prng_init(&prng, seed ^ 0x66696c6573ull);
+    swarm->has[SWARM_ACCIDENT] =
+        seed >= SWARM_ACCIDENT_FIRST_SEED && chance(&prng, fault_rows[SWARM_ACCIDENT].percent);
+}
+
+uint32_t swarm_key_count(const struct swarm *swarm, uint32_t number)
+{
+    require(swarm->topic_count > 0);
+    return swarm->has[SWARM_COMPACT] ? swarm->topics[number % swarm->topic_count].key_count : 0;
+}
+
+bool swarm_bears_a_loss(const struct swarm *swarm)
+{
+    for (uint32_t i = 0; i < swarm->topic_count; i++) {
+        if (swarm->topics[i].replicas < 3) {
+            return false;
+        }
+    }
+    return true;
+}
+
+/* Sets up brokers that come and go.  Three found the cluster, and at least one founder always
+ * stays, so no topic may need more replicas.  Faults that lose or swap whole disks are off, because
+ * the simulation could not tell these disks from those of new brokers. */
+static void settle_joins(struct swarm *swarm)
+{
+    if (!swarm->has[SWARM_JOIN]) {
+        return;
+    }
+    swarm->controllers = 3;
+    swarm->brokers = swarm->brokers == 3 ? 5 : swarm->brokers;
+    for (uint32_t i = 0; i < swarm->topic_count; i++) {
+        swarm->topics[i].replicas = swarm->topics[i].replicas > 3 ? 3 : swarm->topics[i].replicas;
+    }
+    swarm->has[SWARM_WIPE] = false;
+    swarm->has[SWARM_REPLACE] = false;
+    swarm->has[SWARM_SWAP] = false;
+    swarm->has[SWARM_OLD_COPY] = false;
+    swarm->has[SWARM_ACCIDENT] = false;
+}
+
+#define VOTE_ELECTIONS_MAX 8
+
+/* Makes disks so slow that saving the votes of all groups of a dead leader takes up to
+ * VOTE_ELECTIONS_MAX election timeouts. */
+static void settle_crowd(struct swarm *swarm)
+{
+    struct prng prng;
+    prng_init(&prng, swarm->seed ^ 0x63726f7764ull);
+    if (!swarm->has[SWARM_CROWD]) {
+        return;
+    }
+    swarm->shards = 1;
+    swarm->crowd_partitions = between(&prng, 100, 300);
+    uint32_t running = swarm->has[SWARM_JOIN] ? swarm->controllers : swarm->brokers;
+    uint32_t votes = swarm->crowd_partitions / running;
+    uint32_t vote_ms = swarm->election_ms * between(&prng, 50, 100 * VOTE_ELECTIONS_MAX) / 100;
+    swarm->crowd_sync_ms = vote_ms * SWARM_SYNCS_AT_ONCE / votes;
+}
+
+uint32_t swarm_crowd_sync_ms(const struct swarm *swarm, uint32_t votes)
+{
+    uint32_t all_ms = swarm->election_ms * VOTE_ELECTIONS_MAX * SWARM_SYNCS_AT_ONCE;
+    return swarm->crowd_sync_ms * votes > all_ms ? all_ms / votes : swarm->crowd_sync_ms;
+}
+
+/* Returns whether files may be damaged.  Where no client reads, only scrubbing finds the damage,
+ * and the world waits for that. */
+static bool has_damage(const struct swarm *swarm)
+{
+    return swarm->has[SWARM_ROT] || swarm->has[SWARM_LOST_WRITE] || swarm->has[SWARM_STRAY_WRITE] ||
+           swarm->has[SWARM_ACCIDENT];
+}
+
+/* Sets the pace.  Without haste a world runs at about the pace of real brokers, so that a simulated
+ * second tests as much as a real one. */
+static void settle_pace(struct swarm *swarm)
+{
+    struct prng prng;
+    prng_init(&prng, swarm->seed ^ 0x6861737465ull);
+    swarm->scrub_ms = SCRUB_MS_IN_HASTE;
+    uint32_t heartbeat_ms = between(&prng, 100, 200);
+    uint32_t election_ms = heartbeat_ms * between(&prng, 4, 8);
+    bool is_in_haste = chance(&prng, fault_rows[SWARM_HASTE].percent);
+    swarm->has[SWARM_HASTE] = swarm->has[SWARM_HASTE] || is_in_haste;
+    if (swarm->has[SWARM_HASTE]) {
+        return;
+    }
+    swarm->heartbeat_ms = heartbeat_ms;
+    swarm->election_ms = election_ms;
+    swarm->produce_mean_ms *= swarm->produce_mean_ms < 30 ? 10 : 1;
+    swarm->compaction_check_ms = between(&prng, 300, 3000);
+    swarm->retention_check_ms = between(&prng, 1000, 10000);
+    swarm->scrub_ms = has_damage(swarm) ? between(&prng, 2000, 6000) : between(&prng, 5000, 30000);
+    swarm->burst_ms = between(&prng, 2000, 8000);
+    swarm->lull_ms = between(&prng, 2000, 8000);
+    swarm->world.network.cut_one_in = 32;
+    swarm->world.disk.cached_ppm = 900000;
+}
+
+static void add_faults(struct swarm *swarm, const char *names)
+{
+    const char *next = names[0] == 0 ? NULL : names;
+    require(swarm_names_are_known(names));
+    while (next != NULL) {
+        swarm->has[first_of(next, &next)] = true;
+    }
+}
+
+/* Turns off faults that topics with fewer replicas do not survive: they lose data with a disk and
+ * wait for a broker that is down. */
+static void settle_losses(struct swarm *swarm)
+{
+    static const enum swarm_fault losses[] = {SWARM_WIPE, SWARM_REPLACE, SWARM_CROWD};
+    for (uint32_t i = 0; i < sizeof losses / sizeof losses[0]; i++) {
+        swarm->has[losses[i]] = swarm->has[losses[i]] && swarm_bears_a_loss(swarm);
+    }
+}
+
+bool swarm_has_pipeline(const struct swarm *swarm)
+{
+    return swarm->has[SWARM_TRANSACTIONS] || swarm->has[SWARM_GROUPS];
+}
+
+bool swarm_has_true_clocks(const struct swarm *swarm)
+{
+    return !swarm->has[SWARM_WALL_JUMP] && !swarm->has[SWARM_CLOCK_AHEAD] &&
+           swarm->world.clock.wall_off_max_ms <= 100;
+}
+
+static void settle_pipeline(struct swarm *swarm)
+{
+    struct pipeline_plan *plan = &swarm->pipeline;
+    struct prng prng;
+    prng_init(&prng, swarm->seed ^ 0x706970656c696e65ull);
+    for (uint32_t i = SWARM_TRANSACTIONS; i <= SWARM_GROUPS; i++) {
+        swarm->has[i] |=
+            chance(&prng, fault_rows[i].percent) && swarm->seed >= SWARM_PIPELINE_FIRST_SEED;
+    }
+    if (!swarm_has_pipeline(swarm)) {
+        return;
+    }
+    plan->partitions = between(&prng, 1, swarm->has[SWARM_GROUPS] ? PIPELINE_PARTITIONS_MAX : 2);
+    plan->coordinators = between(&prng, 1, 3);
+    plan->members = swarm->has[SWARM_GROUPS] ? between(&prng, 2, PIPELINE_MEMBERS_MAX) : 0;
+    plan->classic_percent = 35 * between(&prng, 0, 2);
+    plan->session_ms = between(&prng, 1000, 4000);
+    plan->transaction_version = chance(&prng, 70) ? 2 : between(&prng, 0, 1);
+    plan->pause_ms = between(&prng, 200, 1500);
+    plan->delayed_percent = chance(&prng, 60) ? between(&prng, 1, 15) : 0;
+    plan->keys = between(&prng, 1, SWARM_KEYS_MAX);
+    plan->segment_bytes = between(&prng, 2048, 8192);
+    plan->marker_ms = chance(&prng, 50) ? 0 : between(&prng, 1, 10000);
+    plan->reads_followers = chance(&prng, 60) && swarm->has[SWARM_TRANSACTIONS];
+    plan->trims_output = chance(&prng, 30);
+    plan->compacts_internal_topics = chance(&prng, 50);
+    swarm->has[SWARM_AMBUSH] |= chance(&prng, fault_rows[SWARM_AMBUSH].percent);
+    plan->snapshot_bytes = chance(&prng, 50) ? between(&prng, 200, 4000) : 0;
+}
+
+/* A requested kind of transactions brings the pipeline along. */
+static void settle_requested_transactions(struct swarm *swarm)
+{
+    for (uint32_t i = SWARM_REUSE; i <= SWARM_TXN_CHURN; i++) {
+        swarm->has[SWARM_TRANSACTIONS] |= swarm->has[i];
+    }
+}
+
+static void settle_producers(struct swarm *swarm)
+{
+    struct prng prng;
+    prng_init(&prng, swarm->seed ^ 0x70726f6475636572ull);
+    for (uint32_t i = SWARM_OVERLOAD; i <= SWARM_TXN_CHURN; i++) {
+        swarm->has[i] |= chance(&prng, fault_rows[i].percent) &&
+                         swarm->seed >= SWARM_PRODUCERS_FIRST_SEED &&
+                         (i < SWARM_REUSE || swarm->has[SWARM_TRANSACTIONS]);
+    }
+    uint32_t id_expiration_ms = between(&prng, 300, 3000);
+    swarm->pipeline.id_expiration_ms = swarm->has[SWARM_ID_EXPIRY] ? id_expiration_ms : 0;
+    if (!swarm->has[SWARM_EXPIRY]) {
+        return;
+    }
+    swarm->has[SWARM_COMPACT] = true;
+    swarm->has[SWARM_RESTART] = true;
+    swarm->retention_check_ms = between(&prng, 100, 1000);
+    swarm->compaction_check_ms = between(&prng, 100, 1000);
+    swarm->topics[0].key_count = between(&prng, 2, SWARM_KEYS_MAX);
+}
+
+/* Makes a small world without other faults, and without a replica that could hide a loss. */
+static void settle_sweep(struct swarm *swarm)
+{
+    uint64_t seed = swarm->seed;
+    *swarm = (struct swarm){
+        .seed = seed,
+        .world = sim_world_options_calm(1 + seed / SWARM_SWEEP_SEEDS),
+        .has[SWARM_SWEEP] = true,
+        .brokers = 1,
+        .controllers = 1,
+        .shards = 2,
+        .heartbeat_ms = 200,
+        .election_ms = 800,
+        .retention_check_ms = 1000,
+        .scrub_ms = 3600000,
+        .topic_count = 1,
+        .topics[0] = {.partitions = 3, .replicas = 1, .segment_bytes = 8192, .retention_bytes = -1},
+        .producers = 2,
+        .produce_mean_ms = 200,
+        .records_max = 3,
+        .record_bytes_max = 1500,
+        .window = 2,
+        .safety_ms = 3000,
+    };
+}
+
+void swarm_draw(struct swarm *swarm, uint64_t seed, const char *names)
+{
+    struct prng prng;
+    memset(swarm, 0, sizeof *swarm);
+    swarm->seed = seed;
+    prng_init(&prng, seed ^ 0x64726c6c73776172ull);
+    draw_size(swarm, &prng);
+    draw_topics(swarm, &prng);
+    draw_load(swarm, &prng);
+    draw_faults(swarm, &prng);
+    swarm->world = chance(&prng, 20) ? sim_world_options_calm(seed) : sim_world_options_rough(seed);
+    draw_later_faults(swarm, seed);
+    draw_latest_faults(swarm, seed);
+    draw_newest_faults(swarm, seed);
+    draw_accidents(swarm, seed);
+    draw_group(swarm, &prng);
+    add_faults(swarm, names);
+    settle_losses(swarm);
+    settle_joins(swarm);
+    settle_pace(swarm);
+    settle_crowd(swarm);
+    settle_requested_transactions(swarm);
+    settle_pipeline(swarm);
+    settle_producers(swarm);
+    if (swarm->has[SWARM_SWEEP]) {
+        settle_sweep(swarm);
+    }
+}
+
+void swarm_print(const struct swarm *swarm, FILE *file)
+{
+    fprintf(file,
+            "swarm: brokers=%u controllers=%u shards=%u heartbeat=%ums election=%ums producers=%u "
+            "consumers=%u members=%u every=%ums burst=%ums lull=%ums records<=%u bytes<=%u "
+            "window=%u safety=%ums "
+            "fault-every=%ums "
+            "topics=",
+            swarm->brokers, swarm->controllers, swarm->shards, swarm->heartbeat_ms,
+            swarm->election_ms, swarm->producers, swarm->consumers, swarm->members,
+            swarm->produce_mean_ms, swarm->burst_ms, swarm->lull_ms, swarm->records_max,
+            swarm->record_bytes_max, swarm->window, swarm->safety_ms, swarm->fault_mean_ms);
+    for (uint32_t i = 0; i < swarm->topic_count; i++) {
+        const struct swarm_topic *topic = &swarm->topics[i];
+        fprintf(file, "%s%ux%u/%u%s", i == 0 ? "" : ",", topic->partitions, topic->replicas,
+                swarm_key_count(swarm, i) > 0 ? topic->compacted_segment_bytes
+                                              : topic->segment_bytes,
+                topic->retention_bytes < 0 ? "" : "r");
+        if (swarm_key_count(swarm, i) > 0) {
+            fprintf(file, "c%u", topic->key_count);
+        }
+    }
+    if (swarm->has[SWARM_CROWD]) {
+        fprintf(file, " crowd=%u/%ums", swarm->crowd_partitions, swarm->crowd_sync_ms);
+    }
+    if (swarm_has_pipeline(swarm)) {
+        const struct pipeline_plan *plan = &swarm->pipeline;
+        fprintf(file, " pipeline=%ux3/%u%s%s%s sharers=%u transaction.version=%u delayed=%u%%",
+                plan->partitions, plan->segment_bytes, plan->trims_output ? "r" : "",
+                plan->compacts_internal_topics ? "c" : "", plan->reads_followers ? "f" : "",
+                plan->members, plan->transaction_version, plan->delayed_percent);
+    }
+    fprintf(file, " faults=");
+    const char *separator = "";
+    for (uint32_t i = 0; i < SWARM_FAULT_KINDS; i++) {
+        if (swarm->has[i]) {
+            fprintf(file, "%s%s", separator, fault_rows[i].name);
+            separator = ",";
+        }
+    }
+    fprintf(file, "\n");
+}
