@@ -4,7 +4,7 @@
 A module is a folder of src that holds sources, such as raft or broker/api.  A header whose head has a line
 "Private: ..." is for its own folder, and for the sources right above that folder, which put its parts together.
 
-Every build runs this check first and writes a stamp; tools/check_house runs it, too.
+Every build runs this check first and writes a stamp; tools/check_style runs it, too.
 """
 import argparse
 import collections.abc

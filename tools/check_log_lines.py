@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Compares docs/LOG_LINES.md, and log lines in docs/OPERATING.md, with the texts of the sources.
 
-tools/check_house runs it.  Every warning needs a row, and every row a log line that still exists.  A row quotes the
+tools/check_style runs it.  Every warning needs a row, and every row a log line that still exists.  A row quotes the
 beginning of the line, or a part after a value, with "…" for each value:
 
     tools/check_log_lines.py

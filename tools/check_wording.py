@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Finds sentences that begin with a pronoun instead of the name of the thing that acts (docs/HACKING.md).
 
-tools/check_house refuses them.  To list those of a path:
+tools/check_style refuses them.  To list those of a path:
 
     tools/check_wording.py src/broker
 """

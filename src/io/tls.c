@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * tls.c -- one OpenSSL context with the rules of the house.
+ * tls.c -- one OpenSSL context with the project's settings.
  *
  * TLS 1.2 or newer, forward secrecy and authenticated encryption only; no sessions, tickets,
  * renegotiation, compression or early data.  The purpose of a certificate (serverAuth for the peer
