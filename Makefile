@@ -73,7 +73,7 @@ compare: build
 # Flotilla and Apache Kafka under the same loads; make race ROWS="..."  some of them.
 race: everything
 	@tools/setup race
-	tools/run_race --build $(BUILD) $(ROWS)
+	tools/run_comparative_bench --build $(BUILD) $(ROWS)
 
 # librdkafka's own test suite.
 interop-librdkafka: everything

@@ -4,7 +4,7 @@ subdir('sim')
 subdir('scenario')
 subdir('fuzz')
 subdir('bench')
-subdir('race')
+subdir('comparative_bench')
 subdir('integration')
 subdir('chaos')
 

@@ -1,4 +1,4 @@
-// The race's load of a large consumer group. Its members speak the raw protocol and fetch nothing, so the brokers
+// The benchmark's load of a large consumer group. Its members speak the raw protocol and fetch nothing, so the brokers
 // spend their time on the group alone. The last member leaves and joins in turn.
 package main
 

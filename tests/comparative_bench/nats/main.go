@@ -1,6 +1,6 @@
-// The race's load generator for NATS JetStream. A topic is one file stream; the output is that of ../load.c.
+// The benchmark's load generator for NATS JetStream. A topic is one file stream; the output is that of ../load.c.
 //
-//	race_nats create|delete|describe|produce|probe -servers=LIST -topic=NAME ...
+//	bench_nats create|delete|describe|produce|probe -servers=LIST -topic=NAME ...
 package main
 
 import (
@@ -128,7 +128,7 @@ func describe(stream nats.JetStreamContext) result {
 
 func main() {
 	if len(os.Args) < 2 {
-		log.Fatal("usage: race_nats create|delete|describe|produce|probe FLAGS")
+		log.Fatal("usage: bench_nats create|delete|describe|produce|probe FLAGS")
 	}
 	check(flag.CommandLine.Parse(os.Args[2:]))
 	stream := must(must(nats.Connect(*servers)).JetStream(nats.PublishAsyncMaxPending(inFlightMax)))

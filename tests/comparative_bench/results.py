@@ -1,4 +1,4 @@
-"""The figures of a race, round by round, and their table."""
+"""The figures of a benchmark, round by round, and their table."""
 import dataclasses
 import json
 import pathlib
@@ -14,7 +14,7 @@ class Figure:
     work: str
     unit: str
     values: dict[str, list[float]]  # for each system, one value a round
-    row: str  # the row of the race that has measured it
+    row: str  # the row of the benchmark that has measured it
 
     def ratios(self, system: str) -> list[float]:
         """Divides Flotilla's value by the system's within each round, so that a drift of the machine meets both."""

@@ -1,4 +1,4 @@
-"""The race's table shows medians of the ratios within each round."""
+"""The benchmark's table shows medians of the ratios within each round."""
 import unittest
 
 from results import Results, rounded

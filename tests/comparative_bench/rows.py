@@ -1,4 +1,4 @@
-"""The rows of the race. All clusters of a row run at once and take the same load in turn."""
+"""The rows of the benchmark. All clusters of a row run at once and take the same load in turn."""
 import concurrent.futures
 import contextlib
 import dataclasses
@@ -33,7 +33,7 @@ DEEP_QUEUE = {"queued.min.messages": 10_000_000, "queued.max.messages.kbytes": 2
 
 
 @dataclasses.dataclass
-class Race:
+class Bench:
     places: Places
     rounds: int
     seconds: int
@@ -106,143 +106,143 @@ def warm_up(systems: list[System]) -> None:
                 system.load("consume", {**topic, **DEEP_QUEUE, "count": sent["count"]})
 
 
-def throughput(race: Race, systems: list[System]) -> None:
+def throughput(bench: Bench, systems: list[System]) -> None:
     for size, size_name in SIZES.items():
         for partitions in (1, 12, 100):
             runners = systems if partitions == 1 else with_partitions(systems)
             work = f"produce {size_name}, {partitions} partition{'s' * (partitions > 1)}"
-            for system, topic in race.fresh_turns(runners, partitions):
-                answer = race.produce(system, {**topic, "size": size})
-                race.note_throughput(work, system, answer)
+            for system, topic in bench.fresh_turns(runners, partitions):
+                answer = bench.produce(system, {**topic, "size": size})
+                bench.note_throughput(work, system, answer)
                 if partitions == 12:
-                    race.note_client(work, system, answer)
+                    bench.note_client(work, system, answer)
 
 
-def consumed(race: Race, systems: list[System]) -> None:
+def consumed(bench: Bench, systems: list[System]) -> None:
     """Measures a load that a consumer follows. The leader then leaves all of it in the page cache."""
-    for system, topic in race.fresh_turns(with_partitions(systems), 12):
+    for system, topic in bench.fresh_turns(with_partitions(systems), 12):
         flags = {**topic, "size": 1024, "count": COLD_MESSAGES}
         with concurrent.futures.ThreadPoolExecutor(1) as pool:
             consumer = pool.submit(system.load, "consume", {**flags, **DEEP_QUEUE})
             system.load("produce", flags)
-        race.note_throughput("produce and consume 1 KiB, 12 partitions", system, consumer.result())
+        bench.note_throughput("produce and consume 1 KiB, 12 partitions", system, consumer.result())
 
 
-def lasting(race: Race, systems: list[System]) -> None:
+def lasting(bench: Bench, systems: list[System]) -> None:
     """Measures a load that outlasts the caches of kernel and disk."""
-    seconds = LONG_FACTOR * race.seconds
+    seconds = LONG_FACTOR * bench.seconds
     work = f"produce 1 KiB, 12 partitions, for {seconds} s"
     stored = []
-    for system, topic in race.fresh_turns(with_partitions(systems), 12):
-        answer = race.produce(system, {**topic, "size": 1024, "seconds": seconds})
-        race.note_throughput(work, system, answer)
+    for system, topic in bench.fresh_turns(with_partitions(systems), 12):
+        answer = bench.produce(system, {**topic, "size": 1024, "seconds": seconds})
+        bench.note_throughput(work, system, answer)
         if system.name == OURS:
             stored.append(answer["rate"] * 1024 * system.size / 1e6)
-    for megabytes, _ in zip(stored, race.turns(systems[:1]), strict=True):
-        race.note(work, "share of three plain writers' rate", OURS,
-                  megabytes / machine.plain_writers_megabytes(race.places.work, seconds))
+    for megabytes, _ in zip(stored, bench.turns(systems[:1]), strict=True):
+        bench.note(work, "share of three plain writers' rate", OURS,
+                  megabytes / machine.plain_writers_megabytes(bench.places.work, seconds))
 
 
-def latency(race: Race, systems: list[System]) -> None:
+def latency(bench: Bench, systems: list[System]) -> None:
     with topic_on(systems, "latency", 12) as topic:
-        machine.await_steady_disk(race.places.work)
+        machine.await_steady_disk(bench.places.work)
         for rate, linger in ((1000, 0), (10_000, 1), (10_000, 5)):
             work = f"{rate:,} messages/s, linger {linger} ms"
-            for system in race.turns(systems if linger < 5 else with_partitions(systems)):
-                answer = race.produce(system, {**topic, "rate": rate, "linger.ms": linger})
-                race.note(work, P50, system.name, answer["p50"])
-                race.note(work, P99, system.name, answer["p99"])
+            for system in bench.turns(systems if linger < 5 else with_partitions(systems)):
+                answer = bench.produce(system, {**topic, "rate": rate, "linger.ms": linger})
+                bench.note(work, P50, system.name, answer["p50"])
+                bench.note(work, P99, system.name, answer["p99"])
 
 
-def cold(race: Race, systems: list[System]) -> None:
+def cold(bench: Bench, systems: list[System]) -> None:
     systems = with_partitions(systems)
     with topic_on(systems, "cold", 12) as topic:
         for system in systems:
             system.load("produce", {**topic, "size": 1024, "count": COLD_MESSAGES})
-        for system in race.turns(systems):
+        for system in bench.turns(systems):
             machine.forget_pages(system.directory)
             answer = system.load("consume", {**topic, **DEEP_QUEUE, "count": COLD_MESSAGES})
-            race.note_throughput("consume 1 KiB from disk", system, answer)
-            race.note_client("consume 1 KiB from disk", system, answer)
+            bench.note_throughput("consume 1 KiB from disk", system, answer)
+            bench.note_client("consume 1 KiB from disk", system, answer)
 
 
-def tls(race: Race, systems: list[System]) -> None:
-    with Flotilla("tls", race.places, 3, tls=True) as encrypted:
+def tls(bench: Bench, systems: list[System]) -> None:
+    with Flotilla("tls", bench.places, 3, tls=True) as encrypted:
         pair = [systems[0], encrypted.start()]
         for size, size_name in SIZES.items():
             rates: dict[System, list[float]] = {system: [] for system in pair}
-            for system, topic in race.fresh_turns(pair, 12):
-                rates[system].append(race.produce(system, {**topic, "size": size})["rate"])
+            for system, topic in bench.fresh_turns(pair, 12):
+                rates[system].append(bench.produce(system, {**topic, "size": size})["rate"])
             for off, on in zip(*rates.values(), strict=True):
-                race.note(f"produce {size_name}, TLS between brokers", "share of the rate without", OURS, on / off)
+                bench.note(f"produce {size_name}, TLS between brokers", "share of the rate without", OURS, on / off)
 
 
-def idle(race: Race, systems: list[System]) -> None:
+def idle(bench: Bench, systems: list[System]) -> None:
     with topic_on(systems, "idle", 12):
-        for _ in race.turns(systems[:1]):
+        for _ in bench.turns(systems[:1]):
             before = [system.cpu_seconds() for system in systems]
             time.sleep(IDLE_SECONDS)
             for system, begin in zip(systems, before, strict=True):
                 share = (system.cpu_seconds() - begin) / IDLE_SECONDS / system.size
-                race.note("an idle broker after load", "% of a core", system.name, share * 100)
-                race.note("an idle broker after load", "MB", system.name, system.megabytes())
+                bench.note("an idle broker after load", "% of a core", system.name, share * 100)
+                bench.note("an idle broker after load", "MB", system.name, system.megabytes())
 
 
-def busy(race: Race, systems: list[System]) -> None:
+def busy(bench: Bench, systems: list[System]) -> None:
     systems = with_partitions(systems)
     for partitions in (10, 1000):
         with topic_on(systems, f"busy-{partitions}", partitions) as topic:
-            for system in race.turns(systems):
+            for system in bench.turns(systems):
                 work = f"produce 100 B to {partitions:,} partitions in turn"
-                answer = race.produce(system, {**topic, "spread": 1})
-                race.note(work, RATE, system.name, answer["rate"] / 1000)
-                race.note_client(work, system, answer)
+                answer = bench.produce(system, {**topic, "spread": 1})
+                bench.note(work, RATE, system.name, answer["rate"] / 1000)
+                bench.note_client(work, system, answer)
 
 
-def failover(race: Race, systems: list[System]) -> None:
+def failover(bench: Bench, systems: list[System]) -> None:
     with topic_on(systems, "failover", 1) as topic:
-        machine.await_steady_disk(race.places.work)
-        for system in race.turns(systems):
+        machine.await_steady_disk(bench.places.work)
+        for system in bench.turns(systems):
             system.await_leaders("failover", 1, system.size)
             leader = system.describe("failover")[0][0]
             answer = run_generator(system.generator("probe", {**topic, "seconds": 1, "rate": 100}),
                                    functools.partial(system.kill, leader))
-            race.note("kill -9 of the leader", "s until the next acknowledgement", system.name, answer["max"] / 1000)
+            bench.note("kill -9 of the leader", "s until the next acknowledgement", system.name, answer["max"] / 1000)
             system.load("produce", {**topic, "size": 1024, "seconds": 2, "rate": 25_000})
             begin = time.monotonic()
             system.start().await_leaders("failover", 1, system.size)
-            race.note("its restart, 50 MB behind", "s until in sync", system.name, time.monotonic() - begin)
+            bench.note("its restart, 50 MB behind", "s until in sync", system.name, time.monotonic() - begin)
 
 
-def alone(race: Race) -> None:
-    with race.clusters(1) as everyone:
+def alone(bench: Bench) -> None:
+    with bench.clusters(1) as everyone:
         systems = with_partitions(everyone)
         warm_up(systems)
         for size, size_name in SIZES.items():
-            for system, topic in race.fresh_turns(systems, 12):
-                answer = race.produce(system, {**topic, "size": size})
-                race.note_throughput(f"one broker, produce {size_name}", system, answer)
-                race.note_client(f"one broker, produce {size_name}", system, answer)
+            for system, topic in bench.fresh_turns(systems, 12):
+                answer = bench.produce(system, {**topic, "size": size})
+                bench.note_throughput(f"one broker, produce {size_name}", system, answer)
+                bench.note_client(f"one broker, produce {size_name}", system, answer)
                 if size == 1024:  # no pause: the load's pages may still be on their way to the disk
-                    answer = race.produce(system, {**topic, "rate": 1000, "linger.ms": 0})
-                    race.note("one broker, 1,000 messages/s after that", P99, system.name, answer["p99"])
+                    answer = bench.produce(system, {**topic, "rate": 1000, "linger.ms": 0})
+                    bench.note("one broker, 1,000 messages/s after that", P99, system.name, answer["p99"])
 
 
-def start(race: Race) -> None:
-    machine.await_steady_disk(race.places.work)
-    for _ in range(race.rounds):
-        with race.clusters(1) as systems:
+def start(bench: Bench) -> None:
+    machine.await_steady_disk(bench.places.work)
+    for _ in range(bench.rounds):
+        with bench.clusters(1) as systems:
             for system in systems:
                 machine.calm()
                 begin = time.monotonic()
                 system.start().create("first", 1)
                 run_generator(system.generator("probe", {"topic": "first", "partitions": 1, "size": 100}))
-                race.note("a new broker", "s until the first acknowledgement", system.name, time.monotonic() - begin)
-                race.note("a new broker", "MB", system.name, system.megabytes())
+                bench.note("a new broker", "s until the first acknowledgement", system.name, time.monotonic() - begin)
+                bench.note("a new broker", "MB", system.name, system.megabytes())
                 system.kill(1)
 
 
-def many(race: Race) -> None:
+def many(bench: Bench) -> None:
     work = f"{MANY_PARTITIONS:,} partitions"
 
     @contextlib.contextmanager
@@ -250,18 +250,18 @@ def many(race: Race) -> None:
         machine.calm()
         begin = time.monotonic()
         yield
-        race.note(work, unit, OURS, time.monotonic() - begin)
+        bench.note(work, unit, OURS, time.monotonic() - begin)
 
     # All rounds keep their data to the end: ext4 is slow to reuse the inodes of files that were just deleted.
     with contextlib.ExitStack() as stack:
-        for number in range(race.rounds):
-            system = stack.enter_context(Flotilla(f"many{number}", race.places, 3)).start()
+        for number in range(bench.rounds):
+            system = stack.enter_context(Flotilla(f"many{number}", bench.places, 3)).start()
             with timed("s to create"):
                 system.create("many", MANY_PARTITIONS)
             with timed("s for one record into each"):
                 system.load("produce", {"topic": "many", "partitions": MANY_PARTITIONS, "count": MANY_PARTITIONS,
                                         "size": 100, "spread": 1})
-            race.note(work, "MB a broker", OURS, system.megabytes())
+            bench.note(work, "MB a broker", OURS, system.megabytes())
             system.stop()
             with timed("s from a start of all to all leaders"):
                 system.start().await_leaders("many", MANY_PARTITIONS)
@@ -269,51 +269,51 @@ def many(race: Race) -> None:
                 system.kill(broker)
 
 
-def register_ids(race: Race, system: System) -> None:
+def register_ids(bench: Bench, system: System) -> None:
     work = f"{MANY_IDS:,} transactional ids"
     system.load("register", {"count": 100, "producers": 10})  # makes the coordinators' topic
     before = system.megabytes()
     system.load("register", {"count": MANY_IDS, "producers": 50})
-    race.note(work, "MB a broker", system.name, system.megabytes())
+    bench.note(work, "MB a broker", system.name, system.megabytes())
     if not isinstance(system, Kafka):  # the size of a JVM follows its garbage
-        race.note(work, "MB more than with 100", system.name, system.megabytes() - before)
+        bench.note(work, "MB more than with 100", system.name, system.megabytes() - before)
 
 
-def commit_rates(race: Race, systems: list[System], topic: dict[str, object]) -> None:
+def commit_rates(bench: Bench, systems: list[System], topic: dict[str, object]) -> None:
     for partitions, producers in ((1, 1), (10, 1), (1, 10), (10, 10)):
         work = f"{partitions} partition{'s' * (partitions > 1)}, {producers} producer{'s' * (producers > 1)}"
-        for system in race.turns(systems):
+        for system in bench.turns(systems):
             answer = system.load("transact", {**topic, "partitions": partitions, "producers": producers,
-                                              "seconds": race.seconds})
-            race.note(work, "transactions/s", system.name, answer["rate"])
-            race.note(work, "p50 ms of a commit", system.name, answer["p50"])
-            race.note(work, "CPU ms a transaction", system.name, answer["cpu"] * 1000 / answer["count"])
-    for _ in race.turns(systems[:1]):
+                                              "seconds": bench.seconds})
+            bench.note(work, "transactions/s", system.name, answer["rate"])
+            bench.note(work, "p50 ms of a commit", system.name, answer["p50"])
+            bench.note(work, "CPU ms a transaction", system.name, answer["cpu"] * 1000 / answer["count"])
+    for _ in bench.turns(systems[:1]):
         for writers in (1, 3):
-            race.note(f"machine: a flush, {writers} at a time", P50, OURS,
-                      machine.flush_milliseconds(race.places.work, writers))
+            bench.note(f"machine: a flush, {writers} at a time", P50, OURS,
+                      machine.flush_milliseconds(bench.places.work, writers))
 
 
-def transactions(race: Race) -> None:
-    with race.clusters(3) as everyone:
+def transactions(bench: Bench) -> None:
+    with bench.clusters(3) as everyone:
         systems = [system.start() for system in with_partitions(everyone)]
         with topic_on(systems, "transactions", 10) as topic:
             for system in systems:
-                register_ids(race, system)
+                register_ids(bench, system)
                 for partitions in (1, 10):
                     system.load("transact", {**topic, "partitions": partitions, "producers": 20,
                                              "seconds": KAFKA_WARM_SECONDS if isinstance(system, Kafka) else 1})
-            commit_rates(race, systems, topic)
+            commit_rates(bench, systems, topic)
         work = f"{MANY_IDS:,} ids, kill -9 of a coordinator"
-        for system in race.turns(systems):
+        for system in bench.turns(systems):
             since_kill, since_named = takeover.measure(system.start(), MANY_IDS)
-            race.note(work, "s until its ids are served", system.name, since_kill)
-            race.note(work, "s of these with a successor", system.name, since_named)
+            bench.note(work, "s until its ids are served", system.name, since_kill)
+            bench.note(work, "s of these with a successor", system.name, since_named)
 
 
-def rebalance(race: Race) -> None:
+def rebalance(bench: Bench) -> None:
     flags = {"topic": "group", "partitions": GROUP_PARTITIONS, "members": GROUP_MEMBERS}
-    with race.clusters(3) as everyone:
+    with bench.clusters(3) as everyone:
         systems = with_partitions(everyone)
         for system in systems:
             assert isinstance(system, KafkaSpeaker)
@@ -323,45 +323,45 @@ def rebalance(race: Race) -> None:
         for protocol in ("classic", "consumer"):
             for system in systems:
                 system.load("rebalance", {**flags, "protocol": protocol,
-                                          "seconds": 4 * race.seconds if isinstance(system, Kafka) else 1})
+                                          "seconds": 4 * bench.seconds if isinstance(system, Kafka) else 1})
             work = f"{GROUP_MEMBERS} members on {GROUP_PARTITIONS:,} partitions, {protocol} protocol"
-            for system in race.turns(systems):
-                answer = system.load("rebalance", {**flags, "protocol": protocol, "seconds": race.seconds})
-                race.note(work, "ms a rebalance", system.name, 1000 / answer["rate"])
-                race.note(work, "CPU ms a rebalance", system.name, 1000 * answer["cpu"] / answer["count"])
+            for system in bench.turns(systems):
+                answer = system.load("rebalance", {**flags, "protocol": protocol, "seconds": bench.seconds})
+                bench.note(work, "ms a rebalance", system.name, 1000 / answer["rate"])
+                bench.note(work, "CPU ms a rebalance", system.name, 1000 * answer["cpu"] / answer["count"])
 
 
-def limits(race: Race) -> None:
+def limits(bench: Bench) -> None:
     """Measures the machine and the client without any contestant."""
-    client = [str(race.places.build / "tests/race/race_load"), "produce", "test.mock.num.brokers=3", "topic=mock",
-              "partitions=4", "size=100", f"seconds={race.seconds}"]
-    for _ in range(race.rounds):
+    client = [str(bench.places.build / "tests/comparative_bench/bench_load"), "produce", "test.mock.num.brokers=3", "topic=mock",
+              "partitions=4", "size=100", f"seconds={bench.seconds}"]
+    for _ in range(bench.rounds):
         machine.calm()
         for writers in (1, 3):
-            race.note(f"machine: a flushed append of 4 KiB, {writers} at a time", P50, OURS,
-                      machine.flush_milliseconds(race.places.work, writers))
-        race.note("machine: a loopback round trip", P50, OURS, machine.round_trip_milliseconds())
+            bench.note(f"machine: a flushed append of 4 KiB, {writers} at a time", P50, OURS,
+                      machine.flush_milliseconds(bench.places.work, writers))
+        bench.note("machine: a loopback round trip", P50, OURS, machine.round_trip_milliseconds())
         answer = run_generator(client)
-        race.note("machine: 100 B to librdkafka's mock brokers", RATE, OURS, answer["count"] / answer["seconds"] / 1000)
-        race.note("machine: three plain writers that flush", "MB/s", OURS,
-                  machine.plain_writers_megabytes(race.places.work, race.seconds))
+        bench.note("machine: 100 B to librdkafka's mock brokers", RATE, OURS, answer["count"] / answer["seconds"] / 1000)
+        bench.note("machine: three plain writers that flush", "MB/s", OURS,
+                  machine.plain_writers_megabytes(bench.places.work, bench.seconds))
 
 
 # These rows share their clusters of three. The fail-over comes last, because a restarted JVM is slow again.
-SHARED_ROWS: list[Callable[[Race, list[System]], None]] = [throughput, consumed, lasting, cold, tls, latency, idle,
+SHARED_ROWS: list[Callable[[Bench, list[System]], None]] = [throughput, consumed, lasting, cold, tls, latency, idle,
                                                            busy, failover]
-OWN_ROWS: list[Callable[[Race], None]] = [alone, start, limits, many, transactions, rebalance]
+OWN_ROWS: list[Callable[[Bench], None]] = [alone, start, limits, many, transactions, rebalance]
 ROW_NAMES = [row.__name__ for row in SHARED_ROWS] + [row.__name__ for row in OWN_ROWS]
 
 
-def run(race: Race, names: list[str]) -> None:
+def run(bench: Bench, names: list[str]) -> None:
     if shared := [row for row in SHARED_ROWS if row.__name__ in names]:
-        with race.clusters(3) as systems:
+        with bench.clusters(3) as systems:
             warm_up(systems)
             for row in shared:
-                race.results.row = row.__name__
-                row(race, systems)
+                bench.results.row = row.__name__
+                row(bench, systems)
     for own in OWN_ROWS:
         if own.__name__ in names:
-            race.results.row = own.__name__
-            own(race)
+            bench.results.row = own.__name__
+            own(bench)

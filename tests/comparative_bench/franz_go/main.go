@@ -1,7 +1,7 @@
-// The race's load of transactions. It uses franz-go, because librdkafka lacks the second protocol (KIP-890).
+// The benchmark's load of transactions. It uses franz-go, because librdkafka lacks the second protocol (KIP-890).
 // The output is that of ../load.c.
 //
-//	race_franz_go transact|register|rebalance -servers=LIST ...
+//	bench_franz_go transact|register|rebalance -servers=LIST ...
 package main
 
 import (

@@ -34,7 +34,7 @@ class LoadError(Exception):
 
 @dataclasses.dataclass
 class Places:
-    build: pathlib.Path  # Flotilla's programs and race_load
+    build: pathlib.Path  # Flotilla's programs and bench_load
     home: pathlib.Path  # the programs of Kafka and NATS
     work: pathlib.Path  # the data of all clusters
 
@@ -159,12 +159,12 @@ class KafkaSpeaker(System):
 
     def generator(self, mode: str, flags: dict[str, object]) -> list[str]:
         if mode in ("transact", "register", "rebalance"):
-            return [str(self.places.home / "race_franz_go"), mode, f"-servers={self.servers}",
+            return [str(self.places.home / "bench_franz_go"), mode, f"-servers={self.servers}",
                     *(f"-{key}={value}" for key, value in flags.items())]
         if mode == "probe":
             # With the leader's connection alone, librdkafka looks for the next leader up to a second late.
             mode, flags = "produce", {**flags, "linger.ms": 0, "enable.sparse.connections": "false"}
-        return [str(self.places.build / "tests/race/race_load"), mode, f"servers={self.servers}",
+        return [str(self.places.build / "tests/comparative_bench/bench_load"), mode, f"servers={self.servers}",
                 *(f"{key}={value}" for key, value in flags.items())]
 
     def admin(self) -> AdminClient:
@@ -248,7 +248,7 @@ class Nats(System):
                 "--addr", "127.0.0.1", "--port", self.addresses[number].split(":")[1], *(cluster if self.size > 1 else [])]
 
     def generator(self, mode: str, flags: dict[str, object]) -> list[str]:
-        return [str(self.places.home / "race_nats"), mode, f"-servers={self.servers}", f"-replicas={self.size}",
+        return [str(self.places.home / "bench_nats"), mode, f"-servers={self.servers}", f"-replicas={self.size}",
                 *(f"-{key}={flags[key]}" for key in ("topic", "size", "seconds", "rate") if key in flags)]
 
     def ask(self, mode: str, topic: str) -> Answer | None:

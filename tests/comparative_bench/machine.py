@@ -1,4 +1,4 @@
-"""The machine of the race: its physical limits, its page cache, and what its processes use."""
+"""The machine of the benchmark: its physical limits, its page cache, and what its processes use."""
 import concurrent.futures
 import os
 import pathlib

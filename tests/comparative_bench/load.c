@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * load.c -- the race's load generator for every broker that speaks the Kafka protocol.
+ * load.c -- the benchmark's load generator for every broker that speaks the Kafka protocol.
  *
- *     race_load produce servers=LIST topic=NAME partitions=N size=BYTES seconds=S|count=N
+ *     bench_load produce servers=LIST topic=NAME partitions=N size=BYTES seconds=S|count=N
  *                       [rate=MESSAGES_A_SECOND] [spread=1] [LIBRDKAFKA.PROPERTY=VALUE ...]
- *     race_load consume servers=LIST topic=NAME partitions=N count=N [LIBRDKAFKA.PROPERTY=VALUE
+ *     bench_load consume servers=LIST topic=NAME partitions=N count=N [LIBRDKAFKA.PROPERTY=VALUE
  * ...]
  *
  * With spread=1 the messages go round all partitions, as keyed ones do; else librdkafka chooses.
@@ -53,7 +53,7 @@ static uint64_t now_us(void)
 
 static _Noreturn void fail(const char *reason)
 {
-    fprintf(stderr, "race_load: %s\n", reason);
+    fprintf(stderr, "bench_load: %s\n", reason);
     _exit(1);
 }
 
@@ -283,5 +283,5 @@ int main(int count, char **values)
             consume();
         }
     }
-    fail("usage: race_load produce|consume KEY=VALUE ...");
+    fail("usage: bench_load produce|consume KEY=VALUE ...");
 }

@@ -1,4 +1,4 @@
-module flotilla/race/franz_go
+module flotilla/comparative_bench/franz_go
 
 go 1.26.0
 
