@@ -35,10 +35,10 @@ def let_run(process, seconds):
         time.sleep(0.02)
 
 
-@pytest.mark.parametrize("rig, options", [("RAFT_SIM", []), ("BROKER_SIM", []), ("BROKER_SIM", ["--with", "rot"])])
+@pytest.mark.parametrize("harness, options", [("RAFT_SIM", []), ("BROKER_SIM", []), ("BROKER_SIM", ["--with", "rot"])])
 @pytest.mark.parametrize("number", [signal.SIGABRT, signal.SIGSEGV, signal.SIGBUS])
-def test_the_seed_is_named(rig, options, number):
-    program = os.environ[rig]
+def test_the_seed_is_named(harness, options, number):
+    program = os.environ[harness]
     with subprocess.Popen([program, "--seed", "1", "--seconds", "30", *options], stdout=subprocess.DEVNULL,
                           stderr=subprocess.PIPE, text=True) as process:
         let_run(process, 0.05)

@@ -1,6 +1,6 @@
-"""tools/run_soak goes on behind whatever ends a rig, loses nothing of what came before, and keeps its books.
+"""tools/run_soak goes on behind whatever ends a harness, loses nothing of what came before, and keeps its books.
 
-The rig is made up: each of its seeds is ten simulated seconds, and some end badly.  Runs by itself:
+The harness is made up: each of its seeds is ten simulated seconds, and some end badly.  Runs by itself:
 pytest tests/sim/test_run_soak.py
 """
 import os
@@ -13,7 +13,7 @@ import pytest
 
 RUN_SOAK = pathlib.Path(__file__).resolve().parents[2] / "tools/run_soak"
 
-FAKE_RIG = f"""#!{sys.executable}
+FAKE_HARNESS = f"""#!{sys.executable}
 import os, signal, sys, time
 
 def ways(name):
@@ -44,11 +44,11 @@ TOTALS = re.compile(r"^\| raft_sim \| (\d+) \| \d+ \| ([\d.]+) \| (\d+) \| (.*) 
 def make_soak(tmp_path):
     fake = tmp_path / "tests/sim/raft/raft_sim"
     fake.parent.mkdir(parents=True)
-    fake.write_text(FAKE_RIG)
+    fake.write_text(FAKE_HARNESS)
     fake.chmod(0o755)
 
     def soak(*arguments, **ends):
-        return subprocess.run([sys.executable, RUN_SOAK, "--build", tmp_path, "--rig", "raft_sim", "--grace-seconds",
+        return subprocess.run([sys.executable, RUN_SOAK, "--build", tmp_path, "--harness", "raft_sim", "--grace-seconds",
                                "1", "--ledger", tmp_path / "ledger.md", *arguments],
                               stdout=subprocess.PIPE, text=True, timeout=60, check=False,
                               env=os.environ | {name: " ".join(map(str, seeds)) for name, seeds in ends.items()})
@@ -89,7 +89,7 @@ def test_what_is_mended_is_open_no_more(soak):
     assert totals_of(soak.ledger)[2:] == ("3", "none")
 
 
-def test_a_rig_that_says_nothing_ends_the_soak_and_what_came_before_stands(soak):
+def test_a_harness_that_says_nothing_ends_the_soak_and_what_came_before_stands(soak):
     done = soak("--seconds", "2", "--seed", "5", ABORTS=[7], DEAF=[8])
     assert done.returncode == 1
     assert "does not end" in done.stdout

@@ -37,23 +37,24 @@ static struct {
     struct request *requests[REQUESTS_MAX]; /* dispatched; NULL: answered since */
     uint32_t request_count;
     uint32_t closed_count; /* as the clients see it */
-} rig;
+} harness;
 
 #define TURN_UNTIL(condition)                                                                      \
-    for (uint64_t begun_ns = io_clock_ns(rig.shard.loop); !(condition); loop_turn(rig.shard.loop)) \
-    assert_true(io_clock_ns(rig.shard.loop) - begun_ns < PATIENCE_NS)
+    for (uint64_t begun_ns = io_clock_ns(harness.shard.loop); !(condition);                        \
+         loop_turn(harness.shard.loop))                                                            \
+    assert_true(io_clock_ns(harness.shard.loop) - begun_ns < PATIENCE_NS)
 
 static void keep_request(struct request *request)
 {
-    assert_true(rig.request_count < REQUESTS_MAX);
-    rig.requests[rig.request_count++] = request;
+    assert_true(harness.request_count < REQUESTS_MAX);
+    harness.requests[harness.request_count++] = request;
 }
 
 static void end_request(uint32_t position)
 {
-    if (rig.requests[position] != NULL) {
-        request_end(rig.requests[position]);
-        rig.requests[position] = NULL;
+    if (harness.requests[position] != NULL) {
+        request_end(harness.requests[position]);
+        harness.requests[position] = NULL;
     }
 }
 
@@ -76,8 +77,8 @@ static void add_user(const char *user, const char *password)
     cluster_record_begin(&writer, CLUSTER_RECORD_CREDENTIALS_CHANGED);
     credentials_changed_record_encode(&record, 0, &writer);
     struct cluster_change applied;
-    assert_true(
-        cluster_apply(rig.shard.metadata, writer.buf->data, wire_writer_length(&writer), &applied));
+    assert_true(cluster_apply(harness.shard.metadata, writer.buf->data, wire_writer_length(&writer),
+                              &applied));
     wire_writer_free(&writer);
 }
 
@@ -87,28 +88,28 @@ static int set_up(void **state)
     static const struct broker_hooks hooks = {.find_request = request_configuration_find,
                                               .dispatch_request = keep_request};
     char error[256];
-    memset(&rig, 0, sizeof rig);
-    broker_config_init(&rig.config);
-    assert_true(broker_config_finish(&rig.config, error, sizeof error));
-    rig.config.listeners[0].sasl = LISTENER_SASL_PLAIN;
-    rig.config.reauthentication_ms = 600000;
-    rig.config.requests_bytes_max = MEMORY_BYTES;
-    rig.broker.config = &rig.config;
-    rig.broker.admission = &rig.admission;
-    rig.broker.client_listeners[0].config = &rig.config.listeners[0];
-    rig.broker.shard_count = 2;
-    rig.broker.shards = shards_new(rig.broker.shard_count, 1);
-    rig.shard.broker = &rig.broker;
-    rig.shard.config = &rig.config;
-    rig.shard.hooks = &hooks;
-    rig.shard.shard = shards_get(rig.broker.shards, 1); /* has no listener for brokers */
-    rig.shard.loop = shard_loop(rig.shard.shard);
-    rig.shard.limits.connections_max = 100;
-    rig.shard.limits.connections_per_address_max = 100;
-    rig.shard.metadata = cluster_metadata_new();
-    rig.shard.metadata_is_loaded = true;
-    rig.shard.connections = connection_table_new(&rig.shard);
-    assert_true(listener_open_all(&rig.shard, error, sizeof error));
+    memset(&harness, 0, sizeof harness);
+    broker_config_init(&harness.config);
+    assert_true(broker_config_finish(&harness.config, error, sizeof error));
+    harness.config.listeners[0].sasl = LISTENER_SASL_PLAIN;
+    harness.config.reauthentication_ms = 600000;
+    harness.config.requests_bytes_max = MEMORY_BYTES;
+    harness.broker.config = &harness.config;
+    harness.broker.admission = &harness.admission;
+    harness.broker.client_listeners[0].config = &harness.config.listeners[0];
+    harness.broker.shard_count = 2;
+    harness.broker.shards = shards_new(harness.broker.shard_count, 1);
+    harness.shard.broker = &harness.broker;
+    harness.shard.config = &harness.config;
+    harness.shard.hooks = &hooks;
+    harness.shard.shard = shards_get(harness.broker.shards, 1); /* has no listener for brokers */
+    harness.shard.loop = shard_loop(harness.shard.shard);
+    harness.shard.limits.connections_max = 100;
+    harness.shard.limits.connections_per_address_max = 100;
+    harness.shard.metadata = cluster_metadata_new();
+    harness.shard.metadata_is_loaded = true;
+    harness.shard.connections = connection_table_new(&harness.shard);
+    assert_true(listener_open_all(&harness.shard, error, sizeof error));
     add_user("ann", "right");
     add_user("bob", "right");
     return 0;
@@ -117,19 +118,19 @@ static int set_up(void **state)
 static int tear_down(void **state)
 {
     (void)state;
-    listener_close_all(&rig.shard);
-    connection_table_close_all(rig.shard.connections);
-    TURN_UNTIL(connection_table_is_empty(rig.shard.connections));
-    for (uint32_t i = 0; i < rig.request_count; i++) {
+    listener_close_all(&harness.shard);
+    connection_table_close_all(harness.shard.connections);
+    TURN_UNTIL(connection_table_is_empty(harness.shard.connections));
+    for (uint32_t i = 0; i < harness.request_count; i++) {
         end_request(i);
     }
-    assert_int_equal(counter_read(&rig.shard.stats.connection.request_bytes), 0);
-    assert_int_equal(counter_read(&rig.shard.stats.connection.unauthenticated_bytes), 0);
-    assert_int_equal(rig.admission.total, 0);
-    connection_table_free(rig.shard.connections);
-    cluster_metadata_free(rig.shard.metadata);
-    shards_free(rig.broker.shards);
-    broker_config_free(&rig.config);
+    assert_int_equal(counter_read(&harness.shard.stats.connection.request_bytes), 0);
+    assert_int_equal(counter_read(&harness.shard.stats.connection.unauthenticated_bytes), 0);
+    assert_int_equal(harness.admission.total, 0);
+    connection_table_free(harness.shard.connections);
+    cluster_metadata_free(harness.shard.metadata);
+    shards_free(harness.broker.shards);
+    broker_config_free(&harness.config);
     return 0;
 }
 
@@ -146,7 +147,7 @@ static void count_close(struct io_stream *stream, const char *reason)
 {
     (void)stream;
     (void)reason;
-    rig.closed_count++;
+    harness.closed_count++;
 }
 
 static struct io_stream *dial(void)
@@ -154,8 +155,8 @@ static struct io_stream *dial(void)
     static const struct io_stream_handler handler = {
         .on_open = discard_input, .on_data = discard_input, .on_close = count_close};
     struct io_connect_options options = {
-        .host = "127.0.0.1", .port = rig.broker.client_listeners[0].port, .connect_ms = 30000};
-    return io_stream_connect(rig.shard.loop, &options, &handler, NULL);
+        .host = "127.0.0.1", .port = harness.broker.client_listeners[0].port, .connect_ms = 30000};
+    return io_stream_connect(harness.shard.loop, &options, &handler, NULL);
 }
 
 static void send_request(struct io_stream *stream, int16_t type, const void *body, size_t length)
@@ -197,16 +198,16 @@ static void send_metadata(struct io_stream *stream, size_t length)
 /* Returns false when the broker closes the connection instead. */
 static bool is_served(struct io_stream *stream)
 {
-    uint32_t requests = rig.request_count;
-    uint32_t closed = rig.closed_count;
+    uint32_t requests = harness.request_count;
+    uint32_t closed = harness.closed_count;
     send_metadata(stream, 4);
-    TURN_UNTIL(rig.request_count > requests || rig.closed_count > closed);
-    return rig.request_count > requests;
+    TURN_UNTIL(harness.request_count > requests || harness.closed_count > closed);
+    return harness.request_count > requests;
 }
 
 static uint64_t memory_waits(void)
 {
-    return counter_read(&rig.shard.stats.connection.request_memory_waits);
+    return counter_read(&harness.shard.stats.connection.request_memory_waits);
 }
 
 /* ---- Tests ---- */
@@ -228,9 +229,9 @@ static void test_a_request_keeps_its_principal_when_the_connection_is_gone(void 
     struct io_stream *stream = log_in(dial(), "ann", "right");
     assert_true(is_served(stream));
     io_stream_close(stream);
-    TURN_UNTIL(rig.requests[0]->connection_is_gone);
-    assert_string_equal(rig.requests[0]->client->principal, "User:ann");
-    assert_false(rig.requests[0]->client->is_broker);
+    TURN_UNTIL(harness.requests[0]->connection_is_gone);
+    assert_string_equal(harness.requests[0]->client->principal, "User:ann");
+    assert_false(harness.requests[0]->client->is_broker);
 }
 
 static void test_another_user_cannot_prolong_a_session(void **state)
@@ -243,11 +244,11 @@ static void test_another_user_cannot_prolong_a_session(void **state)
 static void test_an_expired_session_passes_no_request(void **state)
 {
     (void)state;
-    rig.config.reauthentication_ms = 1;
+    harness.config.reauthentication_ms = 1;
     struct io_stream *stream = log_in(dial(), "ann", "right");
-    TURN_UNTIL(counter_read(&rig.shard.stats.connection.sasl[SASL_PLAIN].accepted) == 1);
-    uint64_t end_ns = io_now_ns(rig.shard.loop) + 1000000;
-    TURN_UNTIL(io_now_ns(rig.shard.loop) >= end_ns);
+    TURN_UNTIL(counter_read(&harness.shard.stats.connection.sasl[SASL_PLAIN].accepted) == 1);
+    uint64_t end_ns = io_now_ns(harness.shard.loop) + 1000000;
+    TURN_UNTIL(io_now_ns(harness.shard.loop) >= end_ns);
     assert_false(is_served(stream));
 }
 
@@ -257,7 +258,7 @@ static void test_connections_close_while_their_passwords_are_checked(void **stat
     for (int i = 0; i < 20; i++) {
         log_in(dial(), "ann", "right");
     }
-    TURN_UNTIL(counter_read(&rig.shard.stats.connection.sasl[SASL_PLAIN].accepted) > 0);
+    TURN_UNTIL(counter_read(&harness.shard.stats.connection.sasl[SASL_PLAIN].accepted) > 0);
     /* tear_down() closes the others, and finds their memory released. */
 }
 
@@ -265,34 +266,34 @@ static void test_full_memory_admits_only_one_small_request_of_a_connection(void 
 {
     (void)state;
     send_metadata(log_in(dial(), "ann", "right"), MEMORY_BYTES);
-    TURN_UNTIL(rig.request_count == 1);
+    TURN_UNTIL(harness.request_count == 1);
     send_metadata(log_in(dial(), "ann", "right"), 100000);
     struct io_stream *small = log_in(dial(), "bob", "right");
     send_metadata(small, 4);
     send_metadata(small, 4);
-    TURN_UNTIL(rig.request_count >= 2 && memory_waits() >= 2);
-    assert_int_equal(rig.request_count, 2);
-    assert_string_equal(rig.requests[1]->client->principal, "User:bob");
+    TURN_UNTIL(harness.request_count >= 2 && memory_waits() >= 2);
+    assert_int_equal(harness.request_count, 2);
+    assert_string_equal(harness.requests[1]->client->principal, "User:bob");
     end_request(0);
-    TURN_UNTIL(rig.request_count == 4);
+    TURN_UNTIL(harness.request_count == 4);
 }
 
 /* Sends a request and closes the connection before the response. */
 static void leave_request_behind(size_t length)
 {
-    uint32_t position = rig.request_count;
-    uint32_t closed = rig.closed_count;
+    uint32_t position = harness.request_count;
+    uint32_t closed = harness.closed_count;
     struct io_stream *leaving = log_in(dial(), "ann", "right");
     send_metadata(leaving, length);
-    TURN_UNTIL(rig.request_count > position);
+    TURN_UNTIL(harness.request_count > position);
     io_stream_close(leaving);
-    TURN_UNTIL(rig.requests[position]->connection_is_gone && rig.closed_count > closed);
+    TURN_UNTIL(harness.requests[position]->connection_is_gone && harness.closed_count > closed);
 }
 
 static void test_requests_of_closed_connections_neither_stop_others_nor_pile_up(void **state)
 {
     (void)state;
-    rig.shard.limits.connections_per_address_max = 3;
+    harness.shard.limits.connections_per_address_max = 3;
     leave_request_behind(MEMORY_BYTES);
     leave_request_behind(4);
     leave_request_behind(4);
@@ -304,7 +305,7 @@ static void test_requests_of_closed_connections_neither_stop_others_nor_pile_up(
 static void test_a_closed_connection_frees_its_place_while_there_is_memory(void **state)
 {
     (void)state;
-    rig.shard.limits.connections_per_address_max = 1;
+    harness.shard.limits.connections_per_address_max = 1;
     leave_request_behind(4);
     assert_true(is_served(log_in(dial(), "ann", "right")));
 }
@@ -316,15 +317,15 @@ static void test_a_shared_buffer_stays_charged_after_the_close(void **state)
     send_metadata(stream, 4);
     send_metadata(stream, 4);
     send_metadata(stream, 4);
-    TURN_UNTIL(rig.request_count == 3);
-    const struct buf *buffer = rig.requests[0]->frame;
-    assert_ptr_equal(buffer, rig.requests[2]->frame);
+    TURN_UNTIL(harness.request_count == 3);
+    const struct buf *buffer = harness.requests[0]->frame;
+    assert_ptr_equal(buffer, harness.requests[2]->frame);
     end_request(2);
     io_stream_close(stream);
-    TURN_UNTIL(rig.requests[0]->connection_is_gone);
+    TURN_UNTIL(harness.requests[0]->connection_is_gone);
     end_request(1);
-    assert_in_range(counter_read(&rig.shard.stats.connection.request_bytes), buffer->capacity_bytes,
-                    2 * buffer->capacity_bytes);
+    assert_in_range(counter_read(&harness.shard.stats.connection.request_bytes),
+                    buffer->capacity_bytes, 2 * buffer->capacity_bytes);
 }
 
 static void test_addresses_take_turns_and_the_heaviest_loses_its_oldest(void **state)
@@ -350,20 +351,20 @@ static void test_addresses_take_turns_and_the_heaviest_loses_its_oldest(void **s
     fair_queue_free(&queue);
 }
 
-#define RIG_TEST(test) cmocka_unit_test_setup_teardown(test, set_up, tear_down)
+#define HARNESS_TEST(test) cmocka_unit_test_setup_teardown(test, set_up, tear_down)
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        RIG_TEST(test_only_a_complete_login_lets_requests_pass),
-        RIG_TEST(test_a_request_keeps_its_principal_when_the_connection_is_gone),
-        RIG_TEST(test_another_user_cannot_prolong_a_session),
-        RIG_TEST(test_an_expired_session_passes_no_request),
-        RIG_TEST(test_connections_close_while_their_passwords_are_checked),
-        RIG_TEST(test_full_memory_admits_only_one_small_request_of_a_connection),
-        RIG_TEST(test_requests_of_closed_connections_neither_stop_others_nor_pile_up),
-        RIG_TEST(test_a_closed_connection_frees_its_place_while_there_is_memory),
-        RIG_TEST(test_a_shared_buffer_stays_charged_after_the_close),
+        HARNESS_TEST(test_only_a_complete_login_lets_requests_pass),
+        HARNESS_TEST(test_a_request_keeps_its_principal_when_the_connection_is_gone),
+        HARNESS_TEST(test_another_user_cannot_prolong_a_session),
+        HARNESS_TEST(test_an_expired_session_passes_no_request),
+        HARNESS_TEST(test_connections_close_while_their_passwords_are_checked),
+        HARNESS_TEST(test_full_memory_admits_only_one_small_request_of_a_connection),
+        HARNESS_TEST(test_requests_of_closed_connections_neither_stop_others_nor_pile_up),
+        HARNESS_TEST(test_a_closed_connection_frees_its_place_while_there_is_memory),
+        HARNESS_TEST(test_a_shared_buffer_stays_charged_after_the_close),
         cmocka_unit_test(test_addresses_take_turns_and_the_heaviest_loses_its_oldest),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -8,22 +8,22 @@
  * - In the second protocol an epoch has one outcome, in all answers and markers.
  * - A fenced producer never succeeds again.
  * - Every request is answered, and every transaction ends.
- * - Markers follow a committed decision, and replicas are equal (rig.c).
+ * - Markers follow a committed decision, and replicas are equal (harness.c).
  */
-#include "rig.h"
+#include "harness.h"
 
 #include "base/prng.h"
 
 enum { SEEDS = 600, STEPS = 600, SLOTS = 6, TOPICS = 3, PARTITIONS = 3, PRODUCER_IDS = 128 };
 
 struct slot {
-    struct rig_request asked;
+    struct harness_request asked;
     bool is_busy;
     bool is_fenced; /* when the request was submitted */
 };
 
 struct model {
-    struct rig rig;
+    struct harness harness;
     struct prng prng;
     uint64_t seed;
     struct slot slots[SLOTS];
@@ -96,19 +96,19 @@ static void send_request(struct model *model)
     size_t age = prng_below(prng, 3) == 0 ? prng_below(prng, 4) : 0;
     bool is_new = age >= model->granted_count || (kind == TXN_INIT && prng_below(prng, 2) == 0);
     struct txn_producer producer =
-        is_new ? RIG_NOBODY : model->granted[model->granted_count - 1 - age];
-    rig_prepare(&model->rig, &slot->asked, kind, producer);
+        is_new ? HARNESS_NOBODY : model->granted[model->granted_count - 1 - age];
+    harness_prepare(&model->harness, &slot->asked, kind, producer);
     slot->asked.request.is_second_protocol = prng_below(prng, 2) < model->seed % 3;
     slot->asked.partition.topic.length = 1 + (int32_t)prng_below(prng, TOPICS);
     slot->asked.partition.index = (int32_t)prng_below(prng, PARTITIONS);
     slot->is_busy = true;
     slot->is_fenced = !is_new && producer.epoch < model->fenced_below[producer.id];
-    txn_table_submit(model->rig.table, &slot->asked.request);
+    txn_table_submit(model->harness.table, &slot->asked.request);
 }
 
 static void deliver_markers(struct model *model)
 {
-    const txn_state *state = model->rig.ending;
+    const txn_state *state = model->harness.ending;
     if (state == NULL) {
         return;
     }
@@ -126,41 +126,41 @@ static void deliver_markers(struct model *model)
     for (int i = 0; i < TOPICS * PARTITIONS; i++) {
         demand(model, !model->awaits_marker[i / PARTITIONS][i % PARTITIONS], "a marker is missing");
     }
-    rig_deliver_markers(&model->rig);
+    harness_deliver_markers(&model->harness);
 }
 
 static void step(struct model *model)
 {
-    static const int64_t pauses_ms[] = {TXN_HOLD_MS, RIG_TIMEOUT_MS / 2, RIG_TIMEOUT_MS,
-                                        RIG_EXPIRATION_MS};
+    static const int64_t pauses_ms[] = {TXN_HOLD_MS, HARNESS_TIMEOUT_MS / 2, HARNESS_TIMEOUT_MS,
+                                        HARNESS_EXPIRATION_MS};
     uint64_t choice = prng_below(&model->prng, 100);
     if (choice < 40) {
         send_request(model);
     } else if (choice < 62) {
-        model->rig.refuses_appends = choice < 42;
-        rig_pass(&model->rig, 10);
+        model->harness.refuses_appends = choice < 42;
+        harness_pass(&model->harness, 10);
     } else if (choice < 84) {
-        rig_commit_one(&model->rig);
+        harness_commit_one(&model->harness);
     } else if (choice < 95) {
         deliver_markers(model);
     } else if (choice < 98) {
-        rig_fail_over(&model->rig);
+        harness_fail_over(&model->harness);
     } else {
-        rig_pass(&model->rig, pauses_ms[prng_below(&model->prng, 4)]);
+        harness_pass(&model->harness, pauses_ms[prng_below(&model->prng, 4)]);
     }
     take_answers(model);
 }
 
 static void come_to_rest(struct model *model)
 {
-    model->rig.refuses_appends = false;
+    model->harness.refuses_appends = false;
     for (int round = 0; round < 4; round++) {
-        rig_pass(&model->rig, RIG_TIMEOUT_MS);
-        rig_flush(&model->rig);
+        harness_pass(&model->harness, HARNESS_TIMEOUT_MS);
+        harness_flush(&model->harness);
         take_answers(model);
         deliver_markers(model);
     }
-    struct txn_counts counts = txn_table_counts(model->rig.table);
+    struct txn_counts counts = txn_table_counts(model->harness.table);
     demand(model, counts.open == 0 && counts.ending == 0, "a transaction never ends");
     for (int i = 0; i < SLOTS; i++) {
         demand(model, !model->slots[i].is_busy, "a request is never answered");
@@ -178,12 +178,12 @@ static void every_history_keeps_the_rules(void **state)
     for (uint64_t seed = 1; seed <= SEEDS; seed++) {
         model = (struct model){.seed = seed};
         prng_init(&model.prng, seed);
-        rig_open(&model.rig, 1u << 20);
+        harness_open(&model.harness, 1u << 20);
         for (int i = 0; i < STEPS; i++) {
             step(&model);
         }
         come_to_rest(&model);
-        rig_close(&model.rig);
+        harness_close(&model.harness);
         commits += model.commits;
     }
     assert_true(commits > SEEDS);

@@ -2,45 +2,45 @@
  *
  * test_table.c -- tests the table of transactional ids, case by case.
  */
-#include "rig.h"
+#include "harness.h"
 
 #include "base/memory.h"
 #include "wire/batch.h"
 
 #define ROOMY (64u << 20)
 
-static void submit(struct rig *rig, struct rig_request *asked, enum txn_request_kind kind,
-                   struct txn_producer producer)
+static void submit(struct harness *harness, struct harness_request *asked,
+                   enum txn_request_kind kind, struct txn_producer producer)
 {
-    rig_prepare(rig, asked, kind, producer);
-    txn_table_submit(rig->table, &asked->request);
+    harness_prepare(harness, asked, kind, producer);
+    txn_table_submit(harness->table, &asked->request);
 }
 
-static enum wire_error run(struct rig *rig, struct rig_request *asked)
+static enum wire_error run(struct harness *harness, struct harness_request *asked)
 {
-    txn_table_submit(rig->table, &asked->request);
-    rig_settle(rig);
+    txn_table_submit(harness->table, &asked->request);
+    harness_settle(harness);
     assert_true(asked->is_answered);
     return asked->request.error;
 }
 
-static enum wire_error error_of(struct rig *rig, enum txn_request_kind kind,
+static enum wire_error error_of(struct harness *harness, enum txn_request_kind kind,
                                 struct txn_producer producer)
 {
-    struct rig_request asked;
-    rig_prepare(rig, &asked, kind, producer);
-    enum wire_error error = run(rig, &asked);
+    struct harness_request asked;
+    harness_prepare(harness, &asked, kind, producer);
+    enum wire_error error = run(harness, &asked);
     buf_release(asked.request.record);
     return error;
 }
 
 /* Returns the producer that goes on. */
-static struct txn_producer succeed(struct rig *rig, enum txn_request_kind kind,
+static struct txn_producer succeed(struct harness *harness, enum txn_request_kind kind,
                                    struct txn_producer producer)
 {
-    struct rig_request asked;
-    rig_prepare(rig, &asked, kind, producer);
-    assert_int_equal(run(rig, &asked), WIRE_ERROR_NONE);
+    struct harness_request asked;
+    harness_prepare(harness, &asked, kind, producer);
+    assert_int_equal(run(harness, &asked), WIRE_ERROR_NONE);
     return kind == TXN_ADD ? producer : asked.request.granted;
 }
 
@@ -50,38 +50,38 @@ static void assert_producer(struct txn_producer producer, int64_t id, int epoch)
     assert_int_equal(producer.epoch, epoch);
 }
 
-static struct txn_producer open_transaction(struct rig *rig, int epoch)
+static struct txn_producer open_transaction(struct harness *harness, int epoch)
 {
-    rig_open(rig, ROOMY);
-    struct txn_producer producer = succeed(rig, TXN_INIT, RIG_NOBODY);
+    harness_open(harness, ROOMY);
+    struct txn_producer producer = succeed(harness, TXN_INIT, HARNESS_NOBODY);
     while (producer.epoch < epoch) {
-        producer = succeed(rig, TXN_ABORT, producer);
+        producer = succeed(harness, TXN_ABORT, producer);
     }
-    return succeed(rig, TXN_ADD, producer);
+    return succeed(harness, TXN_ADD, producer);
 }
 
 static void the_next_transaction_waits_for_the_markers_and_shares_their_record(void **state)
 {
     (void)state;
-    struct rig rig;
-    struct rig_request end;
-    struct rig_request next;
-    submit(&rig, &end, TXN_COMMIT, open_transaction(&rig, 0));
-    rig_flush(&rig);
+    struct harness harness;
+    struct harness_request end;
+    struct harness_request next;
+    submit(&harness, &end, TXN_COMMIT, open_transaction(&harness, 0));
+    harness_flush(&harness);
     assert_true(end.is_answered && !end.request.needs_confirmation);
-    submit(&rig, &next, TXN_ADD, end.request.granted);
-    rig_pass(&rig, TXN_HOLD_MS - 1);
+    submit(&harness, &next, TXN_ADD, end.request.granted);
+    harness_pass(&harness, TXN_HOLD_MS - 1);
     assert_false(next.is_answered);
-    rig_pass(&rig, 1);
+    harness_pass(&harness, 1);
     assert_true(next.is_answered && next.request.error == WIRE_ERROR_CONCURRENT_TRANSACTIONS);
 
-    uint64_t records = rig.next_offset;
-    assert_int_equal(txn_table_counts(rig.table).ending, 1);
-    succeed(&rig, TXN_ADD, end.request.granted);
-    assert_int_equal(rig.next_offset, records + 1);
-    assert_int_equal(txn_table_counts(rig.table).committed_total, 1);
-    assert_string_equal(txn_status_name(rig_status(&rig)), "Ongoing");
-    rig_close(&rig);
+    uint64_t records = harness.next_offset;
+    assert_int_equal(txn_table_counts(harness.table).ending, 1);
+    succeed(&harness, TXN_ADD, end.request.granted);
+    assert_int_equal(harness.next_offset, records + 1);
+    assert_int_equal(txn_table_counts(harness.table).committed_total, 1);
+    assert_string_equal(txn_status_name(harness_status(&harness)), "Ongoing");
+    harness_close(&harness);
 }
 
 static void an_abort_of_the_first_protocol_does_not_pass_the_add_before_it(void **state)
@@ -90,60 +90,60 @@ static void an_abort_of_the_first_protocol_does_not_pass_the_add_before_it(void 
     static const enum txn_request_kind kinds[] = {TXN_COMMIT, TXN_ABORT, TXN_ADD, TXN_ABORT};
     static const enum wire_error errors[] = {WIRE_ERROR_NONE, WIRE_ERROR_INVALID_TXN_STATE,
                                              WIRE_ERROR_NONE, WIRE_ERROR_NONE};
-    struct rig rig;
-    struct rig_request asked[4];
-    struct txn_producer producer = open_transaction(&rig, 0);
+    struct harness harness;
+    struct harness_request asked[4];
+    struct txn_producer producer = open_transaction(&harness, 0);
     for (size_t i = 0; i < 4; i++) {
-        rig_prepare(&rig, &asked[i], kinds[i], producer);
+        harness_prepare(&harness, &asked[i], kinds[i], producer);
         asked[i].request.is_second_protocol = false;
-        txn_table_submit(rig.table, &asked[i].request);
+        txn_table_submit(harness.table, &asked[i].request);
     }
-    rig_settle(&rig);
+    harness_settle(&harness);
     for (size_t i = 0; i < 4; i++) {
         assert_true(asked[i].is_answered);
         assert_int_equal(asked[i].request.error, errors[i]);
     }
-    assert_int_equal(txn_table_counts(rig.table).committed_total, 1);
-    assert_int_equal(rig_status(&rig), TXN_COMPLETE_ABORT);
-    rig_close(&rig);
+    assert_int_equal(txn_table_counts(harness.table).committed_total, 1);
+    assert_int_equal(harness_status(&harness), TXN_COMPLETE_ABORT);
+    harness_close(&harness);
 }
 
 static void a_repeated_end_waits_for_the_first_and_a_late_one_is_fenced(void **state)
 {
     (void)state;
-    struct rig rig;
-    struct rig_request first;
-    struct rig_request again;
-    struct txn_producer producer = open_transaction(&rig, 0);
-    submit(&rig, &first, TXN_COMMIT, producer);
-    rig_pass(&rig, 0);
-    submit(&rig, &again, TXN_COMMIT, producer);
+    struct harness harness;
+    struct harness_request first;
+    struct harness_request again;
+    struct txn_producer producer = open_transaction(&harness, 0);
+    submit(&harness, &first, TXN_COMMIT, producer);
+    harness_pass(&harness, 0);
+    submit(&harness, &again, TXN_COMMIT, producer);
     assert_false(again.is_answered);
-    rig_flush(&rig);
+    harness_flush(&harness);
     assert_true(again.is_answered && again.request.needs_confirmation);
-    rig_fail_over(&rig);
-    assert_producer(succeed(&rig, TXN_COMMIT, producer), 0, 1);
-    assert_int_equal(error_of(&rig, TXN_ABORT, producer), WIRE_ERROR_INVALID_TXN_STATE);
-    assert_int_equal(error_of(&rig, TXN_COMMIT, first.request.granted),
+    harness_fail_over(&harness);
+    assert_producer(succeed(&harness, TXN_COMMIT, producer), 0, 1);
+    assert_int_equal(error_of(&harness, TXN_ABORT, producer), WIRE_ERROR_INVALID_TXN_STATE);
+    assert_int_equal(error_of(&harness, TXN_COMMIT, first.request.granted),
                      WIRE_ERROR_INVALID_TXN_STATE);
-    succeed(&rig, TXN_ADD, first.request.granted);
+    succeed(&harness, TXN_ADD, first.request.granted);
     for (enum txn_request_kind kind = TXN_INIT; kind <= TXN_ABORT; kind++) {
-        assert_int_equal(error_of(&rig, kind, producer), WIRE_ERROR_PRODUCER_FENCED);
+        assert_int_equal(error_of(&harness, kind, producer), WIRE_ERROR_PRODUCER_FENCED);
     }
-    assert_int_equal(rig_status(&rig), TXN_ONGOING);
-    rig_close(&rig);
+    assert_int_equal(harness_status(&harness), TXN_ONGOING);
+    harness_close(&harness);
 }
 
 static void a_fenced_producer_cannot_learn_the_next_epoch(void **state)
 {
     (void)state;
-    struct rig rig;
-    struct rig_request successor;
-    struct txn_producer old = open_transaction(&rig, 0);
-    submit(&rig, &successor, TXN_INIT, RIG_NOBODY);
-    assert_int_equal(error_of(&rig, TXN_ABORT, old), WIRE_ERROR_PRODUCER_FENCED);
+    struct harness harness;
+    struct harness_request successor;
+    struct txn_producer old = open_transaction(&harness, 0);
+    submit(&harness, &successor, TXN_INIT, HARNESS_NOBODY);
+    assert_int_equal(error_of(&harness, TXN_ABORT, old), WIRE_ERROR_PRODUCER_FENCED);
     assert_producer(successor.request.granted, 0, 2);
-    rig_close(&rig);
+    harness_close(&harness);
 }
 
 static void the_last_epoch_leads_to_a_new_producer_id(void **state)
@@ -152,91 +152,94 @@ static void the_last_epoch_leads_to_a_new_producer_id(void **state)
     static const struct {
         enum txn_request_kind kind;
         int64_t wait_ms;
-    } cases[] = {{TXN_COMMIT, 0}, {TXN_INIT, 0}, {TXN_ABORT, RIG_TIMEOUT_MS}};
+    } cases[] = {{TXN_COMMIT, 0}, {TXN_INIT, 0}, {TXN_ABORT, HARNESS_TIMEOUT_MS}};
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
-        struct rig rig;
-        struct rig_request lost;
-        struct txn_producer last = open_transaction(&rig, INT16_MAX - 1);
-        rig_pass(&rig, cases[i].wait_ms);
-        submit(&rig, &lost, cases[i].kind, last);
-        rig_flush(&rig);
-        rig_fail_over(&rig);
-        struct txn_producer marked = {rig.ending->producer_id, rig.ending->producer_epoch};
+        struct harness harness;
+        struct harness_request lost;
+        struct txn_producer last = open_transaction(&harness, INT16_MAX - 1);
+        harness_pass(&harness, cases[i].wait_ms);
+        submit(&harness, &lost, cases[i].kind, last);
+        harness_flush(&harness);
+        harness_fail_over(&harness);
+        struct txn_producer marked = {harness.ending->producer_id, harness.ending->producer_epoch};
         assert_producer(marked, 0, INT16_MAX);
-        submit(&rig, &lost, TXN_ADD, marked);
+        submit(&harness, &lost, TXN_ADD, marked);
         assert_int_equal(lost.request.error, WIRE_ERROR_PRODUCER_FENCED);
-        assert_producer(succeed(&rig, cases[i].kind, last), 1, 0);
-        rig_fail_over(&rig);
-        assert_producer(succeed(&rig, TXN_ADD, succeed(&rig, cases[i].kind, last)), 1, 0);
-        assert_int_equal(error_of(&rig, TXN_COMMIT, last), WIRE_ERROR_INVALID_PRODUCER_ID_MAPPING);
-        rig_close(&rig);
+        assert_producer(succeed(&harness, cases[i].kind, last), 1, 0);
+        harness_fail_over(&harness);
+        assert_producer(succeed(&harness, TXN_ADD, succeed(&harness, cases[i].kind, last)), 1, 0);
+        assert_int_equal(error_of(&harness, TXN_COMMIT, last),
+                         WIRE_ERROR_INVALID_PRODUCER_ID_MAPPING);
+        harness_close(&harness);
     }
 }
 
 static void a_timeout_counts_across_coordinators_and_ignores_a_jumping_clock(void **state)
 {
     (void)state;
-    struct rig rig;
-    struct txn_producer producer = open_transaction(&rig, 0);
-    rig_pass(&rig, RIG_TIMEOUT_MS - 500);
-    rig_fail_over(&rig);
-    rig.time.wall_ms += RIG_EXPIRATION_MS;
-    rig_pass(&rig, 499);
-    assert_int_equal(rig.timeouts, 0);
-    rig_pass(&rig, 1);
-    assert_int_equal(rig.timeouts, 1);
-    assert_int_not_equal(error_of(&rig, TXN_COMMIT, producer), WIRE_ERROR_NONE);
-    assert_producer(succeed(&rig, TXN_INIT, producer), 0, 1);
-    rig_close(&rig);
+    struct harness harness;
+    struct txn_producer producer = open_transaction(&harness, 0);
+    harness_pass(&harness, HARNESS_TIMEOUT_MS - 500);
+    harness_fail_over(&harness);
+    harness.time.wall_ms += HARNESS_EXPIRATION_MS;
+    harness_pass(&harness, 499);
+    assert_int_equal(harness.timeouts, 0);
+    harness_pass(&harness, 1);
+    assert_int_equal(harness.timeouts, 1);
+    assert_int_not_equal(error_of(&harness, TXN_COMMIT, producer), WIRE_ERROR_NONE);
+    assert_producer(succeed(&harness, TXN_INIT, producer), 0, 1);
+    harness_close(&harness);
 }
 
 static void only_idle_ids_expire(void **state)
 {
     (void)state;
-    struct rig rig;
-    struct txn_producer producer = open_transaction(&rig, 0);
-    rig_pass(&rig, RIG_EXPIRATION_MS);
-    rig_pass(&rig, RIG_EXPIRATION_MS);
-    rig_settle(&rig);
-    rig_pass(&rig, RIG_EXPIRATION_MS - 1);
-    rig_settle(&rig);
-    assert_int_equal(rig_status(&rig), TXN_COMPLETE_ABORT);
-    rig_pass(&rig, RIG_EXPIRATION_MS);
-    assert_int_equal(error_of(&rig, TXN_ADD, producer), WIRE_ERROR_INVALID_PRODUCER_ID_MAPPING);
-    assert_int_equal(error_of(&rig, TXN_DESCRIBE, producer), WIRE_ERROR_TRANSACTIONAL_ID_NOT_FOUND);
-    assert_int_equal(txn_table_due_ms(rig.table), INT64_MAX);
-    assert_producer(succeed(&rig, TXN_INIT, producer), 1, 0);
-    assert_producer(succeed(&rig, TXN_INIT, producer), 1, 0);
-    rig_close(&rig);
+    struct harness harness;
+    struct txn_producer producer = open_transaction(&harness, 0);
+    harness_pass(&harness, HARNESS_EXPIRATION_MS);
+    harness_pass(&harness, HARNESS_EXPIRATION_MS);
+    harness_settle(&harness);
+    harness_pass(&harness, HARNESS_EXPIRATION_MS - 1);
+    harness_settle(&harness);
+    assert_int_equal(harness_status(&harness), TXN_COMPLETE_ABORT);
+    harness_pass(&harness, HARNESS_EXPIRATION_MS);
+    assert_int_equal(error_of(&harness, TXN_ADD, producer), WIRE_ERROR_INVALID_PRODUCER_ID_MAPPING);
+    assert_int_equal(error_of(&harness, TXN_DESCRIBE, producer),
+                     WIRE_ERROR_TRANSACTIONAL_ID_NOT_FOUND);
+    assert_int_equal(txn_table_due_ms(harness.table), INT64_MAX);
+    assert_producer(succeed(&harness, TXN_INIT, producer), 1, 0);
+    assert_producer(succeed(&harness, TXN_INIT, producer), 1, 0);
+    harness_close(&harness);
 }
 
 static void the_age_of_an_id_outlasts_its_coordinators(void **state)
 {
     (void)state;
-    struct rig rig;
-    rig_open(&rig, ROOMY);
-    struct txn_producer producer = succeed(&rig, TXN_INIT, RIG_NOBODY);
+    struct harness harness;
+    harness_open(&harness, ROOMY);
+    struct txn_producer producer = succeed(&harness, TXN_INIT, HARNESS_NOBODY);
     for (int i = 0; i < 4; i++) {
-        assert_int_equal(error_of(&rig, TXN_DESCRIBE, producer), WIRE_ERROR_NONE);
-        rig_fail_over(&rig);
-        rig_pass(&rig, RIG_EXPIRATION_MS / 4);
-        rig_settle(&rig);
+        assert_int_equal(error_of(&harness, TXN_DESCRIBE, producer), WIRE_ERROR_NONE);
+        harness_fail_over(&harness);
+        harness_pass(&harness, HARNESS_EXPIRATION_MS / 4);
+        harness_settle(&harness);
     }
-    assert_int_equal(error_of(&rig, TXN_DESCRIBE, producer), WIRE_ERROR_TRANSACTIONAL_ID_NOT_FOUND);
-    rig_close(&rig);
+    assert_int_equal(error_of(&harness, TXN_DESCRIBE, producer),
+                     WIRE_ERROR_TRANSACTIONAL_ID_NOT_FOUND);
+    harness_close(&harness);
 }
 
 static void a_verification_stores_the_group_of_a_topic_made_anew(void **state)
 {
     (void)state;
-    struct rig rig;
-    struct rig_request asked;
+    struct harness harness;
+    struct harness_request asked;
     struct arena arena;
     txn_state stored;
-    rig_prepare(&rig, &asked, TXN_VERIFY, open_transaction(&rig, 0));
+    harness_prepare(&harness, &asked, TXN_VERIFY, open_transaction(&harness, 0));
     asked.partition.group_id = 2002;
-    assert_int_equal(run(&rig, &asked), WIRE_ERROR_NONE);
-    submit(&rig, &asked, TXN_DESCRIBE, RIG_NOBODY);
+    assert_int_equal(run(&harness, &asked), WIRE_ERROR_NONE);
+    submit(&harness, &asked, TXN_DESCRIBE, HARNESS_NOBODY);
     struct buf *record = asked.request.record;
     arena_init(&arena, 4096);
     assert_true(txn_state_decode(
@@ -244,19 +247,20 @@ static void a_verification_stores_the_group_of_a_topic_made_anew(void **state)
     assert_int_equal(stored.newest_group_id, 2002);
     arena_free(&arena);
     buf_release(record);
-    rig_close(&rig);
+    harness_close(&harness);
 }
 
-static enum wire_error add_many(struct rig *rig, struct txn_producer producer, uint32_t count)
+static enum wire_error add_many(struct harness *harness, struct txn_producer producer,
+                                uint32_t count)
 {
-    struct rig_request asked;
-    rig_prepare(rig, &asked, TXN_ADD, producer);
+    struct harness_request asked;
+    harness_prepare(harness, &asked, TXN_ADD, producer);
     asked.request.partitions = memory_allocate(count * sizeof asked.partition);
     asked.request.partition_count = count;
     for (uint32_t i = 0; i < count; i++, asked.partition.index++) {
         asked.request.partitions[i] = asked.partition;
     }
-    enum wire_error error = run(rig, &asked);
+    enum wire_error error = run(harness, &asked);
     memory_free(asked.request.partitions);
     return error;
 }
@@ -264,67 +268,68 @@ static enum wire_error add_many(struct rig *rig, struct txn_producer producer, u
 static void limits_refuse_growth_and_let_known_ids_work(void **state)
 {
     (void)state;
-    struct rig rig;
-    struct txn_producer producer = open_transaction(&rig, 0);
-    assert_int_equal(add_many(&rig, producer, TXN_PARTITIONS_BYTES_MAX / 4),
+    struct harness harness;
+    struct txn_producer producer = open_transaction(&harness, 0);
+    assert_int_equal(add_many(&harness, producer, TXN_PARTITIONS_BYTES_MAX / 4),
                      WIRE_ERROR_POLICY_VIOLATION);
-    assert_int_equal(add_many(&rig, producer, TXN_PARTITIONS_BYTES_MAX / 5), WIRE_ERROR_NONE);
-    rig_fail_over(&rig);
-    succeed(&rig, TXN_COMMIT, producer);
-    rig_close(&rig);
+    assert_int_equal(add_many(&harness, producer, TXN_PARTITIONS_BYTES_MAX / 5), WIRE_ERROR_NONE);
+    harness_fail_over(&harness);
+    succeed(&harness, TXN_COMMIT, producer);
+    harness_close(&harness);
 
-    rig_open(&rig, 600);
-    producer = succeed(&rig, TXN_INIT, RIG_NOBODY);
-    assert_int_equal(add_many(&rig, producer, 150), WIRE_ERROR_POLICY_VIOLATION);
-    assert_int_equal(add_many(&rig, producer, 100), WIRE_ERROR_NONE);
-    assert_int_equal(add_many(&rig, succeed(&rig, TXN_INIT, RIG_NOBODY), 100), WIRE_ERROR_NONE);
-    rig.id = wire_string_from("another");
-    assert_int_equal(error_of(&rig, TXN_INIT, RIG_NOBODY), WIRE_ERROR_POLICY_VIOLATION);
-    rig_close(&rig);
+    harness_open(&harness, 600);
+    producer = succeed(&harness, TXN_INIT, HARNESS_NOBODY);
+    assert_int_equal(add_many(&harness, producer, 150), WIRE_ERROR_POLICY_VIOLATION);
+    assert_int_equal(add_many(&harness, producer, 100), WIRE_ERROR_NONE);
+    assert_int_equal(add_many(&harness, succeed(&harness, TXN_INIT, HARNESS_NOBODY), 100),
+                     WIRE_ERROR_NONE);
+    harness.id = wire_string_from("another");
+    assert_int_equal(error_of(&harness, TXN_INIT, HARNESS_NOBODY), WIRE_ERROR_POLICY_VIOLATION);
+    harness_close(&harness);
 }
 
 static void no_request_waits_for_a_stalled_log_for_ever(void **state)
 {
     (void)state;
     for (int refuses = 0; refuses <= 1; refuses++) {
-        struct rig rig;
-        struct rig_request asked;
-        rig_open(&rig, ROOMY);
-        rig.refuses_appends = refuses;
-        submit(&rig, &asked, TXN_INIT, RIG_NOBODY);
-        rig_pass(&rig, TXN_COMMIT_WAIT_MS - 1);
+        struct harness harness;
+        struct harness_request asked;
+        harness_open(&harness, ROOMY);
+        harness.refuses_appends = refuses;
+        submit(&harness, &asked, TXN_INIT, HARNESS_NOBODY);
+        harness_pass(&harness, TXN_COMMIT_WAIT_MS - 1);
         assert_false(asked.is_answered);
-        rig_pass(&rig, 1);
+        harness_pass(&harness, 1);
         assert_int_equal(asked.request.error, WIRE_ERROR_COORDINATOR_NOT_AVAILABLE);
-        rig_close(&rig);
+        harness_close(&harness);
     }
 }
 
 static void invalid_requests_are_refused(void **state)
 {
     (void)state;
-    struct rig rig;
-    struct rig_request asked;
-    rig_open(&rig, ROOMY);
-    for (int32_t timeout_ms = 0; timeout_ms <= RIG_TIMEOUT_MS + 1;
-         timeout_ms += RIG_TIMEOUT_MS + 1) {
-        rig_prepare(&rig, &asked, TXN_INIT, RIG_NOBODY);
+    struct harness harness;
+    struct harness_request asked;
+    harness_open(&harness, ROOMY);
+    for (int32_t timeout_ms = 0; timeout_ms <= HARNESS_TIMEOUT_MS + 1;
+         timeout_ms += HARNESS_TIMEOUT_MS + 1) {
+        harness_prepare(&harness, &asked, TXN_INIT, HARNESS_NOBODY);
         asked.request.timeout_ms = timeout_ms;
-        assert_int_equal(run(&rig, &asked), WIRE_ERROR_INVALID_TRANSACTION_TIMEOUT);
+        assert_int_equal(run(&harness, &asked), WIRE_ERROR_INVALID_TRANSACTION_TIMEOUT);
     }
-    txn_table_follow(rig.table);
-    assert_int_equal(error_of(&rig, TXN_INIT, RIG_NOBODY), WIRE_ERROR_NOT_COORDINATOR);
-    rig.id.length = 0;
-    assert_int_equal(error_of(&rig, TXN_INIT, RIG_NOBODY), WIRE_ERROR_INVALID_REQUEST);
-    rig_close(&rig);
+    txn_table_follow(harness.table);
+    assert_int_equal(error_of(&harness, TXN_INIT, HARNESS_NOBODY), WIRE_ERROR_NOT_COORDINATOR);
+    harness.id.length = 0;
+    assert_int_equal(error_of(&harness, TXN_INIT, HARNESS_NOBODY), WIRE_ERROR_INVALID_REQUEST);
+    harness_close(&harness);
 }
 
 static void records_of_kafka_and_cut_snapshots_are_not_taken(void **state)
 {
     (void)state;
-    struct rig rig;
+    struct harness harness;
     txn_state value;
-    rig_open(&rig, ROOMY);
+    harness_open(&harness, ROOMY);
     transaction_log_value_record_init(&value);
     value.transaction_timeout_ms = 1;
     for (; value.newest_group_id <= 0; value.newest_group_id++) {
@@ -334,18 +339,19 @@ static void records_of_kafka_and_cut_snapshots_are_not_taken(void **state)
         transaction_log_value_record_encode(&value, 1, &writer);
         struct buf *batch = wire_batch_build("\0\0\0\3pay", 7, writer.buf->data,
                                              (int32_t)wire_writer_length(&writer), 0);
-        txn_table_apply(rig.follower, batch->data, batch->length_bytes);
-        assert_int_equal(rig_status(&rig), value.newest_group_id < 0 ? TXN_DEAD : TXN_EMPTY);
+        txn_table_apply(harness.follower, batch->data, batch->length_bytes);
+        assert_int_equal(harness_status(&harness),
+                         value.newest_group_id < 0 ? TXN_DEAD : TXN_EMPTY);
         buf_release(batch);
         wire_writer_free(&writer);
     }
-    struct buf *snapshot = txn_table_snapshot_write(rig.follower);
+    struct buf *snapshot = txn_table_snapshot_write(harness.follower);
     for (size_t length = 0; length < snapshot->length_bytes; length++) {
-        assert_false(txn_table_snapshot_restore(rig.follower, snapshot->data, length));
-        assert_null(txn_table_snapshot_write(rig.follower));
+        assert_false(txn_table_snapshot_restore(harness.follower, snapshot->data, length));
+        assert_null(txn_table_snapshot_write(harness.follower));
     }
     buf_release(snapshot);
-    rig_close(&rig);
+    harness_close(&harness);
 }
 
 int main(void)
