@@ -1,7 +1,8 @@
 """Finds the promises that a history of the clients breaks.
 
 Each rule is a function from a history to one text for each broken promise.  RULES names the rules as the
-simulation does (tests/sim/cluster_sim).  Kafka offsets are dense here, so the order of offsets is the order of versions.
+simulation does (tests/sim/cluster_sim).  Kafka offsets are dense here, so the order of offsets is the order of
+versions.
 Two things break no promise and are only counted: messages acknowledged with acks=1 that are lost with their leader,
 and messages that a producer without idempotence stored twice.
 """

@@ -140,7 +140,7 @@ def lasting(bench: Bench, systems: list[System]) -> None:
             stored.append(answer["rate"] * 1024 * system.size / 1e6)
     for megabytes, _ in zip(stored, bench.turns(systems[:1]), strict=True):
         bench.note(work, "share of three plain writers' rate", OURS,
-                  megabytes / machine.plain_writers_megabytes(bench.places.work, seconds))
+                   megabytes / machine.plain_writers_megabytes(bench.places.work, seconds))
 
 
 def latency(bench: Bench, systems: list[System]) -> None:
@@ -291,7 +291,7 @@ def commit_rates(bench: Bench, systems: list[System], topic: dict[str, object]) 
     for _ in bench.turns(systems[:1]):
         for writers in (1, 3):
             bench.note(f"machine: a flush, {writers} at a time", P50, OURS,
-                      machine.flush_milliseconds(bench.places.work, writers))
+                       machine.flush_milliseconds(bench.places.work, writers))
 
 
 def transactions(bench: Bench) -> None:
@@ -333,18 +333,19 @@ def rebalance(bench: Bench) -> None:
 
 def limits(bench: Bench) -> None:
     """Measures the machine and the client without any contestant."""
-    client = [str(bench.places.build / "tests/comparative_bench/bench_load"), "produce", "test.mock.num.brokers=3", "topic=mock",
-              "partitions=4", "size=100", f"seconds={bench.seconds}"]
+    client = [str(bench.places.build / "tests/comparative_bench/bench_load"), "produce", "test.mock.num.brokers=3",
+              "topic=mock", "partitions=4", "size=100", f"seconds={bench.seconds}"]
     for _ in range(bench.rounds):
         machine.calm()
         for writers in (1, 3):
             bench.note(f"machine: a flushed append of 4 KiB, {writers} at a time", P50, OURS,
-                      machine.flush_milliseconds(bench.places.work, writers))
+                       machine.flush_milliseconds(bench.places.work, writers))
         bench.note("machine: a loopback round trip", P50, OURS, machine.round_trip_milliseconds())
         answer = run_generator(client)
-        bench.note("machine: 100 B to librdkafka's mock brokers", RATE, OURS, answer["count"] / answer["seconds"] / 1000)
+        bench.note("machine: 100 B to librdkafka's mock brokers", RATE, OURS,
+                   answer["count"] / answer["seconds"] / 1000)
         bench.note("machine: three plain writers that flush", "MB/s", OURS,
-                  machine.plain_writers_megabytes(bench.places.work, bench.seconds))
+                   machine.plain_writers_megabytes(bench.places.work, bench.seconds))
 
 
 # These rows share their clusters of three. The fail-over comes last, because a restarted JVM is slow again.

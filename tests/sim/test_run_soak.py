@@ -48,8 +48,8 @@ def make_soak(tmp_path):
     fake.chmod(0o755)
 
     def soak(*arguments, **ends):
-        return subprocess.run([sys.executable, RUN_SOAK, "--build", tmp_path, "--harness", "raft_sim", "--grace-seconds",
-                               "1", "--ledger", tmp_path / "ledger.md", *arguments],
+        return subprocess.run([sys.executable, RUN_SOAK, "--build", tmp_path, "--harness", "raft_sim",
+                               "--grace-seconds", "1", "--ledger", tmp_path / "ledger.md", *arguments],
                               stdout=subprocess.PIPE, text=True, timeout=60, check=False,
                               env=os.environ | {name: " ".join(map(str, seeds)) for name, seeds in ends.items()})
     soak.ledger = tmp_path / "ledger.md"
