@@ -88,9 +88,9 @@ sim: everything
 chaos: everything
 	tools/run_chaos --build $(BUILD) --minutes $(MINUTES)
 
-# Plants known mistakes and demands that the tests find them.
+# Builds the mutants of tests/sim/bugs and demands that the tests find them.
 bugs: everything
-	tools/run_bug_bank --build $(BUILD)
+	tools/run_mutants --build $(BUILD)
 
 # Adds MINUTES of simulation to tests/sim/soak-ledger.md.
 soak: setup-test

@@ -82,7 +82,7 @@
 #define SWARM_LATEST_FAULTS SWARM_COMPACT
 #define SWARM_LAST_FAULTS SWARM_HASTE
 #define SWARM_NEWEST_FAULTS SWARM_TIMELESS
-/* Lower seeds have txn and groups only on request.  Kept seeds and planted mistakes thus keep their
+/* Lower seeds have txn and groups only on request.  Kept seeds and mutants thus keep their
  * worlds and their cost. */
 #define SWARM_PIPELINE_FIRST_SEED 40000000
 #define SWARM_ACCIDENT_FIRST_SEED 60000000
