@@ -14,7 +14,7 @@
 #include "base/memory.h"
 #include "broker/api/api.h"
 #include "broker/controller/controller_upkeep.h"
-#include "broker/partition/membership_step.h"
+#include "broker/controller/membership_step.h"
 #include "broker/state/broker_process.h"
 #include "wire/readmit_replica.h"
 

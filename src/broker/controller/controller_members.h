@@ -15,7 +15,7 @@
 #ifndef BROKER_CONTROLLER_CONTROLLER_MEMBERS_H
 #define BROKER_CONTROLLER_CONTROLLER_MEMBERS_H
 
-#include "broker/partition/membership_step.h"
+#include "broker/controller/membership_step.h"
 #include "cluster/cluster.h"
 
 struct controller_members_step {

@@ -12,7 +12,7 @@
 #include "base/trace.h"
 #include "broker/connection/request.h"
 #include "broker/controller/forward.h"
-#include "broker/partition/membership_step.h"
+#include "broker/controller/membership_step.h"
 #include "broker/peer/live_brokers.h"
 #include "broker/peer/peer_link.h"
 #include "broker/state/broker_process.h"

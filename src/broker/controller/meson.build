@@ -13,6 +13,7 @@ broker_sources += files(
   'founding.c',
   'lost_brokers.c',
   'lost_brokers_order.c',
+  'membership_step.c',
   'metadata_wait.c',
   'missing_votes.c',
   'own_profile.c',

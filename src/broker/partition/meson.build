@@ -10,7 +10,6 @@ broker_sources += files(
   'disk_room.c',
   'leader_feed.c',
   'leader_table.c',
-  'membership_step.c',
   'offsets_topic.c',
   'partition.c',
   'partition_append.c',

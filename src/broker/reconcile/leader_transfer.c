@@ -7,7 +7,7 @@
 #include "base/assert.h"
 #include "base/memory.h"
 #include "base/trace.h"
-#include "broker/partition/membership_step.h"
+#include "broker/controller/membership_step.h"
 #include "broker/peer/peer_link.h"
 #include "broker/state/broker_process.h"
 #include "wire/pass_lead.h"

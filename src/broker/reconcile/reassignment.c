@@ -12,7 +12,7 @@
 #include "base/memory.h"
 #include "base/trace.h"
 #include "broker/controller/controller.h"
-#include "broker/partition/membership_step.h"
+#include "broker/controller/membership_step.h"
 #include "broker/peer/peer_link.h"
 #include "broker/state/broker_process.h"
 #include "wire/complete_reassignment.h"

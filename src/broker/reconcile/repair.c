@@ -13,7 +13,7 @@
 #include "base/trace.h"
 #include "broker/controller/controller.h"
 #include "broker/controller/controller_upkeep.h"
-#include "broker/partition/membership_step.h"
+#include "broker/controller/membership_step.h"
 #include "broker/partition/partition.h"
 #include "broker/peer/peer_link.h"
 #include "broker/peer/peer_request_frame.h"

@@ -4,7 +4,7 @@
  * controller leader, and the computation of the next membership of a group.
  */
 #include "broker/api/api.h"
-#include "broker/partition/membership_step.h"
+#include "broker/controller/membership_step.h"
 #include "broker_fixture.h"
 #include "fake_controller.h"
 #include "wire/alter_partition_reassignments.h"

@@ -2,7 +2,7 @@
  *
  * membership_step.c -- see membership_step.h.
  */
-#include "broker/partition/membership_step.h"
+#include "broker/controller/membership_step.h"
 
 #include "base/trace.h"
 

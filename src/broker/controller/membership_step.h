@@ -8,8 +8,8 @@
  *
  * Locality: the shard of the group.
  */
-#ifndef BROKER_PARTITION_MEMBERSHIP_STEP_H
-#define BROKER_PARTITION_MEMBERSHIP_STEP_H
+#ifndef BROKER_CONTROLLER_MEMBERSHIP_STEP_H
+#define BROKER_CONTROLLER_MEMBERSHIP_STEP_H
 
 #include "replica/replica.h"
 
