@@ -4,7 +4,7 @@
  */
 #include "admin/api/topic_client.h"
 
-#include "admin/call/shard_call.h"
+#include "admin/call/shard_query.h"
 #include "base/memory.h"
 #include "broker/partition/offsets_topic.h"
 #include "broker/partition/topic_place.h"
@@ -87,8 +87,8 @@ void topic_client_open(struct topic_client *client, const struct page_request *r
     call->group = group != NULL ? memory_duplicate_string(group) : NULL;
     call->first = first;
     call->count = count_max;
-    if (!shard_call(broker_shard_at(request->broker, 0),
-                    (struct shard_call){find_leaders, free_place_call, call}, WAIT_MS)) {
+    if (!shard_query(broker_shard_at(request->broker, 0),
+                     (struct shard_query){find_leaders, free_place_call, call}, WAIT_MS)) {
         open_failed(client, WIRE_ERROR_REQUEST_TIMED_OUT);
         return;
     }

@@ -10,7 +10,7 @@
  */
 #include "admin/call/broker_call.h"
 
-#include "admin/call/shard_call.h"
+#include "admin/call/shard_query.h"
 #include "base/memory.h"
 #include "broker/access/access.h"
 #include "broker/connection/nested_request.h"
@@ -173,8 +173,8 @@ static void run_round(struct broker_shard *shard, struct round *round, uint32_t 
     deadline.tv_sec += nanoseconds / 1000000000;
     deadline.tv_nsec = nanoseconds % 1000000000;
     round->holders++;
-    if (!shard_call(shard, (struct shard_call){begin_calls, let_go, round},
-                    wait_ms < BEGIN_WAIT_MS ? wait_ms : BEGIN_WAIT_MS)) {
+    if (!shard_query(shard, (struct shard_query){begin_calls, let_go, round},
+                     wait_ms < BEGIN_WAIT_MS ? wait_ms : BEGIN_WAIT_MS)) {
         return;
     }
     pthread_mutex_lock(&round->mutex);

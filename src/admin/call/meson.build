@@ -1,5 +1,5 @@
 admin_sources += files(
   'broker_call.c',
-  'shard_call.c',
+  'shard_query.c',
   'shard_report.c',
 )

@@ -4,7 +4,7 @@
  */
 #include "admin/call/shard_report.h"
 
-#include "admin/call/shard_call.h"
+#include "admin/call/shard_query.h"
 #include "base/assert.h"
 #include "base/memory.h"
 #include "broker/controller/advertised_controller.h"
@@ -153,5 +153,5 @@ struct shard_report *shard_report_ask(struct broker_shard *shard, unsigned int p
 {
     struct shard_report *report = memory_allocate_zeroed(sizeof *report);
     report->parts = parts;
-    return shard_call(shard, (struct shard_call){fill, discard, report}, wait_ms) ? report : NULL;
+    return shard_query(shard, (struct shard_query){fill, discard, report}, wait_ms) ? report : NULL;
 }

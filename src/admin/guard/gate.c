@@ -5,7 +5,7 @@
  */
 #include "admin/guard/gate.h"
 
-#include "admin/call/shard_call.h"
+#include "admin/call/shard_query.h"
 #include "admin/guard/token_file.h"
 #include "auth/http_login.h"
 #include "auth/principal_rules.h"
@@ -198,8 +198,8 @@ static enum gate_verdict accept_user(struct gate *gate, const struct gate_reques
     if (access_exempts(gate->config, call->principal)) {
         call->verdict = GATE_PASSED;
         call->may_alter = true;
-    } else if (!shard_call(gate->shard, (struct shard_call){decide_right, memory_free, call},
-                           SHARD_WAIT_MS)) {
+    } else if (!shard_query(gate->shard, (struct shard_query){decide_right, memory_free, call},
+                            SHARD_WAIT_MS)) {
         return GATE_UNDECIDED;
     }
     enum gate_verdict verdict =
@@ -272,8 +272,8 @@ static enum gate_verdict check_by_sasl(struct gate *gate, const struct gate_requ
     struct login_call *call = memory_allocate_zeroed(sizeof *call);
     call->login = *login;
     call->server = sasl_server_new(login->mechanism);
-    if (!shard_call(gate->shard, (struct shard_call){begin_login, free_login, call},
-                    SHARD_WAIT_MS)) {
+    if (!shard_query(gate->shard, (struct shard_query){begin_login, free_login, call},
+                     SHARD_WAIT_MS)) {
         return GATE_UNDECIDED;
     }
     enum gate_verdict verdict =

@@ -4,7 +4,7 @@
  */
 #include "admin/picture/picture_layout.h"
 
-#include "admin/call/shard_call.h"
+#include "admin/call/shard_query.h"
 #include "admin/call/shard_report.h"
 #include "base/assert.h"
 #include "broker/api/topic_picture.h"
@@ -155,8 +155,8 @@ static void discard(void *picture)
 struct picture *picture_layout(struct broker *broker)
 {
     struct picture *picture = picture_new();
-    if (!shard_call(broker_shard_at(broker, 0), (struct shard_call){lay, discard, picture},
-                    SHARD_REPORT_WAIT_MS)) {
+    if (!shard_query(broker_shard_at(broker, 0), (struct shard_query){lay, discard, picture},
+                     SHARD_REPORT_WAIT_MS)) {
         return NULL;
     }
     picture_index(picture);

@@ -4,7 +4,7 @@
  */
 #include "admin/picture/sight.h"
 
-#include "admin/call/shard_call.h"
+#include "admin/call/shard_query.h"
 #include "admin/call/shard_report.h"
 #include "base/memory.h"
 #include "broker/access/access.h"
@@ -83,8 +83,8 @@ bool sight_decide(struct sight *sight, const struct picture *picture, struct bro
         for (size_t i = 0; i < count; i++) {
             write_name(&call->names, picture, first + i);
         }
-        if (!shard_call(shard, (struct shard_call){decide, free_call, call},
-                        SHARD_REPORT_WAIT_MS)) {
+        if (!shard_query(shard, (struct shard_query){decide, free_call, call},
+                         SHARD_REPORT_WAIT_MS)) {
             return false;
         }
         memcpy(sight->rights + first, call->rights, count);

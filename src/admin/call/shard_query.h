@@ -1,15 +1,15 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * shard_call.h -- runs a function on a shard and waits for it, but not for ever.
+ * shard_query.h -- runs a function on a shard and waits for it, but not for ever.
  *
  * Locality: the admin thread.
  */
-#ifndef ADMIN_CALL_SHARD_CALL_H
-#define ADMIN_CALL_SHARD_CALL_H
+#ifndef ADMIN_CALL_SHARD_QUERY_H
+#define ADMIN_CALL_SHARD_QUERY_H
 
 #include "broker/state/broker_shard.h"
 
-struct shard_call {
+struct shard_query {
     void (*run)(struct broker_shard *shard, void *data); /* in a turn of the shard's loop */
     void (*discard)(void *data);                         /* after run, if the caller has given up */
     void *data;
@@ -17,6 +17,6 @@ struct shard_call {
 
 /* Returns false when the shard did not answer within wait_ms.  The data then belongs to the shard.
  */
-bool shard_call(struct broker_shard *shard, struct shard_call call, uint32_t wait_ms);
+bool shard_query(struct broker_shard *shard, struct shard_query call, uint32_t wait_ms);
 
 #endif

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * shard_call.c -- a message to the shard, and a condition variable for the way back.
+ * shard_query.c -- a message to the shard, and a condition variable for the way back.
  *
  * Invariant: the last of the two frees a request: the asking thread after its timeout, or the shard
  * after its answer.
  */
-#include "admin/call/shard_call.h"
+#include "admin/call/shard_query.h"
 
 #include "base/memory.h"
 
@@ -19,7 +19,7 @@ struct ask {
     pthread_cond_t answered;
     bool is_answered;
     bool is_abandoned;
-    struct shard_call call;
+    struct shard_query call;
 };
 
 static void free_ask(struct ask *ask)
@@ -44,7 +44,7 @@ static void answer(struct shard *shard, struct shard_message *message)
     }
 }
 
-bool shard_call(struct broker_shard *shard, struct shard_call call, uint32_t wait_ms)
+bool shard_query(struct broker_shard *shard, struct shard_query call, uint32_t wait_ms)
 {
     struct ask *ask = memory_allocate_zeroed(sizeof *ask);
     pthread_mutex_init(&ask->mutex, NULL);
