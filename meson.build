@@ -75,6 +75,8 @@ subdir('src/producer')
 subdir('src/txn')
 subdir('src/broker')
 subdir('src/admin')
+subdir('src/help')
+subdir('src/daemon')
 subdir('src/cli')
 
 version_source = custom_target('version', output: 'version.c', build_always_stale: true,

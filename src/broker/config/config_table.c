@@ -2,7 +2,7 @@
  *
  * config_table.c -- the rows of the table.
  *
- * Not here: YAML and flags (src/cli), rules between keys (config_rules.c), the conversion
+ * Not here: YAML and flags (src/daemon), rules between keys (config_rules.c), the conversion
  * between texts and values (config_value.c).
  */
 #include "broker/config/config_table.h"

@@ -6,8 +6,8 @@
 
 #include "cli/client/measure.h"
 #include "cli/tool/names.h"
-#include "cli/tool/suggestion.h"
 #include "cli/tool/units.h"
+#include "help/suggestion.h"
 
 #include <regex.h>
 #include <string.h>

@@ -3,7 +3,7 @@
  * completion.c -- flotilla completion: prints a shell's script, and answers that script from the
  * table of commands.  Asks no broker, so the Tab key never waits.
  */
-#include "cli/manual/completion.h"
+#include "help/completion.h"
 #include "cli/command/command_table.h"
 #include "cli/tool/shared_options.h"
 

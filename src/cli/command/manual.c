@@ -3,9 +3,9 @@
  * manual.c -- flotilla manual: prints the manual page from the table of commands.
  */
 #include "cli/command/command_table.h"
-#include "cli/manual/roff.h"
 #include "cli/tool/help.h"
 #include "cli/tool/shared_options.h"
+#include "help/roff.h"
 
 #include <stdio.h>
 

@@ -6,7 +6,7 @@
 
 #include "base/array.h"
 #include "cli/tool/help.h"
-#include "cli/tool/suggestion.h"
+#include "help/suggestion.h"
 
 #include <stdarg.h>
 #include <stdio.h>

@@ -14,7 +14,6 @@ cli_tool_sources = files(
   'secret.c',
   'security.c',
   'shared_options.c',
-  'suggestion.c',
   'table.c',
   'tool.c',
   'units.c',

@@ -4,7 +4,7 @@
  */
 #include "cli/tool/profile.h"
 
-#include "cli/tool/suggestion.h"
+#include "help/suggestion.h"
 
 #include <errno.h>
 #include <limits.h>

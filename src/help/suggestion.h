@@ -2,8 +2,8 @@
  *
  * suggestion.h -- finds the known word that is nearest to a mistyped one.
  */
-#ifndef CLI_TOOL_SUGGESTION_H
-#define CLI_TOOL_SUGGESTION_H
+#ifndef HELP_SUGGESTION_H
+#define HELP_SUGGESTION_H
 
 #include <stddef.h>
 

@@ -8,7 +8,7 @@
 #define _GNU_SOURCE
 #include "base/assert.h"
 #include "broker/config/config_table.h"
-#include "cli/config_file.h"
+#include "daemon/config_file.h"
 #include "fuzz/fuzz.h"
 
 #include <stdio.h>

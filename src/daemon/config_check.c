@@ -2,14 +2,14 @@
  *
  * config_check.c -- see config_check.h.
  */
-#include "cli/config_check.h"
+#include "daemon/config_check.h"
 
 #include "admin/guard/gate.h"
 #include "admin/guard/token_file.h"
 #include "base/trace.h"
 #include "broker/start_check.h"
-#include "cli/config_sources.h"
-#include "cli/confinement.h"
+#include "daemon/config_sources.h"
+#include "daemon/confinement.h"
 #include "io/address.h"
 #include "io/sandbox.h"
 

@@ -5,8 +5,8 @@
  *
  * Locality: main thread.
  */
-#ifndef CLI_CONFIG_SOURCES_H
-#define CLI_CONFIG_SOURCES_H
+#ifndef DAEMON_CONFIG_SOURCES_H
+#define DAEMON_CONFIG_SOURCES_H
 
 #include "broker/config/config_table.h"
 

@@ -5,8 +5,8 @@
  *
  * Locality: any thread but the shards.
  */
-#ifndef CLI_SERVICE_MANAGER_H
-#define CLI_SERVICE_MANAGER_H
+#ifndef DAEMON_SERVICE_MANAGER_H
+#define DAEMON_SERVICE_MANAGER_H
 
 /* Sends "READY=1" or another state to $NOTIFY_SOCKET.  Does nothing without that variable. */
 void service_manager_notify(const char *state);

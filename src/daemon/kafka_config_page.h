@@ -4,8 +4,8 @@
  *
  * Locality: main thread.
  */
-#ifndef CLI_KAFKA_CONFIG_PAGE_H
-#define CLI_KAFKA_CONFIG_PAGE_H
+#ifndef DAEMON_KAFKA_CONFIG_PAGE_H
+#define DAEMON_KAFKA_CONFIG_PAGE_H
 
 #include <stdio.h>
 

@@ -2,15 +2,15 @@
  *
  * flotillad_help.c -- see flotillad_help.h.
  */
-#include "cli/flotillad_help.h"
+#include "daemon/flotillad_help.h"
 
 #include "admin/monitor/metrics.h"
 #include "base/version.h"
 #include "broker/config/listener_table.h"
-#include "cli/config_sources.h"
-#include "cli/kafka_config_page.h"
-#include "cli/manual/completion.h"
-#include "cli/manual/roff.h"
+#include "daemon/config_sources.h"
+#include "daemon/kafka_config_page.h"
+#include "help/completion.h"
+#include "help/roff.h"
 
 #include <stdio.h>
 #include <string.h>

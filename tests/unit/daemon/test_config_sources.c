@@ -2,7 +2,7 @@
  *
  * test_config_sources.c -- which source of a key wins, and that no mistake passes in silence.
  */
-#include "cli/config_sources.h"
+#include "daemon/config_sources.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

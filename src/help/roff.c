@@ -2,7 +2,7 @@
  *
  * roff.c -- see roff.h.
  */
-#include "cli/manual/roff.h"
+#include "help/roff.h"
 
 #include "base/version.h"
 

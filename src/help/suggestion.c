@@ -2,7 +2,7 @@
  *
  * suggestion.c -- see suggestion.h.
  */
-#include "cli/tool/suggestion.h"
+#include "help/suggestion.h"
 
 #include <stdbool.h>
 #include <stdio.h>

@@ -5,8 +5,8 @@
  *
  * Locality: main thread.
  */
-#ifndef CLI_MANUAL_ROFF_H
-#define CLI_MANUAL_ROFF_H
+#ifndef HELP_ROFF_H
+#define HELP_ROFF_H
 
 /* Prints the title and the section NAME. */
 void roff_begin(const char *name, int section, const char *summary);

@@ -5,8 +5,8 @@
  *
  * Locality: main thread.
  */
-#ifndef CLI_FLOTILLAD_HELP_H
-#define CLI_FLOTILLAD_HELP_H
+#ifndef DAEMON_FLOTILLAD_HELP_H
+#define DAEMON_FLOTILLAD_HELP_H
 
 #include <stdbool.h>
 

@@ -4,7 +4,7 @@
  *
  * Locality: main thread.
  */
-#include "cli/kafka_config_page.h"
+#include "daemon/kafka_config_page.h"
 
 #include "broker/config/config_table.h"
 #include "broker/config/kafka_config_table.h"

@@ -6,13 +6,13 @@
  * fault, unless the text is no YAML.
  */
 #define _GNU_SOURCE
-#include "cli/config_file.h"
+#include "daemon/config_file.h"
 
 #include "base/memory.h"
 #include "broker/config/config_table.h"
 #include "broker/config/listener_rules.h"
 #include "broker/config/listener_table.h"
-#include "cli/tool/suggestion.h"
+#include "help/suggestion.h"
 
 #include <errno.h>
 #include <limits.h>

@@ -8,8 +8,8 @@
  *
  * Locality: main thread.
  */
-#ifndef CLI_MANUAL_COMPLETION_H
-#define CLI_MANUAL_COMPLETION_H
+#ifndef HELP_COMPLETION_H
+#define HELP_COMPLETION_H
 
 #include <stdbool.h>
 #include <stddef.h>

@@ -11,8 +11,8 @@
  *
  * Locality: started and ended by the main thread; lines come from all.
  */
-#ifndef CLI_LOG_SINK_H
-#define CLI_LOG_SINK_H
+#ifndef DAEMON_LOG_SINK_H
+#define DAEMON_LOG_SINK_H
 
 struct log_sink;
 

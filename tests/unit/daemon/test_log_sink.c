@@ -5,7 +5,7 @@
  */
 #define _GNU_SOURCE
 #include "base/trace.h"
-#include "cli/log_sink.h"
+#include "daemon/log_sink.h"
 
 #include <fcntl.h>
 #include <setjmp.h>

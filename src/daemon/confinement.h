@@ -4,8 +4,8 @@
  *
  * Locality: the main thread, before any other exists.
  */
-#ifndef CLI_CONFINEMENT_H
-#define CLI_CONFINEMENT_H
+#ifndef DAEMON_CONFINEMENT_H
+#define DAEMON_CONFINEMENT_H
 
 #include "broker/config/config.h"
 

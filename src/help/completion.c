@@ -2,7 +2,7 @@
  *
  * completion.c -- see completion.h.
  */
-#include "cli/manual/completion.h"
+#include "help/completion.h"
 
 #include <ctype.h>
 #include <stdio.h>

@@ -3,7 +3,7 @@
  * confinement.c -- see confinement.h.  A config key that names a file needs a line in
  * allow_configured().
  */
-#include "cli/confinement.h"
+#include "daemon/confinement.h"
 
 #include "io/file.h"
 #include "io/sandbox.h"

@@ -2,10 +2,10 @@
  *
  * config_sources.c -- see config_sources.h.
  */
-#include "cli/config_sources.h"
+#include "daemon/config_sources.h"
 
-#include "cli/config_file.h"
-#include "cli/tool/suggestion.h"
+#include "daemon/config_file.h"
+#include "help/suggestion.h"
 
 #include <ctype.h>
 #include <stdio.h>

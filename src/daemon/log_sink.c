@@ -5,7 +5,7 @@
  * Two buffers: lines go into one while the thread writes the other.  The lock is held for a copy
  * and never for a write.
  */
-#include "cli/log_sink.h"
+#include "daemon/log_sink.h"
 
 #include "base/memory.h"
 #include "base/trace.h"

@@ -4,7 +4,7 @@
  *
  * The protocol is one datagram, which is not worth libsystemd and its libraries in every container.
  */
-#include "cli/service_manager.h"
+#include "daemon/service_manager.h"
 
 #include "base/trace.h"
 

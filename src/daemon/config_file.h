@@ -5,8 +5,8 @@
  *
  * Locality: main thread.
  */
-#ifndef CLI_CONFIG_FILE_H
-#define CLI_CONFIG_FILE_H
+#ifndef DAEMON_CONFIG_FILE_H
+#define DAEMON_CONFIG_FILE_H
 
 #include "broker/config/config_table.h"
 

@@ -12,12 +12,12 @@
 #include "base/version.h"
 #include "broker/broker.h"
 #include "broker/state/broker_end.h"
-#include "cli/config_check.h"
-#include "cli/config_sources.h"
-#include "cli/confinement.h"
-#include "cli/flotillad_help.h"
-#include "cli/log_sink.h"
-#include "cli/service_manager.h"
+#include "daemon/config_check.h"
+#include "daemon/config_sources.h"
+#include "daemon/confinement.h"
+#include "daemon/flotillad_help.h"
+#include "daemon/log_sink.h"
+#include "daemon/service_manager.h"
 
 #include <errno.h>
 #include <fcntl.h>

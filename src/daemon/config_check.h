@@ -4,8 +4,8 @@
  *
  * Locality: main thread.
  */
-#ifndef CLI_CONFIG_CHECK_H
-#define CLI_CONFIG_CHECK_H
+#ifndef DAEMON_CONFIG_CHECK_H
+#define DAEMON_CONFIG_CHECK_H
 
 #include "broker/config/config_table.h"
 
