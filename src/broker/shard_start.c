@@ -128,6 +128,7 @@ bool broker_shard_prepare(struct broker_shard *state, char *error, size_t error_
     state->limits = effective_broker_limits(state);
     state->leaders = leader_table_new();
     map_init(&state->partitions);
+    map_init(&state->stoppable_parts);
     /* Turn hooks run in this order: requests read late in a turn still reach the groups in it, and
      * what the groups did in it still leaves in it. */
     state->connections = connection_table_new(state);
@@ -272,6 +273,7 @@ static void free_members(struct broker_shard *state)
     connection_table_free(state->connections);
     fetch_session_table_free(state->fetch_sessions);
     map_free(&state->partitions);
+    map_free(&state->stoppable_parts);
     leader_table_free(state->leaders);
     cluster_metadata_free(state->metadata);
 }

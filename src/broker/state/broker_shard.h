@@ -68,7 +68,9 @@ struct broker_shard {
     uint64_t topic_deletions;     /* deletions seen in the metadata; a snapshot counts as one */
     uint64_t topic_changes;       /* changes of topics, replicas and racks, counted likewise */
     struct leader_table *leaders; /* known leaders of all groups */
-    struct map partitions; /* group id -> struct partition, for the partitions on this shard */
+    struct map partitions;      /* group id -> struct partition, for the partitions on this shard */
+    struct map stoppable_parts; /* number -> struct scatter_part, of those that wait here */
+    uint64_t stoppable_scatters;   /* sent from here so far (broker/route/scatter.h) */
     struct controller *controller; /* shard 0 only, else NULL */
     struct upkeep *upkeep; /* waiting requests and periodic work (broker/partition/upkeep.h) */
     struct leader_feed

@@ -60,6 +60,7 @@ void fixture_open(struct fixture *fixture)
     shard->metadata_is_loaded = true;
     shard->broker_id = 1;
     map_init(&shard->partitions);
+    map_init(&shard->stoppable_parts);
     upkeep_start(shard);
     shard->fetch_sessions = fetch_session_table_new(&(struct fetch_session_limits){
         .sessions_max = FIXTURE_FETCH_SESSIONS, .bytes_max = 1 << 20, .seed = 1});
@@ -96,6 +97,7 @@ void fixture_close(struct fixture *fixture)
     upkeep_stop(shard);
     fetch_session_table_free(shard->fetch_sessions);
     map_free(&shard->partitions);
+    map_free(&shard->stoppable_parts);
     cluster_metadata_free(shard->metadata);
     shards_free(fixture->shards);
     assert_int_equal(fake_group_references(), 0);

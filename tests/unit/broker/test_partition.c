@@ -160,6 +160,7 @@ static void world_end(struct world *world)
     replica_manager_free(world->shard.replicas);
     fetch_session_table_free(world->shard.fetch_sessions);
     map_free(&world->shard.partitions);
+    map_free(&world->shard.stoppable_parts);
     cluster_metadata_free(world->shard.metadata);
     shards_free(world->shards);
     assert_int_equal(io_directory_remove_tree(world->directory), 0);

@@ -1,0 +1,5 @@
+# The ways from a request to the shard, the Raft group and the leader that serve it.
+broker_sources += files(
+  'scatter.c',
+  'shard_call.c',
+)

@@ -1,0 +1,336 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * scatter.c -- see scatter.h.
+ *
+ * Both ends count what they wait for, and add one while they loop over items or parts.  So the last
+ * result cannot end the request inside such a loop.
+ */
+#include "broker/route/scatter.h"
+
+#include "base/assert.h"
+#include "broker/connection/request.h"
+#include "broker/state/broker_shard.h"
+
+#include <stdlib.h>
+
+/* Memory that an item needs for the check of duplicates and in the response. */
+#define ITEM_EXTRA_BYTES 384
+
+/* ---- The performing shard ---- */
+
+static void release_part(struct scatter_part *part)
+{
+    ensure(part->pending_count > 0);
+    if (--part->pending_count > 0) {
+        return;
+    }
+    io_timer_stop(part->call.shard->loop, &part->timer);
+    if (part->is_stoppable) {
+        map_take(&part->call.shard->stoppable_parts, part->scatter->number);
+    }
+    shard_call_return(&part->call);
+}
+
+void scatter_item_done(struct scatter_item *item)
+{
+    require(!item->is_done && item->part->type->perform_item != NULL);
+    item->is_done = true;
+    release_part(item->part);
+}
+
+void scatter_part_done(struct scatter_part *part)
+{
+    require(part->type->perform_part != NULL);
+    release_part(part);
+}
+
+static void expire_items(struct io_timer *timer)
+{
+    struct scatter_part *part = container_of(timer, struct scatter_part, timer);
+    part->pending_count++;
+    scatter_for_each_item(part, item)
+    {
+        if (!item->is_done) {
+            part->type->expire_item(item);
+        }
+    }
+    release_part(part);
+}
+
+/* Prepares the deadline and the stop of a part that goes on in later turns. */
+static void let_wait(struct scatter_part *part)
+{
+    struct broker_shard *shard = part->call.shard;
+    const struct scatter_type *type = part->type;
+    if (type->expire_item != NULL) {
+        io_timer_start(shard->loop, &part->timer,
+                       type->timeout_ns != 0 ? io_now_ns(shard->loop) + type->timeout_ns
+                                             : part->scatter->deadline_ns);
+    }
+    part->is_stoppable = type->stop_part != NULL && part->scatter != NULL;
+    if (part->is_stoppable) {
+        map_put(&shard->stoppable_parts, part->scatter->number, part);
+    }
+}
+
+static void perform(struct shard_call *call)
+{
+    struct scatter_part *part = container_of(call, struct scatter_part, call);
+    io_timer_init(&part->timer, expire_items);
+    part->pending_count = 1;
+    if (part->type->perform_part != NULL) {
+        part->pending_count++;
+        part->type->perform_part(part);
+    } else {
+        scatter_for_each_item(part, item)
+        {
+            part->pending_count++;
+            part->type->perform_item(item);
+        }
+    }
+    if (part->pending_count > 1) {
+        let_wait(part);
+    }
+    release_part(part);
+}
+
+/* Finds the part by a number, because the part may have returned before the stop arrives.  So the
+ * request need not wait for its stops. */
+static void stop_part(struct broker_shard *shard, const void *number)
+{
+    struct scatter_part *part = map_get(&shard->stoppable_parts, *(const uint64_t *)number);
+    if (part != NULL) {
+        part->is_stopped = true;
+        part->pending_count++;
+        part->type->stop_part(part);
+        release_part(part);
+    }
+}
+
+/* ---- Gathering ---- */
+
+struct scatter_part *scatter_part_at(const struct scatter *scatter, uint32_t position)
+{
+    require(position < scatter->part_count);
+    return (void *)(scatter->parts + (size_t)position * scatter->part_bytes);
+}
+
+static void release_scatter(struct scatter *scatter)
+{
+    ensure(scatter->away_count > 0);
+    if (--scatter->away_count > 0) {
+        return;
+    }
+    struct arena arenas[SHARDS_MAX]; /* the parts end with the request */
+    uint32_t count = scatter->part_count;
+    for (uint32_t i = 0; i < count; i++) {
+        arenas[i] = scatter_part_at(scatter, i)->arena;
+    }
+    scatter->request->abandoned = NULL;
+    scatter->gathered(scatter);
+    for (uint32_t i = 0; i < count; i++) {
+        arena_free(&arenas[i]);
+    }
+}
+
+static void stop_parts(struct scatter *scatter)
+{
+    struct broker_shard *origin = scatter->request->shard;
+    if (scatter->is_stopped) {
+        return;
+    }
+    scatter->is_stopped = true;
+    scatter->away_count++;
+    for (uint32_t i = 0; i < scatter->part_count; i++) {
+        const struct scatter_part *part = scatter_part_at(scatter, i);
+        if (!part->is_away) {
+            continue;
+        }
+        if (part->to_shard_id == broker_shard_id(origin)) {
+            stop_part(origin, &scatter->number);
+        } else {
+            shard_notify(origin, part->to_shard_id, stop_part, &scatter->number,
+                         sizeof scatter->number);
+        }
+    }
+    release_scatter(scatter);
+}
+
+static void part_returned(struct shard_call *call)
+{
+    struct scatter_part *part = container_of(call, struct scatter_part, call);
+    part->is_away = false;
+    if (part->type->stops_with_first_part) {
+        stop_parts(part->scatter);
+    }
+    release_scatter(part->scatter);
+}
+
+static void abandoned(struct request *request)
+{
+    stop_parts(request->state);
+}
+
+/* ---- Scattering ---- */
+
+static struct scatter_item *item_at(const struct scatter *scatter, uint32_t position)
+{
+    return (void *)((uint8_t *)scatter->items + (size_t)position * scatter->item_bytes);
+}
+
+static void *allocate(struct request *request, size_t count, size_t bytes_each, size_t extra_bytes)
+{
+    request->arena.limit_bytes += count * (bytes_each + extra_bytes) + 16;
+    void *memory = arena_allocate_array(&request->arena, count, bytes_each);
+    if (memory == NULL) {
+        request_drop(request, "the request needs too much memory");
+    }
+    return memory;
+}
+
+void *scatter_init(struct scatter *scatter, struct request *request, uint64_t count,
+                   size_t item_bytes)
+{
+    require(item_bytes >= sizeof(struct scatter_item));
+    if (count > SCATTER_ITEMS_MAX) {
+        request_drop(request, "more partitions than a request may name");
+        return NULL;
+    }
+    void *items = allocate(request, (size_t)count, item_bytes, ITEM_EXTRA_BYTES);
+    if (items != NULL) {
+        *scatter = (struct scatter){.request = request,
+                                    .items = items,
+                                    .count = (uint32_t)count,
+                                    .item_bytes = (uint32_t)item_bytes};
+    }
+    return items;
+}
+
+static int compare_raft_groups(const void *left, const void *right)
+{
+    uint64_t left_id = (*(struct scatter_item *const *)left)->raft_group_id;
+    uint64_t right_id = (*(struct scatter_item *const *)right)->raft_group_id;
+    return (left_id > right_id) - (left_id < right_id);
+}
+
+/* Returns false when the request is dropped. */
+static bool refuse_duplicates(const struct scatter *scatter)
+{
+    struct scatter_item **sorted = allocate(scatter->request, scatter->count, sizeof *sorted, 0);
+    if (sorted == NULL) {
+        return false;
+    }
+    for (uint32_t i = 0; i < scatter->count; i++) {
+        sorted[i] = item_at(scatter, i);
+    }
+    qsort(sorted, scatter->count, sizeof *sorted, compare_raft_groups);
+    for (uint32_t i = 1; i < scatter->count; i++) {
+        uint64_t raft_group_id = sorted[i]->raft_group_id;
+        if (raft_group_id != 0 && raft_group_id == sorted[i - 1]->raft_group_id) {
+            sorted[i]->error = WIRE_ERROR_INVALID_REQUEST;
+            sorted[i - 1]->error = WIRE_ERROR_INVALID_REQUEST;
+        }
+    }
+    return true;
+}
+
+static void send_part(struct scatter_part *part)
+{
+    part->is_away = true;
+    part->is_stopped = part->scatter->is_stopped;
+    shard_call_send(&part->call, part->to_shard_id, perform);
+}
+
+/* Makes a part for each shard that has a first item, or for all shards.  The part of the origin
+ * runs first: if that part stops the others at once, they need no message for it. */
+static void send_parts(struct scatter *scatter, const struct scatter_type *type,
+                       struct scatter_item *const firsts[SHARDS_MAX], uint32_t part_count)
+{
+    require((type->perform_item == NULL) != (type->perform_part == NULL));
+    struct request *request = scatter->request;
+    struct broker_shard *origin = request->shard;
+    size_t part_bytes = type->part_bytes != 0 ? type->part_bytes : sizeof(struct scatter_part);
+    uint8_t *parts = allocate(request, part_count, part_bytes, 0);
+    if (parts == NULL) {
+        return;
+    }
+    scatter->parts = parts;
+    scatter->part_bytes = (uint32_t)part_bytes;
+    scatter->part_count = part_count;
+    scatter->away_count = part_count + 1;
+    scatter->is_stopped = false;
+    if (type->stop_part != NULL) {
+        scatter->number = ++origin->stoppable_scatters * SHARDS_MAX + broker_shard_id(origin);
+        request->state = scatter;
+        request->abandoned = abandoned;
+    }
+    struct scatter_part *local = NULL;
+    for (uint32_t to = 0, position = 0; position < part_count; to++) {
+        if (firsts[to] == NULL && part_count < shard_count(origin->shard)) {
+            continue;
+        }
+        struct scatter_part *part = scatter_part_at(scatter, position++);
+        *part = (struct scatter_part){
+            .scatter = scatter, .type = type, .first = firsts[to], .to_shard_id = (uint8_t)to};
+        shard_call_init(&part->call, request, part_returned);
+        arena_init(&part->arena, type->arena_bytes_max);
+        scatter_for_each_item(part, item)
+        {
+            item->part = part;
+        }
+        local = to == broker_shard_id(origin) ? part : local;
+    }
+    if (local != NULL) {
+        send_part(local);
+    }
+    for (uint32_t i = 0; i < part_count; i++) {
+        if (scatter_part_at(scatter, i) != local) {
+            send_part(scatter_part_at(scatter, i));
+        }
+    }
+    release_scatter(scatter);
+}
+
+void scatter_send(struct scatter *scatter, const struct scatter_type *type,
+                  void (*gathered)(struct scatter *scatter))
+{
+    if (type->refuses_duplicates && scatter->count > 1 && !refuse_duplicates(scatter)) {
+        return;
+    }
+    struct scatter_item *firsts[SHARDS_MAX] = {0};
+    uint32_t part_count = 0;
+    for (uint32_t i = scatter->count; i-- > 0;) {
+        struct scatter_item *item = item_at(scatter, i);
+        item->part = NULL;
+        item->is_done = false;
+        if (item->raft_group_id != 0 && item->error == WIRE_ERROR_NONE) {
+            uint32_t to = shard_of_raft_group(scatter->request->shard, item->raft_group_id);
+            part_count += firsts[to] == NULL;
+            item->next = firsts[to];
+            firsts[to] = item;
+        }
+    }
+    scatter->gathered = gathered;
+    send_parts(scatter, type, firsts, part_count);
+}
+
+void scatter_send_to_all(struct scatter *scatter, struct request *request,
+                         const struct scatter_type *type, void (*gathered)(struct scatter *scatter))
+{
+    struct scatter_item *const no_items[SHARDS_MAX] = {0};
+    *scatter = (struct scatter){.request = request, .gathered = gathered};
+    send_parts(scatter, type, no_items, shard_count(request->shard->shard));
+}
+
+void scatter_send_item(struct scatter_part *part, struct broker_shard *origin,
+                       const struct scatter_type *type, struct scatter_item *item,
+                       shard_call_function returned)
+{
+    require(type->part_bytes == 0 && (type->expire_item == NULL || type->timeout_ns != 0));
+    *part = (struct scatter_part){.type = type, .first = item};
+    item->part = part;
+    item->next = NULL;
+    item->is_done = false;
+    shard_call_init_internal(&part->call, origin, returned);
+    shard_call_send(&part->call, shard_of_raft_group(origin, item->raft_group_id), perform);
+}
