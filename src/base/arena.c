@@ -11,6 +11,7 @@
 #include "base/arena.h"
 
 #include "base/assert.h"
+#include "base/budget.h"
 #include "base/memory.h"
 
 #include <stdint.h>
@@ -32,6 +33,25 @@ void arena_init(struct arena *arena, size_t limit_bytes)
     *arena = (struct arena){.limit_bytes = limit_bytes};
 }
 
+void arena_init_on_budget(struct arena *arena, struct budget *budget)
+{
+    *arena = (struct arena){.limit_bytes = budget->limit_bytes, .budget = budget};
+}
+
+static bool arena_pay(struct arena *arena, size_t bytes)
+{
+    if (bytes <= arena->credit_bytes) {
+        arena->credit_bytes -= bytes;
+        return true;
+    }
+    if (!budget_take(arena->budget, bytes - arena->credit_bytes)) {
+        return false;
+    }
+    arena->credit_bytes = 0;
+    return true;
+}
+
+/* Returns NULL when the budget is spent. */
 static struct arena_chunk *arena_add_chunk(struct arena *arena, size_t size_bytes)
 {
     size_t capacity_bytes = ARENA_CHUNK_MIN_BYTES;
@@ -43,6 +63,9 @@ static struct arena_chunk *arena_add_chunk(struct arena *arena, size_t size_byte
     }
     if (capacity_bytes < size_bytes) {
         capacity_bytes = size_bytes;
+    }
+    if (arena->budget != NULL && !arena_pay(arena, capacity_bytes)) {
+        return NULL;
     }
     struct arena_chunk *chunk = memory_allocate(sizeof *chunk + capacity_bytes);
     chunk->older = arena->chunks;
@@ -71,6 +94,9 @@ void *arena_allocate(struct arena *arena, size_t size_bytes)
     if (chunk == NULL || chunk->capacity_bytes - chunk->used_bytes < step_bytes) {
         chunk = arena_add_chunk(arena, step_bytes);
     }
+    if (chunk == NULL) {
+        return NULL;
+    }
     void *memory = chunk->data + chunk->used_bytes;
     chunk->used_bytes += step_bytes;
     arena->used_bytes += step_bytes;
@@ -86,10 +112,11 @@ void *arena_allocate_array(struct arena *arena, size_t count, size_t size_bytes)
     return arena_allocate(arena, total_bytes);
 }
 
-static void arena_free_chunks(struct arena_chunk *chunk)
+static void arena_free_chunks(struct arena *arena, struct arena_chunk *chunk)
 {
     while (chunk != NULL) {
         struct arena_chunk *older = chunk->older;
+        arena->credit_bytes += chunk->capacity_bytes;
         memory_free(chunk);
         chunk = older;
     }
@@ -104,18 +131,18 @@ void arena_reset(struct arena *arena)
     if (newest == NULL) {
         return;
     }
-    arena_free_chunks(newest->older);
+    arena_free_chunks(arena, newest->older);
     newest->older = NULL;
     newest->used_bytes = 0;
     if (newest->capacity_bytes > ARENA_CHUNK_MAX_BYTES) {
-        memory_free(newest);
+        arena_free_chunks(arena, newest);
         arena->chunks = NULL;
     }
 }
 
 void arena_free(struct arena *arena)
 {
-    arena_free_chunks(arena->chunks);
+    arena_free_chunks(arena, arena->chunks);
     arena->chunks = NULL;
     arena->used_bytes = 0;
 }

@@ -13,15 +13,21 @@
 #include <stddef.h>
 
 struct arena_chunk;
+struct budget;
 
 struct arena {
     struct arena_chunk *chunks; /* newest first */
     size_t used_bytes;          /* handed out; Invariant: used_bytes <= limit_bytes */
     size_t limit_bytes;
+    struct budget *budget; /* pays for the chunks; NULL: none */
+    size_t credit_bytes;   /* paid for chunks that were freed since */
 };
 
 /* Takes no memory before the first allocation. */
 void arena_init(struct arena *arena, size_t limit_bytes);
+/* Makes an arena whose only limit is the budget.  arena_free() leaves the budget alone, which may
+ * have ended by then. */
+void arena_init_on_budget(struct arena *arena, struct budget *budget);
 
 /* Returns zeroed memory, aligned for any type and valid until arena_free() or arena_reset().
  * Returns NULL when the arena would exceed its limit.  size_bytes 0 gives a unique pointer. */

@@ -7,6 +7,7 @@
 #include "base/buf.h"
 
 #include "base/assert.h"
+#include "base/budget.h"
 #include "base/memory.h"
 
 struct buf *buf_new(size_t capacity_bytes)
@@ -17,6 +18,7 @@ struct buf *buf_new(size_t capacity_bytes)
     buf->capacity_bytes = capacity_bytes;
     buf->length_bytes = 0;
     buf->data = (uint8_t *)(buf + 1);
+    buf->pool = NULL;
     return buf;
 }
 
@@ -29,6 +31,14 @@ struct buf *buf_reference(struct buf *buf)
     return buf;
 }
 
+static void buf_free(struct buf *buf)
+{
+    if (buf->pool != NULL) {
+        budget_give_back(buf->pool, buf->capacity_bytes);
+    }
+    memory_free(buf);
+}
+
 /* Release order makes each holder's last use happen before the free; acquire makes the freeing
  * thread see them all. */
 void buf_release(struct buf *buf)
@@ -37,12 +47,12 @@ void buf_release(struct buf *buf)
         return;
     }
     if (atomic_load_explicit(&buf->references, memory_order_acquire) == 1) {
-        memory_free(buf); /* the caller's is the only one, so nobody can make another */
+        buf_free(buf); /* the caller's is the only one, so nobody can make another */
         return;
     }
     uint32_t before = atomic_fetch_sub_explicit(&buf->references, 1, memory_order_acq_rel);
     require(before > 0);
     if (before == 1) {
-        memory_free(buf);
+        buf_free(buf);
     }
 }

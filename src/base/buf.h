@@ -15,11 +15,14 @@
 #include <stddef.h>
 #include <stdint.h>
 
+struct budget;
+
 struct buf {
     _Atomic uint32_t references;
     size_t capacity_bytes;
     size_t length_bytes; /* Invariant: length_bytes <= capacity_bytes */
     uint8_t *data;
+    struct budget *pool; /* counts capacity_bytes (budget.h); NULL: none */
 };
 
 /* A range of bytes inside a buf.  A slice does not keep the buf: a holder of the slice takes a

@@ -100,6 +100,7 @@ static bool prepare_shards(struct broker *broker, char *error, size_t error_size
         state->broker = broker;
         state->config = broker->config;
         state->hooks = &broker_hooks;
+        state->request_pool = &broker->request_pool;
         state->shard = shards_get(broker->shards, i);
         state->cluster_id = broker->directory.cluster_id;
         state->data_format = broker->directory.format;
@@ -152,6 +153,7 @@ struct broker *broker_start(const struct broker_config *config, char *error, siz
 {
     struct broker *broker = memory_allocate_zeroed(sizeof *broker);
     broker->config = config;
+    request_pool_init(&broker->request_pool, config);
     broker->peer_port = config->peer_port;
     broker->stop.deliver = deliver_stop;
     broker->guard = memory_allocate_zeroed(sizeof *broker->guard);

@@ -20,6 +20,7 @@ void wire_cursor_init(struct wire_cursor *cursor, const uint8_t *data, size_t le
     cursor->end = length == 0 ? data : data + length;
     cursor->arena = arena;
     cursor->error = NULL;
+    cursor->element_counts = NULL;
 }
 
 size_t wire_remaining(const struct wire_cursor *cursor)

@@ -18,11 +18,16 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#define WIRE_REQUEST_ARRAYS_MAX 8
+
 struct wire_cursor {
     const uint8_t *position;
     const uint8_t *end;
     struct arena *arena; /* arrays are allocated from it; may be NULL when the message has none */
     const char *error;   /* the first error in words, or NULL */
+    /* For a client's request: WIRE_REQUEST_ARRAYS_MAX counts of the elements that each array of the
+     * schema has had so far.  NULL: only the arena limits the elements. */
+    uint32_t *element_counts;
 };
 
 /* Borrowed views into the decoded bytes. length -1: null. */

@@ -61,26 +61,57 @@ struct wire_records wire_read_records(struct wire_cursor *cursor, bool flexible,
     return (struct wire_records){.data = bytes.data, .length = bytes.length};
 }
 
-void *wire_read_array(struct wire_cursor *cursor, bool flexible, bool nullable,
-                      size_t minimal_bytes, size_t element_bytes, int32_t *count)
+const char wire_too_many_elements[] = "more than 100000 names or other elements of one kind";
+const char wire_too_much_memory[] = "the message needs too much memory";
+
+static int32_t read_count(struct wire_cursor *cursor, bool flexible, bool nullable,
+                          size_t minimal_bytes)
 {
-    require(minimal_bytes > 0 && element_bytes > 0);
-    *count = read_length(cursor, flexible, nullable, false);
-    if (*count <= 0) {
-        return NULL;
-    }
-    if ((size_t)*count > wire_remaining(cursor) / minimal_bytes) {
+    require(minimal_bytes > 0);
+    int32_t count = read_length(cursor, flexible, nullable, false);
+    if (count > 0 && (size_t)count > wire_remaining(cursor) / minimal_bytes) {
         wire_fail(cursor, "an array of more elements than the message can hold");
-        *count = 0;
+        return 0;
+    }
+    return count;
+}
+
+static void *allocate_elements(struct wire_cursor *cursor, size_t element_bytes, int32_t *count)
+{
+    require(element_bytes > 0);
+    if (*count <= 0) {
         return NULL;
     }
     require(cursor->arena != NULL);
     void *elements = arena_allocate_array(cursor->arena, (size_t)*count, element_bytes);
     if (elements == NULL) {
-        wire_fail(cursor, "the message needs too much memory");
+        wire_fail(cursor, wire_too_much_memory);
         *count = 0;
     }
     return elements;
+}
+
+void *wire_read_array(struct wire_cursor *cursor, bool flexible, bool nullable,
+                      size_t minimal_bytes, size_t element_bytes, int32_t *count)
+{
+    *count = read_count(cursor, flexible, nullable, minimal_bytes);
+    return allocate_elements(cursor, element_bytes, count);
+}
+
+void *wire_read_request_array(struct wire_cursor *cursor, bool flexible, bool nullable,
+                              size_t minimal_bytes, size_t element_bytes, int32_t *count,
+                              uint32_t slot, uint32_t limit)
+{
+    require(slot < WIRE_REQUEST_ARRAYS_MAX && limit <= INT32_MAX);
+    *count = read_count(cursor, flexible, nullable, minimal_bytes);
+    if (*count > 0 && cursor->element_counts != NULL) {
+        cursor->element_counts[slot] += (uint32_t)*count;
+        if (cursor->element_counts[slot] > limit) {
+            wire_fail(cursor, wire_too_many_elements);
+            *count = 0;
+        }
+    }
+    return allocate_elements(cursor, element_bytes, count);
 }
 
 void *wire_make_array(struct arena *arena, int32_t asked_count, size_t element_bytes,

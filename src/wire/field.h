@@ -33,6 +33,14 @@ struct wire_records wire_read_records(struct wire_cursor *cursor, bool flexible,
  * NULL with *count -1.  A refused array returns NULL with *count 0 and sets the error. */
 void *wire_read_array(struct wire_cursor *cursor, bool flexible, bool nullable,
                       size_t minimal_bytes, size_t element_bytes, int32_t *count);
+/* Does the same for the array of a request that has this number in its schema.  Also refuses the
+ * array when the request has more than limit elements of it in all (cursor->element_counts). */
+void *wire_read_request_array(struct wire_cursor *cursor, bool flexible, bool nullable,
+                              size_t minimal_bytes, size_t element_bytes, int32_t *count,
+                              uint32_t slot, uint32_t limit);
+/* The errors of a message that is well formed but exceeds a limit.  Compare the pointers. */
+extern const char wire_too_many_elements[];
+extern const char wire_too_much_memory[];
 
 /* Returns zeroed memory for the array of a response that answers asked_count elements of a request,
  * and the number of elements in *count.  A negative asked_count means none.  Returns NULL with

@@ -79,7 +79,8 @@ void wire_write_tag_end(struct wire_writer *writer, size_t mark)
 {
     size_t length = wire_writer_length(writer) - mark;
     require(mark > 0 && length <= INT32_MAX);
-    require(writer->splice_count == 0 || writer->splices[writer->splice_count - 1].position < mark);
+    require(writer->splice_count == 0 || writer->counted_bytes > 0 ||
+            writer->splices[writer->splice_count - 1].position < mark);
     uint8_t prefix[5];
     size_t prefix_bytes = 0;
     uint32_t rest = (uint32_t)length;
@@ -88,8 +89,12 @@ void wire_write_tag_end(struct wire_writer *writer, size_t mark)
         rest >>= 7;
     }
     prefix[prefix_bytes++] = (uint8_t)rest;
+    wire_write_raw(writer, prefix, prefix_bytes - 1); /* extends the buffer */
+    if (writer->counted_bytes > 0) {
+        writer->counted_bytes += sizeof prefix; /* the length is not known */
+        return;
+    }
     if (prefix_bytes > 1) {
-        wire_write_raw(writer, prefix, prefix_bytes - 1); /* extends the buffer */
         uint8_t *content = writer->buf->data + mark;
         memmove(content + prefix_bytes - 1, content, length);
     }

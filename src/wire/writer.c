@@ -19,6 +19,13 @@ void wire_writer_init(struct wire_writer *writer, size_t capacity_hint)
     writer->buf = buf_new(capacity_hint < CAPACITY_MIN_BYTES ? CAPACITY_MIN_BYTES : capacity_hint);
 }
 
+void wire_writer_limit(struct wire_writer *writer, size_t kept_bytes_max, size_t counted_bytes_max)
+{
+    require(kept_bytes_max > 0);
+    writer->kept_bytes_max = kept_bytes_max;
+    writer->counted_bytes_max = counted_bytes_max;
+}
+
 void wire_writer_free(struct wire_writer *writer)
 {
     buf_release(writer->buf);
@@ -40,11 +47,16 @@ size_t wire_writer_length(const struct wire_writer *writer)
     return writer->buf->length_bytes;
 }
 
-/* Moves what is written into a buf with room for size more. */
-static void grow(struct wire_writer *writer, size_t size)
+/* Moves what is written into a buf with room for size more.  Returns false at the writer's limit.
+ */
+static bool grow(struct wire_writer *writer, size_t size)
 {
     struct buf *old = writer->buf;
     require(size <= SIZE_MAX / 4 && old->capacity_bytes <= SIZE_MAX / 4);
+    if (writer->kept_bytes_max > 0 && old->length_bytes + size > writer->kept_bytes_max) {
+        writer->counted_bytes += size;
+        return false;
+    }
     size_t capacity = old->capacity_bytes * 2;
     while (capacity - old->length_bytes < size) {
         capacity *= 2;
@@ -54,14 +66,15 @@ static void grow(struct wire_writer *writer, size_t size)
     larger->length_bytes = old->length_bytes;
     buf_release(old);
     writer->buf = larger;
+    return true;
 }
 
-/* The place of the next size bytes, which count as written. */
+/* The place of the next size bytes, which count as written; NULL: they are only counted. */
 static uint8_t *extend(struct wire_writer *writer, size_t size)
 {
     require(writer->buf != NULL);
-    if (writer->buf->capacity_bytes - writer->buf->length_bytes < size) {
-        grow(writer, size);
+    if (writer->buf->capacity_bytes - writer->buf->length_bytes < size && !grow(writer, size)) {
+        return NULL;
     }
     uint8_t *place = writer->buf->data + writer->buf->length_bytes;
     writer->buf->length_bytes += size;
@@ -70,7 +83,10 @@ static uint8_t *extend(struct wire_writer *writer, size_t size)
 
 static inline void write_big_endian(struct wire_writer *writer, uint64_t value, size_t size)
 {
-    big_endian_put(extend(writer, size), value, size);
+    uint8_t *place = extend(writer, size);
+    if (place != NULL) {
+        big_endian_put(place, value, size);
+    }
 }
 
 void wire_write_int8(struct wire_writer *writer, int8_t value)
@@ -149,9 +165,10 @@ void wire_write_varlong(struct wire_writer *writer, int64_t value)
 
 void wire_write_raw(struct wire_writer *writer, const void *data, size_t length)
 {
-    if (length > 0) {
-        require(data != NULL);
-        memcpy(extend(writer, length), data, length);
+    require(data != NULL || length == 0);
+    uint8_t *place = length > 0 ? extend(writer, length) : NULL;
+    if (place != NULL) {
+        memcpy(place, data, length);
     }
 }
 

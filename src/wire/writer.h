@@ -38,9 +38,21 @@ struct wire_writer {
     size_t splice_capacity;
     size_t spliced_bytes; /* sum of the splices' lengths */
     size_t throttle_end;  /* position behind a response's throttle_time_ms; 0: no such field */
+    /* See wire_writer_limit(). */
+    size_t kept_bytes_max; /* 0: no limit */
+    size_t counted_bytes;
+    size_t counted_bytes_max;
 };
 
 void wire_writer_init(struct wire_writer *writer, size_t capacity_hint);
+/* Lets the writer keep about kept_bytes_max, and only count what does not fit.  A writer with
+ * counted_bytes has no usable contents, but shows the size that the message needs. */
+void wire_writer_limit(struct wire_writer *writer, size_t kept_bytes_max, size_t counted_bytes_max);
+/* Returns true beyond counted_bytes_max.  The encoder of a response then stops early. */
+static inline bool wire_writer_gave_up(const struct wire_writer *writer)
+{
+    return writer->counted_bytes > writer->counted_bytes_max;
+}
 void wire_writer_free(struct wire_writer *writer);
 /* Returns the bytes as a buf whose reference belongs to the caller.  Frees the writer.  The writer
  * must have no splices. */

@@ -3,6 +3,7 @@
 
     python3 tools/wire_generator SCHEMA... --output FOLDER         <name>.h and <name>.c
     python3 tools/wire_generator --types SCHEMA... --output FILE    a header with all request types
+    python3 tools/wire_generator --api SCHEMA... --output FOLDER    api.h and api.c, with the request table
     python3 tools/wire_generator --samples SCHEMA... --output FILE  what tests need to fill and compare
 """
 
@@ -10,6 +11,7 @@ import argparse
 import sys
 from pathlib import Path
 
+from emit_api import emit_api_header, emit_api_source
 from emit_header import emit_header
 from emit_source import emit_source
 from emit_types import emit_types
@@ -27,12 +29,17 @@ def main():
     parser.add_argument("schemas", nargs="+")
     parser.add_argument("--output", required=True)
     parser.add_argument("--types", action="store_true")
+    parser.add_argument("--api", action="store_true")
     parser.add_argument("--samples", action="store_true")
     arguments = parser.parse_args()
     try:
         messages = [(load(path), Path(path).name) for path in arguments.schemas]
         if arguments.types:
             write_if_changed(Path(arguments.output), emit_types(messages))
+            return 0
+        if arguments.api:
+            write_if_changed(Path(arguments.output) / "api.h", emit_api_header(messages))
+            write_if_changed(Path(arguments.output) / "api.c", emit_api_source(messages))
             return 0
         if arguments.samples:
             from emit_samples import emit_samples

@@ -7,7 +7,7 @@ from c_types import (base_type, can_be_tested_for_default, default_initializers,
                      is_nullable_struct, member)
 from emit_answer import AnswerEmitter, has_answer
 from emit_header import NOTICE
-from schema import (SCALARS, Field, is_of_fixed_size, minimal_field_bytes,
+from schema import (SCALARS, Field, Struct, is_of_fixed_size, minimal_field_bytes,
                     minimal_struct_bytes)
 from text import Text
 
@@ -96,6 +96,14 @@ class SourceEmitter:
         element.struct = field.struct
         return not all(is_of_fixed_size(element, version, version in self.message.flexible)
                        for version in self.context(struct, field))
+
+    def may_give_up(self, struct: Struct) -> bool:
+        """Returns True for a part of a response without records, whose references the writer would have to release."""
+        for section in self.message.sections:
+            structs = [*section.structs, section.root]
+            if section.kind == "response" and any(each.c_name == struct.c_name for each in structs):
+                return all(field.type != "records" for each in structs for field in each.fields)
+        return False
 
     # Functions.
 
@@ -222,9 +230,12 @@ class SourceEmitter:
             if not minimal.isdigit():
                 out.add(f"const size_t {field.c_name}_bytes_min = {minimal};")
                 minimal = f"{field.c_name}_bytes_min"
-            out.add(f"{target} = wire_read_array(cursor, {self.flexible(struct, field)}, "
-                    f"{self.nullable(struct, field)}, {minimal}, "
-                    f"sizeof(*{target}), &{count});")
+            arguments = (f"cursor, {self.flexible(struct, field)}, {self.nullable(struct, field)}, {minimal}, "
+                         f"sizeof(*{target}), &{count}")
+            if field.slot is None:
+                out.add(f"{target} = wire_read_array({arguments});")
+            else:
+                out.add(f"{target} = wire_read_request_array({arguments}, {field.slot}, {field.limit});")
             going_on = " && cursor->error == NULL" if self.may_run_out(struct, field) else ""
             out.add(f"for (int32_t i = 0; i < {count}{going_on}; i++) {{")
             self.decode_value(struct, field, f"{target}[i]", "false")
@@ -308,7 +319,8 @@ class SourceEmitter:
             count = f"message->{field.c_name}_count"
             out.add(f"wire_write_count(writer, {self.flexible(struct, field)}, "
                     f"{self.nullable(struct, field)}, {count});")
-            out.add(f"for (int32_t i = 0; i < {count}; i++) {{")
+            going_on = " && !wire_writer_gave_up(writer)" if self.may_give_up(struct) else ""
+            out.add(f"for (int32_t i = 0; i < {count}{going_on}; i++) {{")
             self.encode_value(struct, field, f"{source}[i]", "false")
             out.add("}")
         elif is_nullable_struct(field):

@@ -9,6 +9,7 @@ from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Optional
 
+from serving import SERVING_KEYS, Serving, read_serving
 from versions import Versions
 
 SCALARS = ("bool", "int8", "int16", "uint16", "int32", "uint32", "int64", "float64", "uuid")
@@ -17,6 +18,9 @@ PRIMITIVES = SCALARS + LENGTH_PREFIXED
 SCALAR_BYTES = {"bool": 1, "int8": 1, "int16": 2, "uint16": 2, "int32": 4, "uint32": 4, "int64": 8,
                 "float64": 8, "uuid": 16}
 SECTIONS = ("request", "response", "record", "header")
+ARRAY_ELEMENTS_MAX = 100000  # of one array field in a client's request, summed over the elements of its parent
+REQUEST_ARRAYS_MAX = 8  # WIRE_REQUEST_ARRAYS_MAX in wire/cursor.h
+HEAD_KEYS = {"message", "type", "versions", "flexible"}
 ELEMENT = "element"  # "from element" repeats the element itself, where the request has an array of numbers or strings
 
 
@@ -42,6 +46,8 @@ class Field:
     default: Optional[str] = None
     flexible: Optional[Versions] = None
     source: Optional[str] = None  # the field of the request that this field of the response repeats
+    limit: int = ARRAY_ELEMENTS_MAX
+    slot: int | None = None  # numbers the arrays of a request
     struct: Optional["Struct"] = None
     line: int = 0
 
@@ -92,6 +98,7 @@ class Message:
     versions: Versions
     flexible: Versions
     sections: list = field(default_factory=list)
+    serving: Serving | None = None  # of a message with a type
 
     @property
     def c_name(self):
@@ -110,7 +117,7 @@ class Parser:
         raise SchemaError(f"{self.path}:{self.line}: {text}")
 
     def parse(self):
-        comment, head, blocks = [], {}, []
+        comment, head, serving, blocks = [], {}, [], []
         for self.line, text in enumerate(Path(self.path).read_text().splitlines(), 1):
             if text.startswith("#") and not head:
                 comment.append(text[1:].strip())
@@ -124,6 +131,8 @@ class Parser:
             words = text.split()
             if depth == 0 and words[0] in SECTIONS and len(words) == 1:
                 blocks.append((words[0], []))
+            elif depth == 0 and words[0] in SERVING_KEYS and not blocks:
+                serving.append(words)
             elif depth == 0:
                 if blocks or len(words) != 2:
                     self.fail("expected a section, or a name and a value")
@@ -138,10 +147,28 @@ class Parser:
         if not self.message.sections:
             self.fail("no section")
         self.check_sources()
+        if self.message.type is not None:
+            self.describe_request(serving)
+        elif serving:
+            self.fail(f"{serving[0][0]} belongs to a message with a type")
         return self.message
 
+    def describe_request(self, lines: list[list[str]]) -> None:
+        try:
+            self.message.serving = read_serving(lines, self.message.versions)
+        except ValueError as error:
+            self.fail(str(error))
+        request = self.message.sections[0]
+        if request.kind != "request":
+            self.fail("a message with a type begins with its request")
+        arrays = [each for struct in [*request.structs, request.root] for each in struct.fields if each.is_array]
+        if len(arrays) > REQUEST_ARRAYS_MAX:
+            self.fail(f"a request has at most {REQUEST_ARRAYS_MAX} arrays")
+        for slot, each in enumerate(arrays):
+            each.slot = slot
+
     def read_head(self, comment, head):
-        unknown = set(head) - {"message", "type", "versions", "flexible"}
+        unknown = set(head) - HEAD_KEYS
         if unknown or not {"message", "versions", "flexible"} <= set(head):
             self.fail("the head needs message, versions, flexible and may have type")
         if snake(head["message"]) != Path(self.path).stem:
@@ -206,6 +233,8 @@ class Parser:
                 each.default = rest.pop(0)
             elif word == "flexible" and rest:
                 each.flexible = Versions.parse(rest.pop(0))
+            elif word == "limit" and rest and is_array:
+                each.limit = int(rest.pop(0))
             elif word == "from" and rest:
                 each.source = rest.pop(0)
             else:

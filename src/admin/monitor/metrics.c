@@ -522,8 +522,8 @@ static void print_peer_request_count(FILE *out, struct broker *broker, const cha
 static void print_peer_request_counts(FILE *out, struct broker *broker, const char *name)
 {
     print_head(out, name);
-    for (size_t i = 0; i < request_configuration_count(); i++) {
-        const struct request_configuration *request = request_configuration_at(i);
+    for (size_t i = 0; i < request_table_rows; i++) {
+        const struct request_configuration *request = &request_table[i];
         /* These two travel inside Forward, and count as that. */
         bool is_inner = request->type == SURVEY_BROKER_TYPE || request->type == MEASURE_LAG_TYPE;
         if (request->type >= REQUEST_FIRST_PEER_TYPE && !is_inner) {

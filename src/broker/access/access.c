@@ -44,7 +44,7 @@ bool access_depends_on_acls(const struct request *request)
 {
     enum request_class class = request->configuration->class;
     return class != REQUEST_INTER_BROKER && class != REQUEST_CONTROLLER &&
-           !access_rights_of(request->configuration->type)->is_open && !has_every_right(request);
+           !request->configuration->is_open && !has_every_right(request);
 }
 
 /* ---- Decisions ---- */
@@ -57,11 +57,6 @@ struct acl_decision access_decide(const struct broker_shard *shard,
                                                          : acl_decide(acls, question);
 }
 
-static struct access_right right_on(const struct request *request, enum access_target target)
-{
-    return access_rights_of(request->configuration->type)->on[target];
-}
-
 static struct acl_question question_about(const struct request *request, enum access_target target,
                                           struct wire_string name)
 {
@@ -69,7 +64,7 @@ static struct acl_question question_about(const struct request *request, enum ac
     return (struct acl_question){
         .principal = wire_string_from(client->principal),
         .address = cluster_address_from(client->address.family, client->address.bytes),
-        .operation = right_on(request, target).operation,
+        .operation = request->configuration->permissions[target].operation,
         .resource_type = resource_types[target],
         .resource_name = name.length > 0 ? name : wire_string_from(""),
     };
@@ -81,17 +76,17 @@ static struct acl_decision decide(const struct broker_shard *shard, const struct
     if (has_every_right(request)) {
         return (struct acl_decision){.is_allowed = true};
     }
-    struct access_right right = right_on(request, target);
-    if (right.operation == 0) {
+    struct access_permission needed = request->configuration->permissions[target];
+    if (needed.operation == 0) {
         return (struct acl_decision){.is_allowed = false};
     }
     struct acl_question question = question_about(request, target, name);
     struct acl_decision decision = access_decide(shard, &question);
-    if (decision.is_allowed || right.or_on_cluster == 0) {
+    if (decision.is_allowed || needed.or_on_cluster == 0) {
         return decision;
     }
     question = question_about(request, ACCESS_CLUSTER, cluster_name);
-    question.operation = right.or_on_cluster;
+    question.operation = needed.or_on_cluster;
     struct acl_decision on_cluster = access_decide(shard, &question);
     return on_cluster.is_allowed ? on_cluster : decision;
 }

@@ -14,7 +14,7 @@
 #ifndef BROKER_ACCESS_ACCESS_H
 #define BROKER_ACCESS_ACCESS_H
 
-#include "broker/access/rights_table.h"
+#include "broker/state/request_type.h"
 #include "cluster/acl.h"
 #include "wire/cursor.h"
 #include "wire/error.h"

@@ -2,5 +2,4 @@
 broker_sources += files(
   'access.c',
   'denial.c',
-  'rights_table.c',
 )

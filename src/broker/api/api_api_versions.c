@@ -15,28 +15,9 @@
 
 #include <string.h>
 
-/* Version of the response to a version that is not served. */
-#define FALLBACK_VERSION 0
 #define SOFTWARE_MIN_VERSION 3
 /* Older clients fail on a feature whose lowest level is 0. */
 #define LEVEL_ZERO_MIN_VERSION 4
-
-static bool is_for_clients(const struct request_configuration *configuration)
-{
-    if (configuration->type >= REQUEST_FIRST_PEER_TYPE) {
-        return false; /* operators' requests are no part of Kafka's protocol */
-    }
-    switch (configuration->class) {
-    case REQUEST_METADATA_READ:
-    case REQUEST_ON_CONTROLLER:
-    case REQUEST_DATA:
-        return true;
-    case REQUEST_CONTROLLER:
-    case REQUEST_INTER_BROKER:
-        return false;
-    }
-    return false;
-}
 
 /* Names the levels in force only when the metadata is loaded: they may be higher than known. */
 static void describe_features(const struct broker_shard *shard, int16_t version,
@@ -66,8 +47,7 @@ static void describe_features(const struct broker_shard *shard, int16_t version,
 }
 
 /* only: the single type to list, or -1 for all. */
-static void api_versions_respond(struct request *request, int16_t version, enum wire_error error,
-                                 int16_t only)
+static void respond(struct request *request, enum wire_error error, int16_t only)
 {
     struct api_versions_response response;
     struct api_versions_response_supported_feature_key supported[CLUSTER_FEATURES];
@@ -75,17 +55,16 @@ static void api_versions_respond(struct request *request, int16_t version, enum 
     api_versions_response_init(&response);
     response.supported_features = supported;
     response.finalized_features = finalized;
-    describe_features(request->shard, version, &response);
+    describe_features(request->shard, request->version, &response);
     response.error_code = (int16_t)error;
-    response.api_keys = arena_allocate_array(&request->arena, request_configuration_count(),
-                                             sizeof(*response.api_keys));
+    response.api_keys = request_allocate(request, request_table_rows, sizeof(*response.api_keys));
     if (response.api_keys == NULL) {
-        request_drop(request, "the response needs more memory than a request may have");
         return;
     }
-    for (size_t i = 0; i < request_configuration_count(); i++) {
-        const struct request_configuration *configuration = request_configuration_at(i);
-        if (is_for_clients(configuration) && (only < 0 || only == configuration->type)) {
+    for (size_t i = 0; i < request_table_rows; i++) {
+        const struct request_configuration *configuration = &request_table[i];
+        if (configuration->type < REQUEST_FIRST_PEER_TYPE &&
+            (only < 0 || only == configuration->type)) {
             response.api_keys[response.api_keys_count++] =
                 (struct api_versions_response_api_version){
                     .api_key = configuration->type,
@@ -94,10 +73,7 @@ static void api_versions_respond(struct request *request, int16_t version, enum 
                 };
         }
     }
-    struct wire_writer writer;
-    wire_writer_init(&writer, 512);
-    api_versions_response_encode(&response, version, &writer);
-    request_respond(request, &writer);
+    api_versions_respond(request, &response);
 }
 
 static bool is_alphanumeric(char c)
@@ -138,24 +114,14 @@ static enum wire_error check_destination(const struct request *request,
     return is_meant ? WIRE_ERROR_NONE : WIRE_ERROR_REBOOTSTRAP_REQUIRED;
 }
 
-void api_api_versions(struct request *request)
+void api_api_versions(struct request *request, struct api_versions_request *body)
 {
-    if (request->version < 0) {
-        api_versions_respond(request, FALLBACK_VERSION, WIRE_ERROR_UNSUPPORTED_VERSION,
-                             API_VERSIONS_TYPE);
-        return;
-    }
-    struct wire_cursor cursor = request_cursor(request);
-    struct api_versions_request body;
-    if (!api_versions_request_decode(&body, request->version, &cursor) ||
-        !request_body_ends(request, &cursor)) {
-        request_malformed(request, &cursor);
+    if (request->is_version_unsupported) {
+        respond(request, WIRE_ERROR_UNSUPPORTED_VERSION, API_VERSIONS_TYPE);
         return;
     }
     bool is_good = request->version < SOFTWARE_MIN_VERSION ||
-                   (software_text_is_good(body.client_software_name) &&
-                    software_text_is_good(body.client_software_version));
-    api_versions_respond(request, request->version,
-                         is_good ? check_destination(request, &body) : WIRE_ERROR_INVALID_REQUEST,
-                         -1);
+                   (software_text_is_good(body->client_software_name) &&
+                    software_text_is_good(body->client_software_version));
+    respond(request, is_good ? check_destination(request, body) : WIRE_ERROR_INVALID_REQUEST, -1);
 }

@@ -10,23 +10,16 @@
 #include "broker/state/broker_process.h"
 #include "wire/await_metadata.h"
 
-void api_await_metadata(struct request *request)
+void api_await_metadata(struct request *request, struct await_metadata_request *body)
 {
-    struct await_metadata_request message;
-    struct wire_cursor cursor = request_cursor(request);
-    if (!await_metadata_request_decode(&message, request->version, &cursor) ||
-        !request_body_ends(request, &cursor)) {
-        request_malformed(request, &cursor);
-        return;
-    }
-    if (message.index < 0) {
+    if (body->index < 0) {
         request_drop(request, "the log index is negative");
         return;
     }
     metadata_waits_take(request->shard->metadata_waits,
                         &(struct metadata_wait_message){.from = request->peer_broker_id,
-                                                        .ask = message.ask,
-                                                        .index = (uint64_t)message.index,
-                                                        .is_applied = message.is_applied});
+                                                        .ask = body->ask,
+                                                        .index = (uint64_t)body->index,
+                                                        .is_applied = body->is_applied});
     request_end(request);
 }

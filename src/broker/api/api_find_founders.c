@@ -10,15 +10,9 @@
 #include "broker/state/broker_process.h"
 #include "wire/find_founders.h"
 
-void api_find_founders(struct request *request)
+void api_find_founders(struct request *request, struct find_founders_request *body)
 {
-    struct find_founders_request message;
-    struct wire_cursor cursor = request_cursor(request);
-    if (!find_founders_request_decode(&message, request->version, &cursor) ||
-        !request_body_ends(request, &cursor)) {
-        request_malformed(request, &cursor);
-        return;
-    }
+    (void)body;
     const struct broker_shard *shard = request->shard;
     const struct broker_config *config = shard->config;
     const struct data_directory_founder *founders = NULL;
@@ -42,8 +36,5 @@ void api_find_founders(struct request *request)
     response.controllers_count = (int32_t)config->controller_count;
     response.founders = described;
     response.founders_count = (int32_t)founder_count;
-    struct wire_writer body;
-    wire_writer_init(&body, 256);
-    find_founders_response_encode(&response, request->version, &body);
-    request_respond(request, &body);
+    find_founders_respond(request, &response);
 }

@@ -20,8 +20,8 @@
 
 #include <string.h>
 
-static void forward_answer(struct request *request, enum wire_error error,
-                           const struct wire_writer *inner)
+static void respond_with_inner(struct request *request, enum wire_error error,
+                               const struct wire_writer *inner)
 {
     struct forward_response response;
     forward_response_init(&response);
@@ -47,7 +47,8 @@ static void inner_done(void *context, struct wire_writer *inner, const char *rea
 {
     (void)reason;
     struct request *request = context;
-    forward_answer(request, inner != NULL ? WIRE_ERROR_NONE : WIRE_ERROR_INVALID_REQUEST, inner);
+    respond_with_inner(request, inner != NULL ? WIRE_ERROR_NONE : WIRE_ERROR_INVALID_REQUEST,
+                       inner);
 }
 
 /* Returns true for the requests that an admin port sends to any broker. */
@@ -113,32 +114,28 @@ static bool read_client(struct client *client, const struct forward_request *for
             read_address(&client->local_address, forward->local_address, forward->local_port));
 }
 
-void api_forward(struct request *request)
+void api_forward(struct request *request, struct forward_request *forward)
 {
-    struct forward_request forward;
     struct client client;
-    struct wire_cursor cursor = request_cursor(request);
-    if (!forward_request_decode(&forward, request->version, &cursor) ||
-        !request_body_ends(request, &cursor) || forward.body.length < 0 ||
-        !read_client(&client, &forward)) {
-        request_malformed(request, &cursor);
+    if (forward->body.length < 0 || !read_client(&client, forward)) {
+        request_drop_malformed(request, "malformed body");
         return;
     }
     const struct request_configuration *configuration =
-        request_configuration_find(forward.request_type);
+        request_configuration_find(forward->request_type);
     enum wire_error error =
-        check_forward(request->shard, configuration, forward.request_version, &client);
+        check_forward(request->shard, configuration, forward->request_version, &client);
     if (error != WIRE_ERROR_NONE) {
-        forward_answer(request, error, NULL);
+        respond_with_inner(request, error, NULL);
         return;
     }
     struct nested_request nested = {
         .configuration = configuration,
-        .version = forward.request_version,
-        .client_id = forward.client_id,
+        .version = forward->request_version,
+        .client_id = forward->client_id,
         .frame = request->frame,
-        .body = forward.body.data,
-        .body_length = (size_t)forward.body.length,
+        .body = forward->body.data,
+        .body_length = (size_t)forward->body.length,
         .client = &client,
         .peer_broker_id = configuration->class == REQUEST_CONTROLLER ? request->peer_broker_id : 0,
         .is_dispatched = is_relayed(configuration->type, &client),

@@ -43,8 +43,8 @@ static bool asks_for_profile(const struct request *request)
     return wire_string_equal(request->client_id, PEER_PROFILE_CLIENT_ID);
 }
 
-static void peer_hello_answer(struct request *request, const struct peer_hello_request *hello,
-                              enum wire_error error, const char *message)
+static void respond_with_profile(struct request *request, const struct peer_hello_request *hello,
+                                 enum wire_error error, const char *message)
 {
     const struct broker_shard *shard = request->shard;
     struct cluster_directory own = shard->broker->own_directory;
@@ -93,26 +93,22 @@ static bool admit_build(struct request *request, const struct peer_hello_request
                                  cluster_feature_table[CLUSTER_FEATURE_FLOTILLA].name, level);
     listener_report_unauthorized(request->shard, io_stream_peer_address(stream),
                                  "its build is too old for the cluster's feature level", "");
-    peer_hello_answer(request, hello, WIRE_ERROR_STALE_BROKER_EPOCH, message);
+    respond_with_profile(request, hello, WIRE_ERROR_STALE_BROKER_EPOCH, message);
     return false;
 }
 
-void api_peer_hello(struct request *request)
+void api_peer_hello(struct request *request, struct peer_hello_request *hello)
 {
-    struct peer_hello_request hello;
     struct cluster_directory directory;
-    struct wire_cursor cursor = request_cursor(request);
-    if (!peer_hello_request_decode(&hello, request->version, &cursor) ||
-        !request_body_ends(request, &cursor) ||
-        !cluster_directory_take(&directory, &hello.directory_id, hello.first_start,
-                                hello.directory_starts, hello.directory_starts_count)) {
-        request_malformed(request, &cursor);
+    if (!cluster_directory_take(&directory, &hello->directory_id, hello->first_start,
+                                hello->directory_starts, hello->directory_starts_count)) {
+        request_drop_malformed(request, "malformed body");
         return;
     }
     struct connection *connection = connection_of(request);
     ensure(connection != NULL);
     const struct io_stream *stream = connection_stream(connection);
-    struct peer_guard_claim claim = claim_of(&hello, stream);
+    struct peer_guard_claim claim = claim_of(hello, stream);
     enum peer_guard_verdict verdict =
         listener_judge_address(request->shard, io_stream_peer_address(stream));
     if (verdict == PEER_GUARD_PASSED) {
@@ -122,31 +118,31 @@ void api_peer_hello(struct request *request)
         peer_hello_refuse(request, stream, peer_guard_text(verdict));
         return;
     }
-    if (hello.shard_count == 0 || hello.shard_count > SHARDS_MAX ||
-        hello.shard_id >= hello.shard_count) {
+    if (hello->shard_count == 0 || hello->shard_count > SHARDS_MAX ||
+        hello->shard_id >= hello->shard_count) {
         peer_hello_refuse(request, stream, "impossible shard");
         return;
     }
     enum cluster_directory_verdict directory_verdict =
-        given_up_directories_judge(request->shard, hello.broker_id, &directory);
+        given_up_directories_judge(request->shard, hello->broker_id, &directory);
     if (directory_verdict != CLUSTER_DIRECTORY_CURRENT) {
         listener_report_unauthorized(request->shard, io_stream_peer_address(stream),
                                      "its data directory is out of date", "");
-        peer_hello_answer(request, &hello, cluster_directory_error(directory_verdict),
-                          cluster_directory_text(directory_verdict));
+        respond_with_profile(request, hello, cluster_directory_error(directory_verdict),
+                             cluster_directory_text(directory_verdict));
         return; /* the sender closes the connection */
     }
-    if (!admit_build(request, &hello, stream)) {
+    if (!admit_build(request, hello, stream)) {
         return;
     }
     struct peer_identity peer = {
-        .broker_id = hello.broker_id,
-        .incarnation = hello.incarnation,
-        .shard_id = hello.shard_id,
-        .shard_count = hello.shard_count,
+        .broker_id = hello->broker_id,
+        .incarnation = hello->incarnation,
+        .shard_id = hello->shard_id,
+        .shard_count = hello->shard_count,
     };
     connection_set_peer(connection, &peer);
-    peer_links_introduce(request->shard->links, peer.broker_id, hello.peer_host, hello.peer_port);
+    peer_links_introduce(request->shard->links, peer.broker_id, hello->peer_host, hello->peer_port);
     peer_links_redial(request->shard, peer.broker_id, &peer.incarnation);
-    peer_hello_answer(request, &hello, WIRE_ERROR_NONE, "");
+    respond_with_profile(request, hello, WIRE_ERROR_NONE, "");
 }

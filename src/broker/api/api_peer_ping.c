@@ -11,22 +11,13 @@
 #include "broker/state/broker_process.h"
 #include "wire/peer_ping.h"
 
-void api_peer_ping(struct request *request)
+void api_peer_ping(struct request *request, struct peer_ping_request *body)
 {
-    struct peer_ping_request ping;
-    struct wire_cursor cursor = request_cursor(request);
-    if (!peer_ping_request_decode(&ping, request->version, &cursor) ||
-        !request_body_ends(request, &cursor)) {
-        request_malformed(request, &cursor);
-        return;
-    }
+    (void)body;
     struct peer_ping_response response;
-    struct wire_writer body;
     peer_ping_response_init(&response);
     response.disk_answers = atomic_load(&request->shard->broker->shards_with_hung_disk) == 0;
     response.replicas_without_vote = vote_watch_without(request->shard);
     response.generation = (int64_t)generation_to_tell(request->shard->broker);
-    wire_writer_init(&body, 16);
-    peer_ping_response_encode(&response, request->version, &body);
-    request_respond(request, &body);
+    peer_ping_respond(request, &response);
 }

@@ -96,8 +96,7 @@ void api_raft_frame(struct request *request)
     bool is_for_us = !is_paired || peer->shard_id == here;
     if (is_for_us && !replica_receive_frame(shard->replicas, peer->broker_id, request->frame,
                                             request->body, request->body_length)) {
-        request->is_malformed = true;
-        request_drop(request, "Raft frame");
+        request_drop_malformed(request, "Raft frame");
         return;
     }
     request_end(request);

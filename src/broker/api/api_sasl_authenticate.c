@@ -30,6 +30,11 @@ static void encode(const struct request *request, const struct login_answer *ans
     sasl_authenticate_response_encode(&response, request->version, body);
 }
 
+static bool decode(void *body, int16_t version, struct wire_cursor *cursor)
+{
+    return sasl_authenticate_request_decode(body, version, cursor);
+}
+
 void api_sasl_authenticate(struct request *request)
 {
     if (request->version == LOGIN_BARE_VERSION) {
@@ -37,12 +42,8 @@ void api_sasl_authenticate(struct request *request)
         login_continue(request, token, encode_bare);
         return;
     }
-    struct wire_cursor cursor = request_cursor(request);
-    struct sasl_authenticate_request body;
-    if (!sasl_authenticate_request_decode(&body, request->version, &cursor) ||
-        !request_body_ends(request, &cursor)) {
-        request_malformed(request, &cursor);
-        return;
+    const struct sasl_authenticate_request *body = request_decode(request, decode, sizeof *body);
+    if (body != NULL) {
+        login_continue(request, body->auth_bytes, encode);
     }
-    login_continue(request, body.auth_bytes, encode);
 }

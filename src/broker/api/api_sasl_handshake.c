@@ -25,14 +25,7 @@ static void encode(const struct request *request, const struct login_answer *ans
     sasl_handshake_response_encode(&response, request->version, body);
 }
 
-void api_sasl_handshake(struct request *request)
+void api_sasl_handshake(struct request *request, struct sasl_handshake_request *body)
 {
-    struct wire_cursor cursor = request_cursor(request);
-    struct sasl_handshake_request body;
-    if (!sasl_handshake_request_decode(&body, request->version, &cursor) ||
-        !request_body_ends(request, &cursor)) {
-        request_malformed(request, &cursor);
-        return;
-    }
-    login_begin(request, body.mechanism, encode);
+    login_begin(request, body->mechanism, encode);
 }

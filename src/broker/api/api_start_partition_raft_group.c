@@ -38,18 +38,15 @@ struct start_work {
     const char *objection; /* NULL, or why the group cannot be started */
 };
 
-static void start_group_answer(struct request *request, bool success, enum wire_error error,
-                               const char *message)
+static void respond(struct request *request, bool success, enum wire_error error,
+                    const char *message)
 {
     struct start_partition_raft_group_response response;
     start_partition_raft_group_response_init(&response);
     response.success = success;
     response.error_code = (int16_t)error;
     response.message = wire_string_from(message);
-    struct wire_writer body;
-    wire_writer_init(&body, 64);
-    start_partition_raft_group_response_encode(&response, request->version, &body);
-    request_respond(request, &body);
+    start_partition_raft_group_respond(request, &response);
 }
 
 static const char *join_text(bool join)
@@ -67,13 +64,13 @@ static void start_group_started(void *context, const struct group_order_result *
                            : replica_result_text(result->result);
     if (result->result == REPLICA_OK) {
         partition_spec_trace_started(spec);
-        start_group_answer(request, true, WIRE_ERROR_NONE, "");
+        respond(request, true, WIRE_ERROR_NONE, "");
     } else if (result->runs_the_same) {
-        start_group_answer(request, true, WIRE_ERROR_NONE, text);
+        respond(request, true, WIRE_ERROR_NONE, text);
     } else {
         trace_warn("Failed to start Raft group %" PRIu64 " for partition %s-%" PRIu32 ": %s",
                    spec->group_id, spec->topic, spec->partition, text);
-        start_group_answer(request, false, replica_error(result->result), text);
+        respond(request, false, replica_error(result->result), text);
     }
     memory_free(work);
 }
@@ -148,7 +145,7 @@ static void start_group_waited(struct upkeep_condition *condition, bool in_time)
     }
     const char *error = "whether the group is older than the data directory is not known yet";
     trace_warn("Failed to start Raft group %" PRIu64 ": %s", work->spec.group_id, error);
-    start_group_answer(work->request, false, WIRE_ERROR_REPLICA_NOT_AVAILABLE, error);
+    respond(work->request, false, WIRE_ERROR_REPLICA_NOT_AVAILABLE, error);
     memory_free(work);
 }
 
@@ -162,28 +159,22 @@ static const char *group_id_error(int64_t group_id)
                : NULL;
 }
 
-void api_start_partition_raft_group(struct request *request)
+void api_start_partition_raft_group(struct request *request,
+                                    struct start_partition_raft_group_request *body)
 {
-    struct start_partition_raft_group_request message;
-    struct wire_cursor cursor = request_cursor(request);
-    if (!start_partition_raft_group_request_decode(&message, request->version, &cursor) ||
-        !request_body_ends(request, &cursor)) {
-        request_malformed(request, &cursor);
-        return;
-    }
     trace_info("Received StartPartitionRaftGroup request: GroupID=%" PRId64
                ", Topic=%.*s, Partition=%" PRId32 ", Join=%s",
-               message.group_id, (int)message.topic_name.length, message.topic_name.data,
-               message.partition, join_text(message.join));
-    const char *error = group_id_error(message.group_id);
+               body->group_id, (int)body->topic_name.length, body->topic_name.data, body->partition,
+               join_text(body->join));
+    const char *error = group_id_error(body->group_id);
     if (error != NULL) {
-        trace_warn("Failed to start Raft group %" PRId64 ": %s", message.group_id, error);
-        start_group_answer(request, false, WIRE_ERROR_INVALID_REQUEST, error);
+        trace_warn("Failed to start Raft group %" PRId64 ": %s", body->group_id, error);
+        respond(request, false, WIRE_ERROR_INVALID_REQUEST, error);
         return;
     }
     struct start_work *work = memory_allocate_zeroed(sizeof *work);
     work->request = request;
-    work->objection = read_spec(&message, request->shard, &work->spec);
+    work->objection = read_spec(body, request->shard, &work->spec);
     if (knows(&work->knows)) {
         start(work);
         return;

@@ -26,18 +26,15 @@ struct stop_work {
     char topic[CLUSTER_TOPIC_NAME_BYTES_MAX + 1];
 };
 
-static void stop_group_answer(struct request *request, bool success, enum wire_error error,
-                              const char *message)
+static void respond(struct request *request, bool success, enum wire_error error,
+                    const char *message)
 {
     struct stop_partition_raft_group_response response;
     stop_partition_raft_group_response_init(&response);
     response.success = success;
     response.error_code = (int16_t)error;
     response.message = wire_string_from(message);
-    struct wire_writer body;
-    wire_writer_init(&body, 64);
-    stop_partition_raft_group_response_encode(&response, request->version, &body);
-    request_respond(request, &body);
+    stop_partition_raft_group_respond(request, &response);
 }
 
 static void stop_group_stopped(void *context, const struct group_order_result *result)
@@ -49,12 +46,11 @@ static void stop_group_stopped(void *context, const struct group_order_result *r
     if (is_gone) {
         trace_info("Successfully stopped Raft group %" PRIu64 " for partition %s-%" PRIu32,
                    work->group_id, work->topic, work->partition);
-        stop_group_answer(work->request, true, WIRE_ERROR_NONE,
-                          result->result == REPLICA_OK ? "" : text);
+        respond(work->request, true, WIRE_ERROR_NONE, result->result == REPLICA_OK ? "" : text);
     } else {
         trace_warn("Failed to stop Raft group %" PRIu64 " for partition %s-%" PRIu32 ": %s",
                    work->group_id, work->topic, work->partition, text);
-        stop_group_answer(work->request, false, replica_error(result->result), text);
+        respond(work->request, false, replica_error(result->result), text);
     }
     memory_free(work);
 }
@@ -73,29 +69,23 @@ static const char *objection(const struct stop_partition_raft_group_request *mes
     return cluster_topic_name_error(message->topic_name.data, (size_t)message->topic_name.length);
 }
 
-void api_stop_partition_raft_group(struct request *request)
+void api_stop_partition_raft_group(struct request *request,
+                                   struct stop_partition_raft_group_request *body)
 {
-    struct stop_partition_raft_group_request message;
-    struct wire_cursor cursor = request_cursor(request);
-    if (!stop_partition_raft_group_request_decode(&message, request->version, &cursor) ||
-        !request_body_ends(request, &cursor)) {
-        request_malformed(request, &cursor);
-        return;
-    }
     trace_info("Received StopPartitionRaftGroup request: GroupID=%" PRId64
                ", Topic=%.*s, Partition=%" PRId32,
-               message.group_id, (int)message.topic_name.length, message.topic_name.data,
-               message.partition);
-    const char *error = objection(&message);
+               body->group_id, (int)body->topic_name.length, body->topic_name.data,
+               body->partition);
+    const char *error = objection(body);
     if (error != NULL) {
-        trace_warn("Failed to stop Raft group %" PRId64 ": %s", message.group_id, error);
-        stop_group_answer(request, false, WIRE_ERROR_INVALID_REQUEST, error);
+        trace_warn("Failed to stop Raft group %" PRId64 ": %s", body->group_id, error);
+        respond(request, false, WIRE_ERROR_INVALID_REQUEST, error);
         return;
     }
     struct stop_work *work = memory_allocate_zeroed(sizeof *work);
     work->request = request;
-    work->group_id = (uint64_t)message.group_id;
-    work->partition = (uint32_t)message.partition;
-    memcpy(work->topic, message.topic_name.data, (size_t)message.topic_name.length);
+    work->group_id = (uint64_t)body->group_id;
+    work->partition = (uint32_t)body->partition;
+    memcpy(work->topic, body->topic_name.data, (size_t)body->topic_name.length);
     group_order_remove(request->shard, work->group_id, stop_group_stopped, work);
 }

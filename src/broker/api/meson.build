@@ -1,3 +1,10 @@
+# api.h declares the handlers, and api.c holds the request table.
+broker_api = custom_target('broker_api',
+  input: wire_schemas,
+  output: ['api.h', 'api.c'],
+  command: [wire_generator, '--api', '@INPUT@', '--output', '@OUTDIR@'],
+  depend_files: wire_generator_sources)
+
 # One file for each request.
 broker_sources += files(
   'api_acls.c',

@@ -1,7 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * request_table.h -- every request type that the broker serves, with its class, versions and
- * handler.
+ * request_table.h -- every request type that the broker serves, with its class, versions,
+ * permissions and handler.
+ *
+ * tools/wire_generator writes the rows from the heads of src/wire/schemas into broker/api/api.c of
+ * the build directory.  The schema NAME.schema has the handler api_NAME(), in this folder.  Types
+ * from 1000 upward are Flotilla's own, among them StartPartitionRaftGroup (1003) and
+ * StopPartitionRaftGroup (1004); all but RecommissionBroker exist only between brokers.
  *
  * Locality: any; constant.
  */
@@ -13,10 +18,11 @@
 #include <stddef.h>
 #include <stdint.h>
 
+/* Invariant: rows ascend by type. */
+extern const struct request_configuration request_table[];
+extern const size_t request_table_rows;
+
 /* Returns NULL for an unknown type. */
 const struct request_configuration *request_configuration_find(int16_t type);
-size_t request_configuration_count(void);
-/* Rows ascend by type; returns NULL behind the last. */
-const struct request_configuration *request_configuration_at(size_t position);
 
 #endif

@@ -37,15 +37,6 @@ struct exchange *exchange_new(struct connection_table *table)
     return exchange;
 }
 
-/* Releases the record data that a response refers to. */
-static void answer_release(struct wire_writer *answer)
-{
-    for (size_t i = 0; i < answer->splice_count; i++) {
-        log_fetched_release(answer->splices[i].payload);
-    }
-    wire_writer_free(answer);
-}
-
 /* Returns the memory that a response holds.  Record data in files takes none. */
 static size_t answer_bytes(const struct wire_writer *answer)
 {
@@ -61,10 +52,9 @@ void exchange_free(struct connection_table *table, struct exchange *exchange)
 {
     connection_memory_release(exchange);
     if (exchange->has_answer) {
-        answer_release(&exchange->answer);
+        request_response_free(&exchange->answer);
     }
-    arena_free(&exchange->request.arena);
-    buf_release(exchange->request.frame);
+    request_memory_free(&exchange->request);
     shared_client_release(table->shard, exchange->sender);
     if (table->spare_count >= EXCHANGES_KEPT_MAX) {
         memory_free(exchange);
@@ -243,7 +233,7 @@ void exchange_finish(struct request *request, struct wire_writer *body, bool clo
         exchange->answer = *body;
         exchange->has_answer = true;
         if (request->wants_no_response) {
-            answer_release(&exchange->answer);
+            request_response_free(&exchange->answer);
             exchange->has_answer = false;
         }
     }

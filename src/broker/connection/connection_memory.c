@@ -52,7 +52,8 @@ void connection_memory_charge(struct exchange *exchange)
 {
     const struct request *request = &exchange->request;
     if (!request->client->is_broker) {
-        size_t bytes = sizeof *exchange + request->arena.used_bytes + exchange->answer_bytes +
+        size_t bytes = sizeof *exchange + budget_used_bytes(&request->budget) +
+                       exchange->answer_bytes +
                        (exchange->shares_buffer ? 0 : request->frame->capacity_bytes);
         recharge(request->shard->connections, exchange->connection, &exchange->charged_bytes,
                  bytes);

@@ -29,8 +29,6 @@
  * partition whose replicas are behind would refuse some batches and take later ones, and the
  * client's retries would change the order of its records. */
 #define CLIENT_UNANSWERED_BYTES_MAX (16u << 20)
-#define ARENA_BASE_BYTES (64u * 1024)
-#define ARENA_FRAME_FACTOR 8u
 
 /* ---- One request ---- */
 
@@ -85,7 +83,7 @@ static struct exchange *exchange_begin(struct connection *connection,
     request->came_by_listener = !connection->is_peer;
     request->received_ns = io_now_ns(connection->shard->loop);
     request->finish = exchange_finish;
-    arena_init(&request->arena, ARENA_BASE_BYTES + ARENA_FRAME_FACTOR * frame_length);
+    request_memory_init(request);
     return exchange;
 }
 
@@ -213,7 +211,8 @@ static void take_frame(struct connection *connection, struct buf *buf, const uin
     struct exchange *exchange = exchange_begin(connection, configuration, buf, length);
     struct request *request = &exchange->request;
     request->correlation_id = correlation_id;
-    request->version = is_served ? version : -1;
+    request->version = is_served ? version : 0;
+    request->is_version_unsupported = !is_served;
     const char *error = NULL;
     if (is_served && !read_head(request, &cursor, version, &error)) {
         exchange_free(connection->shard->connections, exchange);

@@ -13,10 +13,6 @@
 
 #include <string.h>
 
-/* Memory for decoding one request, beyond a multiple of its size. */
-#define ARENA_BASE_BYTES (64u * 1024)
-#define ARENA_BODY_FACTOR 8u
-
 struct nested_run {
     struct request request;
     struct client client;
@@ -32,8 +28,7 @@ static void finish(struct request *request, struct wire_writer *body, bool close
     if (body != NULL) {
         wire_writer_free(body);
     }
-    arena_free(&request->arena);
-    buf_release(request->frame);
+    request_memory_free(request);
     memory_free(run);
 }
 
@@ -59,7 +54,7 @@ void nested_request_run(struct broker_shard *shard, const struct nested_request 
     request->peer_broker_id = nested->peer_broker_id;
     request->received_ns = io_now_ns(shard->loop);
     request->finish = finish;
-    arena_init(&request->arena, ARENA_BASE_BYTES + ARENA_BODY_FACTOR * nested->body_length);
+    request_memory_init(request);
     if (nested->is_dispatched) {
         shard->hooks->dispatch_request(request);
     } else {

@@ -1,12 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * request.h -- one request, from the moment its frame is complete until its response is queued,
- * and the row of the request table that describes its type.
+ * request.h -- one request, from the moment its frame is complete until its response is queued.
  *
- * A handler decodes the body and does or starts the work.  It calls request_respond(),
- * request_end() or request_drop() exactly once, now or in a later turn.  The request and its arena
- * live until then.  The request may come from a client, from a broker, or out of a forwarded
- * request; handlers treat all three alike.
+ * A handler gets the decoded body, and does or starts the work.  It calls its NAME_respond()
+ * (api/api.h), request_end() or request_drop() exactly once, now or in a later turn.  The request,
+ * its body and its arena live until then.  The request may come from a client, from a broker, or
+ * out of a forwarded request; handlers treat all three alike.
+ *
+ * A request has one budget of memory, for its decoded body, its work on all shards and its
+ * response.  The budgets of all clients draw on one pool (docs/security/limits.md).
  *
  * Locality: the shard of the connection that received the request.
  */
@@ -14,6 +16,7 @@
 #define BROKER_CONNECTION_REQUEST_H
 
 #include "base/arena.h"
+#include "base/budget.h"
 #include "base/buf.h"
 #include "base/list.h"
 #include "broker/quota/quota.h"
@@ -24,44 +27,26 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-struct broker_shard; /* broker/state/broker_shard.h */
-struct client;       /* broker/connection/client.h */
-struct request;
-
-enum request_class {
-    REQUEST_METADATA_READ, /* served from this broker's copy of the metadata */
-    REQUEST_ON_CONTROLLER, /* served by the controller leader; other brokers forward it */
-    REQUEST_DATA,          /* served by the leaders of its partitions */
-    REQUEST_CONTROLLER,    /* between brokers, served by the controller leader */
-    REQUEST_INTER_BROKER,  /* between brokers; a client listener refuses it */
-};
-
-typedef void (*request_handler)(struct request *request);
-
-/* One row of the table (request_table.c). */
-struct request_configuration {
-    int16_t type; /* Kafka's API key; from 1000 upward Flotilla's own */
-    const char *name;
-    enum request_class class;
-    int16_t version_min; /* lowest version served */
-    int16_t version_max;
-    int16_t version_advertised_min; /* in ApiVersions (Produce: 0, though 3 is served) */
-    int16_t version_flexible;       /* first flexible version; INT16_MAX: none */
-    request_handler handler;
-};
+struct broker_config; /* broker/config/config.h */
+struct broker_shard;  /* broker/state/broker_shard.h */
+struct client;        /* broker/connection/client.h */
 
 struct request {
     struct list_node node; /* its connection's queue of unanswered requests, in order */
     struct broker_shard *shard;
     const struct request_configuration *configuration;
     int16_t version;
+    /* ApiVersions only: the broker does not serve the version that the client sent.  The request
+     * runs in version 0, so that the client learns the versions and can try again. */
+    bool is_version_unsupported;
     int32_t correlation_id;
     struct wire_string client_id; /* bytes as sent; points into frame */
     const struct client *client;  /* the sender; never NULL, lives as long as the request */
     struct buf *frame;            /* holds the body; a reference */
     uint8_t *body;                /* writable: the log stamps batches in it */
     size_t body_length;
-    struct arena arena;      /* for all that lives as long as the request */
+    struct budget budget;
+    struct arena arena;      /* for all that lives as long as the request; on the budget */
     uint32_t peer_broker_id; /* the authenticated broker that sent it; 0: a client */
     bool came_by_listener;   /* for clients; false also for forwarded requests and the admin port */
     uint64_t received_ns;
@@ -82,9 +67,33 @@ struct request {
     void *finish_owner;
 };
 
+/* Sets up the pool from which the budgets of all clients' requests draw. */
+void request_pool_init(struct budget *pool, const struct broker_config *config);
+/* The maker of a request calls the first when shard and client are set, and the second last. */
+void request_memory_init(struct request *request);
+void request_memory_free(struct request *request);
+
 /* Calls the handler.  Counts a request for the controller leader until it ends, because a planned
  * stop waits for these. */
 void request_run(struct request *request);
+
+/* Returns the decoded body, which lies in the request's arena.  Returns NULL after dropping a
+ * request that is malformed or exceeds a limit. */
+void *request_decode(struct request *request,
+                     bool (*decode)(void *body, int16_t version, struct wire_cursor *cursor),
+                     size_t body_bytes);
+/* Returns zeroed memory from the request's arena.  Returns NULL after dropping the request. */
+void *request_allocate(struct request *request, size_t count, size_t bytes_each);
+/* Makes a further arena on the request's budget, for work on another shard.  The caller frees it,
+ * which it may do after the request has ended. */
+void request_arena_init(const struct request *request, struct arena *arena);
+/* Drops a request after one of its arenas has returned NULL. */
+void request_drop_over_budget(struct request *request);
+/* Encodes and sends the response, or drops the request when its budget has no room for it. */
+void request_respond_with(struct request *request,
+                          void (*encode)(const void *response, int16_t version,
+                                         struct wire_writer *writer),
+                          const void *response);
 
 /* Returns a cursor over the body that decodes into the request's arena. */
 struct wire_cursor request_cursor(struct request *request);
@@ -100,10 +109,14 @@ bool request_names_fit(struct request *request, int64_t count);
 /* Ends a request that could not be decoded: logs what is wrong and where, counts it and closes the
  * connection. */
 void request_malformed(struct request *request, const struct wire_cursor *cursor);
+/* Drops a request whose sender is at fault, and counts it as bad input. */
+void request_drop_malformed(struct request *request, const char *reason);
 /* Sends the encoded body behind a response header.  Takes over the writer's contents.  Payloads of
  * splices are struct log_fetched: the request's arena holds their memory, the response their
  * references. */
 void request_respond(struct request *request, struct wire_writer *body);
+/* Frees a response that is not sent, with the references of its splices. */
+void request_response_free(struct wire_writer *body);
 /* Ends a served request that has no response (some requests between brokers). */
 void request_end(struct request *request);
 /* Closes the connection without a response (a failed Produce with acks=0, input that cannot be

@@ -8,6 +8,7 @@
 #ifndef BROKER_STATE_BROKER_PROCESS_H
 #define BROKER_STATE_BROKER_PROCESS_H
 
+#include "base/budget.h"
 #include "broker/state/broker_shard.h"
 #include "broker/state/client_listener.h"
 #include "broker/state/data_directory.h"
@@ -38,6 +39,7 @@ struct broker {
     struct certificate_watch *certificates;
     struct admission *admission; /* limits of connections */
     struct quota_ledger *quota_ledger;
+    struct budget request_pool; /* for the requests of all clients */
     struct client_listener client_listeners[CLIENT_LISTENERS_MAX]; /* as in config->listeners */
     struct cluster_endpoint endpoints[CLUSTER_ENDPOINTS_MAX];      /* to be registered */
     size_t endpoint_count;

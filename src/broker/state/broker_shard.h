@@ -29,6 +29,7 @@
 
 struct broker;
 struct broker_hooks;
+struct budget;
 struct connection_table;
 struct controller;
 struct controller_upkeep;
@@ -76,6 +77,7 @@ struct broker_shard {
     struct leader_feed
         *leader_feed; /* leader changes to announce (broker/partition/leader_feed.h) */
     struct connection_table *connections;
+    struct budget *request_pool; /* of the process (connection/request.h); NULL: none */
     struct fetch_session_table *fetch_sessions; /* sessions of its connections */
     struct listeners *listeners;
     struct peer_links *links;       /* connections to the other brokers */

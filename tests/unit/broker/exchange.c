@@ -6,7 +6,6 @@
 #include "loop_turn.h"
 
 #include "base/crc32c.h"
-#include "broker/api/api.h"
 #include "broker/api/request_table.h"
 #include "broker/connection/client.h"
 #include "io/file.h"
@@ -85,8 +84,8 @@ static void finish(struct request *request, struct wire_writer *body, bool close
     wire_writer_free(body);
 }
 
-void exchange_run(struct exchange *exchange, struct broker_shard *shard, request_handler handler,
-                  int16_t version, struct wire_writer *body)
+void exchange_prepare(struct exchange *exchange, struct broker_shard *shard, int16_t type,
+                      int16_t version, struct wire_writer *body)
 {
     static const struct client anonymous = {.principal = CLIENT_ANONYMOUS,
                                             .listener = CLUSTER_DEFAULT_LISTENER};
@@ -95,24 +94,26 @@ void exchange_run(struct exchange *exchange, struct broker_shard *shard, request
     shard_turn(shard); /* updates the shard's time */
     request->shard = shard;
     request->client = &anonymous;
-    for (size_t i = 0; i < request_configuration_count(); i++) {
-        if (request_configuration_at(i)->handler == handler) {
-            exchange->configuration = *request_configuration_at(i);
-        }
-    }
-    request->configuration = &exchange->configuration;
-    request->version = version;
+    request->configuration = request_configuration_find(type);
+    request->is_version_unsupported = version < 0;
+    request->version = version < 0 ? 0 : version;
     request->frame = body->buf;
     request->body = body->buf->data;
     request->body_length = wire_writer_length(body);
     request->received_ns = io_now_ns(shard->loop);
     request->finish = finish;
     request->finish_owner = exchange;
-    arena_init(&request->arena, 65536 + 8 * request->body_length);
+    request_memory_init(request);
     arena_init(&exchange->arena, 16u << 20);
     buf_reference(request->frame);
     wire_writer_free(body);
-    handler(request);
+}
+
+void exchange_run(struct exchange *exchange, struct broker_shard *shard, int16_t type,
+                  int16_t version, struct wire_writer *body)
+{
+    exchange_prepare(exchange, shard, type, version, body);
+    exchange->request.configuration->handler(&exchange->request);
 }
 
 struct wire_cursor exchange_answer(struct exchange *exchange)
@@ -129,9 +130,8 @@ void exchange_free(struct exchange *exchange)
 {
     assert_true(exchange->is_answered);
     wire_writer_free(&exchange->answer);
-    arena_free(&exchange->request.arena);
     arena_free(&exchange->arena);
-    buf_release(exchange->request.frame);
+    request_memory_free(&exchange->request);
 }
 
 /* ---- Batches ---- */
@@ -238,7 +238,7 @@ void exchange_produce(struct broker_shard *shard, const char *topic_name,
     wire_writer_init(&writer, 256);
     produce_request_encode(&body, 9, &writer);
     buf_release(batch);
-    exchange_run(&exchange, shard, api_produce, 9, &writer);
+    exchange_run(&exchange, shard, PRODUCE_TYPE, 9, &writer);
     assert_false(exchange.is_dropped);
     exchange_free(&exchange);
 }

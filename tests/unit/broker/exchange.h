@@ -23,16 +23,19 @@ void shard_turn_until_answered(struct broker_shard *shard, struct exchange *exch
 /* A request and its response. */
 struct exchange {
     struct request request;
-    struct request_configuration configuration;
     struct wire_writer answer;
     bool is_answered; /* answered or dropped */
     bool is_dropped;
     struct arena arena; /* for decoding the response */
 };
 
-/* Takes over the body's contents and runs the handler. */
-void exchange_run(struct exchange *exchange, struct broker_shard *shard, request_handler handler,
+/* Takes over the body's contents and runs the handler of the type.  version -1: a version of
+ * ApiVersions that the broker does not serve. */
+void exchange_run(struct exchange *exchange, struct broker_shard *shard, int16_t type,
                   int16_t version, struct wire_writer *body);
+/* Only makes the request, for a test that starts it in another way. */
+void exchange_prepare(struct exchange *exchange, struct broker_shard *shard, int16_t type,
+                      int16_t version, struct wire_writer *body);
 /* Returns a cursor over the response, with spliced payload in place. */
 struct wire_cursor exchange_answer(struct exchange *exchange);
 void exchange_free(struct exchange *exchange);

@@ -4,16 +4,14 @@
  * request table needs them, but these tests never call them.
  */
 #include "base/assert.h"
-#include "broker/api/api.h"
-#include "broker/connection/peer_shard.h"
 #include "broker/peer/peer_link.h"
 #include "broker/reconcile/group_order.h"
 #include "broker/reconcile/reconciler.h"
 
 #define NOT_RUN(name)                                                                              \
-    void name(struct request *request)                                                             \
+    void name(void);                                                                               \
+    void name(void)                                                                                \
     {                                                                                              \
-        (void)request;                                                                             \
         unreachable_code();                                                                        \
     }
 

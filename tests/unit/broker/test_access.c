@@ -4,7 +4,6 @@
  * depend on the moment.  tests/integration/test_authorization.py tries every request from outside.
  */
 #include "broker/access/access.h"
-#include "broker/api/api.h"
 #include "broker/api/request_dispatch.h"
 #include "broker/api/request_table.h"
 #include "broker/connection/client.h"
@@ -73,17 +72,16 @@ static void add_acl(struct fixture *fixture, int8_t permission, int8_t operation
 static void every_request_of_clients_is_open_or_needs_a_right(void **state)
 {
     (void)state;
-    for (size_t i = 0; i < request_configuration_count(); i++) {
-        const struct request_configuration *row = request_configuration_at(i);
-        const struct access_rights *rights = access_rights_of(row->type);
+    for (size_t i = 0; i < request_table_rows; i++) {
+        const struct request_configuration *row = &request_table[i];
         bool is_for_brokers =
             row->class == REQUEST_INTER_BROKER || row->class == REQUEST_CONTROLLER;
         bool needs_right = false;
         for (size_t target = 0; target < ACCESS_TARGETS; target++) {
-            needs_right = needs_right || rights->on[target].operation != 0;
+            needs_right = needs_right || row->permissions[target].operation != 0;
         }
-        if (is_for_brokers + rights->is_open + needs_right != 1) {
-            fail_msg("%s lacks a fitting row in rights_table.c", row->name);
+        if (is_for_brokers + row->is_open + needs_right != 1) {
+            fail_msg("%s lacks fitting permissions in its schema", row->name);
         }
     }
 }
@@ -137,28 +135,23 @@ static void with_the_opt_in_the_first_acl_of_any_kind_closes_a_resource(void **s
 
 /* ---- Fetches ---- */
 
-static void dispatch_fetch(struct request *request)
-{
-    request->configuration = request_configuration_find(FETCH_TYPE);
-    request_dispatch(request);
-}
-
 static void dispatch_as_administrator(struct request *request)
 {
     request->client = &administrator;
-    dispatch_fetch(request);
+    request_dispatch(request);
 }
 
 /* Acts as if the metadata was loaded earlier in the turn that reads the request. */
 static void load_and_dispatch(struct request *request)
 {
     request->shard->metadata_is_loaded = true;
-    dispatch_fetch(request);
+    request_dispatch(request);
 }
 
 /* Reads the topic, and waits while no record is committed. */
-static void fetch(struct exchange *exchange, struct fixture *fixture, request_handler handler,
-                  int32_t session_id, int32_t session_epoch)
+static void fetch(struct exchange *exchange, struct fixture *fixture,
+                  void (*dispatch)(struct request *request), int32_t session_id,
+                  int32_t session_epoch)
 {
     struct fetch_request_fetch_partition partition;
     struct fetch_request_fetch_topic topic = {
@@ -176,7 +169,8 @@ static void fetch(struct exchange *exchange, struct fixture *fixture, request_ha
     body.topics_count = 1;
     wire_writer_init(&writer, 64);
     fetch_request_encode(&body, VERSION, &writer);
-    exchange_run(exchange, &fixture->shard, handler, VERSION, &writer);
+    exchange_prepare(exchange, &fixture->shard, FETCH_TYPE, VERSION, &writer);
+    dispatch(&exchange->request);
 }
 
 /* Expects the error, or else the record.  Returns the id of the session. */
@@ -201,7 +195,7 @@ static void a_waiting_fetch_loses_a_revoked_right(void **state)
 {
     struct exchange exchange;
     add_acl(*state, ACL_PERMISSION_ALLOW, ACL_OPERATION_READ);
-    fetch(&exchange, *state, dispatch_fetch, 0, -1);
+    fetch(&exchange, *state, request_dispatch, 0, -1);
     assert_false(exchange.is_answered);
     add_acl(*state, ACL_PERMISSION_DENY, ACL_OPERATION_READ);
     fake_group_commit_all(fixture_group(*state, "t", 0));
@@ -214,9 +208,9 @@ static void another_principal_can_neither_use_nor_end_a_fetch_session(void **sta
     fake_group_commit_all(fixture_group(*state, "t", 0));
     fetch(&exchange, *state, dispatch_as_administrator, 0, 0);
     int32_t session_id = expect_fetched(&exchange, WIRE_ERROR_NONE);
-    fetch(&exchange, *state, dispatch_fetch, session_id, 1);
+    fetch(&exchange, *state, request_dispatch, session_id, 1);
     expect_fetched(&exchange, WIRE_ERROR_FETCH_SESSION_ID_NOT_FOUND);
-    fetch(&exchange, *state, dispatch_fetch, session_id, -1);
+    fetch(&exchange, *state, request_dispatch, session_id, -1);
     expect_fetched(&exchange, WIRE_ERROR_TOPIC_AUTHORIZATION_FAILED);
     fetch(&exchange, *state, dispatch_as_administrator, session_id, 1);
     assert_int_equal(expect_fetched(&exchange, WIRE_ERROR_NONE), session_id);
@@ -230,7 +224,7 @@ static void requests_wait_in_their_order_until_the_acls_are_loaded(void **state)
     fake_group_commit_all(fixture_group(fixture, "t", 0));
     fixture->shard.metadata_is_loaded = false;
     add_acl(fixture, ACL_PERMISSION_ALLOW, ACL_OPERATION_READ);
-    fetch(&first, fixture, dispatch_fetch, 0, -1);
+    fetch(&first, fixture, request_dispatch, 0, -1);
     add_acl(fixture, ACL_PERMISSION_DENY, ACL_OPERATION_READ);
     fetch(&second, fixture, load_and_dispatch, 0, -1);
     assert_false(first.is_answered || second.is_answered);
@@ -240,12 +234,12 @@ static void requests_wait_in_their_order_until_the_acls_are_loaded(void **state)
 
 /* ---- Topics that the broker creates with its own rights ---- */
 
-static bool asks_controller(struct fixture *fixture, request_handler handler, int16_t version,
+static bool asks_controller(struct fixture *fixture, int16_t type, int16_t version,
                             struct wire_writer *body)
 {
     struct exchange exchange;
     (void)fake_controller_forwarded();
-    exchange_run(&exchange, &fixture->shard, handler, version, body);
+    exchange_run(&exchange, &fixture->shard, type, version, body);
     shard_turn_until_answered(&fixture->shard, &exchange);
     exchange_free(&exchange);
     return fake_controller_forwarded() > 0;
@@ -262,7 +256,7 @@ static void the_right_to_write_creates_no_topic(void **state)
     add_acl(fixture, ACL_PERMISSION_ALLOW, ACL_OPERATION_WRITE);
     wire_writer_init(&writer, 64);
     metadata_request_encode(&body, VERSION, &writer);
-    assert_false(asks_controller(fixture, api_metadata, VERSION, &writer));
+    assert_false(asks_controller(fixture, METADATA_TYPE, VERSION, &writer));
 }
 
 static void a_denied_group_creates_no_offsets_topic(void **state)
@@ -271,7 +265,7 @@ static void a_denied_group_creates_no_offsets_topic(void **state)
     struct wire_writer writer;
     wire_writer_init(&writer, 64);
     find_coordinator_request_encode(&body, 0, &writer);
-    assert_false(asks_controller(*state, api_find_coordinator, 0, &writer));
+    assert_false(asks_controller(*state, FIND_COORDINATOR_TYPE, 0, &writer));
 }
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, open_fixture, close_fixture)

@@ -2,7 +2,6 @@
  *
  * test_configs.c -- tests AlterConfigs and IncrementalAlterConfigs on the controller leader.
  */
-#include "broker/api/api.h"
 #include "broker_fixture.h"
 #include "fake_controller.h"
 #include "wire/alter_configs.h"
@@ -61,7 +60,7 @@ static void alter(struct fixture *fixture, const struct change *changes, int32_t
     }
     wire_writer_init(&writer, 64);
     incremental_alter_configs_request_encode(&body, 1, &writer);
-    exchange_run(&exchange, &fixture->shard, api_incremental_alter_configs, 1, &writer);
+    exchange_run(&exchange, &fixture->shard, INCREMENTAL_ALTER_CONFIGS_TYPE, 1, &writer);
 
     struct incremental_alter_configs_response response;
     struct wire_cursor cursor = exchange_answer(&exchange);
@@ -292,7 +291,7 @@ static void begin_to_set(struct fixture *fixture, struct exchange *exchange, con
     config.value = wire_string_from(value);
     wire_writer_init(&writer, 64);
     incremental_alter_configs_request_encode(&body, 1, &writer);
-    exchange_run(exchange, &fixture->shard, api_incremental_alter_configs, 1, &writer);
+    exchange_run(exchange, &fixture->shard, INCREMENTAL_ALTER_CONFIGS_TYPE, 1, &writer);
 }
 
 static void the_answer_waits_until_the_others_know(void **state)
@@ -349,7 +348,7 @@ static int16_t replace(struct fixture *fixture, const char *topic, const char *c
     }
     wire_writer_init(&writer, 64);
     alter_configs_request_encode(&body, version, &writer);
-    exchange_run(&exchange, &fixture->shard, api_alter_configs, version, &writer);
+    exchange_run(&exchange, &fixture->shard, ALTER_CONFIGS_TYPE, version, &writer);
     struct alter_configs_response response;
     struct wire_cursor cursor = exchange_answer(&exchange);
     assert_true(alter_configs_response_decode(&response, version, &cursor));

@@ -3,7 +3,6 @@
  * test_delete_records.c -- tests DeleteRecords: which requests move the start of a log, when the
  * response leaves, and which requests are refused.
  */
-#include "broker/api/api.h"
 #include "broker_fixture.h"
 #include "fake_group.h"
 #include "wire/delete_records.h"
@@ -43,7 +42,7 @@ static void ask(struct fixture *fixture, struct exchange *exchange, int16_t vers
     body.timeout_ms = timeout_ms;
     wire_writer_init(&writer, 64);
     delete_records_request_encode(&body, version, &writer);
-    exchange_run(exchange, &fixture->shard, api_delete_records, version, &writer);
+    exchange_run(exchange, &fixture->shard, DELETE_RECORDS_TYPE, version, &writer);
     shard_turn(&fixture->shard);
 }
 

@@ -3,7 +3,6 @@
  * test_describe_log_dirs.c -- tests DescribeLogDirs and AlterReplicaLogDirs on a broker with one
  * data directory.
  */
-#include "broker/api/api.h"
 #include "broker_fixture.h"
 #include "fake_group.h"
 #include "wire/alter_replica_log_dirs.h"
@@ -50,7 +49,7 @@ static void describe(struct fixture *fixture, struct exchange *exchange, int16_t
     }
     wire_writer_init(&writer, 64);
     describe_log_dirs_request_encode(&body, version, &writer);
-    exchange_run(exchange, &fixture->shard, api_describe_log_dirs, version, &writer);
+    exchange_run(exchange, &fixture->shard, DESCRIBE_LOG_DIRS_TYPE, version, &writer);
     shard_turn_until_answered(&fixture->shard, exchange);
     struct wire_cursor cursor = exchange_answer(exchange);
     assert_true(describe_log_dirs_response_decode(response, version, &cursor));
@@ -144,7 +143,7 @@ static enum wire_error alter(struct fixture *fixture, int16_t version, const cha
     body.dirs_count = 1;
     wire_writer_init(&writer, 64);
     alter_replica_log_dirs_request_encode(&body, version, &writer);
-    exchange_run(&exchange, &fixture->shard, api_alter_replica_log_dirs, version, &writer);
+    exchange_run(&exchange, &fixture->shard, ALTER_REPLICA_LOG_DIRS_TYPE, version, &writer);
     shard_turn_until_answered(&fixture->shard, &exchange);
     struct wire_cursor cursor = exchange_answer(&exchange);
     assert_true(alter_replica_log_dirs_response_decode(&response, version, &cursor));

@@ -3,7 +3,6 @@
  * test_describe_quorum.c -- tests DescribeQuorum: the controller group in the form that Kafka's
  * tools expect.
  */
-#include "broker/api/api.h"
 #include "broker_fixture.h"
 #include "fake_controller.h"
 #include "io/loop.h"
@@ -51,7 +50,7 @@ static void ask(struct fixture *fixture, struct exchange *exchange, int16_t vers
     body.topics_count = 1;
     wire_writer_init(&writer, 64);
     describe_quorum_request_encode(&body, version, &writer);
-    exchange_run(exchange, &fixture->shard, api_describe_quorum, version, &writer);
+    exchange_run(exchange, &fixture->shard, DESCRIBE_QUORUM_TYPE, version, &writer);
     shard_turn_until_answered(&fixture->shard, exchange);
     struct wire_cursor cursor = exchange_answer(exchange);
     assert_true(describe_quorum_response_decode(response, version, &cursor));

@@ -3,7 +3,6 @@
  * test_elect_leaders.c -- tests ElectLeaders on the controller leader: which brokers it asks, how
  * long it waits, and what it refuses.
  */
-#include "broker/api/api.h"
 #include "broker_fixture.h"
 #include "fake_controller.h"
 #include "fake_group.h"
@@ -69,7 +68,7 @@ static void ask(struct fixture *fixture, struct exchange *exchange, int16_t vers
     body.timeout_ms = timeout_ms;
     wire_writer_init(&writer, 64);
     elect_leaders_request_encode(&body, version, &writer);
-    exchange_run(exchange, &fixture->shard, api_elect_leaders, version, &writer);
+    exchange_run(exchange, &fixture->shard, ELECT_LEADERS_TYPE, version, &writer);
 }
 
 /* Returns the error code of the partition; -100: the response does not have it. */

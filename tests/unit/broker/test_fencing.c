@@ -3,7 +3,6 @@
  * test_fencing.c -- tests that only a confirmed coordinator returns errors such as
  * FENCED_INSTANCE_ID, which stop a client for good.
  */
-#include "broker/api/api.h"
 #include "broker_fixture.h"
 #include "cluster/feature.h"
 #include "fake_group.h"
@@ -49,7 +48,7 @@ static struct replica_group *begin(struct fixture *fixture)
     body.protocols_count = 1;
     wire_writer_init(&writer, 64);
     join_group_request_encode(&body, JOIN_VERSION, &writer);
-    exchange_run(&exchange, &fixture->shard, api_join_group, JOIN_VERSION, &writer);
+    exchange_run(&exchange, &fixture->shard, JOIN_GROUP_TYPE, JOIN_VERSION, &writer);
     shard_turn_until_answered(&fixture->shard, &exchange);
     struct join_group_response response;
     struct wire_cursor cursor = exchange_answer(&exchange);
@@ -72,7 +71,7 @@ static int16_t heartbeat(struct fixture *fixture)
     body.generation_id = 1;
     wire_writer_init(&writer, 64);
     heartbeat_request_encode(&body, HEARTBEAT_VERSION, &writer);
-    exchange_run(&exchange, &fixture->shard, api_heartbeat, HEARTBEAT_VERSION, &writer);
+    exchange_run(&exchange, &fixture->shard, HEARTBEAT_TYPE, HEARTBEAT_VERSION, &writer);
     shard_turn_until_answered(&fixture->shard, &exchange);
     struct wire_cursor cursor = exchange_answer(&exchange);
     assert_true(heartbeat_response_decode(&response, HEARTBEAT_VERSION, &cursor));
@@ -99,7 +98,7 @@ static int16_t commit(struct fixture *fixture)
     body.topics_count = 1;
     wire_writer_init(&writer, 64);
     offset_commit_request_encode(&body, COMMIT_VERSION, &writer);
-    exchange_run(&exchange, &fixture->shard, api_offset_commit, COMMIT_VERSION, &writer);
+    exchange_run(&exchange, &fixture->shard, OFFSET_COMMIT_TYPE, COMMIT_VERSION, &writer);
     shard_turn_until_answered(&fixture->shard, &exchange);
     struct wire_cursor cursor = exchange_answer(&exchange);
     assert_true(offset_commit_response_decode(&response, COMMIT_VERSION, &cursor));
@@ -138,7 +137,7 @@ static int16_t join_by_heartbeat(struct fixture *fixture)
     body.topic_partitions_count = 0;
     wire_writer_init(&writer, 64);
     consumer_group_heartbeat_request_encode(&body, 0, &writer);
-    exchange_run(&exchange, &fixture->shard, api_consumer_group_heartbeat, 0, &writer);
+    exchange_run(&exchange, &fixture->shard, CONSUMER_GROUP_HEARTBEAT_TYPE, 0, &writer);
     shard_turn_until_answered(&fixture->shard, &exchange);
     struct wire_cursor cursor = exchange_answer(&exchange);
     assert_true(consumer_group_heartbeat_response_decode(&response, 0, &cursor));

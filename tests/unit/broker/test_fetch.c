@@ -3,7 +3,6 @@
  * test_fetch.c -- tests Fetch from the request to the partition and back: which data it returns,
  * when it waits, what ends the wait, and that it releases every reference.
  */
-#include "broker/api/api.h"
 #include "broker_fixture.h"
 #include "fake_group.h"
 #include "wire/fetch.h"
@@ -81,7 +80,7 @@ static void fetch(struct exchange *exchange, struct fixture *fixture, const stru
     wire_writer_init(&writer, 256);
     body.rack_id = wire_string_from(asked->rack != NULL ? asked->rack : "");
     fetch_request_encode(&body, VERSION, &writer);
-    exchange_run(exchange, &fixture->shard, api_fetch, VERSION, &writer);
+    exchange_run(exchange, &fixture->shard, FETCH_TYPE, VERSION, &writer);
 }
 
 static struct fetch_response take(struct exchange *exchange)
@@ -128,7 +127,7 @@ static void append(struct fixture *fixture, uint32_t partition, uint32_t value_b
     wire_writer_init(&writer, 256);
     produce_request_encode(&body, 9, &writer);
     buf_release(batch);
-    exchange_run(&exchange, &fixture->shard, api_produce, 9, &writer);
+    exchange_run(&exchange, &fixture->shard, PRODUCE_TYPE, 9, &writer);
     assert_true(exchange.is_answered);
     assert_false(exchange.is_dropped);
     exchange_free(&exchange);
@@ -887,7 +886,7 @@ static void every_version_reads_the_same(void **state)
         fixture.shard.metadata_is_loaded = version % 2 == 0; /* else the topic may yet appear */
         wire_writer_init(&writer, 64);
         fetch_request_encode(&body, version, &writer);
-        exchange_run(&exchange, &fixture.shard, api_fetch, version, &writer);
+        exchange_run(&exchange, &fixture.shard, FETCH_TYPE, version, &writer);
         struct wire_cursor cursor = exchange_answer(&exchange);
         assert_true(fetch_response_decode(&response, version, &cursor));
         assert_true(wire_expect_end(&cursor));

@@ -3,7 +3,6 @@
  * test_list_offsets.c -- tests ListOffsets: the ends of the log, and the exact record for a
  * timestamp, also inside compressed batches.
  */
-#include "broker/api/api.h"
 #include "broker_fixture.h"
 #include "fake_group.h"
 #include "wire/list_offsets.h"
@@ -54,7 +53,7 @@ static void send_ask(struct exchange *exchange, struct fixture *fixture, int16_t
     struct wire_writer writer;
     wire_writer_init(&writer, 256);
     list_offsets_request_encode(&body, version, &writer);
-    exchange_run(exchange, &fixture->shard, api_list_offsets, version, &writer);
+    exchange_run(exchange, &fixture->shard, LIST_OFFSETS_TYPE, version, &writer);
 }
 
 static void ask(struct exchange *exchange, struct fixture *fixture, int16_t version,

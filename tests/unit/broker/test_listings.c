@@ -2,7 +2,6 @@
  *
  * test_listings.c -- tests ListConfigResources, ListTransactions and DescribeTransactions.
  */
-#include "broker/api/api.h"
 #include "broker_fixture.h"
 #include "fake_controller.h"
 #include "wire/describe_transactions.h"
@@ -31,7 +30,7 @@ static struct list_config_resources_response list_resources(struct exchange *exc
     body.resource_types_count = count;
     wire_writer_init(&writer, 64);
     list_config_resources_request_encode(&body, version, &writer);
-    exchange_run(exchange, &fixture->shard, api_list_config_resources, version, &writer);
+    exchange_run(exchange, &fixture->shard, LIST_CONFIG_RESOURCES_TYPE, version, &writer);
     struct wire_cursor cursor = exchange_answer(exchange);
     assert_true(list_config_resources_response_decode(&response, version, &cursor));
     assert_true(wire_expect_end(&cursor));
@@ -155,7 +154,7 @@ static void there_are_no_transactions(void **state)
         }
         wire_writer_init(&writer, 64);
         list_transactions_request_encode(&body, version, &writer);
-        exchange_run(&exchange, &fixture.shard, api_list_transactions, version, &writer);
+        exchange_run(&exchange, &fixture.shard, LIST_TRANSACTIONS_TYPE, version, &writer);
         struct wire_cursor cursor = exchange_answer(&exchange);
         assert_true(list_transactions_response_decode(&response, version, &cursor));
         assert_true(wire_expect_end(&cursor));
@@ -185,7 +184,7 @@ static void no_transactional_id_is_known(void **state)
         body.transactional_ids_count = count;
         wire_writer_init(&writer, 64);
         describe_transactions_request_encode(&body, 0, &writer);
-        exchange_run(&exchange, &fixture.shard, api_describe_transactions, 0, &writer);
+        exchange_run(&exchange, &fixture.shard, DESCRIBE_TRANSACTIONS_TYPE, 0, &writer);
         struct wire_cursor cursor = exchange_answer(&exchange);
         assert_true(describe_transactions_response_decode(&response, 0, &cursor));
         assert_true(wire_expect_end(&cursor));

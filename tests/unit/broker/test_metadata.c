@@ -3,7 +3,6 @@
  * test_metadata.c -- tests Metadata, FindCoordinator, InitProducerId and ApiVersions: brokers,
  * topics and leaders in every version, and topics created on demand.
  */
-#include "broker/api/api.h"
 #include "broker/controller/advertised_controller.h"
 #include "broker_fixture.h"
 #include "fake_controller.h"
@@ -44,7 +43,7 @@ static void ask(struct exchange *exchange, struct fixture *fixture, int16_t vers
     struct wire_writer writer;
     wire_writer_init(&writer, 64);
     metadata_request_encode(&body, version, &writer);
-    exchange_run(exchange, &fixture->shard, api_metadata, version, &writer);
+    exchange_run(exchange, &fixture->shard, METADATA_TYPE, version, &writer);
 }
 
 static struct metadata_response take(struct exchange *exchange)
@@ -101,7 +100,7 @@ static void operations_are_told_when_asked_for(void **state)
         body.include_cluster_authorized_operations = asks == 1;
         wire_writer_init(&writer, 64);
         metadata_request_encode(&body, 8, &writer);
-        exchange_run(&exchange, &fixture.shard, api_metadata, 8, &writer);
+        exchange_run(&exchange, &fixture.shard, METADATA_TYPE, 8, &writer);
         struct metadata_response response = take(&exchange);
         /* Clients get what Kafka without an authorizer tells them. */
         assert_int_equal(response.topics[0].topic_authorized_operations, asks ? 3576 : INT32_MIN);
@@ -340,7 +339,7 @@ static void garbage_closes(void **state)
     fixture_open(&fixture);
     wire_writer_init(&writer, 16);
     wire_write_int32(&writer, 1 << 30);
-    exchange_run(&exchange, &fixture.shard, api_metadata, 1, &writer);
+    exchange_run(&exchange, &fixture.shard, METADATA_TYPE, 1, &writer);
     assert_true(exchange.is_dropped);
     assert_true(exchange.request.is_malformed);
     exchange_free(&exchange);
@@ -365,7 +364,7 @@ static void versions_are_told_in_every_shape(void **state)
         body.client_software_version = text("1.7.0");
         wire_writer_init(&writer, 64);
         api_versions_request_encode(&body, shape, &writer);
-        exchange_run(&exchange, &fixture.shard, api_api_versions, version, &writer);
+        exchange_run(&exchange, &fixture.shard, API_VERSIONS_TYPE, version, &writer);
         struct wire_cursor cursor = exchange_answer(&exchange);
         assert_true(api_versions_response_decode(&response, shape, &cursor));
         assert_true(wire_expect_end(&cursor));
@@ -402,7 +401,7 @@ static int16_t answer_to_client_of(struct fixture *fixture, const char *cluster_
     body.node_id = node_id;
     wire_writer_init(&writer, 64);
     api_versions_request_encode(&body, 5, &writer);
-    exchange_run(&exchange, &fixture->shard, api_api_versions, 5, &writer);
+    exchange_run(&exchange, &fixture->shard, API_VERSIONS_TYPE, 5, &writer);
     struct wire_cursor cursor = exchange_answer(&exchange);
     assert_true(api_versions_response_decode(&response, 5, &cursor));
     exchange_free(&exchange);
@@ -442,7 +441,7 @@ static void bad_software_names_are_refused(void **state)
         body.client_software_version = text("1");
         wire_writer_init(&writer, 64);
         api_versions_request_encode(&body, 3, &writer);
-        exchange_run(&exchange, &fixture.shard, api_api_versions, 3, &writer);
+        exchange_run(&exchange, &fixture.shard, API_VERSIONS_TYPE, 3, &writer);
         struct wire_cursor cursor = exchange_answer(&exchange);
         assert_true(api_versions_response_decode(&response, 3, &cursor));
         assert_int_equal(response.error_code, WIRE_ERROR_INVALID_REQUEST);
@@ -469,7 +468,7 @@ static void producer_ids_are_never_given_twice(void **state)
         body.transactional_id.length = -1;
         wire_writer_init(&writer, 64);
         init_producer_id_request_encode(&body, 4, &writer);
-        exchange_run(&exchange, &fixture.shard, api_init_producer_id, 4, &writer);
+        exchange_run(&exchange, &fixture.shard, INIT_PRODUCER_ID_TYPE, 4, &writer);
         struct wire_cursor cursor = exchange_answer(&exchange);
         assert_true(init_producer_id_response_decode(&response, 4, &cursor));
         assert_int_equal(response.error_code, WIRE_ERROR_NONE);
@@ -500,7 +499,7 @@ static void topics_are_described_page_by_page(void **state)
         struct describe_topic_partitions_response response;
         wire_writer_init(&writer, 64);
         describe_topic_partitions_request_encode(&body, 0, &writer);
-        exchange_run(&exchange, &fixture.shard, api_describe_topic_partitions, 0, &writer);
+        exchange_run(&exchange, &fixture.shard, DESCRIBE_TOPIC_PARTITIONS_TYPE, 0, &writer);
         struct wire_cursor cursor = exchange_answer(&exchange);
         assert_true(describe_topic_partitions_response_decode(&response, 0, &cursor));
         for (int32_t i = 0; i < response.topics_count; i++) {
@@ -563,7 +562,7 @@ static void configs_say_where_they_come_from(void **state)
         resources[1].resource_name = text("2"); /* another broker */
         wire_writer_init(&writer, 64);
         describe_configs_request_encode(&body, version, &writer);
-        exchange_run(&exchange, &fixture.shard, api_describe_configs, version, &writer);
+        exchange_run(&exchange, &fixture.shard, DESCRIBE_CONFIGS_TYPE, version, &writer);
         struct wire_cursor cursor = exchange_answer(&exchange);
         assert_true(describe_configs_response_decode(&response, version, &cursor));
         assert_true(wire_expect_end(&cursor));
@@ -605,7 +604,7 @@ static void find_coordinator(struct exchange *exchange, struct fixture *fixture,
     body.coordinator_keys_count = 2;
     wire_writer_init(&writer, 64);
     find_coordinator_request_encode(&body, version, &writer);
-    exchange_run(exchange, &fixture->shard, api_find_coordinator, version, &writer);
+    exchange_run(exchange, &fixture->shard, FIND_COORDINATOR_TYPE, version, &writer);
 }
 
 static void assert_coordinator(struct exchange *exchange, int16_t version, enum wire_error error,

@@ -3,7 +3,6 @@
  * test_offset_for_leader_epoch.c -- tests OffsetForLeaderEpoch: where each epoch ended, in every
  * version, and the response for unknown epochs.
  */
-#include "broker/api/api.h"
 #include "broker_fixture.h"
 #include "fake_group.h"
 #include "wire/offset_for_leader_epoch.h"
@@ -34,7 +33,7 @@ static epoch_end ask(struct fixture *fixture, int16_t version, const char *name,
     body.topics_count = 1;
     wire_writer_init(&writer, 64);
     offset_for_leader_epoch_request_encode(&body, version, &writer);
-    exchange_run(&exchange, &fixture->shard, api_offset_for_leader_epoch, version, &writer);
+    exchange_run(&exchange, &fixture->shard, OFFSET_FOR_LEADER_EPOCH_TYPE, version, &writer);
     shard_turn_until_answered(&fixture->shard, &exchange);
     struct wire_cursor cursor = exchange_answer(&exchange);
     assert_true(offset_for_leader_epoch_response_decode(&response, version, &cursor));

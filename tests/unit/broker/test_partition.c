@@ -4,7 +4,6 @@
  * acknowledged records stay readable after a restart, and repeated batches of a producer stay
  * known as duplicates.
  */
-#include "broker/api/api.h"
 #include "broker/api/fetch_session.h"
 #include "broker/partition/leader_table.h"
 #include "broker/partition/partition.h"
@@ -242,7 +241,7 @@ static struct produce_response_partition_produce_response produce(struct world *
     wire_writer_init(&writer, 256);
     produce_request_encode(&body, 9, &writer);
     buf_release(batch);
-    exchange_run(&exchange, &world->shard, api_produce, 9, &writer);
+    exchange_run(&exchange, &world->shard, PRODUCE_TYPE, 9, &writer);
     shard_turn_until_answered(&world->shard, &exchange);
     struct wire_cursor cursor = exchange_answer(&exchange);
     assert_true(produce_response_decode(&response, 9, &cursor));
@@ -283,7 +282,7 @@ static int32_t count_records(struct world *world, int64_t offset)
     struct wire_writer writer;
     wire_writer_init(&writer, 64);
     fetch_request_encode(&body, 11, &writer);
-    exchange_run(&exchange, &world->shard, api_fetch, 11, &writer);
+    exchange_run(&exchange, &world->shard, FETCH_TYPE, 11, &writer);
     shard_turn_until_answered(&world->shard, &exchange);
     struct wire_cursor cursor = exchange_answer(&exchange);
     assert_true(fetch_response_decode(&response, 11, &cursor));
@@ -321,7 +320,7 @@ static int64_t find_offset(struct world *world, int64_t timestamp_ms)
     struct wire_writer writer;
     wire_writer_init(&writer, 64);
     list_offsets_request_encode(&body, 7, &writer);
-    exchange_run(&exchange, &world->shard, api_list_offsets, 7, &writer);
+    exchange_run(&exchange, &world->shard, LIST_OFFSETS_TYPE, 7, &writer);
     shard_turn_until_answered(&world->shard, &exchange);
     struct wire_cursor cursor = exchange_answer(&exchange);
     assert_true(list_offsets_response_decode(&response, 7, &cursor));
@@ -347,7 +346,7 @@ static int64_t delete_before(struct world *world, int64_t offset)
     body.timeout_ms = 5000;
     wire_writer_init(&writer, 64);
     delete_records_request_encode(&body, 2, &writer);
-    exchange_run(&exchange, &world->shard, api_delete_records, 2, &writer);
+    exchange_run(&exchange, &world->shard, DELETE_RECORDS_TYPE, 2, &writer);
     shard_turn_until_answered(&world->shard, &exchange);
     struct wire_cursor cursor = exchange_answer(&exchange);
     assert_true(delete_records_response_decode(&response, 2, &cursor));

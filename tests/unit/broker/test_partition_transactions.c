@@ -3,7 +3,6 @@
  * test_partition_transactions.c -- tests a partition's side of transactions: verifications and the
  * markers that cross them, and what consumers get.  The test plays the coordinator.
  */
-#include "broker/api/api.h"
 #include "broker/partition/partition_markers.h"
 #include "broker/partition/partition_state.h"
 #include "broker/partition/topic_place.h"
@@ -112,7 +111,7 @@ static void produce(struct exchange *exchange, int16_t version, int64_t id, int1
     wire_writer_init(&writer, 256);
     produce_request_encode(&body, version, &writer);
     buf_release(batch);
-    exchange_run(exchange, &fixture.shard, api_produce, version, &writer);
+    exchange_run(exchange, &fixture.shard, PRODUCE_TYPE, version, &writer);
 }
 
 /* Commits the log, and checks the response. */
@@ -154,7 +153,7 @@ static void fetch_committed(struct exchange *exchange, int32_t bytes_max)
     struct wire_writer writer;
     wire_writer_init(&writer, 256);
     fetch_request_encode(&body, 12, &writer);
-    exchange_run(exchange, &fixture.shard, api_fetch, 12, &writer);
+    exchange_run(exchange, &fixture.shard, FETCH_TYPE, 12, &writer);
 }
 
 static void expect_fetched(struct exchange *exchange, int64_t stable_offset, int32_t aborted_count)

@@ -3,7 +3,6 @@
  * test_produce.c -- tests Produce from the request to the partition and back: which batches are
  * refused, what a request waits for, and what the response guarantees.
  */
-#include "broker/api/api.h"
 #include "broker/partition/partition_state.h"
 #include "broker_fixture.h"
 #include "fake_group.h"
@@ -50,7 +49,7 @@ static void produce_with(struct exchange *exchange, struct fixture *fixture, int
     for (int32_t i = 0; i < count; i++) {
         buf_release(sent[i].batch);
     }
-    exchange_run(exchange, &fixture->shard, api_produce, version, &writer);
+    exchange_run(exchange, &fixture->shard, PRODUCE_TYPE, version, &writer);
 }
 
 static void produce(struct exchange *exchange, struct fixture *fixture, int16_t acks,

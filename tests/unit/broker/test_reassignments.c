@@ -3,7 +3,6 @@
  * test_reassignments.c -- tests AlterPartitionReassignments and ListPartitionReassignments on the
  * controller leader, and the computation of the next membership of a group.
  */
-#include "broker/api/api.h"
 #include "broker/controller/membership_step.h"
 #include "broker_fixture.h"
 #include "fake_controller.h"
@@ -50,7 +49,7 @@ static enum wire_error alter(struct fixture *fixture, const char *name, int32_t 
     body.allow_replication_factor_change = allows_factor_change;
     wire_writer_init(&writer, 64);
     alter_partition_reassignments_request_encode(&body, ALTER_VERSION, &writer);
-    exchange_run(&exchange, &fixture->shard, api_alter_partition_reassignments, ALTER_VERSION,
+    exchange_run(&exchange, &fixture->shard, ALTER_PARTITION_REASSIGNMENTS_TYPE, ALTER_VERSION,
                  &writer);
     shard_turn_until_answered(&fixture->shard, &exchange);
     struct wire_cursor cursor = exchange_answer(&exchange);
@@ -82,7 +81,7 @@ static int32_t list(struct fixture *fixture, int32_t *partitions, int32_t count,
     body.topics_count = partitions != NULL ? 1 : -1;
     wire_writer_init(&writer, 64);
     list_partition_reassignments_request_encode(&body, 0, &writer);
-    exchange_run(&exchange, &fixture->shard, api_list_partition_reassignments, 0, &writer);
+    exchange_run(&exchange, &fixture->shard, LIST_PARTITION_REASSIGNMENTS_TYPE, 0, &writer);
     shard_turn_until_answered(&fixture->shard, &exchange);
     struct wire_cursor cursor = exchange_answer(&exchange);
     assert_true(list_partition_reassignments_response_decode(&response, 0, &cursor));

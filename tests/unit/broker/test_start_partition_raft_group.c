@@ -3,7 +3,6 @@
  * test_start_partition_raft_group.c -- tests that a broker founds no group before it knows which
  * groups are older than its data directory.
  */
-#include "broker/api/api.h"
 #include "broker/reconcile/group_order.h"
 #include "broker/reconcile/reconciler.h"
 #include "broker_fixture.h"
@@ -69,7 +68,7 @@ static void ask(struct fixture *fixture, struct exchange *exchange, uint64_t gro
     struct wire_writer body;
     wire_writer_init(&body, 128);
     start_partition_raft_group_request_encode(&request, 0, &body);
-    exchange_run(exchange, &fixture->shard, api_start_partition_raft_group, 0, &body);
+    exchange_run(exchange, &fixture->shard, START_PARTITION_RAFT_GROUP_TYPE, 0, &body);
 }
 
 /* Returns the error code of the response. */

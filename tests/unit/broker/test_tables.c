@@ -29,8 +29,8 @@ static void test_request_table_is_sorted_and_whole(void **state)
 {
     (void)state;
     int32_t last_type = -1;
-    for (size_t i = 0; i < request_configuration_count(); i++) {
-        const struct request_configuration *row = request_configuration_at(i);
+    for (size_t i = 0; i < request_table_rows; i++) {
+        const struct request_configuration *row = &request_table[i];
         assert_true(row->type > last_type);
         last_type = row->type;
         assert_ptr_equal(request_configuration_find(row->type), row);
@@ -43,7 +43,6 @@ static void test_request_table_is_sorted_and_whole(void **state)
         assert_int_equal(is_between_brokers || is_for_operators,
                          row->type >= REQUEST_FIRST_PEER_TYPE);
     }
-    assert_null(request_configuration_at(request_configuration_count()));
     assert_int_equal(last_type + 1, REQUEST_TYPES_END); /* broker_stats counts each */
     assert_int_equal(RAFT_FRAME_TYPE, REPLICA_FRAME_REQUEST_TYPE);
 }

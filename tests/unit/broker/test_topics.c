@@ -2,7 +2,6 @@
  *
  * test_topics.c -- tests CreateTopics, CreatePartitions and DeleteTopics on the controller leader.
  */
-#include "broker/api/api.h"
 #include "broker_fixture.h"
 #include "fake_controller.h"
 #include "wire/create_partitions.h"
@@ -41,7 +40,7 @@ static void create(struct exchange *exchange, struct fixture *fixture, int32_t t
     struct wire_writer writer;
     wire_writer_init(&writer, 64);
     create_topics_request_encode(&body, VERSION, &writer);
-    exchange_run(exchange, &fixture->shard, api_create_topics, VERSION, &writer);
+    exchange_run(exchange, &fixture->shard, CREATE_TOPICS_TYPE, VERSION, &writer);
 }
 
 static struct create_topics_response_creatable_topic_result take(struct exchange *exchange,
@@ -101,7 +100,7 @@ static void the_default_count_may_be_asked_for_in_any_version(void **state)
         body.topics_count = 1;
         wire_writer_init(&writer, 64);
         create_topics_request_encode(&body, version, &writer);
-        exchange_run(&exchange, &fixture.shard, api_create_topics, version, &writer);
+        exchange_run(&exchange, &fixture.shard, CREATE_TOPICS_TYPE, version, &writer);
         struct wire_cursor cursor = exchange_answer(&exchange);
         assert_true(create_topics_response_decode(&response, version, &cursor));
         assert_int_equal(response.topics[0].error_code, WIRE_ERROR_NONE);
@@ -250,7 +249,7 @@ static void partitions_are_added(void **state)
     topics[1].name = text("unknown");
     wire_writer_init(&writer, 64);
     create_partitions_request_encode(&body, 3, &writer);
-    exchange_run(&exchange, &fixture.shard, api_create_partitions, 3, &writer);
+    exchange_run(&exchange, &fixture.shard, CREATE_PARTITIONS_TYPE, 3, &writer);
     struct wire_cursor cursor = exchange_answer(&exchange);
     assert_true(create_partitions_response_decode(&response, 3, &cursor));
     assert_int_equal(response.results[0].error_code, WIRE_ERROR_NONE);
@@ -285,7 +284,7 @@ static void topics_are_deleted_by_name_and_by_id(void **state)
     topics[3].topic_id.bytes[0] = 1;
     wire_writer_init(&writer, 64);
     delete_topics_request_encode(&body, 6, &writer);
-    exchange_run(&exchange, &fixture.shard, api_delete_topics, 6, &writer);
+    exchange_run(&exchange, &fixture.shard, DELETE_TOPICS_TYPE, 6, &writer);
     struct wire_cursor cursor = exchange_answer(&exchange);
     assert_true(delete_topics_response_decode(&response, 6, &cursor));
     assert_int_equal(response.responses[0].error_code, WIRE_ERROR_NONE);
@@ -311,7 +310,7 @@ static void delete_named(struct fixture *fixture, struct exchange *exchange,
     body.topic_names_count = count;
     wire_writer_init(&writer, 64);
     delete_topics_request_encode(&body, 3, &writer);
-    exchange_run(exchange, &fixture->shard, api_delete_topics, 3, &writer);
+    exchange_run(exchange, &fixture->shard, DELETE_TOPICS_TYPE, 3, &writer);
     struct wire_cursor cursor = exchange_answer(exchange);
     assert_true(delete_topics_response_decode(response, 3, &cursor));
 }
@@ -352,7 +351,7 @@ static void a_deletion_is_answered_when_its_groups_have_stopped(void **state)
     body.timeout_ms = 5000;
     wire_writer_init(&writer, 64);
     delete_topics_request_encode(&body, 3, &writer);
-    exchange_run(&exchange, &fixture.shard, api_delete_topics, 3, &writer);
+    exchange_run(&exchange, &fixture.shard, DELETE_TOPICS_TYPE, 3, &writer);
     assert_false(exchange.is_answered);
     assert_false(exists(&fixture, "a") || exists(&fixture, "b"));
     fake_controller_finish(false); /* a broker that is down does not undo the deletion */
