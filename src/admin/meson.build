@@ -5,7 +5,7 @@ admin_sources = files(
 )
 subdir('call')
 subdir('guard')
-subdir('picture')
+subdir('view')
 subdir('monitor')
 subdir('api')
 subdir('console')

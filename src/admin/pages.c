@@ -29,7 +29,7 @@ static const struct client *visitor_of(const struct page_request *request)
     return request->sender.kind == SENDER_USER ? &request->client : NULL;
 }
 
-static struct page serve_picture(const struct page_request *request)
+static struct page serve_view(const struct page_request *request)
 {
     const struct observer_question question = {request->path, page_parameter(request, "name"),
                                                visitor_of(request)};
@@ -141,12 +141,12 @@ static const struct route routes[] = {
     {"/readyz", serve_readiness, PAGE_FOR_STRANGERS, PAGE_ON_ADMIN_THREAD},
     {"/v1/cluster", serve_cluster, PAGE_FOR_MONITORS, PAGE_ON_ADMIN_THREAD},
     {"/v1/raft", serve_raft, PAGE_FOR_MONITORS, PAGE_ON_ADMIN_THREAD},
-    {"/v1/health", serve_picture, PAGE_FOR_MONITORS, PAGE_ON_STATUS_WORKER},
-    {"/v1/brokers", serve_picture, PAGE_FOR_MONITORS, PAGE_ON_STATUS_WORKER},
-    {"/v1/topics", serve_picture, PAGE_FOR_MONITORS, PAGE_ON_STATUS_WORKER},
-    {"/v1/partitions", serve_picture, PAGE_FOR_MONITORS, PAGE_ON_STATUS_WORKER},
-    {"/v1/groups", serve_picture, PAGE_FOR_MONITORS, PAGE_ON_STATUS_WORKER},
-    {"/v1/history", serve_picture, PAGE_FOR_MONITORS, PAGE_ON_STATUS_WORKER},
+    {"/v1/health", serve_view, PAGE_FOR_MONITORS, PAGE_ON_STATUS_WORKER},
+    {"/v1/brokers", serve_view, PAGE_FOR_MONITORS, PAGE_ON_STATUS_WORKER},
+    {"/v1/topics", serve_view, PAGE_FOR_MONITORS, PAGE_ON_STATUS_WORKER},
+    {"/v1/partitions", serve_view, PAGE_FOR_MONITORS, PAGE_ON_STATUS_WORKER},
+    {"/v1/groups", serve_view, PAGE_FOR_MONITORS, PAGE_ON_STATUS_WORKER},
+    {"/v1/history", serve_view, PAGE_FOR_MONITORS, PAGE_ON_STATUS_WORKER},
     {"/v1/session", serve_session, PAGE_FOR_MONITORS, PAGE_ON_ADMIN_THREAD},
     {"/v1/records", record_page_serve, PAGE_FOR_READERS, PAGE_ON_RECORDS_WORKER},
     {"/v1/records", change_send_record, PAGE_FOR_ADMINISTRATORS, PAGE_ON_CHANGES_WORKER},

@@ -9,7 +9,7 @@
 
 #include "admin/guard/console_rules.h"
 #include "admin/guard/gate.h"
-#include "admin/picture/observer.h"
+#include "admin/view/observer.h"
 
 #include <jansson.h>
 #include <microhttpd.h>

@@ -3,12 +3,12 @@
  * metrics.c -- the table of metrics and its Prometheus text.
  *
  * A row of the table names the counter that it prints, unless a function here computes the value.
- * picture_metrics.c has the metrics that need an answer from shards or other brokers.
+ * view_metrics.c has the metrics that need an answer from shards or other brokers.
  */
 #include "admin/monitor/metrics.h"
 
-#include "admin/picture/observer.h"
-#include "admin/picture/picture_metrics.h"
+#include "admin/view/observer.h"
+#include "admin/view/view_metrics.h"
 #include "base/assert.h"
 #include "base/version.h"
 #include "broker/api/request_table.h"
@@ -705,7 +705,7 @@ void metrics_print_markdown(FILE *out)
                  "which of them call "
                  "for an alert.\n\n"
                  "| metric | type | labels | meaning |\n|---|---|---|---|\n");
-    picture_metrics_print_markdown(out);
+    view_metrics_print_markdown(out);
     for (size_t i = 0; i < count; i++) {
         const struct metric_row *row = &rows[i];
         const char *quote = *row->labels != 0 ? "`" : "";

@@ -9,7 +9,7 @@
 #define ADMIN_MONITOR_METRICS_H
 
 #include "admin/guard/admin_stats.h"
-#include "admin/picture/observer.h"
+#include "admin/view/observer.h"
 #include "broker/broker.h"
 
 #include <stddef.h>

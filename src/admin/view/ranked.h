@@ -4,8 +4,8 @@
  *
  * Locality: plain data.
  */
-#ifndef ADMIN_PICTURE_RANKED_H
-#define ADMIN_PICTURE_RANKED_H
+#ifndef ADMIN_VIEW_RANKED_H
+#define ADMIN_VIEW_RANKED_H
 
 #include <stdint.h>
 #include <stdlib.h>

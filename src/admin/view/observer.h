@@ -1,16 +1,16 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * observer.h -- makes pictures of the cluster (picture.h) when somebody asks, and keeps the last
+ * observer.h -- makes cluster views of the cluster (view.h) when somebody asks, and keeps the last
  * ones.
  *
  * The observer has no thread and no timer, so it costs nothing while nobody looks.  All visitors
- * share a picture.  The JSON documents show the surveys of all brokers.  Metrics show only this
+ * share a view.  The JSON documents show the surveys of all brokers.  Metrics show only this
  * broker's, because Prometheus asks every broker.
  *
  * Locality: any thread that may block, for about two seconds at worst.
  */
-#ifndef ADMIN_PICTURE_OBSERVER_H
-#define ADMIN_PICTURE_OBSERVER_H
+#ifndef ADMIN_VIEW_OBSERVER_H
+#define ADMIN_VIEW_OBSERVER_H
 
 #include <stdbool.h>
 #include <stddef.h>
@@ -31,13 +31,13 @@ struct observer *observer_new(struct broker *broker);
 void observer_free(struct observer *observer); /* accepts NULL */
 /* Returns the wall-clock time of observer_new(), which is part of the broker's start. */
 time_t observer_start_time(const struct observer *observer);
-/* Makes the next document show a new picture.  Does not block. */
+/* Makes the next document show a new view.  Does not block. */
 void observer_expire(struct observer *observer);
 
-/* Returns a document of picture_json.h, or an error as JSON.  The caller frees it with free(). */
+/* Returns a document of view_json.h, or an error as JSON.  The caller frees it with free(). */
 char *observer_answer(struct observer *observer, const struct observer_question *question,
                       unsigned int *http_status, size_t *length);
-/* Prints the metrics of picture_metrics.h. */
+/* Prints the metrics of view_metrics.h. */
 void observer_print_metrics(struct observer *observer, const struct client *visitor, FILE *out);
 
 #endif

@@ -4,7 +4,7 @@
  *
  * Lags are kept for each topic of a group, because visitors may see only some of them.
  */
-#include "admin/picture/history.h"
+#include "admin/view/history.h"
 
 #include "base/memory.h"
 
@@ -67,15 +67,14 @@ void history_free(struct history *history)
 
 /* The first Raft group tells a topic from an earlier one of its name.  Returns the length, or 0
  * when the name of the group is too long. */
-static size_t write_key(char key[KEY_BYTES_MAX], const struct picture_topic *topic,
-                        const char *group)
+static size_t write_key(char key[KEY_BYTES_MAX], const struct view_topic *topic, const char *group)
 {
     int length = snprintf(key, KEY_BYTES_MAX, "%llu %s",
                           (unsigned long long)topic->partitions[0].group_id, group);
     return length < KEY_BYTES_MAX ? (size_t)length : 0;
 }
 
-static void put(const struct history *history, struct map *all, const struct picture_topic *topic,
+static void put(const struct history *history, struct map *all, const struct view_topic *topic,
                 const char *group, double value)
 {
     char key[KEY_BYTES_MAX];
@@ -101,9 +100,9 @@ static const struct sample *sample_at(const struct history *history, size_t samp
     return &history->samples[(history->first + sample) % HISTORY_SAMPLES];
 }
 
-void history_add(struct history *history, const struct picture *picture)
+void history_add(struct history *history, const struct cluster_view *view)
 {
-    int64_t step = picture->clock_ms / HISTORY_STEP_MS;
+    int64_t step = view->clock_ms / HISTORY_STEP_MS;
     if (history_count(history) > 0 &&
         sample_at(history, history_count(history) - 1)->step == step) {
         return;
@@ -114,17 +113,16 @@ void history_add(struct history *history, const struct picture *picture)
     sweep(&history->topics, history->first, history->end);
     sweep(&history->readings, history->first, history->end);
     struct sample *sample = &history->samples[history->end % HISTORY_SAMPLES];
-    sample->time_ms = picture->time_ms;
+    sample->time_ms = view->time_ms;
     sample->step = step;
     for (enum flow flow = 0; flow < FLOWS; flow++) {
-        sample->rates[flow] = picture_rate(picture, &picture->traffic, flow);
+        sample->rates[flow] = view_rate(view, &view->traffic, flow);
     }
-    for (size_t i = 0; i < picture->topic_count; i++) {
-        const struct picture_topic *topic = &picture->topics[i];
+    for (size_t i = 0; i < view->topic_count; i++) {
+        const struct view_topic *topic = &view->topics[i];
         put(history, &history->topics, topic, "",
-            picture_rate(picture, &topic->traffic, FLOW_RECORDS_IN));
-        for (const struct picture_reading *each = topic->readings; each != NULL;
-             each = each->next) {
+            view_rate(view, &topic->traffic, FLOW_RECORDS_IN));
+        for (const struct view_reading *each = topic->readings; each != NULL; each = each->next) {
             put(history, &history->readings, topic, each->group->name, (double)each->lag.records);
         }
     }
@@ -147,8 +145,7 @@ double history_rate(const struct history *history, size_t sample, enum flow flow
 }
 
 static void get(const struct history *history, const struct map *all,
-                const struct picture_topic *topic, const char *group,
-                double values[HISTORY_SAMPLES])
+                const struct view_topic *topic, const char *group, double values[HISTORY_SAMPLES])
 {
     char key[KEY_BYTES_MAX];
     const struct series *series = map_get_bytes(all, key, write_key(key, topic, group));
@@ -158,13 +155,13 @@ static void get(const struct history *history, const struct map *all,
     }
 }
 
-void history_of_topic(const struct history *history, const struct picture_topic *topic,
+void history_of_topic(const struct history *history, const struct view_topic *topic,
                       double values[HISTORY_SAMPLES])
 {
     get(history, &history->topics, topic, "", values);
 }
 
-void history_of_reading(const struct history *history, const struct picture_reading *reading,
+void history_of_reading(const struct history *history, const struct view_reading *reading,
                         double values[HISTORY_SAMPLES])
 {
     get(history, &history->readings, reading->topic, reading->group->name, values);

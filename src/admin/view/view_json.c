@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * picture_json.c -- see picture_json.h.
+ * view_json.c -- see view_json.h.
  */
-#include "admin/picture/picture_json.h"
+#include "admin/view/view_json.h"
 
-#include "admin/picture/health.h"
-#include "admin/picture/ranked.h"
+#include "admin/view/health.h"
+#include "admin/view/ranked.h"
 #include "base/assert.h"
 #include "base/memory.h"
 
@@ -20,8 +20,8 @@ static const char *const rate_names[FLOWS] = {"records_in_per_second", "bytes_in
 
 /* The making of one document. */
 struct writing {
-    const struct sight *sight;
-    const struct picture *picture;
+    const struct filtered_view *filtered;
+    const struct cluster_view *view;
     const struct history *history;
     const char *name;
     json_t *document;
@@ -49,7 +49,7 @@ static json_t *clients_text(struct wire_string text)
 {
     struct arena arena;
     arena_init(&arena, SIZE_MAX / 2);
-    json_t *value = json_string(picture_text(&arena, text));
+    json_t *value = json_string(view_text(&arena, text));
     arena_free(&arena);
     return value;
 }
@@ -72,7 +72,7 @@ static json_t *append(json_t *array, json_t *value)
 static void set_rates(const struct writing *writing, json_t *row, const struct traffic *traffic)
 {
     for (enum flow flow = 0; flow < FLOWS; flow++) {
-        set(row, rate_names[flow], fraction(picture_rate(writing->picture, traffic, flow)));
+        set(row, rate_names[flow], fraction(view_rate(writing->view, traffic, flow)));
     }
 }
 
@@ -98,21 +98,21 @@ static void set_history(const struct writing *writing, const double values[HISTO
 
 /* ---- The cluster ---- */
 
-static json_t *begin_document(const struct picture *picture)
+static json_t *begin_document(const struct cluster_view *view)
 {
     json_t *document = json_object();
-    set(document, "time_ms", number(picture->time_ms));
-    set(document, "refresh_ms", number(picture_refresh_ms(picture)));
-    set(document, "cluster", json_string(picture->cluster));
-    set(document, "broker", number(picture->own_id));
-    set(document, "controller", number(picture->controller));
-    set(document, "complete", json_boolean(picture_is_complete(picture)));
+    set(document, "time_ms", number(view->time_ms));
+    set(document, "refresh_ms", number(view_refresh_ms(view)));
+    set(document, "cluster", json_string(view->cluster));
+    set(document, "broker", number(view->own_id));
+    set(document, "controller", number(view->controller));
+    set(document, "complete", json_boolean(view_is_complete(view)));
     json_t *missing = set(document, "missing", json_array());
-    for (size_t i = 0; i < picture->broker_count; i++) {
-        const char *reason = picture_gap(&picture->brokers[i]);
+    for (size_t i = 0; i < view->broker_count; i++) {
+        const char *reason = view_gap(&view->brokers[i]);
         if (reason != NULL) {
-            append(missing, json_pack("{so ss}", "broker", number(picture->brokers[i].id), "reason",
-                                      reason));
+            append(missing,
+                   json_pack("{so ss}", "broker", number(view->brokers[i].id), "reason", reason));
         }
     }
     return document;
@@ -120,28 +120,28 @@ static json_t *begin_document(const struct picture *picture)
 
 static void write_health(const struct writing *writing)
 {
-    const struct picture *picture = writing->picture;
+    const struct cluster_view *view = writing->view;
     json_t *document = writing->document;
-    set(document, "brokers_live", number(picture->brokers_live));
-    set(document, "brokers_expected", number((int64_t)picture->broker_count));
-    set(document, "topics", number((int64_t)picture->topic_count));
-    set(document, "partitions", number((int64_t)picture->partitions.count));
-    set(document, "leaderless_partitions", number(picture->leaderless));
-    set(document, "under_replicated_partitions", number(picture->under_replicated));
-    health_judge(writing->sight, document);
+    set(document, "brokers_live", number(view->brokers_live));
+    set(document, "brokers_expected", number((int64_t)view->broker_count));
+    set(document, "topics", number((int64_t)view->topic_count));
+    set(document, "partitions", number((int64_t)view->partitions.count));
+    set(document, "leaderless_partitions", number(view->leaderless));
+    set(document, "under_replicated_partitions", number(view->under_replicated));
+    health_judge(writing->filtered, document);
 }
 
-static json_t *surveyed(const struct picture_broker *broker, int64_t value)
+static json_t *surveyed(const struct view_broker *broker, int64_t value)
 {
     return number(broker->answer == ANSWER_GIVEN ? value : UNKNOWN);
 }
 
 static void write_brokers(const struct writing *writing)
 {
-    set_rates(writing, writing->document, &writing->picture->traffic);
+    set_rates(writing, writing->document, &writing->view->traffic);
     json_t *rows = set(writing->document, "brokers", json_array());
-    for (size_t i = 0; i < writing->picture->broker_count; i++) {
-        const struct picture_broker *broker = &writing->picture->brokers[i];
+    for (size_t i = 0; i < writing->view->broker_count; i++) {
+        const struct view_broker *broker = &writing->view->brokers[i];
         json_t *row = append(rows, json_object());
         set(row, "id", number(broker->id));
         set(row, "kafka", json_string(broker->address));
@@ -163,9 +163,9 @@ static void write_brokers(const struct writing *writing)
 
 /* ---- Topics ---- */
 
-static json_t *topic_row(const struct writing *writing, const struct picture_topic *topic)
+static json_t *topic_row(const struct writing *writing, const struct view_topic *topic)
 {
-    bool has_configs = sight_has_topic(writing->sight, topic, SIGHT_CONFIGS);
+    bool has_configs = filtered_view_has_topic(writing->filtered, topic, VIEW_MAY_DESCRIBE_CONFIGS);
     json_t *row = named(topic->name);
     set(row, "internal", json_boolean(topic->is_internal));
     set(row, "partitions", number(topic->partition_count));
@@ -180,8 +180,8 @@ static json_t *topic_row(const struct writing *writing, const struct picture_top
     set(row, "cleanup_policy", has_configs ? json_string(topic->cleanup_policy) : json_null());
     set_rates(writing, row, &topic->traffic);
     json_t *groups = set(row, "groups", json_array());
-    for (const struct picture_reading *each = topic->readings; each != NULL; each = each->next) {
-        if (sight_has_reading(writing->sight, each)) {
+    for (const struct view_reading *each = topic->readings; each != NULL; each = each->next) {
+        if (filtered_view_has_reading(writing->filtered, each)) {
             set_lag(append(groups, named(each->group->name)), &each->lag);
         }
     }
@@ -191,14 +191,15 @@ static json_t *topic_row(const struct writing *writing, const struct picture_top
 static void write_topics(const struct writing *writing)
 {
     json_t *rows = set(writing->document, "topics", json_array());
-    for (size_t i = 0; i < writing->picture->topic_count; i++) {
-        if (sight_has_topic(writing->sight, &writing->picture->topics[i], SIGHT_DESCRIBE)) {
-            append(rows, topic_row(writing, &writing->picture->topics[i]));
+    for (size_t i = 0; i < writing->view->topic_count; i++) {
+        if (filtered_view_has_topic(writing->filtered, &writing->view->topics[i],
+                                    VIEW_MAY_DESCRIBE)) {
+            append(rows, topic_row(writing, &writing->view->topics[i]));
         }
     }
 }
 
-static json_t *replica_ids(const struct picture_partition *partition, bool only_in_sync)
+static json_t *replica_ids(const struct view_partition *partition, bool only_in_sync)
 {
     json_t *ids = json_array();
     for (uint32_t i = 0; i < partition->replica_count; i++) {
@@ -211,14 +212,14 @@ static json_t *replica_ids(const struct picture_partition *partition, bool only_
 
 static bool write_topic(const struct writing *writing)
 {
-    const struct picture_topic *topic = picture_topic(writing->picture, writing->name);
-    if (topic == NULL || !sight_has_topic(writing->sight, topic, SIGHT_DESCRIBE)) {
+    const struct view_topic *topic = view_topic(writing->view, writing->name);
+    if (topic == NULL || !filtered_view_has_topic(writing->filtered, topic, VIEW_MAY_DESCRIBE)) {
         return false;
     }
     set(writing->document, "topic", topic_row(writing, topic));
     json_t *rows = set(writing->document, "partitions", json_array());
     for (uint32_t i = 0; i < topic->partition_count; i++) {
-        const struct picture_partition *partition = &topic->partitions[i];
+        const struct view_partition *partition = &topic->partitions[i];
         const struct survey_broker_response_replica *told = partition->told;
         json_t *row = append(rows, json_object());
         set(row, "partition", number(i));
@@ -238,7 +239,7 @@ static bool write_topic(const struct writing *writing)
 
 /* ---- All partitions: printed, because a tree of them costs several times as much ---- */
 
-static void print_ids(FILE *out, const struct picture_partition *partition, bool only_in_sync)
+static void print_ids(FILE *out, const struct view_partition *partition, bool only_in_sync)
 {
     const char *comma = "";
     for (uint32_t i = 0; i < partition->replica_count; i++) {
@@ -249,11 +250,11 @@ static void print_ids(FILE *out, const struct picture_partition *partition, bool
     }
 }
 
-static void print_partition(FILE *out, const struct picture *picture,
-                            const struct picture_partition *partition)
+static void print_partition(FILE *out, const struct cluster_view *view,
+                            const struct view_partition *partition)
 {
-    double rate = picture_rate(picture, &partition->traffic, FLOW_RECORDS_IN);
-    fprintf(out, "%s[%u,[", picture_partition_number(partition) > 0 ? "," : "", partition->leader);
+    double rate = view_rate(view, &partition->traffic, FLOW_RECORDS_IN);
+    fprintf(out, "%s[%u,[", view_partition_number(partition) > 0 ? "," : "", partition->leader);
     print_ids(out, partition, false);
     fputs("],[", out);
     print_ids(out, partition, true);
@@ -265,19 +266,19 @@ static void print_partition(FILE *out, const struct picture *picture,
 }
 
 /* The names of topics have no character that JSON must escape. */
-static void print_partitions(FILE *out, const struct sight *sight)
+static void print_partitions(FILE *out, const struct filtered_view *filtered)
 {
     const char *comma = "";
     fputs(",\"topics\":[", out);
-    for (size_t i = 0; i < sight->picture->topic_count; i++) {
-        const struct picture_topic *topic = &sight->picture->topics[i];
-        if (!sight_has_topic(sight, topic, SIGHT_DESCRIBE)) {
+    for (size_t i = 0; i < filtered->view->topic_count; i++) {
+        const struct view_topic *topic = &filtered->view->topics[i];
+        if (!filtered_view_has_topic(filtered, topic, VIEW_MAY_DESCRIBE)) {
             continue;
         }
         fprintf(out, "%s{\"name\":\"%s\",\"internal\":%s,\"partitions\":[", comma, topic->name,
                 topic->is_internal ? "true" : "false");
         for (uint32_t j = 0; j < topic->partition_count; j++) {
-            print_partition(out, sight->picture, &topic->partitions[j]);
+            print_partition(out, filtered->view, &topic->partitions[j]);
         }
         fputs("]}", out);
         comma = ",";
@@ -287,9 +288,9 @@ static void print_partitions(FILE *out, const struct sight *sight)
 
 /* ---- Consumer groups ---- */
 
-static json_t *group_row(const struct writing *writing, const struct picture_group *group)
+static json_t *group_row(const struct writing *writing, const struct view_group *group)
 {
-    struct lag lag = sight_lag(writing->sight, group);
+    struct lag lag = filtered_view_lag(writing->filtered, group);
     json_t *row = named(group->name);
     set(row, "state", clients_text(group->told->state));
     set(row, "coordinator", number(group->coordinator));
@@ -302,8 +303,8 @@ static json_t *group_row(const struct writing *writing, const struct picture_gro
     set(row, "uncommitted_records", number(lag.uncommitted_records));
     json_t *topics = set(row, "topics", json_array());
     for (size_t i = 0; i < group->reading_count; i++) {
-        const struct picture_reading *reading = &group->readings[i];
-        if (sight_has_reading(writing->sight, reading)) {
+        const struct view_reading *reading = &group->readings[i];
+        if (filtered_view_has_reading(writing->filtered, reading)) {
             set_lag(append(topics, named(reading->topic->name)), &reading->lag);
         }
     }
@@ -312,21 +313,21 @@ static json_t *group_row(const struct writing *writing, const struct picture_gro
 
 static void write_groups(const struct writing *writing)
 {
-    set(writing->document, "omitted_groups", number(writing->picture->omitted_groups));
+    set(writing->document, "omitted_groups", number(writing->view->omitted_groups));
     json_t *rows = set(writing->document, "groups", json_array());
-    for (size_t i = 0; i < writing->picture->group_count; i++) {
-        if (sight_has_group(writing->sight, &writing->picture->groups[i])) {
-            append(rows, group_row(writing, &writing->picture->groups[i]));
+    for (size_t i = 0; i < writing->view->group_count; i++) {
+        if (filtered_view_has_group(writing->filtered, &writing->view->groups[i])) {
+            append(rows, group_row(writing, &writing->view->groups[i]));
         }
     }
 }
 
-static json_t *position_row(const struct picture_position *position, const json_t *members)
+static json_t *position_row(const struct view_position *position, const json_t *members)
 {
     json_t *member = json_object_get(json_array_get(members, (size_t)position->told->member), "id");
     json_t *row = json_object();
     set(row, "topic", json_string(position->partition->topic->name));
-    set(row, "partition", number(picture_partition_number(position->partition)));
+    set(row, "partition", number(view_partition_number(position->partition)));
     set(row, "member", member != NULL ? json_incref(member) : json_null());
     set(row, "committed", number(position->told->offset));
     set(row, "committed_ms", number(position->told->committed_ms));
@@ -336,7 +337,7 @@ static json_t *position_row(const struct picture_position *position, const json_
     return row;
 }
 
-static void sum_history(const struct writing *writing, const struct picture_group *group,
+static void sum_history(const struct writing *writing, const struct view_group *group,
                         double sums[HISTORY_SAMPLES])
 {
     for (size_t i = 0; i < HISTORY_SAMPLES; i++) {
@@ -344,7 +345,7 @@ static void sum_history(const struct writing *writing, const struct picture_grou
     }
     for (size_t i = 0; i < group->reading_count; i++) {
         double values[HISTORY_SAMPLES];
-        if (!sight_has_reading(writing->sight, &group->readings[i])) {
+        if (!filtered_view_has_reading(writing->filtered, &group->readings[i])) {
             continue;
         }
         history_of_reading(writing->history, &group->readings[i], values);
@@ -358,8 +359,8 @@ static void sum_history(const struct writing *writing, const struct picture_grou
 
 static bool write_group(const struct writing *writing)
 {
-    const struct picture_group *group = picture_group(writing->picture, writing->name);
-    if (group == NULL || !sight_has_group(writing->sight, group)) {
+    const struct view_group *group = view_group(writing->view, writing->name);
+    if (group == NULL || !filtered_view_has_group(writing->filtered, group)) {
         return false;
     }
     set(writing->document, "group", group_row(writing, group));
@@ -374,7 +375,8 @@ static bool write_group(const struct writing *writing)
     }
     json_t *rows = set(writing->document, "partitions", json_array());
     for (size_t i = 0; i < group->position_count; i++) {
-        if (sight_has_topic(writing->sight, group->positions[i].partition->topic, SIGHT_DESCRIBE)) {
+        if (filtered_view_has_topic(writing->filtered, group->positions[i].partition->topic,
+                                    VIEW_MAY_DESCRIBE)) {
             append(rows, position_row(&group->positions[i], members));
         }
     }
@@ -388,19 +390,20 @@ static bool write_group(const struct writing *writing)
 
 static void write_lag_history(const struct writing *writing)
 {
-    const struct picture *picture = writing->picture;
-    struct ranked *ranks = memory_allocate(picture->group_count * sizeof *ranks);
+    const struct cluster_view *view = writing->view;
+    struct ranked *ranks = memory_allocate(view->group_count * sizeof *ranks);
     size_t count = 0;
-    for (size_t i = 0; i < picture->group_count; i++) {
-        const struct picture_group *group = &picture->groups[i];
-        if (sight_has_group(writing->sight, group)) {
-            ranks[count++] = (struct ranked){group, sight_lag(writing->sight, group).records};
+    for (size_t i = 0; i < view->group_count; i++) {
+        const struct view_group *group = &view->groups[i];
+        if (filtered_view_has_group(writing->filtered, group)) {
+            ranks[count++] =
+                (struct ranked){group, filtered_view_lag(writing->filtered, group).records};
         }
     }
     count = ranked_keep(ranks, count, HISTORY_GROUPS_MAX);
     json_t *rows = set(writing->document, "groups", json_array());
     for (size_t i = 0; i < count; i++) {
-        const struct picture_group *group = ranks[i].item;
+        const struct view_group *group = ranks[i].item;
         json_t *lags = set(append(rows, named(group->name)), "lag", json_array());
         double values[HISTORY_SAMPLES];
         sum_history(writing, group, values);
@@ -432,7 +435,7 @@ static const struct document_row {
     const char *path;
     void (*write_all)(const struct writing *writing);
     bool (*write_one)(const struct writing *writing);
-    void (*print_rest)(FILE *out, const struct sight *sight);
+    void (*print_rest)(FILE *out, const struct filtered_view *filtered);
 } documents[] = {
     {"/v1/health", write_health, NULL, NULL},
     {"/v1/brokers", write_brokers, NULL, NULL},
@@ -461,20 +464,20 @@ static char *print_document(const struct writing *writing, const struct document
     fputc('{', out);
     json_dumpf(writing->document, out, JSON_COMPACT | JSON_EMBED | JSON_REAL_PRECISION(15));
     if (row->print_rest != NULL) {
-        row->print_rest(out, writing->sight);
+        row->print_rest(out, writing->filtered);
     }
     fputc('}', out);
     fclose(out);
     return text;
 }
 
-char *picture_json(const struct sight *sight, const struct history *history, const char *path,
-                   const char *name)
+char *view_json(const struct filtered_view *filtered, const struct history *history,
+                const char *path, const char *name)
 {
     const struct document_row *row = find_document(path);
     require(row != NULL);
-    const struct writing writing = {sight, sight->picture, history, name,
-                                    begin_document(sight->picture)};
+    const struct writing writing = {filtered, filtered->view, history, name,
+                                    begin_document(filtered->view)};
     bool is_found = true;
     if (name != NULL && row->write_one != NULL) {
         is_found = row->write_one(&writing);

@@ -2,7 +2,7 @@
  *
  * health.c -- the table of problems, and the checks that find them.
  */
-#include "admin/picture/health.h"
+#include "admin/view/health.h"
 
 #include <inttypes.h>
 #include <stdarg.h>
@@ -94,7 +94,7 @@ static const char *plural(int64_t count)
     return count == 1 ? "" : "s";
 }
 
-static void check_survey(struct findings *findings, const struct picture_broker *broker)
+static void check_survey(struct findings *findings, const struct view_broker *broker)
 {
     const struct survey_broker_response *survey = &broker->survey;
     if (broker->is_short_of_room) {
@@ -123,7 +123,7 @@ static void check_survey(struct findings *findings, const struct picture_broker 
     }
 }
 
-static void check_broker(struct findings *findings, const struct picture_broker *broker)
+static void check_broker(struct findings *findings, const struct view_broker *broker)
 {
     if (!broker->is_live) {
         report(findings, BROKER_DOWN, "Broker %u is down.", broker->id);
@@ -141,14 +141,16 @@ static void check_broker(struct findings *findings, const struct picture_broker 
 }
 
 /* Returns the first partition with the problem that the visitor may see, or NULL. */
-static const struct picture_partition *find_example(const struct sight *sight, enum problem problem)
+static const struct view_partition *find_example(const struct filtered_view *filtered,
+                                                 enum problem problem)
 {
-    const struct picture_partition *internal = NULL;
-    for (size_t i = 0; i < sight->picture->topic_count; i++) {
-        const struct picture_topic *topic = &sight->picture->topics[i];
-        for (uint32_t j = 0;
-             sight_has_topic(sight, topic, SIGHT_DESCRIBE) && j < topic->partition_count; j++) {
-            const struct picture_partition *partition = &topic->partitions[j];
+    const struct view_partition *internal = NULL;
+    for (size_t i = 0; i < filtered->view->topic_count; i++) {
+        const struct view_topic *topic = &filtered->view->topics[i];
+        for (uint32_t j = 0; filtered_view_has_topic(filtered, topic, VIEW_MAY_DESCRIBE) &&
+                             j < topic->partition_count;
+             j++) {
+            const struct view_partition *partition = &topic->partitions[j];
             if (problem == LEADERLESS ? partition->leader != 0 : !partition->is_under_replicated) {
                 continue;
             }
@@ -161,38 +163,38 @@ static const struct picture_partition *find_example(const struct sight *sight, e
     return internal;
 }
 
-static void check_partitions(struct findings *findings, const struct sight *sight,
+static void check_partitions(struct findings *findings, const struct filtered_view *filtered,
                              enum problem problem, int64_t count, const char *lack)
 {
     if (count == 0) {
         return;
     }
-    const struct picture_partition *partition = find_example(sight, problem);
+    const struct view_partition *partition = find_example(filtered, problem);
     char example[320] = "";
     if (partition != NULL) {
         snprintf(example, sizeof example, "%s %s-%u", count == 1 ? ":" : ", such as",
-                 partition->topic->name, picture_partition_number(partition));
+                 partition->topic->name, view_partition_number(partition));
     }
     report(findings, problem, "%" PRId64 " %s %s%s.", count,
            count == 1 ? "partition has" : "partitions have", lack, example);
 }
 
-void health_judge(const struct sight *sight, json_t *document)
+void health_judge(const struct filtered_view *filtered, json_t *document)
 {
-    const struct picture *picture = sight->picture;
+    const struct cluster_view *view = filtered->view;
     struct findings findings = {.problems = json_array()};
-    if (picture->controller == 0) {
+    if (view->controller == 0) {
         report(&findings, NO_CONTROLLER, "The controllers have no leader.");
     }
-    if (!picture->has_metadata) {
+    if (!view->has_metadata) {
         report(&findings, NO_METADATA, "Broker %u has not loaded the metadata of the cluster.",
-               picture->own_id);
+               view->own_id);
     }
-    for (size_t i = 0; i < picture->broker_count; i++) {
-        check_broker(&findings, &picture->brokers[i]);
+    for (size_t i = 0; i < view->broker_count; i++) {
+        check_broker(&findings, &view->brokers[i]);
     }
-    check_partitions(&findings, sight, LEADERLESS, picture->leaderless, "no leader");
-    check_partitions(&findings, sight, UNDER_REPLICATED, picture->under_replicated,
+    check_partitions(&findings, filtered, LEADERLESS, view->leaderless, "no leader");
+    check_partitions(&findings, filtered, UNDER_REPLICATED, view->under_replicated,
                      "too few replicas in sync");
     const char *status = json_array_size(findings.problems) > 0 ? "warning" : "ok";
     json_object_set_new(document, "status",

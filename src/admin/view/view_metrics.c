@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * picture_metrics.c -- the table of the metrics that come from a picture.
+ * view_metrics.c -- the table of the metrics that come from a cluster view.
  *
  * An unknown value has no sample, so that no alert takes it for zero.
  */
-#include "admin/picture/picture_metrics.h"
+#include "admin/view/view_metrics.h"
 
-#include "admin/picture/ranked.h"
+#include "admin/view/ranked.h"
 #include "base/array.h"
 
 #include <inttypes.h>
@@ -52,7 +52,7 @@ enum metric {
     METRICS,
 };
 
-static const struct picture_metric {
+static const struct view_metric {
     enum subject subject;
     const char *name;
     const char *kind;
@@ -147,48 +147,48 @@ static struct sample *add_sample(struct samples *samples, enum subject subject)
     return sample;
 }
 
-static void gather_cluster(struct samples *samples, const struct picture *picture)
+static void gather_cluster(struct samples *samples, const struct cluster_view *view)
 {
     int64_t *values = samples->all[0].values;
-    values[SURVEY_COMPLETE] = picture_is_complete(picture);
-    values[CONTROLLER] = picture->controller;
-    values[FEATURE_LEVEL_MAX] = picture->feature_level_max;
-    const struct picture_broker *own = picture_broker(picture, picture->own_id);
+    values[SURVEY_COMPLETE] = view_is_complete(view);
+    values[CONTROLLER] = view->controller;
+    values[FEATURE_LEVEL_MAX] = view->feature_level_max;
+    const struct view_broker *own = view_broker(view, view->own_id);
     if (own == NULL) {
         return;
     }
-    values[BROKERS] = (int64_t)picture->broker_count;
-    values[BROKERS_LIVE] = picture->brokers_live;
-    values[TOPICS] = (int64_t)picture->topic_count;
-    values[PARTITIONS] = (int64_t)picture->partitions.count;
-    values[LEADERLESS] = picture->leaderless;
-    values[UNDER_REPLICATED] = picture->under_replicated;
-    values[FEATURE_LEVEL] = picture->feature_level;
+    values[BROKERS] = (int64_t)view->broker_count;
+    values[BROKERS_LIVE] = view->brokers_live;
+    values[TOPICS] = (int64_t)view->topic_count;
+    values[PARTITIONS] = (int64_t)view->partitions.count;
+    values[LEADERLESS] = view->leaderless;
+    values[UNDER_REPLICATED] = view->under_replicated;
+    values[FEATURE_LEVEL] = view->feature_level;
     values[DISK_TOTAL] = own->survey.disk_total_bytes;
     values[DISK_FREE] = own->survey.disk_free_bytes;
     values[DISK_USED] = own->size_bytes;
-    for (size_t i = 0; i < picture->broker_count; i++) {
+    for (size_t i = 0; i < view->broker_count; i++) {
         struct sample *sample = add_sample(samples, OF_BROKERS);
-        sample->broker_id = picture->brokers[i].id;
-        sample->values[BROKER_LIVE] = picture->brokers[i].is_live;
+        sample->broker_id = view->brokers[i].id;
+        sample->values[BROKER_LIVE] = view->brokers[i].is_live;
     }
 }
 
-static void gather_topics(struct samples *samples, const struct sight *sight)
+static void gather_topics(struct samples *samples, const struct filtered_view *filtered)
 {
-    const struct picture *picture = sight->picture;
-    struct ranked *ranks = memory_allocate(picture->topic_count * sizeof *ranks);
+    const struct cluster_view *view = filtered->view;
+    struct ranked *ranks = memory_allocate(view->topic_count * sizeof *ranks);
     size_t count = 0;
-    for (size_t i = 0; i < picture->topic_count; i++) {
-        const struct picture_topic *topic = &picture->topics[i];
-        if (topic->disk_bytes >= 0 && sight_has_topic(sight, topic, SIGHT_DESCRIBE)) {
+    for (size_t i = 0; i < view->topic_count; i++) {
+        const struct view_topic *topic = &view->topics[i];
+        if (topic->disk_bytes >= 0 && filtered_view_has_topic(filtered, topic, VIEW_MAY_DESCRIBE)) {
             ranks[count++] = (struct ranked){topic, topic->disk_bytes};
         }
     }
     size_t kept = ranked_keep(ranks, count, METRICS_TOPICS_MAX);
     samples->all[0].values[OMITTED_TOPICS] = (int64_t)(count - kept);
     for (size_t i = 0; i < kept; i++) {
-        const struct picture_topic *topic = ranks[i].item;
+        const struct view_topic *topic = ranks[i].item;
         struct sample *sample = add_sample(samples, OF_TOPICS);
         sample->topic = topic->name;
         sample->values[TOPIC_BYTES] = topic->disk_bytes;
@@ -206,17 +206,17 @@ static int64_t weight_of(const struct lag *lag)
     return records;
 }
 
-static void gather_readings(struct samples *samples, const struct sight *sight)
+static void gather_readings(struct samples *samples, const struct filtered_view *filtered)
 {
     struct ranked *ranks = NULL;
     size_t capacity = 0;
     size_t count = 0;
     size_t seen = 0;
-    for (size_t i = 0; i < sight->picture->group_count; i++) {
-        const struct picture_group *group = &sight->picture->groups[i];
+    for (size_t i = 0; i < filtered->view->group_count; i++) {
+        const struct view_group *group = &filtered->view->groups[i];
         bool name_fits = group->told->name.length <= METRICS_GROUP_NAME_BYTES_MAX;
         for (size_t j = 0; j < group->reading_count; j++) {
-            bool is_seen = sight_has_reading(sight, &group->readings[j]);
+            bool is_seen = filtered_view_has_reading(filtered, &group->readings[j]);
             seen += is_seen;
             if (is_seen && name_fits) {
                 array_reserve(ranks, capacity, count + 1);
@@ -228,7 +228,7 @@ static void gather_readings(struct samples *samples, const struct sight *sight)
     size_t kept = ranked_keep(ranks, count, METRICS_READINGS_MAX);
     samples->all[0].values[OMITTED_LAGS] = (int64_t)(seen - kept);
     for (size_t i = 0; i < kept; i++) {
-        const struct picture_reading *reading = ranks[i].item;
+        const struct view_reading *reading = ranks[i].item;
         struct sample *sample = add_sample(samples, OF_READINGS);
         sample->group = reading->group->name;
         sample->topic = reading->topic->name;
@@ -278,17 +278,17 @@ static void print_sample(FILE *out, enum metric metric, const struct sample *sam
     }
 }
 
-void picture_metrics_print(FILE *out, const struct sight *sight)
+void view_metrics_print(FILE *out, const struct filtered_view *filtered)
 {
     struct samples samples = {0};
     add_sample(&samples, OF_SUMMARY)->values[SURVEY_COMPLETE] = 0;
-    if (sight != NULL) {
-        gather_cluster(&samples, sight->picture);
-        gather_topics(&samples, sight);
-        gather_readings(&samples, sight);
+    if (filtered != NULL) {
+        gather_cluster(&samples, filtered->view);
+        gather_topics(&samples, filtered);
+        gather_readings(&samples, filtered);
     }
     for (enum metric metric = 0; metric < METRICS; metric++) {
-        const struct picture_metric *row = &rows[metric];
+        const struct view_metric *row = &rows[metric];
         fprintf(out, "# HELP %s %s\n# TYPE %s %s\n", row->name, row->text, row->name, row->kind);
         for (size_t i = 0; i < samples.count; i++) {
             if (samples.all[i].values[metric] >= 0) {
@@ -299,7 +299,7 @@ void picture_metrics_print(FILE *out, const struct sight *sight)
     memory_free(samples.all);
 }
 
-void picture_metrics_print_markdown(FILE *out)
+void view_metrics_print_markdown(FILE *out)
 {
     for (size_t i = 0; i < METRICS; i++) {
         fprintf(out, "| `%s` | %s | %s | %s |\n", rows[i].name, rows[i].kind,

@@ -5,16 +5,16 @@
  * A problem is critical when clients cannot work, and a warning when the next fault may stop them.
  * Consumers that lag are no problem of the cluster.
  *
- * Does no I/O.  Locality: the owner of the picture.
+ * Does no I/O.  Locality: the owner of the view.
  */
-#ifndef ADMIN_PICTURE_HEALTH_H
-#define ADMIN_PICTURE_HEALTH_H
+#ifndef ADMIN_VIEW_HEALTH_H
+#define ADMIN_VIEW_HEALTH_H
 
-#include "admin/picture/sight.h"
+#include "admin/view/filtered_view.h"
 
 #include <jansson.h>
 
 /* Adds "status" and "problems" to the document, the critical problems first. */
-void health_judge(const struct sight *sight, json_t *document);
+void health_judge(const struct filtered_view *filtered, json_t *document);
 
 #endif

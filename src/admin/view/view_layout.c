@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * picture_layout.c -- see picture_layout.h.
+ * view_layout.c -- see view_layout.h.
  */
-#include "admin/picture/picture_layout.h"
+#include "admin/view/view_layout.h"
 
 #include "admin/call/shard_query.h"
 #include "admin/call/shard_report.h"
@@ -19,37 +19,37 @@
 #include <stdlib.h>
 #include <string.h>
 
-static const char *keep(struct picture *picture, const char *text)
+static const char *keep(struct cluster_view *view, const char *text)
 {
-    return picture_text(&picture->arena, wire_string_from(text));
+    return view_text(&view->arena, wire_string_from(text));
 }
 
-static const char *keep_address(struct picture *picture, const char *host, uint16_t port)
+static const char *keep_address(struct cluster_view *view, const char *host, uint16_t port)
 {
     char address[CLUSTER_HOST_BYTES_MAX + 16];
     snprintf(address, sizeof address, strchr(host, ':') != NULL ? "[%s]:%u" : "%s:%u", host, port);
-    return keep(picture, address);
+    return keep(view, address);
 }
 
-static void lay_profile(struct picture *picture, struct picture_broker *broker,
+static void lay_profile(struct cluster_view *view, struct view_broker *broker,
                         const struct peer_profile *profile)
 {
-    broker->version = profile->build[0] != 0 ? keep(picture, profile->build) : NULL;
+    broker->version = profile->build[0] != 0 ? keep(view, profile->build) : NULL;
     broker->admin = profile->admin_port != 0
-                        ? keep_address(picture, profile->admin_host, profile->admin_port)
+                        ? keep_address(view, profile->admin_host, profile->admin_port)
                         : NULL;
     broker->is_too_old = !peer_profile_serves(profile, SURVEY_BROKER_TYPE, 0);
     broker->survey_version = peer_profile_serves(profile, SURVEY_BROKER_TYPE, 1) ? 1 : 0;
 }
 
-static void lay_broker(struct broker_shard *shard, struct picture *picture,
+static void lay_broker(struct broker_shard *shard, struct cluster_view *view,
                        const struct cluster_broker *known)
 {
-    struct picture_broker *broker = &picture->brokers[picture->broker_count++];
-    *broker = (struct picture_broker){
+    struct view_broker *broker = &view->brokers[view->broker_count++];
+    *broker = (struct view_broker){
         .id = known->id,
-        .address = keep_address(picture, known->kafka_host, known->kafka_port),
-        .rack = keep(picture, known->rack),
+        .address = keep_address(view, known->kafka_host, known->kafka_port),
+        .rack = keep(view, known->rack),
         .is_live = broker_is_live(shard, known->id),
         .is_leaving = known->is_leaving,
         .replicas = (int64_t)cluster_broker_replica_count(shard->metadata, known->id),
@@ -57,13 +57,13 @@ static void lay_broker(struct broker_shard *shard, struct picture *picture,
     if (known->id == shard->broker_id) {
         struct peer_profile own;
         peer_profile_own(shard, &own);
-        lay_profile(picture, broker, &own);
+        lay_profile(view, broker, &own);
         broker->replicas_without_vote = vote_watch_without(shard);
         return;
     }
     const struct peer_profile *profile = peer_link_profile(shard->links, known->id);
     if (profile != NULL) {
-        lay_profile(picture, broker, profile);
+        lay_profile(view, broker, profile);
     }
     int32_t without = 0;
     broker->replicas_without_vote =
@@ -72,23 +72,21 @@ static void lay_broker(struct broker_shard *shard, struct picture *picture,
 
 /* Shows the partition as Metadata shows it to clients.  As in Kafka, a replica that a move adds is
  * not missed. */
-static void lay_partition(const struct broker_shard *shard, struct picture *picture,
-                          const struct cluster_partition *known,
-                          struct picture_partition *partition)
+static void lay_partition(const struct broker_shard *shard, struct cluster_view *view,
+                          const struct cluster_partition *known, struct view_partition *partition)
 {
     struct partition_picture told;
-    bool fits = partition_picture_take(shard, known, &picture->arena, &told);
+    bool fits = partition_picture_take(shard, known, &view->arena, &told);
     ensure(fits);
     partition->group_id = known->group_id;
     partition->leader = told.leader > 0 ? (uint32_t)told.leader : 0;
     partition->replica_count = known->replica_count;
-    partition->replicas =
-        picture_allocate(picture, known->replica_count, sizeof *partition->replicas);
+    partition->replicas = view_allocate(view, known->replica_count, sizeof *partition->replicas);
     int32_t held = 0;
     int32_t next = 0; /* the replicas in sync have the order of all replicas */
     for (uint32_t i = 0; i < known->replica_count; i++) {
         bool is_in_sync = next < told.in_sync_count && told.in_sync[next] == told.replicas[i];
-        partition->replicas[i] = (struct picture_replica){known->replicas[i], is_in_sync, NULL};
+        partition->replicas[i] = (struct view_replica){known->replicas[i], is_in_sync, NULL};
         next += is_in_sync;
         held += known->states[i] == CLUSTER_REPLICA_SETTLED ||
                 known->states[i] == CLUSTER_REPLICA_REMOVING;
@@ -96,69 +94,67 @@ static void lay_partition(const struct broker_shard *shard, struct picture *pict
     partition->is_under_replicated = partition->leader != 0 && told.in_sync_count < held;
 }
 
-static void lay_topic(const struct broker_shard *shard, struct picture *picture,
+static void lay_topic(const struct broker_shard *shard, struct cluster_view *view,
                       const struct cluster_topic *known)
 {
     const struct topic_config *config = &known->config;
-    struct picture_topic *topic = &picture->topics[picture->topic_count++];
-    *topic = (struct picture_topic){
-        .name = keep(picture, known->name),
+    struct view_topic *topic = &view->topics[view->topic_count++];
+    *topic = (struct view_topic){
+        .name = keep(view, known->name),
         .is_internal = known->is_internal,
         .replication_factor = cluster_partition_replication_factor(&known->partitions[0]),
         .retention_ms = strtoll(effective_config_text(shard, config, "retention.ms"), NULL, 10),
         .retention_bytes =
             strtoll(effective_config_text(shard, config, "retention.bytes"), NULL, 10),
-        .cleanup_policy = keep(picture, effective_config_text(shard, config, "cleanup.policy")),
-        .partitions = picture_allocate(picture, known->partition_count, sizeof *topic->partitions),
+        .cleanup_policy = keep(view, effective_config_text(shard, config, "cleanup.policy")),
+        .partitions = view_allocate(view, known->partition_count, sizeof *topic->partitions),
         .partition_count = known->partition_count,
     };
     for (uint32_t i = 0; i < known->partition_count; i++) {
-        lay_partition(shard, picture, &known->partitions[i], &topic->partitions[i]);
+        lay_partition(shard, view, &known->partitions[i], &topic->partitions[i]);
     }
 }
 
 static void lay(struct broker_shard *shard, void *data)
 {
-    struct picture *picture = data;
+    struct cluster_view *view = data;
     const struct cluster_metadata *metadata = shard->metadata;
-    picture->time_ms = io_wall_ms(shard->loop);
-    picture->cluster = keep(picture, shard->config->cluster_name);
-    picture->own_id = shard->broker_id;
-    picture->controller = controller_leader(shard);
-    picture->has_metadata = shard->metadata_is_loaded;
-    picture->feature_level = cluster_feature_level(metadata, CLUSTER_FEATURE_FLOTILLA);
-    picture->feature_level_max = CLUSTER_LEVEL_NEWEST;
-    picture->brokers =
-        picture_allocate(picture, cluster_broker_count(metadata), sizeof *picture->brokers);
-    picture->topics =
-        picture_allocate(picture, cluster_topic_count(metadata), sizeof *picture->topics);
-    if (!picture->has_metadata) {
+    view->time_ms = io_wall_ms(shard->loop);
+    view->cluster = keep(view, shard->config->cluster_name);
+    view->own_id = shard->broker_id;
+    view->controller = controller_leader(shard);
+    view->has_metadata = shard->metadata_is_loaded;
+    view->feature_level = cluster_feature_level(metadata, CLUSTER_FEATURE_FLOTILLA);
+    view->feature_level_max = CLUSTER_LEVEL_NEWEST;
+    view->brokers = view_allocate(view, cluster_broker_count(metadata), sizeof *view->brokers);
+    view->topics = view_allocate(view, cluster_topic_count(metadata), sizeof *view->topics);
+    if (!view->has_metadata) {
         return;
     }
     size_t position = 0;
     const struct cluster_broker *broker = NULL;
     while ((broker = cluster_broker_next(metadata, &position)) != NULL) {
-        lay_broker(shard, picture, broker);
+        lay_broker(shard, view, broker);
     }
     position = 0;
     const struct cluster_topic *topic = NULL;
     while ((topic = cluster_topic_next(metadata, &position)) != NULL) {
-        lay_topic(shard, picture, topic);
+        lay_topic(shard, view, topic);
     }
 }
 
-static void discard(void *picture)
+static void discard(void *view)
 {
-    picture_free(picture);
+    view_free(view);
 }
 
-struct picture *picture_layout(struct broker *broker)
+struct cluster_view *view_layout(struct broker *broker)
 {
-    struct picture *picture = picture_new();
-    if (!shard_query(broker_shard_at(broker, 0), (struct shard_query){lay, discard, picture},
+    struct cluster_view *view = view_new();
+    if (!shard_query(broker_shard_at(broker, 0), (struct shard_query){lay, discard, view},
                      SHARD_REPORT_WAIT_MS)) {
         return NULL;
     }
-    picture_index(picture);
-    return picture;
+    view_index(view);
+    return view;
 }

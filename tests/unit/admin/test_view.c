@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * test_picture.c -- sums, rates, lag, health, history and rights, on pictures of a made-up cluster.
+ * test_view.c -- sums, rates, lag, health, history and rights, on cluster views of a made-up
+ * cluster.
  */
-#include "admin/picture/picture_json.h"
-#include "admin/picture/picture_metrics.h"
+#include "admin/view/view_json.h"
+#include "admin/view/view_metrics.h"
 #include "wire/measure_lag.h"
 
 #include <setjmp.h>
@@ -21,7 +22,7 @@
 static struct world {
     int64_t now_ms;
     uint32_t leaders[2];
-    enum picture_answer answers[2];
+    enum view_answer answers[2];
     struct survey_broker_response_replica replicas[2][2]; /* by broker and partition */
     struct survey_broker_response_shard shards[2];
     struct survey_broker_response survey;
@@ -29,7 +30,7 @@ static struct world {
     struct survey_broker_response_member member;
     struct survey_broker_response_group group;
     int reads_left;
-    struct picture *picture;
+    struct cluster_view *view;
     struct history *history;
     uint8_t *rights;
     char *text;
@@ -70,56 +71,56 @@ static int begin(void **state)
 static int end(void **state)
 {
     (void)state;
-    picture_free(world.picture);
+    view_free(world.view);
     history_free(world.history);
     free(world.text);
     return 0;
 }
 
-static struct picture *lay_out(void)
+static struct cluster_view *lay_out(void)
 {
-    struct picture *picture = picture_new();
-    picture->time_ms = picture->clock_ms = world.now_ms;
-    picture->cluster = "test";
-    picture->own_id = picture->controller = 1;
-    picture->has_metadata = true;
-    picture->broker_count = 2;
-    picture->topic_count = 1;
-    picture->brokers = picture_allocate(picture, 2, sizeof *picture->brokers);
-    picture->topics = picture_allocate(picture, 1, sizeof *picture->topics);
-    struct picture_partition *partitions = picture_allocate(picture, 2, sizeof *partitions);
-    *picture->topics = (struct picture_topic){.name = "orders",
-                                              .cleanup_policy = "delete",
-                                              .partitions = partitions,
-                                              .partition_count = 2};
+    struct cluster_view *view = view_new();
+    view->time_ms = view->clock_ms = world.now_ms;
+    view->cluster = "test";
+    view->own_id = view->controller = 1;
+    view->has_metadata = true;
+    view->broker_count = 2;
+    view->topic_count = 1;
+    view->brokers = view_allocate(view, 2, sizeof *view->brokers);
+    view->topics = view_allocate(view, 1, sizeof *view->topics);
+    struct view_partition *partitions = view_allocate(view, 2, sizeof *partitions);
+    *view->topics = (struct view_topic){.name = "orders",
+                                        .cleanup_policy = "delete",
+                                        .partitions = partitions,
+                                        .partition_count = 2};
     for (uint32_t i = 0; i < 2; i++) {
-        struct picture_replica *replicas = picture_allocate(picture, 2, sizeof *replicas);
-        replicas[0] = (struct picture_replica){1, true, NULL};
-        replicas[1] = (struct picture_replica){2, true, NULL};
-        partitions[i] = (struct picture_partition){.group_id = FIRST_GROUP_ID + i,
-                                                   .leader = world.leaders[i],
-                                                   .replica_count = 2,
-                                                   .replicas = replicas};
-        picture->brokers[i] = (struct picture_broker){.id = i + 1,
-                                                      .address = "",
-                                                      .rack = "",
-                                                      .is_live = world.answers[i] != ANSWER_DOWN,
-                                                      .answer = world.answers[i]};
+        struct view_replica *replicas = view_allocate(view, 2, sizeof *replicas);
+        replicas[0] = (struct view_replica){1, true, NULL};
+        replicas[1] = (struct view_replica){2, true, NULL};
+        partitions[i] = (struct view_partition){.group_id = FIRST_GROUP_ID + i,
+                                                .leader = world.leaders[i],
+                                                .replica_count = 2,
+                                                .replicas = replicas};
+        view->brokers[i] = (struct view_broker){.id = i + 1,
+                                                .address = "",
+                                                .rack = "",
+                                                .is_live = world.answers[i] != ANSWER_DOWN,
+                                                .answer = world.answers[i]};
     }
-    picture_index(picture);
-    return picture;
+    view_index(view);
+    return view;
 }
 
 /* The record at offset n was written 100 - n seconds before the start. */
-static void answer_lag(struct picture *picture, const struct lag_question *question)
+static void answer_lag(struct cluster_view *view, const struct lag_question *question)
 {
     struct buf *body = lag_question_encode(question);
     struct measure_lag_request request;
     struct measure_lag_response response;
     struct wire_cursor cursor;
-    wire_cursor_init(&cursor, body->data, body->length_bytes, &picture->arena);
+    wire_cursor_init(&cursor, body->data, body->length_bytes, &view->arena);
     assert_true(measure_lag_request_decode(&request, 0, &cursor));
-    assert_true(measure_lag_response_init_for(&response, &request, &picture->arena));
+    assert_true(measure_lag_response_init_for(&response, &request, &view->arena));
     assert_int_equal(question->broker->answer, ANSWER_GIVEN);
     for (int32_t i = 0; i < request.places_count; i++) {
         const struct measure_lag_request_place *asked = &request.places[i];
@@ -133,7 +134,7 @@ static void answer_lag(struct picture *picture, const struct lag_question *quest
     struct wire_writer writer;
     wire_writer_init(&writer, 64);
     measure_lag_response_encode(&response, 0, &writer);
-    picture_take_lag(picture, question, writer.buf);
+    view_take_lag(view, question, writer.buf);
     wire_writer_free(&writer);
     buf_release(body);
 }
@@ -141,40 +142,40 @@ static void answer_lag(struct picture *picture, const struct lag_question *quest
 static void look_after(int64_t ms)
 {
     world.now_ms += ms;
-    struct picture *picture = lay_out();
+    struct cluster_view *view = lay_out();
     for (int i = 0; i < 2 && world.answers[i] == ANSWER_GIVEN; i++) {
         struct wire_writer writer;
         wire_writer_init(&writer, 64);
         world.survey.shards = &world.shards[i];
-        picture->brokers[i].survey_version = (int16_t)i; /* broker 1 runs the release before */
-        survey_broker_response_encode(&world.survey, picture->brokers[i].survey_version, &writer);
-        picture_take_survey(picture, &picture->brokers[i], wire_writer_take(&writer));
+        view->brokers[i].survey_version = (int16_t)i; /* broker 1 runs the release before */
+        survey_broker_response_encode(&world.survey, view->brokers[i].survey_version, &writer);
+        view_take_survey(view, &view->brokers[i], wire_writer_take(&writer));
     }
-    picture_sum(picture, world.picture);
-    const struct lag_question *questions = picture_ask_lag(picture, world.picture);
+    view_sum(view, world.view);
+    const struct lag_question *questions = view_ask_lag(view, world.view);
     for (int i = 0; i < 2; i++) {
         if (questions[i].count > 0) {
-            answer_lag(picture, &questions[i]);
+            answer_lag(view, &questions[i]);
         }
     }
-    picture_sum_lag(picture);
-    picture_free(world.picture);
-    world.picture = picture;
-    history_add(world.history, picture);
+    view_sum_lag(view);
+    view_free(world.view);
+    world.view = view;
+    history_add(world.history, view);
 }
 
 /* Returns the page with ' for ", until the next call. */
 static const char *page(const char *path, const char *name)
 {
-    const struct sight sight = {world.picture, world.rights};
+    const struct filtered_view filtered = {world.view, world.rights};
     free(world.text);
     if (strcmp(path, "/metrics") == 0) {
         size_t length = 0;
         FILE *out = open_memstream(&world.text, &length);
-        picture_metrics_print(out, &sight);
+        view_metrics_print(out, &filtered);
         fclose(out);
     } else {
-        world.text = picture_json(&sight, world.history, path, name);
+        world.text = view_json(&filtered, world.history, path, name);
     }
     for (char *at = world.text; at != NULL && *at != 0; at++) {
         if (*at == '"') {
@@ -206,7 +207,7 @@ static void rates_ignore_what_a_missing_broker_did_meanwhile(void **state)
     world.answers[1] = ANSWER_GIVEN;
     look_after(1000);
     expect("/v1/partitions", "[[1,[1,2],[1,2],0],[2,[1,2],[1,2],null]]");
-    look_after(PICTURE_RATE_MS_MAX + 1);
+    look_after(VIEW_RATE_MS_MAX + 1);
     expect("/v1/topics", "'records_in_per_second':null");
 }
 
@@ -324,11 +325,11 @@ static void no_page_names_what_the_visitor_may_not_describe(void **state)
     world.leaders[1] = 0;
     look_after(0);
     for (size_t i = 0; i < sizeof paths / sizeof paths[0]; i++) {
-        world.rights = (uint8_t[]){0, SIGHT_DESCRIBE};
+        world.rights = (uint8_t[]){0, VIEW_MAY_DESCRIBE};
         assert_null(strstr(page(paths[i], NULL), "orders"));
         assert_null(strstr(page("/v1/groups", "billing"), "orders"));
         assert_null(page("/v1/topics", "orders"));
-        world.rights = (uint8_t[]){SIGHT_DESCRIBE, 0};
+        world.rights = (uint8_t[]){VIEW_MAY_DESCRIBE, 0};
         assert_null(strstr(page(paths[i], NULL), "billing"));
         assert_null(page("/v1/groups", "billing"));
     }
@@ -359,9 +360,9 @@ static void an_escaped_name_hides_no_other_group(void **state)
     world.shards[0].groups = groups;
     world.shards[0].groups_count = COUNT;
     look_after(0);
-    assert_int_equal(world.picture->group_count, COUNT - 1);
+    assert_int_equal(world.view->group_count, COUNT - 1);
     for (int i = 0; i < COUNT; i++) {
-        const struct picture_group *group = picture_group(world.picture, shown[i]);
+        const struct view_group *group = view_group(world.view, shown[i]);
         assert_true(group != NULL && wire_string_equal(group->told->name, names[i]));
     }
 }

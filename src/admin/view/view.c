@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * picture.c -- puts the surveys of brokers together.
+ * view.c -- puts the surveys of brokers together.
  */
-#include "admin/picture/picture.h"
+#include "admin/view/view.h"
 
 #include "base/assert.h"
 #include "base/memory.h"
@@ -12,38 +12,38 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define ARENA_BYTES_MAX (SIZE_MAX / 2) /* the metadata and the size of answers bound a picture */
+#define ARENA_BYTES_MAX (SIZE_MAX / 2) /* the metadata and the size of answers bound a view */
 #define REFRESH_MS_MAX 30000
 
-struct picture *picture_new(void)
+struct cluster_view *view_new(void)
 {
-    struct picture *picture = memory_allocate_zeroed(sizeof *picture);
-    arena_init(&picture->arena, ARENA_BYTES_MAX);
-    map_init(&picture->partitions);
-    return picture;
+    struct cluster_view *view = memory_allocate_zeroed(sizeof *view);
+    arena_init(&view->arena, ARENA_BYTES_MAX);
+    map_init(&view->partitions);
+    return view;
 }
 
-void picture_free(struct picture *picture)
+void view_free(struct cluster_view *view)
 {
-    if (picture == NULL) {
+    if (view == NULL) {
         return;
     }
-    for (size_t i = 0; i < picture->broker_count; i++) {
-        buf_release(picture->brokers[i].survey_bytes);
+    for (size_t i = 0; i < view->broker_count; i++) {
+        buf_release(view->brokers[i].survey_bytes);
     }
-    map_free(&picture->partitions);
-    arena_free(&picture->arena);
-    memory_free(picture);
+    map_free(&view->partitions);
+    arena_free(&view->arena);
+    memory_free(view);
 }
 
-void *picture_allocate(struct picture *picture, size_t count, size_t size_bytes)
+void *view_allocate(struct cluster_view *view, size_t count, size_t size_bytes)
 {
-    void *memory = arena_allocate_array(&picture->arena, count, size_bytes);
+    void *memory = arena_allocate_array(&view->arena, count, size_bytes);
     ensure(memory != NULL);
     return memory;
 }
 
-const char *picture_text(struct arena *arena, struct wire_string text)
+const char *view_text(struct arena *arena, struct wire_string text)
 {
     if (text.length <= 0) {
         return "";
@@ -68,13 +68,13 @@ const char *picture_text(struct arena *arena, struct wire_string text)
 
 /* ---- Finding ---- */
 
-void picture_index(struct picture *picture)
+void view_index(struct cluster_view *view)
 {
-    for (size_t i = 0; i < picture->topic_count; i++) {
-        struct picture_topic *topic = &picture->topics[i];
+    for (size_t i = 0; i < view->topic_count; i++) {
+        struct view_topic *topic = &view->topics[i];
         for (uint32_t j = 0; j < topic->partition_count; j++) {
             topic->partitions[j].topic = topic;
-            map_put(&picture->partitions, topic->partitions[j].group_id, &topic->partitions[j]);
+            map_put(&view->partitions, topic->partitions[j].group_id, &topic->partitions[j]);
         }
     }
 }
@@ -82,7 +82,7 @@ void picture_index(struct picture *picture)
 static int compare_broker(const void *id, const void *broker)
 {
     uint32_t left = *(const uint32_t *)id;
-    uint32_t right = ((const struct picture_broker *)broker)->id;
+    uint32_t right = ((const struct view_broker *)broker)->id;
     return (left > right) - (left < right);
 }
 
@@ -92,26 +92,22 @@ static int compare_names(const void *left, const void *right)
     return strcmp(*(const char *const *)left, *(const char *const *)right);
 }
 
-struct picture_broker *picture_broker(const struct picture *picture, uint32_t id)
+struct view_broker *view_broker(const struct cluster_view *view, uint32_t id)
 {
-    return bsearch(&id, picture->brokers, picture->broker_count, sizeof *picture->brokers,
-                   compare_broker);
+    return bsearch(&id, view->brokers, view->broker_count, sizeof *view->brokers, compare_broker);
 }
 
-const struct picture_topic *picture_topic(const struct picture *picture, const char *name)
+const struct view_topic *view_topic(const struct cluster_view *view, const char *name)
 {
-    return bsearch(&name, picture->topics, picture->topic_count, sizeof *picture->topics,
-                   compare_names);
+    return bsearch(&name, view->topics, view->topic_count, sizeof *view->topics, compare_names);
 }
 
-const struct picture_group *picture_group(const struct picture *picture, const char *name)
+const struct view_group *view_group(const struct cluster_view *view, const char *name)
 {
-    return bsearch(&name, picture->groups, picture->group_count, sizeof *picture->groups,
-                   compare_names);
+    return bsearch(&name, view->groups, view->group_count, sizeof *view->groups, compare_names);
 }
 
-static struct picture_replica *replica_on(const struct picture_partition *partition,
-                                          uint32_t broker_id)
+static struct view_replica *replica_on(const struct view_partition *partition, uint32_t broker_id)
 {
     for (uint32_t i = 0; partition != NULL && i < partition->replica_count; i++) {
         if (partition->replicas[i].broker_id == broker_id) {
@@ -123,11 +119,11 @@ static struct picture_replica *replica_on(const struct picture_partition *partit
 
 /* ---- Surveys ---- */
 
-static void take_replica(struct picture *picture, struct picture_broker *broker,
+static void take_replica(struct cluster_view *view, struct view_broker *broker,
                          const struct survey_broker_response_replica *told)
 {
-    struct picture_replica *replica =
-        replica_on(map_get(&picture->partitions, (uint64_t)told->group_id), broker->id);
+    struct view_replica *replica =
+        replica_on(map_get(&view->partitions, (uint64_t)told->group_id), broker->id);
     add_known(&broker->size_bytes, told->size_bytes);
     if (replica != NULL && told->start_offset >= 0 && told->end_offset >= 0 &&
         told->records_in >= 0 && told->bytes_in >= 0 && told->bytes_out >= 0) {
@@ -135,15 +131,15 @@ static void take_replica(struct picture *picture, struct picture_broker *broker,
     }
 }
 
-void picture_take_survey(struct picture *picture, struct picture_broker *broker, struct buf *body)
+void view_take_survey(struct cluster_view *view, struct view_broker *broker, struct buf *body)
 {
     struct wire_cursor cursor;
     struct survey_broker_response survey;
     broker->survey_bytes = body;
-    wire_cursor_init(&cursor, body->data, body->length_bytes, &picture->arena);
-    picture->arena.limit_bytes = picture->arena.used_bytes + 32 * body->length_bytes + 4096;
+    wire_cursor_init(&cursor, body->data, body->length_bytes, &view->arena);
+    view->arena.limit_bytes = view->arena.used_bytes + 32 * body->length_bytes + 4096;
     bool is_read = survey_broker_response_decode(&survey, broker->survey_version, &cursor);
-    picture->arena.limit_bytes = ARENA_BYTES_MAX;
+    view->arena.limit_bytes = ARENA_BYTES_MAX;
     broker->answer = is_read ? ANSWER_GIVEN : ANSWER_SILENT;
     if (!is_read) {
         return;
@@ -154,10 +150,10 @@ void picture_take_survey(struct picture *picture, struct picture_broker *broker,
         broker->is_short_of_room = broker->is_short_of_room || shard->is_short_of_room;
         add_known(&broker->connections, shard->connections);
         add_known(&broker->failed_replicas, shard->failed_replicas);
-        add_known(&picture->omitted_groups, shard->omitted_groups);
-        picture->group_count += (size_t)shard->groups_count;
+        add_known(&view->omitted_groups, shard->omitted_groups);
+        view->group_count += (size_t)shard->groups_count;
         for (int32_t j = 0; j < shard->replicas_count; j++) {
-            take_replica(picture, broker, &shard->replicas[j]);
+            take_replica(view, broker, &shard->replicas[j]);
         }
     }
 }
@@ -178,14 +174,14 @@ static int64_t growth_of(int64_t now, int64_t before)
     return now >= before ? now - before : now;
 }
 
-static void sum_replica(struct picture *picture, struct picture_partition *partition,
-                        const struct picture_replica *replica, const struct picture_replica *before)
+static void sum_replica(struct cluster_view *view, struct view_partition *partition,
+                        const struct view_replica *replica, const struct view_replica *before)
 {
     static const struct survey_broker_response_replica nothing;
     const struct survey_broker_response_replica *now = replica->told;
     const struct survey_broker_response_replica *then =
         before != NULL && before->told != NULL ? before->told : &nothing;
-    struct picture_broker *broker = picture_broker(picture, replica->broker_id);
+    struct view_broker *broker = view_broker(view, replica->broker_id);
     const struct traffic traffic = {
         .growth = {growth_of(now->records_in, then->records_in),
                    growth_of(now->bytes_in, then->bytes_in),
@@ -204,17 +200,17 @@ static void sum_replica(struct picture *picture, struct picture_partition *parti
     }
 }
 
-static void sum_partition(struct picture *picture, struct picture_partition *partition,
-                          const struct picture_partition *before)
+static void sum_partition(struct cluster_view *view, struct view_partition *partition,
+                          const struct view_partition *before)
 {
-    struct picture_topic *topic = partition->topic;
+    struct view_topic *topic = partition->topic;
     for (uint32_t i = 0; i < partition->replica_count; i++) {
-        const struct picture_replica *replica = &partition->replicas[i];
+        const struct view_replica *replica = &partition->replicas[i];
         if (replica->told != NULL) {
-            sum_replica(picture, partition, replica, replica_on(before, replica->broker_id));
+            sum_replica(view, partition, replica, replica_on(before, replica->broker_id));
         }
     }
-    struct picture_broker *leader = picture_broker(picture, partition->leader);
+    struct view_broker *leader = view_broker(view, partition->leader);
     if (leader != NULL) {
         leader->leaders++;
         partition->traffic.is_known = leader->traffic.is_known;
@@ -228,60 +224,60 @@ static void sum_partition(struct picture *picture, struct picture_partition *par
     topic->under_replicated += partition->is_under_replicated;
 }
 
-static void sum_topic(struct picture *picture, struct picture_topic *topic,
-                      const struct picture *before)
+static void sum_topic(struct cluster_view *view, struct view_topic *topic,
+                      const struct cluster_view *before)
 {
     topic->records = topic->size_bytes = topic->disk_bytes = UNKNOWN;
     for (uint32_t i = 0; i < topic->partition_count; i++) {
-        const struct picture_partition *earlier =
+        const struct view_partition *earlier =
             before != NULL ? map_get(&before->partitions, topic->partitions[i].group_id) : NULL;
         if (i == 0 && earlier != NULL) {
             memcpy(topic->totals, earlier->topic->totals, sizeof topic->totals);
         }
-        sum_partition(picture, &topic->partitions[i], earlier);
+        sum_partition(view, &topic->partitions[i], earlier);
     }
-    picture->leaderless += topic->leaderless;
-    picture->under_replicated += topic->under_replicated;
+    view->leaderless += topic->leaderless;
+    view->under_replicated += topic->under_replicated;
 }
 
-/* Among groups with the same text, the shorter name is the one that picture_text() has escaped. */
+/* Among groups with the same text, the shorter name is the one that view_text() has escaped. */
 static int compare_groups(const void *left, const void *right)
 {
-    const struct picture_group *one = left;
-    const struct picture_group *other = right;
+    const struct view_group *one = left;
+    const struct view_group *other = right;
     int order = strcmp(one->name, other->name);
     return order != 0 ? order : one->told->name.length - other->told->name.length;
 }
 
 /* The byte 0xFF is shown as "%FF", which may be the true name of another group.  The escaped text
  * then gives way: it gets a final '%', as often as needed.  No other escaped text ends so. */
-static void separate_namesakes(struct picture *picture)
+static void separate_namesakes(struct cluster_view *view)
 {
-    for (size_t i = 0; i + 1 < picture->group_count; i++) {
-        struct picture_group *group = &picture->groups[i];
-        size_t later_count = picture->group_count - i - 1;
+    for (size_t i = 0; i + 1 < view->group_count; i++) {
+        struct view_group *group = &view->groups[i];
+        size_t later_count = view->group_count - i - 1;
         while (bsearch(group, group + 1, later_count, sizeof *group, compare_names) != NULL) {
             size_t size = strlen(group->name) + sizeof "%";
-            char *longer = picture_allocate(picture, size, 1);
+            char *longer = view_allocate(view, size, 1);
             snprintf(longer, size, "%s%%", group->name);
             group->name = longer;
         }
     }
-    qsort(picture->groups, picture->group_count, sizeof *picture->groups, compare_names);
+    qsort(view->groups, view->group_count, sizeof *view->groups, compare_names);
 }
 
 /* Two brokers can name one group for a moment, while its coordinator changes. */
-static void list_groups(struct picture *picture)
+static void list_groups(struct cluster_view *view)
 {
-    struct picture_group *groups = picture_allocate(picture, picture->group_count, sizeof *groups);
+    struct view_group *groups = view_allocate(view, view->group_count, sizeof *groups);
     size_t count = 0;
-    for (size_t i = 0; i < picture->broker_count; i++) {
-        const struct picture_broker *broker = &picture->brokers[i];
+    for (size_t i = 0; i < view->broker_count; i++) {
+        const struct view_broker *broker = &view->brokers[i];
         for (int32_t j = 0; j < broker->survey.shards_count; j++) {
             const struct survey_broker_response_shard *shard = &broker->survey.shards[j];
             for (int32_t k = 0; k < shard->groups_count; k++) {
-                groups[count++] = (struct picture_group){
-                    .name = picture_text(&picture->arena, shard->groups[k].name),
+                groups[count++] = (struct view_group){
+                    .name = view_text(&view->arena, shard->groups[k].name),
                     .coordinator = broker->id,
                     .told = &shard->groups[k],
                 };
@@ -289,46 +285,45 @@ static void list_groups(struct picture *picture)
         }
     }
     qsort(groups, count, sizeof *groups, compare_groups);
-    picture->groups = groups;
-    picture->group_count = 0;
+    view->groups = groups;
+    view->group_count = 0;
     for (size_t i = 0; i < count; i++) {
         if (i == 0 || compare_groups(&groups[i], &groups[i - 1]) != 0) {
-            groups[picture->group_count++] = groups[i];
+            groups[view->group_count++] = groups[i];
         }
     }
-    separate_namesakes(picture);
+    separate_namesakes(view);
 }
 
-void picture_sum(struct picture *picture, const struct picture *before)
+void view_sum(struct cluster_view *view, const struct cluster_view *before)
 {
-    int64_t interval_ms = before != NULL ? picture->clock_ms - before->clock_ms : 0;
-    picture->interval_ms = interval_ms <= PICTURE_RATE_MS_MAX ? interval_ms : 0;
-    for (size_t i = 0; i < picture->broker_count; i++) {
-        struct picture_broker *broker = &picture->brokers[i];
-        const struct picture_broker *earlier =
-            before != NULL ? picture_broker(before, broker->id) : NULL;
+    int64_t interval_ms = before != NULL ? view->clock_ms - before->clock_ms : 0;
+    view->interval_ms = interval_ms <= VIEW_RATE_MS_MAX ? interval_ms : 0;
+    for (size_t i = 0; i < view->broker_count; i++) {
+        struct view_broker *broker = &view->brokers[i];
+        const struct view_broker *earlier = before != NULL ? view_broker(before, broker->id) : NULL;
         broker->traffic.is_known =
             broker->answer == ANSWER_GIVEN && earlier != NULL && earlier->answer == ANSWER_GIVEN;
-        picture->brokers_live += broker->is_live;
+        view->brokers_live += broker->is_live;
     }
-    for (size_t i = 0; i < picture->topic_count; i++) {
-        sum_topic(picture, &picture->topics[i], before);
+    for (size_t i = 0; i < view->topic_count; i++) {
+        sum_topic(view, &view->topics[i], before);
     }
-    for (size_t i = 0; i < picture->broker_count; i++) {
-        add_traffic(&picture->traffic, &picture->brokers[i].traffic);
+    for (size_t i = 0; i < view->broker_count; i++) {
+        add_traffic(&view->traffic, &view->brokers[i].traffic);
     }
-    list_groups(picture);
+    list_groups(view);
 }
 
 /* ---- Reading ---- */
 
-double picture_rate(const struct picture *picture, const struct traffic *traffic, enum flow flow)
+double view_rate(const struct cluster_view *view, const struct traffic *traffic, enum flow flow)
 {
-    bool is_known = traffic->is_known && picture->interval_ms > 0;
-    return is_known ? (double)traffic->growth[flow] * 1e3 / (double)picture->interval_ms : UNKNOWN;
+    bool is_known = traffic->is_known && view->interval_ms > 0;
+    return is_known ? (double)traffic->growth[flow] * 1e3 / (double)view->interval_ms : UNKNOWN;
 }
 
-const char *picture_gap(const struct picture_broker *broker)
+const char *view_gap(const struct view_broker *broker)
 {
     static const char *const reasons[] = {
         [ANSWER_DOWN] = "is down",
@@ -338,22 +333,21 @@ const char *picture_gap(const struct picture_broker *broker)
     return reasons[broker->has_missed_lag ? ANSWER_SILENT : broker->answer];
 }
 
-bool picture_is_complete(const struct picture *picture)
+bool view_is_complete(const struct cluster_view *view)
 {
-    for (size_t i = 0; i < picture->broker_count; i++) {
-        if (picture_gap(&picture->brokers[i]) != NULL) {
+    for (size_t i = 0; i < view->broker_count; i++) {
+        if (view_gap(&view->brokers[i]) != NULL) {
             return false;
         }
     }
-    return picture->has_metadata && picture->omitted_groups == 0;
+    return view->has_metadata && view->omitted_groups == 0;
 }
 
-int64_t picture_refresh_ms(const struct picture *picture)
+int64_t view_refresh_ms(const struct cluster_view *view)
 {
-    size_t cost_ms =
-        picture->partitions.count / 2 + 2 * (picture->topic_count + picture->group_count);
-    for (size_t i = 0; i < picture->group_count; i++) {
-        cost_ms += picture->groups[i].position_count / 4;
+    size_t cost_ms = view->partitions.count / 2 + 2 * (view->topic_count + view->group_count);
+    for (size_t i = 0; i < view->group_count; i++) {
+        cost_ms += view->groups[i].position_count / 4;
     }
     return cost_ms < REFRESH_MS_MAX ? 1000 * (1 + (int64_t)cost_ms / 1000) : REFRESH_MS_MAX;
 }

@@ -25,7 +25,7 @@ TOPIC, GROUP = 2, 3
 
 @pytest.fixture(scope="module")
 def cluster(tmp_path_factory):
-    five = Cluster(tmp_path_factory.mktemp("picture"), size=5, **FEW_GROUPS)
+    five = Cluster(tmp_path_factory.mktemp("view"), size=5, **FEW_GROUPS)
     try:
         yield five.start()
     finally:
@@ -191,9 +191,9 @@ def test_looking_wakes_no_raft_group(make_cluster):
 
     def looks_in_silence():
         before, now_ms = messages(), time.time() * 1000
-        wait_for(lambda: shown(cluster.brokers[4], "group", "resting", has_lag(1))["time_ms"] > now_ms, "a new picture")
+        wait_for(lambda: shown(cluster.brokers[4], "group", "resting", has_lag(1))["time_ms"] > now_ms, "a new view")
         return messages() == before
-    wait_for(looks_in_silence, "a picture without a Raft message")
+    wait_for(looks_in_silence, "a view without a Raft message")
 
 
 def test_lost_brokers_are_named_and_their_numbers_are_unknown(cluster, client):

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * sight.c -- lets shard 0 decide on the names of a picture, some in each turn.
+ * filtered_view.c -- lets shard 0 decide on the names of a cluster view, some in each turn.
  */
-#include "admin/picture/sight.h"
+#include "admin/view/filtered_view.h"
 
 #include "admin/call/shard_query.h"
 #include "admin/call/shard_report.h"
@@ -15,8 +15,8 @@
 
 #define TURN_NAMES 1024
 
-/* Holds copies, because a late shard may outlive the picture. */
-struct sight_call {
+/* Holds copies, because a late shard may outlive the view. */
+struct filtered_view_call {
     struct client visitor;
     struct wire_writer names; /* resource type, length, bytes */
     uint8_t rights[TURN_NAMES];
@@ -25,14 +25,14 @@ struct sight_call {
 
 static void free_call(void *data)
 {
-    struct sight_call *call = data;
+    struct filtered_view_call *call = data;
     wire_writer_free(&call->names);
     memory_free(call);
 }
 
 static void decide(struct broker_shard *shard, void *data)
 {
-    struct sight_call *call = data;
+    struct filtered_view_call *call = data;
     struct acl_question question = {
         .principal = wire_string_from(call->visitor.principal),
         .address = cluster_address_from(call->visitor.address.family, call->visitor.address.bytes),
@@ -48,46 +48,47 @@ static void decide(struct broker_shard *shard, void *data)
         if (access_decide(shard, &question).is_allowed) {
             question.operation = ACL_OPERATION_DESCRIBE_CONFIGS;
             call->rights[i] =
-                SIGHT_DESCRIBE | (access_decide(shard, &question).is_allowed ? SIGHT_CONFIGS : 0);
+                VIEW_MAY_DESCRIBE |
+                (access_decide(shard, &question).is_allowed ? VIEW_MAY_DESCRIBE_CONFIGS : 0);
         }
     }
     call->is_decided = shard->metadata_is_loaded;
 }
 
-static void write_name(struct wire_writer *names, const struct picture *picture, size_t place)
+static void write_name(struct wire_writer *names, const struct cluster_view *view, size_t place)
 {
-    bool is_topic = place < picture->topic_count;
-    struct wire_string name = is_topic ? wire_string_from(picture->topics[place].name)
-                                       : picture->groups[place - picture->topic_count].told->name;
+    bool is_topic = place < view->topic_count;
+    struct wire_string name = is_topic ? wire_string_from(view->topics[place].name)
+                                       : view->groups[place - view->topic_count].told->name;
     wire_write_int32(names, is_topic ? ACL_RESOURCE_TOPIC : ACL_RESOURCE_GROUP);
     wire_write_int32(names, name.length);
     wire_write_raw(names, name.data, (size_t)name.length);
 }
 
-bool sight_decide(struct sight *sight, const struct picture *picture, struct broker *broker,
-                  const struct client *visitor)
+bool filtered_view_decide(struct filtered_view *filtered, const struct cluster_view *view,
+                          struct broker *broker, const struct client *visitor)
 {
     struct broker_shard *shard = broker_shard_at(broker, 0);
-    *sight = (struct sight){.picture = picture};
+    *filtered = (struct filtered_view){.view = view};
     if (visitor == NULL || access_exempts(shard->config, visitor->principal)) {
         return true;
     }
-    size_t total = picture->topic_count + picture->group_count;
-    sight->rights = memory_allocate_zeroed(total);
+    size_t total = view->topic_count + view->group_count;
+    filtered->rights = memory_allocate_zeroed(total);
     bool is_decided = true;
     for (size_t first = 0; is_decided && first < total; first += TURN_NAMES) {
         size_t count = total - first < TURN_NAMES ? total - first : TURN_NAMES;
-        struct sight_call *call = memory_allocate_zeroed(sizeof *call);
+        struct filtered_view_call *call = memory_allocate_zeroed(sizeof *call);
         call->visitor = *visitor;
         wire_writer_init(&call->names, 4096);
         for (size_t i = 0; i < count; i++) {
-            write_name(&call->names, picture, first + i);
+            write_name(&call->names, view, first + i);
         }
         if (!shard_query(shard, (struct shard_query){decide, free_call, call},
                          SHARD_REPORT_WAIT_MS)) {
             return false;
         }
-        memcpy(sight->rights + first, call->rights, count);
+        memcpy(filtered->rights + first, call->rights, count);
         is_decided = call->is_decided;
         free_call(call);
     }

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * picture_lag.c -- see picture_lag.h.
+ * view_lag.c -- see view_lag.h.
  */
-#include "admin/picture/picture_lag.h"
+#include "admin/view/view_lag.h"
 
 #include "base/memory.h"
 #include "broker/partition/ask.h"
@@ -11,8 +11,8 @@
 #include <stdlib.h>
 
 struct lag_place {
-    struct picture_position *position;
-    struct picture_broker *broker;
+    struct view_position *position;
+    struct view_broker *broker;
     size_t rank; /* in its group, so that each group gets some of the first reads */
 };
 
@@ -27,7 +27,7 @@ static int64_t larger(int64_t left, int64_t right)
 }
 
 /* Retention may have deleted the record at the committed offset. */
-static int64_t next_unread(const struct picture_position *position)
+static int64_t next_unread(const struct view_position *position)
 {
     return larger(position->told->offset, position->start_offset);
 }
@@ -36,13 +36,13 @@ static int64_t next_unread(const struct picture_position *position)
 
 static int compare_positions(const void *left, const void *right)
 {
-    const struct picture_partition *a = ((const struct picture_position *)left)->partition;
-    const struct picture_partition *b = ((const struct picture_position *)right)->partition;
+    const struct view_partition *a = ((const struct view_position *)left)->partition;
+    const struct view_partition *b = ((const struct view_position *)right)->partition;
     return compare_numbers(a->topic != b->topic ? a->topic - b->topic : a - b, 0);
 }
 
-static void list_positions(struct picture *picture, struct picture_group *group,
-                           const struct picture_group *before)
+static void list_positions(struct cluster_view *view, struct view_group *group,
+                           const struct view_group *before)
 {
     struct map earlier; /* Raft group id -> position */
     map_init(&earlier);
@@ -50,18 +50,18 @@ static void list_positions(struct picture *picture, struct picture_group *group,
         map_put(&earlier, before->positions[i].partition->group_id, &before->positions[i]);
     }
     group->positions =
-        picture_allocate(picture, (size_t)group->told->positions_count, sizeof *group->positions);
+        view_allocate(view, (size_t)group->told->positions_count, sizeof *group->positions);
     for (int32_t i = 0; i < group->told->positions_count; i++) {
         const struct survey_broker_response_position *told = &group->told->positions[i];
-        const struct picture_partition *partition =
-            map_get(&picture->partitions, (uint64_t)told->group_id);
-        const struct picture_position *was = map_get(&earlier, (uint64_t)told->group_id);
+        const struct view_partition *partition =
+            map_get(&view->partitions, (uint64_t)told->group_id);
+        const struct view_position *was = map_get(&earlier, (uint64_t)told->group_id);
         if (partition == NULL) {
             continue;
         }
-        struct picture_position *position = &group->positions[group->position_count++];
+        struct view_position *position = &group->positions[group->position_count++];
         *position =
-            (struct picture_position){.partition = partition, .told = told, .end_offset = UNKNOWN};
+            (struct view_position){.partition = partition, .told = told, .end_offset = UNKNOWN};
         if (was != NULL) {
             position->look = was->look;
             position->start_offset = was->start_offset;
@@ -75,20 +75,20 @@ static void list_positions(struct picture *picture, struct picture_group *group,
     qsort(group->positions, group->position_count, sizeof *group->positions, compare_positions);
 }
 
-static bool may_be_asked(const struct picture_broker *broker)
+static bool may_be_asked(const struct view_broker *broker)
 {
-    return broker != NULL && broker->is_live && !broker->is_too_old && picture_gap(broker) == NULL;
+    return broker != NULL && broker->is_live && !broker->is_too_old && view_gap(broker) == NULL;
 }
 
 /* Returns the leader, else a replica in sync with it, else NULL. */
-static struct picture_broker *choose_broker(const struct picture *picture,
-                                            const struct picture_partition *partition)
+static struct view_broker *choose_broker(const struct cluster_view *view,
+                                         const struct view_partition *partition)
 {
-    struct picture_broker *broker = picture_broker(picture, partition->leader);
+    struct view_broker *broker = view_broker(view, partition->leader);
     for (uint32_t i = 0;
          partition->leader != 0 && !may_be_asked(broker) && i < partition->replica_count; i++) {
         if (partition->replicas[i].is_in_sync) {
-            broker = picture_broker(picture, partition->replicas[i].broker_id);
+            broker = view_broker(view, partition->replicas[i].broker_id);
         }
     }
     return may_be_asked(broker) ? broker : NULL;
@@ -105,29 +105,28 @@ static int compare_places(const void *left, const void *right)
     return order != 0 ? order : compare_numbers((int64_t)a->rank, (int64_t)b->rank);
 }
 
-struct lag_question *picture_ask_lag(struct picture *picture, const struct picture *before)
+struct lag_question *view_ask_lag(struct cluster_view *view, const struct cluster_view *before)
 {
     size_t count = 0;
-    for (size_t i = 0; i < picture->group_count; i++) {
-        struct picture_group *group = &picture->groups[i];
-        list_positions(picture, group, before != NULL ? picture_group(before, group->name) : NULL);
+    for (size_t i = 0; i < view->group_count; i++) {
+        struct view_group *group = &view->groups[i];
+        list_positions(view, group, before != NULL ? view_group(before, group->name) : NULL);
         count += group->position_count;
     }
-    struct lag_place *places = picture_allocate(picture, count, sizeof *places);
+    struct lag_place *places = view_allocate(view, count, sizeof *places);
     count = 0;
-    for (size_t i = 0; i < picture->group_count; i++) {
-        for (size_t rank = 0; rank < picture->groups[i].position_count; rank++) {
-            struct picture_position *position = &picture->groups[i].positions[rank];
+    for (size_t i = 0; i < view->group_count; i++) {
+        for (size_t rank = 0; rank < view->groups[i].position_count; rank++) {
+            struct view_position *position = &view->groups[i].positions[rank];
             places[count] =
-                (struct lag_place){position, choose_broker(picture, position->partition), rank};
+                (struct lag_place){position, choose_broker(view, position->partition), rank};
             count += places[count].broker != NULL;
         }
     }
     qsort(places, count, sizeof *places, compare_places);
-    struct lag_question *questions =
-        picture_allocate(picture, picture->broker_count, sizeof *questions);
+    struct lag_question *questions = view_allocate(view, view->broker_count, sizeof *questions);
     for (size_t i = 0; i < count; i++) {
-        struct lag_question *question = &questions[places[i].broker - picture->brokers];
+        struct lag_question *question = &questions[places[i].broker - view->brokers];
         if (question->count == 0) {
             *question = (struct lag_question){.broker = places[i].broker, .places = &places[i]};
         }
@@ -136,7 +135,7 @@ struct lag_question *picture_ask_lag(struct picture *picture, const struct pictu
     return questions;
 }
 
-static bool has_current_look(const struct picture_position *position)
+static bool has_current_look(const struct view_position *position)
 {
     const struct record_look *look = &position->look;
     return look->time_ms != 0 && look->offset == next_unread(position) &&
@@ -150,7 +149,7 @@ struct buf *lag_question_encode(const struct lag_question *question)
         .places_count = (int32_t)question->count,
     };
     for (size_t i = 0; i < question->count; i++) {
-        const struct picture_position *position = question->places[i].position;
+        const struct view_position *position = question->places[i].position;
         request.places[i] = (struct measure_lag_request_place){
             .group_id = position->told->group_id,
             .offset = position->told->offset,
@@ -166,8 +165,8 @@ struct buf *lag_question_encode(const struct lag_question *question)
 
 /* ---- Answers ---- */
 
-void picture_take_lag(struct picture *picture, const struct lag_question *question,
-                      const struct buf *body)
+void view_take_lag(struct cluster_view *view, const struct lag_question *question,
+                   const struct buf *body)
 {
     question->broker->has_missed_lag = true;
     if (body == NULL) {
@@ -182,12 +181,12 @@ void picture_take_lag(struct picture *picture, const struct lag_question *questi
                    (size_t)response.places_count == question->count;
     question->broker->has_missed_lag = !is_read;
     for (size_t i = 0; is_read && i < question->count; i++) {
-        struct picture_position *position = question->places[i].position;
+        struct view_position *position = question->places[i].position;
         const struct measure_lag_response_place *place = &response.places[i];
         position->start_offset = place->start_offset;
         position->end_offset = place->end_offset;
         if (place->was_read) {
-            position->look = (struct record_look){picture->time_ms, next_unread(position),
+            position->look = (struct record_look){view->time_ms, next_unread(position),
                                                   place->record_ms, place->end_offset};
         }
     }
@@ -195,7 +194,7 @@ void picture_take_lag(struct picture *picture, const struct lag_question *questi
 }
 
 /* A position that has moved since its last look keeps the age that it had then. */
-static int64_t age_of(const struct picture_position *position, int64_t now_ms)
+static int64_t age_of(const struct view_position *position, int64_t now_ms)
 {
     const struct record_look *look = &position->look;
     if (look->time_ms == 0 || look->record_ms < 0) {
@@ -204,7 +203,7 @@ static int64_t age_of(const struct picture_position *position, int64_t now_ms)
     return larger((has_current_look(position) ? now_ms : look->time_ms) - look->record_ms, 0);
 }
 
-static void measure(struct picture_position *position, int64_t now_ms)
+static void measure(struct view_position *position, int64_t now_ms)
 {
     struct lag *lag = &position->lag;
     *lag = LAG_NONE;
@@ -247,44 +246,44 @@ int64_t lag_age_ms(const struct lag *lag)
     return lag->records == 0 ? 0 : lag->age_ms;
 }
 
-static bool begins_topic(const struct picture_group *group, size_t place)
+static bool begins_topic(const struct view_group *group, size_t place)
 {
     return place == 0 ||
            group->positions[place].partition->topic != group->positions[place - 1].partition->topic;
 }
 
-static void sum_group(struct picture *picture, struct picture_group *group)
+static void sum_group(struct cluster_view *view, struct view_group *group)
 {
     size_t topic_count = 0;
     for (size_t i = 0; i < group->position_count; i++) {
         topic_count += begins_topic(group, i);
     }
-    group->readings = picture_allocate(picture, topic_count, sizeof *group->readings);
+    group->readings = view_allocate(view, topic_count, sizeof *group->readings);
     for (size_t i = 0; i < group->position_count; i++) {
-        struct picture_topic *topic = group->positions[i].partition->topic;
+        struct view_topic *topic = group->positions[i].partition->topic;
         if (begins_topic(group, i)) {
-            struct picture_reading *reading = &group->readings[group->reading_count++];
-            *reading = (struct picture_reading){group, topic, topic->readings, LAG_NONE};
+            struct view_reading *reading = &group->readings[group->reading_count++];
+            *reading = (struct view_reading){group, topic, topic->readings, LAG_NONE};
             topic->readings = reading;
         }
-        measure(&group->positions[i], picture->time_ms);
+        measure(&group->positions[i], view->time_ms);
         lag_add(&topic->readings->lag, &group->positions[i].lag);
     }
 }
 
-void picture_sum_lag(struct picture *picture)
+void view_sum_lag(struct cluster_view *view)
 {
-    for (size_t i = picture->group_count; i > 0; i--) { /* the topics' lists grow at the front */
-        sum_group(picture, &picture->groups[i - 1]);
+    for (size_t i = view->group_count; i > 0; i--) { /* the topics' lists grow at the front */
+        sum_group(view, &view->groups[i - 1]);
     }
 }
 
-bool lag_is_stalled(const struct picture_group *group, const struct lag *lag)
+bool lag_is_stalled(const struct view_group *group, const struct lag *lag)
 {
     return lag->stands_still && group->told->members_count > 0;
 }
 
-const char *lag_progress(const struct picture_group *group, const struct lag *lag)
+const char *lag_progress(const struct view_group *group, const struct lag *lag)
 {
     if (lag->records <= 0) {
         return lag->records == 0 && lag->uncommitted == 0 ? "caught_up" : "unknown";

@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * observer.c -- asks the brokers for the parts of a picture.
+ * observer.c -- asks the brokers for the parts of a cluster view.
  */
-#include "admin/picture/observer.h"
+#include "admin/view/observer.h"
 
 #include "admin/call/broker_call.h"
-#include "admin/picture/picture_json.h"
-#include "admin/picture/picture_layout.h"
-#include "admin/picture/picture_metrics.h"
+#include "admin/view/view_json.h"
+#include "admin/view/view_layout.h"
+#include "admin/view/view_metrics.h"
 #include "base/memory.h"
 
 #include <microhttpd.h>
@@ -17,12 +17,12 @@
 #include <time.h>
 
 #define WAIT_MS 1000
-#define EARLY_MS 200 /* a visitor that comes every refresh_ms always gets a new picture */
+#define EARLY_MS 200 /* a visitor that comes every refresh_ms always gets a new view */
 
-struct view {
+struct view_cache {
     bool surveys_all;
-    struct picture *picture; /* NULL: none yet */
-    bool has_failed;         /* the picture is old, and serves only the counters of the next one */
+    struct cluster_view *view; /* NULL: none yet */
+    bool has_failed;           /* the view is old, and serves only the counters of the next one */
     int64_t stale_ms;
 };
 
@@ -31,8 +31,8 @@ struct observer {
     time_t start_time;
     _Atomic bool is_expired;
     pthread_mutex_t mutex; /* for the fields below */
-    struct view cluster;
-    struct view own;
+    struct view_cache cluster;
+    struct view_cache own;
     struct history *history;
 };
 
@@ -43,9 +43,9 @@ static int64_t clock_ms(void)
     return (int64_t)now.tv_sec * 1000 + now.tv_nsec / 1000000;
 }
 
-/* ---- Making a picture ---- */
+/* ---- Making a view ---- */
 
-static struct broker_call survey_call(const struct picture_broker *broker)
+static struct broker_call survey_call(const struct view_broker *broker)
 {
     struct survey_broker_request request;
     struct wire_writer body;
@@ -60,14 +60,13 @@ static struct broker_call survey_call(const struct picture_broker *broker)
     };
 }
 
-static void survey(const struct observer *observer, struct picture *picture, bool surveys_all)
+static void survey(const struct observer *observer, struct cluster_view *view, bool surveys_all)
 {
-    struct broker_call *calls = picture_allocate(picture, picture->broker_count, sizeof *calls);
+    struct broker_call *calls = view_allocate(view, view->broker_count, sizeof *calls);
     size_t count = 0;
-    for (size_t i = 0; i < picture->broker_count; i++) {
-        struct picture_broker *broker = &picture->brokers[i];
-        if (broker->id == picture->own_id ||
-            (surveys_all && broker->is_live && !broker->is_too_old)) {
+    for (size_t i = 0; i < view->broker_count; i++) {
+        struct view_broker *broker = &view->brokers[i];
+        if (broker->id == view->own_id || (surveys_all && broker->is_live && !broker->is_too_old)) {
             calls[count++] = survey_call(broker);
         } else if (surveys_all) {
             broker->answer = broker->is_live ? ANSWER_TOO_OLD : ANSWER_DOWN;
@@ -77,25 +76,25 @@ static void survey(const struct observer *observer, struct picture *picture, boo
         broker_calls_run(observer->broker, NULL, calls, count, WAIT_MS);
     }
     for (size_t i = 0; i < count; i++) {
-        struct picture_broker *broker = picture_broker(picture, calls[i].broker_id);
+        struct view_broker *broker = view_broker(view, calls[i].broker_id);
         if (calls[i].outcome == RELAY_ANSWERED) {
-            picture_take_survey(picture, broker, calls[i].response);
+            view_take_survey(view, broker, calls[i].response);
         } else {
             broker->answer = calls[i].outcome == RELAY_TOO_OLD ? ANSWER_TOO_OLD : ANSWER_SILENT;
         }
     }
 }
 
-static void measure_lag(const struct observer *observer, struct picture *picture,
-                        const struct picture *before)
+static void measure_lag(const struct observer *observer, struct cluster_view *view,
+                        const struct cluster_view *before)
 {
-    const struct lag_question *questions = picture_ask_lag(picture, before);
-    struct broker_call *calls = picture_allocate(picture, picture->broker_count, sizeof *calls);
+    const struct lag_question *questions = view_ask_lag(view, before);
+    struct broker_call *calls = view_allocate(view, view->broker_count, sizeof *calls);
     size_t count = 0;
-    for (size_t i = 0; i < picture->broker_count; i++) {
+    for (size_t i = 0; i < view->broker_count; i++) {
         if (questions[i].count > 0) {
             calls[count++] = (struct broker_call){
-                .broker_id = picture->brokers[i].id,
+                .broker_id = view->brokers[i].id,
                 .type = MEASURE_LAG_TYPE,
                 .body = lag_question_encode(&questions[i]),
             };
@@ -105,48 +104,49 @@ static void measure_lag(const struct observer *observer, struct picture *picture
         broker_calls_run(observer->broker, NULL, calls, count, WAIT_MS);
     }
     for (size_t i = 0; i < count; i++) {
-        const struct picture_broker *broker = picture_broker(picture, calls[i].broker_id);
-        picture_take_lag(picture, &questions[broker - picture->brokers], calls[i].response);
+        const struct view_broker *broker = view_broker(view, calls[i].broker_id);
+        view_take_lag(view, &questions[broker - view->brokers], calls[i].response);
         buf_release(calls[i].response);
     }
-    picture_sum_lag(picture);
+    view_sum_lag(view);
 }
 
 /* Returns NULL when a shard of this broker does not answer. */
-static struct picture *make_picture(const struct observer *observer, const struct view *view)
+static struct cluster_view *make_view(const struct observer *observer,
+                                      const struct view_cache *cache)
 {
-    struct picture *picture = picture_layout(observer->broker);
-    if (picture == NULL) {
+    struct cluster_view *view = view_layout(observer->broker);
+    if (view == NULL) {
         return NULL;
     }
-    picture->clock_ms = clock_ms();
-    survey(observer, picture, view->surveys_all);
-    const struct picture_broker *own = picture_broker(picture, picture->own_id);
-    if (!view->surveys_all && own != NULL && own->answer != ANSWER_GIVEN) {
-        picture_free(picture); /* the picture behind it would count all traffic once more */
+    view->clock_ms = clock_ms();
+    survey(observer, view, cache->surveys_all);
+    const struct view_broker *own = view_broker(view, view->own_id);
+    if (!cache->surveys_all && own != NULL && own->answer != ANSWER_GIVEN) {
+        view_free(view); /* the view behind it would count all traffic once more */
         return NULL;
     }
-    picture_sum(picture, view->picture);
-    measure_lag(observer, picture, view->picture);
-    return picture;
+    view_sum(view, cache->view);
+    measure_lag(observer, view, cache->view);
+    return view;
 }
 
-/* Returns false as make_picture() and sight_decide() fail.  A slow picture serves from its end on,
- * so that the visitors who have queued behind it need not wait again. */
-static bool look(struct observer *observer, struct view *view, const struct client *visitor,
-                 struct sight *sight)
+/* Returns false as make_view() and filtered_view_decide() fail.  A slow view serves from its end
+ * on, so that the visitors who have queued behind it need not wait again. */
+static bool look(struct observer *observer, struct view_cache *cache, const struct client *visitor,
+                 struct filtered_view *filtered)
 {
-    if (clock_ms() >= view->stale_ms) {
-        struct picture *picture = make_picture(observer, view);
-        view->has_failed = picture == NULL;
-        view->stale_ms =
-            clock_ms() - EARLY_MS + (picture != NULL ? picture_refresh_ms(picture) : WAIT_MS);
-        if (picture != NULL) {
-            picture_free(view->picture);
-            view->picture = picture;
+    if (clock_ms() >= cache->stale_ms) {
+        struct cluster_view *view = make_view(observer, cache);
+        cache->has_failed = view == NULL;
+        cache->stale_ms = clock_ms() - EARLY_MS + (view != NULL ? view_refresh_ms(view) : WAIT_MS);
+        if (view != NULL) {
+            view_free(cache->view);
+            cache->view = view;
         }
     }
-    return !view->has_failed && sight_decide(sight, view->picture, observer->broker, visitor);
+    return !cache->has_failed &&
+           filtered_view_decide(filtered, cache->view, observer->broker, visitor);
 }
 
 /* ---- Answers ---- */
@@ -154,19 +154,19 @@ static bool look(struct observer *observer, struct view *view, const struct clie
 char *observer_answer(struct observer *observer, const struct observer_question *question,
                       unsigned int *http_status, size_t *length)
 {
-    struct sight sight = {0};
+    struct filtered_view filtered = {0};
     char *text = NULL;
     pthread_mutex_lock(&observer->mutex);
     if (atomic_exchange(&observer->is_expired, false)) {
         observer->cluster.stale_ms = 0;
     }
-    bool sees = look(observer, &observer->cluster, question->visitor, &sight);
+    bool sees = look(observer, &observer->cluster, question->visitor, &filtered);
     if (sees) {
-        history_add(observer->history, sight.picture);
-        text = picture_json(&sight, observer->history, question->path, question->name);
+        history_add(observer->history, filtered.view);
+        text = view_json(&filtered, observer->history, question->path, question->name);
     }
     pthread_mutex_unlock(&observer->mutex);
-    memory_free(sight.rights);
+    memory_free(filtered.rights);
     *http_status = MHD_HTTP_OK;
     if (text == NULL) {
         *http_status = sees ? MHD_HTTP_NOT_FOUND : MHD_HTTP_SERVICE_UNAVAILABLE;
@@ -180,11 +180,11 @@ char *observer_answer(struct observer *observer, const struct observer_question 
 
 void observer_print_metrics(struct observer *observer, const struct client *visitor, FILE *out)
 {
-    struct sight sight = {0};
+    struct filtered_view filtered = {0};
     pthread_mutex_lock(&observer->mutex);
-    picture_metrics_print(out, look(observer, &observer->own, visitor, &sight) ? &sight : NULL);
+    view_metrics_print(out, look(observer, &observer->own, visitor, &filtered) ? &filtered : NULL);
     pthread_mutex_unlock(&observer->mutex);
-    memory_free(sight.rights);
+    memory_free(filtered.rights);
 }
 
 time_t observer_start_time(const struct observer *observer)
@@ -214,8 +214,8 @@ void observer_free(struct observer *observer)
         return;
     }
     pthread_mutex_destroy(&observer->mutex);
-    picture_free(observer->cluster.picture);
-    picture_free(observer->own.picture);
+    view_free(observer->cluster.view);
+    view_free(observer->own.view);
     history_free(observer->history);
     memory_free(observer);
 }

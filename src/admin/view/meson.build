@@ -1,0 +1,11 @@
+admin_sources += files(
+  'health.c',
+  'history.c',
+  'observer.c',
+  'view.c',
+  'view_json.c',
+  'view_lag.c',
+  'view_layout.c',
+  'view_metrics.c',
+  'filtered_view.c',
+)
