@@ -3,12 +3,12 @@
  * admin.c -- joins libmicrohttpd with the limits, TLS, the gate and the pages.
  *
  * The plain port of admin_listener, without admin_tokens_file, has only libmicrohttpd's limits.
- * Every other port also has visitors, and a second thread for deadlines and renewals.
+ * Every other port also has HTTP clients, and a second thread for deadlines and renewals.
  */
 #include "admin/admin.h"
 
 #include "admin/guard/admin_tls.h"
-#include "admin/guard/visitors.h"
+#include "admin/guard/http_clients.h"
 #include "admin/page_worker.h"
 #include "base/memory.h"
 #include "broker/state/broker_process.h"
@@ -54,7 +54,7 @@ struct admin {
     struct broker *broker;
     struct gate *gate;     /* NULL: everybody passes */
     struct admin_tls *tls; /* NULL: plain */
-    struct visitors *visitors;
+    struct http_clients *http_clients;
     struct page_worker *workers[PAGE_WORKERS];
     struct observer *observer;
     struct admin_stats stats;
@@ -64,9 +64,9 @@ struct admin {
     _Atomic bool upkeep_runs;
 };
 
-/* The state of a connection, on a port with visitors. */
+/* The state of a connection, on a port with HTTP clients. */
 struct visit {
-    struct visitor visitor;
+    struct http_client http_client;
     struct io_address address;
     struct admin_tls_session *tls; /* NULL: plain */
     uint64_t began_ns;
@@ -94,8 +94,9 @@ static enum MHD_Result admit(void *context, const struct sockaddr *peer, socklen
     (void)length;
     struct admin *admin = context;
     struct io_address address;
-    if (admin->visitors == NULL || (io_address_from_kernel(&address, peer) &&
-                                    visitors_admit(admin->visitors, &address, now_ns()))) {
+    if (admin->http_clients == NULL ||
+        (io_address_from_kernel(&address, peer) &&
+         http_clients_admit(admin->http_clients, &address, now_ns()))) {
         return MHD_YES;
     }
     counter_add(&admin->stats.connections_refused, 1);
@@ -110,7 +111,8 @@ static struct visit *begin_visit(struct admin *admin, struct MHD_Connection *con
         MHD_get_connection_info(connection, MHD_CONNECTION_INFO_CLIENT_ADDRESS)->client_addr;
     (void)io_address_from_kernel(&visit->address, peer); /* admit() has checked the family */
     visit->began_ns = now_ns();
-    visitors_add(admin->visitors, &visit->visitor, socket, &visit->address, visit->began_ns);
+    http_clients_add(admin->http_clients, &visit->http_client, socket, &visit->address,
+                     visit->began_ns);
     if (admin->tls != NULL) {
         gnutls_session_t session =
             MHD_get_connection_info(connection, MHD_CONNECTION_INFO_GNUTLS_SESSION)->tls_session;
@@ -122,7 +124,7 @@ static struct visit *begin_visit(struct admin *admin, struct MHD_Connection *con
 /* libmicrohttpd has already freed the TLS session. */
 static void end_visit(struct admin *admin, struct visit *visit)
 {
-    visitors_remove(admin->visitors, &visit->visitor);
+    http_clients_remove(admin->http_clients, &visit->http_client);
     if (visit->tls != NULL && !admin_tls_end(visit->tls)) {
         counter_add(&admin->stats.handshakes_failed, 1);
     }
@@ -135,7 +137,7 @@ static void follow_connection(void *context, struct MHD_Connection *connection, 
 {
     struct admin *admin = context;
     admin->connection_count += event == MHD_CONNECTION_NOTIFY_STARTED ? 1 : -1;
-    if (admin->visitors == NULL) {
+    if (admin->http_clients == NULL) {
         return;
     }
     if (event == MHD_CONNECTION_NOTIFY_STARTED) {
@@ -166,7 +168,7 @@ static void *keep_up(void *argument)
 {
     struct admin *admin = argument;
     while (admin->upkeep_runs) {
-        visitors_expire(admin->visitors, now_ns());
+        http_clients_expire(admin->http_clients, now_ns());
         if (admin->tls != NULL) {
             admin_tls_refresh(admin->tls);
         }
@@ -177,7 +179,7 @@ static void *keep_up(void *argument)
 
 /* ---- Requests ---- */
 
-/* Returns NULL on a port without visitors. */
+/* Returns NULL on a port without HTTP clients. */
 static struct visit *visit_of(struct MHD_Connection *connection)
 {
     return MHD_get_connection_info(connection, MHD_CONNECTION_INFO_SOCKET_CONTEXT)->socket_context;
@@ -191,7 +193,7 @@ static enum page_method read_method(const char *method)
     return strcmp(method, "POST") == 0 ? PAGE_POST : PAGE_OTHER_METHOD;
 }
 
-static void describe_stranger(struct page_request *request)
+static void describe_unauthenticated(struct page_request *request)
 {
     struct client *client = &request->client;
     *client = (struct client){.principal = CLIENT_ANONYMOUS};
@@ -278,8 +280,8 @@ static bool has_too_large_headers(const struct page_request *request)
            bytes > login_bytes + HEADER_BYTES_MAX;
 }
 
-/* Strangers and refused requests get their answer here, at the end of the headers.  libmicrohttpd
- * then reads no body and no further request. */
+/* Unauthenticated and refused requests get their answer here, at the end of the headers.
+ * libmicrohttpd then reads no body and no further request. */
 static enum MHD_Result take_headers(struct admin *admin, struct http_exchange *exchange)
 {
     struct page_work *work = &exchange->work;
@@ -294,18 +296,18 @@ static enum MHD_Result take_headers(struct admin *admin, struct http_exchange *e
     if (visit != NULL && visit->tls != NULL && !admin_tls_identify(visit->tls, &subject)) {
         return MHD_NO; /* the certificate was revoked or has expired since the handshake */
     }
-    describe_stranger(request);
+    describe_unauthenticated(request);
     request->verdict =
         admin->gate != NULL ? ask_gate(admin->gate, visit, subject, request) : GATE_PASSED;
     memory_free(subject);
     if (visit != NULL && request->verdict == GATE_PASSED) {
-        visitors_welcome(admin->visitors, &visit->visitor, now_ns());
+        http_clients_welcome(admin->http_clients, &visit->http_client, now_ns());
     }
     work->route = page_route(request, &work->page);
     if (work->route == NULL) {
         return respond(admin, exchange);
     }
-    if (work->route->audience == PAGE_FOR_STRANGERS) {
+    if (work->route->audience == PAGE_FOR_ANYONE) {
         work->page = work->route->serve(request);
         return respond(admin, exchange);
     }
@@ -383,8 +385,9 @@ static void end_exchange(void *context, struct MHD_Connection *connection, void 
     if (exchange == NULL) {
         return;
     }
-    if (admin->visitors != NULL && reason == MHD_REQUEST_TERMINATED_COMPLETED_OK) {
-        visitors_await_request(admin->visitors, &visit_of(connection)->visitor, now_ns());
+    if (admin->http_clients != NULL && reason == MHD_REQUEST_TERMINATED_COMPLETED_OK) {
+        http_clients_await_request(admin->http_clients, &visit_of(connection)->http_client,
+                                   now_ns());
     }
     free(exchange->work.page.text);
     memory_free(exchange->body);
@@ -412,7 +415,7 @@ static bool start_guards(struct admin *admin, const struct broker_config *config
             return false;
         }
     }
-    admin->visitors = visitors_new(config);
+    admin->http_clients = http_clients_new(config);
     admin->upkeep_runs = true;
     int result = pthread_create(&admin->upkeep, NULL, keep_up, admin);
     if (result != 0) {
@@ -451,8 +454,8 @@ static bool start_daemon(struct admin *admin, const struct broker_config *config
     }
     struct MHD_OptionItem options[] = {
         {MHD_OPTION_SOCK_ADDR, 0, &storage},
-        {MHD_OPTION_CONNECTION_LIMIT, VISITORS_MAX + (admin->visitors != NULL ? DISMISSED_MAX : 0),
-         NULL},
+        {MHD_OPTION_CONNECTION_LIMIT,
+         HTTP_CLIENTS_MAX + (admin->http_clients != NULL ? DISMISSED_MAX : 0), NULL},
         {MHD_OPTION_CONNECTION_MEMORY_LIMIT, CONNECTION_BYTES_MAX, NULL},
         {MHD_OPTION_CONNECTION_TIMEOUT, CONNECTION_TIMEOUT_S, NULL},
         {MHD_OPTION_NOTIFY_CONNECTION, (intptr_t)follow_connection, admin},
@@ -478,7 +481,7 @@ struct admin *admin_start(struct broker *broker, const struct broker_config *con
     json_object_seed(0); /* before several threads make objects */
     for (size_t i = 0; i < PAGE_WORKERS; i++) {
         admin->workers[i] =
-            page_worker_new(i == PAGE_ON_STATUS_WORKER ? VISITORS_MAX : SLOW_PAGES_WAITING_MAX);
+            page_worker_new(i == PAGE_ON_STATUS_WORKER ? HTTP_CLIENTS_MAX : SLOW_PAGES_WAITING_MAX);
     }
     if (!start_guards(admin, config, error, error_size) ||
         !start_daemon(admin, config, error, error_size)) {
@@ -506,7 +509,7 @@ void admin_stop(struct admin *admin)
         page_worker_free(admin->workers[i]);
     }
     observer_free(admin->observer);
-    visitors_free(admin->visitors);
+    http_clients_free(admin->http_clients);
     admin_tls_free(admin->tls);
     gate_free(admin->gate);
     memory_free(admin);

@@ -24,7 +24,7 @@ static struct page make_page(char *text, unsigned int status)
 }
 
 /* ACLs bind only users.  A listed token, and a port without a login, show all topics and groups. */
-static const struct client *visitor_of(const struct page_request *request)
+static const struct client *http_client_of(const struct page_request *request)
 {
     return request->sender.kind == SENDER_USER ? &request->client : NULL;
 }
@@ -32,7 +32,7 @@ static const struct client *visitor_of(const struct page_request *request)
 static struct page serve_view(const struct page_request *request)
 {
     const struct observer_question question = {request->path, page_parameter(request, "name"),
-                                               visitor_of(request)};
+                                               http_client_of(request)};
     struct page page = {.content_type = "application/json"};
     page.text = observer_answer(request->observer, &question, &page.status, &page.length);
     return page;
@@ -42,7 +42,7 @@ static struct page serve_metrics(const struct page_request *request)
 {
     struct page page = {.status = MHD_HTTP_OK, .content_type = "text/plain; version=0.0.4"};
     page.text = metrics_format(request->broker, request->stats, request->observer,
-                               visitor_of(request), &page.length);
+                               http_client_of(request), &page.length);
     return page;
 }
 
@@ -100,7 +100,7 @@ static struct page serve_raft(const struct page_request *request)
     return serve_json(status_raft(request->broker));
 }
 
-/* Tells the console what its visitor may do. */
+/* Tells the console what its HTTP client may do. */
 static struct page serve_session(const struct page_request *request)
 {
     const struct sender *sender = &request->sender;
@@ -132,13 +132,13 @@ static struct page serve_console_file(const struct page_request *request)
     return page;
 }
 
-static const struct route console_route = {"/", serve_console_file, PAGE_FOR_STRANGERS,
+static const struct route console_route = {"/", serve_console_file, PAGE_FOR_ANYONE,
                                            PAGE_ON_ADMIN_THREAD};
 
 static const struct route routes[] = {
     {"/metrics", serve_metrics, PAGE_FOR_MONITORS, PAGE_ON_STATUS_WORKER},
-    {"/healthz", serve_health, PAGE_FOR_STRANGERS, PAGE_ON_ADMIN_THREAD},
-    {"/readyz", serve_readiness, PAGE_FOR_STRANGERS, PAGE_ON_ADMIN_THREAD},
+    {"/healthz", serve_health, PAGE_FOR_ANYONE, PAGE_ON_ADMIN_THREAD},
+    {"/readyz", serve_readiness, PAGE_FOR_ANYONE, PAGE_ON_ADMIN_THREAD},
     {"/v1/cluster", serve_cluster, PAGE_FOR_MONITORS, PAGE_ON_ADMIN_THREAD},
     {"/v1/raft", serve_raft, PAGE_FOR_MONITORS, PAGE_ON_ADMIN_THREAD},
     {"/v1/health", serve_view, PAGE_FOR_MONITORS, PAGE_ON_STATUS_WORKER},
@@ -159,7 +159,7 @@ static const struct refusal {
     unsigned int status;
     const char *text;
 } refusals[] = {
-    [GATE_STRANGER] = {MHD_HTTP_UNAUTHORIZED, "authentication is missing or has failed\n"},
+    [GATE_UNAUTHENTICATED] = {MHD_HTTP_UNAUTHORIZED, "authentication is missing or has failed\n"},
     [GATE_DENIED] = {MHD_HTTP_FORBIDDEN,
                      "reading needs Describe on the cluster, changing needs Alter\n"},
     [GATE_THROTTLED] = {MHD_HTTP_TOO_MANY_REQUESTS, "too many failed logins; wait a second\n"},
@@ -220,8 +220,7 @@ static const char *judge_sender(const struct page_request *request, const struct
 const struct route *page_route(const struct page_request *request, struct page *refusal)
 {
     const struct route *route = find_route(request);
-    if (request->verdict != GATE_PASSED &&
-        (route == NULL || route->audience != PAGE_FOR_STRANGERS)) {
+    if (request->verdict != GATE_PASSED && (route == NULL || route->audience != PAGE_FOR_ANYONE)) {
         const struct refusal *row = &refusals[request->verdict];
         *refusal = make_page(strdup(row->text), row->status);
         return NULL;

@@ -20,7 +20,7 @@ enum page_thread {
 #define PAGE_WORKERS PAGE_ON_ADMIN_THREAD
 
 enum page_audience {
-    PAGE_FOR_STRANGERS,
+    PAGE_FOR_ANYONE,
     PAGE_FOR_MONITORS,       /* all that pass the gate */
     PAGE_FOR_READERS,        /* of messages */
     PAGE_FOR_ADMINISTRATORS, /* by POST; all other pages by GET */
@@ -34,7 +34,8 @@ struct route {
 };
 
 /* Judges a request by its headers.  Returns NULL with a refusal when the page does not exist or the
- * sender may not have it.  A stranger gets only the broker's health and the console's files. */
+ * sender may not have it.  An unauthenticated client gets only the broker's health and the
+ * console's files. */
 const struct route *page_route(const struct page_request *request, struct page *refusal);
 
 #endif

@@ -75,8 +75,8 @@ struct io_listener_options {
     struct io_tls *tls;    /* NULL: plain; outlives the listener */
     bool share_port;       /* SO_REUSEPORT: one listener per shard on the same port */
     uint32_t handshake_ms; /* a TLS handshake takes no longer */
-    /* TLS handshakes in progress, for a listener that strangers reach.  They then compute beside
-     * the loop (handshake.h).  0: no limit, and the loop computes. */
+    /* TLS handshakes in progress, for a listener that unauthenticated clients reach.  They then
+     * compute beside the loop (handshake.h).  0: no limit, and the loop computes. */
     uint32_t handshakes_max;
     /* Returns true when the peer may connect.  Called at accept, before any byte is read and before
      * TLS.  A refused connection is closed at once.  NULL admits every peer. */

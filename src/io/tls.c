@@ -163,8 +163,8 @@ static void tls_read_extensions(SSL_CTX *context)
 typedef int tls_security_rule(const SSL *ssl, const SSL_CTX *context, int operation, int bits,
                               int nid, void *other, void *system_rule);
 
-/* The system's config chooses the groups for key exchange, except finite fields: a stranger could
- * ask for 8,192 bits, which cost hundreds of times as much as a curve. */
+/* The system's config chooses the groups for key exchange, except finite fields: an unauthenticated
+ * client could ask for 8,192 bits, which cost hundreds of times as much as a curve. */
 static int tls_allows(const SSL *ssl, const SSL_CTX *context, int operation, int bits, int nid,
                       void *other, void *system_rule)
 {

@@ -1,4 +1,4 @@
-"""The console's routes show records of all brokers within bounds, and only to visitors with the right."""
+"""The console's routes show records of all brokers within bounds, and only to HTTP clients with the right."""
 import base64
 import concurrent.futures
 import contextlib

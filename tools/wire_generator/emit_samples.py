@@ -23,7 +23,7 @@ class SampleEmitter:
             for struct in section.structs + [section.root]:
                 self.emit_fill(struct)
                 self.emit_equal(struct)
-            self.emit_doors(section.root)
+            self.emit_entry_points(section.root)
 
     def emit_fill(self, struct):
         name = struct.c_name
@@ -109,7 +109,7 @@ class SampleEmitter:
             test = f"sample_bytes_equal({left}.data, {left}.length, {right}.data, {right}.length)"
         self.out.add(f"equal = equal && {test};")
 
-    def emit_doors(self, root):
+    def emit_entry_points(self, root):
         """Writes the same functions with void pointers, for the table."""
         name = root.c_name
         self.begin(f"static bool {name}_decode_any(void *message, int16_t version, "
@@ -143,8 +143,8 @@ def emit_table(messages, out):
             out.add(f"{prefix}_VERSION_MIN,")
             out.add(f"{prefix}_VERSION_MAX,")
             out.add(f"sizeof(struct {name}),")
-            for door in ("decode", "encode", "fill", "equal"):
-                out.add(f"{name}_{door}_any,")
+            for entry_point in ("decode", "encode", "fill", "equal"):
+                out.add(f"{name}_{entry_point}_any,")
             out.add("},")
     out.add("};")
     out.add()

@@ -14,7 +14,7 @@
 #include <jansson.h>
 #include <microhttpd.h>
 
-/* The last answer to a stranger about readiness. */
+/* The last answer to an unauthenticated client about readiness. */
 struct told_readiness {
     bool is_ready;
     uint64_t stale_ns;

@@ -192,7 +192,7 @@ void broker_calls_run(struct broker *broker, const struct client *client, struct
     struct round *round = round_new(calls, count);
     round->client = client != NULL ? *client : (struct client){.is_broker = true};
     round->client.needs_acls = client != NULL && !access_exempts(broker->config, client->principal);
-    if (client == NULL || !broker->is_stopping) { /* no visitor delays the end of the process */
+    if (client == NULL || !broker->is_stopping) { /* no HTTP client delays the end of the process */
         run_round(broker_shard_at(broker, 0), round, wait_ms);
     }
     for (size_t i = 0; i < count; i++) {

@@ -142,7 +142,7 @@ static enum gate_verdict refuse(struct gate *gate, const struct gate_request *re
     }
     counter_add(&gate->stats->logins_refused, 1);
     audit(gate, request, user, reason);
-    return GATE_STRANGER;
+    return GATE_UNAUTHENTICATED;
 }
 
 static enum gate_verdict deny(struct gate *gate, const struct gate_request *request,
@@ -323,7 +323,7 @@ enum gate_verdict gate_check(struct gate *gate, const struct gate_request *reque
     }
     /* As in Kafka, a certificate names the user only on a listener without SASL. */
     if (request->subject == NULL || gate->listener->sasl != 0) {
-        return GATE_STRANGER;
+        return GATE_UNAUTHENTICATED;
     }
     char user[USER_SIZE];
     if (!principal_rules_apply(gate->principal_rules, request->subject, user, sizeof user)) {

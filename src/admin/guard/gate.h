@@ -40,7 +40,7 @@ struct gate_request {
 };
 
 enum gate_verdict {
-    GATE_STRANGER,
+    GATE_UNAUTHENTICATED,
     GATE_DENIED,
     GATE_THROTTLED, /* the address has failed too often */
     GATE_UNDECIDED, /* the broker does not know its users, ACLs or keys now */
@@ -61,7 +61,7 @@ void gate_free(struct gate *gate);
 
 /* Decides, counts, and logs a refusal. */
 enum gate_verdict gate_check(struct gate *gate, const struct gate_request *request);
-/* Returns the value of WWW-Authenticate for strangers. */
+/* Returns the value of WWW-Authenticate for unauthenticated clients. */
 const char *gate_challenge(const struct gate *gate);
 
 #endif

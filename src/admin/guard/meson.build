@@ -3,5 +3,5 @@ admin_sources += files(
   'console_rules.c',
   'gate.c',
   'token_file.c',
-  'visitors.c',
+  'http_clients.c',
 )

@@ -674,13 +674,13 @@ static void print_identity(FILE *out, const struct broker *broker, const struct 
 }
 
 char *metrics_format(struct broker *broker, const struct admin_stats *admin,
-                     struct observer *observer, const struct client *visitor, size_t *length)
+                     struct observer *observer, const struct client *http_client, size_t *length)
 {
     char *text = NULL;
     *length = 0;
     FILE *out = open_memstream(&text, length);
     ensure(out != NULL);
-    observer_print_metrics(observer, visitor, out);
+    observer_print_metrics(observer, http_client, out);
     print_counters(out, broker, admin);
     print_flush_times(out, broker);
     print_votes(out, broker);

@@ -16,9 +16,9 @@
 #include <stdio.h>
 
 /* Returns all metrics as text in memory of the C heap, which libmicrohttpd frees.  Sets *length to
- * the length without the final 0.  visitor: as in observer.h. */
+ * the length without the final 0.  http_client: as in observer.h. */
 char *metrics_format(struct broker *broker, const struct admin_stats *admin,
-                     struct observer *observer, const struct client *visitor, size_t *length);
+                     struct observer *observer, const struct client *http_client, size_t *length);
 
 /* Prints docs/METRICS.md: all metrics with their types, labels and meanings. */
 void metrics_print_markdown(FILE *out);

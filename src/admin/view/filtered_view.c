@@ -17,7 +17,7 @@
 
 /* Holds copies, because a late shard may outlive the view. */
 struct filtered_view_call {
-    struct client visitor;
+    struct client http_client;
     struct wire_writer names; /* resource type, length, bytes */
     uint8_t rights[TURN_NAMES];
     bool is_decided;
@@ -34,8 +34,9 @@ static void decide(struct broker_shard *shard, void *data)
 {
     struct filtered_view_call *call = data;
     struct acl_question question = {
-        .principal = wire_string_from(call->visitor.principal),
-        .address = cluster_address_from(call->visitor.address.family, call->visitor.address.bytes),
+        .principal = wire_string_from(call->http_client.principal),
+        .address =
+            cluster_address_from(call->http_client.address.family, call->http_client.address.bytes),
     };
     struct wire_cursor names;
     wire_cursor_init(&names, call->names.buf->data, wire_writer_length(&call->names), NULL);
@@ -66,11 +67,11 @@ static void write_name(struct wire_writer *names, const struct cluster_view *vie
 }
 
 bool filtered_view_decide(struct filtered_view *filtered, const struct cluster_view *view,
-                          struct broker *broker, const struct client *visitor)
+                          struct broker *broker, const struct client *http_client)
 {
     struct broker_shard *shard = broker_shard_at(broker, 0);
     *filtered = (struct filtered_view){.view = view};
-    if (visitor == NULL || access_exempts(shard->config, visitor->principal)) {
+    if (http_client == NULL || access_exempts(shard->config, http_client->principal)) {
         return true;
     }
     size_t total = view->topic_count + view->group_count;
@@ -79,7 +80,7 @@ bool filtered_view_decide(struct filtered_view *filtered, const struct cluster_v
     for (size_t first = 0; is_decided && first < total; first += TURN_NAMES) {
         size_t count = total - first < TURN_NAMES ? total - first : TURN_NAMES;
         struct filtered_view_call *call = memory_allocate_zeroed(sizeof *call);
-        call->visitor = *visitor;
+        call->http_client = *http_client;
         wire_writer_init(&call->names, 4096);
         for (size_t i = 0; i < count; i++) {
             write_name(&call->names, view, first + i);

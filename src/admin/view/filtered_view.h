@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * filtered_view.h -- the topics and consumer groups of a cluster view that a visitor may see.
+ * filtered_view.h -- the topics and consumer groups of a cluster view that an HTTP client may see.
  *
  * Locality: the owner of the view.
  */
@@ -40,7 +40,7 @@ static inline bool filtered_view_has_reading(const struct filtered_view *filtere
            filtered_view_has_topic(filtered, reading->topic, VIEW_MAY_DESCRIBE);
 }
 
-/* Returns the lag of a group in the topics that the visitor sees. */
+/* Returns the lag of a group in the topics that the HTTP client sees. */
 static inline struct lag filtered_view_lag(const struct filtered_view *filtered,
                                            const struct view_group *group)
 {
@@ -56,9 +56,9 @@ static inline struct lag filtered_view_lag(const struct filtered_view *filtered,
 struct broker;
 struct client;
 
-/* Asks the ACLs, and may block.  visitor NULL sees everything.  Returns false when the broker
+/* Asks the ACLs, and may block.  http_client NULL sees everything.  Returns false when the broker
  * cannot decide now.  The caller frees rights with memory_free() in both cases. */
 bool filtered_view_decide(struct filtered_view *filtered, const struct cluster_view *view,
-                          struct broker *broker, const struct client *visitor);
+                          struct broker *broker, const struct client *http_client);
 
 #endif

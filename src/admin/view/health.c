@@ -140,7 +140,7 @@ static void check_broker(struct findings *findings, const struct view_broker *br
     }
 }
 
-/* Returns the first partition with the problem that the visitor may see, or NULL. */
+/* Returns the first partition with the problem that the HTTP client may see, or NULL. */
 static const struct view_partition *find_example(const struct filtered_view *filtered,
                                                  enum problem problem)
 {

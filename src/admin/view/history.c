@@ -2,7 +2,7 @@
  *
  * history.c -- rings of samples.  Sample number n stands at n modulo HISTORY_SAMPLES in every ring.
  *
- * Lags are kept for each topic of a group, because visitors may see only some of them.
+ * Lags are kept for each topic of a group, because HTTP clients may see only some of them.
  */
 #include "admin/view/history.h"
 

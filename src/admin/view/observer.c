@@ -17,7 +17,7 @@
 #include <time.h>
 
 #define WAIT_MS 1000
-#define EARLY_MS 200 /* a visitor that comes every refresh_ms always gets a new view */
+#define EARLY_MS 200 /* an HTTP client that comes every refresh_ms always gets a new view */
 
 struct view_cache {
     bool surveys_all;
@@ -132,9 +132,9 @@ static struct cluster_view *make_view(const struct observer *observer,
 }
 
 /* Returns false as make_view() and filtered_view_decide() fail.  A slow view serves from its end
- * on, so that the visitors who have queued behind it need not wait again. */
-static bool look(struct observer *observer, struct view_cache *cache, const struct client *visitor,
-                 struct filtered_view *filtered)
+ * on, so that the HTTP clients who have queued behind it need not wait again. */
+static bool look(struct observer *observer, struct view_cache *cache,
+                 const struct client *http_client, struct filtered_view *filtered)
 {
     if (clock_ms() >= cache->stale_ms) {
         struct cluster_view *view = make_view(observer, cache);
@@ -146,7 +146,7 @@ static bool look(struct observer *observer, struct view_cache *cache, const stru
         }
     }
     return !cache->has_failed &&
-           filtered_view_decide(filtered, cache->view, observer->broker, visitor);
+           filtered_view_decide(filtered, cache->view, observer->broker, http_client);
 }
 
 /* ---- Answers ---- */
@@ -160,7 +160,7 @@ char *observer_answer(struct observer *observer, const struct observer_question 
     if (atomic_exchange(&observer->is_expired, false)) {
         observer->cluster.stale_ms = 0;
     }
-    bool sees = look(observer, &observer->cluster, question->visitor, &filtered);
+    bool sees = look(observer, &observer->cluster, question->http_client, &filtered);
     if (sees) {
         history_add(observer->history, filtered.view);
         text = view_json(&filtered, observer->history, question->path, question->name);
@@ -178,11 +178,12 @@ char *observer_answer(struct observer *observer, const struct observer_question 
     return text;
 }
 
-void observer_print_metrics(struct observer *observer, const struct client *visitor, FILE *out)
+void observer_print_metrics(struct observer *observer, const struct client *http_client, FILE *out)
 {
     struct filtered_view filtered = {0};
     pthread_mutex_lock(&observer->mutex);
-    view_metrics_print(out, look(observer, &observer->own, visitor, &filtered) ? &filtered : NULL);
+    view_metrics_print(out,
+                       look(observer, &observer->own, http_client, &filtered) ? &filtered : NULL);
     pthread_mutex_unlock(&observer->mutex);
     memory_free(filtered.rights);
 }

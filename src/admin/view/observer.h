@@ -3,9 +3,9 @@
  * observer.h -- makes cluster views of the cluster (view.h) when somebody asks, and keeps the last
  * ones.
  *
- * The observer has no thread and no timer, so it costs nothing while nobody looks.  All visitors
- * share a view.  The JSON documents show the surveys of all brokers.  Metrics show only this
- * broker's, because Prometheus asks every broker.
+ * The observer has no thread and no timer, so it costs nothing while nobody looks.  All HTTP
+ * clients share a view.  The JSON documents show the surveys of all brokers.  Metrics show only
+ * this broker's, because Prometheus asks every broker.
  *
  * Locality: any thread that may block, for about two seconds at worst.
  */
@@ -23,8 +23,8 @@ struct observer;
 
 struct observer_question {
     const char *path;
-    const char *name;             /* of one topic or group; NULL: all */
-    const struct client *visitor; /* NULL: sees everything */
+    const char *name;                 /* of one topic or group; NULL: all */
+    const struct client *http_client; /* NULL: sees everything */
 };
 
 struct observer *observer_new(struct broker *broker);
@@ -38,6 +38,6 @@ void observer_expire(struct observer *observer);
 char *observer_answer(struct observer *observer, const struct observer_question *question,
                       unsigned int *http_status, size_t *length);
 /* Prints the metrics of view_metrics.h. */
-void observer_print_metrics(struct observer *observer, const struct client *visitor, FILE *out);
+void observer_print_metrics(struct observer *observer, const struct client *http_client, FILE *out);
 
 #endif

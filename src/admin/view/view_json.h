@@ -11,7 +11,7 @@
 #include "admin/view/history.h"
 
 /* Returns the document at one of these paths; the caller frees it with free().  name: of one topic
- * or group, or NULL.  Returns NULL when the visitor sees nothing of this name. */
+ * or group, or NULL.  Returns NULL when the HTTP client sees nothing of this name. */
 char *view_json(const struct filtered_view *filtered, const struct history *history,
                 const char *path, const char *name);
 

@@ -25,7 +25,7 @@ static bool shows(const struct broker_config *config, const char *address, const
     return console_refuses_messages(config, &sender) == NULL;
 }
 
-static void strangers_read_only_at_localhost(void **state)
+static void unauthenticated_clients_read_only_at_localhost(void **state)
 {
     (void)state;
     assert_true(shows(&plain, "127.0.0.1", "localhost:9644"));
@@ -145,7 +145,7 @@ static void a_spent_budget_skips_no_record_and_an_unreadable_batch_is_named(void
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(strangers_read_only_at_localhost),
+        cmocka_unit_test(unauthenticated_clients_read_only_at_localhost),
         cmocka_unit_test(an_open_port_on_loopback_answers_only_under_known_names),
         cmocka_unit_test(open_messages_need_a_known_name_and_clients_without_a_login),
         cmocka_unit_test(changes_come_only_from_the_own_page_or_from_no_browser),

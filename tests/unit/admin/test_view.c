@@ -317,7 +317,7 @@ static void health_names_the_worst_first(void **state)
     expect("/v1/health", "'code':'no_token_keys','severity':'critical','text':'Broker 2 has no");
 }
 
-static void no_page_names_what_the_visitor_may_not_describe(void **state)
+static void no_page_names_what_the_http_client_may_not_describe(void **state)
 {
     (void)state;
     static const char *const paths[] = {"/metrics",       "/v1/health", "/v1/topics",
@@ -417,7 +417,7 @@ int main(void)
         TEST(a_follower_speaks_for_a_leader_of_an_older_release),
         TEST(a_disk_without_a_size_is_not_low),
         TEST(health_names_the_worst_first),
-        TEST(no_page_names_what_the_visitor_may_not_describe),
+        TEST(no_page_names_what_the_http_client_may_not_describe),
         TEST(names_of_any_bytes_stay_text),
         TEST(an_escaped_name_hides_no_other_group),
         TEST(history_keeps_ten_minutes),
