@@ -250,7 +250,8 @@ static json_t *describe_partition(const struct reading *reading, uint32_t positi
                      (json_int_t)reading->ends[position]);
 }
 
-/* Returns the error that refuses the whole request: a missing right, or that of all partitions. */
+/* Returns the error that refuses the whole request: a missing permission, or that of all
+ * partitions. */
 static enum wire_error common_error(const struct topic_client *client)
 {
     enum wire_error error = client->errors[0];

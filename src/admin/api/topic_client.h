@@ -3,7 +3,8 @@
  * topic_client.h -- asks the leaders of a topic's partitions in the name of an HTTP client.
  *
  * This broker gets the requests for a partition that does not exist or has no leader.  Its handler
- * then chooses the error, and hides from an HTTP client without rights whether the topic exists.
+ * then chooses the error, and hides from an HTTP client without permissions whether the topic
+ * exists.
  *
  * Locality: a worker of the admin port.
  */

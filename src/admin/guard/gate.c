@@ -153,7 +153,7 @@ static enum gate_verdict deny(struct gate *gate, const struct gate_request *requ
     return GATE_DENIED;
 }
 
-/* ---- Rights ---- */
+/* ---- Permissions ---- */
 
 struct right_call {
     char principal[sizeof CLIENT_PRINCIPAL_TYPE + USER_SIZE];
@@ -163,7 +163,7 @@ struct right_call {
     char reason[ACL_TEXT_BYTES];
 };
 
-static void decide_right(struct broker_shard *shard, void *data)
+static void decide_permission(struct broker_shard *shard, void *data)
 {
     struct right_call *call = data;
     if (!shard->metadata_is_loaded) {
@@ -198,7 +198,7 @@ static enum gate_verdict accept_user(struct gate *gate, const struct gate_reques
     if (access_exempts(gate->config, call->principal)) {
         call->verdict = GATE_PASSED;
         call->may_alter = true;
-    } else if (!shard_query(gate->shard, (struct shard_query){decide_right, memory_free, call},
+    } else if (!shard_query(gate->shard, (struct shard_query){decide_permission, memory_free, call},
                             SHARD_WAIT_MS)) {
         return GATE_UNDECIDED;
     }

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * gate.h -- decides who sent a request to the admin port, and whether the sender has the right.
+ * gate.h -- decides who sent a request to the admin port, and whether the sender has the
+ * permission.
  *
  * A token of admin_tokens_file may read, also while the cluster has no controller.  Every other
  * sender is a user as on the listeners for clients.

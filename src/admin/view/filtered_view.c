@@ -19,7 +19,7 @@
 struct filtered_view_call {
     struct client http_client;
     struct wire_writer names; /* resource type, length, bytes */
-    uint8_t rights[TURN_NAMES];
+    uint8_t permissions[TURN_NAMES];
     bool is_decided;
 };
 
@@ -48,7 +48,7 @@ static void decide(struct broker_shard *shard, void *data)
         question.operation = ACL_OPERATION_DESCRIBE;
         if (access_decide(shard, &question).is_allowed) {
             question.operation = ACL_OPERATION_DESCRIBE_CONFIGS;
-            call->rights[i] =
+            call->permissions[i] =
                 VIEW_MAY_DESCRIBE |
                 (access_decide(shard, &question).is_allowed ? VIEW_MAY_DESCRIBE_CONFIGS : 0);
         }
@@ -75,7 +75,7 @@ bool filtered_view_decide(struct filtered_view *filtered, const struct cluster_v
         return true;
     }
     size_t total = view->topic_count + view->group_count;
-    filtered->rights = memory_allocate_zeroed(total);
+    filtered->permissions = memory_allocate_zeroed(total);
     bool is_decided = true;
     for (size_t first = 0; is_decided && first < total; first += TURN_NAMES) {
         size_t count = total - first < TURN_NAMES ? total - first : TURN_NAMES;
@@ -89,7 +89,7 @@ bool filtered_view_decide(struct filtered_view *filtered, const struct cluster_v
                          SHARD_REPORT_WAIT_MS)) {
             return false;
         }
-        memcpy(filtered->rights + first, call->rights, count);
+        memcpy(filtered->permissions + first, call->permissions, count);
         is_decided = call->is_decided;
         free_call(call);
     }

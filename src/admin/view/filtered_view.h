@@ -13,24 +13,24 @@ enum view_permission { VIEW_MAY_DESCRIBE = 1, VIEW_MAY_DESCRIBE_CONFIGS = 2 };
 
 struct filtered_view {
     const struct cluster_view *view;
-    uint8_t
-        *rights; /* enum view_permission for each topic, then for each group; NULL: all rights */
+    uint8_t *permissions; /* enum view_permission for each topic, then for each group; NULL: all
+                             permissions */
 };
 
 static inline bool filtered_view_has_topic(const struct filtered_view *filtered,
                                            const struct view_topic *topic,
-                                           enum view_permission right)
+                                           enum view_permission permission)
 {
-    return filtered->rights == NULL ||
-           (filtered->rights[topic - filtered->view->topics] & right) != 0;
+    return filtered->permissions == NULL ||
+           (filtered->permissions[topic - filtered->view->topics] & permission) != 0;
 }
 
 static inline bool filtered_view_has_group(const struct filtered_view *filtered,
                                            const struct view_group *group)
 {
     const struct cluster_view *view = filtered->view;
-    return filtered->rights == NULL ||
-           filtered->rights[view->topic_count + (size_t)(group - view->groups)] != 0;
+    return filtered->permissions == NULL ||
+           filtered->permissions[view->topic_count + (size_t)(group - view->groups)] != 0;
 }
 
 static inline bool filtered_view_has_reading(const struct filtered_view *filtered,
@@ -57,7 +57,7 @@ struct broker;
 struct client;
 
 /* Asks the ACLs, and may block.  http_client NULL sees everything.  Returns false when the broker
- * cannot decide now.  The caller frees rights with memory_free() in both cases. */
+ * cannot decide now.  The caller frees permissions with memory_free() in both cases. */
 bool filtered_view_decide(struct filtered_view *filtered, const struct cluster_view *view,
                           struct broker *broker, const struct client *http_client);
 

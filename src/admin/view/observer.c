@@ -166,7 +166,7 @@ char *observer_answer(struct observer *observer, const struct observer_question 
         text = view_json(&filtered, observer->history, question->path, question->name);
     }
     pthread_mutex_unlock(&observer->mutex);
-    memory_free(filtered.rights);
+    memory_free(filtered.permissions);
     *http_status = MHD_HTTP_OK;
     if (text == NULL) {
         *http_status = sees ? MHD_HTTP_NOT_FOUND : MHD_HTTP_SERVICE_UNAVAILABLE;
@@ -185,7 +185,7 @@ void observer_print_metrics(struct observer *observer, const struct client *http
     view_metrics_print(out,
                        look(observer, &observer->own, http_client, &filtered) ? &filtered : NULL);
     pthread_mutex_unlock(&observer->mutex);
-    memory_free(filtered.rights);
+    memory_free(filtered.permissions);
 }
 
 time_t observer_start_time(const struct observer *observer)

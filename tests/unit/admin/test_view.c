@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * test_view.c -- sums, rates, lag, health, history and rights, on cluster views of a made-up
+ * test_view.c -- sums, rates, lag, health, history and permissions, on cluster views of a made-up
  * cluster.
  */
 #include "admin/view/view_json.h"
@@ -32,7 +32,7 @@ static struct world {
     int reads_left;
     struct cluster_view *view;
     struct history *history;
-    uint8_t *rights;
+    uint8_t *permissions;
     char *text;
 } world;
 
@@ -167,7 +167,7 @@ static void look_after(int64_t ms)
 /* Returns the page with ' for ", until the next call. */
 static const char *page(const char *path, const char *name)
 {
-    const struct filtered_view filtered = {world.view, world.rights};
+    const struct filtered_view filtered = {world.view, world.permissions};
     free(world.text);
     if (strcmp(path, "/metrics") == 0) {
         size_t length = 0;
@@ -325,11 +325,11 @@ static void no_page_names_what_the_http_client_may_not_describe(void **state)
     world.leaders[1] = 0;
     look_after(0);
     for (size_t i = 0; i < sizeof paths / sizeof paths[0]; i++) {
-        world.rights = (uint8_t[]){0, VIEW_MAY_DESCRIBE};
+        world.permissions = (uint8_t[]){0, VIEW_MAY_DESCRIBE};
         assert_null(strstr(page(paths[i], NULL), "orders"));
         assert_null(strstr(page("/v1/groups", "billing"), "orders"));
         assert_null(page("/v1/topics", "orders"));
-        world.rights = (uint8_t[]){VIEW_MAY_DESCRIBE, 0};
+        world.permissions = (uint8_t[]){VIEW_MAY_DESCRIBE, 0};
         assert_null(strstr(page(paths[i], NULL), "billing"));
         assert_null(page("/v1/groups", "billing"));
     }
