@@ -43,19 +43,19 @@ void wal_head_encode(uint8_t bytes[WAL_HEAD_BYTES], const struct wal_head *head)
     at = put_uint64(at, head->lap);
     at = put_uint32(at, head->position);
     at = put_uint32(at, head->length_bytes);
-    at = put_uint32(at, head->record_count);
+    at = put_uint32(at, head->extent_count);
     at = put_uint32(at, head->body_crc);
     at = put_uint32(at, head->file_bytes);
     put_uint32(at, head->previous_lap_bytes);
     put_uint32(bytes, crc_of(bytes, WAL_HEAD_BYTES));
 }
 
-void wal_record_encode(uint8_t bytes[WAL_RECORD_BYTES], const struct wal_record *record)
+void wal_extent_encode(uint8_t bytes[WAL_EXTENT_BYTES], const struct wal_extent *extent)
 {
-    uint8_t *at = put_uint64(bytes, record->log_number);
-    at = put_uint64(at, record->segment_base);
-    at = put_uint32(at, record->position);
-    put_uint32(at, record->length_bytes);
+    uint8_t *at = put_uint64(bytes, extent->log_number);
+    at = put_uint64(at, extent->segment_base);
+    at = put_uint32(at, extent->position);
+    put_uint32(at, extent->length_bytes);
 }
 
 static bool decode_slot(const uint8_t *slot, struct wal_state *state)
@@ -109,7 +109,7 @@ static bool decode_head(const uint8_t *data, uint32_t position, uint64_t salt,
     head->lap = (uint64_t)wire_read_int64(&cursor);
     head->position = wire_read_uint32(&cursor);
     head->length_bytes = wire_read_uint32(&cursor);
-    head->record_count = wire_read_uint32(&cursor);
+    head->extent_count = wire_read_uint32(&cursor);
     head->body_crc = wire_read_uint32(&cursor);
     head->file_bytes = wire_read_uint32(&cursor);
     head->previous_lap_bytes = wire_read_uint32(&cursor);
@@ -123,21 +123,21 @@ static bool is_whole(const uint8_t *parcel, size_t bytes_left, const struct wal_
                crc32c(0, parcel + WAL_HEAD_BYTES, head->length_bytes - WAL_HEAD_BYTES);
 }
 
-/* Returns false when the records do not fill the parcel exactly. */
-static bool take_records(const uint8_t *parcel, const struct wal_head *head, struct wal_lap *lap)
+/* Returns false when the extents do not fill the parcel exactly. */
+static bool take_extents(const uint8_t *parcel, const struct wal_head *head, struct wal_lap *lap)
 {
-    uint64_t end = WAL_HEAD_BYTES + (uint64_t)head->record_count * WAL_RECORD_BYTES;
+    uint64_t end = WAL_HEAD_BYTES + (uint64_t)head->extent_count * WAL_EXTENT_BYTES;
     struct wire_cursor cursor;
     wire_cursor_init(&cursor, parcel + WAL_HEAD_BYTES, head->length_bytes - WAL_HEAD_BYTES, NULL);
-    for (uint32_t i = 0; i < head->record_count && end <= head->length_bytes; i++) {
-        array_reserve(lap->records, lap->record_capacity, lap->record_count + 1);
-        struct wal_record *record = &lap->records[lap->record_count++];
-        record->log_number = (uint64_t)wire_read_int64(&cursor);
-        record->segment_base = (uint64_t)wire_read_int64(&cursor);
-        record->position = wire_read_uint32(&cursor);
-        record->length_bytes = wire_read_uint32(&cursor);
-        record->data = parcel + end;
-        end += record->length_bytes;
+    for (uint32_t i = 0; i < head->extent_count && end <= head->length_bytes; i++) {
+        array_reserve(lap->extents, lap->extent_capacity, lap->extent_count + 1);
+        struct wal_extent *extent = &lap->extents[lap->extent_count++];
+        extent->log_number = (uint64_t)wire_read_int64(&cursor);
+        extent->segment_base = (uint64_t)wire_read_int64(&cursor);
+        extent->position = wire_read_uint32(&cursor);
+        extent->length_bytes = wire_read_uint32(&cursor);
+        extent->data = parcel + end;
+        end += extent->length_bytes;
     }
     return end == head->length_bytes;
 }
@@ -185,7 +185,7 @@ const char *wal_lap_read(const uint8_t *data, size_t length, uint64_t salt, uint
         }
         lap->previous_lap_bytes = head.previous_lap_bytes;
         if (is_whole(data + at, length - at, &head)) {
-            if (!take_records(data + at, &head, lap)) {
+            if (!take_extents(data + at, &head, lap)) {
                 return "the records contradict their length";
             }
             lap->length_bytes += wal_whole_blocks(head.length_bytes);
@@ -202,14 +202,14 @@ uint64_t wal_lap_gather(const uint8_t *data, size_t length, uint64_t salt, uint6
     uint64_t newest = 0;
     for (uint32_t at = 0; at + WAL_HEAD_BYTES <= length; at += WAL_BLOCK_BYTES) {
         struct wal_head head;
-        size_t record_count = lap->record_count;
+        size_t extent_count = lap->extent_count;
         if (!decode_head(data, at, salt, &head)) {
             continue;
         }
         newest = head.lap > newest ? head.lap : newest;
         if (head.lap == number && is_whole(data + at, length - at, &head) &&
-            !take_records(data + at, &head, lap)) {
-            lap->record_count = record_count;
+            !take_extents(data + at, &head, lap)) {
+            lap->extent_count = extent_count;
         }
     }
     return newest;

@@ -4,11 +4,11 @@
  *
  * A lap is a run of parcels from the beginning of a file.  Numbers are big-endian:
  *
- *     parcel: head, records, the bytes of each record, zeros up to a whole block
+ *     parcel: head, extents, the bytes of each extent, zeros up to a whole block
  *     head:   crc32c of the head (4), salt (8), lap (8), position (4), length (4),
- *             record count (4), crc32c of records and bytes (4), size of the file (4),
+ *             extent count (4), crc32c of extents and bytes (4), size of the file (4),
  *             length of the lap before (4)
- *     record: log (8), base offset of the segment (8), position in that file (4), length (4)
+ *     extent: log (8), base offset of the segment (8), position in that file (4), length (4)
  *
  * The state file holds the same slot twice, each in a block of its own:
  *
@@ -39,7 +39,7 @@
 #define WAL_FORMAT_VERSION_NOTES 2
 #define WAL_BLOCK_BYTES 4096u /* no write touches a block of an earlier parcel */
 #define WAL_HEAD_BYTES 44u
-#define WAL_RECORD_BYTES 24u
+#define WAL_EXTENT_BYTES 24u
 #define WAL_SLOT_BYTES 24u
 #define WAL_NOTE_BYTES 40u
 #define WAL_SPARE_LABEL_POSITION 512u
@@ -68,14 +68,14 @@ struct wal_head {
     uint64_t lap;
     uint32_t position;
     uint32_t length_bytes; /* without the zeros at the end */
-    uint32_t record_count;
+    uint32_t extent_count;
     uint32_t body_crc;
     uint32_t file_bytes; /* durable size of the file before this parcel */
     uint32_t previous_lap_bytes;
 };
 
 /* Bytes that belong at a position of a log's file. */
-struct wal_record {
+struct wal_extent {
     uint64_t log_number;
     uint64_t segment_base;
     uint32_t position;
@@ -97,7 +97,7 @@ static inline uint32_t wal_lap_position(uint32_t version)
 void wal_note_encode(uint8_t bytes[WAL_NOTE_BYTES], const struct wal_note *note);
 void wal_slot_encode(uint8_t slot[WAL_SLOT_BYTES], const struct wal_state *state);
 void wal_head_encode(uint8_t bytes[WAL_HEAD_BYTES], const struct wal_head *head);
-void wal_record_encode(uint8_t bytes[WAL_RECORD_BYTES], const struct wal_record *record);
+void wal_extent_encode(uint8_t bytes[WAL_EXTENT_BYTES], const struct wal_extent *extent);
 
 /* Reads a state file.  Returns false when neither slot is whole and of a known version. */
 bool wal_state_decode(const uint8_t *data, size_t length, struct wal_state *state);
@@ -105,9 +105,9 @@ bool wal_state_decode(const uint8_t *data, size_t length, struct wal_state *stat
 bool wal_note_decode(const uint8_t *data, size_t length, struct wal_note *note);
 
 struct wal_lap {
-    struct wal_record *records; /* the caller frees them, also after a problem */
-    size_t record_count;
-    size_t record_capacity;
+    struct wal_extent *extents; /* the caller frees them, also after a problem */
+    size_t extent_count;
+    size_t extent_capacity;
     uint32_t length_bytes;       /* of the whole parcels; after a problem, its position */
     uint32_t previous_lap_bytes; /* 0: no head tells it */
     uint32_t torn_bytes;         /* length of a last parcel that is not whole; 0: none */
@@ -117,7 +117,7 @@ struct wal_lap {
  * problem when the file is damaged. */
 const char *wal_lap_read(const uint8_t *data, size_t length, uint64_t salt, uint64_t number,
                          struct wal_lap *lap);
-/* Adds the records of all whole parcels of a lap that stand anywhere in a damaged file.  Returns
+/* Adds the extents of all whole parcels of a lap that stand anywhere in a damaged file.  Returns
  * the newest lap of which the file holds a head, or 0. */
 uint64_t wal_lap_gather(const uint8_t *data, size_t length, uint64_t salt, uint64_t number,
                         struct wal_lap *lap);

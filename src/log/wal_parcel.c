@@ -23,10 +23,10 @@ struct parcel {
     struct log_wal *wal;
     struct log_flush *flush;
     uint64_t length_bytes;
-    uint32_t record_count;
+    uint32_t extent_count;
     uint64_t segment_block_bytes; /* of the blocks that the appends add to their segments */
     bool defers;
-    struct buf *table; /* head and records; behind its length, label and note */
+    struct buf *table; /* head and extents; behind its length, label and note */
 };
 
 static struct log_wal_mark *mark_of(const struct log_flush *flush, struct log *log, size_t step)
@@ -77,8 +77,8 @@ static void count_step(struct parcel *parcel, struct log *log, size_t step)
     if (is_chosen(parcel, log, step)) {
         uint64_t bytes = log_flush_step_bytes(parcel->flush, step);
         uint32_t begin = (uint32_t)(parcel->flush->steps[step].position % WAL_BLOCK_BYTES);
-        parcel->length_bytes += WAL_RECORD_BYTES + bytes;
-        parcel->record_count++;
+        parcel->length_bytes += WAL_EXTENT_BYTES + bytes;
+        parcel->extent_count++;
         if (parcel->flush->step_segments[step] != NULL) {
             parcel->segment_block_bytes +=
                 wal_whole_blocks(begin + (uint32_t)bytes) - wal_whole_blocks(begin);
@@ -99,7 +99,7 @@ static void hold_file(struct log_wal *wal, struct log_wal_mark *mark, struct io_
 /* On a nearly full disk an append takes its space before it is acknowledged. */
 static bool may_defer(const struct parcel *parcel)
 {
-    return parcel->record_count >= WAL_DEFERRED_APPENDS_MIN && !parcel->wal->is_ending &&
+    return parcel->extent_count >= WAL_DEFERRED_APPENDS_MIN && !parcel->wal->is_ending &&
            !parcel->wal->stream->spares_disk;
 }
 
@@ -111,14 +111,14 @@ static void cover_step(struct parcel *parcel, struct log *log, size_t step)
     struct log_flush *flush = parcel->flush;
     const struct log_segment *segment = flush->step_segments[step];
     struct log_wal_mark *mark = mark_of(flush, log, step);
-    const struct wal_record record = {
+    const struct wal_extent extent = {
         .log_number = log->number,
         .segment_base = segment != NULL ? segment->base_offset : WAL_CONTROL_LOG,
         .position = (uint32_t)flush->steps[step].position,
         .length_bytes = (uint32_t)log_flush_step_bytes(flush, step),
     };
-    wal_record_encode(parcel->table->data + parcel->table->length_bytes, &record);
-    parcel->table->length_bytes += WAL_RECORD_BYTES;
+    wal_extent_encode(parcel->table->data + parcel->table->length_bytes, &extent);
+    parcel->table->length_bytes += WAL_EXTENT_BYTES;
     for (uint32_t i = 0; i < flush->steps[step].slice_count; i++) {
         log_flush_extend(flush, flush->slices[flush->step_slices[step] + i]);
     }
@@ -130,7 +130,7 @@ static void cover_step(struct parcel *parcel, struct log *log, size_t step)
     }
 }
 
-/* Fills in the head, when the last step of the flush holds the table and the bytes of all records.
+/* Fills in the head, when the last step of the flush holds the table and the bytes of all extents.
  */
 static void write_head(const struct parcel *parcel)
 {
@@ -146,7 +146,7 @@ static void write_head(const struct parcel *parcel)
         .lap = wal->lap,
         .position = wal->lap_bytes,
         .length_bytes = (uint32_t)parcel->length_bytes,
-        .record_count = parcel->record_count,
+        .extent_count = parcel->extent_count,
         .body_crc = crc,
         .file_bytes = wal->file_bytes[wal->lap % 2],
         .previous_lap_bytes = wal->previous_lap_bytes,
@@ -223,7 +223,7 @@ void log_wal_cover(struct log_wal *wal, struct log_batch_of_units *batch)
     struct parcel parcel = {.wal = wal, .flush = &batch->flush, .length_bytes = WAL_HEAD_BYTES};
     visit_steps(&parcel, batch, weigh_step);
     visit_steps(&parcel, batch, count_step);
-    if (parcel.record_count == 0) {
+    if (parcel.extent_count == 0) {
         return;
     }
     if (!fits(wal, parcel.length_bytes)) {
@@ -231,7 +231,7 @@ void log_wal_cover(struct log_wal *wal, struct log_batch_of_units *batch)
         log_wal_hurry(wal, wal->lap, wal->stream->spares_disk ? LOG_WAL_SOON_NS : 0);
         return;
     }
-    size_t table_bytes = WAL_HEAD_BYTES + (size_t)parcel.record_count * WAL_RECORD_BYTES;
+    size_t table_bytes = WAL_HEAD_BYTES + (size_t)parcel.extent_count * WAL_EXTENT_BYTES;
     parcel.defers = may_defer(&parcel) && wal_deferred_take_room(wal, parcel.segment_block_bytes);
     parcel.table = buf_new(table_bytes + (size_t)2 * WAL_NOTE_BYTES);
     parcel.table->length_bytes = WAL_HEAD_BYTES;

@@ -2,7 +2,7 @@
  *
  * wal_replay.c -- writes the live laps of all write-ahead streams into the files of the logs.
  *
- * Every record holds bytes at their final place.  The order of the records therefore does not
+ * Every extent holds bytes at their final place.  The order of the extents therefore does not
  * matter, and a replay that a crash interrupts is simply repeated.  Bytes that a file seems to have
  * are written all the same: after a failed sync the page cache shows more than the disk has.
  */
@@ -26,12 +26,12 @@
 #define JOINED_BYTES (256u << 10)
 #define SHARD_DIGITS_MAX 9
 
-/* A file of a log, with its records of one lap. */
+/* A file of a log, with its extents of one lap. */
 struct target {
     char *path;
     struct io_file_pool *pool; /* its sync will follow; NULL: none */
-    const struct wal_record *records;
-    size_t record_count;
+    const struct wal_extent *extents;
+    size_t extent_count;
     bool stops_at_gaps;
     int result;
 };
@@ -59,67 +59,67 @@ int wal_replay_checked(struct wal_replay *replay, const char *path, int result)
     return result;
 }
 
-/* ---- Writing records ---- */
+/* ---- Writing extents ---- */
 
 static int compare_numbers(uint64_t left, uint64_t right)
 {
     return left < right ? -1 : left > right;
 }
 
-static int compare_files(const struct wal_record *left, const struct wal_record *right)
+static int compare_files(const struct wal_extent *left, const struct wal_extent *right)
 {
     int order = compare_numbers(left->log_number, right->log_number);
     return order != 0 ? order : compare_numbers(left->segment_base, right->segment_base);
 }
 
-static int compare_records(const void *left, const void *right)
+static int compare_extents(const void *left, const void *right)
 {
-    const struct wal_record *one = left;
-    const struct wal_record *other = right;
+    const struct wal_extent *one = left;
+    const struct wal_extent *other = right;
     int order = compare_files(one, other);
     return order != 0 ? order : compare_numbers(one->position, other->position);
 }
 
-static char *path_of(const struct wal_replay *replay, const struct wal_record *record)
+static char *path_of(const struct wal_replay *replay, const struct wal_extent *extent)
 {
     char name[24];
-    snprintf(name, sizeof name, "%" PRIu64, record->log_number);
+    snprintf(name, sizeof name, "%" PRIu64, extent->log_number);
     char *directory = log_path(replay->logs_directory, name);
-    char *path = record->segment_base == WAL_CONTROL_LOG
+    char *path = extent->segment_base == WAL_CONTROL_LOG
                      ? log_path(directory, CONTROL_LOG_NAME)
-                     : log_segment_path(directory, record->segment_base, LOG_SEGMENT_SUFFIX);
+                     : log_segment_path(directory, extent->segment_base, LOG_SEGMENT_SUFFIX);
     memory_free(directory);
     return path;
 }
 
-/* Joins records that follow each other in the file, so that small ones do not cost a call each. */
-static int write_records(struct io_file *file, const struct wal_record *records, size_t count)
+/* Joins extents that follow each other in the file, so that small ones do not cost a call each. */
+static int write_extents(struct io_file *file, const struct wal_extent *extents, size_t count)
 {
     int result = 0;
     for (size_t from = 0, to = 0; from < count && result == 0; from = to) {
         size_t length = 0;
         while (to < count && length < JOINED_BYTES &&
-               records[to].position == records[from].position + length) {
-            length += records[to++].length_bytes;
+               extents[to].position == extents[from].position + length) {
+            length += extents[to++].length_bytes;
         }
         uint8_t *joined = memory_allocate(length);
         for (size_t i = from; i < to; i++) {
-            memcpy(joined + (records[i].position - records[from].position), records[i].data,
-                   records[i].length_bytes);
+            memcpy(joined + (extents[i].position - extents[from].position), extents[i].data,
+                   extents[i].length_bytes);
         }
-        result = io_file_write(file, records[from].position, joined, length);
+        result = io_file_write(file, extents[from].position, joined, length);
         memory_free(joined);
     }
     return result;
 }
 
-/* Returns how many of the records continue a file of this size without a gap. */
+/* Returns how many of the extents continue a file of this size without a gap. */
 static size_t count_before_gap(const struct target *target, uint64_t size)
 {
     size_t count = 0;
-    for (; count < target->record_count && target->records[count].position <= size; count++) {
-        const struct wal_record *record = &target->records[count];
-        uint64_t end = (uint64_t)record->position + record->length_bytes;
+    for (; count < target->extent_count && target->extents[count].position <= size; count++) {
+        const struct wal_extent *extent = &target->extents[count];
+        uint64_t end = (uint64_t)extent->position + extent->length_bytes;
         size = end > size ? end : size;
     }
     return count;
@@ -131,7 +131,7 @@ static void write_target(void *item)
     struct io_file *file = NULL;
     int64_t modified_ms = 0;
     uint64_t size = 0;
-    const struct wal_record *last = &target->records[target->record_count - 1];
+    const struct wal_extent *last = &target->extents[target->extent_count - 1];
     int result = io_file_open(&file, target->path, IO_OPEN_WRITE);
     if (wal_is_lost(result)) {
         return; /* retention removed the file, or the opening of its log will miss it */
@@ -140,8 +140,8 @@ static void write_target(void *item)
         result == 0 && target->pool != NULL && io_file_pool_add(target->pool, file, target->path);
     result = result < 0 ? result : io_file_modified_ms(file, &modified_ms);
     result = result < 0 ? result : io_file_size(file, &size);
-    size_t count = target->stops_at_gaps ? count_before_gap(target, size) : target->record_count;
-    result = result < 0 ? result : write_records(file, target->records, count);
+    size_t count = target->stops_at_gaps ? count_before_gap(target, size) : target->extent_count;
+    result = result < 0 ? result : write_extents(file, target->extents, count);
     if (result == 0) {
         /* The file's time is the age of records without a timestamp.  A file that had lost its end
          * has lost that time too. */
@@ -160,18 +160,18 @@ static int write_targets(struct wal_replay *replay, const struct wal_lap *lap,
     struct target targets[TARGETS_AT_ONCE];
     void *items[TARGETS_AT_ONCE];
     int result = 0;
-    for (size_t next = 0; next < lap->record_count && result == 0;) {
+    for (size_t next = 0; next < lap->extent_count && result == 0;) {
         uint32_t count = 0;
-        for (; count < TARGETS_AT_ONCE && next < lap->record_count; count++) {
-            const struct wal_record *first = &lap->records[next];
+        for (; count < TARGETS_AT_ONCE && next < lap->extent_count; count++) {
+            const struct wal_extent *first = &lap->extents[next];
             targets[count] = (struct target){.path = path_of(replay, first),
                                              .pool = pool,
-                                             .records = first,
+                                             .extents = first,
                                              .stops_at_gaps = stops_at_gaps};
             items[count] = &targets[count];
-            for (; next < lap->record_count && compare_files(first, &lap->records[next]) == 0;
+            for (; next < lap->extent_count && compare_files(first, &lap->extents[next]) == 0;
                  next++) {
-                targets[count].record_count++;
+                targets[count].extent_count++;
             }
         }
         io_run_side_by_side(write_target, items, count);
@@ -207,17 +207,17 @@ static int check_logs_are_there(struct wal_replay *replay)
 
 int wal_replay_write(struct wal_replay *replay, struct wal_lap *lap, bool stops_at_gaps)
 {
-    if (lap->record_count == 0) {
+    if (lap->extent_count == 0) {
         return 0;
     }
     int result = check_logs_are_there(replay);
     if (result < 0) {
         return result;
     }
-    qsort(lap->records, lap->record_count, sizeof lap->records[0], compare_records);
+    qsort(lap->extents, lap->extent_count, sizeof lap->extents[0], compare_extents);
     size_t file_count = 1;
-    for (size_t i = 1; i < lap->record_count; i++) {
-        file_count += compare_files(&lap->records[i - 1], &lap->records[i]) != 0;
+    for (size_t i = 1; i < lap->extent_count; i++) {
+        file_count += compare_files(&lap->extents[i - 1], &lap->extents[i]) != 0;
     }
     struct io_file_pool *pool =
         file_count > TARGETS_AT_ONCE ? io_file_pool_new(replay->logs_directory) : NULL;
@@ -328,8 +328,8 @@ static int replay_lap(const struct reading *reading, uint64_t number, const stru
                    path, lap->torn_bytes,
                    wal_lap_position(reading->files.version) + lap->length_bytes);
     }
-    memory_free(lap->records);
-    lap->records = NULL;
+    memory_free(lap->extents);
+    lap->extents = NULL;
     buf_release(content);
     memory_free(path);
     return result;
@@ -343,11 +343,11 @@ static int replay_laps(struct reading *reading)
     int result = has_notes ? read_labels(reading) : 0;
     result = result < 0 ? result : replay_lap(reading, reading->first_lap, NULL, &first);
     result = result < 0 ? result : replay_lap(reading, reading->first_lap + 1, &first, &second);
-    if (result < 0 || first.record_count == 0) {
+    if (result < 0 || first.extent_count == 0) {
         return result;
     }
     trace_info("Replayed %zu writes from the write-ahead stream of shard %" PRIu32,
-               first.record_count + second.record_count, reading->files.shard);
+               first.extent_count + second.extent_count, reading->files.shard);
     if (has_notes && !reading->has_note) {
         trace_warn("the write-ahead stream has lost its note file, so the end of its last second "
                    "was not checked: shard %" PRIu32,
@@ -356,7 +356,7 @@ static int replay_laps(struct reading *reading)
     return 0;
 }
 
-/* A lost note file loses no record, so it is no damage. */
+/* A lost note file loses no extent, so it is no damage. */
 static int read_note(struct reading *reading, const char *state_path)
 {
     int result = wal_files_read_note(&reading->files, &reading->note);

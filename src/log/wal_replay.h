@@ -43,7 +43,7 @@ int wal_replay_each(const char *directory, const char *logs_folder, char *error,
                     int (*visit)(struct wal_replay *replay, const struct wal_found *found));
 /* Checks a stream, writes its live laps and closes it. */
 int wal_replay_stream(struct wal_replay *replay, const struct wal_found *found);
-/* Writes and syncs the records of a lap.  With stops_at_gaps, no file gets bytes behind its end. */
+/* Writes and syncs the extents of a lap.  With stops_at_gaps, no file gets bytes behind its end. */
 int wal_replay_write(struct wal_replay *replay, struct wal_lap *lap, bool stops_at_gaps);
 /* Describes the result of a call on a path if it is a failure.  A lost file gives -EBADMSG. */
 int wal_replay_checked(struct wal_replay *replay, const char *path, int result);

@@ -110,7 +110,7 @@ static int write_lap(struct remains *remains, uint64_t salt, uint64_t first_lap,
         }
     }
     int result = is_live ? wal_replay_write(remains->replay, &lap, true) : 0;
-    memory_free(lap.records);
+    memory_free(lap.extents);
     return result == WAL_LOGS_MISSING ? 0 : result;
 }
 

@@ -3,7 +3,7 @@
  * fuzz_wal.c -- reads a lap and a state of the write-ahead stream from arbitrary bytes.
  *
  * The input is read as it is, and again as the body of two parcels with right checksums, whose
- * heads the first bytes choose.  The reader refuses the file or returns records that lie inside it.
+ * heads the first bytes choose.  The reader refuses the file or returns extents that lie inside it.
  */
 #include "base/assert.h"
 #include "base/crc32c.h"
@@ -22,13 +22,13 @@ static void read_lap(const uint8_t *data, size_t length)
     struct wal_lap lap;
     if (wal_lap_read(data, length, SALT, LAP, &lap) == NULL) {
         const uint8_t *end = data;
-        for (size_t i = 0; i < lap.record_count; i++) {
-            ensure(lap.records[i].data >= end);
-            end = lap.records[i].data + lap.records[i].length_bytes;
+        for (size_t i = 0; i < lap.extent_count; i++) {
+            ensure(lap.extents[i].data >= end);
+            end = lap.extents[i].data + lap.extents[i].length_bytes;
         }
         ensure(end <= data + length && end <= data + lap.length_bytes);
     }
-    memory_free(lap.records);
+    memory_free(lap.extents);
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t length)
@@ -50,7 +50,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t length)
             .lap = LAP ^ data[0],
             .position = i * parcel_bytes,
             .length_bytes = (WAL_HEAD_BYTES + body_bytes) ^ data[1],
-            .record_count = (uint32_t)(int8_t)data[2],
+            .extent_count = (uint32_t)(int8_t)data[2],
             .body_crc = crc32c(0, body, body_bytes),
             .file_bytes = data[3] * WAL_BLOCK_BYTES,
         };

@@ -608,7 +608,7 @@ static void test_damage_before_the_last_parcel_is_refused(void **state)
 {
     (void)state;
     for (size_t parcel = 0; parcel < 3; parcel++) {
-        for (size_t at = 0; at < WAL_HEAD_BYTES + 3 * WAL_RECORD_BYTES; at++) {
+        for (size_t at = 0; at < WAL_HEAD_BYTES + 3 * WAL_EXTENT_BYTES; at++) {
             crash_with_two_laps();
             flip(parcel < 2 ? ODD : EVEN, lap_position() + parcel % 2 * WAL_BLOCK_BYTES + at);
             assert_refused(parcel < 2 ? ODD : EVEN);

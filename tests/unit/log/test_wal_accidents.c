@@ -533,7 +533,7 @@ static void test_a_torn_end_is_logged_with_its_bytes(void **state)
     assert_int_equal(replay(), 0);
     char expected[128];
     snprintf(expected, sizeof expected, "%s: %zu bytes at position %zu", ODD,
-             (size_t)batch_bytes + WAL_HEAD_BYTES + WAL_RECORD_BYTES, position);
+             (size_t)batch_bytes + WAL_HEAD_BYTES + WAL_EXTENT_BYTES, position);
     assert_non_null(strstr(world.warning, expected));
     fake_reset();
 }
