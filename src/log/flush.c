@@ -33,7 +33,7 @@ static void add_step(struct log_flush *flush, const struct io_flush_step *step,
     flush->step_count++;
 }
 
-void log_flush_begin_parcel(struct log_flush *flush, struct io_file *file, uint64_t position)
+void log_flush_begin_wal_record(struct log_flush *flush, struct io_file *file, uint64_t position)
 {
     add_step(flush,
              &(struct io_flush_step){
@@ -215,7 +215,7 @@ void log_flush_seal(struct log_flush *flush)
         }
     }
     if (flush->note_file != NULL) {
-        log_flush_begin_parcel(flush, flush->note_file, 0);
+        log_flush_begin_wal_record(flush, flush->note_file, 0);
         log_flush_extend(flush, flush->note);
         buf_release(flush->note.buf);
         flush->note_file = NULL;

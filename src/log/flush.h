@@ -59,9 +59,9 @@ struct log_flush {
 
 void log_flush_write(struct log_flush *flush, struct log_segment *segment, struct io_file *file,
                      uint64_t position, const struct buf_slice *slice);
-/* Adds the write of a parcel, to which log_flush_extend() adds slices.  Its bytes do not count in
- * `bytes`. */
-void log_flush_begin_parcel(struct log_flush *flush, struct io_file *file, uint64_t position);
+/* Adds the write of a WAL record, to which log_flush_extend() adds slices.  Its bytes do not count
+ * in `bytes`. */
+void log_flush_begin_wal_record(struct log_flush *flush, struct io_file *file, uint64_t position);
 void log_flush_extend(struct log_flush *flush, struct buf_slice slice);
 /* Lets log_flush_seal() add a write to the beginning of a file, behind all syncs. */
 void log_flush_end_with(struct log_flush *flush, struct io_file *file, struct buf_slice slice);
@@ -83,7 +83,8 @@ int log_flush_make_files(struct log_flush *flush, struct io_file_pool *files,
                          _Atomic uint64_t *progress);
 /* Hands the created files to their segments. */
 void log_flush_adopt_files(struct log_flush *flush);
-/* Adds the final syncs of the files that no parcel covers, and sets the pointers of the steps. */
+/* Adds the final syncs of the files that no WAL record covers, and sets the pointers of the steps.
+ */
 void log_flush_seal(struct log_flush *flush);
 /* Carries out a sealed flush in the calling thread.  May block. */
 int log_flush_run(struct log_flush *flush);

@@ -186,7 +186,7 @@ struct log_wal_options {
     const char *directory; /* the data directory; outlives the stream */
     uint32_t shard;
     uint64_t salt;    /* unpredictable, and new with each start */
-    bool keeps_notes; /* writes version 2, in which a replay notices every lost parcel */
+    bool keeps_notes; /* writes version 2, in which a replay notices every lost WAL record */
     /* Reports, once or more, that the disk has failed outside a flush. */
     void (*failed)(void *owner, int result);
     void *owner;

@@ -196,7 +196,7 @@ static void job_done(struct io_work *work)
 
 static void start_job(struct log_wal *wal, enum wal_job job)
 {
-    require(wal->job == WAL_JOB_NONE && !wal->is_parcel_flying && wal->first_lap == wal->lap);
+    require(wal->job == WAL_JOB_NONE && !wal->is_record_flying && wal->first_lap == wal->lap);
     wal->job = job;
     wal->due_ns = job == WAL_JOB_GROW_ROOM ? wal->due_ns : NEVER;
     io_timer_stop(wal->stream->loop, &wal->timer);
@@ -230,7 +230,7 @@ static uint64_t shortened(const struct log_wal *wal, uint64_t limit)
     return limit - limit / 4 / UINT8_MAX * wal->lap_chance;
 }
 
-/* The last eighth of a file is left for the parcel that ends the lap. */
+/* The last eighth of a file is left for the record that ends the lap. */
 static bool is_lap_long(const struct log_wal *wal)
 {
     uint64_t worth = (uint64_t)wal->unsynced.count * LAP_BYTES_PER_FILE;
@@ -257,11 +257,11 @@ static enum wal_job due_job(const struct log_wal *wal)
     return wal->is_open ? WAL_JOB_SHRINK : WAL_JOB_CREATE;
 }
 
-/* A write-back waits for the flush of the lap's last parcel, which still writes the files, and for
+/* A write-back waits for the flush of the lap's last record, which still writes the files, and for
  * the deferred appends. */
 void log_wal_advance(struct log_wal *wal)
 {
-    if (wal->deferred.is_writing || wal->is_parcel_flying || atomic_load(&wal->is_abandoned) ||
+    if (wal->deferred.is_writing || wal->is_record_flying || atomic_load(&wal->is_abandoned) ||
         atomic_load(&wal->stream->failed) != 0) {
         return;
     }
@@ -293,16 +293,16 @@ void log_wal_hurry(struct log_wal *wal, uint64_t lap, uint64_t delay_ns)
     log_wal_advance(wal);
 }
 
-void log_wal_parcel_added(struct log_wal *wal, uint32_t length_bytes)
+void log_wal_record_added(struct log_wal *wal, uint32_t length_bytes)
 {
-    require(wal->is_open && !wal->is_parcel_flying);
+    require(wal->is_open && !wal->is_record_flying);
     struct log_stream_stats *stats = &wal->stream->stats;
     if (wal->lap_bytes == 0) {
         wal->lap_chance = (uint8_t)io_random(wal->stream->loop);
         wal->due_ns = io_now_ns(wal->stream->loop) + shortened(wal, LAP_NS);
     }
     wal->lap_bytes += length_bytes;
-    wal->is_parcel_flying = true;
+    wal->is_record_flying = true;
     counter_add(&stats->wal_flushes, 1);
     counter_add(&stats->wal_bytes, length_bytes);
     counter_add(&stats->wal_live_bytes, length_bytes);
@@ -311,7 +311,7 @@ void log_wal_parcel_added(struct log_wal *wal, uint32_t length_bytes)
 void log_wal_flush_ended(struct log_wal *wal)
 {
     if (wal != NULL) {
-        wal->is_parcel_flying = false;
+        wal->is_record_flying = false;
         log_wal_advance(wal);
     }
 }

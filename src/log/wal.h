@@ -3,8 +3,8 @@
  * wal.h -- the write-ahead stream of a shard: one sync in place of many (docs/design/wal.md).
  *
  * A flush writes the files of the logs as it would without the stream.  It then writes the small
- * appends once more, as one parcel, and syncs the parcel in place of their files.  A write-back
- * syncs these files later, and so retires a lap of parcels.  With many appends, their writes come
+ * appends once more, as one record, and syncs the record in place of their files.  A write-back
+ * syncs these files later, and so retires a lap of records.  With many appends, their writes come
  * later too (wal_deferred.h).
  *
  * Invariant: while a live lap holds bytes of a file, nothing cuts the file, overwrites these bytes,
@@ -38,7 +38,7 @@
 #define WAL_ASIDE_MAX 8 /* damaged streams that are kept for each shard */
 
 /* Replays like log_wal_replay(), but accepts the loss of what damaged streams held.  It writes and
- * syncs their whole parcels that are surely live and leave no gap in a file.  It then renames their
+ * syncs their whole records that are surely live and leave no gap in a file.  It then renames their
  * files to <name>.damaged-<n>, and deletes none.  After 0 the next replay succeeds; after a crash
  * the call may be repeated.  Returns -EEXIST when a shard has WAL_ASIDE_MAX such streams already,
  * or another negative errno; error says why.  May block. */
@@ -66,20 +66,20 @@ struct log_wal {
     struct log_stream *stream;
     struct log_wal_options options;
     struct wal_files files;
-    bool is_open;            /* the files take parcels */
+    bool is_open;            /* the files take records */
     uint32_t file_bytes[2];  /* from the position of the lap on */
     uint32_t file_bytes_max; /* size up to which a file may grow */
 
     uint64_t first_lap; /* oldest live lap.  Invariant: lap or lap - 1 */
-    uint64_t lap;       /* the lap that takes new parcels */
+    uint64_t lap;       /* the lap that takes new records */
     uint32_t lap_bytes;
     uint8_t lap_chance; /* drawn for each lap */
     uint32_t previous_lap_bytes;
     uint32_t label_file_bytes;    /* as the label of the lap tells them */
-    uint64_t label_ns;            /* time up to which the label tells all parcels */
+    uint64_t label_ns;            /* time up to which the label tells all records */
     struct wal_unsynced unsynced; /* of the lap */
     struct wal_unsynced syncing;  /* of the lap before, during its write-back */
-    bool is_parcel_flying;
+    bool is_record_flying;
     struct wal_deferred deferred;
     struct wal_room room;
 
@@ -95,14 +95,14 @@ struct log_wal {
     _Atomic bool is_abandoned; /* no job starts any more, and live laps stay for the next start */
 };
 
-/* Returns true when the files must be made anew, in a newer version.  They take no parcels then. */
+/* Returns true when the files must be made anew, in a newer version.  They take no records then. */
 static inline bool log_wal_is_outdated(const struct log_wal *wal)
 {
     return wal->options.keeps_notes && !wal_files_have_notes(&wal->files);
 }
 
-/* Notes a parcel of whole blocks in the flush that starts now. */
-void log_wal_parcel_added(struct log_wal *wal, uint32_t length_bytes);
+/* Notes a record of whole blocks in the flush that starts now. */
+void log_wal_record_added(struct log_wal *wal, uint32_t length_bytes);
 /* Starts the writes or the job that are due. */
 void log_wal_advance(struct log_wal *wal);
 /* Ends the stream after an error outside a flush, and tells the host. */
@@ -121,10 +121,10 @@ void log_wal_hurry(struct log_wal *wal, uint64_t lap, uint64_t delay_ns);
 void log_wal_flush_ended(struct log_wal *wal);
 void log_wal_free(struct log_wal *wal);
 
-/* wal_parcel.c: returns false when the flush cuts a segment that a live lap holds, or while
+/* wal_record.c: returns false when the flush cuts a segment that a live lap holds, or while
  * deferred appends are written.  The flush must then wait for log_stream_resume(). */
 bool log_wal_admits(struct log_wal *wal, const struct log_batch_of_units *batch);
-/* Adds a parcel to a flush that is about to be sealed, and marks the files that it covers. */
+/* Adds a record to a flush that is about to be sealed, and marks the files that it covers. */
 void log_wal_cover(struct log_wal *wal, struct log_batch_of_units *batch);
 
 #endif

@@ -98,7 +98,7 @@ void wal_deferred_write(struct log_wal *wal)
 {
     struct wal_deferred *deferred = &wal->deferred;
     struct log_flush *flush = &deferred->flush;
-    require(deferred->batch_count > 0 && !deferred->is_writing && !wal->is_parcel_flying);
+    require(deferred->batch_count > 0 && !deferred->is_writing && !wal->is_record_flying);
     for (size_t i = 0; i < deferred->segment_count; i++) {
         size_t place = deferred->segments[i].first;
         do {

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * wal_deferred.h -- appends that a parcel has made durable, and that reach their segments later.
+ * wal_deferred.h -- appends that a record has made durable, and that reach their segments later.
  *
- * A flush with small appends to many logs writes only its parcel.  The appends of many such flushes
+ * A flush with small appends to many logs writes only its record.  The appends of many such flushes
  * then take one write for each segment.  Until then their batches do not count as saved: they stay
  * in the tail, where every reader finds them.
  *
@@ -44,7 +44,7 @@ struct wal_deferred {
     size_t segment_count;
     size_t segment_capacity;
     uint64_t block_bytes;  /* of the blocks that the batches will add to their segments */
-    bool is_full;          /* the room has no space for another parcel like the last one */
+    bool is_full;          /* the room has no space for another record like the last one */
     struct io_timer timer; /* runs from the first deferred append until its write is due */
     bool is_writing;       /* flushes wait meanwhile */
     struct log_flush flush;
@@ -53,7 +53,7 @@ struct wal_deferred {
 
 /* Returns false when the room has no space for appends that add blocks of so many bytes. */
 bool wal_deferred_take_room(struct log_wal *wal, uint64_t block_bytes);
-/* Takes a write to a segment out of a flush whose parcel covers it. */
+/* Takes a write to a segment out of a flush whose record covers it. */
 void wal_defer(struct log_wal *wal, struct log *log, struct log_flush *flush, size_t step);
 /* Returns true when the deferred appends are old, or the shard needs their memory or room. */
 bool wal_deferred_is_due(const struct log_wal *wal);

@@ -4,7 +4,7 @@
  *
  *     shard-<n>.state        names the live laps, or says that the stream is closed
  *     wal/<n>.0, wal/<n>.1   the even and the odd laps
- *     stream-<n>.note        version 2: the end of the newest durable parcel
+ *     stream-<n>.note        version 2: the end of the newest durable record
  *     stream-<n>.room        occupies the space that the deferred appends will need
  *
  * The state file is made first and never removed, and it says "closed" before the laps go.  No

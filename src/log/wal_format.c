@@ -116,19 +116,19 @@ static bool decode_head(const uint8_t *data, uint32_t position, uint64_t salt,
     return head->salt == salt && crc == crc_of(data + position, WAL_HEAD_BYTES);
 }
 
-static bool is_whole(const uint8_t *parcel, size_t bytes_left, const struct wal_head *head)
+static bool is_whole(const uint8_t *record, size_t bytes_left, const struct wal_head *head)
 {
     return head->length_bytes >= WAL_HEAD_BYTES && head->length_bytes <= bytes_left &&
            head->body_crc ==
-               crc32c(0, parcel + WAL_HEAD_BYTES, head->length_bytes - WAL_HEAD_BYTES);
+               crc32c(0, record + WAL_HEAD_BYTES, head->length_bytes - WAL_HEAD_BYTES);
 }
 
-/* Returns false when the extents do not fill the parcel exactly. */
-static bool take_extents(const uint8_t *parcel, const struct wal_head *head, struct wal_lap *lap)
+/* Returns false when the extents do not fill the record exactly. */
+static bool take_extents(const uint8_t *record, const struct wal_head *head, struct wal_lap *lap)
 {
     uint64_t end = WAL_HEAD_BYTES + (uint64_t)head->extent_count * WAL_EXTENT_BYTES;
     struct wire_cursor cursor;
-    wire_cursor_init(&cursor, parcel + WAL_HEAD_BYTES, head->length_bytes - WAL_HEAD_BYTES, NULL);
+    wire_cursor_init(&cursor, record + WAL_HEAD_BYTES, head->length_bytes - WAL_HEAD_BYTES, NULL);
     for (uint32_t i = 0; i < head->extent_count && end <= head->length_bytes; i++) {
         array_reserve(lap->extents, lap->extent_capacity, lap->extent_count + 1);
         struct wal_extent *extent = &lap->extents[lap->extent_count++];
@@ -136,13 +136,13 @@ static bool take_extents(const uint8_t *parcel, const struct wal_head *head, str
         extent->segment_base = (uint64_t)wire_read_int64(&cursor);
         extent->position = wire_read_uint32(&cursor);
         extent->length_bytes = wire_read_uint32(&cursor);
-        extent->data = parcel + end;
+        extent->data = record + end;
         end += extent->length_bytes;
     }
     return end == head->length_bytes;
 }
 
-/* Nothing but the head of a parcel is ever written to the position of a lap. */
+/* Nothing but the head of a record is ever written to the position of a lap. */
 static bool has_foreign_beginning(const uint8_t *data, size_t length)
 {
     static const uint8_t zeros[WAL_HEAD_BYTES];
@@ -154,7 +154,7 @@ static bool has_foreign_beginning(const uint8_t *data, size_t length)
     return wire_read_uint32(&cursor) != crc_of(data, WAL_HEAD_BYTES);
 }
 
-/* A parcel is written only when the one before is durable.  Any head of the lap behind a gap
+/* A record is written only when the one before is durable.  Any head of the lap behind a gap
  * therefore proves damage, and the search goes on to the end of the file. */
 const char *wal_lap_read(const uint8_t *data, size_t length, uint64_t salt, uint64_t number,
                          struct wal_lap *lap)

@@ -2,9 +2,9 @@
  *
  * wal_format.h -- the bytes of the write-ahead stream, and the reader that checks them.
  *
- * A lap is a run of parcels from the beginning of a file.  Numbers are big-endian:
+ * A lap is a run of records from the beginning of a file.  Numbers are big-endian:
  *
- *     parcel: head, extents, the bytes of each extent, zeros up to a whole block
+ *     record: head, extents, the bytes of each extent, zeros up to a whole block
  *     head:   crc32c of the head (4), salt (8), lap (8), position (4), length (4),
  *             extent count (4), crc32c of extents and bytes (4), size of the file (4),
  *             length of the lap before (4)
@@ -23,7 +23,7 @@
  * A note lies within one sector, so a power cut leaves the old one or the new one.  Both are true.
  * A failed write may leave neither, so the second sector keeps the label with which the lap began.
  *
- * Files are recycled, so old parcels lie behind the end of a lap.  Their lap tells them apart.  The
+ * Files are recycled, so old records lie behind the end of a lap.  Their lap tells them apart.  The
  * salt is secret, so that no payload of a client can pass for a head.
  *
  * Locality: plain data.
@@ -37,7 +37,7 @@
 
 #define WAL_FORMAT_VERSION_1 1
 #define WAL_FORMAT_VERSION_NOTES 2
-#define WAL_BLOCK_BYTES 4096u /* no write touches a block of an earlier parcel */
+#define WAL_BLOCK_BYTES 4096u /* no write touches a block of an earlier record */
 #define WAL_HEAD_BYTES 44u
 #define WAL_EXTENT_BYTES 24u
 #define WAL_SLOT_BYTES 24u
@@ -70,7 +70,7 @@ struct wal_head {
     uint32_t length_bytes; /* without the zeros at the end */
     uint32_t extent_count;
     uint32_t body_crc;
-    uint32_t file_bytes; /* durable size of the file before this parcel */
+    uint32_t file_bytes; /* durable size of the file before this record */
     uint32_t previous_lap_bytes;
 };
 
@@ -108,16 +108,16 @@ struct wal_lap {
     struct wal_extent *extents; /* the caller frees them, also after a problem */
     size_t extent_count;
     size_t extent_capacity;
-    uint32_t length_bytes;       /* of the whole parcels; after a problem, its position */
+    uint32_t length_bytes;       /* of the whole records; after a problem, its position */
     uint32_t previous_lap_bytes; /* 0: no head tells it */
-    uint32_t torn_bytes;         /* length of a last parcel that is not whole; 0: none */
+    uint32_t torn_bytes;         /* length of a last record that is not whole; 0: none */
 };
 
-/* Reads a lap from its position in the file on, up to a torn last parcel.  Returns NULL, or the
+/* Reads a lap from its position in the file on, up to a torn last record.  Returns NULL, or the
  * problem when the file is damaged. */
 const char *wal_lap_read(const uint8_t *data, size_t length, uint64_t salt, uint64_t number,
                          struct wal_lap *lap);
-/* Adds the extents of all whole parcels of a lap that stand anywhere in a damaged file.  Returns
+/* Adds the extents of all whole records of a lap that stand anywhere in a damaged file.  Returns
  * the newest lap of which the file holds a head, or 0. */
 uint64_t wal_lap_gather(const uint8_t *data, size_t length, uint64_t salt, uint64_t number,
                         struct wal_lap *lap);

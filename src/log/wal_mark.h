@@ -11,7 +11,7 @@
 
 struct log_wal_mark {
     uint64_t lap;             /* newest lap with bytes of the file; 0: none */
-    uint64_t covered_number;  /* of the newest flush whose parcel stands in for the file's sync */
+    uint64_t covered_number;  /* of the newest flush whose record stands in for the file's sync */
     uint64_t flush_number;    /* of the flush that flush_bytes describes */
     uint64_t flush_bytes;     /* bytes that this flush appends; any other step counts as too many */
     uint64_t deferred_number; /* among the segments with deferred appends, from 1; 0: has none */

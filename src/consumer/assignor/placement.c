@@ -12,9 +12,9 @@ enum { ANY_RACK = -1 };
 
 struct placement {
     struct pool *pool;
-    struct parcel *parcels;
+    struct assignment_unit *units;
     int32_t count;
-    int32_t *order;     /* indexes of the parcels, in the order in which old owners keep them */
+    int32_t *order;     /* indexes of the units, in the order in which old owners keep them */
     struct seat **open; /* space for all seats */
 };
 
@@ -28,7 +28,7 @@ static int32_t common_divisor(int32_t a, int32_t b)
     return a;
 }
 
-/* Steps of the golden ratio visit all parcels once, and evenly from the start.  So members give up
+/* Steps of the golden ratio visit all units once, and evenly from the start.  So members give up
  * partitions of all topics, and a new member does not get the whole last topic. */
 static int32_t stride_for(int32_t count)
 {
@@ -41,13 +41,13 @@ static int32_t stride_for(int32_t count)
 
 /* The stride chooses the topics, and each topic gives its partitions in ascending order.  So a
  * member keeps the lowest ones, as in Kafka. */
-static int32_t *order_parcels(const struct parcel *parcels, int32_t count)
+static int32_t *order_units(const struct assignment_unit *units, int32_t count)
 {
     int32_t *order = memory_allocate((size_t)count * sizeof *order);
-    int32_t *given = memory_allocate_zeroed((size_t)count * sizeof *given); /* by first parcel */
+    int32_t *given = memory_allocate_zeroed((size_t)count * sizeof *given); /* by first unit */
     int32_t stride = stride_for(count);
     for (int32_t i = 0, at = 0; i < count; i++, at = (at + stride) % count) {
-        int32_t first = at - parcels[at].number;
+        int32_t first = at - units[at].number;
         order[i] = first + given[first]++;
     }
     memory_free(given);
@@ -60,19 +60,19 @@ static void clear_seats(struct placement *placement)
         seat_set_count(&placement->pool->seats[i], 0);
     }
     for (int32_t i = 0; i < placement->count; i++) {
-        placement->parcels[i].seat = NULL;
+        placement->units[i].seat = NULL;
     }
 }
 
 /* Returns false when the seat is full.  *extras: the extras that seats may still take. */
-static bool give(struct seat *seat, struct parcel *parcel, int32_t *extras)
+static bool give(struct seat *seat, struct assignment_unit *unit, int32_t *extras)
 {
     if (seat->count >= seat->quota + (seat->takes_extra && *extras > 0)) {
         return false;
     }
     seat_set_count(seat, seat->count + 1);
     *extras -= seat->count > seat->quota;
-    parcel->seat = seat;
+    unit->seat = seat;
     return true;
 }
 
@@ -81,18 +81,18 @@ static bool is_in(const struct seat *seat, int32_t rack)
     return rack == ANY_RACK || seat->subscriber->rack == rack;
 }
 
-static bool waits_for(const struct parcel *parcel, int32_t rack)
+static bool waits_for(const struct assignment_unit *unit, int32_t rack)
 {
-    return parcel->seat == NULL && (rack == ANY_RACK || parcel->rack == rack);
+    return unit->seat == NULL && (rack == ANY_RACK || unit->rack == rack);
 }
 
 static void keep(struct placement *placement, int32_t rack, bool only_near, int32_t *extras)
 {
     for (int32_t i = 0; i < placement->count; i++) {
-        struct parcel *parcel = &placement->parcels[placement->order[i]];
-        if (waits_for(parcel, rack) && parcel->old != NULL && is_in(parcel->old, rack) &&
-            (!only_near || (parcel->near >> parcel->old->subscriber->rack & 1) != 0)) {
-            (void)give(parcel->old, parcel, extras);
+        struct assignment_unit *unit = &placement->units[placement->order[i]];
+        if (waits_for(unit, rack) && unit->old != NULL && is_in(unit->old, rack) &&
+            (!only_near || (unit->near >> unit->old->subscriber->rack & 1) != 0)) {
+            (void)give(unit->old, unit, extras);
         }
     }
 }
@@ -108,10 +108,10 @@ static void deal(struct placement *placement, int32_t rack, int32_t *extras)
     }
     int32_t turn = 0;
     for (int32_t i = 0; i < placement->count; i++) {
-        while (waits_for(&placement->parcels[i], rack)) {
+        while (waits_for(&placement->units[i], rack)) {
             ensure(open_count > 0);
             turn = turn < open_count ? turn : 0;
-            if (give(placement->open[turn], &placement->parcels[i], extras)) {
+            if (give(placement->open[turn], &placement->units[i], extras)) {
                 turn++;
             } else {
                 placement->open[turn] = placement->open[--open_count];
@@ -126,13 +126,13 @@ static void fill(struct placement *placement, int32_t rack, int32_t extras)
     deal(placement, rack, &extras);
 }
 
-/* Seats the parcels that can have a near owner.  Returns the extras that are left. */
+/* Seats the units that can have a near owner.  Returns the extras that are left. */
 static int32_t fill_racks(struct placement *placement, int32_t rack_count)
 {
     int32_t extras[ASSIGNOR_RACKS_MAX + 1];
     int32_t left = placement->pool->extras;
     keep(placement, ANY_RACK, true, &left);
-    rack_match(placement->pool, rack_count, placement->parcels, placement->count, extras);
+    rack_match(placement->pool, rack_count, placement->units, placement->count, extras);
     clear_seats(placement);
     left = placement->pool->extras;
     for (int32_t rack = 0; rack < rack_count; rack++) {
@@ -142,7 +142,7 @@ static int32_t fill_racks(struct placement *placement, int32_t rack_count)
     return left;
 }
 
-/* Racks matter only when some parcel has a replica in the rack of a seat, and some has none. */
+/* Racks matter only when some unit has a replica in the rack of a seat, and some has none. */
 static bool racks_matter(const struct placement *placement)
 {
     uint64_t racks = 0;
@@ -152,16 +152,17 @@ static bool racks_matter(const struct placement *placement)
     bool has_near = false;
     bool has_far = false;
     for (int32_t i = 0; i < placement->count; i++) {
-        has_near = has_near || (placement->parcels[i].near & racks) > 1;
-        has_far = has_far || (~placement->parcels[i].near & racks) != 0;
+        has_near = has_near || (placement->units[i].near & racks) > 1;
+        has_far = has_far || (~placement->units[i].near & racks) != 0;
     }
     return has_near && has_far;
 }
 
-void placement_run(struct pool *pool, int32_t rack_count, struct parcel *parcels, int32_t count)
+void placement_run(struct pool *pool, int32_t rack_count, struct assignment_unit *units,
+                   int32_t count)
 {
     struct placement placement = {
-        pool, parcels, count, order_parcels(parcels, count),
+        pool, units, count, order_units(units, count),
         memory_allocate((size_t)pool->seat_count * sizeof(struct seat *))};
     clear_seats(&placement);
     int32_t extras = racks_matter(&placement) ? fill_racks(&placement, rack_count) : pool->extras;

@@ -58,27 +58,28 @@ struct pools {
 };
 
 /* A partition, or for "range" the partitions with the same number in several topics. */
-struct parcel {
+struct assignment_unit {
     uint64_t near;     /* a bit for each rack that has a replica, and always for rack 0 */
-    struct seat *old;  /* the seat that should keep the parcel, or NULL */
+    struct seat *old;  /* the seat that should keep the unit, or NULL */
     struct seat *seat; /* the result */
     int32_t rack;      /* the rack that rack_match.c has chosen; -1: none */
-    int32_t number;    /* "uniform": of the partition; the parcels of a topic stand together */
+    int32_t number;    /* "uniform": of the partition; the units of a topic stand together */
 };
 
 void pools_init(struct pools *pools, const struct assignor_job *job);
 void pools_free(struct pools *pools);
 /* Returns zeroed memory that lasts until pools_free(). */
 void *pools_allocate(struct pools *pools, int32_t count, size_t size_bytes);
-/* Returns the value for parcel.near. */
+/* Returns the value for unit.near. */
 uint64_t pools_near(const struct pools *pools, int32_t topic, int32_t partition);
 
 /* balance.c: changes the counts of all seats, beginning at had, until the loads are even. */
 void balance_pools(struct pools *pools);
 /* Sets the quotas and extras that make the loads most even while other pools stay as they are. */
 void balance_set_quotas(struct pool *pool);
-/* placement.c: seats as many parcels as the pool has quotas and extras; sets counts and loads. */
-void placement_run(struct pool *pool, int32_t rack_count, struct parcel *parcels, int32_t count);
+/* placement.c: seats as many units as the pool has quotas and extras; sets counts and loads. */
+void placement_run(struct pool *pool, int32_t rack_count, struct assignment_unit *units,
+                   int32_t count);
 
 void assignor_uniform(struct pools *pools);
 void assignor_range(struct pools *pools);

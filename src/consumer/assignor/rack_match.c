@@ -11,15 +11,15 @@
 enum { RACKS = ASSIGNOR_RACKS_MAX + 1, NO_RACK = -1 };
 
 struct rack {
-    int32_t count;     /* parcels */
+    int32_t count;     /* units */
     int32_t quota;     /* sum over its seats */
     int32_t wanted;    /* the quota, and the extras that its seats would keep */
     int32_t count_max; /* the quota, and all extras that its seats may take */
 };
 
-/* The parcels of a rack that are near to a certain other rack.  Some may have left since. */
+/* The units of a rack that are near to a certain other rack.  Some may have left since. */
 struct movers {
-    struct parcel **parcels;
+    struct assignment_unit **units;
     size_t count;
     size_t capacity;
 };
@@ -42,61 +42,61 @@ static bool has_room(const struct match *match, const struct rack *rack)
     return rack->count < (match->extras_left > 0 ? rack->count_max : rack->quota);
 }
 
-static void put(struct match *match, struct parcel *parcel, int32_t to)
+static void put(struct match *match, struct assignment_unit *unit, int32_t to)
 {
-    if (parcel->rack != NO_RACK) {
-        struct rack *from = &match->racks[parcel->rack];
+    if (unit->rack != NO_RACK) {
+        struct rack *from = &match->racks[unit->rack];
         match->extras_left += from->count > from->quota;
         from->count--;
     }
-    parcel->rack = to;
+    unit->rack = to;
     match->racks[to].count++;
     match->extras_left -= match->racks[to].count > match->racks[to].quota;
     for (int32_t other = 0; other < match->rack_count; other++) {
-        if (other != to && has_rack(parcel->near, other) && match->racks[other].count_max > 0) {
+        if (other != to && has_rack(unit->near, other) && match->racks[other].count_max > 0) {
             struct movers *movers = &match->movers[to * match->rack_count + other];
-            array_reserve(movers->parcels, movers->capacity, movers->count + 1);
-            movers->parcels[movers->count++] = parcel;
+            array_reserve(movers->units, movers->capacity, movers->count + 1);
+            movers->units[movers->count++] = unit;
         }
     }
 }
 
-/* Returns the newest parcel that can move, because old parcels still have their owners. */
-static struct parcel *find_mover(struct match *match, int32_t from, int32_t to)
+/* Returns the newest unit that can move, because old units still have their owners. */
+static struct assignment_unit *find_mover(struct match *match, int32_t from, int32_t to)
 {
     struct movers *movers = &match->movers[from * match->rack_count + to];
-    while (movers->count > 0 && movers->parcels[movers->count - 1]->rack != from) {
+    while (movers->count > 0 && movers->units[movers->count - 1]->rack != from) {
         movers->count--;
     }
-    return movers->count > 0 ? movers->parcels[movers->count - 1] : NULL;
+    return movers->count > 0 ? movers->units[movers->count - 1] : NULL;
 }
 
-/* A step of a path.  The rack takes a parcel from the rack before, or yields an extra to it. */
+/* A step of a path.  The rack takes a unit from the rack before, or yields an extra to it. */
 struct step {
     int32_t rack;
-    struct parcel *parcel; /* NULL: yields an extra */
+    struct assignment_unit *unit; /* NULL: yields an extra */
     const struct step *before;
 };
 
 static void follow_path(struct match *match, const struct step *step)
 {
     for (; step != NULL; step = step->before) {
-        if (step->parcel != NULL) {
-            put(match, step->parcel, step->rack);
+        if (step->unit != NULL) {
+            put(match, step->unit, step->rack);
         }
     }
 }
 
-static void make_room(struct match *match, struct parcel *parcel)
+static void make_room(struct match *match, struct assignment_unit *unit)
 {
     struct step steps[RACKS];
     struct step *end = steps;
     for (int32_t rack = 0; rack < match->rack_count; rack++) {
-        if (has_rack(parcel->near & ~match->full, rack)) {
-            *end++ = (struct step){rack, parcel, NULL};
+        if (has_rack(unit->near & ~match->full, rack)) {
+            *end++ = (struct step){rack, unit, NULL};
         }
     }
-    uint64_t seen = match->full | parcel->near;
+    uint64_t seen = match->full | unit->near;
     for (const struct step *step = steps; step < end; step++) {
         const struct rack *rack = &match->racks[step->rack];
         if (has_room(match, rack)) {
@@ -107,7 +107,7 @@ static void make_room(struct match *match, struct parcel *parcel)
             if (has_rack(seen, to)) {
                 continue;
             }
-            struct parcel *mover = find_mover(match, step->rack, to);
+            struct assignment_unit *mover = find_mover(match, step->rack, to);
             bool has_extra = match->racks[to].count > match->racks[to].quota;
             if (mover != NULL || (has_extra && rack->count < rack->count_max)) {
                 seen |= 1ull << to;
@@ -119,32 +119,32 @@ static void make_room(struct match *match, struct parcel *parcel)
 }
 
 /* Prefers the rack that lacks most, which also spreads each topic over the racks. */
-static void add(struct match *match, struct parcel *parcel)
+static void add(struct match *match, struct assignment_unit *unit)
 {
     int32_t best = NO_RACK;
     int32_t best_lack = 0;
     for (int32_t i = 0; i < match->rack_count; i++) {
         const struct rack *rack = &match->racks[i];
-        if (has_rack(parcel->near, i) && has_room(match, rack) &&
+        if (has_rack(unit->near, i) && has_room(match, rack) &&
             rack->wanted - rack->count > best_lack) {
             best = i;
             best_lack = rack->wanted - rack->count;
         }
     }
     if (best != NO_RACK) {
-        put(match, parcel, best);
+        put(match, unit, best);
     } else {
-        make_room(match, parcel);
+        make_room(match, unit);
     }
 }
 
-static bool could_stay(const struct parcel *parcel)
+static bool could_stay(const struct assignment_unit *unit)
 {
-    return parcel->old != NULL && !has_rack(parcel->near, parcel->old->subscriber->rack);
+    return unit->old != NULL && !has_rack(unit->near, unit->old->subscriber->rack);
 }
 
-void rack_match(const struct pool *pool, int32_t rack_count, struct parcel *parcels, int32_t count,
-                int32_t *extras)
+void rack_match(const struct pool *pool, int32_t rack_count, struct assignment_unit *units,
+                int32_t count, int32_t *extras)
 {
     struct match match = {.rack_count = rack_count, .extras_left = pool->extras};
     size_t pairs = (size_t)rack_count * (size_t)rack_count;
@@ -157,16 +157,16 @@ void rack_match(const struct pool *pool, int32_t rack_count, struct parcel *parc
         rack->count_max += seat->quota + seat->takes_extra;
     }
     for (int32_t i = 0; i < count; i++) {
-        parcels[i].rack = NO_RACK;
-        if (parcels[i].seat != NULL) {
-            put(&match, &parcels[i], parcels[i].seat->subscriber->rack);
+        units[i].rack = NO_RACK;
+        if (units[i].seat != NULL) {
+            put(&match, &units[i], units[i].seat->subscriber->rack);
         }
     }
     /* Parcels with an owner in a far rack come last: they need not move if no room is left. */
     for (int is_late = 0; is_late < 2; is_late++) {
         for (int32_t i = 0; i < count; i++) {
-            if (parcels[i].seat == NULL && could_stay(&parcels[i]) == is_late) {
-                add(&match, &parcels[i]);
+            if (units[i].seat == NULL && could_stay(&units[i]) == is_late) {
+                add(&match, &units[i]);
             }
         }
     }
@@ -175,7 +175,7 @@ void rack_match(const struct pool *pool, int32_t rack_count, struct parcel *parc
         extras[i] = above > 0 ? above : 0;
     }
     for (size_t i = 0; i < pairs; i++) {
-        memory_free(match.movers[i].parcels);
+        memory_free(match.movers[i].units);
     }
     memory_free(match.movers);
 }

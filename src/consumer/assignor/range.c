@@ -7,7 +7,7 @@
  */
 #include "consumer/assignor/pools.h"
 
-static void cut_ranges(struct pool *pool, struct parcel *parcels, int32_t count)
+static void cut_ranges(struct pool *pool, struct assignment_unit *units, int32_t count)
 {
     pool->extras = count % pool->seat_count;
     for (int32_t i = 0; i < pool->seat_count; i++) {
@@ -15,7 +15,7 @@ static void cut_ranges(struct pool *pool, struct parcel *parcels, int32_t count)
         seat->quota = count / pool->seat_count;
         seat->takes_extra = true;
         for (int32_t left = seat->quota + (i < pool->extras); left > 0; left--) {
-            *parcels++ = (struct parcel){.near = UINT64_MAX, .old = seat};
+            *units++ = (struct assignment_unit){.near = UINT64_MAX, .old = seat};
         }
     }
 }
@@ -25,17 +25,17 @@ static void assign_together(struct pools *pools, struct pool *pool, const struct
                             const struct pool_topic *end)
 {
     int32_t count = first->partition_count;
-    struct parcel *parcels = pools_allocate(pools, count, sizeof *parcels);
-    cut_ranges(pool, parcels, count);
+    struct assignment_unit *units = pools_allocate(pools, count, sizeof *units);
+    cut_ranges(pool, units, count);
     for (const struct pool_topic *topic = first; topic < end; topic++) {
         for (int32_t i = 0; i < count; i++) {
-            parcels[i].near &= pools_near(pools, topic->index, i);
+            units[i].near &= pools_near(pools, topic->index, i);
         }
     }
-    placement_run(pool, pools->rack_count, parcels, count);
+    placement_run(pool, pools->rack_count, units, count);
     for (const struct pool_topic *topic = first; topic < end; topic++) {
         for (int32_t i = 0; i < count; i++) {
-            pools->job->topics[topic->index].owners[i] = parcels[i].seat->subscriber->index;
+            pools->job->topics[topic->index].owners[i] = units[i].seat->subscriber->index;
         }
     }
 }

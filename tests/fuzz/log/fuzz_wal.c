@@ -2,7 +2,7 @@
  *
  * fuzz_wal.c -- reads a lap and a state of the write-ahead stream from arbitrary bytes.
  *
- * The input is read as it is, and again as the body of two parcels with right checksums, whose
+ * The input is read as it is, and again as the body of two records with right checksums, whose
  * heads the first bytes choose.  The reader refuses the file or returns extents that lie inside it.
  */
 #include "base/assert.h"
@@ -41,14 +41,14 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t length)
     }
     const uint8_t *body = data + 2 * CHOICES;
     uint32_t body_bytes = (uint32_t)length - 2 * CHOICES;
-    uint32_t parcel_bytes = wal_whole_blocks(WAL_HEAD_BYTES + body_bytes);
-    size_t file_bytes = (size_t)parcel_bytes + WAL_HEAD_BYTES + body_bytes;
+    uint32_t record_bytes = wal_whole_blocks(WAL_HEAD_BYTES + body_bytes);
+    size_t file_bytes = (size_t)record_bytes + WAL_HEAD_BYTES + body_bytes;
     uint8_t *file = memory_allocate_zeroed(file_bytes);
     for (uint32_t i = 0; i < 2; i++, data += CHOICES) {
         const struct wal_head head = {
             .salt = SALT,
             .lap = LAP ^ data[0],
-            .position = i * parcel_bytes,
+            .position = i * record_bytes,
             .length_bytes = (WAL_HEAD_BYTES + body_bytes) ^ data[1],
             .extent_count = (uint32_t)(int8_t)data[2],
             .body_crc = crc32c(0, body, body_bytes),

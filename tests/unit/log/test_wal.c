@@ -216,7 +216,7 @@ static void check_room(void)
     most_missing_bytes = bytes > most_missing_bytes ? bytes : most_missing_bytes;
 }
 
-/* Returns the most space that was ever missing.  Some parcels are larger than the one before. */
+/* Returns the most space that was ever missing.  Some records are larger than the one before. */
 static uint64_t produce_within_room(void)
 {
     most_missing_bytes = 0;
@@ -461,14 +461,14 @@ static void test_a_power_cut_at_every_operation_of_an_upgrade(void **state)
         do {
             produce(SMALL);
         } while (fake_step_long());
-        uint64_t parcels = COUNTED(wal_flushes);
+        uint64_t records = COUNTED(wal_flushes);
         for (int i = 0; i < 2; i++) {
             fake_advance_ms(PAUSE_MS);
             fake_run();
         }
         produce(SMALL);
         is_over = fake_fault_is_ahead();
-        assert_true(!is_over || (parcels == 2 && COUNTED(wal_flushes) == 3 && size_of(NOTE) > 0));
+        assert_true(!is_over || (records == 2 && COUNTED(wal_flushes) == 3 && size_of(NOTE) > 0));
         kill_process();
         cut_power(round);
         start();
@@ -497,7 +497,7 @@ static void test_a_power_cut_at_every_operation_of_a_later_creation(void **state
     }
 }
 
-/* Leaves two parcels in each of two live laps, and none of their bytes in the logs. */
+/* Leaves two records in each of two live laps, and none of their bytes in the logs. */
 static void crash_with_two_laps(void)
 {
     begin(2);
@@ -604,14 +604,14 @@ static void assert_refused(const char *path)
     fake_reset();
 }
 
-static void test_damage_before_the_last_parcel_is_refused(void **state)
+static void test_damage_before_the_last_record_is_refused(void **state)
 {
     (void)state;
-    for (size_t parcel = 0; parcel < 3; parcel++) {
+    for (size_t record = 0; record < 3; record++) {
         for (size_t at = 0; at < WAL_HEAD_BYTES + 3 * WAL_EXTENT_BYTES; at++) {
             crash_with_two_laps();
-            flip(parcel < 2 ? ODD : EVEN, lap_position() + parcel % 2 * WAL_BLOCK_BYTES + at);
-            assert_refused(parcel < 2 ? ODD : EVEN);
+            flip(record < 2 ? ODD : EVEN, lap_position() + record % 2 * WAL_BLOCK_BYTES + at);
+            assert_refused(record < 2 ? ODD : EVEN);
         }
     }
 }
@@ -694,7 +694,7 @@ int main(void)
         cmocka_unit_test(test_other_files_are_no_logs),
         cmocka_unit_test(test_a_replay_leaves_files_of_other_names_alone),
         cmocka_unit_test(test_a_replay_makes_no_record_older),
-        cmocka_unit_test(test_damage_before_the_last_parcel_is_refused),
+        cmocka_unit_test(test_damage_before_the_last_record_is_refused),
         cmocka_unit_test(test_a_missing_or_emptied_file_is_refused),
         cmocka_unit_test(test_a_cut_or_exchanged_file_is_refused),
         cmocka_unit_test(test_one_slot_of_the_state_is_enough),

@@ -140,7 +140,7 @@ static void stop(void)
 
 enum moment { FIRST_LAP, LATER_LAP, TWO_LAPS, IDLE, STOPPED, MOMENT_COUNT };
 
-/* Parcels of 40 KB grow their file themselves.  The truncation makes the lap before harmful. */
+/* Records of 40 KB grow their file themselves.  The truncation makes the lap before harmful. */
 static void live_until(enum moment moment)
 {
     begin(WAL_DEFERRED_APPENDS_MIN);
@@ -241,7 +241,7 @@ static void assert_kept(const struct image *before, const char *suffix)
     }
 }
 
-/* Judges the accident that has just happened, and undoes it.  spares_laps: all parcels are left. */
+/* Judges the accident that has just happened, and undoes it.  spares_laps: all records are left. */
 static void judge(bool spares_laps)
 {
     struct image before = {0};
@@ -284,7 +284,7 @@ static void overwrite(const struct file *file, size_t from, size_t to, bool with
     judge(!is_lap(file));
 }
 
-/* Steps through the blocks of all parcels; blocks of the same parcel are alike. */
+/* Steps through the blocks of all records; blocks of the same record are alike. */
 static void damage(const struct file *file)
 {
     DESCRIBE("%s: removed", file->path);
@@ -416,7 +416,7 @@ static void test_a_power_cut_at_every_operation_of_a_salvage(void **state)
     forget();
 }
 
-static void test_a_salvage_keeps_the_parcels_before_the_damage(void **state)
+static void test_a_salvage_keeps_the_records_before_the_damage(void **state)
 {
     (void)state;
     for (int version = 1; version <= 2; version++) {
@@ -543,7 +543,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_every_accident_to_every_file),
         cmocka_unit_test(test_a_power_cut_at_every_operation_of_a_salvage),
-        cmocka_unit_test(test_a_salvage_keeps_the_parcels_before_the_damage),
+        cmocka_unit_test(test_a_salvage_keeps_the_records_before_the_damage),
         cmocka_unit_test(test_version_1_salvages_no_lap_that_may_be_retired),
         cmocka_unit_test(test_a_salvage_works_without_the_logs),
         cmocka_unit_test(test_a_salvage_keeps_only_so_many_streams),

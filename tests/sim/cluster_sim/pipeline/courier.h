@@ -11,7 +11,7 @@
 
 struct courier {
     struct client *client;
-    struct list parcels; /* requests that wait or have no answer yet */
+    struct list delayed; /* requests that wait or have no answer yet */
 };
 
 /* Takes a copy of the request that the sender has encoded into writer. */

@@ -17,7 +17,7 @@ struct pipeline *pipeline_new(struct cluster_sim *sim)
     pipeline->sim = sim;
     history_init(&pipeline->history, sim->world);
     pipeline->ledger.history = &pipeline->history;
-    list_init(&pipeline->courier.parcels);
+    list_init(&pipeline->courier.delayed);
     founder_start(&pipeline->founder, pipeline);
     return pipeline;
 }
@@ -115,7 +115,7 @@ static const char *finish_transactions(struct pipeline *pipeline)
             return "a producer does not finish its transaction";
         }
     }
-    if (!list_is_empty(&pipeline->courier.parcels)) {
+    if (!list_is_empty(&pipeline->courier.delayed)) {
         return "a late request is still on its way";
     }
     if (pipeline->audited != pipeline->ledger.transaction_count + 1) {

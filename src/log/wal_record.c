@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * wal_parcel.c -- chooses the files of a flush that a parcel covers, and adds the parcel's steps.
+ * wal_record.c -- chooses the files of a flush that a record covers, and adds the record's steps.
  *
- * A parcel covers a file if the flush does nothing to it but append a little.  The parcel follows
+ * A record covers a file if the flush does nothing to it but append a little.  The record follows
  * all writes and barriers, where the sync of the file would stand, so the order of submit.c holds.
  */
 #include "base/array.h"
@@ -12,14 +12,14 @@
 
 /* Writing more than this twice costs more than the sync of the file. */
 #define FILE_BYTES_MAX (32u << 10)
-/* A sync that grows a file costs twice as much, so a short parcel writes zeros ahead.  More zeros
+/* A sync that grows a file costs twice as much, so a short record writes zeros ahead.  More zeros
  * at once would show in the slowest acknowledgements. */
-#define SHORT_PARCEL_BYTES (32u << 10)
+#define SHORT_RECORD_BYTES (32u << 10)
 #define AHEAD_BYTES_MAX (64u << 10)
-/* A label adds a block to the sync of a parcel, so it is renewed only this often. */
+/* A label adds a block to the sync of a record, so it is renewed only this often. */
 #define LABEL_NS 1000000000ull
 
-struct parcel {
+struct wal_record {
     struct log_wal *wal;
     struct log_flush *flush;
     uint64_t length_bytes;
@@ -35,13 +35,13 @@ static struct log_wal_mark *mark_of(const struct log_flush *flush, struct log *l
     return segment != NULL ? &segment->wal : &log->control_log.wal;
 }
 
-static void visit_steps(struct parcel *parcel, const struct log_batch_of_units *batch,
-                        void (*visit)(struct parcel *parcel, struct log *log, size_t step))
+static void visit_steps(struct wal_record *record, const struct log_batch_of_units *batch,
+                        void (*visit)(struct wal_record *record, struct log *log, size_t step))
 {
     size_t step = 0;
     for (size_t i = 0; i < batch->unit_count; i++) {
         for (; step < batch->units[i].step_end; step++) {
-            visit(parcel, batch->units[i].log, step);
+            visit(record, batch->units[i].log, step);
         }
     }
 }
@@ -54,9 +54,9 @@ static bool is_append(const struct log_flush *flush, size_t step)
             flush->steps[step].position >= CONTROL_LOG_RECORDS_AT);
 }
 
-static void weigh_step(struct parcel *parcel, struct log *log, size_t step)
+static void weigh_step(struct wal_record *record, struct log *log, size_t step)
 {
-    const struct log_flush *flush = parcel->flush;
+    const struct log_flush *flush = record->flush;
     struct log_wal_mark *mark = mark_of(flush, log, step);
     if (mark->flush_number != flush->number) {
         mark->flush_number = flush->number;
@@ -67,20 +67,20 @@ static void weigh_step(struct parcel *parcel, struct log *log, size_t step)
                              : FILE_BYTES_MAX + 1;
 }
 
-static bool is_chosen(const struct parcel *parcel, struct log *log, size_t step)
+static bool is_chosen(const struct wal_record *record, struct log *log, size_t step)
 {
-    return mark_of(parcel->flush, log, step)->flush_bytes <= FILE_BYTES_MAX;
+    return mark_of(record->flush, log, step)->flush_bytes <= FILE_BYTES_MAX;
 }
 
-static void count_step(struct parcel *parcel, struct log *log, size_t step)
+static void count_step(struct wal_record *record, struct log *log, size_t step)
 {
-    if (is_chosen(parcel, log, step)) {
-        uint64_t bytes = log_flush_step_bytes(parcel->flush, step);
-        uint32_t begin = (uint32_t)(parcel->flush->steps[step].position % WAL_BLOCK_BYTES);
-        parcel->length_bytes += WAL_EXTENT_BYTES + bytes;
-        parcel->extent_count++;
-        if (parcel->flush->step_segments[step] != NULL) {
-            parcel->segment_block_bytes +=
+    if (is_chosen(record, log, step)) {
+        uint64_t bytes = log_flush_step_bytes(record->flush, step);
+        uint32_t begin = (uint32_t)(record->flush->steps[step].position % WAL_BLOCK_BYTES);
+        record->length_bytes += WAL_EXTENT_BYTES + bytes;
+        record->extent_count++;
+        if (record->flush->step_segments[step] != NULL) {
+            record->segment_block_bytes +=
                 wal_whole_blocks(begin + (uint32_t)bytes) - wal_whole_blocks(begin);
         }
     }
@@ -97,18 +97,18 @@ static void hold_file(struct log_wal *wal, struct log_wal_mark *mark, struct io_
 }
 
 /* On a nearly full disk an append takes its space before it is acknowledged. */
-static bool may_defer(const struct parcel *parcel)
+static bool may_defer(const struct wal_record *record)
 {
-    return parcel->extent_count >= WAL_DEFERRED_APPENDS_MIN && !parcel->wal->is_ending &&
-           !parcel->wal->stream->spares_disk;
+    return record->extent_count >= WAL_DEFERRED_APPENDS_MIN && !record->wal->is_ending &&
+           !record->wal->stream->spares_disk;
 }
 
-static void cover_step(struct parcel *parcel, struct log *log, size_t step)
+static void cover_step(struct wal_record *record, struct log *log, size_t step)
 {
-    if (!is_chosen(parcel, log, step)) {
+    if (!is_chosen(record, log, step)) {
         return;
     }
-    struct log_flush *flush = parcel->flush;
+    struct log_flush *flush = record->flush;
     const struct log_segment *segment = flush->step_segments[step];
     struct log_wal_mark *mark = mark_of(flush, log, step);
     const struct wal_extent extent = {
@@ -117,26 +117,26 @@ static void cover_step(struct parcel *parcel, struct log *log, size_t step)
         .position = (uint32_t)flush->steps[step].position,
         .length_bytes = (uint32_t)log_flush_step_bytes(flush, step),
     };
-    wal_extent_encode(parcel->table->data + parcel->table->length_bytes, &extent);
-    parcel->table->length_bytes += WAL_EXTENT_BYTES;
+    wal_extent_encode(record->table->data + record->table->length_bytes, &extent);
+    record->table->length_bytes += WAL_EXTENT_BYTES;
     for (uint32_t i = 0; i < flush->steps[step].slice_count; i++) {
         log_flush_extend(flush, flush->slices[flush->step_slices[step] + i]);
     }
-    hold_file(parcel->wal, mark, segment != NULL ? segment->file : log->control_log.file);
+    hold_file(record->wal, mark, segment != NULL ? segment->file : log->control_log.file);
     mark->covered_number = flush->number;
-    log->wal_lap = parcel->wal->lap;
-    if (segment != NULL && parcel->defers) {
-        wal_defer(parcel->wal, log, flush, step);
+    log->wal_lap = record->wal->lap;
+    if (segment != NULL && record->defers) {
+        wal_defer(record->wal, log, flush, step);
     }
 }
 
 /* Fills in the head, when the last step of the flush holds the table and the bytes of all extents.
  */
-static void write_head(const struct parcel *parcel)
+static void write_head(const struct wal_record *record)
 {
-    const struct log_wal *wal = parcel->wal;
-    const struct log_flush *flush = parcel->flush;
-    struct buf *table = parcel->table;
+    const struct log_wal *wal = record->wal;
+    const struct log_flush *flush = record->flush;
+    struct buf *table = record->table;
     uint32_t crc = crc32c(0, table->data + WAL_HEAD_BYTES, table->length_bytes - WAL_HEAD_BYTES);
     for (size_t i = flush->step_slices[flush->step_count - 1] + 1; i < flush->slice_count; i++) {
         crc = crc32c(crc, flush->slices[i].data, flush->slices[i].length_bytes);
@@ -145,8 +145,8 @@ static void write_head(const struct parcel *parcel)
         .salt = wal->files.salt,
         .lap = wal->lap,
         .position = wal->lap_bytes,
-        .length_bytes = (uint32_t)parcel->length_bytes,
-        .extent_count = parcel->extent_count,
+        .length_bytes = (uint32_t)record->length_bytes,
+        .extent_count = record->extent_count,
         .body_crc = crc,
         .file_bytes = wal->file_bytes[wal->lap % 2],
         .previous_lap_bytes = wal->previous_lap_bytes,
@@ -159,31 +159,31 @@ static uint32_t smaller(uint32_t left, uint32_t right)
     return left < right ? left : right;
 }
 
-/* Fills the parcel's last block, and the part by which the file grows beyond it. */
-static void add_zeros(const struct parcel *parcel)
+/* Fills the record's last block, and the part by which the file grows beyond it. */
+static void add_zeros(const struct wal_record *record)
 {
     static const uint8_t zeros[2 * WAL_BLOCK_BYTES];
-    struct log_wal *wal = parcel->wal;
+    struct log_wal *wal = record->wal;
     uint32_t *file_bytes = &wal->file_bytes[wal->lap % 2];
-    uint32_t at = wal->lap_bytes + (uint32_t)parcel->length_bytes;
+    uint32_t at = wal->lap_bytes + (uint32_t)record->length_bytes;
     uint32_t end = wal_whole_blocks(at);
     if (end > *file_bytes) {
-        if (parcel->length_bytes < SHORT_PARCEL_BYTES) {
+        if (record->length_bytes < SHORT_RECORD_BYTES) {
             end = smaller(end + smaller(end, AHEAD_BYTES_MAX), wal->file_bytes_max);
         }
         *file_bytes = end;
     }
     for (; at < end; at += sizeof zeros) {
-        log_flush_extend(parcel->flush,
+        log_flush_extend(record->flush,
                          (struct buf_slice){NULL, zeros, smaller(end - at, sizeof zeros)});
     }
 }
 
-/* The label tells what was durable before this parcel.  It shares the parcel's sync, and so
+/* The label tells what was durable before this record.  It shares the record's sync, and so
  * survives a power cut, which the note may not. */
-static void add_label(const struct parcel *parcel, uint8_t bytes[WAL_NOTE_BYTES])
+static void add_label(const struct wal_record *record, uint8_t bytes[WAL_NOTE_BYTES])
 {
-    struct log_wal *wal = parcel->wal;
+    struct log_wal *wal = record->wal;
     uint64_t now_ns = io_now_ns(wal->stream->loop);
     uint32_t file_bytes = wal->file_bytes[wal->lap % 2];
     if (wal->lap_bytes > 0) {
@@ -191,21 +191,21 @@ static void add_label(const struct parcel *parcel, uint8_t bytes[WAL_NOTE_BYTES]
             return;
         }
         wal_files_encode_note(&wal->files, wal->lap, wal->lap_bytes, file_bytes, bytes);
-        log_flush_begin_parcel(parcel->flush, wal->files.laps[wal->lap % 2], 0);
-        log_flush_extend(parcel->flush, (struct buf_slice){parcel->table, bytes, WAL_NOTE_BYTES});
+        log_flush_begin_wal_record(record->flush, wal->files.laps[wal->lap % 2], 0);
+        log_flush_extend(record->flush, (struct buf_slice){record->table, bytes, WAL_NOTE_BYTES});
     }
     wal->label_file_bytes = file_bytes;
     wal->label_ns = now_ns;
 }
 
-/* The note is written after the parcel's sync and before its acknowledgement. */
-static void add_note(const struct parcel *parcel, uint8_t bytes[WAL_NOTE_BYTES])
+/* The note is written after the record's sync and before its acknowledgement. */
+static void add_note(const struct wal_record *record, uint8_t bytes[WAL_NOTE_BYTES])
 {
-    struct log_wal *wal = parcel->wal;
-    uint32_t lap_bytes = wal->lap_bytes + wal_whole_blocks((uint32_t)parcel->length_bytes);
+    struct log_wal *wal = record->wal;
+    uint32_t lap_bytes = wal->lap_bytes + wal_whole_blocks((uint32_t)record->length_bytes);
     wal_files_encode_note(&wal->files, wal->lap, lap_bytes, wal->file_bytes[wal->lap % 2], bytes);
-    log_flush_end_with(parcel->flush, wal->files.note,
-                       (struct buf_slice){parcel->table, bytes, WAL_NOTE_BYTES});
+    log_flush_end_with(record->flush, wal->files.note,
+                       (struct buf_slice){record->table, bytes, WAL_NOTE_BYTES});
 }
 
 static bool fits(const struct log_wal *wal, uint64_t length_bytes)
@@ -220,36 +220,36 @@ void log_wal_cover(struct log_wal *wal, struct log_batch_of_units *batch)
     if (wal == NULL || !wal->is_open || log_wal_is_outdated(wal)) {
         return;
     }
-    struct parcel parcel = {.wal = wal, .flush = &batch->flush, .length_bytes = WAL_HEAD_BYTES};
-    visit_steps(&parcel, batch, weigh_step);
-    visit_steps(&parcel, batch, count_step);
-    if (parcel.extent_count == 0) {
+    struct wal_record record = {.wal = wal, .flush = &batch->flush, .length_bytes = WAL_HEAD_BYTES};
+    visit_steps(&record, batch, weigh_step);
+    visit_steps(&record, batch, count_step);
+    if (record.extent_count == 0) {
         return;
     }
-    if (!fits(wal, parcel.length_bytes)) {
+    if (!fits(wal, record.length_bytes)) {
         counter_add(&wal->stream->stats.wal_overflows, 1);
         log_wal_hurry(wal, wal->lap, wal->stream->spares_disk ? LOG_WAL_SOON_NS : 0);
         return;
     }
-    size_t table_bytes = WAL_HEAD_BYTES + (size_t)parcel.extent_count * WAL_EXTENT_BYTES;
-    parcel.defers = may_defer(&parcel) && wal_deferred_take_room(wal, parcel.segment_block_bytes);
-    parcel.table = buf_new(table_bytes + (size_t)2 * WAL_NOTE_BYTES);
-    parcel.table->length_bytes = WAL_HEAD_BYTES;
+    size_t table_bytes = WAL_HEAD_BYTES + (size_t)record.extent_count * WAL_EXTENT_BYTES;
+    record.defers = may_defer(&record) && wal_deferred_take_room(wal, record.segment_block_bytes);
+    record.table = buf_new(table_bytes + (size_t)2 * WAL_NOTE_BYTES);
+    record.table->length_bytes = WAL_HEAD_BYTES;
     if (wal_files_have_notes(&wal->files)) {
-        add_label(&parcel, parcel.table->data + table_bytes);
-        add_note(&parcel, parcel.table->data + table_bytes + WAL_NOTE_BYTES);
+        add_label(&record, record.table->data + table_bytes);
+        add_note(&record, record.table->data + table_bytes + WAL_NOTE_BYTES);
     }
-    log_flush_begin_parcel(parcel.flush, wal->files.laps[wal->lap % 2],
-                           wal_lap_position(wal->files.version) + wal->lap_bytes);
-    log_flush_extend(parcel.flush,
-                     (struct buf_slice){parcel.table, parcel.table->data, table_bytes});
-    visit_steps(&parcel, batch, cover_step);
-    ensure(parcel.table->length_bytes == table_bytes);
-    write_head(&parcel);
-    add_zeros(&parcel);
-    log_flush_barrier(parcel.flush, NULL, wal->files.laps[wal->lap % 2]);
-    buf_release(parcel.table);
-    log_wal_parcel_added(wal, wal_whole_blocks((uint32_t)parcel.length_bytes));
+    log_flush_begin_wal_record(record.flush, wal->files.laps[wal->lap % 2],
+                               wal_lap_position(wal->files.version) + wal->lap_bytes);
+    log_flush_extend(record.flush,
+                     (struct buf_slice){record.table, record.table->data, table_bytes});
+    visit_steps(&record, batch, cover_step);
+    ensure(record.table->length_bytes == table_bytes);
+    write_head(&record);
+    add_zeros(&record);
+    log_flush_barrier(record.flush, NULL, wal->files.laps[wal->lap % 2]);
+    buf_release(record.table);
+    log_wal_record_added(wal, wal_whole_blocks((uint32_t)record.length_bytes));
 }
 
 bool log_wal_admits(struct log_wal *wal, const struct log_batch_of_units *batch)
