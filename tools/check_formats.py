@@ -51,7 +51,7 @@ CODECS = (
     Codec("index", "INDEX_VERSION", "log/index.c"),
     Codec("compaction-points", "POINTS_VERSION", "log/compact_points.c"),
     Codec("write-ahead", r"WAL_FORMAT_VERSION_\w+", "log/wal_format.[ch]",
-          "crc_of|wal_whole_blocks|wal_lap_position|take_extents",
+          "crc_of|wal_whole_blocks|wal_generation_position|take_extents",
           rows=r"#define WAL_(?:CONTROL_LOG|STATE_BYTES) .*"),
     Codec("snapshot", "SNAPSHOT_VERSION", "log/snapshot.c"),
     Codec("snapshot-envelope", "ENVELOPE_VERSION", "replica/snapshots.c"),

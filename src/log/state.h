@@ -51,8 +51,9 @@ struct log {
 
     struct log_stream *stream;
     char *directory;
-    uint64_t number;  /* name of the directory; 0: the name is no number */
-    uint64_t wal_lap; /* newest lap of the write-ahead stream with bytes of this log; 0: none */
+    uint64_t number;         /* name of the directory; 0: the name is no number */
+    uint64_t wal_generation; /* newest WAL generation of the write-ahead stream with bytes of this
+                                log; 0: none */
     struct log_options options;
 
     uint64_t term; /* of the newest hard state, submitted or found */

@@ -304,7 +304,7 @@ void log_submit_completed(struct log_unit *unit)
     /* Compaction waits for the write-back of closed segments, and so does the space of unlinked
      * ones. */
     if (unit->checkpointed_base > log->checkpointed_base || unit->unlinks.count > 0) {
-        log_wal_hurry(log->stream->wal, log->wal_lap, LOG_WAL_SOON_NS);
+        log_wal_hurry(log->stream->wal, log->wal_generation, LOG_WAL_SOON_NS);
     }
     if (unit->checkpointed_base > log->checkpointed_base) {
         log->checkpointed_base = unit->checkpointed_base;

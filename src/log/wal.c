@@ -17,11 +17,11 @@
 #include <string.h>
 
 #define NEVER UINT64_MAX
-#define LAP_NS 10000000000ull   /* age at which a lap ends */
+#define GENERATION_NS 10000000000ull /* age at which a generation ends */
 #define PAUSE_NS 30000000000ull /* before an idle stream shrinks, or a creation is tried again */
-/* A lap ends at a length that is worth the syncs of its files. */
-#define LAP_BYTES_MIN (8u << 20)
-#define LAP_BYTES_PER_FILE (1u << 20)
+/* A generation ends at a length that is worth the syncs of its files. */
+#define GENERATION_BYTES_MIN (8u << 20)
+#define GENERATION_BYTES_PER_FILE (1u << 20)
 #define FREE_SPACE_SHARE 256       /* a file grows up to this fraction of the free space */
 #define FILE_BYTES_MIN (64u << 10) /* or up to this size */
 #define FILES_PER_THREAD 16        /* a few files are synced in turn, which delays flushes least */
@@ -61,13 +61,13 @@ static void release_files(struct wal_unsynced *unsynced)
     *unsynced = (struct wal_unsynced){0};
 }
 
-/* The new label of the lap's file retires the lap.  An older copy of the state file can therefore
- * not bring it back. */
-static int retire_lap(struct log_wal *wal)
+/* The new label of the generation's file retires the generation.  An older copy of the state file
+ * can therefore not bring it back. */
+static int retire_generation(struct log_wal *wal)
 {
-    uint64_t next = wal->lap + 1;
+    uint64_t next = wal->generation + 1;
     int result = wal_files_label(&wal->files, next, wal->file_bytes[next % 2]);
-    return result < 0 ? result : wal_files_set_first_lap(&wal->files, wal->lap);
+    return result < 0 ? result : wal_files_set_first_generation(&wal->files, wal->generation);
 }
 
 static int write_back(struct log_wal *wal)
@@ -85,15 +85,18 @@ static int write_back(struct log_wal *wal)
     io_run_side_by_side(sync_files, items, count);
     release_files(&wal->syncing);
     int result = atomic_load(&round.result);
-    return result < 0 ? result : retire_lap(wal);
+    return result < 0 ? result : retire_generation(wal);
 }
 
 static int shrink(struct log_wal *wal)
 {
     int result = 0;
-    for (uint64_t lap = wal->lap; lap < wal->lap + 2 && result == 0; lap++) {
-        result = wal_files_label(&wal->files, lap, 0);
-        result = result < 0 ? result : io_file_truncate(wal->files.laps[lap % 2], WAL_BLOCK_BYTES);
+    for (uint64_t generation = wal->generation; generation < wal->generation + 2 && result == 0;
+         generation++) {
+        result = wal_files_label(&wal->files, generation, 0);
+        result = result < 0
+                     ? result
+                     : io_file_truncate(wal->files.generations[generation % 2], WAL_BLOCK_BYTES);
     }
     return result;
 }
@@ -102,7 +105,7 @@ static int execute(struct log_wal *wal)
 {
     switch (wal->job) {
     case WAL_JOB_CREATE:
-        return wal_files_create(&wal->files, wal->lap);
+        return wal_files_create(&wal->files, wal->generation);
     case WAL_JOB_WRITE_BACK:
         return write_back(wal);
     case WAL_JOB_GROW_ROOM:
@@ -149,17 +152,17 @@ static void job_succeeded(struct log_wal *wal, enum wal_job job)
         wal_whole_blocks(share < WAL_FILE_BYTES_MAX ? (uint32_t)share : WAL_FILE_BYTES_MAX);
     wal->is_open = job != WAL_JOB_REMOVE;
     if (job != WAL_JOB_WRITE_BACK) {
-        wal->file_bytes[0] = WAL_BLOCK_BYTES - wal_lap_position(wal->files.version);
+        wal->file_bytes[0] = WAL_BLOCK_BYTES - wal_generation_position(wal->files.version);
         wal->file_bytes[1] = wal->file_bytes[0];
         if (job == WAL_JOB_REMOVE) {
             wal->due_ns = 0; /* outdated files are made anew at once */
         }
         return;
     }
-    wal->first_lap = wal->lap;
+    wal->first_generation = wal->generation;
     counter_add(&wal->stream->stats.wal_write_backs, 1);
-    counter_set(&wal->stream->stats.wal_live_bytes, wal->lap_bytes);
-    if (wal->lap_bytes == 0) {
+    counter_set(&wal->stream->stats.wal_live_bytes, wal->generation_bytes);
+    if (wal->generation_bytes == 0) {
         plan_pause(wal);
     }
 }
@@ -196,7 +199,8 @@ static void job_done(struct io_work *work)
 
 static void start_job(struct log_wal *wal, enum wal_job job)
 {
-    require(wal->job == WAL_JOB_NONE && !wal->is_record_flying && wal->first_lap == wal->lap);
+    require(wal->job == WAL_JOB_NONE && !wal->is_record_flying &&
+            wal->first_generation == wal->generation);
     wal->job = job;
     wal->due_ns = job == WAL_JOB_GROW_ROOM ? wal->due_ns : NEVER;
     io_timer_stop(wal->stream->loop, &wal->timer);
@@ -211,9 +215,9 @@ static void start_job(struct log_wal *wal, enum wal_job job)
         wal_room_plan_nothing(&wal->room);
         wal->syncing = wal->unsynced;
         wal->unsynced = (struct wal_unsynced){0};
-        wal->previous_lap_bytes = wal->lap_bytes;
-        wal->lap_bytes = 0;
-        wal->lap++;
+        wal->previous_generation_bytes = wal->generation_bytes;
+        wal->generation_bytes = 0;
+        wal->generation++;
     } else {
         wal_room_plan_reset(&wal->room, job != WAL_JOB_REMOVE && !wal->stream->spares_disk);
         wal->is_open = false;
@@ -223,27 +227,28 @@ static void start_job(struct log_wal *wal, enum wal_job job)
     io_sync_work_submit(wal->stream->loop, &wal->work);
 }
 
-/* Takes up to a quarter off a limit of the lap.  The brokers of a partition then write back at
- * different times, and a majority stays fast. */
+/* Takes up to a quarter off a limit of the generation.  The brokers of a partition then write back
+ * at different times, and a majority stays fast. */
 static uint64_t shortened(const struct log_wal *wal, uint64_t limit)
 {
-    return limit - limit / 4 / UINT8_MAX * wal->lap_chance;
+    return limit - limit / 4 / UINT8_MAX * wal->generation_chance;
 }
 
-/* The last eighth of a file is left for the record that ends the lap. */
-static bool is_lap_long(const struct log_wal *wal)
+/* The last eighth of a file is left for the record that ends the generation. */
+static bool is_generation_long(const struct log_wal *wal)
 {
-    uint64_t worth = (uint64_t)wal->unsynced.count * LAP_BYTES_PER_FILE;
-    return wal->lap_bytes >= wal->file_bytes_max - wal->file_bytes_max / 8 ||
-           wal->lap_bytes >= shortened(wal, worth > LAP_BYTES_MIN ? worth : LAP_BYTES_MIN);
+    uint64_t worth = (uint64_t)wal->unsynced.count * GENERATION_BYTES_PER_FILE;
+    return wal->generation_bytes >= wal->file_bytes_max - wal->file_bytes_max / 8 ||
+           wal->generation_bytes >=
+               shortened(wal, worth > GENERATION_BYTES_MIN ? worth : GENERATION_BYTES_MIN);
 }
 
 static enum wal_job due_job(const struct log_wal *wal)
 {
     bool is_time = io_now_ns(wal->stream->loop) >= wal->due_ns;
     bool is_closing = wal->is_ending || (wal->is_open && log_wal_is_outdated(wal));
-    if (wal->lap_bytes > 0) {
-        if (is_time || is_closing || is_lap_long(wal)) {
+    if (wal->generation_bytes > 0) {
+        if (is_time || is_closing || is_generation_long(wal)) {
             return WAL_JOB_WRITE_BACK;
         }
         return wal_room_should_grow(&wal->room) ? WAL_JOB_GROW_ROOM : WAL_JOB_NONE;
@@ -257,8 +262,8 @@ static enum wal_job due_job(const struct log_wal *wal)
     return wal->is_open ? WAL_JOB_SHRINK : WAL_JOB_CREATE;
 }
 
-/* A write-back waits for the flush of the lap's last record, which still writes the files, and for
- * the deferred appends. */
+/* A write-back waits for the flush of the generation's last record, which still writes the files,
+ * and for the deferred appends. */
 void log_wal_advance(struct log_wal *wal)
 {
     if (wal->deferred.is_writing || wal->is_record_flying || atomic_load(&wal->is_abandoned) ||
@@ -283,9 +288,9 @@ static void timer_fired(struct io_timer *timer)
 
 /* ---- Calls of the stream ---- */
 
-void log_wal_hurry(struct log_wal *wal, uint64_t lap, uint64_t delay_ns)
+void log_wal_hurry(struct log_wal *wal, uint64_t generation, uint64_t delay_ns)
 {
-    if (wal == NULL || lap != wal->lap || wal->lap_bytes == 0) {
+    if (wal == NULL || generation != wal->generation || wal->generation_bytes == 0) {
         return;
     }
     uint64_t due_ns = io_now_ns(wal->stream->loop) + delay_ns;
@@ -297,11 +302,11 @@ void log_wal_record_added(struct log_wal *wal, uint32_t length_bytes)
 {
     require(wal->is_open && !wal->is_record_flying);
     struct log_stream_stats *stats = &wal->stream->stats;
-    if (wal->lap_bytes == 0) {
-        wal->lap_chance = (uint8_t)io_random(wal->stream->loop);
-        wal->due_ns = io_now_ns(wal->stream->loop) + shortened(wal, LAP_NS);
+    if (wal->generation_bytes == 0) {
+        wal->generation_chance = (uint8_t)io_random(wal->stream->loop);
+        wal->due_ns = io_now_ns(wal->stream->loop) + shortened(wal, GENERATION_NS);
     }
-    wal->lap_bytes += length_bytes;
+    wal->generation_bytes += length_bytes;
     wal->is_record_flying = true;
     counter_add(&stats->wal_flushes, 1);
     counter_add(&stats->wal_bytes, length_bytes);
@@ -347,8 +352,8 @@ void log_stream_begin_wal(struct log_stream *stream, const struct log_wal_option
     wal->options = *options;
     wal->files = (struct wal_files){
         .directory = options->directory, .shard = options->shard, .salt = options->salt};
-    wal->first_lap = 1;
-    wal->lap = 1;
+    wal->first_generation = 1;
+    wal->generation = 1;
     wal->free_bytes = UINT64_MAX;
     io_timer_init(&wal->timer, timer_fired);
     stream->wal = wal;
@@ -386,7 +391,7 @@ bool log_leave_wal(struct log *log)
 {
     require(log_is_idle(log));
     struct log_wal *wal = log->stream->wal;
-    if (wal == NULL || log->wal_lap < wal->first_lap) {
+    if (wal == NULL || log->wal_generation < wal->first_generation) {
         return true;
     }
     if (atomic_load(&wal->is_abandoned)) {
@@ -397,6 +402,6 @@ bool log_leave_wal(struct log *log)
     if (failure != 0) {
         wal->options.failed(wal->options.owner, failure); /* no write-back will come */
     }
-    log_wal_hurry(wal, log->wal_lap, 0);
+    log_wal_hurry(wal, log->wal_generation, 0);
     return false;
 }

@@ -4,11 +4,11 @@
  *
  * A flush writes the files of the logs as it would without the stream.  It then writes the small
  * appends once more, as one record, and syncs the record in place of their files.  A write-back
- * syncs these files later, and so retires a lap of records.  With many appends, their writes come
- * later too (wal_deferred.h).
+ * syncs these files later, and so retires a generation of records.  With many appends, their writes
+ * come later too (wal_deferred.h).
  *
- * Invariant: while a live lap holds bytes of a file, nothing cuts the file, overwrites these bytes,
- * or gives the file's name to another file.  A replay can therefore never do harm.
+ * Invariant: while a live generation holds bytes of a file, nothing cuts the file, overwrites these
+ * bytes, or gives the file's name to another file.  A replay can therefore never do harm.
  *
  * Locality: the shard.  While a job runs, its thread owns the state file and `syncing`.
  */
@@ -30,7 +30,8 @@
 /* log_wal_replay() has two results that wal_salvage() mends, and that mean nothing else:
  *
  *     -EBADMSG          a file of a stream is missing, damaged or an older copy
- *     WAL_LOGS_MISSING  live laps hold bytes, but the folder of the logs is missing or has no log
+ *     WAL_LOGS_MISSING  live generations hold bytes, but the folder of the logs is missing or has
+ * no log
  *
  * The files of that stream are then unchanged.  Single logs and files that are missing or too short
  * do not fail a replay. */
@@ -55,7 +56,7 @@ enum wal_job {
     WAL_JOB_REMOVE,
 };
 
-/* Files whose appends only a lap has made durable; references. */
+/* Files whose appends only a generation has made durable; references. */
 struct wal_unsynced {
     struct io_file **files;
     size_t count;
@@ -67,23 +68,25 @@ struct log_wal {
     struct log_wal_options options;
     struct wal_files files;
     bool is_open;            /* the files take records */
-    uint32_t file_bytes[2];  /* from the position of the lap on */
+    uint32_t file_bytes[2];  /* from the position of the generation on */
     uint32_t file_bytes_max; /* size up to which a file may grow */
 
-    uint64_t first_lap; /* oldest live lap.  Invariant: lap or lap - 1 */
-    uint64_t lap;       /* the lap that takes new records */
-    uint32_t lap_bytes;
-    uint8_t lap_chance; /* drawn for each lap */
-    uint32_t previous_lap_bytes;
-    uint32_t label_file_bytes;    /* as the label of the lap tells them */
+    uint64_t
+        first_generation; /* oldest live generation.  Invariant: generation or generation - 1 */
+    uint64_t generation;  /* the generation that takes new records */
+    uint32_t generation_bytes;
+    uint8_t generation_chance; /* drawn for each generation */
+    uint32_t previous_generation_bytes;
+    uint32_t label_file_bytes;    /* as the label of the generation tells them */
     uint64_t label_ns;            /* time up to which the label tells all records */
-    struct wal_unsynced unsynced; /* of the lap */
-    struct wal_unsynced syncing;  /* of the lap before, during its write-back */
+    struct wal_unsynced unsynced; /* of the generation */
+    struct wal_unsynced syncing;  /* of the generation before, during its write-back */
     bool is_record_flying;
     struct wal_deferred deferred;
     struct wal_room room;
 
-    /* Time of the next job: the end of the lap, or of a pause.  UINT64_MAX: none is planned. */
+    /* Time of the next job: the end of the generation, or of a pause.  UINT64_MAX: none is planned.
+     */
     uint64_t due_ns;
     struct io_timer timer;
     enum wal_job job;
@@ -92,7 +95,8 @@ struct log_wal {
     _Atomic uint64_t progress; /* number of files written or synced outside flushes */
     uint64_t free_bytes;       /* of the disk, as the newest job found them */
     bool is_ending;
-    _Atomic bool is_abandoned; /* no job starts any more, and live laps stay for the next start */
+    _Atomic bool
+        is_abandoned; /* no job starts any more, and live generations stay for the next start */
 };
 
 /* Returns true when the files must be made anew, in a newer version.  They take no records then. */
@@ -112,16 +116,16 @@ void log_wal_fail(struct log_wal *wal, int error);
 
 static inline bool log_wal_holds(const struct log_wal *wal, const struct log_wal_mark *mark)
 {
-    return wal != NULL && mark->lap >= wal->first_lap;
+    return wal != NULL && mark->generation >= wal->first_generation;
 }
 
-/* Asks that the write-back of a lap begins within delay_ns, if the lap is live. */
-void log_wal_hurry(struct log_wal *wal, uint64_t lap, uint64_t delay_ns);
+/* Asks that the write-back of a generation begins within delay_ns, if the generation is live. */
+void log_wal_hurry(struct log_wal *wal, uint64_t generation, uint64_t delay_ns);
 /* Notes that a flush has ended, and starts a job that is due. */
 void log_wal_flush_ended(struct log_wal *wal);
 void log_wal_free(struct log_wal *wal);
 
-/* wal_record.c: returns false when the flush cuts a segment that a live lap holds, or while
+/* wal_record.c: returns false when the flush cuts a segment that a live generation holds, or while
  * deferred appends are written.  The flush must then wait for log_stream_resume(). */
 bool log_wal_admits(struct log_wal *wal, const struct log_batch_of_units *batch);
 /* Adds a record to a flush that is about to be sealed, and marks the files that it covers. */

@@ -6,8 +6,9 @@
  * then take one write for each segment.  Until then their batches do not count as saved: they stay
  * in the tail, where every reader finds them.
  *
- * Invariants: all deferred appends belong to the newest lap, whose write-back waits for them.  They
- * need no more space than the stream's room file occupies, which a replay removes first.
+ * Invariants: all deferred appends belong to the newest generation, whose write-back waits for
+ * them.  They need no more space than the stream's room file occupies, which a replay removes
+ * first.
  *
  * Locality: the shard; the flusher thread reads `flush` while is_writing.
  */
@@ -30,7 +31,7 @@ struct wal_deferred_batch {
 };
 
 struct wal_deferred_segment {
-    struct log *log;             /* cannot close before its lap is retired or abandoned */
+    struct log *log;             /* cannot close before its generation is retired or abandoned */
     struct log_segment *segment; /* a reference */
     size_t first;                /* places of its batches */
     size_t last;

@@ -18,10 +18,10 @@ char *wal_files_state_path(const struct wal_files *files)
     return log_path(files->directory, name);
 }
 
-char *wal_files_lap_path(const struct wal_files *files, uint64_t lap)
+char *wal_files_generation_path(const struct wal_files *files, uint64_t generation)
 {
     char name[32];
-    snprintf(name, sizeof name, WAL_FOLDER "/%" PRIu32 ".%" PRIu64, files->shard, lap % 2);
+    snprintf(name, sizeof name, WAL_FOLDER "/%" PRIu32 ".%" PRIu64, files->shard, generation % 2);
     return log_path(files->directory, name);
 }
 
@@ -74,37 +74,40 @@ int wal_files_read_note(const struct wal_files *files, struct wal_note *note)
     return read_note_at(files, wal_files_note_path(files), 0, note);
 }
 
-int wal_files_read_label(const struct wal_files *files, uint64_t lap, struct wal_note *label)
+int wal_files_read_label(const struct wal_files *files, uint64_t generation, struct wal_note *label)
 {
-    int result = read_note_at(files, wal_files_lap_path(files, lap), 0, label);
-    return result == -EBADMSG ? read_note_at(files, wal_files_lap_path(files, lap),
+    int result = read_note_at(files, wal_files_generation_path(files, generation), 0, label);
+    return result == -EBADMSG ? read_note_at(files, wal_files_generation_path(files, generation),
                                              WAL_SPARE_LABEL_POSITION, label)
                               : result;
 }
 
 /* ---- Writing ---- */
 
-void wal_files_encode_note(const struct wal_files *files, uint64_t lap, uint32_t lap_bytes,
-                           uint32_t file_bytes, uint8_t bytes[WAL_NOTE_BYTES])
+void wal_files_encode_note(const struct wal_files *files, uint64_t generation,
+                           uint32_t generation_bytes, uint32_t file_bytes,
+                           uint8_t bytes[WAL_NOTE_BYTES])
 {
     wal_note_encode(bytes, &(struct wal_note){.salt = files->salt,
                                               .made_ms = files->made_ms,
                                               .shard = files->shard,
-                                              .lap = lap,
-                                              .lap_bytes = lap_bytes,
+                                              .generation = generation,
+                                              .generation_bytes = generation_bytes,
                                               .file_bytes = file_bytes});
 }
 
-int wal_files_label(struct wal_files *files, uint64_t lap, uint32_t file_bytes)
+int wal_files_label(struct wal_files *files, uint64_t generation, uint32_t file_bytes)
 {
     if (!wal_files_have_notes(files)) {
         return 0;
     }
     uint8_t label[WAL_NOTE_BYTES];
-    wal_files_encode_note(files, lap, 0, file_bytes, label);
-    int result = io_file_write(files->laps[lap % 2], WAL_SPARE_LABEL_POSITION, label, sizeof label);
-    result = result < 0 ? result : io_file_write(files->laps[lap % 2], 0, label, sizeof label);
-    return result < 0 ? result : io_file_sync(files->laps[lap % 2]);
+    wal_files_encode_note(files, generation, 0, file_bytes, label);
+    int result = io_file_write(files->generations[generation % 2], WAL_SPARE_LABEL_POSITION, label,
+                               sizeof label);
+    result = result < 0 ? result
+                        : io_file_write(files->generations[generation % 2], 0, label, sizeof label);
+    return result < 0 ? result : io_file_sync(files->generations[generation % 2]);
 }
 
 static int remove_note(const struct wal_files *files)
@@ -116,13 +119,13 @@ static int remove_note(const struct wal_files *files)
                                                       : io_directory_sync(files->directory);
 }
 
-static int create_note(struct wal_files *files, uint64_t lap)
+static int create_note(struct wal_files *files, uint64_t generation)
 {
     if (!wal_files_have_notes(files)) {
         return 0;
     }
     uint8_t note[WAL_NOTE_BYTES];
-    wal_files_encode_note(files, lap, 0, 0, note);
+    wal_files_encode_note(files, generation, 0, 0, note);
     char *path = wal_files_note_path(files);
     int result = io_path_replace(path, note, sizeof note);
     result = result < 0 ? result : io_file_open(&files->note, path, IO_OPEN_WRITE);
@@ -144,30 +147,31 @@ static int create_closed_state(struct wal_files *files)
     return result;
 }
 
-static int create_lap(struct wal_files *files, uint64_t lap)
+static int create_generation(struct wal_files *files, uint64_t generation)
 {
-    char *path = wal_files_lap_path(files, lap);
-    struct io_file **file = &files->laps[lap % 2];
+    char *path = wal_files_generation_path(files, generation);
+    struct io_file **file = &files->generations[generation % 2];
     int result = io_file_open(file, path, IO_OPEN_CREATE);
     memory_free(path);
     result = result < 0 ? result : io_file_truncate(*file, WAL_BLOCK_BYTES);
     if (result < 0) {
         return result;
     }
-    return wal_files_have_notes(files) ? wal_files_label(files, lap, 0) : io_file_sync(*file);
+    return wal_files_have_notes(files) ? wal_files_label(files, generation, 0)
+                                       : io_file_sync(*file);
 }
 
-int wal_files_create(struct wal_files *files, uint64_t first_lap)
+int wal_files_create(struct wal_files *files, uint64_t first_generation)
 {
     char *folder = log_path(files->directory, WAL_FOLDER);
     int result = io_directory_make(folder);
     result = result < 0 ? result : remove_note(files);
     result = result < 0 ? result : create_closed_state(files);
-    result = result < 0 ? result : create_lap(files, first_lap);
-    result = result < 0 ? result : create_lap(files, first_lap + 1);
+    result = result < 0 ? result : create_generation(files, first_generation);
+    result = result < 0 ? result : create_generation(files, first_generation + 1);
     result = result < 0 ? result : io_directory_sync(folder);
-    result = result < 0 ? result : wal_files_set_first_lap(files, first_lap);
-    result = result < 0 ? result : create_note(files, first_lap);
+    result = result < 0 ? result : wal_files_set_first_generation(files, first_generation);
+    result = result < 0 ? result : create_note(files, first_generation);
     memory_free(folder);
     if (result < 0) {
         wal_files_release(files);
@@ -176,12 +180,12 @@ int wal_files_create(struct wal_files *files, uint64_t first_lap)
 }
 
 /* Writes in place, which needs no space on a full disk.  A crash tears at most one slot. */
-int wal_files_set_first_lap(struct wal_files *files, uint64_t first_lap)
+int wal_files_set_first_generation(struct wal_files *files, uint64_t first_generation)
 {
     uint8_t slot[WAL_SLOT_BYTES];
     wal_slot_encode(slot, &(struct wal_state){.version = files->version,
                                               .salt = files->salt,
-                                              .first_lap = first_lap});
+                                              .first_generation = first_generation});
     int result = 0;
     for (uint64_t i = 0; i < 2 && result == 0; i++) {
         result = io_file_write(files->state, (i ^ files->first_slot) * WAL_BLOCK_BYTES, slot,
@@ -193,10 +197,10 @@ int wal_files_set_first_lap(struct wal_files *files, uint64_t first_lap)
 
 int wal_files_remove(struct wal_files *files)
 {
-    int result = wal_files_set_first_lap(files, 0);
+    int result = wal_files_set_first_generation(files, 0);
     wal_files_release(files);
-    for (uint64_t lap = 0; lap < 2 && result == 0; lap++) {
-        char *path = wal_files_lap_path(files, lap);
+    for (uint64_t generation = 0; generation < 2 && result == 0; generation++) {
+        char *path = wal_files_generation_path(files, generation);
         result = io_path_remove(path);
         memory_free(path);
     }
@@ -222,11 +226,11 @@ int wal_files_free_room(const struct wal_files *files)
 void wal_files_release(struct wal_files *files)
 {
     io_file_release(files->state);
-    io_file_release(files->laps[0]);
-    io_file_release(files->laps[1]);
+    io_file_release(files->generations[0]);
+    io_file_release(files->generations[1]);
     io_file_release(files->note);
     files->note = NULL;
     files->state = NULL;
-    files->laps[0] = NULL;
-    files->laps[1] = NULL;
+    files->generations[0] = NULL;
+    files->generations[1] = NULL;
 }

@@ -22,7 +22,7 @@ void wal_slot_encode(uint8_t slot[WAL_SLOT_BYTES], const struct wal_state *state
 {
     uint8_t *at = put_uint32(slot + CRC_BYTES, state->version);
     at = put_uint64(at, state->salt);
-    put_uint64(at, state->first_lap);
+    put_uint64(at, state->first_generation);
     put_uint32(slot, crc_of(slot, WAL_SLOT_BYTES));
 }
 
@@ -31,8 +31,8 @@ void wal_note_encode(uint8_t bytes[WAL_NOTE_BYTES], const struct wal_note *note)
     uint8_t *at = put_uint64(bytes + CRC_BYTES, note->salt);
     at = put_uint64(at, (uint64_t)note->made_ms);
     at = put_uint32(at, note->shard);
-    at = put_uint64(at, note->lap);
-    at = put_uint32(at, note->lap_bytes);
+    at = put_uint64(at, note->generation);
+    at = put_uint32(at, note->generation_bytes);
     put_uint32(at, note->file_bytes);
     put_uint32(bytes, crc_of(bytes, WAL_NOTE_BYTES));
 }
@@ -40,13 +40,13 @@ void wal_note_encode(uint8_t bytes[WAL_NOTE_BYTES], const struct wal_note *note)
 void wal_head_encode(uint8_t bytes[WAL_HEAD_BYTES], const struct wal_head *head)
 {
     uint8_t *at = put_uint64(bytes + CRC_BYTES, head->salt);
-    at = put_uint64(at, head->lap);
+    at = put_uint64(at, head->generation);
     at = put_uint32(at, head->position);
     at = put_uint32(at, head->length_bytes);
     at = put_uint32(at, head->extent_count);
     at = put_uint32(at, head->body_crc);
     at = put_uint32(at, head->file_bytes);
-    put_uint32(at, head->previous_lap_bytes);
+    put_uint32(at, head->previous_generation_bytes);
     put_uint32(bytes, crc_of(bytes, WAL_HEAD_BYTES));
 }
 
@@ -65,7 +65,7 @@ static bool decode_slot(const uint8_t *slot, struct wal_state *state)
     uint32_t crc = wire_read_uint32(&cursor);
     state->version = wire_read_uint32(&cursor);
     state->salt = (uint64_t)wire_read_int64(&cursor);
-    state->first_lap = (uint64_t)wire_read_int64(&cursor);
+    state->first_generation = (uint64_t)wire_read_int64(&cursor);
     return crc == crc_of(slot, WAL_SLOT_BYTES) &&
            (state->version == WAL_FORMAT_VERSION_1 || state->version == WAL_FORMAT_VERSION_NOTES);
 }
@@ -92,8 +92,8 @@ bool wal_note_decode(const uint8_t *data, size_t length, struct wal_note *note)
     note->salt = (uint64_t)wire_read_int64(&cursor);
     note->made_ms = wire_read_int64(&cursor);
     note->shard = wire_read_uint32(&cursor);
-    note->lap = (uint64_t)wire_read_int64(&cursor);
-    note->lap_bytes = wire_read_uint32(&cursor);
+    note->generation = (uint64_t)wire_read_int64(&cursor);
+    note->generation_bytes = wire_read_uint32(&cursor);
     note->file_bytes = wire_read_uint32(&cursor);
     return crc == crc_of(data, WAL_NOTE_BYTES);
 }
@@ -106,13 +106,13 @@ static bool decode_head(const uint8_t *data, uint32_t position, uint64_t salt,
     wire_cursor_init(&cursor, data + position, WAL_HEAD_BYTES, NULL);
     uint32_t crc = wire_read_uint32(&cursor);
     head->salt = (uint64_t)wire_read_int64(&cursor);
-    head->lap = (uint64_t)wire_read_int64(&cursor);
+    head->generation = (uint64_t)wire_read_int64(&cursor);
     head->position = wire_read_uint32(&cursor);
     head->length_bytes = wire_read_uint32(&cursor);
     head->extent_count = wire_read_uint32(&cursor);
     head->body_crc = wire_read_uint32(&cursor);
     head->file_bytes = wire_read_uint32(&cursor);
-    head->previous_lap_bytes = wire_read_uint32(&cursor);
+    head->previous_generation_bytes = wire_read_uint32(&cursor);
     return head->salt == salt && crc == crc_of(data + position, WAL_HEAD_BYTES);
 }
 
@@ -124,14 +124,16 @@ static bool is_whole(const uint8_t *record, size_t bytes_left, const struct wal_
 }
 
 /* Returns false when the extents do not fill the record exactly. */
-static bool take_extents(const uint8_t *record, const struct wal_head *head, struct wal_lap *lap)
+static bool take_extents(const uint8_t *record, const struct wal_head *head,
+                         struct wal_generation *generation)
 {
     uint64_t end = WAL_HEAD_BYTES + (uint64_t)head->extent_count * WAL_EXTENT_BYTES;
     struct wire_cursor cursor;
     wire_cursor_init(&cursor, record + WAL_HEAD_BYTES, head->length_bytes - WAL_HEAD_BYTES, NULL);
     for (uint32_t i = 0; i < head->extent_count && end <= head->length_bytes; i++) {
-        array_reserve(lap->extents, lap->extent_capacity, lap->extent_count + 1);
-        struct wal_extent *extent = &lap->extents[lap->extent_count++];
+        array_reserve(generation->extents, generation->extent_capacity,
+                      generation->extent_count + 1);
+        struct wal_extent *extent = &generation->extents[generation->extent_count++];
         extent->log_number = (uint64_t)wire_read_int64(&cursor);
         extent->segment_base = (uint64_t)wire_read_int64(&cursor);
         extent->position = wire_read_uint32(&cursor);
@@ -142,7 +144,7 @@ static bool take_extents(const uint8_t *record, const struct wal_head *head, str
     return end == head->length_bytes;
 }
 
-/* Nothing but the head of a record is ever written to the position of a lap. */
+/* Nothing but the head of a record is ever written to the position of a generation. */
 static bool has_foreign_beginning(const uint8_t *data, size_t length)
 {
     static const uint8_t zeros[WAL_HEAD_BYTES];
@@ -154,12 +156,12 @@ static bool has_foreign_beginning(const uint8_t *data, size_t length)
     return wire_read_uint32(&cursor) != crc_of(data, WAL_HEAD_BYTES);
 }
 
-/* A record is written only when the one before is durable.  Any head of the lap behind a gap
+/* A record is written only when the one before is durable.  Any head of the generation behind a gap
  * therefore proves damage, and the search goes on to the end of the file. */
-const char *wal_lap_read(const uint8_t *data, size_t length, uint64_t salt, uint64_t number,
-                         struct wal_lap *lap)
+const char *wal_generation_read(const uint8_t *data, size_t length, uint64_t salt, uint64_t number,
+                                struct wal_generation *generation)
 {
-    *lap = (struct wal_lap){0};
+    *generation = (struct wal_generation){0};
     if (length > WAL_FILE_BYTES_MAX) {
         return "the file has an impossible size";
     }
@@ -168,48 +170,48 @@ const char *wal_lap_read(const uint8_t *data, size_t length, uint64_t salt, uint
     }
     for (uint32_t at = 0; at + WAL_HEAD_BYTES <= length; at += WAL_BLOCK_BYTES) {
         struct wal_head head;
-        if (at < lap->length_bytes || !decode_head(data, at, salt, &head)) {
+        if (at < generation->length_bytes || !decode_head(data, at, salt, &head)) {
             continue;
         }
-        if (head.lap > number || head.lap % 2 != number % 2) {
+        if (head.generation > number || head.generation % 2 != number % 2) {
             return "the file does not match the state file";
         }
-        if (head.lap < number) {
+        if (head.generation < number) {
             continue;
         }
-        if (at != lap->length_bytes || at != head.position) {
+        if (at != generation->length_bytes || at != head.position) {
             return "a write that had been made durable is damaged";
         }
         if (head.file_bytes > length) {
             return "the end of the file is missing";
         }
-        lap->previous_lap_bytes = head.previous_lap_bytes;
+        generation->previous_generation_bytes = head.previous_generation_bytes;
         if (is_whole(data + at, length - at, &head)) {
-            if (!take_extents(data + at, &head, lap)) {
+            if (!take_extents(data + at, &head, generation)) {
                 return "the records contradict their length";
             }
-            lap->length_bytes += wal_whole_blocks(head.length_bytes);
+            generation->length_bytes += wal_whole_blocks(head.length_bytes);
         } else {
-            lap->torn_bytes = head.length_bytes;
+            generation->torn_bytes = head.length_bytes;
         }
     }
     return NULL;
 }
 
-uint64_t wal_lap_gather(const uint8_t *data, size_t length, uint64_t salt, uint64_t number,
-                        struct wal_lap *lap)
+uint64_t wal_generation_gather(const uint8_t *data, size_t length, uint64_t salt, uint64_t number,
+                               struct wal_generation *generation)
 {
     uint64_t newest = 0;
     for (uint32_t at = 0; at + WAL_HEAD_BYTES <= length; at += WAL_BLOCK_BYTES) {
         struct wal_head head;
-        size_t extent_count = lap->extent_count;
+        size_t extent_count = generation->extent_count;
         if (!decode_head(data, at, salt, &head)) {
             continue;
         }
-        newest = head.lap > newest ? head.lap : newest;
-        if (head.lap == number && is_whole(data + at, length - at, &head) &&
-            !take_extents(data + at, &head, lap)) {
-            lap->extent_count = extent_count;
+        newest = head.generation > newest ? head.generation : newest;
+        if (head.generation == number && is_whole(data + at, length - at, &head) &&
+            !take_extents(data + at, &head, generation)) {
+            generation->extent_count = extent_count;
         }
     }
     return newest;

@@ -2,29 +2,31 @@
  *
  * wal_format.h -- the bytes of the write-ahead stream, and the reader that checks them.
  *
- * A lap is a run of records from the beginning of a file.  Numbers are big-endian:
+ * A generation is a run of records from the beginning of a file.  Numbers are big-endian:
  *
  *     record: head, extents, the bytes of each extent, zeros up to a whole block
- *     head:   crc32c of the head (4), salt (8), lap (8), position (4), length (4),
+ *     head:   crc32c of the head (4), salt (8), generation (8), position (4), length (4),
  *             extent count (4), crc32c of extents and bytes (4), size of the file (4),
- *             length of the lap before (4)
+ *             length of the generation before (4)
  *     extent: log (8), base offset of the segment (8), position in that file (4), length (4)
  *
  * The state file holds the same slot twice, each in a block of its own:
  *
- *     slot:   crc32c (4), version (4), salt (8), first live lap (8)
+ *     slot:   crc32c (4), version (4), salt (8), first live generation (8)
  *
- * In version 2 a lap begins in the second block of its file, and its positions and sizes count from
- * there.  The first block holds a note, the label of the file.  The note file holds another one:
+ * In version 2 a generation begins in the second block of its file, and its positions and sizes
+ * count from there.  The first block holds a note, the label of the file.  The note file holds
+ * another one:
  *
- *     note:   crc32c (4), salt (8), time of the stream's creation (8), shard (4), lap (8),
- *             durable length of the lap (4), durable size of its file (4)
+ *     note:   crc32c (4), salt (8), time of the stream's creation (8), shard (4), generation (8),
+ *             durable length of the generation (4), durable size of its file (4)
  *
  * A note lies within one sector, so a power cut leaves the old one or the new one.  Both are true.
- * A failed write may leave neither, so the second sector keeps the label with which the lap began.
+ * A failed write may leave neither, so the second sector keeps the label with which the generation
+ * began.
  *
- * Files are recycled, so old records lie behind the end of a lap.  Their lap tells them apart.  The
- * salt is secret, so that no payload of a client can pass for a head.
+ * Files are recycled, so old records lie behind the end of a generation.  Their generation tells
+ * them apart.  The salt is secret, so that no payload of a client can pass for a head.
  *
  * Locality: plain data.
  */
@@ -50,28 +52,29 @@
 struct wal_state {
     uint32_t version;
     uint64_t salt;
-    uint64_t first_lap; /* this lap and the next one are live; 0: the stream is closed */
-    uint32_t slot;      /* when read: the slot that held the state, 0 or 1 */
+    uint64_t
+        first_generation; /* this generation and the next one are live; 0: the stream is closed */
+    uint32_t slot;        /* when read: the slot that held the state, 0 or 1 */
 };
 
 struct wal_note {
     uint64_t salt;
     int64_t made_ms; /* tells which of two streams is the newer one */
     uint32_t shard;
-    uint64_t lap;
-    uint32_t lap_bytes;
+    uint64_t generation;
+    uint32_t generation_bytes;
     uint32_t file_bytes;
 };
 
 struct wal_head {
     uint64_t salt;
-    uint64_t lap;
+    uint64_t generation;
     uint32_t position;
     uint32_t length_bytes; /* without the zeros at the end */
     uint32_t extent_count;
     uint32_t body_crc;
     uint32_t file_bytes; /* durable size of the file before this record */
-    uint32_t previous_lap_bytes;
+    uint32_t previous_generation_bytes;
 };
 
 /* Bytes that belong at a position of a log's file. */
@@ -88,8 +91,8 @@ static inline uint32_t wal_whole_blocks(uint32_t bytes)
     return (bytes + WAL_BLOCK_BYTES - 1) / WAL_BLOCK_BYTES * WAL_BLOCK_BYTES;
 }
 
-/* Returns the position of a lap in its file. */
-static inline uint32_t wal_lap_position(uint32_t version)
+/* Returns the position of a generation in its file. */
+static inline uint32_t wal_generation_position(uint32_t version)
 {
     return version == WAL_FORMAT_VERSION_NOTES ? WAL_BLOCK_BYTES : 0;
 }
@@ -104,22 +107,22 @@ bool wal_state_decode(const uint8_t *data, size_t length, struct wal_state *stat
 /* Returns false when the data does not begin with a whole note. */
 bool wal_note_decode(const uint8_t *data, size_t length, struct wal_note *note);
 
-struct wal_lap {
+struct wal_generation {
     struct wal_extent *extents; /* the caller frees them, also after a problem */
     size_t extent_count;
     size_t extent_capacity;
-    uint32_t length_bytes;       /* of the whole records; after a problem, its position */
-    uint32_t previous_lap_bytes; /* 0: no head tells it */
-    uint32_t torn_bytes;         /* length of a last record that is not whole; 0: none */
+    uint32_t length_bytes;              /* of the whole records; after a problem, its position */
+    uint32_t previous_generation_bytes; /* 0: no head tells it */
+    uint32_t torn_bytes;                /* length of a last record that is not whole; 0: none */
 };
 
-/* Reads a lap from its position in the file on, up to a torn last record.  Returns NULL, or the
- * problem when the file is damaged. */
-const char *wal_lap_read(const uint8_t *data, size_t length, uint64_t salt, uint64_t number,
-                         struct wal_lap *lap);
-/* Adds the extents of all whole records of a lap that stand anywhere in a damaged file.  Returns
- * the newest lap of which the file holds a head, or 0. */
-uint64_t wal_lap_gather(const uint8_t *data, size_t length, uint64_t salt, uint64_t number,
-                        struct wal_lap *lap);
+/* Reads a generation from its position in the file on, up to a torn last record.  Returns NULL, or
+ * the problem when the file is damaged. */
+const char *wal_generation_read(const uint8_t *data, size_t length, uint64_t salt, uint64_t number,
+                                struct wal_generation *generation);
+/* Adds the extents of all whole records of a generation that stand anywhere in a damaged file.
+ * Returns the newest generation of which the file holds a head, or 0. */
+uint64_t wal_generation_gather(const uint8_t *data, size_t length, uint64_t salt, uint64_t number,
+                               struct wal_generation *generation);
 
 #endif

@@ -89,8 +89,8 @@ static void count_step(struct wal_record *record, struct log *log, size_t step)
 static void hold_file(struct log_wal *wal, struct log_wal_mark *mark, struct io_file *file)
 {
     struct wal_unsynced *unsynced = &wal->unsynced;
-    if (mark->lap != wal->lap) {
-        mark->lap = wal->lap;
+    if (mark->generation != wal->generation) {
+        mark->generation = wal->generation;
         array_reserve(unsynced->files, unsynced->capacity, unsynced->count + 1);
         unsynced->files[unsynced->count++] = io_file_reference(file);
     }
@@ -124,7 +124,7 @@ static void cover_step(struct wal_record *record, struct log *log, size_t step)
     }
     hold_file(record->wal, mark, segment != NULL ? segment->file : log->control_log.file);
     mark->covered_number = flush->number;
-    log->wal_lap = record->wal->lap;
+    log->wal_generation = record->wal->generation;
     if (segment != NULL && record->defers) {
         wal_defer(record->wal, log, flush, step);
     }
@@ -143,13 +143,13 @@ static void write_head(const struct wal_record *record)
     }
     const struct wal_head head = {
         .salt = wal->files.salt,
-        .lap = wal->lap,
-        .position = wal->lap_bytes,
+        .generation = wal->generation,
+        .position = wal->generation_bytes,
         .length_bytes = (uint32_t)record->length_bytes,
         .extent_count = record->extent_count,
         .body_crc = crc,
-        .file_bytes = wal->file_bytes[wal->lap % 2],
-        .previous_lap_bytes = wal->previous_lap_bytes,
+        .file_bytes = wal->file_bytes[wal->generation % 2],
+        .previous_generation_bytes = wal->previous_generation_bytes,
     };
     wal_head_encode(table->data, &head);
 }
@@ -164,8 +164,8 @@ static void add_zeros(const struct wal_record *record)
 {
     static const uint8_t zeros[2 * WAL_BLOCK_BYTES];
     struct log_wal *wal = record->wal;
-    uint32_t *file_bytes = &wal->file_bytes[wal->lap % 2];
-    uint32_t at = wal->lap_bytes + (uint32_t)record->length_bytes;
+    uint32_t *file_bytes = &wal->file_bytes[wal->generation % 2];
+    uint32_t at = wal->generation_bytes + (uint32_t)record->length_bytes;
     uint32_t end = wal_whole_blocks(at);
     if (end > *file_bytes) {
         if (record->length_bytes < SHORT_RECORD_BYTES) {
@@ -185,13 +185,14 @@ static void add_label(const struct wal_record *record, uint8_t bytes[WAL_NOTE_BY
 {
     struct log_wal *wal = record->wal;
     uint64_t now_ns = io_now_ns(wal->stream->loop);
-    uint32_t file_bytes = wal->file_bytes[wal->lap % 2];
-    if (wal->lap_bytes > 0) {
+    uint32_t file_bytes = wal->file_bytes[wal->generation % 2];
+    if (wal->generation_bytes > 0) {
         if (file_bytes == wal->label_file_bytes && now_ns - wal->label_ns < LABEL_NS) {
             return;
         }
-        wal_files_encode_note(&wal->files, wal->lap, wal->lap_bytes, file_bytes, bytes);
-        log_flush_begin_wal_record(record->flush, wal->files.laps[wal->lap % 2], 0);
+        wal_files_encode_note(&wal->files, wal->generation, wal->generation_bytes, file_bytes,
+                              bytes);
+        log_flush_begin_wal_record(record->flush, wal->files.generations[wal->generation % 2], 0);
         log_flush_extend(record->flush, (struct buf_slice){record->table, bytes, WAL_NOTE_BYTES});
     }
     wal->label_file_bytes = file_bytes;
@@ -202,16 +203,18 @@ static void add_label(const struct wal_record *record, uint8_t bytes[WAL_NOTE_BY
 static void add_note(const struct wal_record *record, uint8_t bytes[WAL_NOTE_BYTES])
 {
     struct log_wal *wal = record->wal;
-    uint32_t lap_bytes = wal->lap_bytes + wal_whole_blocks((uint32_t)record->length_bytes);
-    wal_files_encode_note(&wal->files, wal->lap, lap_bytes, wal->file_bytes[wal->lap % 2], bytes);
+    uint32_t generation_bytes =
+        wal->generation_bytes + wal_whole_blocks((uint32_t)record->length_bytes);
+    wal_files_encode_note(&wal->files, wal->generation, generation_bytes,
+                          wal->file_bytes[wal->generation % 2], bytes);
     log_flush_end_with(record->flush, wal->files.note,
                        (struct buf_slice){record->table, bytes, WAL_NOTE_BYTES});
 }
 
 static bool fits(const struct log_wal *wal, uint64_t length_bytes)
 {
-    uint64_t end = wal->lap_bytes + length_bytes;
-    return end <= wal->file_bytes[wal->lap % 2] ||
+    uint64_t end = wal->generation_bytes + length_bytes;
+    return end <= wal->file_bytes[wal->generation % 2] ||
            (end <= wal->file_bytes_max && !wal->stream->spares_disk);
 }
 
@@ -228,7 +231,7 @@ void log_wal_cover(struct log_wal *wal, struct log_batch_of_units *batch)
     }
     if (!fits(wal, record.length_bytes)) {
         counter_add(&wal->stream->stats.wal_overflows, 1);
-        log_wal_hurry(wal, wal->lap, wal->stream->spares_disk ? LOG_WAL_SOON_NS : 0);
+        log_wal_hurry(wal, wal->generation, wal->stream->spares_disk ? LOG_WAL_SOON_NS : 0);
         return;
     }
     size_t table_bytes = WAL_HEAD_BYTES + (size_t)record.extent_count * WAL_EXTENT_BYTES;
@@ -239,15 +242,15 @@ void log_wal_cover(struct log_wal *wal, struct log_batch_of_units *batch)
         add_label(&record, record.table->data + table_bytes);
         add_note(&record, record.table->data + table_bytes + WAL_NOTE_BYTES);
     }
-    log_flush_begin_wal_record(record.flush, wal->files.laps[wal->lap % 2],
-                               wal_lap_position(wal->files.version) + wal->lap_bytes);
+    log_flush_begin_wal_record(record.flush, wal->files.generations[wal->generation % 2],
+                               wal_generation_position(wal->files.version) + wal->generation_bytes);
     log_flush_extend(record.flush,
                      (struct buf_slice){record.table, record.table->data, table_bytes});
     visit_steps(&record, batch, cover_step);
     ensure(record.table->length_bytes == table_bytes);
     write_head(&record);
     add_zeros(&record);
-    log_flush_barrier(record.flush, NULL, wal->files.laps[wal->lap % 2]);
+    log_flush_barrier(record.flush, NULL, wal->files.generations[wal->generation % 2]);
     buf_release(record.table);
     log_wal_record_added(wal, wal_whole_blocks((uint32_t)record.length_bytes));
 }
@@ -258,7 +261,7 @@ bool log_wal_admits(struct log_wal *wal, const struct log_batch_of_units *batch)
     for (size_t i = 0; i < flush->step_count; i++) {
         const struct log_segment *segment = flush->step_segments[i];
         if (flush->steps[i].kind == IO_FLUSH_TRUNCATE && log_wal_holds(wal, &segment->wal)) {
-            log_wal_hurry(wal, segment->wal.lap, 0);
+            log_wal_hurry(wal, segment->wal.generation, 0);
             return false;
         }
     }

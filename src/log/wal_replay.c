@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * wal_replay.c -- writes the live laps of all write-ahead streams into the files of the logs.
+ * wal_replay.c -- writes the live generations of all write-ahead streams into the files of the
+ * logs.
  *
  * Every extent holds bytes at their final place.  The order of the extents therefore does not
  * matter, and a replay that a crash interrupts is simply repeated.  Bytes that a file seems to have
@@ -26,7 +27,7 @@
 #define JOINED_BYTES (256u << 10)
 #define SHARD_DIGITS_MAX 9
 
-/* A file of a log, with its extents of one lap. */
+/* A file of a log, with its extents of one generation. */
 struct target {
     char *path;
     struct io_file_pool *pool; /* its sync will follow; NULL: none */
@@ -154,22 +155,23 @@ static void write_target(void *item)
     target->result = result;
 }
 
-static int write_targets(struct wal_replay *replay, const struct wal_lap *lap,
+static int write_targets(struct wal_replay *replay, const struct wal_generation *generation,
                          struct io_file_pool *pool, bool stops_at_gaps)
 {
     struct target targets[TARGETS_AT_ONCE];
     void *items[TARGETS_AT_ONCE];
     int result = 0;
-    for (size_t next = 0; next < lap->extent_count && result == 0;) {
+    for (size_t next = 0; next < generation->extent_count && result == 0;) {
         uint32_t count = 0;
-        for (; count < TARGETS_AT_ONCE && next < lap->extent_count; count++) {
-            const struct wal_extent *first = &lap->extents[next];
+        for (; count < TARGETS_AT_ONCE && next < generation->extent_count; count++) {
+            const struct wal_extent *first = &generation->extents[next];
             targets[count] = (struct target){.path = path_of(replay, first),
                                              .pool = pool,
                                              .extents = first,
                                              .stops_at_gaps = stops_at_gaps};
             items[count] = &targets[count];
-            for (; next < lap->extent_count && compare_files(first, &lap->extents[next]) == 0;
+            for (; next < generation->extent_count &&
+                   compare_files(first, &generation->extents[next]) == 0;
                  next++) {
                 targets[count].extent_count++;
             }
@@ -205,24 +207,26 @@ static int check_logs_are_there(struct wal_replay *replay)
     return wal_replay_checked(replay, replay->logs_directory, result);
 }
 
-int wal_replay_write(struct wal_replay *replay, struct wal_lap *lap, bool stops_at_gaps)
+int wal_replay_write(struct wal_replay *replay, struct wal_generation *generation,
+                     bool stops_at_gaps)
 {
-    if (lap->extent_count == 0) {
+    if (generation->extent_count == 0) {
         return 0;
     }
     int result = check_logs_are_there(replay);
     if (result < 0) {
         return result;
     }
-    qsort(lap->extents, lap->extent_count, sizeof lap->extents[0], compare_extents);
+    qsort(generation->extents, generation->extent_count, sizeof generation->extents[0],
+          compare_extents);
     size_t file_count = 1;
-    for (size_t i = 1; i < lap->extent_count; i++) {
-        file_count += compare_files(&lap->extents[i - 1], &lap->extents[i]) != 0;
+    for (size_t i = 1; i < generation->extent_count; i++) {
+        file_count += compare_files(&generation->extents[i - 1], &generation->extents[i]) != 0;
     }
     struct io_file_pool *pool =
         file_count > TARGETS_AT_ONCE ? io_file_pool_new(replay->logs_directory) : NULL;
     bool is_bulk = io_file_pool_sync_pays(pool, file_count);
-    result = write_targets(replay, lap, is_bulk ? pool : NULL, stops_at_gaps);
+    result = write_targets(replay, generation, is_bulk ? pool : NULL, stops_at_gaps);
     if (result == 0 && is_bulk) {
         result = wal_replay_checked(replay, replay->logs_directory, io_file_pool_sync(pool));
     }
@@ -236,31 +240,34 @@ int wal_replay_write(struct wal_replay *replay, struct wal_lap *lap, bool stops_
 struct reading {
     struct wal_replay *replay;
     struct wal_files files;
-    uint64_t first_lap;
+    uint64_t first_generation;
     bool has_note;
     struct wal_note note;
     struct wal_note known[2]; /* the durable parts of the even and the odd file */
 };
 
-static int damaged_lap(const struct reading *reading, uint64_t lap, uint32_t position,
-                       const char *problem)
+static int damaged_generation(const struct reading *reading, uint64_t generation, uint32_t position,
+                              const char *problem)
 {
-    char *path = wal_files_lap_path(&reading->files, lap);
-    int result = damaged(reading->replay, path, wal_lap_position(reading->files.version) + position,
-                         problem);
+    char *path = wal_files_generation_path(&reading->files, generation);
+    int result = damaged(reading->replay, path,
+                         wal_generation_position(reading->files.version) + position, problem);
     memory_free(path);
     return result;
 }
 
-/* The label of the first lap's file is two laps ahead after a crash at the end of a write-back. */
-static int read_label(struct reading *reading, uint64_t lap)
+/* The label of the first generation's file is two generations ahead after a crash at the end of a
+ * write-back. */
+static int read_label(struct reading *reading, uint64_t generation)
 {
-    struct wal_note *label = &reading->known[lap % 2];
-    char *path = wal_files_lap_path(&reading->files, lap);
+    struct wal_note *label = &reading->known[generation % 2];
+    char *path = wal_files_generation_path(&reading->files, generation);
     int result = wal_replay_checked(reading->replay, path,
-                                    wal_files_read_label(&reading->files, lap, label));
-    bool is_retired = lap == reading->first_lap && label->lap == lap + 2;
-    if (result == 0 && (label->salt != reading->files.salt || (label->lap != lap && !is_retired))) {
+                                    wal_files_read_label(&reading->files, generation, label));
+    bool is_retired =
+        generation == reading->first_generation && label->generation == generation + 2;
+    if (result == 0 &&
+        (label->salt != reading->files.salt || (label->generation != generation && !is_retired))) {
         result = damaged(reading->replay, path, 0, "the file does not match the state file");
     }
     memory_free(path);
@@ -269,80 +276,87 @@ static int read_label(struct reading *reading, uint64_t lap)
 
 static int read_labels(struct reading *reading)
 {
-    uint64_t first = reading->first_lap;
+    uint64_t first = reading->first_generation;
     int result = read_label(reading, first);
     result = result < 0 ? result : read_label(reading, first + 1);
     if (result < 0) {
         return result;
     }
-    reading->first_lap += reading->known[first % 2].lap != first;
+    reading->first_generation += reading->known[first % 2].generation != first;
     const struct wal_note *note = &reading->note;
-    struct wal_note *known = &reading->known[note->lap % 2];
-    if (reading->has_note && note->lap > known->lap) {
-        return damaged_lap(reading, note->lap, 0, "the file is an older copy");
+    struct wal_note *known = &reading->known[note->generation % 2];
+    if (reading->has_note && note->generation > known->generation) {
+        return damaged_generation(reading, note->generation, 0, "the file is an older copy");
     }
-    if (reading->has_note && note->lap == known->lap && note->lap_bytes > known->lap_bytes) {
-        known->lap_bytes = note->lap_bytes;
+    if (reading->has_note && note->generation == known->generation &&
+        note->generation_bytes > known->generation_bytes) {
+        known->generation_bytes = note->generation_bytes;
     }
     return 0;
 }
 
-/* before is the lap before, or NULL when that one is not live. */
-static int check_lap(const struct reading *reading, const struct buf *content, uint64_t number,
-                     const struct wal_lap *before, struct wal_lap *lap)
+/* before is the generation before, or NULL when that one is not live. */
+static int check_generation(const struct reading *reading, const struct buf *content,
+                            uint64_t number, const struct wal_generation *before,
+                            struct wal_generation *generation)
 {
     static const char lost[] = "writes that had been made durable are missing";
     const struct wal_note *known = &reading->known[number % 2];
-    size_t position = wal_lap_position(reading->files.version);
+    size_t position = wal_generation_position(reading->files.version);
     if (content->length_bytes < WAL_BLOCK_BYTES ||
         content->length_bytes < position + known->file_bytes) {
-        return damaged_lap(reading, number, 0, "the end of the file is missing");
+        return damaged_generation(reading, number, 0, "the end of the file is missing");
     }
-    const char *problem = wal_lap_read(content->data + position, content->length_bytes - position,
-                                       reading->files.salt, number, lap);
-    if (problem != NULL || lap->length_bytes < known->lap_bytes) {
-        return damaged_lap(reading, number, lap->length_bytes, problem != NULL ? problem : lost);
+    const char *problem =
+        wal_generation_read(content->data + position, content->length_bytes - position,
+                            reading->files.salt, number, generation);
+    if (problem != NULL || generation->length_bytes < known->generation_bytes) {
+        return damaged_generation(reading, number, generation->length_bytes,
+                                  problem != NULL ? problem : lost);
     }
-    if (before != NULL && lap->previous_lap_bytes > before->length_bytes) {
-        return damaged_lap(reading, number - 1, before->length_bytes, lost);
+    if (before != NULL && generation->previous_generation_bytes > before->length_bytes) {
+        return damaged_generation(reading, number - 1, before->length_bytes, lost);
     }
     return 0;
 }
 
-/* Leaves only the lengths and the count in lap. */
-static int replay_lap(const struct reading *reading, uint64_t number, const struct wal_lap *before,
-                      struct wal_lap *lap)
+/* Leaves only the lengths and the count in generation. */
+static int replay_generation(const struct reading *reading, uint64_t number,
+                             const struct wal_generation *before, struct wal_generation *generation)
 {
-    char *path = wal_files_lap_path(&reading->files, number);
+    char *path = wal_files_generation_path(&reading->files, number);
     struct buf *content = NULL;
-    int result = io_path_read(path, WAL_LAP_FILE_BYTES_MAX, &content);
+    int result = io_path_read(path, WAL_GENERATION_FILE_BYTES_MAX, &content);
     if (result < 0) {
         result = wal_replay_checked(reading->replay, path, result);
     } else {
-        result = check_lap(reading, content, number, before, lap);
-        result = result < 0 ? result : wal_replay_write(reading->replay, lap, false);
+        result = check_generation(reading, content, number, before, generation);
+        result = result < 0 ? result : wal_replay_write(reading->replay, generation, false);
     }
-    if (result == 0 && lap->torn_bytes > 0) {
+    if (result == 0 && generation->torn_bytes > 0) {
         trace_warn("the write-ahead stream ends in a torn write, which is dropped: %s: %" PRIu32
                    " bytes at position %" PRIu32,
-                   path, lap->torn_bytes,
-                   wal_lap_position(reading->files.version) + lap->length_bytes);
+                   path, generation->torn_bytes,
+                   wal_generation_position(reading->files.version) + generation->length_bytes);
     }
-    memory_free(lap->extents);
-    lap->extents = NULL;
+    memory_free(generation->extents);
+    generation->extents = NULL;
     buf_release(content);
     memory_free(path);
     return result;
 }
 
-static int replay_laps(struct reading *reading)
+static int replay_generations(struct reading *reading)
 {
-    struct wal_lap first = {0};
-    struct wal_lap second = {0};
+    struct wal_generation first = {0};
+    struct wal_generation second = {0};
     bool has_notes = wal_files_have_notes(&reading->files);
     int result = has_notes ? read_labels(reading) : 0;
-    result = result < 0 ? result : replay_lap(reading, reading->first_lap, NULL, &first);
-    result = result < 0 ? result : replay_lap(reading, reading->first_lap + 1, &first, &second);
+    result =
+        result < 0 ? result : replay_generation(reading, reading->first_generation, NULL, &first);
+    result = result < 0
+                 ? result
+                 : replay_generation(reading, reading->first_generation + 1, &first, &second);
     if (result < 0 || first.extent_count == 0) {
         return result;
     }
@@ -382,14 +396,14 @@ int wal_replay_stream(struct wal_replay *replay, const struct wal_found *found)
     files->version = state.version;
     files->salt = state.salt;
     files->first_slot = state.slot ^ 1;
-    reading.first_lap = state.first_lap;
+    reading.first_generation = state.first_generation;
     (void)wal_files_free_room(files); /* its space is for the writes that follow */
     result = result < 0 ? result : read_note(&reading, path);
-    if (result == 0 && state.first_lap > 0) {
-        result = replay_laps(&reading);
+    if (result == 0 && state.first_generation > 0) {
+        result = replay_generations(&reading);
     }
-    /* While laps exist, "closed" may be in the page cache or in one slot only. */
-    if (result == 0 && found->has_laps) {
+    /* While generations exist, "closed" may be in the page cache or in one slot only. */
+    if (result == 0 && found->has_generations) {
         result = io_file_open(&files->state, path, IO_OPEN_WRITE);
         result = wal_replay_checked(replay, path, result < 0 ? result : wal_files_remove(files));
     }
@@ -400,7 +414,8 @@ int wal_replay_stream(struct wal_replay *replay, const struct wal_found *found)
 /* ---- Finding the streams ---- */
 
 /* Adds the stream if name is a shard's number followed by suffix. */
-static void add_stream(struct wal_replay *replay, const char *name, const char *suffix, bool is_lap)
+static void add_stream(struct wal_replay *replay, const char *name, const char *suffix,
+                       bool is_generation)
 {
     size_t digits = strspn(name, "0123456789");
     if (digits == 0 || digits > SHARD_DIGITS_MAX || strcmp(name + digits, suffix) != 0) {
@@ -409,12 +424,12 @@ static void add_stream(struct wal_replay *replay, const char *name, const char *
     uint32_t shard = (uint32_t)strtoul(name, NULL, 10);
     for (size_t i = 0; i < replay->stream_count; i++) {
         if (replay->streams[i].shard == shard) {
-            replay->streams[i].has_laps |= is_lap;
+            replay->streams[i].has_generations |= is_generation;
             return;
         }
     }
     array_reserve(replay->streams, replay->stream_capacity, replay->stream_count + 1);
-    replay->streams[replay->stream_count++] = (struct wal_found){shard, is_lap};
+    replay->streams[replay->stream_count++] = (struct wal_found){shard, is_generation};
 }
 
 static bool visit_state(const char *name, void *context)
@@ -427,7 +442,7 @@ static bool visit_state(const char *name, void *context)
     return true;
 }
 
-static bool visit_lap(const char *name, void *context)
+static bool visit_generation(const char *name, void *context)
 {
     add_stream(context, name, ".0", true);
     add_stream(context, name, ".1", true);
@@ -443,7 +458,7 @@ int wal_replay_each(const char *directory, const char *logs_folder, char *error,
                                 .logs_directory = logs_directory,
                                 .error = error,
                                 .error_size = error_size};
-    int result = io_directory_list(folder, visit_lap, &replay);
+    int result = io_directory_list(folder, visit_generation, &replay);
     result = wal_replay_checked(&replay, folder, result == -ENOENT ? 0 : result);
     if (result == 0) {
         result = wal_replay_checked(&replay, directory,

@@ -14,11 +14,11 @@
 
 #include <errno.h>
 
-#define WAL_LAP_FILE_BYTES_MAX (WAL_BLOCK_BYTES + WAL_FILE_BYTES_MAX)
+#define WAL_GENERATION_FILE_BYTES_MAX (WAL_BLOCK_BYTES + WAL_FILE_BYTES_MAX)
 
 struct wal_found {
     uint32_t shard;
-    bool has_laps;
+    bool has_generations;
 };
 
 struct wal_replay {
@@ -41,10 +41,12 @@ static inline bool wal_is_lost(int result)
 /* Calls visit for each stream of which any file is left, up to the first failure. */
 int wal_replay_each(const char *directory, const char *logs_folder, char *error, size_t error_size,
                     int (*visit)(struct wal_replay *replay, const struct wal_found *found));
-/* Checks a stream, writes its live laps and closes it. */
+/* Checks a stream, writes its live generations and closes it. */
 int wal_replay_stream(struct wal_replay *replay, const struct wal_found *found);
-/* Writes and syncs the extents of a lap.  With stops_at_gaps, no file gets bytes behind its end. */
-int wal_replay_write(struct wal_replay *replay, struct wal_lap *lap, bool stops_at_gaps);
+/* Writes and syncs the extents of a generation.  With stops_at_gaps, no file gets bytes behind its
+ * end. */
+int wal_replay_write(struct wal_replay *replay, struct wal_generation *generation,
+                     bool stops_at_gaps);
 /* Describes the result of a call on a path if it is a failure.  A lost file gives -EBADMSG. */
 int wal_replay_checked(struct wal_replay *replay, const char *path, int result);
 

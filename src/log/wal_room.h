@@ -21,7 +21,7 @@
 struct wal_room {
     uint64_t held_bytes; /* UINT64_MAX: the file system cannot hold space, so nothing is limited */
     bool is_short;       /* a record has met the limit */
-    bool is_stuck;       /* the last growth gave nothing; the next lap may try again */
+    bool is_stuck;       /* the last growth gave nothing; the next generation may try again */
     /* These fields belong to the running job. */
     enum { WAL_ROOM_STAYS, WAL_ROOM_GROWS, WAL_ROOM_IS_RESET } plan;
     uint64_t planned_bytes; /* after the job: the size that it reached, or 0 */

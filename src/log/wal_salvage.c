@@ -2,8 +2,9 @@
  *
  * wal_salvage.c -- writes what is left of damaged write-ahead streams, and sets their files aside.
  *
- * A retired lap must never be written: its files may have been cut or compacted since.  Any file
- * here may be an older copy, so the newest of state, labels and note decides which laps are live.
+ * A retired generation must never be written: its files may have been cut or compacted since.  Any
+ * file here may be an older copy, so the newest of state, labels and note decides which generations
+ * are live.
  */
 #include "base/memory.h"
 #include "base/trace.h"
@@ -17,16 +18,16 @@
 #include <string.h>
 
 /* The files of a stream, in the order in which they are set aside. */
-enum { EVEN_LAP, ODD_LAP, NOTE, STATE, FILE_COUNT };
+enum { EVEN_GENERATION, ODD_GENERATION, NOTE, STATE, FILE_COUNT };
 
 struct remains {
     struct wal_replay *replay;
     struct wal_files files;
     char *paths[FILE_COUNT];
-    bool is_whole[FILE_COUNT];       /* of a lap: its label */
+    bool is_whole[FILE_COUNT];       /* of a generation: its label */
     struct wal_note notes[NOTE + 1]; /* both labels, and the note */
     struct wal_state state;
-    struct buf *laps[2]; /* NULL: lost */
+    struct buf *generations[2]; /* NULL: lost */
 };
 
 /* ---- Reading ---- */
@@ -45,12 +46,13 @@ static int read_file(struct remains *remains, size_t file)
                                 : wal_files_read_label(files, file, &remains->notes[file]);
     remains->is_whole[file] = result == 0;
     if (file < NOTE && (result == 0 || wal_is_lost(result))) {
-        result = io_path_read(remains->paths[file], WAL_LAP_FILE_BYTES_MAX, &remains->laps[file]);
+        result = io_path_read(remains->paths[file], WAL_GENERATION_FILE_BYTES_MAX,
+                              &remains->generations[file]);
     }
     return tolerated(remains, remains->paths[file], result);
 }
 
-/* ---- Choosing the laps ---- */
+/* ---- Choosing the generations ---- */
 
 static const struct wal_note *newest_note(const struct remains *remains)
 {
@@ -69,60 +71,63 @@ static bool has_salt(const struct remains *remains, size_t file, uint64_t salt)
     return remains->is_whole[file] && remains->notes[file].salt == salt;
 }
 
-/* Returns the first lap that is surely live, with the salt of its stream, or 0. */
-static uint64_t find_first_lap(const struct remains *remains, uint64_t *salt)
+/* Returns the first generation that is surely live, with the salt of its stream, or 0. */
+static uint64_t find_first_generation(const struct remains *remains, uint64_t *salt)
 {
     const struct wal_state *state = &remains->state;
     const struct wal_note *newest = newest_note(remains);
     if (newest == NULL) {
         *salt = state->salt;
-        return remains->is_whole[STATE] ? state->first_lap : 0;
+        return remains->is_whole[STATE] ? state->first_generation : 0;
     }
     *salt = newest->salt;
-    uint64_t last_lap = 0;
+    uint64_t last_generation = 0;
     if (remains->is_whole[STATE]) {
         bool is_own = state->salt == *salt && state->version == WAL_FORMAT_VERSION_NOTES;
-        if (is_own ? state->first_lap == 0 : !has_salt(remains, NOTE, *salt)) {
-            return 0; /* closed, or the laps are those of an earlier start */
+        if (is_own ? state->first_generation == 0 : !has_salt(remains, NOTE, *salt)) {
+            return 0; /* closed, or the generations are those of an earlier start */
         }
-        last_lap = is_own ? state->first_lap + 1 : 0;
+        last_generation = is_own ? state->first_generation + 1 : 0;
     }
     for (size_t file = 0; file < NOTE; file++) {
-        if (has_salt(remains, file, *salt) && remains->notes[file].lap > last_lap) {
-            last_lap = remains->notes[file].lap;
+        if (has_salt(remains, file, *salt) && remains->notes[file].generation > last_generation) {
+            last_generation = remains->notes[file].generation;
         }
     }
-    bool is_older = has_salt(remains, NOTE, *salt) && remains->notes[NOTE].lap > last_lap;
-    return last_lap == 0 || is_older ? 0 : last_lap - 1;
+    bool is_older =
+        has_salt(remains, NOTE, *salt) && remains->notes[NOTE].generation > last_generation;
+    return last_generation == 0 || is_older ? 0 : last_generation - 1;
 }
 
-/* Searches both files, which may have been exchanged.  A head of a later lap shows that first_lap
- * comes from an older copy of the state file. */
-static int write_lap(struct remains *remains, uint64_t salt, uint64_t first_lap, uint64_t number)
+/* Searches both files, which may have been exchanged.  A head of a later generation shows that
+ * first_generation comes from an older copy of the state file. */
+static int write_generation(struct remains *remains, uint64_t salt, uint64_t first_generation,
+                            uint64_t number)
 {
-    struct wal_lap lap = {0};
+    struct wal_generation generation = {0};
     bool is_live = true;
     for (size_t file = 0; file < NOTE; file++) {
-        const struct buf *content = remains->laps[file];
-        if (content != NULL && wal_lap_gather(content->data, content->length_bytes, salt, number,
-                                              &lap) > first_lap + 1) {
+        const struct buf *content = remains->generations[file];
+        if (content != NULL && wal_generation_gather(content->data, content->length_bytes, salt,
+                                                     number, &generation) > first_generation + 1) {
             is_live = false;
         }
     }
-    int result = is_live ? wal_replay_write(remains->replay, &lap, true) : 0;
-    memory_free(lap.extents);
+    int result = is_live ? wal_replay_write(remains->replay, &generation, true) : 0;
+    memory_free(generation.extents);
     return result == WAL_LOGS_MISSING ? 0 : result;
 }
 
-static int write_laps(struct remains *remains)
+static int write_generations(struct remains *remains)
 {
     uint64_t salt = 0;
-    uint64_t first_lap = find_first_lap(remains, &salt);
-    if (first_lap == 0) {
+    uint64_t first_generation = find_first_generation(remains, &salt);
+    if (first_generation == 0) {
         return 0;
     }
-    int result = write_lap(remains, salt, first_lap, first_lap);
-    return result < 0 ? result : write_lap(remains, salt, first_lap, first_lap + 1);
+    int result = write_generation(remains, salt, first_generation, first_generation);
+    return result < 0 ? result
+                      : write_generation(remains, salt, first_generation, first_generation + 1);
 }
 
 /* ---- Setting aside ---- */
@@ -165,7 +170,8 @@ static int rename_files(struct remains *remains, size_t first, size_t end, const
     return result < 0 ? result : tolerated(remains, directory, io_directory_sync(directory));
 }
 
-/* The laps go first: a repeated salvage needs the other files to tell which laps are live. */
+/* The generations go first: a repeated salvage needs the other files to tell which generations are
+ * live. */
 static int set_aside(struct remains *remains)
 {
     const struct wal_files *files = &remains->files;
@@ -179,7 +185,7 @@ static int set_aside(struct remains *remains)
         return -EEXIST;
     }
     char *folder = log_path(files->directory, WAL_FOLDER);
-    int result = rename_files(remains, EVEN_LAP, NOTE, folder, number);
+    int result = rename_files(remains, EVEN_GENERATION, NOTE, folder, number);
     memory_free(folder);
     result =
         result < 0 ? result : rename_files(remains, NOTE, FILE_COUNT, files->directory, number);
@@ -199,21 +205,21 @@ static int salvage_stream(struct wal_replay *replay, const struct wal_found *fou
     }
     struct remains remains = {.replay = replay,
                               .files = {.directory = replay->directory, .shard = found->shard}};
-    remains.paths[EVEN_LAP] = wal_files_lap_path(&remains.files, 0);
-    remains.paths[ODD_LAP] = wal_files_lap_path(&remains.files, 1);
+    remains.paths[EVEN_GENERATION] = wal_files_generation_path(&remains.files, 0);
+    remains.paths[ODD_GENERATION] = wal_files_generation_path(&remains.files, 1);
     remains.paths[NOTE] = wal_files_note_path(&remains.files);
     remains.paths[STATE] = wal_files_state_path(&remains.files);
     result = 0;
     for (size_t file = 0; file < FILE_COUNT && result == 0; file++) {
         result = read_file(&remains, file);
     }
-    result = result < 0 ? result : write_laps(&remains);
+    result = result < 0 ? result : write_generations(&remains);
     result = result < 0 ? result : set_aside(&remains);
     for (size_t file = 0; file < FILE_COUNT; file++) {
         memory_free(remains.paths[file]);
     }
-    buf_release(remains.laps[0]);
-    buf_release(remains.laps[1]);
+    buf_release(remains.generations[0]);
+    buf_release(remains.generations[1]);
     return result;
 }
 

@@ -30,7 +30,7 @@ def cut_power(disk):
     assert disk.broker.ended() == -signal.SIGKILL
 
 
-def laps(broker):
+def generations(broker):
     return sorted(broker.directory.glob("wal/*"))
 
 
@@ -59,14 +59,14 @@ def writing_broker(make_cluster):
     cluster = make_cluster(size=1, tls=False, shards=1).start()
     cluster.create_topic("wide")
     broker = cluster.brokers[1]
-    wait_for(lambda: produce(cluster, 1, b"small") and broker.metric("flotilla_wal_live_bytes") > 0, "a live lap")
+    wait_for(lambda: produce(cluster, 1, b"small") and broker.metric("flotilla_wal_live_bytes") > 0, "a live generation")
     return broker
 
 
 def test_a_clean_stop_leaves_nothing_to_replay(writing_broker):
-    assert len(laps(writing_broker)) == 2
+    assert len(generations(writing_broker)) == 2
     assert writing_broker.stop() == 0
-    assert not laps(writing_broker)
+    assert not generations(writing_broker)
     writing_broker.cluster.start()
     assert "Replayed" not in writing_broker.log()
 

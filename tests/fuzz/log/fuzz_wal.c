@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * fuzz_wal.c -- reads a lap and a state of the write-ahead stream from arbitrary bytes.
+ * fuzz_wal.c -- reads a generation and a state of the write-ahead stream from arbitrary bytes.
  *
  * The input is read as it is, and again as the body of two records with right checksums, whose
  * heads the first bytes choose.  The reader refuses the file or returns extents that lie inside it.
@@ -14,28 +14,28 @@
 #include <string.h>
 
 #define SALT 7
-#define LAP 3
+#define GENERATION 3
 #define CHOICES 4 /* bytes that choose one head */
 
-static void read_lap(const uint8_t *data, size_t length)
+static void read_generation(const uint8_t *data, size_t length)
 {
-    struct wal_lap lap;
-    if (wal_lap_read(data, length, SALT, LAP, &lap) == NULL) {
+    struct wal_generation generation;
+    if (wal_generation_read(data, length, SALT, GENERATION, &generation) == NULL) {
         const uint8_t *end = data;
-        for (size_t i = 0; i < lap.extent_count; i++) {
-            ensure(lap.extents[i].data >= end);
-            end = lap.extents[i].data + lap.extents[i].length_bytes;
+        for (size_t i = 0; i < generation.extent_count; i++) {
+            ensure(generation.extents[i].data >= end);
+            end = generation.extents[i].data + generation.extents[i].length_bytes;
         }
-        ensure(end <= data + length && end <= data + lap.length_bytes);
+        ensure(end <= data + length && end <= data + generation.length_bytes);
     }
-    memory_free(lap.extents);
+    memory_free(generation.extents);
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t length)
 {
     struct wal_state state;
     ensure(!wal_state_decode(data, length, &state) || state.slot < 2);
-    read_lap(data, length);
+    read_generation(data, length);
     if (length < 2 * CHOICES || length > WAL_FILE_BYTES_MAX / 4) {
         return 0;
     }
@@ -47,7 +47,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t length)
     for (uint32_t i = 0; i < 2; i++, data += CHOICES) {
         const struct wal_head head = {
             .salt = SALT,
-            .lap = LAP ^ data[0],
+            .generation = GENERATION ^ data[0],
             .position = i * record_bytes,
             .length_bytes = (WAL_HEAD_BYTES + body_bytes) ^ data[1],
             .extent_count = (uint32_t)(int8_t)data[2],
@@ -57,7 +57,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t length)
         wal_head_encode(file + head.position, &head);
         memcpy(file + head.position + WAL_HEAD_BYTES, body, body_bytes);
     }
-    read_lap(file, file_bytes);
+    read_generation(file, file_bytes);
     memory_free(file);
     return 0;
 }

@@ -765,10 +765,10 @@ static bool check_left_file(const char *path, uint64_t size_bytes, void *context
 {
     struct cluster_sim *sim = context;
     bool is_level_1 = sim->swarm.has[SWARM_LEVEL_1] && !sim->upgrader.has_asked;
-    /* A creation that met a full disk leaves laps of one empty block. */
-    bool is_lap = strstr(path, "/wal/") != NULL && strstr(path, ".damaged-") == NULL &&
-                  size_bytes > WAL_BLOCK_BYTES;
-    if (is_lap || (is_level_1 && strstr(path, WAL_STATE_SUFFIX) != NULL)) {
+    /* A creation that met a full disk leaves WAL generations of one empty block. */
+    bool is_generation = strstr(path, "/wal/") != NULL && strstr(path, ".damaged-") == NULL &&
+                         size_bytes > WAL_BLOCK_BYTES;
+    if (is_generation || (is_level_1 && strstr(path, WAL_STATE_SUFFIX) != NULL)) {
         sim_world_fail(sim->world, "stray-stream: a broker has left %s", path);
     }
     return true;

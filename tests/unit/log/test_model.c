@@ -162,7 +162,7 @@ static void begin_wal(void)
     if (log_wal_replay("/data", "groups", error, sizeof error) != 0) {
         fail_msg("replay: %s", error);
     }
-    fake_set_free_bytes(0); /* short laps */
+    fake_set_free_bytes(0); /* short generations */
     log_stream_begin_wal(model.stream, &(struct log_wal_options){.directory = "/data",
                                                                  .salt = prng_next(&model.prng),
                                                                  .keeps_notes = model.keeps_notes,

@@ -20,7 +20,7 @@
 
 #include <cmocka.h>
 
-static size_t lap_position(void)
+static size_t generation_position(void)
 {
     return keeps_notes ? WAL_BLOCK_BYTES : 0;
 }
@@ -82,7 +82,7 @@ static void test_a_failed_deferred_write_is_final_and_loses_nothing(void **state
     (void)state;
     begin(LOGS);
     produce(SMALL);
-    fake_advance_ms(LAP_MS);
+    fake_advance_ms(GENERATION_MS);
     fake_fail_at(2, -ENOSPC, false);
     fake_run();
     assert_true(shard.failure == -ENOSPC && COUNTED(wal_write_backs) == 0);
@@ -158,7 +158,7 @@ static void test_an_idle_stream_shrinks_and_rests(void **state)
     survive_and_end();
 }
 
-static void test_a_stop_leaves_laps_only_in_a_hurry(void **state)
+static void test_a_stop_leaves_generations_only_in_a_hurry(void **state)
 {
     (void)state;
     for (int is_hurried = 0; is_hurried < 2; is_hurried++) {
@@ -351,7 +351,7 @@ static void test_a_checkpoint_is_synced_in_its_place(void **state)
 
 /* ---- Crashes ---- */
 
-static void test_a_write_back_waits_for_the_last_flush_of_its_lap(void **state)
+static void test_a_write_back_waits_for_the_last_flush_of_its_generation(void **state)
 {
     (void)state;
     begin(1);
@@ -371,7 +371,7 @@ static void test_a_failed_write_back_is_final_and_loses_nothing(void **state)
     (void)state;
     begin(2);
     produce(SMALL);
-    fake_advance_ms(LAP_MS);
+    fake_advance_ms(GENERATION_MS);
     fake_lose_unsynced();
     fake_fail_at(1, -EIO, false);
     fake_run();
@@ -386,14 +386,14 @@ static void test_a_failed_write_back_is_final_and_loses_nothing(void **state)
     survive_and_end();
 }
 
-/* Creation, three laps, both sizes, a new segment, a truncation and the removal. */
+/* Creation, three generations, both sizes, a new segment, a truncation and the removal. */
 static void live_a_life(void)
 {
     elect();
     fake_run();
     produce(SMALL);
     elect();
-    fake_advance_ms(LAP_MS);
+    fake_advance_ms(GENERATION_MS);
     produce(SMALL);
     fake_run();
     produce(LARGE);
@@ -422,7 +422,7 @@ static void test_a_power_cut_at_every_operation(void **state)
     }
 }
 
-/* Deferred batches before a large one, under a truncation, and at the end of a lap. */
+/* Deferred batches before a large one, under a truncation, and at the end of a generation. */
 static void test_a_power_cut_at_every_operation_with_deferred_batches(void **state)
 {
     (void)state;
@@ -435,7 +435,7 @@ static void test_a_power_cut_at_every_operation_with_deferred_batches(void **sta
         produce(SMALL);
         truncate_last();
         produce(SMALL);
-        fake_advance_ms(LAP_MS);
+        fake_advance_ms(GENERATION_MS);
         produce(SMALL);
         fake_run();
         is_over = fake_fault_is_ahead();
@@ -497,13 +497,13 @@ static void test_a_power_cut_at_every_operation_of_a_later_creation(void **state
     }
 }
 
-/* Leaves two records in each of two live laps, and none of their bytes in the logs. */
-static void crash_with_two_laps(void)
+/* Leaves two records in each of two live generations, and none of their bytes in the logs. */
+static void crash_with_two_generations(void)
 {
     begin(2);
     produce(SMALL);
     elect();
-    fake_advance_ms(LAP_MS);
+    fake_advance_ms(GENERATION_MS);
     produce(SMALL);
     produce(SMALL);
     kill_process();
@@ -516,7 +516,7 @@ static void test_a_power_cut_at_every_operation_of_a_replay(void **state)
     (void)state;
     bool is_over = false;
     for (uint32_t round = 0; !is_over; round++) {
-        crash_with_two_laps();
+        crash_with_two_generations();
         fake_fail_at(1 + round / 4, -EIO, true);
         is_over = replay() == 0;
         assert_int_equal(is_over, fake_fault_is_ahead());
@@ -526,10 +526,10 @@ static void test_a_power_cut_at_every_operation_of_a_replay(void **state)
     }
 }
 
-static void test_the_laps_stay_while_the_logs_are_away(void **state)
+static void test_the_generations_stay_while_the_logs_are_away(void **state)
 {
     (void)state;
-    crash_with_two_laps();
+    crash_with_two_generations();
     assert_int_equal(log_wal_replay("/data", "unmounted", shard.error, sizeof shard.error),
                      WAL_LOGS_MISSING);
     start();
@@ -539,7 +539,7 @@ static void test_the_laps_stay_while_the_logs_are_away(void **state)
 static void test_other_files_are_no_logs(void **state)
 {
     (void)state;
-    crash_with_two_laps();
+    crash_with_two_generations();
     fake_file_put("/data/unmounted/.keep", "x", 1);
     fake_file_put("/data/unmounted/lost+found", "x", 1);
     assert_int_equal(log_wal_replay("/data", "unmounted", shard.error, sizeof shard.error),
@@ -554,7 +554,7 @@ static void test_a_replay_leaves_files_of_other_names_alone(void **state)
     static const char *const paths[] = {"/data/wal/copy.0", "/data/wal/4294967299.1",
                                         "/data/shard-.state", "/data/shard-4.state.old"};
     size_t size = 0;
-    crash_with_two_laps();
+    crash_with_two_generations();
     for (size_t i = 0; i < sizeof paths / sizeof paths[0]; i++) {
         fake_file_put(paths[i], "x", 1);
     }
@@ -609,8 +609,9 @@ static void test_damage_before_the_last_record_is_refused(void **state)
     (void)state;
     for (size_t record = 0; record < 3; record++) {
         for (size_t at = 0; at < WAL_HEAD_BYTES + 3 * WAL_EXTENT_BYTES; at++) {
-            crash_with_two_laps();
-            flip(record < 2 ? ODD : EVEN, lap_position() + record % 2 * WAL_BLOCK_BYTES + at);
+            crash_with_two_generations();
+            flip(record < 2 ? ODD : EVEN,
+                 generation_position() + record % 2 * WAL_BLOCK_BYTES + at);
             assert_refused(record < 2 ? ODD : EVEN);
         }
     }
@@ -621,10 +622,10 @@ static void test_a_missing_or_emptied_file_is_refused(void **state)
     (void)state;
     const char *const paths[] = {STATE, EVEN, ODD};
     for (size_t i = 0; i < 3; i++) {
-        crash_with_two_laps();
+        crash_with_two_generations();
         assert_int_equal(io_path_remove(paths[i]), 0);
         assert_refused(paths[i]);
-        crash_with_two_laps();
+        crash_with_two_generations();
         fake_file_put(paths[i], "", 0);
         assert_refused(paths[i]);
     }
@@ -639,9 +640,9 @@ static void test_a_cut_or_exchanged_file_is_refused(void **state)
         produce(SMALL);
     }
     kill_process();
-    fake_file_put(ODD, fake_file(ODD, &size), lap_position() + (size_t)3 * WAL_BLOCK_BYTES);
+    fake_file_put(ODD, fake_file(ODD, &size), generation_position() + (size_t)3 * WAL_BLOCK_BYTES);
     assert_refused(ODD);
-    crash_with_two_laps();
+    crash_with_two_generations();
     fake_file_put(EVEN, fake_file(ODD, &size), size_of(ODD));
     assert_refused(EVEN);
 }
@@ -650,12 +651,12 @@ static void test_one_slot_of_the_state_is_enough(void **state)
 {
     (void)state;
     for (size_t slot = 0; slot < 2; slot++) {
-        crash_with_two_laps();
+        crash_with_two_generations();
         flip(STATE, slot * WAL_BLOCK_BYTES + WAL_SLOT_BYTES - 1);
         start();
         survive_and_end();
     }
-    crash_with_two_laps();
+    crash_with_two_generations();
     flip(STATE, 0);
     flip(STATE, WAL_BLOCK_BYTES);
     assert_refused(STATE);
@@ -674,7 +675,7 @@ int main(void)
         cmocka_unit_test(test_a_nearly_full_disk_keeps_the_files_small),
         cmocka_unit_test(test_a_creation_without_space_is_tried_again),
         cmocka_unit_test(test_an_idle_stream_shrinks_and_rests),
-        cmocka_unit_test(test_a_stop_leaves_laps_only_in_a_hurry),
+        cmocka_unit_test(test_a_stop_leaves_generations_only_in_a_hurry),
         cmocka_unit_test(test_a_flush_waits_only_since_its_last_step),
         cmocka_unit_test(test_the_room_grows_with_the_deferred_batches),
         cmocka_unit_test(test_a_room_that_cannot_grow_limits_the_deferred_batches),
@@ -684,13 +685,13 @@ int main(void)
         cmocka_unit_test(test_a_reset_log_gets_no_old_bytes),
         cmocka_unit_test(test_compaction_waits_a_second_for_the_write_back),
         cmocka_unit_test(test_a_checkpoint_is_synced_in_its_place),
-        cmocka_unit_test(test_a_write_back_waits_for_the_last_flush_of_its_lap),
+        cmocka_unit_test(test_a_write_back_waits_for_the_last_flush_of_its_generation),
         cmocka_unit_test(test_a_failed_write_back_is_final_and_loses_nothing),
         cmocka_unit_test(test_a_power_cut_at_every_operation),
         cmocka_unit_test(test_a_power_cut_at_every_operation_with_deferred_batches),
         cmocka_unit_test(test_a_power_cut_at_every_operation_of_a_replay),
         cmocka_unit_test(test_a_power_cut_at_every_operation_of_a_later_creation),
-        cmocka_unit_test(test_the_laps_stay_while_the_logs_are_away),
+        cmocka_unit_test(test_the_generations_stay_while_the_logs_are_away),
         cmocka_unit_test(test_other_files_are_no_logs),
         cmocka_unit_test(test_a_replay_leaves_files_of_other_names_alone),
         cmocka_unit_test(test_a_replay_makes_no_record_older),

@@ -127,7 +127,7 @@ static void produce_and_copy(size_t bytes)
 
 static void write_back(void)
 {
-    fake_advance_ms(LAP_MS);
+    fake_advance_ms(GENERATION_MS);
     fake_run();
 }
 
@@ -138,9 +138,10 @@ static void stop(void)
     }
 }
 
-enum moment { FIRST_LAP, LATER_LAP, TWO_LAPS, IDLE, STOPPED, MOMENT_COUNT };
+enum moment { FIRST_GENERATION, LATER_GENERATION, TWO_GENERATIONS, IDLE, STOPPED, MOMENT_COUNT };
 
-/* Records of 40 KB grow their file themselves.  The truncation makes the lap before harmful. */
+/* Records of 40 KB grow their file themselves.  The truncation makes the generation before harmful.
+ */
 static void live_until(enum moment moment)
 {
     begin(WAL_DEFERRED_APPENDS_MIN);
@@ -152,19 +153,19 @@ static void live_until(enum moment moment)
     elect();
     fake_run();
     copy();
-    for (int lap = 0; moment != FIRST_LAP && lap < 2; lap++) {
+    for (int generation = 0; moment != FIRST_GENERATION && generation < 2; generation++) {
         produce_and_copy(SMALL / 2);
         write_back();
     }
-    if (moment != FIRST_LAP) {
+    if (moment != FIRST_GENERATION) {
         produce_and_copy(SMALL / 2);
         truncate_last();
         fake_run();
     }
     produce_and_copy(5000);
     produce_and_copy(5000);
-    if (moment == TWO_LAPS) {
-        fake_advance_ms(LAP_MS);
+    if (moment == TWO_GENERATIONS) {
+        fake_advance_ms(GENERATION_MS);
         produce_and_copy(SMALL);
     }
     fake_advance_ms(world.lost_power ? 1000 : 0);
@@ -241,20 +242,21 @@ static void assert_kept(const struct image *before, const char *suffix)
     }
 }
 
-/* Judges the accident that has just happened, and undoes it.  spares_laps: all records are left. */
-static void judge(bool spares_laps)
+/* Judges the accident that has just happened, and undoes it.  spares_generations: all records are
+ * left. */
+static void judge(bool spares_generations)
 {
     struct image before = {0};
     take(&before);
     int result = replay();
-    size_t allowed_bytes = world.lost_power && !spares_laps ? LAST_SECOND_BYTES : 0;
+    size_t allowed_bytes = world.lost_power && !spares_generations ? LAST_SECOND_BYTES : 0;
     if (result != 0) {
         assert_int_equal(result, -EBADMSG);
         assert_kept(&before, "");
         assert_int_equal(salvage(), 0);
         assert_kept(&before, ".damaged-1");
         assert_int_equal(replay(), 0);
-        allowed_bytes = spares_laps ? 0 : SIZE_MAX;
+        allowed_bytes = spares_generations ? 0 : SIZE_MAX;
         world.refusals++;
     }
     if (lost_bytes() > allowed_bytes) {
@@ -268,7 +270,7 @@ static void judge(bool spares_laps)
 
 /* ---- Accidents ---- */
 
-static bool is_lap(const struct file *file)
+static bool is_generation(const struct file *file)
 {
     return strstr(file->path, "/wal/") != NULL;
 }
@@ -281,7 +283,7 @@ static void overwrite(const struct file *file, size_t from, size_t to, bool with
         data[at] = with_noise ? (uint8_t)(data[at] + 1 + at % 251) : 0;
     }
     DESCRIBE("%s: %s from %zu to %zu", file->path, with_noise ? "noise" : "zeros", from, to);
-    judge(!is_lap(file));
+    judge(!is_generation(file));
 }
 
 /* Steps through the blocks of all records; blocks of the same record are alike. */
@@ -289,12 +291,12 @@ static void damage(const struct file *file)
 {
     DESCRIBE("%s: removed", file->path);
     assert_int_equal(io_path_remove(file->path), 0);
-    judge(!is_lap(file));
+    judge(!is_generation(file));
     for (size_t at = 0; at < file->size; at += (at < 8192 ? 1 : 5) * (size_t)WAL_BLOCK_BYTES) {
         for (size_t size = at; size < at + 40 && size < file->size; size += 20) {
             DESCRIBE("%s: cut to %zu", file->path, size);
             fake_file_put(file->path, file->data, size);
-            judge(!is_lap(file));
+            judge(!is_generation(file));
         }
         overwrite(file, at, SIZE_MAX, false);
         overwrite(file, at, SIZE_MAX, true);
@@ -310,7 +312,7 @@ static void exchange(const struct file *file)
             DESCRIBE("%s: exchanged with %.60s", file->path, other->path);
             put(file, other->path);
             put(other, file->path);
-            judge(is_lap(file) == is_lap(other) && is_lap(file));
+            judge(is_generation(file) == is_generation(other) && is_generation(file));
         }
     }
 }
@@ -320,43 +322,44 @@ static void put_back(const char *prefix)
 {
     for (size_t number = 0; number < world.copy_count; number++) {
         const struct image *image = &world.copies[number];
-        bool spares_laps = true;
+        bool spares_generations = true;
         for (size_t i = 0; i < image->count; i++) {
             const struct file *file = &image->files[i];
             if (strncmp(file->path, prefix, strlen(prefix)) == 0) {
                 put(file, file->path);
-                spares_laps = spares_laps && !is_lap(file);
+                spares_generations = spares_generations && !is_generation(file);
             }
         }
         DESCRIBE("%s: from copy %zu", prefix, number);
-        /* A power cut has taken the note, and a copy of a live lap carries a label of its time. */
-        bool is_told = !world.lost_power || spares_laps || number + 4 < world.copy_count;
+        /* A power cut has taken the note, and a copy of a live generation carries a label of its
+         * time. */
+        bool is_told = !world.lost_power || spares_generations || number + 4 < world.copy_count;
         if (is_told) {
-            judge(spares_laps);
+            judge(spares_generations);
         } else {
             restore();
         }
     }
 }
 
-static void remove_laps_and_state(void)
+static void remove_generations_and_state(void)
 {
-    DESCRIBE("laps and state removed");
+    DESCRIBE("generations and state removed");
     assert_int_equal(io_path_remove(EVEN) | io_path_remove(ODD) | io_path_remove(STATE), 0);
     assert_int_equal(replay(), -EBADMSG);
     judge(false);
 }
 
 /* The copies 0 and 1 are of an earlier start. */
-static void put_back_laps_and_state(size_t number)
+static void put_back_generations_and_state(size_t number)
 {
     const struct image *image = &world.copies[number];
     for (size_t i = 0; i < image->count; i++) {
-        if (is_lap(&image->files[i]) || strcmp(image->files[i].path, STATE) == 0) {
+        if (is_generation(&image->files[i]) || strcmp(image->files[i].path, STATE) == 0) {
             put(&image->files[i], image->files[i].path);
         }
     }
-    DESCRIBE("laps and state from copy %zu", number);
+    DESCRIBE("generations and state from copy %zu", number);
     assert_int_equal(replay(), -EBADMSG);
     judge(false);
 }
@@ -378,11 +381,11 @@ static void test_every_accident_to_every_file(void **state)
             }
         }
         put_back("/data/wal/");
-        remove_laps_and_state();
-        put_back_laps_and_state(0);
-        put_back_laps_and_state(1);
-        if (moment != FIRST_LAP && moment != STOPPED && !world.lost_power) {
-            put_back_laps_and_state(3);
+        remove_generations_and_state();
+        put_back_generations_and_state(0);
+        put_back_generations_and_state(1);
+        if (moment != FIRST_GENERATION && moment != STOPPED && !world.lost_power) {
+            put_back_generations_and_state(3);
         }
         assert_true(world.refusals > 10);
         forget();
@@ -401,7 +404,7 @@ static void test_a_power_cut_at_every_operation_of_a_salvage(void **state)
 {
     (void)state;
     bool is_over = false;
-    crash_at(TWO_LAPS, true);
+    crash_at(TWO_GENERATIONS, true);
     for (uint32_t round = 0; !is_over; round++) {
         restore();
         assert_int_equal(io_path_remove(STATE) | io_directory_sync("/data"), 0);
@@ -439,11 +442,11 @@ static void test_a_salvage_keeps_the_records_before_the_damage(void **state)
     }
 }
 
-static void test_version_1_salvages_no_lap_that_may_be_retired(void **state)
+static void test_version_1_salvages_no_generation_that_may_be_retired(void **state)
 {
     (void)state;
     keeps_notes = false;
-    crash_at(LATER_LAP, false);
+    crash_at(LATER_GENERATION, false);
     keeps_notes = true;
     restore();
     DESCRIBE("version 1");
@@ -464,7 +467,7 @@ static void test_version_1_salvages_no_lap_that_may_be_retired(void **state)
 static void test_a_salvage_works_without_the_logs(void **state)
 {
     (void)state;
-    crash_at(TWO_LAPS, false);
+    crash_at(TWO_GENERATIONS, false);
     restore();
     assert_int_equal(log_wal_replay("/data", "gone", shard.error, sizeof shard.error),
                      WAL_LOGS_MISSING);
@@ -491,7 +494,7 @@ static void test_a_salvage_keeps_only_so_many_streams(void **state)
 static void test_a_salvage_replays_a_whole_stream(void **state)
 {
     (void)state;
-    crash_at(TWO_LAPS, false);
+    crash_at(TWO_GENERATIONS, false);
     restore();
     assert_int_equal(salvage(), 0);
     assert_int_equal(lost_bytes(), 0);
@@ -504,7 +507,7 @@ static void test_a_salvage_replays_a_whole_stream(void **state)
 static void test_lost_files_of_logs_do_not_fail_a_replay(void **state)
 {
     (void)state;
-    crash_at(LATER_LAP, false);
+    crash_at(LATER_GENERATION, false);
     restore();
     assert_int_equal(io_path_remove(SEGMENT), 0);
     fake_file_put("/data/groups/2/00000000000000000000.log", "", 0);
@@ -544,7 +547,7 @@ int main(void)
         cmocka_unit_test(test_every_accident_to_every_file),
         cmocka_unit_test(test_a_power_cut_at_every_operation_of_a_salvage),
         cmocka_unit_test(test_a_salvage_keeps_the_records_before_the_damage),
-        cmocka_unit_test(test_version_1_salvages_no_lap_that_may_be_retired),
+        cmocka_unit_test(test_version_1_salvages_no_generation_that_may_be_retired),
         cmocka_unit_test(test_a_salvage_works_without_the_logs),
         cmocka_unit_test(test_a_salvage_keeps_only_so_many_streams),
         cmocka_unit_test(test_a_salvage_replays_a_whole_stream),

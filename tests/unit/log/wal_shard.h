@@ -10,7 +10,7 @@
 #define LOGS 20
 #define SMALL 700
 #define LARGE 140000
-#define LAP_MS 10000
+#define GENERATION_MS 10000
 #define PAUSE_MS 30000
 #define SEGMENT "/data/groups/1/00000000000000000000.log"
 #define STATE "/data/shard-3.state"
