@@ -6,7 +6,7 @@ log_sources = files('cache.c', 'check.c', 'checked.c',
   'save_index.c', 'scan.c', 'scrub.c', 'segment.c',
   'snapshot.c', 'stream.c', 'submit.c', 'tail.c', 'term_spans.c', 'verify.c',
   'wal.c', 'wal_deferred.c', 'wal_files.c', 'wal_format.c', 'wal_record.c', 'wal_replay.c',
-  'wal_room.c', 'wal_salvage.c', 'window.c', 'works.c', 'write_age.c')
+  'wal_reserve.c', 'wal_salvage.c', 'window.c', 'works.c', 'write_age.c')
 log_library = static_library('log', log_sources,
   include_directories: source_include,
   dependencies: [base_dependency, io_dependency, wire_dependency])

@@ -108,7 +108,7 @@ static int execute(struct log_wal *wal)
         return wal_files_create(&wal->files, wal->generation);
     case WAL_JOB_WRITE_BACK:
         return write_back(wal);
-    case WAL_JOB_GROW_ROOM:
+    case WAL_JOB_GROW_RESERVE:
         return 0;
     case WAL_JOB_SHRINK:
         return shrink(wal);
@@ -126,7 +126,7 @@ static void job_run(struct io_work *work)
     struct io_room room;
     wal->job_result = execute(wal);
     if (wal->job_result == 0) {
-        wal_room_resize(&wal->room, &wal->files);
+        wal_reserve_resize(&wal->reserve, &wal->files);
     }
     if (io_path_room(wal->files.directory, &room) == 0) {
         wal->free_bytes = room.free_bytes;
@@ -142,8 +142,8 @@ static void plan_pause(struct log_wal *wal)
 
 static void job_succeeded(struct log_wal *wal, enum wal_job job)
 {
-    wal_room_resized(&wal->room);
-    if (job == WAL_JOB_GROW_ROOM) {
+    wal_reserve_resized(&wal->reserve);
+    if (job == WAL_JOB_GROW_RESERVE) {
         return;
     }
     uint64_t share = wal->free_bytes / FREE_SPACE_SHARE;
@@ -202,24 +202,24 @@ static void start_job(struct log_wal *wal, enum wal_job job)
     require(wal->job == WAL_JOB_NONE && !wal->is_record_flying &&
             wal->first_generation == wal->generation);
     wal->job = job;
-    wal->due_ns = job == WAL_JOB_GROW_ROOM ? wal->due_ns : NEVER;
+    wal->due_ns = job == WAL_JOB_GROW_RESERVE ? wal->due_ns : NEVER;
     io_timer_stop(wal->stream->loop, &wal->timer);
     if (job == WAL_JOB_CREATE) {
         wal->files.version =
             wal->options.keeps_notes ? WAL_FORMAT_VERSION_NOTES : WAL_FORMAT_VERSION_1;
         wal->files.made_ms = io_wall_ms(wal->stream->loop);
     }
-    if (job == WAL_JOB_GROW_ROOM) {
-        wal_room_plan_growth(&wal->room, wal->free_bytes);
+    if (job == WAL_JOB_GROW_RESERVE) {
+        wal_reserve_plan_growth(&wal->reserve, wal->free_bytes);
     } else if (job == WAL_JOB_WRITE_BACK) {
-        wal_room_plan_nothing(&wal->room);
+        wal_reserve_plan_nothing(&wal->reserve);
         wal->syncing = wal->unsynced;
         wal->unsynced = (struct wal_unsynced){0};
         wal->previous_generation_bytes = wal->generation_bytes;
         wal->generation_bytes = 0;
         wal->generation++;
     } else {
-        wal_room_plan_reset(&wal->room, job != WAL_JOB_REMOVE && !wal->stream->spares_disk);
+        wal_reserve_plan_reset(&wal->reserve, job != WAL_JOB_REMOVE && !wal->stream->spares_disk);
         wal->is_open = false;
     }
     wal->work = (struct io_work){.run = job_run, .done = job_done};
@@ -251,7 +251,7 @@ static enum wal_job due_job(const struct log_wal *wal)
         if (is_time || is_closing || is_generation_long(wal)) {
             return WAL_JOB_WRITE_BACK;
         }
-        return wal_room_should_grow(&wal->room) ? WAL_JOB_GROW_ROOM : WAL_JOB_NONE;
+        return wal_reserve_should_grow(&wal->reserve) ? WAL_JOB_GROW_RESERVE : WAL_JOB_NONE;
     }
     if (is_closing) {
         return wal->is_open ? WAL_JOB_REMOVE : WAL_JOB_NONE;

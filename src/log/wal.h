@@ -19,7 +19,7 @@
 #include "log/wal_deferred.h"
 #include "log/wal_files.h"
 #include "log/wal_mark.h"
-#include "log/wal_room.h"
+#include "log/wal_reserve.h"
 
 #include <errno.h>
 #include <stdatomic.h>
@@ -51,7 +51,7 @@ enum wal_job {
     WAL_JOB_NONE,
     WAL_JOB_CREATE,
     WAL_JOB_WRITE_BACK,
-    WAL_JOB_GROW_ROOM,
+    WAL_JOB_GROW_RESERVE,
     WAL_JOB_SHRINK,
     WAL_JOB_REMOVE,
 };
@@ -83,7 +83,7 @@ struct log_wal {
     struct wal_unsynced syncing;  /* of the generation before, during its write-back */
     bool is_record_flying;
     struct wal_deferred deferred;
-    struct wal_room room;
+    struct wal_reserve reserve;
 
     /* Time of the next job: the end of the generation, or of a pause.  UINT64_MAX: none is planned.
      */

@@ -38,13 +38,13 @@ static void add_batch(struct wal_deferred *deferred, struct log *log, struct log
     entry->last = place;
 }
 
-bool wal_deferred_take_room(struct log_wal *wal, uint64_t block_bytes)
+bool wal_deferred_take_reserve(struct log_wal *wal, uint64_t block_bytes)
 {
     struct wal_deferred *deferred = &wal->deferred;
-    bool fits = deferred->block_bytes + block_bytes <= wal->room.held_bytes;
+    bool fits = deferred->block_bytes + block_bytes <= wal->reserve.held_bytes;
     deferred->block_bytes += fits ? block_bytes : 0;
-    deferred->is_full = deferred->block_bytes + block_bytes > wal->room.held_bytes;
-    wal->room.is_short = wal->room.is_short || deferred->is_full;
+    deferred->is_full = deferred->block_bytes + block_bytes > wal->reserve.held_bytes;
+    wal->reserve.is_short = wal->reserve.is_short || deferred->is_full;
     return fits;
 }
 

@@ -7,7 +7,7 @@
  * in the tail, where every reader finds them.
  *
  * Invariants: all deferred appends belong to the newest generation, whose write-back waits for
- * them.  They need no more space than the stream's room file occupies, which a replay removes
+ * them.  They need no more space than the stream's reserve file occupies, which a replay removes
  * first.
  *
  * Locality: the shard; the flusher thread reads `flush` while is_writing.
@@ -45,18 +45,18 @@ struct wal_deferred {
     size_t segment_count;
     size_t segment_capacity;
     uint64_t block_bytes;  /* of the blocks that the batches will add to their segments */
-    bool is_full;          /* the room has no space for another record like the last one */
+    bool is_full;          /* the reserve has no space for another record like the last one */
     struct io_timer timer; /* runs from the first deferred append until its write is due */
     bool is_writing;       /* flushes wait meanwhile */
     struct log_flush flush;
     struct io_flush submitted;
 };
 
-/* Returns false when the room has no space for appends that add blocks of so many bytes. */
-bool wal_deferred_take_room(struct log_wal *wal, uint64_t block_bytes);
+/* Returns false when the reserve has no space for appends that add blocks of so many bytes. */
+bool wal_deferred_take_reserve(struct log_wal *wal, uint64_t block_bytes);
 /* Takes a write to a segment out of a flush whose record covers it. */
 void wal_defer(struct log_wal *wal, struct log *log, struct log_flush *flush, size_t step);
-/* Returns true when the deferred appends are old, or the shard needs their memory or room. */
+/* Returns true when the deferred appends are old, or the shard needs their memory or reserve. */
 bool wal_deferred_is_due(const struct log_wal *wal);
 /* Writes all deferred appends without a sync, and then calls log_wal_advance(). */
 void wal_deferred_write(struct log_wal *wal);

@@ -204,10 +204,10 @@ int wal_files_remove(struct wal_files *files)
         result = io_path_remove(path);
         memory_free(path);
     }
-    return result < 0 ? result : wal_files_free_room(files);
+    return result < 0 ? result : wal_files_free_reserve(files);
 }
 
-int wal_files_hold_room(const struct wal_files *files, uint64_t bytes)
+int wal_files_hold_reserve(const struct wal_files *files, uint64_t bytes)
 {
     char *path = stream_path(files, ".room");
     int result = io_path_hold(path, bytes);
@@ -215,7 +215,7 @@ int wal_files_hold_room(const struct wal_files *files, uint64_t bytes)
     return result;
 }
 
-int wal_files_free_room(const struct wal_files *files)
+int wal_files_free_reserve(const struct wal_files *files)
 {
     char *path = stream_path(files, ".room");
     int result = io_path_remove(path);

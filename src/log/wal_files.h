@@ -70,10 +70,10 @@ int wal_files_label(struct wal_files *files, uint64_t generation, uint32_t file_
 int wal_files_set_first_generation(struct wal_files *files, uint64_t first_generation);
 /* Makes durable that the stream is closed, and removes the files of its generations. */
 int wal_files_remove(struct wal_files *files);
-/* Lets the room file grow to this size.  Returns -EOPNOTSUPP when the file system cannot hold
+/* Lets the reserve file grow to this size.  Returns -EOPNOTSUPP when the file system cannot hold
  * space. */
-int wal_files_hold_room(const struct wal_files *files, uint64_t bytes);
-int wal_files_free_room(const struct wal_files *files);
+int wal_files_hold_reserve(const struct wal_files *files, uint64_t bytes);
+int wal_files_free_reserve(const struct wal_files *files);
 void wal_files_release(struct wal_files *files);
 
 #endif

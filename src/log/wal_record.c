@@ -235,7 +235,8 @@ void log_wal_cover(struct log_wal *wal, struct log_batch_of_units *batch)
         return;
     }
     size_t table_bytes = WAL_HEAD_BYTES + (size_t)record.extent_count * WAL_EXTENT_BYTES;
-    record.defers = may_defer(&record) && wal_deferred_take_room(wal, record.segment_block_bytes);
+    record.defers =
+        may_defer(&record) && wal_deferred_take_reserve(wal, record.segment_block_bytes);
     record.table = buf_new(table_bytes + (size_t)2 * WAL_NOTE_BYTES);
     record.table->length_bytes = WAL_HEAD_BYTES;
     if (wal_files_have_notes(&wal->files)) {

@@ -397,7 +397,7 @@ int wal_replay_stream(struct wal_replay *replay, const struct wal_found *found)
     files->salt = state.salt;
     files->first_slot = state.slot ^ 1;
     reading.first_generation = state.first_generation;
-    (void)wal_files_free_room(files); /* its space is for the writes that follow */
+    (void)wal_files_free_reserve(files); /* its space is for the writes that follow */
     result = result < 0 ? result : read_note(&reading, path);
     if (result == 0 && state.first_generation > 0) {
         result = replay_generations(&reading);

@@ -59,7 +59,7 @@ def writing_broker(make_cluster):
     cluster = make_cluster(size=1, tls=False, shards=1).start()
     cluster.create_topic("wide")
     broker = cluster.brokers[1]
-    wait_for(lambda: produce(cluster, 1, b"small") and broker.metric("flotilla_wal_live_bytes") > 0, "a live generation")
+    wait_for(lambda: produce(cluster, 1, b"small") and broker.metric("flotilla_wal_live_bytes") > 0, "live bytes")
     return broker
 
 

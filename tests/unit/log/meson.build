@@ -20,5 +20,5 @@ test('log_compaction',
     dependencies: [log_fixture_dependency, cmocka_dependency]),
   suite: ['unit', 'one_thread'], timeout: 120)
 # Its own wal_files_*() stand before the library's.
-test('log_wal_room', executable('test_log_wal_room', 'test_wal_room.c', dependencies: [log_dependency, cmocka_dependency]),
+test('log_wal_reserve', executable('test_log_wal_reserve', 'test_wal_reserve.c', dependencies: [log_dependency, cmocka_dependency]),
   suite: ['unit', 'one_thread'])

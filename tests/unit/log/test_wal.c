@@ -209,18 +209,18 @@ static uint64_t missing_bytes(void)
 
 static uint64_t most_missing_bytes;
 
-static void check_room(void)
+static void check_reserve(void)
 {
     uint64_t bytes = missing_bytes();
-    assert_true(bytes <= fake_held_bytes(ROOM));
+    assert_true(bytes <= fake_held_bytes(RESERVE));
     most_missing_bytes = bytes > most_missing_bytes ? bytes : most_missing_bytes;
 }
 
 /* Returns the most space that was ever missing.  Some records are larger than the one before. */
-static uint64_t produce_within_room(void)
+static uint64_t produce_within_reserve(void)
 {
     most_missing_bytes = 0;
-    shard.acknowledged = check_room;
+    shard.acknowledged = check_reserve;
     for (int i = 0; i < 13; i++) {
         produce(i % 3 == 2 ? 30000 : 15000);
         fake_run();
@@ -228,35 +228,35 @@ static uint64_t produce_within_room(void)
     return most_missing_bytes;
 }
 
-static void test_the_room_grows_with_the_deferred_batches(void **state)
+static void test_the_reserve_grows_with_the_deferred_batches(void **state)
 {
     (void)state;
     begin(LOGS);
-    assert_int_equal(fake_held_bytes(ROOM), WAL_ROOM_BYTES_MIN);
-    assert_true(produce_within_room() > 2 * WAL_ROOM_BYTES_MIN);
+    assert_int_equal(fake_held_bytes(RESERVE), WAL_RESERVE_BYTES_MIN);
+    assert_true(produce_within_reserve() > 2 * WAL_RESERVE_BYTES_MIN);
     for (int i = 0; i < 2; i++) {
         fake_advance_ms(PAUSE_MS);
         fake_run();
     }
-    assert_int_equal(fake_held_bytes(ROOM), WAL_ROOM_BYTES_MIN);
+    assert_int_equal(fake_held_bytes(RESERVE), WAL_RESERVE_BYTES_MIN);
     assert_false(log_stream_end_wal(shard.stream, false));
     fake_run();
-    assert_false(io_path_exists(ROOM));
+    assert_false(io_path_exists(RESERVE));
     kill_process();
     fake_reset();
 }
 
-static void test_a_room_that_cannot_grow_limits_the_deferred_batches(void **state)
+static void test_a_reserve_that_cannot_grow_limits_the_deferred_batches(void **state)
 {
     (void)state;
     begin(LOGS);
     fake_refuse_holding(-ENOSPC);
-    assert_in_range(produce_within_room(), 1, WAL_ROOM_BYTES_MIN);
+    assert_in_range(produce_within_reserve(), 1, WAL_RESERVE_BYTES_MIN);
     kill_process();
     fake_reset();
 }
 
-static void test_a_file_system_that_holds_no_room_limits_nothing(void **state)
+static void test_a_file_system_that_holds_no_reserve_limits_nothing(void **state)
 {
     (void)state;
     begin_empty(LOGS);
@@ -270,7 +270,7 @@ static void test_a_file_system_that_holds_no_room_limits_nothing(void **state)
     survive_and_end();
 }
 
-static void test_a_replay_frees_the_room_before_it_writes(void **state)
+static void test_a_replay_frees_the_reserve_before_it_writes(void **state)
 {
     (void)state;
     bool has_written = false;
@@ -282,7 +282,7 @@ static void test_a_replay_frees_the_room_before_it_writes(void **state)
         assert_int_equal(replay(), -EIO);
         has_written = size_of(SEGMENT) > 0;
     }
-    assert_false(io_path_exists(ROOM));
+    assert_false(io_path_exists(RESERVE));
     fake_reset();
 }
 
@@ -677,10 +677,10 @@ int main(void)
         cmocka_unit_test(test_an_idle_stream_shrinks_and_rests),
         cmocka_unit_test(test_a_stop_leaves_generations_only_in_a_hurry),
         cmocka_unit_test(test_a_flush_waits_only_since_its_last_step),
-        cmocka_unit_test(test_the_room_grows_with_the_deferred_batches),
-        cmocka_unit_test(test_a_room_that_cannot_grow_limits_the_deferred_batches),
-        cmocka_unit_test(test_a_file_system_that_holds_no_room_limits_nothing),
-        cmocka_unit_test(test_a_replay_frees_the_room_before_it_writes),
+        cmocka_unit_test(test_the_reserve_grows_with_the_deferred_batches),
+        cmocka_unit_test(test_a_reserve_that_cannot_grow_limits_the_deferred_batches),
+        cmocka_unit_test(test_a_file_system_that_holds_no_reserve_limits_nothing),
+        cmocka_unit_test(test_a_replay_frees_the_reserve_before_it_writes),
         cmocka_unit_test(test_a_truncated_batch_does_not_return),
         cmocka_unit_test(test_a_reset_log_gets_no_old_bytes),
         cmocka_unit_test(test_compaction_waits_a_second_for_the_write_back),

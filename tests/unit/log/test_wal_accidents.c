@@ -236,7 +236,7 @@ static void assert_kept(const struct image *before, const char *suffix)
         const struct file *file = &before->files[i];
         char path[128];
         snprintf(path, sizeof path, "%s%s", file->path, suffix);
-        if (!is_of_log(file) && strcmp(file->path, ROOM) != 0 && !is_at(file, path)) {
+        if (!is_of_log(file) && strcmp(file->path, RESERVE) != 0 && !is_at(file, path)) {
             fail_msg("%s: %s is not kept", world.accident, path);
         }
     }

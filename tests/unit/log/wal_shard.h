@@ -15,7 +15,7 @@
 #define SEGMENT "/data/groups/1/00000000000000000000.log"
 #define STATE "/data/shard-3.state"
 #define NOTE "/data/stream-3.note"
-#define ROOM "/data/stream-3.room"
+#define RESERVE "/data/stream-3.room"
 #define EVEN "/data/wal/3.0"
 #define ODD "/data/wal/3.1"
 
