@@ -80,12 +80,12 @@ int io_path_replace(const char *path, const void *content, size_t length);
  * another process has it. */
 int io_path_lock(const char *path);
 /* The space of the file system that holds path, with the limits of quotas for this process. */
-struct io_room {
+struct io_free_space {
     uint64_t free_bytes;  /* UINT64_MAX: not known; Kafka's -1 as a signed number */
     uint64_t total_bytes; /* of the file system; likewise */
     uint64_t free_files;  /* UINT64_MAX: not limited */
 };
-int io_path_room(const char *path, struct io_room *room);
+int io_path_free_space(const char *path, struct io_free_space *room);
 /* Makes a file that occupies this many bytes of the disk until it is removed.  Returns -EOPNOTSUPP
  * when the file system cannot do that. */
 int io_path_hold(const char *path, uint64_t bytes);

@@ -6,7 +6,7 @@ curl_headers = dependency('libcurl').partial_dependency(compile_args: true, incl
 io_trust_sources = files('tls_files.c', 'tls_trust.c')
 io_sources = io_trust_sources + files(
   'address.c', 'connect.c', 'download.c', 'file.c', 'file_pool.c', 'flusher.c', 'handshake.c', 'job_thread.c', 'listener.c',
-  'loop.c', 'names.c', 'path.c', 'path_content.c', 'path_room.c', 'process.c', 'processors.c',
+  'loop.c', 'names.c', 'path.c', 'path_content.c', 'path_free_space.c', 'process.c', 'processors.c',
   'sandbox_calls.c', 'sandbox_paths.c', 'sandbox_user.c', 'shard.c', 'side_by_side.c', 'stream.c',
   'stream_receive.c', 'stream_send.c', 'sync_pool.c', 'thread.c', 'timer.c', 'tls.c', 'tls_outgoing.c',
   'tls_session.c', 'tls_subject.c', 'volume.c', 'worker.c',

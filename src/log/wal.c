@@ -123,13 +123,13 @@ static int execute(struct log_wal *wal)
 static void job_run(struct io_work *work)
 {
     struct log_wal *wal = container_of(work, struct log_wal, work);
-    struct io_room room;
+    struct io_free_space space;
     wal->job_result = execute(wal);
     if (wal->job_result == 0) {
         wal_reserve_resize(&wal->reserve, &wal->files);
     }
-    if (io_path_room(wal->files.directory, &room) == 0) {
-        wal->free_bytes = room.free_bytes;
+    if (io_path_free_space(wal->files.directory, &space) == 0) {
+        wal->free_bytes = space.free_bytes;
     }
 }
 

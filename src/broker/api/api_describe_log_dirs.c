@@ -65,7 +65,7 @@ static void describe_log_dirs_respond(struct ask_fan *fan)
     struct describe_log_dirs_response response;
     struct describe_log_dirs_response_describe_log_dirs_result result;
     const struct size_item *item = fan->items;
-    struct io_room room;
+    struct io_free_space room;
     describe_log_dirs_response_init(&response);
     describe_log_dirs_response_describe_log_dirs_result_init(&result);
     result.log_dir = topic_place_string(directory);
@@ -79,7 +79,7 @@ static void describe_log_dirs_respond(struct ask_fan *fan)
             result.topics[result.topics_count++] = work->topics[i];
         }
     }
-    if (io_path_room(directory, &room) == 0) {
+    if (io_path_free_space(directory, &room) == 0) {
         result.total_bytes = (int64_t)room.total_bytes;
         result.usable_bytes = (int64_t)room.free_bytes;
     }

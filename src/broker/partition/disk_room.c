@@ -32,7 +32,7 @@ static void transfer_leaderships(struct broker_shard *shard)
     }
 }
 
-static void set_short(struct broker_shard *shard, bool is_short, const struct io_room *room)
+static void set_short(struct broker_shard *shard, bool is_short, const struct io_free_space *room)
 {
     shard->is_short_of_room = is_short;
     counter_set(&shard->stats.shards_short_of_room, is_short);
@@ -78,8 +78,8 @@ static void look(struct io_work *work)
 {
     struct disk_room *looked = container_of(work, struct disk_room, work);
     const char *directory = looked->shard->config->data_directory;
-    struct io_room *room = &looked->room;
-    looked->result = io_path_room(directory, room);
+    struct io_free_space *room = &looked->room;
+    looked->result = io_path_free_space(directory, room);
     if (looked->result != 0) {
         return;
     }

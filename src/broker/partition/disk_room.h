@@ -34,8 +34,9 @@ struct disk_room {
     struct io_work work;
     bool is_looking;
     bool adjusts_held_room; /* shard 0 */
-    struct io_room room;    /* as last measured, without the space that is held or was given back */
-    struct io_room known;   /* the shard's copy, which no running check writes */
+    struct io_free_space
+        room; /* as last measured, without the space that is held or was given back */
+    struct io_free_space known; /* the shard's copy, which no running check writes */
     int result;
 };
 

@@ -307,8 +307,8 @@ void data_directory_set_alive(const struct data_directory *directory, int64_t al
 /* A start must write before it can delete anything. */
 static void make_room(const char *data_directory)
 {
-    struct io_room room;
-    if (io_path_room(data_directory, &room) == 0 &&
+    struct io_free_space room;
+    if (io_path_free_space(data_directory, &room) == 0 &&
         (room.free_bytes < HELD_ROOM_BYTES || room.free_files < HELD_ROOM_FILES)) {
         held_room_give_back(data_directory);
     }

@@ -540,14 +540,14 @@ int io_path_lock(const char *path)
     return 0;
 }
 
-int io_path_room(const char *path, struct io_room *room)
+int io_path_free_space(const char *path, struct io_free_space *room)
 {
     const struct sim_disk *disk = running_host()->disk;
     uint64_t total_bytes = disk_capacity(disk);
     uint64_t used_bytes = disk_used(disk);
     (void)path;
     operation(false);
-    *room = (struct io_room){
+    *room = (struct io_free_space){
         .free_bytes = total_bytes > used_bytes ? total_bytes - used_bytes : 0,
         .total_bytes = total_bytes,
         .free_files = UINT64_MAX,

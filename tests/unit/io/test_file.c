@@ -162,7 +162,7 @@ static void test_directories(void **state)
 {
     (void)state;
     struct directory directory;
-    struct io_room room;
+    struct io_free_space room;
     int count = 0;
     directory_begin(&directory);
     for (int i = 0; i < 5; i++) {
@@ -184,7 +184,7 @@ static void test_directories(void **state)
     assert_int_equal(io_directory_sync(directory.path), 0);
     assert_int_equal(io_directory_remove_tree(directory_join(&directory, "e0")), 0);
     assert_int_equal(io_path_remove(directory_join(&directory, "e0")), 0);
-    assert_int_equal(io_path_room(directory.path, &room), 0);
+    assert_int_equal(io_path_free_space(directory.path, &room), 0);
     assert_true(room.free_bytes <= room.total_bytes && room.total_bytes > 0);
     directory_end(&directory);
 }

@@ -72,26 +72,26 @@ static void test_quotas_bound_the_room(void **state)
 {
     (void)state;
     struct directory directory;
-    struct io_room free;
-    struct io_room room;
+    struct io_free_space free;
+    struct io_free_space room;
     directory_begin(&directory);
-    assert_int_equal(io_path_room(directory.path, &free), 0);
+    assert_int_equal(io_path_free_space(directory.path, &free), 0);
     assert_true(free.free_bytes > 100 << 10 && free.free_files > 100);
 
     of_user = (struct dqblk){.dqb_valid = QIF_ALL, .dqb_curspace = 5000, .dqb_curinodes = 7};
-    assert_int_equal(io_path_room(directory.path, &room), 0);
+    assert_int_equal(io_path_free_space(directory.path, &room), 0);
     assert_true(room.free_bytes > 100 << 10 && room.free_files > 100); /* counted, not limited */
 
     of_user.dqb_bhardlimit = 100;
     of_user.dqb_ihardlimit = 50;
-    assert_int_equal(io_path_room(directory.path, &room), 0);
+    assert_int_equal(io_path_free_space(directory.path, &room), 0);
     assert_int_equal(room.free_bytes, 100 * 1024 - 5000);
     assert_int_equal(room.free_files, 43);
 
     of_group = of_user;
     of_group.dqb_bsoftlimit = 4;
     of_group.dqb_isoftlimit = 10;
-    assert_int_equal(io_path_room(directory.path, &room), 0);
+    assert_int_equal(io_path_free_space(directory.path, &room), 0);
     assert_int_equal(room.free_bytes, 0);
     assert_int_equal(room.free_files, 3);
     directory_end(&directory);

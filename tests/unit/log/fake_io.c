@@ -457,10 +457,10 @@ int io_file_sync_uncovered(struct io_file *file)
     return io_file_sync(file);
 }
 
-int io_path_room(const char *path, struct io_room *room)
+int io_path_free_space(const char *path, struct io_free_space *space)
 {
     (void)path;
-    *room = (struct io_room){disk.free_bytes, UINT64_MAX, UINT64_MAX};
+    *space = (struct io_free_space){disk.free_bytes, UINT64_MAX, UINT64_MAX};
     return 0;
 }
 

@@ -50,7 +50,7 @@ void fake_file_put(const char *path, const void *data, size_t size); /* durable 
 size_t fake_file_count(void);
 uint64_t fake_sync_count(void);             /* of files */
 uint64_t fake_read_bytes(void);             /* of open files */
-void fake_set_free_bytes(uint64_t bytes);   /* as io_path_room() reports them */
+void fake_set_free_bytes(uint64_t bytes);   /* as io_path_free_space() reports them */
 uint64_t fake_held_bytes(const char *path); /* by io_path_hold() */
 void fake_refuse_holding(int error);        /* 0: io_path_hold() works again */
 

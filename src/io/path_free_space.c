@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * path_room.c -- how much of a file system is left for this process: what is free, or less when a
- * quota says so; and keeping some of it.
+ * path_free_space.c -- how much of a file system is left for this process: what is free, or less
+ * when a quota says so; and keeping some of it.
  *
  * Locality: any thread that may block, see file.h.
  */
@@ -31,7 +31,7 @@ static uint64_t lower_limit(uint64_t soft, uint64_t hard)
 }
 
 /* No quota, or none that can be asked for: nothing changes. */
-static void apply_quota(int directory, int kind, unsigned id, struct io_room *room)
+static void apply_quota(int directory, int kind, unsigned id, struct io_free_space *space)
 {
     struct dqblk quota = {0};
     if (syscall(SYS_quotactl_fd, directory, QCMD(Q_GETQUOTA, kind), id, &quota) != 0) {
@@ -40,17 +40,17 @@ static void apply_quota(int directory, int kind, unsigned id, struct io_room *ro
     uint64_t blocks = lower_limit(quota.dqb_bsoftlimit, quota.dqb_bhardlimit);
     uint64_t files = lower_limit(quota.dqb_isoftlimit, quota.dqb_ihardlimit);
     if (blocks != 0) {
-        lower(&room->free_bytes, blocks * QUOTA_BLOCK_BYTES, quota.dqb_curspace);
-        if (room->total_bytes == UINT64_MAX) {
-            room->total_bytes = blocks * QUOTA_BLOCK_BYTES;
+        lower(&space->free_bytes, blocks * QUOTA_BLOCK_BYTES, quota.dqb_curspace);
+        if (space->total_bytes == UINT64_MAX) {
+            space->total_bytes = blocks * QUOTA_BLOCK_BYTES;
         }
     }
     if (files != 0) {
-        lower(&room->free_files, files, quota.dqb_curinodes);
+        lower(&space->free_files, files, quota.dqb_curinodes);
     }
 }
 
-int io_path_room(const char *path, struct io_room *room)
+int io_path_free_space(const char *path, struct io_free_space *space)
 {
     struct statvfs status;
     if (statvfs(path, &status) != 0) {
@@ -58,15 +58,15 @@ int io_path_room(const char *path, struct io_room *room)
     }
     /* ramfs, tmpfs with size=0 and some FUSE file systems tell no size. */
     bool has_size = status.f_blocks > 0;
-    *room = (struct io_room){
+    *space = (struct io_free_space){
         .free_bytes = has_size ? (uint64_t)status.f_bavail * status.f_frsize : UINT64_MAX,
         .total_bytes = has_size ? (uint64_t)status.f_blocks * status.f_frsize : UINT64_MAX,
         .free_files = status.f_files > 0 ? (uint64_t)status.f_favail : UINT64_MAX,
     };
     int directory = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     if (directory >= 0) {
-        apply_quota(directory, USRQUOTA, geteuid(), room);
-        apply_quota(directory, GRPQUOTA, getegid(), room);
+        apply_quota(directory, USRQUOTA, geteuid(), space);
+        apply_quota(directory, GRPQUOTA, getegid(), space);
         close(directory);
     }
     return 0;
