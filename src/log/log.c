@@ -446,7 +446,7 @@ static int scan_timestamps(struct log_segment *segment, uint64_t position, uint6
 
 /* Finds the largest timestamp that is left in a cut segment.  The last index entry covers the
  * beginning; the saved batches after it are in the file, and the others in the tail. */
-static int mend_max_timestamp(struct log *log, struct log_segment *segment)
+static int repair_max_timestamp(struct log *log, struct log_segment *segment)
 {
     if (segment->size_bytes > 0 && segment->max_timestamp_offset < segment->end_offset) {
         return 0; /* the batch with the largest timestamp was not cut */
@@ -507,9 +507,9 @@ static void truncate_data(struct log *log, uint64_t offset)
     cut_segment(log, segment, position, base_offset);
     segment->index_is_unsaved = false;
     log->next_offset = base_offset;
-    int mended = result == 0 ? mend_max_timestamp(log, segment) : 0;
-    if (mended != 0) {
-        log_stream_fail(log->stream, mended);
+    int repaired = result == 0 ? repair_max_timestamp(log, segment) : 0;
+    if (repaired != 0) {
+        log_stream_fail(log->stream, repaired);
     }
 }
 

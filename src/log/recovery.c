@@ -663,7 +663,7 @@ static bool is_control_log_worn(struct recovery *recovery)
     return is_control_log_cut(recovery) || is_garbage || recovery->state.was_truncated;
 }
 
-static int mend_control_log(struct recovery *recovery)
+static int repair_control_log(struct recovery *recovery)
 {
     recovery->tail_was_cut = recovery->tail_was_cut || is_control_log_cut(recovery);
     return is_control_log_worn(recovery) ? log_write_control_log(recovery->log, &recovery->state)
@@ -702,7 +702,7 @@ static int sync_before_changes(struct recovery *recovery)
 
 /* Changes the disk to match the recovered log.  A crash between two steps leaves a directory that
  * recovers to the same log. */
-static int mend(struct recovery *recovery)
+static int repair(struct recovery *recovery)
 {
     static int (*const steps[])(struct recovery *) = {
         sync_before_changes,
@@ -711,7 +711,7 @@ static int mend(struct recovery *recovery)
         remove_unfinished,
         sync_removals,
         /* After the removals, because the control log may be what makes the files obsolete. */
-        mend_control_log,
+        repair_control_log,
         write_indexes,
     };
     int result = 0;
@@ -788,7 +788,7 @@ static int recover_existing(struct recovery *recovery)
         result = check_durable(recovery);
     }
     if (result == 0) {
-        result = mend(recovery);
+        result = repair(recovery);
     }
     log->history = state->history;
     log_history_init(&state->history);

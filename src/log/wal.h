@@ -27,7 +27,7 @@
 /* Delay of a write-back that only housekeeping waits for. */
 #define LOG_WAL_SOON_NS 1000000000ull
 
-/* log_wal_replay() has two results that wal_salvage() mends, and that mean nothing else:
+/* log_wal_replay() has two results that wal_salvage() repairs, and that mean nothing else:
  *
  *     -EBADMSG          a file of a stream is missing, damaged or an older copy
  *     WAL_LOGS_MISSING  live generations hold bytes, but the folder of the logs is missing or has

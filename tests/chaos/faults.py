@@ -258,7 +258,7 @@ class Partition(Fault):
         return True
 
     def end(self):
-        self.world.network.mend(self.parted)
+        self.world.network.heal(self.parted)
 
     def numbers(self):
         return list(self.cluster.brokers)

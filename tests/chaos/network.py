@@ -87,12 +87,12 @@ class Network:
                 raise OSError(ctypes.get_errno(), "setns")
 
     def cut(self, pairs):
-        """Drops packets from the first of each pair to the second, until mend() is called with the same pairs."""
+        """Drops packets from the first of each pair to the second, until heal() is called with the same pairs."""
         with self.lock:
             self.cuts.update(pairs)
             self.filter({to for _, to in pairs})
 
-    def mend(self, pairs):
+    def heal(self, pairs):
         with self.lock:
             self.cuts.subtract(pairs)
             self.filter({to for _, to in pairs})

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * health.h -- finds what is wrong with the cluster, and says how to mend it.
+ * health.h -- finds what is wrong with the cluster, and says how to fix it.
  *
  * A problem is critical when clients cannot work, and a warning when the next fault may stop them.
  * Consumers that lag are no problem of the cluster.

@@ -2,7 +2,7 @@
  *
  * fuzz_records.c -- controller records and snapshots of the cluster's metadata.
  *
- * Input: one byte for the kind.  Even: a snapshot, whose checksum is mended first, since no
+ * Input: one byte for the kind.  Even: a snapshot, whose checksum is fixed first, since no
  * mutation would ever find a right one.  Odd: records, each behind its length (uint16), applied in
  * order.  The resulting state must survive a snapshot unchanged.
  */
@@ -52,18 +52,18 @@ static void check_state(const struct cluster_metadata *metadata)
 
 static void restore(struct cluster_metadata *metadata, const uint8_t *data, size_t length)
 {
-    struct buf *mended = buf_new(length);
-    memcpy(mended->data, data, length);
-    mended->length_bytes = length;
+    struct buf *fixed = buf_new(length);
+    memcpy(fixed->data, data, length);
+    fixed->length_bytes = length;
     if (length >= CHECKED_POSITION) {
-        uint32_t checksum = crc32c(0, mended->data + CHECKED_POSITION, length - CHECKED_POSITION);
+        uint32_t checksum = crc32c(0, fixed->data + CHECKED_POSITION, length - CHECKED_POSITION);
         for (size_t i = 0; i < 4; i++) {
-            mended->data[CHECKSUM_POSITION + i] = (uint8_t)(checksum >> (24 - 8 * i));
+            fixed->data[CHECKSUM_POSITION + i] = (uint8_t)(checksum >> (24 - 8 * i));
         }
     }
-    bool restored = cluster_snapshot_restore(metadata, mended->data, length);
+    bool restored = cluster_snapshot_restore(metadata, fixed->data, length);
     ensure(restored || (cluster_topic_count(metadata) == 0 && cluster_broker_count(metadata) == 0));
-    buf_release(mended);
+    buf_release(fixed);
 }
 
 static void apply(struct cluster_metadata *metadata, const uint8_t *data, size_t length)

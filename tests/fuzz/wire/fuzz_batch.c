@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * fuzz_batch.c -- record batches: the check of a whole batch, and reading its records in every
- * compression.  The checksum is mended first, since no mutation would ever find a right one.
+ * compression.  The checksum is fixed first, since no mutation would ever find a right one.
  */
 #include "base/assert.h"
 #include "base/buf.h"
@@ -59,11 +59,11 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t length)
     }
     read_records(&batch);
 
-    struct buf *mended = buf_new(length);
-    memcpy(mended->data, data, length);
-    mended->length_bytes = length;
-    batch_put(mended, 8, 4, (int64_t)(length - WIRE_BATCH_PREFIX_BYTES));
-    error = wire_batch_validate(&batch, mended->data, length, &reason);
+    struct buf *fixed = buf_new(length);
+    memcpy(fixed->data, data, length);
+    fixed->length_bytes = length;
+    batch_put(fixed, 8, 4, (int64_t)(length - WIRE_BATCH_PREFIX_BYTES));
+    error = wire_batch_validate(&batch, fixed->data, length, &reason);
     const bool plain = wire_batch_compression(&batch) == WIRE_COMPRESSION_NONE;
     if (error == WIRE_ERROR_NONE) {
         const bool whole = read_records(&batch);
@@ -71,6 +71,6 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t length)
         recompress(&batch, WIRE_COMPRESSION_NONE);
         recompress(&batch, WIRE_COMPRESSION_LZ4);
     }
-    buf_release(mended);
+    buf_release(fixed);
     return 0;
 }

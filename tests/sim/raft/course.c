@@ -64,7 +64,7 @@ static void draw_world(struct world *world, uint64_t seed, FILE *trace)
     world->crash = draw_chance(world, 15);
     world->restart = 5 + draw_chance(world, 100);
     world->cut = draw_chance(world, 30);
-    world->mend = 5 + draw_chance(world, 100);
+    world->repair = 5 + draw_chance(world, 100);
     world->save = prng_below(prng, 2) == 0 ? 1000 : 50 + (uint32_t)prng_below(prng, 500);
     world->propose = 100 + (uint32_t)prng_below(prng, 900);
     world->change = draw_chance(world, 50);

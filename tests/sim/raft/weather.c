@@ -280,7 +280,7 @@ static bool bears_damage_of(const struct world *world, uint32_t id)
 
 /* Repairs disks in calm weather: at most one stays damaged, and only if the group must work with
  * it. */
-static void mend_disks(struct world *world)
+static void repair_disks(struct world *world)
 {
     for (uint32_t id = 1; id <= world->options.node_count; id++) {
         if (cluster_node(world->cluster, id)->damaged_from != 0 && !bears_damage_of(world, id)) {
@@ -320,7 +320,7 @@ void weather_strike(struct world *world)
     if (world_happens(world, world->cut)) {
         cut_link(world);
     }
-    if (world_happens(world, world->mend)) {
+    if (world_happens(world, world->repair)) {
         weather_mend(world);
     }
     if (world_happens(world, world->pause)) {
@@ -339,7 +339,7 @@ void weather_clear(struct world *world)
     for (uint32_t id = 1; id <= world->options.node_count; id++) {
         restart(world, id);
     }
-    mend_disks(world);
+    repair_disks(world);
 }
 
 /* ---- Silent hosts ---- */

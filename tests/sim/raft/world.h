@@ -30,7 +30,7 @@ struct world {
     uint32_t restart;
     uint32_t bounce; /* a crash with a restart at once */
     uint32_t cut;
-    uint32_t mend;
+    uint32_t repair;
     uint32_t save;
     uint32_t propose;
     uint32_t change;
