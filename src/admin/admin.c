@@ -148,14 +148,14 @@ static void follow_connection(void *context, struct MHD_Connection *connection, 
 }
 
 /* libmicrohttpd starts only with a source of certificates.  begin_visit() replaces this one. */
-static int give_no_certificate(gnutls_session_t session, const gnutls_datum_t *authorities,
-                               int authority_count, const gnutls_pk_algorithm_t *algorithms,
-                               int algorithm_count, gnutls_pcert_st **chain,
-                               unsigned int *chain_length, gnutls_privkey_t *key)
+static int give_no_certificate(gnutls_session_t session, const gnutls_datum_t *cas, int ca_count,
+                               const gnutls_pk_algorithm_t *algorithms, int algorithm_count,
+                               gnutls_pcert_st **chain, unsigned int *chain_length,
+                               gnutls_privkey_t *key)
 {
     (void)session;
-    (void)authorities;
-    (void)authority_count;
+    (void)cas;
+    (void)ca_count;
     (void)algorithms;
     (void)algorithm_count;
     *chain = NULL;

@@ -105,7 +105,7 @@ static bool load_trust(struct io_download *download)
                             ? io_tls_trust_load(download->trust, *ca_path != 0 ? ca_path : NULL)
                             : io_tls_error_text();
     if (fault != NULL) {
-        fail(download, "cannot load the authorities", fault);
+        fail(download, "cannot load the CA certificates", fault);
     }
     return fault == NULL;
 }
@@ -145,7 +145,7 @@ static bool set_options(const struct io_download *download, struct transfer *tra
     curl->easy_setopt(easy, CURLOPT_WRITEFUNCTION, take_bytes);
     curl->easy_setopt(easy, CURLOPT_WRITEDATA, transfer);
     curl->easy_setopt(easy, CURLOPT_SSLVERSION, (long)CURL_SSLVERSION_TLSv1_2);
-    /* libcurl need not read authorities that lend_trust() replaces. */
+    /* libcurl need not read CA certificates that lend_trust() replaces. */
     curl->easy_setopt(easy, CURLOPT_CAINFO, NULL);
     curl->easy_setopt(easy, CURLOPT_CAPATH, NULL);
     curl->easy_setopt(easy, CURLOPT_SSL_CTX_DATA, download->trust);

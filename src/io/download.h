@@ -20,7 +20,7 @@ struct io_download;
 /* The texts outlive the download. */
 struct io_download_options {
     const char *url;
-    const char *ca_path; /* PEM: the trusted authorities; "": those of the system */
+    const char *ca_path; /* PEM: the trusted CA certificates; "": those of the system */
     size_t bytes_max;
 };
 

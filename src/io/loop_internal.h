@@ -98,7 +98,7 @@ struct io_loop {
     struct list streams;           /* all of them */
     struct list streams_due;       /* a handler is to be called */
     struct list streams_to_send;   /* something to send or to close at the end of the turn */
-    struct list streams_to_verify; /* against renewed authorities */
+    struct list streams_to_verify; /* against renewed CA certificates */
     struct buf *receive_spare;     /* one empty receive buffer, or NULL */
     uint8_t *scratch;              /* IO_SCRATCH_BYTES, made at first use */
     struct iovec *gather;          /* IO_GATHER_MAX, made at first use */

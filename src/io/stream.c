@@ -169,7 +169,7 @@ static void stream_open(struct io_stream *stream)
 
 void io_stream_follow_handshake(struct io_stream *stream, enum io_tls_result result)
 {
-    /* The authorities may have changed since the handshake began. */
+    /* The CA certificates may have changed since the handshake began. */
     if (result == IO_TLS_DONE && !io_tls_session_verify_again(stream->session)) {
         result = IO_TLS_FAILED;
     }
@@ -503,7 +503,7 @@ void io_stream_enter(struct io_stream *stream, struct io_loop *loop)
         return;
     }
     if (io_stream_peer_subject(stream) != NULL) {
-        /* The authorities may have changed on the way. */
+        /* The CA certificates may have changed on the way. */
         list_append(&loop->streams_to_verify, &stream->verify_node);
     }
     stream->is_input_due = true;

@@ -141,8 +141,8 @@ const char *io_stream_server_name(const struct io_stream *stream);
 size_t io_stream_peer_uri_count(const struct io_stream *stream);
 const char *io_stream_peer_uri(const struct io_stream *stream, size_t position);
 
-/* Closes the streams whose peers' certificates the renewed authorities (io_tls_refresh()) no longer
- * trust.  Each turn verifies a few streams. */
+/* Closes the streams whose peers' certificates the renewed CA certificates (io_tls_refresh()) no
+ * longer trust.  Each turn verifies a few streams. */
 void io_streams_verify_again(struct io_loop *loop);
 
 /* Returns the unconsumed bytes, which stay in place until consumed.  buf (may be NULL) receives the

@@ -29,7 +29,7 @@
 #define TLS_1_3_CIPHERS "TLS_AES_128_GCM_SHA256:TLS_AES_256_GCM_SHA384:TLS_CHACHA20_POLY1305_SHA256"
 #define TLS_CHAIN_BYTES_MAX 32768 /* as in Java */
 /* More names would pass the size of a message that Java accepts. */
-#define NAMED_AUTHORITIES_MAX 32
+#define NAMED_CAS_MAX 32
 
 static bool tls_explain(char *error, size_t error_size, const char *what, const char *path,
                         const char *cause)
@@ -81,29 +81,29 @@ static bool tls_check_uri(SSL_CTX *context, const struct io_tls_options *options
            tls_explain(error, error_size, "certificate", options->certificate_path, cause);
 }
 
-STACK_OF(X509) * io_tls_named_authorities(SSL_CTX *context)
+STACK_OF(X509) * io_tls_named_cas(SSL_CTX *context)
 {
     if (SSL_CTX_get_verify_mode(context) == SSL_VERIFY_NONE) {
         return NULL;
     }
-    STACK_OF(X509) *authorities = X509_STORE_get1_all_certs(SSL_CTX_get_cert_store(context));
-    if (sk_X509_num(authorities) > NAMED_AUTHORITIES_MAX) {
-        sk_X509_pop_free(authorities, X509_free);
+    STACK_OF(X509) *cas = X509_STORE_get1_all_certs(SSL_CTX_get_cert_store(context));
+    if (sk_X509_num(cas) > NAMED_CAS_MAX) {
+        sk_X509_pop_free(cas, X509_free);
         return NULL;
     }
-    return authorities;
+    return cas;
 }
 
 static bool tls_ask_for_certificates(SSL_CTX *context, const struct io_tls_options *options)
 {
     int demand = options->admits_anonymous ? 0 : SSL_VERIFY_FAIL_IF_NO_PEER_CERT;
     SSL_CTX_set_verify(context, SSL_VERIFY_PEER | demand, NULL);
-    STACK_OF(X509) *authorities = io_tls_named_authorities(context);
+    STACK_OF(X509) *cas = io_tls_named_cas(context);
     bool good = true;
-    for (int i = 0; good && i < sk_X509_num(authorities); i++) {
-        good = SSL_CTX_add_client_CA(context, sk_X509_value(authorities, i)) == 1;
+    for (int i = 0; good && i < sk_X509_num(cas); i++) {
+        good = SSL_CTX_add_client_CA(context, sk_X509_value(cas, i)) == 1;
     }
-    sk_X509_pop_free(authorities, X509_free);
+    sk_X509_pop_free(cas, X509_free);
     return good;
 }
 
@@ -128,8 +128,8 @@ static bool tls_load(SSL_CTX *context, const struct io_tls_options *options, cha
            (options->certificate_uri[0] == 0 || tls_check_uri(context, options, error, error_size));
 }
 
-/* Adds the intermediate authorities to a certificate that has come without a chain.  OpenSSL would
- * do that in every handshake. */
+/* Adds the intermediate CA certificates to a certificate that has come without a chain.  OpenSSL
+ * would do that in every handshake. */
 static void tls_complete_chain(SSL_CTX *context)
 {
     STACK_OF(X509) *chain = NULL;
@@ -148,9 +148,9 @@ static void tls_read_extensions(SSL_CTX *context)
 {
     const STACK_OF(X509_OBJECT) *objects = X509_STORE_get0_objects(SSL_CTX_get_cert_store(context));
     for (int i = 0; i < sk_X509_OBJECT_num(objects); i++) {
-        X509 *authority = X509_OBJECT_get0_X509(sk_X509_OBJECT_value(objects, i));
-        if (authority != NULL) {
-            (void)X509_check_purpose(authority, -1, 0);
+        X509 *ca = X509_OBJECT_get0_X509(sk_X509_OBJECT_value(objects, i));
+        if (ca != NULL) {
+            (void)X509_check_purpose(ca, -1, 0);
         }
     }
     X509 *own = SSL_CTX_get0_certificate(context);
@@ -196,12 +196,11 @@ static bool tls_set_rules(SSL_CTX *context)
 struct io_tls_validity io_tls_validity(const struct io_tls *tls)
 {
     return (struct io_tls_validity){atomic_load(&tls->certificate_end_s),
-                                    atomic_load(&tls->authority_end_s),
-                                    atomic_load(&tls->extra_end_s)};
+                                    atomic_load(&tls->ca_end_s), atomic_load(&tls->extra_end_s)};
 }
 
 /* Returns why peers would refuse this process's certificate, or NULL.  Only brokers, which have a
- * URI, are known to trust the same authorities as their peers. */
+ * URI, are known to trust the same CA certificates as their peers. */
 static const char *tls_own_fault(SSL_CTX *context, const struct io_tls_options *options)
 {
     X509 *own = SSL_CTX_get0_certificate(context);
@@ -268,7 +267,7 @@ static void tls_use(struct io_tls *tls, SSL_CTX *context)
     }
     atomic_store(&tls->keys, keys);
     atomic_store(&tls->certificate_end_s, validity.certificate_end_s);
-    atomic_store(&tls->authority_end_s, validity.authority_end_s);
+    atomic_store(&tls->ca_end_s, validity.ca_end_s);
     atomic_store(&tls->extra_end_s, validity.extra_end_s);
     atomic_fetch_add(&tls->readings, 1);
     if (atomic_load(&tls->borrowers) == 0) { /* later borrowers find the new keys */

@@ -18,7 +18,7 @@
 struct io_tls;
 
 struct io_tls_options {
-    const char *ca_path;          /* PEM: the trusted authorities, and their revocation lists */
+    const char *ca_path;          /* PEM: the trusted CA certificates, and their revocation lists */
     const char *certificate_path; /* PEM: this process's certificate chain */
     const char *key_path;         /* PEM: its private key, readable by its owner and group alone */
     bool verify_peer;      /* ask for the peer's certificate and refuse without a valid one */
@@ -31,11 +31,11 @@ struct io_tls_options {
  * object serves listeners and dialled streams; certificates need both key usages (serverAuth,
  * clientAuth). */
 struct io_tls *io_tls_new(const struct io_tls_options *options, char *error, size_t error_size);
-/* The ends of validity of this process's certificate chain and of its authority: seconds since
+/* The ends of validity of this process's certificate chain and of its CA: seconds since
  * 1970; INT64_MAX: none. */
 struct io_tls_validity {
     int64_t certificate_end_s;
-    int64_t authority_end_s;
+    int64_t ca_end_s;
     int64_t extra_end_s; /* of a certificate in the chain file that peers should not need */
 };
 

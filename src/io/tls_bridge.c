@@ -34,10 +34,10 @@ static bool write_all(BIO *memory, STACK_OF(X509) * certificates)
 static bool write_texts(SSL_CTX *context, BIO *memory, struct io_tls_texts *texts)
 {
     STACK_OF(X509) *chain = NULL;
-    STACK_OF(X509) *named = io_tls_named_authorities(context);
+    STACK_OF(X509) *named = io_tls_named_cas(context);
     SSL_CTX_get0_chain_certs(context, &chain);
     bool good = write_all(memory, named);
-    texts->authorities = take_text(memory);
+    texts->cas = take_text(memory);
     sk_X509_pop_free(named, X509_free);
     good = good && PEM_write_bio_X509(memory, SSL_CTX_get0_certificate(context)) == 1 &&
            write_all(memory, chain);
@@ -66,7 +66,7 @@ void io_tls_texts_free(struct io_tls_texts *texts)
     }
     memory_free(texts->chain);
     memory_free(texts->key);
-    memory_free(texts->authorities);
+    memory_free(texts->cas);
 }
 
 static bool add_certificate(STACK_OF(X509) * chain, struct io_tls_der der)

@@ -13,7 +13,7 @@
 struct io_tls_texts {
     char *chain; /* as streams send it */
     char *key;
-    char *authorities; /* as a server names them to its clients; may be "" */
+    char *cas; /* as a server names them to its clients; may be "" */
 };
 
 /* Returns false when OpenSSL fails.  The caller frees the texts in both cases. */

@@ -141,7 +141,7 @@ static const char *fault_of_pair(SSL_CTX *context, const EVP_PKEY *key)
     SSL_CTX_get0_chain_certs(context, &chain);
     for (int i = 0; i < sk_X509_num(chain); i++) {
         if (X509_check_private_key(sk_X509_value(chain, i), key) == 1) {
-            return "the key's certificate must come first in its file, before the authorities";
+            return "the key's certificate must come first in its file, before the CA certificates";
         }
     }
     return "the key belongs to another certificate";

@@ -30,7 +30,7 @@ struct io_tls_session *io_tls_session_new(struct io_tls *tls, int fd, const char
 void io_tls_session_free(struct io_tls_session *session); /* accepts NULL */
 
 enum io_tls_result io_tls_session_handshake(struct io_tls_session *session);
-/* Verifies the peer's certificate if the authorities have changed.  Returns false when it is no
+/* Verifies the peer's certificate if the CA certificates have changed.  Returns false when it is no
  * longer trusted; io_tls_session_reason() says why. */
 bool io_tls_session_verify_again(struct io_tls_session *session);
 /* A limited session takes no more from the socket than the size of one record. */

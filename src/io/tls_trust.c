@@ -42,7 +42,7 @@ X509 *io_tls_trust_signer(STACK_OF(X509) * candidates, X509 *certificate)
     return signer;
 }
 
-/* An authority with a new key may keep its name.  OpenSSL tells the two apart only by a key
+/* A CA with a new key may keep its name.  OpenSSL tells the two apart only by a key
  * identifier, which not every certificate has. */
 static int trust_find_issuer(X509 **issuer, X509_STORE_CTX *check, X509 *certificate)
 {
@@ -55,8 +55,8 @@ static int trust_find_issuer(X509 **issuer, X509_STORE_CTX *check, X509 *certifi
 
 /* ---- The verdict ---- */
 
-/* The lists come from the file of authorities and are trusted like these.  OpenSSL's own check
- * reads only one list of each issuer, and fails at an intermediate authority that ends the chain.
+/* The lists come from the file of CA certificates and are trusted like these.  OpenSSL's own check
+ * reads only one list of each issuer, and fails at an intermediate CA that ends the chain.
  */
 static bool trust_is_revoked(X509_STORE_CTX *check, X509 *certificate)
 {

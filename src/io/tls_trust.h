@@ -3,9 +3,9 @@
  * tls_trust.h -- decides which certificates of peers are trusted.  All listeners, the download of
  * keys and the tool ask here, whichever library carries their TLS.
  *
- * Each certificate in a file of authorities is trusted, as in a Java trust store: an intermediate
- * one needs no root beside it.  Every revocation list in the file counts, whatever its dates.  The
- * side that dials compares the host name itself.
+ * Each certificate in a file of CA certificates is trusted, as in a Java trust store: an
+ * intermediate one needs no root beside it.  Every revocation list in the file counts, whatever its
+ * dates.  The side that dials compares the host name itself.
  *
  * Locality: any thread; a loaded context serves many threads at once.
  */
@@ -15,10 +15,10 @@
 #include <openssl/ssl.h>
 #include <stdbool.h>
 
-/* Loads the authorities, and makes the handshakes of the context follow the rules above.  ca_path:
- * NULL for those of the system.  Returns the fault of the file, or NULL. */
+/* Loads the CA certificates, and makes the handshakes of the context follow the rules above.
+ * ca_path: NULL for those of the system.  Returns the fault of the file, or NULL. */
 const char *io_tls_trust_load(SSL_CTX *context, const char *ca_path);
-/* Makes the context of a library judge as the loaded one does, whatever authorities the library
+/* Makes the context of a library judge as the loaded one does, whatever CA certificates the library
  * gives it.  Returns false when OpenSSL fails. */
 bool io_tls_trust_lend(SSL_CTX *loaded, SSL_CTX *borrower);
 

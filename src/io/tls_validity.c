@@ -2,7 +2,7 @@
  *
  * tls_validity.c -- finds the time at which peers begin to refuse this process's certificate.
  *
- * Only the certificates count that lead from the own one to an authority.  A chain file may hold
+ * Only the certificates count that lead from the own one to a CA.  A chain file may hold
  * more, such as a copy of the root that an older root has signed.  Peers that know the root ignore
  * the copy.
  *
@@ -55,11 +55,11 @@ static bool system_knows_signer(X509 *certificate, int64_t end_s)
 }
 
 /* Returns true when peers are likely to have a better certificate of the signer than the sent one.
- * An authority that signs after the end of its certificate must have another one. */
-static bool is_extra(X509 *sent, X509 *certificate, STACK_OF(X509) * authorities)
+ * A CA that signs after the end of its certificate must have another one. */
+static bool is_extra(X509 *sent, X509 *certificate, STACK_OF(X509) * cas)
 {
     bool was_over = end_of(sent) < seconds_of(X509_get0_notBefore(certificate));
-    return (was_over && io_tls_trust_signer(authorities, sent) == NULL) ||
+    return (was_over && io_tls_trust_signer(cas, sent) == NULL) ||
            system_knows_signer(certificate, end_of(sent));
 }
 
@@ -71,26 +71,26 @@ struct io_tls_validity io_tls_validity_of(SSL_CTX *context)
     if (certificate == NULL) {
         return validity;
     }
-    STACK_OF(X509) *authorities = X509_STORE_get1_all_certs(SSL_CTX_get_cert_store(context));
+    STACK_OF(X509) *cas = X509_STORE_get1_all_certs(SSL_CTX_get_cert_store(context));
     SSL_CTX_get0_chain_certs(context, &chain);
     validity.certificate_end_s = end_of(certificate);
     for (int step = 0; step <= MAX(sk_X509_num(chain), 0); step++) { /* signers may form a ring */
-        X509 *authority = io_tls_trust_signer(authorities, certificate);
+        X509 *ca = io_tls_trust_signer(cas, certificate);
         X509 *sent = io_tls_trust_signer(chain, certificate);
-        if (authority != NULL) {
-            validity.authority_end_s = MIN(validity.authority_end_s, end_of(authority));
+        if (ca != NULL) {
+            validity.ca_end_s = MIN(validity.ca_end_s, end_of(ca));
         }
-        if (sent == NULL || is_root(certificate) || (authority != NULL && is_root(authority))) {
+        if (sent == NULL || is_root(certificate) || (ca != NULL && is_root(ca))) {
             break;
         }
-        if (end_of(sent) < validity.certificate_end_s && is_extra(sent, certificate, authorities)) {
+        if (end_of(sent) < validity.certificate_end_s && is_extra(sent, certificate, cas)) {
             validity.extra_end_s = end_of(sent);
             break;
         }
         validity.certificate_end_s = MIN(validity.certificate_end_s, end_of(sent));
         certificate = sent;
     }
-    sk_X509_pop_free(authorities, X509_free);
+    sk_X509_pop_free(cas, X509_free);
     ERR_clear_error();
     return validity;
 }

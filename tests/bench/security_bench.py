@@ -25,7 +25,7 @@ from confluent_kafka import Consumer, TopicPartition
 TESTS = pathlib.Path(__file__).resolve().parent.parent
 sys.path[:0] = [str(TESTS / folder) for folder in ("integration", "compare")]
 
-from authority import Authority  # noqa: E402
+from certificate_authority import CertificateAuthority  # noqa: E402
 from cluster import BUILD, PATIENCE_SECONDS, Cluster, wait_for  # noqa: E402
 from kafka import Kafka  # noqa: E402
 from messages import Client, batch  # noqa: E402
@@ -345,7 +345,7 @@ def main():
     options = parser.parse_args()
     for part in options.only:
         with tempfile.TemporaryDirectory(prefix="flotilla-bench-") as directory:
-            PARTS[part](Authority(directory), options)
+            PARTS[part](CertificateAuthority(directory), options)
 
 
 if __name__ == "__main__":

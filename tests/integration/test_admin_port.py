@@ -9,7 +9,7 @@ import socket
 import ssl
 
 import pytest
-from authority import BOTH_USAGES, Authority, replace_file
+from certificate_authority import BOTH_USAGES, CertificateAuthority, replace_file
 from cluster import PATIENCE_SECONDS, Cluster, wait_for
 from secured import ADMIN, ADMIN_PASSWORD, SaslClient, secure
 from tokens import SigningKey, oauth_config, write_jwks
@@ -31,7 +31,7 @@ class Port:
 
     def __init__(self, cluster, **keys):
         self.broker = secure(cluster).brokers[1]
-        self.authority = Authority(cluster.directory / "authority")
+        self.authority = CertificateAuthority(cluster.directory / "authority")
         self.tokens = replace_file(cluster.directory / "tokens", f"# monitoring\n{TOKEN}\n".encode())
         self.broker.extra["admin_tokens_file"] = self.tokens
         self.broker.environment["MALLOC_PERTURB_"] = "165"  # no sanitizer sees a use after free inside GnuTLS
@@ -240,7 +240,7 @@ def test_only_a_good_certificate_names_a_user(make_cluster, tmp_path, demand):
              (None, 401 if demand == "wanted" else None), (revoked, None),
              (authority.issue("expired", subject, days=-1), None),
              (authority.issue("for-servers", subject, usages=BOTH_USAGES[:1]), None),
-             (Authority(tmp_path / "other").issue("foreign", subject), None)]
+             (CertificateAuthority(tmp_path / "other").issue("foreign", subject), None)]
     for version in (ssl.TLSVersion.TLSv1_2, ssl.TLSVersion.TLSv1_3):
         for issued, status in cases:
             port.tls = authority.context(issued)

@@ -8,7 +8,7 @@ import time
 import pytest
 from kafka import KafkaAdminClient
 
-from authority import Authority
+from certificate_authority import CertificateAuthority
 from cluster import Cluster, wait_for
 from protocol import frame
 from secured import (ADMIN, ADMIN_PASSWORD, PASSWORD_MECHANISMS, SASL_WITHOUT_TLS, RefusedError, SaslClient, Scram,
@@ -219,7 +219,7 @@ def test_an_expired_session_allows_nothing_but_another_login(make_cluster):
 
 
 def test_a_session_ends_with_its_token(make_cluster, tmp_path):
-    key, authority = SigningKey(), Authority(tmp_path)
+    key, authority = SigningKey(), CertificateAuthority(tmp_path)
     cluster = make_cluster(size=1, tls=False, oauth_clock_skew_ms=0, **oauth_config(write_jwks(tmp_path / "jwks", key)))
     broker = secure(cluster, tokens={"sasl": ["OAUTHBEARER"], **authority.listener_keys()}).start().brokers[1]
     with contextlib.ExitStack() as stack:
@@ -238,7 +238,7 @@ def test_a_session_ends_with_its_token(make_cluster, tmp_path):
 
 
 def test_the_principal_of_a_certificate_reaches_the_controller_through_any_broker(make_cluster, tmp_path):
-    authority = Authority(tmp_path)
+    authority = CertificateAuthority(tmp_path)
     keys = {"client_certificates": "wanted", "principal_rules": "RULE:^CN=([^,]*),O=Staff$/$1/L",
             **authority.listener_keys()}
     cluster = make_cluster(size=2, tls=False, authorization="true")

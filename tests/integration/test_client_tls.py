@@ -9,7 +9,7 @@ import subprocess
 
 import pytest
 
-from authority import BOTH_USAGES, Authority, replace_file
+from certificate_authority import BOTH_USAGES, CertificateAuthority, replace_file
 from cluster import PATIENCE_SECONDS, SANITIZER, Cluster, wait_for
 from messages import Client
 from secured import secure
@@ -19,7 +19,7 @@ VERSIONS = [ssl.TLSVersion.TLSv1_2, ssl.TLSVersion.TLSv1_3]
 
 @pytest.fixture(scope="module")
 def authority(tmp_path_factory):
-    return Authority(tmp_path_factory.mktemp("authority"))
+    return CertificateAuthority(tmp_path_factory.mktemp("authority"))
 
 
 @pytest.fixture(scope="module")
@@ -63,7 +63,7 @@ def test_a_bad_certificate_gets_the_alert_that_names_its_fault(broker, authority
     cases = {"certificate expired": authority.issue("old", days=-1),
              "bad certificate": authority.issue("early", first_day=1),
              "unsupported certificate": authority.issue("web", usages=BOTH_USAGES[:1]),
-             "unknown ca": Authority(tmp_path, "foreign").issue("ann"),
+             "unknown ca": CertificateAuthority(tmp_path, "foreign").issue("ann"),
              "illegal parameter": long_chain}
     counter = ("flotilla_listener_tls_handshakes_failed_total", f'listener="{demand}"')
     before = broker.metric(*counter)
@@ -116,7 +116,7 @@ def reload(broker, line):
 
 
 def test_renewed_files_serve_new_connections_and_drop_no_old_one(make_cluster, tmp_path):
-    authority = Authority(tmp_path / "clients")
+    authority = CertificateAuthority(tmp_path / "clients")
     keys = {**authority.listener_keys(days=5.5), "client_certificates": "required"}
     broker = secure(make_cluster(size=1), outside=keys).start().brokers[1]
     context = authority.context(authority.issue("ann"))
@@ -127,7 +127,7 @@ def test_renewed_files_serve_new_connections_and_drop_no_old_one(make_cluster, t
 
     wait_for(lambda: broker.log_has("server.pem expires in 5 days"), "a warning")
     with Client(broker.kafka_port, context) as old:
-        replace_file(authority.certificate, authority.pem + Authority(tmp_path, "next").pem)
+        replace_file(authority.certificate, authority.pem + CertificateAuthority(tmp_path, "next").pem)
         renewed = authority.issue("server", days=90.5)
         wait_for(lambda: shown_serial() == renewed.serial, "the files are found without a signal")
         authority.issue("server", days=-1)
@@ -139,7 +139,7 @@ def test_renewed_files_serve_new_connections_and_drop_no_old_one(make_cluster, t
 
 @pytest.mark.parametrize("list_days", [1, -1])
 def test_a_revoked_certificate_loses_its_connections_and_others_keep_theirs(make_cluster, tmp_path, list_days):
-    authority = Authority(tmp_path / "clients")
+    authority = CertificateAuthority(tmp_path / "clients")
     keys = {**authority.listener_keys(), "client_certificates": "required"}
     broker = secure(make_cluster(size=1), outside=keys).start().brokers[1]
     ann, bob = authority.issue("ann"), authority.issue("bob")
@@ -163,9 +163,9 @@ def admin_port_serves(broker, context):
 
 @pytest.mark.parametrize("case", ["same date", "outdated", "early", "authority", "authority in the file"])
 def test_every_list_in_the_file_counts(make_cluster, tmp_path, case):
-    root = Authority(tmp_path / "clients")
-    branch = Authority(tmp_path / "clients", "branch", parent=root)
-    other = Authority(tmp_path / "clients", "other", parent=root)
+    root = CertificateAuthority(tmp_path / "clients")
+    branch = CertificateAuthority(tmp_path / "clients", "branch", parent=root)
+    other = CertificateAuthority(tmp_path / "clients", "other", parent=root)
     bob = branch.issue("bob")
     bob.certificate.write_bytes(bob.certificate.read_bytes() + branch.pem)
     earlier = branch.revocation_list(branch.issue("eve"))

@@ -10,7 +10,7 @@ from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 
-from authority import Authority
+from certificate_authority import CertificateAuthority
 from cluster import SANITIZER, Cluster, wait_for
 from messages import Client, batch
 from protocol import frame
@@ -119,7 +119,7 @@ def test_a_stranger_with_half_a_request_holds_at_most_16_kib(make_cluster, stack
 
 
 def test_a_stranger_with_half_a_tls_record_holds_no_more_than_its_charge(make_cluster, stack, tmp_path):
-    authority = Authority(tmp_path)
+    authority = CertificateAuthority(tmp_path)
     cluster = make_cluster(size=1, tls=False, authentication_timeout_ms=LONG_MS, request_partial_ms=LONG_MS)
     broker = secure(cluster, tls={"sasl": ["SCRAM-SHA-512"], **authority.listener_keys()}).start().brokers[1]
     context = authority.context()

@@ -10,7 +10,7 @@ import urllib.parse
 
 import confluent_kafka
 import pytest
-from authority import replace_file
+from certificate_authority import replace_file
 from cluster import PATIENCE_SECONDS, Cluster, wait_for
 from secured import SASL_WITHOUT_TLS, SaslClient, secure
 from test_admin_port import ALLOW, ALTER, DESCRIBE, LISTED, TOKEN, add_acl, basic

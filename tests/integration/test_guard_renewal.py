@@ -4,7 +4,7 @@ import signal
 
 import pytest
 
-from authority import Authority, replace_file
+from certificate_authority import CertificateAuthority, replace_file
 from cluster import wait_for
 from protocol import request
 from test_guard import START, STRANGER, connect, hello, start_body, try_request
@@ -33,7 +33,7 @@ def install(cluster, trusted, signer=None):
 
 @pytest.fixture
 def old(tmp_path):
-    return Authority(tmp_path / "old", "old")
+    return CertificateAuthority(tmp_path / "old", "old")
 
 
 @pytest.fixture
@@ -44,7 +44,7 @@ def cluster(make_cluster, old):
 
 
 def test_the_three_proofs_hold_after_the_authority_is_replaced(cluster, old, tmp_path):
-    new = Authority(tmp_path / "new", "new")
+    new = CertificateAuthority(tmp_path / "new", "new")
     with connect(cluster.brokers[1], tls=old.context(issue(old, 3))) as earlier:
         earlier.ask(hello(cluster, 3))
         install(cluster, [old, new])
@@ -72,7 +72,7 @@ def test_early_revoked_and_incomplete_certificates_are_refused(cluster, old, tmp
     old.revoke(revoked)
     install(cluster, [old])
     assert not passes(revoked)
-    between = Authority(tmp_path / "between", "between", parent=old)
+    between = CertificateAuthority(tmp_path / "between", "between", parent=old)
     below = issue(between, 3)
     assert not passes(below)
     below.certificate.write_bytes(below.certificate.read_bytes() + between.pem)

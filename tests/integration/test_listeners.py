@@ -7,7 +7,7 @@ import time
 
 import pytest
 
-from authority import Authority
+from certificate_authority import CertificateAuthority
 from cluster import BUILD, PATIENCE_SECONDS, Cluster, wait_for
 from messages import Client
 from protocol import frame, request
@@ -79,7 +79,7 @@ def test_the_flag_replaces_the_list_of_the_file(tmp_path):
 
 
 def test_keys_that_guard_nothing_by_themselves_get_a_warning(make_cluster, tmp_path):
-    keys = Authority(tmp_path / "clients").listener_keys()
+    keys = CertificateAuthority(tmp_path / "clients").listener_keys()
     broker = secure(make_cluster(size=1), a=keys | {"client_certificates": "required"}, b=keys).start().brokers[1]
     wait_for(lambda: broker.log_has("metadata is loaded"), "the start is logged")
     broker.wait_for_log("every client may do everything")

@@ -6,7 +6,7 @@ import time
 import confluent_kafka
 import jwt
 import pytest
-from authority import Authority
+from certificate_authority import CertificateAuthority
 from cluster import PATIENCE_SECONDS, wait_for
 from secured import RefusedError, SaslClient, secure
 from tokens import SigningKey, TokenServer, jwks, oauth_config, write_jwks
@@ -119,7 +119,7 @@ def test_plain_http_needs_a_literal_loopback_address(make_broker):
 
 
 def test_an_unknown_key_causes_one_download_by_https(make_broker, tmp_path):
-    authority = Authority(tmp_path)
+    authority = CertificateAuthority(tmp_path)
     issued = authority.issue("provider")
     with TokenServer(OLD, tls=(issued.certificate, issued.key)) as server:
         broker = started(make_broker(server.jwks_url, oauth_jwks_ca=authority.certificate))
@@ -132,7 +132,7 @@ def test_an_unknown_key_causes_one_download_by_https(make_broker, tmp_path):
 
 @pytest.mark.parametrize(("is_trusted", "message"), [(True, "subject name"), (False, "local issuer")])
 def test_a_provider_must_prove_its_name(make_broker, tmp_path, is_trusted, message):
-    authority = Authority(tmp_path)
+    authority = CertificateAuthority(tmp_path)
     issued = authority.issue("provider", hosts=["other.invalid" if is_trusted else "127.0.0.1"])
     with TokenServer(OLD, tls=(issued.certificate, issued.key)) as server:
         trust = {"oauth_jwks_ca": authority.certificate} if is_trusted else {}
@@ -147,7 +147,7 @@ def redirect(url):
 
 
 def test_keys_arrive_by_http_1_1_in_chunks_behind_a_redirect_and_a_proxy(make_broker, tmp_path):
-    authority, keys = Authority(tmp_path), jwks(OLD)
+    authority, keys = CertificateAuthority(tmp_path), jwks(OLD)
     issued = authority.issue("provider", hosts=["provider.invalid"])
     with TokenServer() as first, TokenServer(tls=(issued.certificate, issued.key)) as provider, TokenServer() as proxy:
         first.raw_answer = redirect("https://provider.invalid/jwks")
@@ -167,7 +167,7 @@ def test_keys_arrive_by_http_1_1_in_chunks_behind_a_redirect_and_a_proxy(make_br
 @pytest.mark.parametrize(("has_tls", "host", "message"), [(True, "127.0.0.1", "from https:// to http://"),
                                                          (False, "ann@127.0.0.1", "without a user")])
 def test_a_redirect_keeps_tls_and_the_rules_for_addresses(make_broker, tmp_path, has_tls, host, message):
-    authority = Authority(tmp_path)
+    authority = CertificateAuthority(tmp_path)
     issued = authority.issue("provider")
     with TokenServer(tls=has_tls and (issued.certificate, issued.key)) as first, TokenServer(OLD) as plain:
         first.raw_answer = redirect(plain.jwks_url.replace("127.0.0.1", host))

@@ -10,7 +10,7 @@ import urllib.parse
 import urllib.request
 
 import pytest
-from authority import Authority, replace_file
+from certificate_authority import CertificateAuthority, replace_file
 from cluster import PATIENCE_SECONDS, Cluster, wait_for
 from messages import Client
 from watched import append, commit, create_on
@@ -45,7 +45,7 @@ def test_each_alert_has_a_case_and_a_remedy():
 
 
 def guard_admin_ports(cluster):
-    authority = Authority(cluster.directory / "authority")
+    authority = CertificateAuthority(cluster.directory / "authority")
     keys = authority.listener_keys()
     shutil.copy(keys["tls_ca"], cluster.directory / "ca.pem")
     cluster.extra["admin_tokens_file"] = replace_file(cluster.directory / "admin.token", f"{TOKEN}\n".encode())

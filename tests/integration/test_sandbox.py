@@ -10,7 +10,7 @@ import tempfile
 
 import pytest
 
-from authority import Authority
+from certificate_authority import CertificateAuthority
 from cluster import SANITIZER, Cluster, wait_for
 from members import Member, settle
 from secured import SaslClient, secure
@@ -137,7 +137,7 @@ def test_a_strict_broker_downloads_keys_and_renews_certificates_from_known_direc
 
     cluster = make_cluster(size=1, tls=False)
     broker, live, key = cluster.brokers[1], cluster.directory / "live", SigningKey()
-    authority, elsewhere = Authority(cluster.directory / "archive"), Authority(cluster.directory / "elsewhere")
+    authority, elsewhere = CertificateAuthority(cluster.directory / "archive"), CertificateAuthority(cluster.directory / "elsewhere")
     live.mkdir()
     first = authority.issue("first")
     link(first)

@@ -6,7 +6,7 @@ import ssl
 import subprocess
 
 import pytest
-from authority import BOTH_USAGES, Authority, Issued, alternative_name, replace_file
+from certificate_authority import BOTH_USAGES, CertificateAuthority, Issued, alternative_name, replace_file
 from cluster import BUILD, PATIENCE_SECONDS, Cluster, wait_for
 from cryptography import x509
 from cryptography.hazmat.primitives import serialization
@@ -46,11 +46,11 @@ class Kinds:
     """One file of authorities, and a certificate of each kind with the sides on which it is trusted."""
 
     def __init__(self, directory):
-        self.root = root = Authority(directory, "root")
-        foreign = Authority(directory, "foreign")
-        old, new, impostor = (Authority(directory / age, "namesake") for age in ("old", "new", "impostor"))
-        branch, cut, aged, leaf = (Authority(directory, name, root) for name in ("branch", "cut", "aged", "leaf"))
-        rootless = Authority(directory, "rootless", foreign)
+        self.root = root = CertificateAuthority(directory, "root")
+        foreign = CertificateAuthority(directory, "foreign")
+        old, new, impostor = (CertificateAuthority(directory / age, "namesake") for age in ("old", "new", "impostor"))
+        branch, cut, aged, leaf = (CertificateAuthority(directory, name, root) for name in ("branch", "cut", "aged", "leaf"))
+        rootless = CertificateAuthority(directory, "rootless", foreign)
         first, second = root.issue("first"), root.issue("second")
         self.file = replace_file(directory / "trusted.pem", b"".join([
             root.pem, old.pem, new.pem, rootless.pem, root.revocation_list(first, first_day=-6),
@@ -157,8 +157,8 @@ def test_every_listener_judges_alike(kinds, broker, ask, version):
 
 
 def test_the_admin_port_completes_its_chain_and_ends_a_connection_whose_certificate_is_revoked(make_cluster, tmp_path):
-    root = Authority(tmp_path)
-    branch, ann = Authority(tmp_path, "branch", root), root.issue("ann")
+    root = CertificateAuthority(tmp_path)
+    branch, ann = CertificateAuthority(tmp_path, "branch", root), root.issue("ann")
     trusted = replace_file(tmp_path / "trusted.pem", root.pem + branch.pem)
     broker = start_judging(make_cluster(size=1, tls=False), trusted, branch.issue("own"), ann)
     wait_for(lambda: broker.log_has("listens"), "the start")
@@ -226,8 +226,8 @@ def test_the_download_of_keys_judges_alike(kinds, make_cluster):
 # ---- The end of a chain ----
 
 def test_only_certificates_that_clients_need_count_for_the_days_left(make_cluster, tmp_path):
-    root, former, public = (Authority(tmp_path, name) for name in ("root", "former", "public"))
-    branch, namesake = Authority(tmp_path, "branch", root), Authority(tmp_path / "namesake", "root")
+    root, former, public = (CertificateAuthority(tmp_path, name) for name in ("root", "former", "public"))
+    branch, namesake = CertificateAuthority(tmp_path, "branch", root), CertificateAuthority(tmp_path / "namesake", "root")
     (tmp_path / "system").mkdir()
     (tmp_path / "system" / "public.pem").write_bytes(public.pem)
     subprocess.run(["openssl", "rehash", tmp_path / "system"], check=True)
@@ -291,7 +291,7 @@ FORMS = {
 
 @pytest.mark.parametrize("cause", FORMS)
 def test_the_form_of_an_unfit_file_is_named(make_cluster, tmp_path, cause):
-    good = Authority(tmp_path).listener_keys()
+    good = CertificateAuthority(tmp_path).listener_keys()
     bad = {key: replace_file(tmp_path / key, FORMS[cause](path.read_bytes())) for key, path in good.items()}
     said = check(make_cluster, **{key.replace("_", "-"): good | {key: path} for key, path in bad.items()})
     for path in bad.values():
@@ -299,7 +299,7 @@ def test_the_form_of_an_unfit_file_is_named(make_cluster, tmp_path, cause):
 
 
 def test_a_file_with_the_wrong_content_is_explained(make_cluster, tmp_path):
-    authority = Authority(tmp_path)
+    authority = CertificateAuthority(tmp_path)
     good = authority.listener_keys()
     locked = key_text(authority.key, encryption=serialization.BestAvailableEncryption(b"secret"))
     upside_down = authority.pem + good["tls_certificate"].read_bytes()
@@ -315,7 +315,7 @@ def test_a_file_with_the_wrong_content_is_explained(make_cluster, tmp_path):
 
 @pytest.mark.parametrize("way", TOOL_COMMANDS)
 def test_the_tool_names_the_form_of_an_unfit_file_too(tmp_path, way):
-    good = Authority(tmp_path).listener_keys()
+    good = CertificateAuthority(tmp_path).listener_keys()
     for key, path in good.items():
         files = good | {key: replace_file(tmp_path / key, as_der(path.read_bytes()))}
         options = [word for name, file in files.items() for word in ("--" + name.replace("_", "-"), file)]

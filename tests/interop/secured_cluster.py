@@ -3,7 +3,7 @@ clients need for them."""
 import contextlib
 import dataclasses
 
-from authority import Authority
+from certificate_authority import CertificateAuthority
 from cluster import Cluster, wait_for
 from rights import EVERY_ACL, errors_in
 from secured import PASSWORD_MECHANISMS, SaslClient, secure
@@ -48,7 +48,7 @@ class SecuredCluster(contextlib.ExitStack):
         super().__init__()
         directory.mkdir()
         self.directory = directory
-        self.authority, foreign = Authority(directory / "own"), Authority(directory / "foreign", "foreign")
+        self.authority, foreign = CertificateAuthority(directory / "own"), CertificateAuthority(directory / "foreign", "foreign")
         self.certificates = {"good": self.authority.issue(USER), "foreign": foreign.issue(USER),
                              "expired": self.authority.issue("late", f"CN={USER}", days=-1)}
         tls = self.authority.listener_keys()

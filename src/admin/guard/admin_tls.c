@@ -74,7 +74,8 @@ static gnutls_datum_t datum_of(char *text)
     return (gnutls_datum_t){(unsigned char *)text, (unsigned int)strlen(text)};
 }
 
-/* Returns a negative code of GnuTLS on failure.  GnuTLS gets the authorities only to name them. */
+/* Returns a negative code of GnuTLS on failure.  GnuTLS gets the CA certificates only to name them.
+ */
 static int take_files(gnutls_certificate_credentials_t credentials, struct io_tls *watched)
 {
     struct io_tls_texts texts;
@@ -83,7 +84,7 @@ static int take_files(gnutls_certificate_credentials_t credentials, struct io_tl
     if (io_tls_texts_make(watched, &texts)) {
         const gnutls_datum_t chain = datum_of(texts.chain);
         const gnutls_datum_t key = datum_of(texts.key);
-        const gnutls_datum_t named = datum_of(texts.authorities);
+        const gnutls_datum_t named = datum_of(texts.cas);
         code = gnutls_certificate_set_x509_key_mem(credentials, &chain, &key, GNUTLS_X509_FMT_PEM);
         if (code >= 0 && named.size > 0) {
             code = gnutls_certificate_set_x509_trust_mem(credentials, &named, GNUTLS_X509_FMT_PEM);

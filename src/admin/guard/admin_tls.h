@@ -35,8 +35,9 @@ struct admin_tls_session *admin_tls_begin(struct admin_tls *tls, gnutls_session_
 /* Returns false when the handshake was never completed.  GnuTLS's session may be gone. */
 bool admin_tls_end(struct admin_tls_session *own);
 
-/* Judges the client's certificate by the authorities of now.  Returns false for a refusal.  subject
- * gets a text that the caller frees with memory_free(), or NULL without a trusted certificate. */
+/* Judges the client's certificate by the CA certificates of now.  Returns false for a refusal.
+ * subject gets a text that the caller frees with memory_free(), or NULL without a trusted
+ * certificate. */
 bool admin_tls_identify(const struct admin_tls_session *own, char **subject);
 
 #endif

@@ -341,13 +341,13 @@ static const struct metric_row rows[] = {
     COMPUTED(REQUEST_SECONDS, "request=\"...\"", "histogram",
              "Time from the arrival of a client's request until its response is ready; includes a "
              "Fetch's wait for records."),
+    COMPUTED(CERTIFICATE_DAYS, "", "gauge",
+             "Whole days until the certificate of this broker or of its CA expires; negative "
+             "afterwards."),
     COMPUTED(
-        CERTIFICATE_DAYS, "", "gauge",
-        "Whole days until the certificate of this broker or of its authority expires; negative "
-        "afterwards."),
-    COMPUTED(LISTENER_CERTIFICATE_DAYS, "listener=\"...\"", "gauge",
-             "Whole days until the certificate or the authority of a listener for clients or admin "
-             "expires."),
+        LISTENER_CERTIFICATE_DAYS, "listener=\"...\"", "gauge",
+        "Whole days until the certificate or the CA certificate of a listener for clients or admin "
+        "expires."),
     COMPUTED(OAUTH_KEYS, "", "gauge",
              "Keys of oauth_jwks that can verify tokens; absent without oauth_jwks."),
     COMPUTED(OAUTH_FAILURES, "", "counter", "Reads of oauth_jwks that have failed."),

@@ -28,9 +28,9 @@ static int64_t days_between(int64_t now_s, int64_t end_s)
 int64_t certificate_days_left(const struct io_tls *tls, int64_t now_s)
 {
     struct io_tls_validity validity = io_tls_validity(tls);
-    return days_between(now_s, validity.certificate_end_s < validity.authority_end_s
+    return days_between(now_s, validity.certificate_end_s < validity.ca_end_s
                                    ? validity.certificate_end_s
-                                   : validity.authority_end_s);
+                                   : validity.ca_end_s);
 }
 
 static bool is_for_brokers(const struct certificate_files *files)
@@ -98,7 +98,7 @@ static void report(struct certificate_watch *watch, struct certificate_files *fi
     if (io_now_ns(watch->loop) >= files->warn_ns) {
         struct io_tls_validity validity = io_tls_validity(files->tls);
         warn_of_end(files, files->listener->tls_certificate, validity.certificate_end_s, now_s);
-        warn_of_end(files, files->listener->tls_ca, validity.authority_end_s, now_s);
+        warn_of_end(files, files->listener->tls_ca, validity.ca_end_s, now_s);
         if (validity.extra_end_s <= now_s) {
             trace_warn("The chain in %s holds an expired certificate of an authority, which only "
                        "peers without a newer one need: remove or replace that certificate",

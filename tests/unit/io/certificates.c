@@ -17,7 +17,7 @@
 
 #define DAY_S (24L * 60 * 60)
 
-struct authority {
+struct ca {
     EVP_PKEY *key;
     X509 *certificate;
     long serial;
@@ -56,55 +56,55 @@ static void write_certificate(X509 *certificate, const char *path)
     require(fclose(file) == 0);
 }
 
-struct authority *authority_new_under(struct authority *parent, const char *certificate_path)
+struct ca *ca_new_under(struct ca *parent, const char *certificate_path)
 {
-    struct authority *authority = memory_allocate_zeroed(sizeof *authority);
-    authority->key = EVP_EC_gen("P-256");
-    require(authority->key != NULL);
+    struct ca *ca = memory_allocate_zeroed(sizeof *ca);
+    ca->key = EVP_EC_gen("P-256");
+    require(ca->key != NULL);
     const char *name = parent != NULL ? "test intermediate" : "test authority";
     long serial = parent != NULL ? parent->serial++ : 1;
-    X509 *certificate = new_certificate(authority->key, name, serial, -DAY_S, DAY_S);
+    X509 *certificate = new_certificate(ca->key, name, serial, -DAY_S, DAY_S);
     X509 *issuer = parent != NULL ? parent->certificate : certificate;
     require(X509_set_issuer_name(certificate, X509_get_subject_name(issuer)) == 1);
     add_extension(certificate, issuer, NID_basic_constraints, "critical,CA:TRUE");
     add_extension(certificate, issuer, NID_key_usage, "critical,keyCertSign,cRLSign");
-    EVP_PKEY *key = parent != NULL ? parent->key : authority->key;
+    EVP_PKEY *key = parent != NULL ? parent->key : ca->key;
     require(X509_sign(certificate, key, EVP_sha256()) > 0);
     write_certificate(certificate, certificate_path);
-    authority->certificate = certificate;
-    authority->serial = 2;
-    return authority;
+    ca->certificate = certificate;
+    ca->serial = 2;
+    return ca;
 }
 
-struct authority *authority_new(const char *certificate_path)
+struct ca *ca_new(const char *certificate_path)
 {
-    return authority_new_under(NULL, certificate_path);
+    return ca_new_under(NULL, certificate_path);
 }
 
-void authority_free(struct authority *authority)
+void ca_free(struct ca *ca)
 {
-    X509_free(authority->certificate);
-    EVP_PKEY_free(authority->key);
-    memory_free(authority);
+    X509_free(ca->certificate);
+    EVP_PKEY_free(ca->key);
+    memory_free(ca);
 }
 
-void authority_issue(struct authority *authority, const struct certificate_wish *wish,
-                     const char *certificate_path, const char *key_path)
+void ca_issue(struct ca *ca, const struct certificate_wish *wish, const char *certificate_path,
+              const char *key_path)
 {
     EVP_PKEY *key = EVP_EC_gen("P-256");
     require(key != NULL);
     long to_s = wish->is_expired ? -60 : DAY_S;
-    X509 *certificate = new_certificate(key, "test peer", authority->serial++, -DAY_S, to_s);
-    require(X509_set_issuer_name(certificate, X509_get_subject_name(authority->certificate)) == 1);
+    X509 *certificate = new_certificate(key, "test peer", ca->serial++, -DAY_S, to_s);
+    require(X509_set_issuer_name(certificate, X509_get_subject_name(ca->certificate)) == 1);
     if (wish->uri != NULL) {
         char name[200];
         snprintf(name, sizeof name, "URI:%s", wish->uri);
-        add_extension(certificate, authority->certificate, NID_subject_alt_name, name);
+        add_extension(certificate, ca->certificate, NID_subject_alt_name, name);
     }
     if (wish->extended_usage != NULL) {
-        add_extension(certificate, authority->certificate, NID_ext_key_usage, wish->extended_usage);
+        add_extension(certificate, ca->certificate, NID_ext_key_usage, wish->extended_usage);
     }
-    require(X509_sign(certificate, authority->key, EVP_sha256()) > 0);
+    require(X509_sign(certificate, ca->key, EVP_sha256()) > 0);
     write_certificate(certificate, certificate_path);
     int descriptor = open(key_path, O_WRONLY | O_CREAT | O_TRUNC, 0600);
     FILE *file = fdopen(descriptor, "w");

@@ -13,14 +13,14 @@ struct certificate_wish {
     bool is_expired;
 };
 
-struct authority;
+struct ca;
 
-struct authority *authority_new(const char *certificate_path);
+struct ca *ca_new(const char *certificate_path);
 /* An intermediate one, signed by the parent. */
-struct authority *authority_new_under(struct authority *parent, const char *certificate_path);
-void authority_free(struct authority *authority);
-/* Writes a certificate signed by the authority, and its key (0600). */
-void authority_issue(struct authority *authority, const struct certificate_wish *wish,
-                     const char *certificate_path, const char *key_path);
+struct ca *ca_new_under(struct ca *parent, const char *certificate_path);
+void ca_free(struct ca *ca);
+/* Writes a certificate signed by the CA, and its key (0600). */
+void ca_issue(struct ca *ca, const struct certificate_wish *wish, const char *certificate_path,
+              const char *key_path);
 
 #endif

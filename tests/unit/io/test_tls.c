@@ -34,11 +34,11 @@
 #define MIB (1024u * 1024u)
 #define BOTH_USAGES "serverAuth,clientAuth"
 
-/* Everything one connection needs: an authority, another one, and the two ends' keys. */
+/* Everything one connection needs: a CA, another one, and the two ends' keys. */
 struct fixture {
     struct directory directory;
-    struct authority *authority;
-    struct authority *stranger;
+    struct ca *ca;
+    struct ca *stranger;
     struct echo echo;
     struct io_tls *server;
     struct io_tls *client;
@@ -51,12 +51,12 @@ static void fixture_begin(struct fixture *fixture)
 {
     memset(fixture, 0, sizeof *fixture);
     directory_begin(&fixture->directory);
-    fixture->authority = authority_new(directory_join(&fixture->directory, "ca.pem"));
-    fixture->stranger = authority_new(directory_join(&fixture->directory, "stranger.pem"));
+    fixture->ca = ca_new(directory_join(&fixture->directory, "ca.pem"));
+    fixture->stranger = ca_new(directory_join(&fixture->directory, "stranger.pem"));
     echo_begin(&fixture->echo);
 }
 
-static struct io_tls *fixture_tls(struct fixture *fixture, struct authority *signer,
+static struct io_tls *fixture_tls(struct fixture *fixture, struct ca *signer,
                                   const struct certificate_wish *wish, bool verify_peer)
 {
     char error[300] = "";
@@ -67,7 +67,7 @@ static struct io_tls *fixture_tls(struct fixture *fixture, struct authority *sig
     if (wish != NULL) {
         options.certificate_path = directory_join(&fixture->directory, "peer.pem");
         options.key_path = directory_join(&fixture->directory, "peer.key");
-        authority_issue(signer, wish, options.certificate_path, options.key_path);
+        ca_issue(signer, wish, options.certificate_path, options.key_path);
     }
     struct io_tls *tls = io_tls_new(&options, error, sizeof error);
     assert_string_equal(error, "");
@@ -80,16 +80,16 @@ static void fixture_end(struct fixture *fixture)
     echo_end(&fixture->echo);
     io_tls_free(fixture->server);
     io_tls_free(fixture->client);
-    authority_free(fixture->authority);
-    authority_free(fixture->stranger);
+    ca_free(fixture->ca);
+    ca_free(fixture->stranger);
     directory_end(&fixture->directory);
 }
 
 static void fixture_begin_good(struct fixture *fixture)
 {
     fixture_begin(fixture);
-    fixture->server = fixture_tls(fixture, fixture->authority, &good_server, true);
-    fixture->client = fixture_tls(fixture, fixture->authority, &good_client, true);
+    fixture->server = fixture_tls(fixture, fixture->ca, &good_server, true);
+    fixture->client = fixture_tls(fixture, fixture->ca, &good_client, true);
     echo_listen(&fixture->echo, fixture->server);
     echo_connect(&fixture->echo, fixture->client);
 }
@@ -117,17 +117,17 @@ static void test_both_ends_know_each_other_and_bytes_survive(void **state)
     fixture_end(&fixture);
 }
 
-static void test_an_intermediate_authority_is_enough(void **state)
+static void test_an_intermediate_ca_is_enough(void **state)
 {
     (void)state;
     struct fixture fixture;
     fixture_begin(&fixture);
-    struct authority *root = fixture.authority;
+    struct ca *root = fixture.ca;
     /* In the root's file: nobody has the root's certificate. */
-    fixture.authority = authority_new_under(root, directory_join(&fixture.directory, "ca.pem"));
-    authority_free(root);
-    fixture.server = fixture_tls(&fixture, fixture.authority, &good_server, true);
-    fixture.client = fixture_tls(&fixture, fixture.authority, &good_client, true);
+    fixture.ca = ca_new_under(root, directory_join(&fixture.directory, "ca.pem"));
+    ca_free(root);
+    fixture.server = fixture_tls(&fixture, fixture.ca, &good_server, true);
+    fixture.client = fixture_tls(&fixture, fixture.ca, &good_client, true);
     echo_listen(&fixture.echo, fixture.server);
     echo_connect(&fixture.echo, fixture.client);
     fixture.echo.stop_after = 100;
@@ -147,10 +147,10 @@ static X509 *read_certificate(const char *path)
 }
 
 /* Asks as the admin port does.  cut_bytes: missing at the end of the certificate. */
-static bool judge_client_of(struct fixture *fixture, struct authority *signer, size_t cut_bytes)
+static bool judge_client_of(struct fixture *fixture, struct ca *signer, size_t cut_bytes)
 {
     const char *path = directory_join(&fixture->directory, "client.pem");
-    authority_issue(signer, &good_client, path, directory_join(&fixture->directory, "client.key"));
+    ca_issue(signer, &good_client, path, directory_join(&fixture->directory, "client.key"));
     X509 *certificate = read_certificate(path);
     uint8_t *bytes = NULL;
     size_t length = (size_t)i2d_X509(certificate, &bytes) - cut_bytes;
@@ -162,25 +162,25 @@ static bool judge_client_of(struct fixture *fixture, struct authority *signer, s
     return is_trusted;
 }
 
-/* All authorities of these tests have one name, and no certificate has a key identifier. */
+/* All CA certificates of these tests have one name, and no certificate has a key identifier. */
 static void test_two_authorities_of_one_name_are_both_trusted(void **state)
 {
     (void)state;
     struct fixture fixture;
     fixture_begin(&fixture);
     const char *path = directory_join(&fixture.directory, "second.pem");
-    struct authority *second = authority_new(path);
+    struct ca *second = ca_new(path);
     X509 *certificate = read_certificate(path);
     BIO *file = BIO_new_file(directory_join(&fixture.directory, "ca.pem"), "a");
     assert_int_equal(PEM_write_bio_X509(file, certificate), 1);
     BIO_free(file);
     X509_free(certificate);
-    fixture.server = fixture_tls(&fixture, fixture.authority, &good_server, true);
-    assert_true(judge_client_of(&fixture, fixture.authority, 0));
+    fixture.server = fixture_tls(&fixture, fixture.ca, &good_server, true);
+    assert_true(judge_client_of(&fixture, fixture.ca, 0));
     assert_true(judge_client_of(&fixture, second, 0));
     assert_false(judge_client_of(&fixture, second, 1));
     assert_false(judge_client_of(&fixture, fixture.stranger, 0));
-    authority_free(second);
+    ca_free(second);
     fixture_end(&fixture);
 }
 
@@ -212,13 +212,13 @@ static void test_file_ranges_and_small_slices_mix(void **state)
 
 /* A peer the server must refuse.  Under TLS 1.3 the dialling end may be open before it hears of it.
  */
-static void assert_client_refused(struct authority *(*signer)(struct fixture *fixture),
+static void assert_client_refused(struct ca *(*signer)(struct fixture *fixture),
                                   const struct certificate_wish *wish, const char *reason)
 {
     struct fixture fixture;
     struct echo *echo = &fixture.echo;
     fixture_begin(&fixture);
-    fixture.server = fixture_tls(&fixture, fixture.authority, &good_server, true);
+    fixture.server = fixture_tls(&fixture, fixture.ca, &good_server, true);
     fixture.client = fixture_tls(&fixture, signer(&fixture), wish, true);
     echo_listen(echo, fixture.server);
     echo_connect(echo, fixture.client);
@@ -233,12 +233,12 @@ static void assert_client_refused(struct authority *(*signer)(struct fixture *fi
     fixture_end(&fixture);
 }
 
-static struct authority *ours(struct fixture *fixture)
+static struct ca *ours(struct fixture *fixture)
 {
-    return fixture->authority;
+    return fixture->ca;
 }
 
-static struct authority *stranger(struct fixture *fixture)
+static struct ca *stranger(struct fixture *fixture)
 {
     return fixture->stranger;
 }
@@ -249,7 +249,7 @@ static void test_a_client_without_certificate_is_refused(void **state)
     assert_client_refused(ours, NULL, "did not return a certificate");
 }
 
-static void test_a_client_of_another_authority_is_refused(void **state)
+static void test_a_client_of_another_ca_is_refused(void **state)
 {
     (void)state;
     assert_client_refused(stranger, &good_client, "certificate verify failed");
@@ -272,14 +272,14 @@ static void test_a_client_with_a_servers_certificate_is_refused(void **state)
 }
 
 /* A server the dialling end must refuse. */
-static void assert_server_refused(struct authority *(*signer)(struct fixture *fixture),
+static void assert_server_refused(struct ca *(*signer)(struct fixture *fixture),
                                   const struct certificate_wish *wish, const char *reason)
 {
     struct fixture fixture;
     struct echo *echo = &fixture.echo;
     fixture_begin(&fixture);
     fixture.server = fixture_tls(&fixture, signer(&fixture), wish, true);
-    fixture.client = fixture_tls(&fixture, fixture.authority, &good_client, true);
+    fixture.client = fixture_tls(&fixture, fixture.ca, &good_client, true);
     echo_listen(echo, fixture.server);
     echo_connect(echo, fixture.client);
     while (echo->client_closed == 0) {
@@ -309,8 +309,8 @@ static void test_without_verification_a_client_needs_no_certificate_and_has_no_n
     struct fixture fixture;
     struct echo *echo = &fixture.echo;
     fixture_begin(&fixture);
-    fixture.server = fixture_tls(&fixture, fixture.authority, &good_server, false);
-    fixture.client = fixture_tls(&fixture, fixture.authority, NULL, true);
+    fixture.server = fixture_tls(&fixture, fixture.ca, &good_server, false);
+    fixture.client = fixture_tls(&fixture, fixture.ca, NULL, true);
     echo_listen(echo, fixture.server);
     echo_connect(echo, fixture.client);
     echo_send_pattern(echo->client, 0, 1000);
@@ -326,7 +326,7 @@ static void test_plain_bytes_on_a_tls_port_are_refused(void **state)
     struct fixture fixture;
     struct echo *echo = &fixture.echo;
     fixture_begin(&fixture);
-    fixture.server = fixture_tls(&fixture, fixture.authority, &good_server, true);
+    fixture.server = fixture_tls(&fixture, fixture.ca, &good_server, true);
     echo_listen(echo, fixture.server);
     echo_connect(echo, NULL);
     echo_send_pattern(echo->client, 0, 1000);
@@ -345,7 +345,7 @@ static void test_a_handshake_that_goes_nowhere_is_ended(void **state)
     struct fixture fixture;
     struct echo *echo = &fixture.echo;
     fixture_begin(&fixture);
-    fixture.server = fixture_tls(&fixture, fixture.authority, &good_server, true);
+    fixture.server = fixture_tls(&fixture, fixture.ca, &good_server, true);
     echo->patience_ms = 30;
     echo_listen(echo, fixture.server);
     echo_connect(echo, NULL);
@@ -356,7 +356,7 @@ static void test_a_handshake_that_goes_nowhere_is_ended(void **state)
     fixture_end(&fixture);
 
     fixture_begin(&fixture);
-    fixture.client = fixture_tls(&fixture, fixture.authority, &good_client, true);
+    fixture.client = fixture_tls(&fixture, fixture.ca, &good_client, true);
     echo->patience_ms = 30;
     echo->server_is_silent = true;
     echo_listen(echo, NULL);
@@ -375,7 +375,7 @@ static void test_closing_a_listener_ends_its_handshakes_silently(void **state)
     struct fixture fixture;
     struct echo *echo = &fixture.echo;
     fixture_begin(&fixture);
-    fixture.server = fixture_tls(&fixture, fixture.authority, &good_server, true);
+    fixture.server = fixture_tls(&fixture, fixture.ca, &good_server, true);
     echo_listen(echo, fixture.server);
     echo_connect(echo, NULL);
     echo->stops_when_opened = true;
@@ -404,7 +404,7 @@ static void test_key_and_certificate_files_are_checked(void **state)
     };
     assert_null(io_tls_new(&options, error, sizeof error));
     assert_non_null(strstr(error, options.certificate_path));
-    authority_issue(fixture.authority, &good_server, options.certificate_path, options.key_path);
+    ca_issue(fixture.ca, &good_server, options.certificate_path, options.key_path);
     static const struct {
         mode_t mode;
         bool is_good;
@@ -418,8 +418,7 @@ static void test_key_and_certificate_files_are_checked(void **state)
         io_tls_free(tls);
     }
     const char *other_key = directory_join(&fixture.directory, "other.key");
-    authority_issue(fixture.authority, &good_server,
-                    directory_join(&fixture.directory, "other.pem"), other_key);
+    ca_issue(fixture.ca, &good_server, directory_join(&fixture.directory, "other.pem"), other_key);
     const char *right_key = options.key_path;
     options.key_path = other_key;
     assert_null(io_tls_new(&options, error, sizeof error));
@@ -441,7 +440,7 @@ static void test_a_key_with_a_passphrase_is_refused_without_asking(void **state)
         .certificate_path = directory_join(&fixture.directory, "peer.pem"),
         .key_path = directory_join(&fixture.directory, "peer.key"),
     };
-    authority_issue(fixture.authority, &good_server, options.certificate_path, options.key_path);
+    ca_issue(fixture.ca, &good_server, options.certificate_path, options.key_path);
     FILE *file = fopen(options.key_path, "r+");
     EVP_PKEY *key = PEM_read_PrivateKey(file, NULL, NULL, NULL);
     rewind(file);
@@ -468,18 +467,18 @@ static void test_the_end_of_certificates_is_known(void **state)
         .key_path = directory_join(&fixture.directory, "peer.key"),
         .verify_peer = true,
     };
-    authority_issue(fixture.authority, &good_server, options.certificate_path, options.key_path);
+    ca_issue(fixture.ca, &good_server, options.certificate_path, options.key_path);
     struct io_tls *tls = io_tls_new(&options, error, sizeof error);
     assert_non_null(tls);
     struct io_tls_validity validity = io_tls_validity(tls);
     assert_in_range(validity.certificate_end_s - now_s, 86400 - 60, 86400 + 60);
-    assert_in_range(validity.authority_end_s - now_s, 86400 - 60, 86400 + 60);
+    assert_in_range(validity.ca_end_s - now_s, 86400 - 60, 86400 + 60);
     io_tls_free(tls);
     struct certificate_wish expired = good_server;
     expired.is_expired = true;
     unlink(options.certificate_path);
     unlink(options.key_path);
-    authority_issue(fixture.authority, &expired, options.certificate_path, options.key_path);
+    ca_issue(fixture.ca, &expired, options.certificate_path, options.key_path);
     tls = io_tls_new(&options, error, sizeof error);
     assert_non_null(tls); /* an expired certificate only causes a warning */
     assert_true(io_tls_validity(tls).certificate_end_s < now_s);
@@ -492,7 +491,7 @@ static void issue_over(struct fixture *fixture, const struct certificate_wish *w
 {
     unlink(files->certificate_path);
     unlink(files->key_path);
-    authority_issue(fixture->authority, wish, files->certificate_path, files->key_path);
+    ca_issue(fixture->ca, wish, files->certificate_path, files->key_path);
 }
 
 static void assert_connects(struct fixture *fixture)
@@ -521,9 +520,9 @@ static void test_changed_files_are_used_when_they_are_good(void **state)
     };
     struct certificate_wish expired = good_server;
     expired.is_expired = true;
-    authority_issue(fixture.authority, &expired, files.certificate_path, files.key_path);
+    ca_issue(fixture.ca, &expired, files.certificate_path, files.key_path);
     fixture.server = io_tls_new(&files, error, sizeof error);
-    fixture.client = fixture_tls(&fixture, fixture.authority, &good_client, true);
+    fixture.client = fixture_tls(&fixture, fixture.ca, &good_client, true);
     echo_listen(&fixture.echo, fixture.server);
     assert_int_equal(io_tls_refresh(fixture.server, &files, error, sizeof error), IO_TLS_UNCHANGED);
     issue_over(&fixture, &good_server, &files);
@@ -554,7 +553,7 @@ static void test_a_certificate_of_somebody_else_is_refused(void **state)
         .verify_peer = true,
         .certificate_uri = "flotilla://broker/1",
     };
-    authority_issue(fixture.authority, &good_client, files.certificate_path, files.key_path);
+    ca_issue(fixture.ca, &good_client, files.certificate_path, files.key_path);
     assert_null(io_tls_new(&files, error, sizeof error));
     assert_non_null(strstr(error, "the URI is flotilla://broker/2, but must be "
                                   "flotilla://broker/1"));
@@ -582,22 +581,21 @@ static void test_a_bad_certificate_does_not_replace_a_good_one(void **state)
         .certificate_uri = "flotilla://broker/1",
     };
     const struct {
-        struct authority *signer;
+        struct ca *signer;
         struct certificate_wish wish;
         const char *fault;
     } cases[] = {
-        {fixture.authority, {"flotilla://broker/1", BOTH_USAGES, true}, "has expired"},
-        {fixture.authority, {"flotilla://broker/1", "serverAuth", false}, "both key usages"},
+        {fixture.ca, {"flotilla://broker/1", BOTH_USAGES, true}, "has expired"},
+        {fixture.ca, {"flotilla://broker/1", "serverAuth", false}, "both key usages"},
         {fixture.stranger, good_server, "own.pem"},
     };
     issue_over(&fixture, &good_server, &files);
     fixture.server = io_tls_new(&files, error, sizeof error);
-    fixture.client = fixture_tls(&fixture, fixture.authority, &good_client, true);
+    fixture.client = fixture_tls(&fixture, fixture.ca, &good_client, true);
     echo_listen(&fixture.echo, fixture.server);
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
         do { /* the clock of files is coarse */
-            authority_issue(cases[i].signer, &cases[i].wish, files.certificate_path,
-                            files.key_path);
+            ca_issue(cases[i].signer, &cases[i].wish, files.certificate_path, files.key_path);
         } while (io_tls_refresh(fixture.server, &files, error, sizeof error) == IO_TLS_UNCHANGED);
         assert_int_equal(io_tls_readings(fixture.server), 1);
         assert_non_null(strstr(error, cases[i].fault));
@@ -611,7 +609,7 @@ static void test_a_bad_certificate_does_not_replace_a_good_one(void **state)
 static void fixture_begin_for_strangers(struct fixture *fixture, uint32_t handshakes_max)
 {
     fixture_begin(fixture);
-    fixture->server = fixture_tls(fixture, fixture->authority, &good_server, false);
+    fixture->server = fixture_tls(fixture, fixture->ca, &good_server, false);
     fixture->echo.handshakes_max = handshakes_max;
     fixture->echo.patience_ms = LIMIT_MS;
     echo_listen(&fixture->echo, fixture->server);
@@ -774,11 +772,11 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_both_ends_know_each_other_and_bytes_survive),
-        cmocka_unit_test(test_an_intermediate_authority_is_enough),
+        cmocka_unit_test(test_an_intermediate_ca_is_enough),
         cmocka_unit_test(test_two_authorities_of_one_name_are_both_trusted),
         cmocka_unit_test(test_file_ranges_and_small_slices_mix),
         cmocka_unit_test(test_a_client_without_certificate_is_refused),
-        cmocka_unit_test(test_a_client_of_another_authority_is_refused),
+        cmocka_unit_test(test_a_client_of_another_ca_is_refused),
         cmocka_unit_test(test_an_expired_client_is_refused),
         cmocka_unit_test(test_a_client_with_a_servers_certificate_is_refused),
         cmocka_unit_test(test_bad_servers_are_refused),

@@ -1,4 +1,4 @@
-"""A certificate authority for tests. A second Authority signs the foreign certificates."""
+"""A certificate authority for tests. A second CertificateAuthority signs the foreign certificates."""
 import dataclasses
 import datetime
 import ipaddress
@@ -40,7 +40,7 @@ def replace_file(path, content):
     return path
 
 
-class Authority:
+class CertificateAuthority:
     """self.certificate is the path of its own certificate. With a parent, the authority is an intermediate one."""
 
     def __init__(self, directory, name="authority", parent=None):
