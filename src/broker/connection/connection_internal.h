@@ -121,8 +121,9 @@ struct connection {
     size_t unanswered_bytes; /* size of the requests without a response, in bytes */
     bool is_peer;
     bool is_closing;
-    bool is_blocked; /* does not read: see may_read() and connection_memory.c */
-    bool is_reading; /* inside connection_read_frames() */
+    bool is_blocked;      /* does not read: see may_read() and connection_memory.c */
+    bool waits_for_order; /* its next request may not overlap with the unanswered ones */
+    bool is_reading;      /* inside connection_read_frames() */
     struct peer_identity peer;
     struct io_timer move_timer; /* see peer_shard.c */
     uint64_t told_heard_ns;     /* when a moved link last told shard 0 that it is heard */

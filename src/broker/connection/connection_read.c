@@ -2,6 +2,10 @@
  *
  * connection_read.c -- cuts the input into frames, reads their headers and calls the handlers.
  *
+ * The requests of a client take effect in their order, as Kafka's protocol promises: a request
+ * begins when all earlier ones have their responses.  As in Kafka, that includes a Fetch that waits
+ * for records.  Only a type whose schema says `overlaps itself` may begin earlier.
+ *
  * A request points into the receive buffer and holds a reference to it.  The connection stops
  * reading while too many requests are unanswered or too many bytes unsent, so one client can make
  * the broker hold only a limited amount of memory.
@@ -21,6 +25,7 @@
 #include <string.h>
 
 #define FRAME_BYTES_MIN 8              /* type, version, correlation id */
+#define FRAME_TYPE_END 6               /* behind the size and the type */
 #define FRAME_BYTES_UNPROVEN_MAX 65536 /* limit until a login or a PeerHello has succeeded */
 /* A frame between brokers may contain a whole client request. */
 #define PEER_FRAME_BYTES_EXTRA (16u << 20)
@@ -233,10 +238,25 @@ static bool may_read(const struct connection *connection)
                     !list_is_linked(&connection->partial);
     return !connection->is_closing && !is_muted && connection->session.stage != SESSION_BUSY &&
            connection->session.deleted_ns == 0 &&
+           !(connection->waits_for_order && connection->exchange_count > 0) &&
            (connection->is_peer || !connection->shard->connections->ignores_clients) &&
            connection->exchange_count < connection->shard->config->requests_in_flight_max &&
            (connection->is_peer || connection->unanswered_bytes < CLIENT_UNANSWERED_BYTES_MAX) &&
            io_stream_queued_bytes(connection->stream) < UNSENT_BYTES_MAX;
+}
+
+/* Returns true when the request at the head of the input must wait for the unanswered ones, which
+ * all have one type.  Brokers send the requests of many clients, which need no common order. */
+static bool must_wait_for_order(const struct connection *connection, const uint8_t *input,
+                                size_t length)
+{
+    const struct exchange *last = last_exchange(connection);
+    if (last == NULL || connection->is_peer) {
+        return false;
+    }
+    const struct request_configuration *running = last->request.configuration;
+    return !running->overlaps_itself ||
+           (length >= FRAME_TYPE_END && (input[4] << 8 | input[5]) != running->type);
 }
 
 static void block(struct connection *connection)
@@ -345,7 +365,9 @@ static bool frame_may_come(struct connection *connection, const uint8_t *input, 
 static bool frame_is_whole(struct connection *connection, const uint8_t *input, size_t length,
                            size_t *size)
 {
-    if (length >= 4) {
+    /* No memory goes to a request that may still have to wait for its turn. */
+    bool has_size = length >= (connection->exchange_count > 0 ? FRAME_TYPE_END : 4);
+    if (has_size) {
         *size = (size_t)input[0] << 24 | (size_t)input[1] << 16 | (size_t)input[2] << 8 |
                 (size_t)input[3];
         if (!frame_may_come(connection, input, *size)) {
@@ -363,7 +385,7 @@ static bool frame_is_whole(struct connection *connection, const uint8_t *input, 
                          connection->partial_ns +
                              connection->shard->config->request_partial_ms * 1000000ull);
     }
-    size_t expected = length >= 4 ? 4 + *size : 4;
+    size_t expected = has_size ? 4 + *size : 4;
     io_stream_expect(connection->stream, expected);
     connection_partial_begin(connection, expected);
     return false;
@@ -383,6 +405,7 @@ void connection_read_frames(struct connection *connection)
         if (length == 0) {
             break; /* a paused stream would not notice that the client leaves */
         }
+        connection->waits_for_order = must_wait_for_order(connection, input, length);
         if (!may_read(connection)) {
             block(connection);
             break;

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * test_connection.c -- tests which requests of a connection reach the dispatcher: around a login,
- * and at the limit of memory.  Connections are real ones on loopback.
+ * in which order, and at the limit of memory.  Connections are real ones on loopback.
  */
 #include "loop_turn.h"
 
@@ -10,7 +10,7 @@
 #include "broker/config/config_table.h"
 #include "broker/connection/admission.h"
 #include "broker/connection/client.h"
-#include "broker/connection/connection.h"
+#include "broker/connection/connection_internal.h"
 #include "broker/connection/fair_queue.h"
 #include "broker/connection/listener.h"
 #include "broker/state/broker_hooks.h"
@@ -159,19 +159,25 @@ static struct io_stream *dial(void)
     return io_stream_connect(harness.shard.loop, &options, &handler, NULL);
 }
 
-static void send_request(struct io_stream *stream, int16_t type, const void *body, size_t length)
+static void send_version(struct io_stream *stream, int16_t type, int16_t version, const void *body,
+                         size_t length)
 {
     struct wire_writer writer;
     wire_writer_init(&writer, 14 + length);
     wire_write_int32(&writer, (int32_t)(10 + length));
     wire_write_int16(&writer, type);
-    wire_write_int16(&writer, 1);  /* version */
+    wire_write_int16(&writer, version);
     wire_write_int32(&writer, 7);  /* correlation id */
     wire_write_int16(&writer, -1); /* no client id */
     wire_write_raw(&writer, body, length);
     io_stream_send(stream,
                    (struct buf_slice){writer.buf, writer.buf->data, wire_writer_length(&writer)});
     wire_writer_free(&writer);
+}
+
+static void send_request(struct io_stream *stream, int16_t type, const void *body, size_t length)
+{
+    send_version(stream, type, 1, body, length);
 }
 
 static void send_handshake(struct io_stream *stream)
@@ -188,10 +194,10 @@ static struct io_stream *log_in(struct io_stream *stream, const char *user, cons
     return stream;
 }
 
-static void send_metadata(struct io_stream *stream, size_t length)
+static void send_commit(struct io_stream *stream, size_t length)
 {
     void *body = memory_allocate_zeroed(length);
-    send_request(stream, METADATA_TYPE, body, length);
+    send_request(stream, OFFSET_COMMIT_TYPE, body, length);
     memory_free(body);
 }
 
@@ -200,7 +206,7 @@ static bool is_served(struct io_stream *stream)
 {
     uint32_t requests = harness.request_count;
     uint32_t closed = harness.closed_count;
-    send_metadata(stream, 4);
+    send_commit(stream, 4);
     TURN_UNTIL(harness.request_count > requests || harness.closed_count > closed);
     return harness.request_count > requests;
 }
@@ -265,12 +271,12 @@ static void test_connections_close_while_their_passwords_are_checked(void **stat
 static void test_full_memory_admits_only_one_small_request_of_a_connection(void **state)
 {
     (void)state;
-    send_metadata(log_in(dial(), "ann", "right"), MEMORY_BYTES);
+    send_commit(log_in(dial(), "ann", "right"), MEMORY_BYTES);
     TURN_UNTIL(harness.request_count == 1);
-    send_metadata(log_in(dial(), "ann", "right"), 100000);
+    send_commit(log_in(dial(), "ann", "right"), 100000);
     struct io_stream *small = log_in(dial(), "bob", "right");
-    send_metadata(small, 4);
-    send_metadata(small, 4);
+    send_commit(small, 4);
+    send_commit(small, 4);
     TURN_UNTIL(harness.request_count >= 2 && memory_waits() >= 2);
     assert_int_equal(harness.request_count, 2);
     assert_string_equal(harness.requests[1]->client->principal, "User:bob");
@@ -284,7 +290,7 @@ static void leave_request_behind(size_t length)
     uint32_t position = harness.request_count;
     uint32_t closed = harness.closed_count;
     struct io_stream *leaving = log_in(dial(), "ann", "right");
-    send_metadata(leaving, length);
+    send_commit(leaving, length);
     TURN_UNTIL(harness.request_count > position);
     io_stream_close(leaving);
     TURN_UNTIL(harness.requests[position]->connection_is_gone && harness.closed_count > closed);
@@ -314,9 +320,9 @@ static void test_a_shared_buffer_stays_charged_after_the_close(void **state)
 {
     (void)state;
     struct io_stream *stream = log_in(dial(), "ann", "right");
-    send_metadata(stream, 4);
-    send_metadata(stream, 4);
-    send_metadata(stream, 4);
+    send_commit(stream, 4);
+    send_commit(stream, 4);
+    send_commit(stream, 4);
     TURN_UNTIL(harness.request_count == 3);
     const struct buf *buffer = harness.requests[0]->frame;
     assert_ptr_equal(buffer, harness.requests[2]->frame);
@@ -326,6 +332,64 @@ static void test_a_shared_buffer_stays_charged_after_the_close(void **state)
     end_request(1);
     assert_in_range(counter_read(&harness.shard.stats.connection.request_bytes),
                     buffer->capacity_bytes, 2 * buffer->capacity_bytes);
+}
+
+static bool reaches_dispatcher(const struct request_configuration *row)
+{
+    return (row->type < REQUEST_FIRST_PEER_TYPE || row->class == REQUEST_ON_CONTROLLER) &&
+           row->type != SASL_HANDSHAKE_TYPE && row->type != SASL_AUTHENTICATE_TYPE;
+}
+
+/* Returns true when the second request begins while the first has no response. */
+static bool overlaps(struct io_stream *stream, const struct request_configuration *first,
+                     const struct request_configuration *second)
+{
+    harness.request_count = 0;
+    send_version(stream, first->type, first->version_min, "", 1); /* no tagged fields */
+    send_version(stream, second->type, second->version_min, "", 1);
+    TURN_UNTIL(harness.request_count > 0);
+    const struct connection *connection = connection_of(harness.requests[0]);
+    TURN_UNTIL(harness.request_count > 1 || connection->is_blocked);
+    bool has_begun = harness.request_count > 1;
+    end_request(0);
+    TURN_UNTIL(harness.request_count > 1);
+    assert_ptr_equal(harness.requests[1]->configuration, second);
+    end_request(1);
+    return has_begun;
+}
+
+static void test_of_all_pairs_of_requests_only_produces_and_commits_overlap(void **state)
+{
+    (void)state;
+    struct io_stream *stream = log_in(dial(), "ann", "right");
+    size_t pairs = 0;
+    for (size_t i = 0; i < request_table_rows * request_table_rows; i++) {
+        const struct request_configuration *first = &request_table[i / request_table_rows];
+        const struct request_configuration *second = &request_table[i % request_table_rows];
+        if (!reaches_dispatcher(first) || !reaches_dispatcher(second)) {
+            continue;
+        }
+        bool should =
+            first == second && (first->type == PRODUCE_TYPE || first->type == OFFSET_COMMIT_TYPE);
+        if (overlaps(stream, first, second) != should) {
+            fail_msg("%s %s %s", second->name, should ? "waits for" : "overtakes", first->name);
+        }
+        pairs++;
+    }
+    assert_true(pairs > 2500);
+}
+
+static void test_a_new_login_waits_for_earlier_requests(void **state)
+{
+    (void)state;
+    struct io_stream *stream = log_in(dial(), "ann", "right");
+    assert_true(is_served(stream));
+    log_in(stream, "ann", "right");
+    const struct connection *connection = connection_of(harness.requests[0]);
+    TURN_UNTIL(connection->is_blocked);
+    assert_int_equal(connection->session.stage, SESSION_OPEN);
+    end_request(0);
+    assert_true(is_served(stream));
 }
 
 static void test_addresses_take_turns_and_the_heaviest_loses_its_oldest(void **state)
@@ -365,6 +429,8 @@ int main(void)
         HARNESS_TEST(test_requests_of_closed_connections_neither_stop_others_nor_pile_up),
         HARNESS_TEST(test_a_closed_connection_frees_its_place_while_there_is_memory),
         HARNESS_TEST(test_a_shared_buffer_stays_charged_after_the_close),
+        HARNESS_TEST(test_of_all_pairs_of_requests_only_produces_and_commits_overlap),
+        HARNESS_TEST(test_a_new_login_waits_for_earlier_requests),
         cmocka_unit_test(test_addresses_take_turns_and_the_heaviest_loses_its_oldest),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
