@@ -18,6 +18,8 @@
 #include "broker/connection/admission.h"
 #include "broker/connection/listener_address.h"
 #include "broker/controller/first_admin.h"
+#include "broker/coordinator/coordinator.h"
+#include "broker/coordinator/txn_message.h"
 #include "broker/peer/certificate_watch.h"
 #include "broker/peer/generation_keeper.h"
 #include "broker/peer/given_up_directories.h"
@@ -69,6 +71,8 @@ static const struct broker_hooks broker_hooks = {
     .leader_changed = broker_shard_leader_changed,
     .metadata_changed = broker_shard_metadata_changed,
     .await_producer_ids = producer_ids_await_block,
+    .new_hosted_table = coordinator_new,
+    .send_leader_calls = txn_message_send,
 };
 
 static void deliver_stop(struct shard *shard, struct shard_message *message)

@@ -8,7 +8,7 @@ broker_sources = files(
   'shard_start.c',
   'start_check.c',
 )
-foreach folder : ['config', 'state', 'peer', 'quota', 'connection', 'access', 'route', 'partition', 'controller', 'reconcile', 'api']
+foreach folder : ['config', 'state', 'peer', 'quota', 'connection', 'access', 'route', 'partition', 'coordinator', 'controller', 'reconcile', 'api']
   subdir(folder)
 endforeach
 

@@ -13,6 +13,7 @@ cluster_sources = files(
   'enough_brokers.c',
   'feature.c',
   'group_config.c',
+  'internal_topic.c',
   'metadata.c',
   'ordered_set.c',
   'partition.c',

@@ -12,6 +12,7 @@
 
 #include "base/assert.h"
 #include "base/memory.h"
+#include "cluster/internal_topic.h"
 #include "cluster/topic_name.h"
 
 #include <string.h>
@@ -23,7 +24,8 @@ struct topic_entry *topic_entry_new(const char *name, size_t name_length, const 
     memcpy(entry->topic.name, name, name_length);
     entry->topic.name_length = (uint32_t)name_length;
     entry->topic.id = *id;
-    entry->topic.is_internal = topic_name_is_internal(name, name_length);
+    entry->topic.is_internal =
+        internal_topic_find((struct wire_string){name, (int32_t)name_length}) != NULL;
     topic_name_likeness(name, name_length, entry->likeness);
     return entry;
 }

@@ -47,14 +47,3 @@ void topic_name_likeness(const char *name, size_t length, char *likeness)
     }
     likeness[length] = '\0';
 }
-
-bool topic_name_is_internal(const char *name, size_t length)
-{
-    static const char *const internal[] = {"__consumer_offsets", "__transaction_state"};
-    for (size_t i = 0; i < sizeof internal / sizeof internal[0]; i++) {
-        if (strlen(internal[i]) == length && memcmp(name, internal[i], length) == 0) {
-            return true;
-        }
-    }
-    return false;
-}

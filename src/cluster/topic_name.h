@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * topic_name.h -- compares topic names and knows the internal ones.  cluster_topic_name_error()
+ * topic_name.h -- compares topic names.  cluster_topic_name_error()
  * checks whether a name is valid.
  *
  * Locality: any.
@@ -14,8 +14,5 @@
 /* Writes a form that is equal for colliding names, in which '.' and '_' are the same, with a final
  * NUL.  likeness has room for length + 1 bytes. */
 void topic_name_likeness(const char *name, size_t length, char *likeness);
-
-/* Returns true for topics that only brokers write. */
-bool topic_name_is_internal(const char *name, size_t length);
 
 #endif

@@ -17,7 +17,7 @@
 
 /* The new id of a static member, while the log does not have it yet. */
 struct static_return {
-    struct consumer_write write;
+    struct coordinator_write write;
     struct consumer_group *group;
     struct consumer_text id;
     struct consumer_join *join;
@@ -80,7 +80,7 @@ static void answer(struct consumer_group *group, struct consumer_member *member,
                                may_know_leader ? &group->leader->id : &predecessor->id);
 }
 
-static void written(struct consumer_write *write, enum wire_error error)
+static void written(struct coordinator_write *write, enum wire_error error)
 {
     struct static_return *returned = container_of(write, struct static_return, write);
     struct consumer_group *group = returned->group;

@@ -12,7 +12,7 @@
 #include "wire/batch.h"
 
 struct metadata_write {
-    struct consumer_write write;
+    struct coordinator_write write;
     struct consumer_group *group; /* NULL: nobody waits */
     int32_t generation;
 };
@@ -61,7 +61,7 @@ void consumer_answer_syncs(struct consumer_group *group, enum wire_error error)
 
 /* ---- Keeping ---- */
 
-static void kept_unseen(struct consumer_write *write, enum wire_error error)
+static void kept_unseen(struct coordinator_write *write, enum wire_error error)
 {
     (void)error; /* the log has an older state, which the next coordinator corrects */
     memory_free(container_of(write, struct metadata_write, write));
@@ -80,7 +80,7 @@ void consumer_group_keep_metadata(struct consumer_group *group)
 
 static void keep_assignments(struct consumer_group *group, const struct consumer_sync *sync);
 
-static void kept(struct consumer_write *write, enum wire_error error)
+static void kept(struct coordinator_write *write, enum wire_error error)
 {
     struct metadata_write *metadata = container_of(write, struct metadata_write, write);
     struct consumer_group *group = metadata->group;

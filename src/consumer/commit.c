@@ -41,7 +41,7 @@ static void note_pending_writes(struct consumer_group *group, const struct consu
     }
 }
 
-static void kept(struct consumer_write *write, enum wire_error error)
+static void kept(struct coordinator_write *write, enum wire_error error)
 {
     struct consumer_commit *commit = container_of(write, struct consumer_commit, write.write);
     if (commit->is_transactional) {

@@ -2,7 +2,7 @@
  *
  * consumer.h -- consumer groups: their members, assignments and committed offsets.
  *
- * A group belongs to one partition of __consumer_offsets (consumer_group_partition_of()).  A
+ * A group belongs to one partition of __consumer_offsets (cluster/internal_topic.h).  A
  * consumer_table is the state of one such partition.  The state has two layers, kept and live.
  *
  * The kept layer is the content of the partition's log: the newest metadata records of each group,
@@ -30,6 +30,7 @@
 #include "base/buf.h"
 #include "base/list.h"
 #include "base/uuid.h"
+#include "wire/coordinator_write.h"
 #include "wire/cursor.h"
 #include "wire/error.h"
 
@@ -39,13 +40,6 @@
 struct consumer_table;
 struct consumer_group;
 
-#define CONSUMER_OFFSETS_TOPIC "__consumer_offsets"
-
-/* Returns the partition of __consumer_offsets that stores a group: the absolute value of Java's
- * String.hashCode() of the group's id, modulo the partition count.  Tools find it where Kafka has
- * it. */
-int32_t consumer_group_partition_of(struct wire_string group_id, int32_t partition_count);
-
 struct consumer_limits {
     int32_t session_timeout_min_ms;
     int32_t session_timeout_max_ms;
@@ -54,14 +48,6 @@ struct consumer_limits {
     int32_t offset_metadata_length_max; /* UTF-16 units, as Kafka counts */
     int64_t offsets_retention_ms; /* of a group without members, or a topic not subscribed to */
     uint32_t record_bytes_max;    /* maximum size of a batch of the partition */
-};
-
-/* A batch of records that is being written to the log.  Its owner embeds this struct. */
-struct consumer_write {
-    struct list_node node; /* the host's */
-    uint64_t base_offset;  /* the host's */
-    /* Called once.  NONE: the batch is committed and applied; otherwise its outcome is unknown. */
-    void (*done)(struct consumer_write *write, enum wire_error error);
 };
 
 /* State of a partition in the cluster's metadata. */
@@ -74,7 +60,7 @@ enum consumer_partition_state {
 struct consumer_host {
     /* Appends a batch, takes over a reference to it, and calls write->done exactly once, but never
      * from inside this call. */
-    void (*append)(void *owner, struct buf *batch, struct consumer_write *write);
+    void (*append)(void *owner, struct buf *batch, struct coordinator_write *write);
     /* Writes a new unique id of 36 characters and a final NUL. */
     void (*unique_id)(void *owner, char text[37]);
     /* Finds a partition by the name of its topic.  When PRESENT, topic_id gets the id of the topic
@@ -218,7 +204,7 @@ struct consumer_offset {
 
 /* Offsets that are being written to the log; private to this module. */
 struct consumer_offsets_write {
-    struct consumer_write write;
+    struct coordinator_write write;
     struct list_node node; /* in group->offsets_writes */
     struct consumer_group *group;
     const struct consumer_offset *offsets;

@@ -97,7 +97,7 @@ struct topic_offsets {
 
 /* The writes of a modern group (modern_journal.c).  They may outlast its live layer. */
 struct modern_journal {
-    struct consumer_write write;
+    struct coordinator_write write;
     struct list answers; /* held until the present or the next write ends */
     bool is_writing;
     bool has_changes;       /* since the last write began */
@@ -341,7 +341,7 @@ void consumer_offsets_clear(struct consumer_group *group);
  * until consumer_offsets_written(). */
 void consumer_offsets_append(struct consumer_group *group, struct buf *batch,
                              const struct consumer_offset *offsets, int32_t offset_count,
-                             void (*done)(struct consumer_write *write, enum wire_error error),
+                             void (*done)(struct coordinator_write *write, enum wire_error error),
                              struct consumer_offsets_write *write);
 /* Must be the first call in done. */
 void consumer_offsets_written(struct consumer_offsets_write *write);

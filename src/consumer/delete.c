@@ -22,7 +22,7 @@ static void answer(struct consumer_group_delete *deletion, enum wire_error error
     deletion->done(deletion);
 }
 
-static void offsets_gone(struct consumer_write *write, enum wire_error error)
+static void offsets_gone(struct coordinator_write *write, enum wire_error error)
 {
     struct consumer_group_delete *deletion =
         container_of(write, struct consumer_group_delete, write.write);
@@ -81,7 +81,7 @@ static void delete_offsets(struct consumer_group *group, struct consumer_group_d
 /* A deletion has two parts, which end in any order: its own write, and the journal's tombstones of
  * modern records. */
 struct consumer_group_deletion {
-    struct consumer_write write;
+    struct coordinator_write write;
     struct consumer_table *table;
     struct consumer_group_delete *asked;
     int parts_left;
@@ -107,7 +107,7 @@ static void part_ended(void *context, enum wire_error part_error)
     answer(asked, error);
 }
 
-static void consumer_group_gone(struct consumer_write *write, enum wire_error error)
+static void consumer_group_gone(struct coordinator_write *write, enum wire_error error)
 {
     part_ended(container_of(write, struct consumer_group_deletion, write), error);
 }

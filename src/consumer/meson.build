@@ -27,7 +27,6 @@ consumer_sources = files(
   'modern_subscription.c',
   'modern_target.c',
   'offsets.c',
-  'partition_of.c',
   'pending.c',
   'progress.c',
   'records.c',

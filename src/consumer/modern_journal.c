@@ -111,7 +111,7 @@ static void fill_batch(struct consumer_group *group, struct wire_batch_writer *b
     }
 }
 
-static void written(struct consumer_write *write, enum wire_error error);
+static void written(struct coordinator_write *write, enum wire_error error);
 
 void modern_journal_write(struct consumer_group *group)
 {
@@ -145,7 +145,7 @@ static enum wire_error outcome_without_write(const struct modern_journal *journa
     return journal->has_changes ? WIRE_ERROR_GROUP_MAX_SIZE_REACHED : WIRE_ERROR_NONE;
 }
 
-static void written(struct consumer_write *write, enum wire_error error)
+static void written(struct coordinator_write *write, enum wire_error error)
 {
     struct consumer_group *group = container_of(write, struct consumer_group, journal.write);
     struct modern_journal *journal = &group->journal;

@@ -139,7 +139,7 @@ void consumer_offsets_clear(struct consumer_group *group)
 
 void consumer_offsets_append(struct consumer_group *group, struct buf *batch,
                              const struct consumer_offset *offsets, int32_t offset_count,
-                             void (*done)(struct consumer_write *write, enum wire_error error),
+                             void (*done)(struct coordinator_write *write, enum wire_error error),
                              struct consumer_offsets_write *write)
 {
     *write = (struct consumer_offsets_write){

@@ -32,7 +32,7 @@ struct sweep {
 
 /* ---- The log ---- */
 
-static void written(struct consumer_write *write, enum wire_error error)
+static void written(struct coordinator_write *write, enum wire_error error)
 {
     (void)error; /* the next sweep repeats what failed */
     memory_free(write);
@@ -45,7 +45,7 @@ static void close_batch(struct sweep *sweep)
         wire_batch_writer_drop(&sweep->batch);
         return;
     }
-    struct consumer_write *write = memory_allocate_zeroed(sizeof *write);
+    struct coordinator_write *write = memory_allocate_zeroed(sizeof *write);
     write->done = written;
     table->host.append(table->host.owner, wire_batch_writer_finish(&sweep->batch), write);
 }

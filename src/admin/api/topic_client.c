@@ -6,7 +6,7 @@
 
 #include "admin/call/shard_query.h"
 #include "base/memory.h"
-#include "broker/partition/offsets_topic.h"
+#include "broker/coordinator/coordinator_kind.h"
 #include "broker/partition/topic_place.h"
 #include "broker/state/broker_process.h"
 #include "wire/fetch.h"
@@ -52,8 +52,9 @@ static void find_leaders(struct broker_shard *shard, void *data)
             leader_or_self(shard, exists ? topic->partitions[call->first + i].group_id : 0);
     }
     if (call->group != NULL) {
-        call->coordinator = leader_or_self(
-            shard, offsets_topic_group(shard, wire_string_from(call->group), &error));
+        call->coordinator =
+            leader_or_self(shard, coordinator_raft_group(shard, INTERNAL_TOPIC_OFFSETS,
+                                                         wire_string_from(call->group), &error));
     }
 }
 

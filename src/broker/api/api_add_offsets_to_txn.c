@@ -12,7 +12,7 @@
 #include "broker/api/topic_creation.h"
 #include "broker/api/txn_work.h"
 #include "broker/partition/topic_place.h"
-#include "consumer/consumer.h"
+#include "cluster/internal_topic.h"
 #include "wire/add_offsets_to_txn.h"
 
 #define FENCED_MIN_VERSION 2
@@ -48,7 +48,7 @@ static void add_group_partition(struct add_offsets_work *work)
         return;
     }
     partition->index =
-        consumer_group_partition_of(work->body.group_id, (int32_t)topic->partition_count);
+        internal_topic_partition_of(work->body.group_id, (int32_t)topic->partition_count);
     partition->group_id = (int64_t)topic_place_group(topic, partition->index);
     work->txn->item.request = (struct txn_request){
         .kind = TXN_ADD,
@@ -88,7 +88,7 @@ void api_add_offsets_to_txn(struct request *request)
         add_offsets_respond(work->txn, error);
         return;
     }
-    work->partition.topic = wire_string_from(CONSUMER_OFFSETS_TOPIC);
+    work->partition.topic = internal_topics[INTERNAL_TOPIC_OFFSETS].name;
     (void)topic_place_by_name(request->shard, work->partition.topic, &error);
     if (error != WIRE_ERROR_UNKNOWN_TOPIC_OR_PARTITION) {
         add_group_partition(work);

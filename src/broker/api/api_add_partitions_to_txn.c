@@ -12,8 +12,8 @@
 #include "broker/api/api.h"
 #include "broker/api/ask_fan.h"
 #include "broker/api/txn_work.h"
+#include "broker/coordinator/coordinator_kind.h"
 #include "broker/partition/topic_place.h"
-#include "broker/partition/txn_topic.h"
 #include "wire/add_partitions_to_txn.h"
 
 #define FENCED_MIN_VERSION 2
@@ -135,8 +135,8 @@ static void place_transaction(struct add_work *work, const asked_transaction *as
     }
     item->request.partition_count = (uint32_t)(work->partitions - item->request.partitions);
     if (is_placed) {
-        item->head.group_id =
-            txn_topic_group(request->shard, asked->transactional_id, &item->head.error);
+        item->head.group_id = coordinator_raft_group(request->shard, INTERNAL_TOPIC_TRANSACTIONS,
+                                                     asked->transactional_id, &item->head.error);
     } else {
         item->head.error = WIRE_ERROR_OPERATION_NOT_ATTEMPTED;
     }

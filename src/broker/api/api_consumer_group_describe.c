@@ -9,7 +9,7 @@
 #include "broker/access/access.h"
 #include "broker/api/api.h"
 #include "broker/api/coordinator_fan.h"
-#include "broker/partition/coordinator_host.h"
+#include "broker/coordinator/group_host.h"
 #include "broker/partition/topic_place.h"
 #include "consumer/modern.h"
 #include "wire/consumer_group_describe.h"
@@ -192,13 +192,13 @@ void api_consumer_group_describe(struct request *request)
                               sizeof(struct group_share))) {
         return;
     }
-    enum wire_error error = coordinator_host_check_feature(request->shard);
+    enum wire_error error = group_host_check_feature(request->shard);
     struct group_share *shares = work->fan.shares;
     for (int32_t i = 0; i < body.group_ids_count; i++) {
         shares[i].head.group_id = body.group_ids[i];
         shares[i].head.error = error;
         if (error == WIRE_ERROR_UNSUPPORTED_VERSION) {
-            shares[i].view.error_message = COORDINATOR_HOST_FEATURE_IS_OFF;
+            shares[i].view.error_message = GROUP_HOST_FEATURE_IS_OFF;
         } else if (body.group_ids[i].length == 0) {
             shares[i].head.error = WIRE_ERROR_INVALID_GROUP_ID;
         }

@@ -10,9 +10,10 @@
 #include "broker/api/api.h"
 #include "broker/api/member_host.h"
 #include "broker/api/topic_match.h"
-#include "broker/partition/coordinator_ask.h"
-#include "broker/partition/coordinator_host.h"
-#include "broker/partition/offsets_topic.h"
+#include "broker/coordinator/coordinator_ask.h"
+#include "broker/coordinator/coordinator_kind.h"
+#include "broker/coordinator/group_host.h"
+#include "broker/coordinator/offsets_topic.h"
 #include "broker/partition/topic_place.h"
 #include "broker/state/broker_shard.h"
 #include "wire/consumer_group_heartbeat.h"
@@ -185,9 +186,9 @@ static void tell_feature_is_off(struct broker_shard *shard)
 
 static enum wire_error beat_check(const struct request *request, struct modern_heartbeat *beat)
 {
-    enum wire_error error = coordinator_host_check_feature(request->shard);
+    enum wire_error error = group_host_check_feature(request->shard);
     if (error == WIRE_ERROR_UNSUPPORTED_VERSION) {
-        beat->error_message = COORDINATOR_HOST_FEATURE_IS_OFF;
+        beat->error_message = GROUP_HOST_FEATURE_IS_OFF;
         tell_feature_is_off(request->shard);
     } else if (error == WIRE_ERROR_NONE) {
         error = access_check(request, ACCESS_GROUP, beat->group_id);
@@ -235,7 +236,8 @@ void api_consumer_group_heartbeat(struct request *request)
     take_body(work, &body, owned);
     work->beat.error = beat_check(request, &work->beat);
     uint64_t group = work->beat.error == WIRE_ERROR_NONE
-                         ? offsets_topic_group(request->shard, body.group_id, &work->beat.error)
+                         ? coordinator_raft_group(request->shard, INTERNAL_TOPIC_OFFSETS,
+                                                  body.group_id, &work->beat.error)
                          : 0;
     if (group != 0) {
         coordinator_ask_send(&work->ask, group);

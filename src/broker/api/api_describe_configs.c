@@ -17,7 +17,7 @@
 #include "broker/config/config_table.h"
 #include "broker/config/kafka_config_table.h"
 #include "broker/config/kafka_config_value.h"
-#include "broker/partition/coordinator_host.h"
+#include "broker/coordinator/group_host.h"
 #include "broker/partition/topic_place.h"
 #include "broker/state/broker_shard.h"
 #include "broker/state/effective_config.h"
@@ -358,8 +358,7 @@ static void describe_group_key(struct description *description, const struct gro
                                enum group_config_key key, described_resource *result)
 {
     const struct topic_config_row *row = &group_config_rows[key];
-    struct group_config_bounds bounds =
-        coordinator_host_bounds(description->request->shard->config);
+    struct group_config_bounds bounds = group_host_bounds(description->request->shard->config);
     const char *value = number_text(description, group_config_value_ms(config, key, &bounds));
     const char *inherited = number_text(description, bounds.of[key].default_ms);
     bool is_own = config->values_ms[key] != GROUP_CONFIG_UNSET;

@@ -8,8 +8,8 @@
 #include "broker/access/access.h"
 #include "broker/api/api.h"
 #include "broker/api/ask_fan.h"
-#include "broker/partition/txn_coordinator.h"
-#include "broker/partition/txn_topic.h"
+#include "broker/coordinator/coordinator_kind.h"
+#include "broker/coordinator/txn_coordinator.h"
 #include "wire/describe_transactions.h"
 
 /* Limit for the records behind one response: a request may name a large transaction many times. */
@@ -92,7 +92,8 @@ static void place_id(const struct request *request, struct wire_string id, struc
     enum wire_error error = access_check(request, ACCESS_TRANSACTIONAL_ID, id);
     item->request = (struct txn_request){.kind = TXN_DESCRIBE, .transactional_id = id};
     if (error == WIRE_ERROR_NONE) {
-        item->head.group_id = txn_topic_group(request->shard, id, &error);
+        item->head.group_id =
+            coordinator_raft_group(request->shard, INTERNAL_TOPIC_TRANSACTIONS, id, &error);
     }
     bool has_no_ids = error == WIRE_ERROR_NOT_COORDINATOR;
     item->head.error = has_no_ids ? WIRE_ERROR_TRANSACTIONAL_ID_NOT_FOUND : error;

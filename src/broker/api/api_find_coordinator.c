@@ -3,8 +3,8 @@
  * api_find_coordinator.c -- FindCoordinator: names the broker that coordinates a consumer group or
  * a transactional id.
  *
- * The coordinator is the leader of the key's partition of __consumer_offsets or
- * __transaction_state.  The first request creates that topic.
+ * The coordinator is the leader of the key's partition of an internal topic.  The first request
+ * creates that topic.
  *
  * Locality: the shard of the request.
  */
@@ -13,20 +13,16 @@
 #include "broker/api/api.h"
 #include "broker/api/topic_creation.h"
 #include "broker/connection/listener_address.h"
-#include "broker/partition/offsets_topic.h"
+#include "broker/coordinator/coordinator_kind.h"
 #include "broker/partition/topic_place.h"
-#include "broker/partition/txn_topic.h"
 #include "broker/partition/upkeep.h"
 #include "broker/state/broker_shard.h"
-#include "consumer/consumer.h"
 #include "wire/error.h"
 #include "wire/find_coordinator.h"
 
 /* From this version on a request may have several keys, in another form. */
 #define BATCH_MIN_VERSION 4
-#define KEY_TYPE_GROUP 0
-#define KEY_TYPE_TRANSACTION 1
-#define KEY_TYPE_SHARE 2 /* the highest key type */
+#define KEY_TYPE_SHARE 2
 /* Delays a response while a coordinator changes.  Some clients end a transaction at any error. */
 #define LEADER_WAIT_NS 500000000ull
 
@@ -35,6 +31,7 @@ typedef struct find_coordinator_response_coordinator found_coordinator;
 struct find_work {
     struct request *request;
     struct find_coordinator_request body;
+    const struct internal_topic *topic; /* NULL: the key type has none */
     struct topic_creation creation;
     struct wire_string topic_name;
     enum wire_error topic_error;
@@ -76,29 +73,26 @@ static void find_leader(const struct request *request, uint64_t raft_group,
     found->port = address.port;
 }
 
-/* Returns the Raft group of the key's partition, or 0 with the error. */
-static uint64_t group_of(const struct find_work *work, struct wire_string key,
-                         enum wire_error *error)
-{
-    const struct broker_shard *shard = work->request->shard;
-    return work->body.key_type == KEY_TYPE_GROUP ? offsets_topic_group(shard, key, error)
-                                                 : txn_topic_group(shard, key, error);
-}
-
 static void find_coordinator(const struct find_work *work, struct wire_string key,
                              found_coordinator *found)
 {
     struct broker_shard *shard = work->request->shard;
-    enum wire_error error = WIRE_ERROR_NONE;
-    uint64_t raft_group = group_of(work, key, &error);
+    const struct coordinator_kind *kind = &coordinator_kinds[work->topic->id];
+    enum wire_error error = access_check(work->request, kind->key_target, key);
+    if (error != WIRE_ERROR_NONE) {
+        set_unavailable(found, error, wire_error_text(error));
+        return;
+    }
+    uint64_t raft_group = coordinator_raft_group(shard, work->topic->id, key, &error);
     if (raft_group != 0) {
         find_leader(work->request, raft_group, found);
-    } else if (error == WIRE_ERROR_NOT_COORDINATOR && !txn_topic_is_enabled(shard)) {
-        set_unavailable(found, WIRE_ERROR_UNSUPPORTED_VERSION,
-                        "Transactions need flotilla.version 2: run `flotilla cluster upgrade`.");
-        if (txn_may_log(shard, "level", wire_string_from(""))) {
-            trace_warn("a client needs transactions, which the cluster's feature level does not "
-                       "allow: run `flotilla cluster upgrade`");
+    } else if (error == kind->missing_error &&
+               !internal_topic_is_enabled(shard->metadata, work->topic->id)) {
+        set_unavailable(found, WIRE_ERROR_UNSUPPORTED_VERSION, kind->level_message);
+        if (coordinator_may_log(shard, "level", work->topic->name)) {
+            trace_warn("a client needs %s, which the cluster's feature level does not "
+                       "allow: run `flotilla cluster upgrade`",
+                       kind->feature);
         }
     } else {
         error = WIRE_ERROR_COORDINATOR_NOT_AVAILABLE; /* clients expect no other error here */
@@ -106,32 +100,17 @@ static void find_coordinator(const struct find_work *work, struct wire_string ke
     }
 }
 
-static enum wire_error check_right(const struct find_work *work, struct wire_string key)
-{
-    switch (work->body.key_type) {
-    case KEY_TYPE_GROUP:
-        return access_check(work->request, ACCESS_GROUP, key);
-    case KEY_TYPE_TRANSACTION:
-        return access_check(work->request, ACCESS_TRANSACTIONAL_ID, key);
-    default:
-        return WIRE_ERROR_NONE; /* every client is refused alike */
-    }
-}
-
 static void find(const struct find_work *work, struct wire_string key, found_coordinator *found)
 {
     find_coordinator_response_coordinator_init(found);
     found->key = key;
-    enum wire_error denial = check_right(work, key);
-    if (denial != WIRE_ERROR_NONE) {
-        set_unavailable(found, denial, wire_error_text(denial));
-    } else if (work->body.key_type < KEY_TYPE_GROUP || work->body.key_type > KEY_TYPE_SHARE) {
-        set_unavailable(found, WIRE_ERROR_INVALID_REQUEST, "The key type is unknown.");
+    if (work->topic != NULL) {
+        find_coordinator(work, key, found);
     } else if (work->body.key_type == KEY_TYPE_SHARE) {
         set_unavailable(found, WIRE_ERROR_COORDINATOR_NOT_AVAILABLE,
                         "No broker coordinates share groups.");
     } else {
-        find_coordinator(work, key, found);
+        set_unavailable(found, WIRE_ERROR_INVALID_REQUEST, "The key type is unknown.");
     }
 }
 
@@ -188,8 +167,8 @@ static bool have_leaders(struct upkeep_condition *condition)
     const struct wire_string *keys = is_batch ? work->body.coordinator_keys : &work->body.key;
     int32_t count = is_batch ? work->body.coordinator_keys_count : 1;
     for (; work->awaited_key < count; work->awaited_key++) {
-        enum wire_error error = WIRE_ERROR_NONE;
-        uint64_t raft_group = group_of(work, keys[work->awaited_key], &error);
+        uint64_t raft_group = internal_topic_raft_group(work->request->shard->metadata,
+                                                        work->topic->id, keys[work->awaited_key]);
         if (raft_group != 0 && topic_place_leader(work->request->shard, raft_group).id < 0) {
             return false;
         }
@@ -241,7 +220,7 @@ static bool may_see_a_key(const struct find_work *work, enum access_target targe
 
 static void create_topic(struct find_work *work)
 {
-    work->topic_error = WIRE_ERROR_NONE;
+    work->topic_name = work->topic->name;
     work->creation = (struct topic_creation){.shard = work->request->shard,
                                              .arena = &work->request->arena,
                                              .names = &work->topic_name,
@@ -269,12 +248,11 @@ void api_find_coordinator(struct request *request)
         return;
     }
     work->request = request;
-    bool is_group = work->body.key_type == KEY_TYPE_GROUP;
-    bool is_served = is_group || (work->body.key_type == KEY_TYPE_TRANSACTION &&
-                                  txn_topic_is_enabled(request->shard));
-    work->topic_name = wire_string_from(is_group ? CONSUMER_OFFSETS_TOPIC : TXN_TOPIC);
-    if (is_served && topic_is_missing(request->shard, work->topic_name) &&
-        may_see_a_key(work, is_group ? ACCESS_GROUP : ACCESS_TRANSACTIONAL_ID)) {
+    work->topic = internal_topic_of_coordinator(work->body.key_type);
+    bool is_served =
+        work->topic != NULL && internal_topic_is_enabled(request->shard->metadata, work->topic->id);
+    if (is_served && topic_is_missing(request->shard, work->topic->name) &&
+        may_see_a_key(work, coordinator_kinds[work->topic->id].key_target)) {
         create_topic(work);
     } else if (is_served && !have_leaders(&work->leaders)) {
         wait_for_leaders(work);

@@ -6,8 +6,8 @@
  * Locality: the shard of the request; heartbeat_perform on the coordinator's.
  */
 #include "broker/api/api.h"
-#include "broker/partition/coordinator_ask.h"
-#include "broker/partition/offsets_topic.h"
+#include "broker/coordinator/coordinator_ask.h"
+#include "broker/coordinator/offsets_topic.h"
 #include "broker/state/broker_shard.h"
 #include "wire/heartbeat.h"
 

@@ -6,8 +6,8 @@
  */
 #include "broker/api/api.h"
 #include "broker/api/member_host.h"
-#include "broker/partition/coordinator_ask.h"
-#include "broker/partition/offsets_topic.h"
+#include "broker/coordinator/coordinator_ask.h"
+#include "broker/coordinator/offsets_topic.h"
 #include "broker/partition/topic_place.h"
 #include "broker/state/broker_shard.h"
 #include "io/stream.h"

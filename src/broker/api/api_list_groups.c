@@ -7,6 +7,7 @@
 #include "broker/access/access.h"
 #include "broker/api/api.h"
 #include "broker/api/coordinator_fan.h"
+#include "broker/coordinator/coordinator.h"
 #include "broker/partition/topic_place.h"
 #include "broker/state/broker_shard.h"
 #include "wire/list_groups.h"
@@ -106,15 +107,20 @@ static bool list_all(struct list_share *share)
         &container_of(share->head.fan, struct list_work, fan)->body;
     size_t count = 0;
     size_t position = 0;
-    struct consumer_table *table;
-    while ((table = coordinator_next(shard, &position)) != NULL) {
+    bool is_loading = false;
+    struct coordinator *coordinator;
+    while ((coordinator =
+                coordinator_next(shard, INTERNAL_TOPIC_OFFSETS, &position, &is_loading)) != NULL) {
         struct consumer_stats stats;
-        consumer_table_stats(table, &stats);
+        consumer_table_stats(coordinator_enter(coordinator), &stats);
         count += stats.groups;
     }
     share->groups = arena_allocate_array(&share->head.ask.arena, count, sizeof(share->groups[0]));
     bool is_good = share->groups != NULL;
-    for (position = 0; is_good && (table = coordinator_next(shard, &position)) != NULL;) {
+    for (position = 0;
+         is_good && (coordinator = coordinator_next(shard, INTERNAL_TOPIC_OFFSETS, &position,
+                                                    &is_loading)) != NULL;) {
+        const struct consumer_table *table = coordinator_enter(coordinator);
         size_t at = 0;
         struct consumer_group_view view;
         while (is_good && consumer_group_next(table, &at, &view)) {

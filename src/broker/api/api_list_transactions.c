@@ -9,7 +9,8 @@
 #include "broker/access/access.h"
 #include "broker/api/api.h"
 #include "broker/api/coordinator_fan.h"
-#include "broker/partition/txn_coordinator.h"
+#include "broker/coordinator/coordinator.h"
+#include "broker/coordinator/txn_coordinator.h"
 #include "broker/state/broker_shard.h"
 #include "pattern/pattern.h"
 #include "wire/list_transactions.h"
@@ -78,10 +79,11 @@ static void collect(struct coordinator_ask *ask, struct consumer_table *no_table
     (void)no_table;
     struct listing_share *share = container_of(ask, struct listing_share, share.ask);
     const struct listing *listing = container_of(share->share.fan, struct listing, fan);
-    const struct txn_table *table;
+    struct coordinator *coordinator;
     size_t table_position = 0;
-    while ((table = txn_coordinator_next(ask->performing, &table_position, &share->is_loading)) !=
-           NULL) {
+    while ((coordinator = coordinator_next(ask->performing, INTERNAL_TOPIC_TRANSACTIONS,
+                                           &table_position, &share->is_loading)) != NULL) {
+        const struct txn_table *table = coordinator_enter(coordinator);
         const struct txn_summary *summary;
         size_t position = 0;
         while ((summary = txn_table_next(table, &position)) != NULL) {

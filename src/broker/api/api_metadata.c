@@ -18,8 +18,8 @@
 #include "broker/controller/advertised_controller.h"
 #include "broker/controller/first_metadata.h"
 #include "broker/partition/topic_place.h"
-#include "broker/partition/txn_topic.h"
 #include "broker/state/broker_shard.h"
+#include "cluster/internal_topic.h"
 #include "wire/metadata.h"
 
 #include "base/assert.h"
@@ -403,7 +403,8 @@ static bool may_create(const struct request *request, struct wire_string name)
 
 static bool needs_higher_level(const struct broker_shard *shard, struct wire_string name)
 {
-    return wire_string_equal(name, TXN_TOPIC) && !txn_topic_is_enabled(shard);
+    const struct internal_topic *topic = internal_topic_find(name);
+    return topic != NULL && !internal_topic_is_enabled(shard->metadata, topic->id);
 }
 
 /* Lists the topics to create.  Returns false when there are none. */

@@ -8,8 +8,9 @@
 #include "broker/access/access.h"
 #include "broker/api/api.h"
 #include "broker/api/audit.h"
-#include "broker/partition/coordinator_ask.h"
-#include "broker/partition/offsets_topic.h"
+#include "broker/coordinator/coordinator_ask.h"
+#include "broker/coordinator/coordinator_kind.h"
+#include "broker/coordinator/offsets_topic.h"
 #include "broker/partition/upkeep.h"
 #include "broker/state/broker_shard.h"
 #include "wire/offset_commit.h"
@@ -195,8 +196,9 @@ void api_offset_commit(struct request *request)
     }
     coordinator_ask_init(&work->ask, request->shard, NULL, offset_commit_perform,
                          offset_commit_answered);
-    uint64_t group =
-        is_allowed ? offsets_topic_group(request->shard, work->body.group_id, &error) : 0;
+    uint64_t group = is_allowed ? coordinator_raft_group(request->shard, INTERNAL_TOPIC_OFFSETS,
+                                                         work->body.group_id, &error)
+                                : 0;
     if (group == 0 || !offsets_topic_knows_ids(request, &error)) {
         refuse_all(&work->commit, error);
         offset_commit_respond(work);

@@ -8,8 +8,8 @@
  */
 #include "broker/api/api.h"
 #include "broker/api/audit.h"
-#include "broker/partition/coordinator_ask.h"
-#include "broker/partition/offsets_topic.h"
+#include "broker/coordinator/coordinator_ask.h"
+#include "broker/coordinator/offsets_topic.h"
 #include "broker/state/broker_shard.h"
 #include "wire/offset_delete.h"
 

@@ -11,7 +11,7 @@
 #include "broker/access/access.h"
 #include "broker/api/api.h"
 #include "broker/api/coordinator_fan.h"
-#include "broker/partition/offsets_topic.h"
+#include "broker/coordinator/offsets_topic.h"
 #include "broker/state/broker_shard.h"
 #include "consumer/modern.h"
 #include "wire/offset_fetch.h"

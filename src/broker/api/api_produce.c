@@ -12,7 +12,7 @@
 #include "broker/access/access.h"
 #include "broker/api/api.h"
 #include "broker/api/leader_endpoints.h"
-#include "broker/partition/offsets_topic.h"
+#include "broker/coordinator/coordinator_kind.h"
 #include "broker/partition/partition_ask.h"
 #include "broker/partition/topic_place.h"
 #include "broker/state/broker_shard.h"
@@ -239,7 +239,7 @@ static void check_partition(struct produce_work *work, const struct cluster_topi
         item->head.error = WIRE_ERROR_UNKNOWN_TOPIC_OR_PARTITION;
         return;
     }
-    if (!offsets_topic_takes_from(work->request, topic)) {
+    if (!coordinator_lets_write(work->request, topic)) {
         item->head.error = WIRE_ERROR_INVALID_TOPIC_EXCEPTION;
         item->message = "The topic is internal: only brokers write to it.";
         return;

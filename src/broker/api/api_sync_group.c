@@ -5,8 +5,8 @@
  * Locality: the shard of the request; sync_group_perform and synced on the coordinator's.
  */
 #include "broker/api/api.h"
-#include "broker/partition/coordinator_ask.h"
-#include "broker/partition/offsets_topic.h"
+#include "broker/coordinator/coordinator_ask.h"
+#include "broker/coordinator/offsets_topic.h"
 #include "broker/partition/topic_place.h"
 #include "broker/state/broker_shard.h"
 #include "wire/sync_group.h"

@@ -11,8 +11,9 @@
  */
 #include "broker/access/access.h"
 #include "broker/api/api.h"
-#include "broker/partition/coordinator_ask.h"
-#include "broker/partition/offsets_topic.h"
+#include "broker/coordinator/coordinator_ask.h"
+#include "broker/coordinator/coordinator_kind.h"
+#include "broker/coordinator/offsets_topic.h"
 #include "broker/partition/partition.h"
 #include "broker/partition/partition_entrance.h"
 #include "broker/partition/topic_place.h"
@@ -245,7 +246,8 @@ void api_txn_offset_commit(struct request *request)
         take_topic(work, &work->body.topics[i], &work->response.topics[i]);
     }
     uint64_t group = work->commit.offset_count > 0
-                         ? offsets_topic_group(request->shard, work->body.group_id, &work->error)
+                         ? coordinator_raft_group(request->shard, INTERNAL_TOPIC_OFFSETS,
+                                                  work->body.group_id, &work->error)
                          : 0;
     if (group == 0) {
         txn_commit_respond(work);

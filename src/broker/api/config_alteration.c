@@ -16,7 +16,7 @@
 #include "broker/config/config_table.h"
 #include "broker/config/kafka_config_table.h"
 #include "broker/connection/request.h"
-#include "broker/partition/coordinator_host.h"
+#include "broker/coordinator/group_host.h"
 #include "broker/partition/topic_place.h"
 #include "broker/state/broker_shard.h"
 #include "cluster/dynamic_config.h"
@@ -142,7 +142,7 @@ static void plan_group(struct config_alteration *alteration, struct config_alter
         .alterations = item->alterations,
         .alteration_count = item->alteration_count,
         .replaces = alteration->replaces,
-        .bounds = coordinator_host_bounds(shard->config),
+        .bounds = group_host_bounds(shard->config),
     };
     cluster_plan_alter_group_config(shard->metadata, &request, record, &item->problem);
 }

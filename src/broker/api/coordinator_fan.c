@@ -7,7 +7,7 @@
 #include "base/assert.h"
 #include "broker/access/access.h"
 #include "broker/connection/request.h"
-#include "broker/partition/offsets_topic.h"
+#include "broker/coordinator/coordinator_kind.h"
 #include "broker/state/broker_shard.h"
 
 #define RESPONSE_BYTES_TYPICAL 256
@@ -93,8 +93,8 @@ void coordinator_fan_send(struct coordinator_fan *fan)
             share->error = access_check(fan->request, ACCESS_GROUP, share->group_id);
         }
         if (share->error == WIRE_ERROR_NONE) {
-            raft_group_id =
-                offsets_topic_group(fan->request->shard, share->group_id, &share->error);
+            raft_group_id = coordinator_raft_group(fan->request->shard, INTERNAL_TOPIC_OFFSETS,
+                                                   share->group_id, &share->error);
         }
         if (raft_group_id != 0) {
             coordinator_ask_send(&share->ask, raft_group_id);

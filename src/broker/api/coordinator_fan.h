@@ -8,7 +8,7 @@
 #ifndef BROKER_API_COORDINATOR_FAN_H
 #define BROKER_API_COORDINATOR_FAN_H
 
-#include "broker/partition/coordinator_ask.h"
+#include "broker/coordinator/coordinator_ask.h"
 #include "wire/cursor.h"
 #include "wire/error.h"
 #include "wire/writer.h"

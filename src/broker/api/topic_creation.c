@@ -14,9 +14,8 @@
 #include "broker/api/audit.h"
 #include "broker/connection/request.h"
 #include "broker/controller/forward.h"
-#include "broker/partition/offsets_topic.h"
+#include "broker/coordinator/coordinator_kind.h"
 #include "broker/partition/topic_place.h"
-#include "broker/partition/txn_topic.h"
 #include "broker/state/broker_shard.h"
 #include "wire/create_topics.h"
 
@@ -128,39 +127,17 @@ static void topic_creation_answered(void *context, enum wire_error error, struct
     upkeep_wait(creation->shard->upkeep, &creation->condition, creation->deadline_ns);
 }
 
-/* An internal topic gets as many of the wanted replicas as the cluster can hold.  The controllers
- * count even before they have registered, or the topic would keep too few replicas. */
-static void shape_internal(const struct broker_shard *shard, uint32_t partitions, uint32_t replicas,
-                           struct create_topics_request_creatable_topic *topic)
-{
-    static struct create_topics_request_creatable_topic_config configs[] = {
-        {.name = {"cleanup.policy", 14}, .value = {"compact", 7}},
-        {.name = {"segment.bytes", 13}, .value = {"104857600", 9}},
-    };
-    size_t brokers = cluster_broker_count(shard->metadata);
-    size_t founders = shard->config->controller_count;
-    size_t max = brokers > founders ? brokers : founders;
-    topic->num_partitions = (int32_t)partitions;
-    topic->replication_factor = (int16_t)(replicas < max ? replicas : max > 0 ? max : 1);
-    topic->configs = configs;
-    topic->configs_count = sizeof configs / sizeof configs[0];
-}
-
-/* Other topics get the defaults of the controller's broker. */
+/* A topic that is not internal gets the defaults of the controller's broker. */
 static void shape(const struct topic_creation *creation, struct wire_string name,
                   struct create_topics_request_creatable_topic *topic)
 {
-    const struct broker_config *config = creation->shard->config;
+    const struct internal_topic *internal = internal_topic_find(name);
     create_topics_request_creatable_topic_init(topic);
     topic->name = name;
     topic->num_partitions = -1;
     topic->replication_factor = -1;
-    if (offsets_topic_is(name.data, (size_t)name.length)) {
-        shape_internal(creation->shard, config->offsets_topic_partitions,
-                       config->offsets_topic_replication_factor, topic);
-    } else if (wire_string_equal(name, TXN_TOPIC)) {
-        shape_internal(creation->shard, config->transaction_topic_partitions,
-                       config->transaction_topic_replication_factor, topic);
+    if (internal != NULL) {
+        coordinator_kind_shape(creation->shard, internal->id, topic);
     }
 }
 

@@ -5,7 +5,7 @@
 #include "broker/api/txn_work.h"
 
 #include "broker/connection/request.h"
-#include "broker/partition/txn_topic.h"
+#include "broker/coordinator/coordinator_kind.h"
 #include "broker/state/broker_shard.h"
 
 struct txn_work *txn_work_new(struct request *request,
@@ -50,7 +50,8 @@ void txn_work_send(struct txn_work *work)
     struct broker_shard *shard = work->request->shard;
     struct wire_string id = work->item.request.transactional_id;
     enum wire_error error = WIRE_ERROR_INVALID_REQUEST;
-    uint64_t group_id = id.length > 0 ? txn_topic_group(shard, id, &error) : 0;
+    uint64_t group_id =
+        id.length > 0 ? coordinator_raft_group(shard, INTERNAL_TOPIC_TRANSACTIONS, id, &error) : 0;
     if (group_id == 0) {
         work->respond(work, error);
         return;

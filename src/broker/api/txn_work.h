@@ -9,7 +9,7 @@
 #define BROKER_API_TXN_WORK_H
 
 #include "broker/api/producer_ids.h"
-#include "broker/partition/txn_coordinator.h"
+#include "broker/coordinator/txn_coordinator.h"
 
 struct request;
 

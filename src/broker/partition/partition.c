@@ -11,12 +11,10 @@
 
 #include "base/assert.h"
 #include "base/memory.h"
-#include "broker/partition/coordinator.h"
+#include "broker/partition/hosted_table.h"
 #include "broker/partition/leader_table.h"
-#include "broker/partition/offsets_topic.h"
 #include "broker/partition/partition_state.h"
-#include "broker/partition/txn_coordinator.h"
-#include "broker/partition/txn_topic.h"
+#include "broker/state/broker_hooks.h"
 #include "broker/state/broker_shard.h"
 #include "wire/batch.h"
 
@@ -100,8 +98,7 @@ static void partition_leadership_changed(struct applier *applier,
         partition_fail_deletes(partition);
     }
     if (partition->hosted != NULL) {
-        partition->hosted->type->leadership_changed(partition->hosted, has_lost,
-                                                    leadership->is_leader);
+        partition->hosted->type->leadership_changed(partition->hosted, has_lost, leadership);
     }
     /* A replica that has stopped or failed knows no leader.  The other brokers' announcements stay
      * valid. */
@@ -162,8 +159,7 @@ static bool partition_snapshot_restore(struct applier *applier, const uint8_t *c
     if (hosted == NULL) {
         return producer_snapshot_restore(partition->producers, content, length);
     }
-    if (hosted->type->is_optional &&
-        producer_snapshot_restore(partition->producers, content, length)) {
+    if (hosted->is_optional && producer_snapshot_restore(partition->producers, content, length)) {
         hosted->type->reset(hosted);
         return true;
     }
@@ -334,14 +330,8 @@ static struct partition *partition_new(struct broker_shard *shard,
     begin_copy(partition);
     partition->producers = producer_table_new();
     partition_transactions_init(&partition->transactions);
-    if (offsets_topic_is(spec->topic, strlen(spec->topic))) {
-        partition->coordinator = coordinator_new(shard);
-        partition->hosted = coordinator_hosted(partition->coordinator);
-    } else if (strcmp(spec->topic, TXN_TOPIC) == 0) {
-        partition->hosted = txn_coordinator_new(partition);
-    }
-    /* No transaction can end without the records of its coordinator. */
-    partition->applier.is_essential = partition->hosted != NULL && partition->coordinator == NULL;
+    partition->hosted = shard->hooks->new_hosted_table(shard, partition);
+    partition->applier.is_essential = partition->hosted != NULL && partition->hosted->is_essential;
     list_init(&partition->commits);
     list_init(&partition->saves);
     list_init(&partition->room);
@@ -383,9 +373,6 @@ static void started(void *context, enum replica_result result, struct replica_gr
     if (result == REPLICA_OK) {
         partition->group = group;
         partition->state = PARTITION_RUNNING;
-        if (partition->hosted != NULL && partition->hosted->type->attach != NULL) {
-            partition->hosted->type->attach(partition->hosted, group);
-        }
         log_set_options(replica_group_log(group), &partition->rules.log);
     } else {
         map_take(&partition->shard->partitions, partition->spec.group_id);

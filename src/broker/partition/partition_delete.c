@@ -14,7 +14,6 @@
 #include "base/assert.h"
 #include "broker/partition/replica_error.h"
 #include "broker/state/broker_shard.h"
-#include "cluster/topic_name.h"
 
 #include <string.h>
 
@@ -51,7 +50,7 @@ static enum wire_error check(const struct partition *partition, struct delete_it
     if (error != WIRE_ERROR_NONE) {
         return error;
     }
-    if (topic_name_is_internal(partition->spec.topic, strlen(partition->spec.topic))) {
+    if (partition->hosted != NULL) {
         return WIRE_ERROR_INVALID_TOPIC_EXCEPTION;
     }
     if (!partition->rules.deletes_old) {

@@ -148,12 +148,6 @@ void partition_enter_transaction(struct partition *partition, struct partition_e
     ask_coordinator(entrance, entrant);
 }
 
-void partition_note_proposed(struct partition *partition, const struct wire_batch *batch,
-                             uint64_t base_offset)
-{
-    producer_appended(partition->producers, batch, (int64_t)base_offset);
-}
-
 void partition_void_verifications(struct partition *partition, int64_t producer_id, int32_t epoch)
 {
     struct entrance *entrance =

@@ -40,8 +40,4 @@ static inline void partition_withdraw_entrant(struct partition_entrant *entrant)
     list_remove(&entrant->node);
 }
 
-/* Notes a transactional batch that a coordinator of consumer groups has proposed by itself. */
-void partition_note_proposed(struct partition *partition, const struct wire_batch *batch,
-                             uint64_t base_offset);
-
 #endif

@@ -44,7 +44,6 @@ struct partition_rules {
     struct log_options log;
 };
 
-struct coordinator;
 struct hosted_table;
 struct partition_stopping;
 struct tombstone_proof;
@@ -62,9 +61,8 @@ struct partition {
     uint64_t leads_since_ns; /* start of this broker's newest leadership */
     struct producer_table *producers;
     struct partition_transactions transactions;
-    struct hosted_table *hosted;     /* of an internal topic only, else NULL */
-    struct coordinator *coordinator; /* of __consumer_offsets only, else NULL */
-    uint64_t compaction_retry_ns;    /* after a failed compaction: earliest time of the next */
+    struct hosted_table *hosted;  /* of an internal topic only, else NULL */
+    uint64_t compaction_retry_ns; /* after a failed compaction: earliest time of the next */
     /* Compaction may remove tombstones below this offset (tombstone_floor.h).  Known since the
      * start. */
     uint64_t tombstone_floor;

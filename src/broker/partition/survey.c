@@ -9,7 +9,7 @@
 #include "broker/partition/survey.h"
 
 #include "base/array.h"
-#include "broker/partition/coordinator.h"
+#include "broker/coordinator/coordinator.h"
 #include "broker/partition/partition_state.h"
 #include "broker/partition/topic_place.h"
 #include "broker/state/broker_shard.h"
@@ -161,11 +161,12 @@ static bool copy_group(struct survey *survey, const struct consumer_table *table
 
 static void copy_groups(struct survey *survey, uint64_t group_id)
 {
-    const struct partition *partition = partition_find(survey->shard, group_id);
-    if (partition == NULL || partition->state != PARTITION_RUNNING) {
+    struct coordinator *coordinator =
+        coordinator_find(survey->shard, INTERNAL_TOPIC_OFFSETS, group_id);
+    if (coordinator == NULL) {
         return;
     }
-    const struct consumer_table *table = coordinator_table(partition->coordinator);
+    const struct consumer_table *table = coordinator_enter(coordinator);
     struct consumer_group_view view;
     size_t position = 0;
     while (consumer_table_leads(table) && consumer_group_next(table, &position, &view)) {
@@ -215,7 +216,7 @@ static void copy_replica(struct survey *survey, const struct partition *partitio
         .bytes_in = (int64_t)partition->bytes_in,
         .bytes_out = (int64_t)partition->bytes_out,
     };
-    if (partition->coordinator != NULL) {
+    if (partition->hosted != NULL) {
         array_reserve(survey->coordinators, survey->coordinator_capacity,
                       survey->coordinator_count + 1);
         survey->coordinators[survey->coordinator_count++] = partition->spec.group_id;

@@ -6,23 +6,24 @@
 
 #include "base/assert.h"
 #include "base/memory.h"
-#include "broker/partition/txn_calls.h"
-#include "broker/partition/txn_topic.h"
+#include "broker/partition/leader_call.h"
 #include "broker/state/broker_shard.h"
+#include "cluster/internal_topic.h"
+#include "wire/tell_transactions.h"
 
 #include <string.h>
 
 #define WAIT_NS (4500 * 1000000ull) /* outlasts the election of a coordinator */
 
 struct verify_call {
-    struct txn_call call;
+    struct leader_call call;
     struct txn_verify *verify;
     struct wire_string id; /* empty when the client's is unusable */
     struct wire_string topic;
     char names[];
 };
 
-static void finish_verify(struct txn_call *call, enum wire_error error)
+static void finish_verify(struct leader_call *call, enum wire_error error)
 {
     struct txn_verify *verify = container_of(call, struct verify_call, call)->verify;
     counter_add(&call->shard->stats.txn.verifications_failed, error != WIRE_ERROR_NONE);
@@ -30,30 +31,30 @@ static void finish_verify(struct txn_call *call, enum wire_error error)
     verify->done(verify, error);
 }
 
-static bool aim_at_coordinator(struct txn_call *call)
+static bool route_to_coordinator(struct leader_call *call)
 {
     struct wire_string id = container_of(call, struct verify_call, call)->id;
-    enum wire_error error = WIRE_ERROR_NONE;
     if (id.length == 0) {
         finish_verify(call, WIRE_ERROR_INVALID_PRODUCER_ID_MAPPING);
         return false;
     }
-    call->group_id = txn_topic_group(call->shard, id, &error);
-    if (call->group_id == 0 || io_now_ns(call->shard->loop) - call->started_ns >= WAIT_NS) {
+    call->raft_group_id =
+        internal_topic_raft_group(call->shard->metadata, INTERNAL_TOPIC_TRANSACTIONS, id);
+    if (call->raft_group_id == 0 || io_now_ns(call->shard->loop) - call->started_ns >= WAIT_NS) {
         finish_verify(call, WIRE_ERROR_COORDINATOR_NOT_AVAILABLE);
         return false;
     }
     return true;
 }
 
-static void write_verification(const struct txn_call *call,
-                               struct tell_transactions_request *message)
+static void write_verification(const struct leader_call *call, void *context)
 {
+    struct tell_transactions_request *message = context;
     const struct verify_call *own = container_of(call, struct verify_call, call);
     message->verifications[message->verifications_count++] =
         (struct tell_transactions_request_verification){
             .call_id = call->id,
-            .group_id = (int64_t)call->group_id,
+            .group_id = (int64_t)call->raft_group_id,
             .transactional_id = own->id,
             .producer_id = own->verify->producer_id,
             .producer_epoch = own->verify->producer_epoch,
@@ -64,7 +65,7 @@ static void write_verification(const struct txn_call *call,
         };
 }
 
-static void verification_answered(struct txn_call *call, enum wire_error error)
+static void verification_responded(struct leader_call *call, enum wire_error error)
 {
     switch ((int)error) {
     case WIRE_ERROR_NONE:
@@ -86,8 +87,8 @@ static void verification_answered(struct txn_call *call, enum wire_error error)
 
 void txn_verify_start(struct broker_shard *shard, struct txn_verify *verify)
 {
-    static const struct txn_call_type type = {aim_at_coordinator, write_verification,
-                                              verification_answered};
+    static const struct leader_call_type type = {route_to_coordinator, write_verification,
+                                                 verification_responded};
     require(verify->group_id != 0 && verify->topic.length > 0);
     struct wire_string id = verify->transactional_id;
     if (id.length <= 0 || id.length > INT16_MAX) {
@@ -101,13 +102,13 @@ void txn_verify_start(struct broker_shard *shard, struct txn_verify *verify)
     own->topic = (struct wire_string){own->names + id.length, verify->topic.length};
     own->verify = verify;
     verify->call = &own->call;
-    txn_call_start(shard, &own->call, &type);
+    leader_call_start(shard, &own->call, &type);
 }
 
 void txn_verify_cancel(struct txn_verify *verify)
 {
     if (verify->call != NULL) {
-        txn_call_end(verify->call);
+        leader_call_end(verify->call);
         memory_free(container_of(verify->call, struct verify_call, call));
         verify->call = NULL;
     }

@@ -19,7 +19,7 @@
 #include <stdint.h>
 
 struct broker_shard;
-struct txn_call;
+struct leader_call;
 
 struct txn_verify {
     struct wire_string transactional_id; /* borrowed for txn_verify_start(), as is topic */
@@ -38,7 +38,7 @@ struct txn_verify {
      *   CONCURRENT_TRANSACTIONS      the markers of the transaction before take long; retriable
      *   COORDINATOR_NOT_AVAILABLE    no coordinator has answered; retriable */
     void (*done)(struct txn_verify *verify, enum wire_error error);
-    struct txn_call *call; /* private; NULL while no verification runs */
+    struct leader_call *call; /* private; NULL while no verification runs */
 };
 
 /* Starts a verification.  verify stays in place until done or txn_verify_cancel(). */

@@ -9,10 +9,10 @@
 
 #include "base/assert.h"
 #include "base/memory.h"
+#include "broker/partition/leader_call.h"
 #include "broker/partition/partition_ask.h"
 #include "broker/partition/partition_retention.h"
 #include "broker/partition/partition_transactions.h"
-#include "broker/partition/txn_calls.h"
 #include "broker/state/broker_process.h"
 
 /* Partitions that retention checks in a turn, so that a broker with thousands of them keeps its
@@ -154,7 +154,7 @@ void upkeep_start(struct broker_shard *shard)
     list_init(&upkeep->producer_ids.waiting);
     age_clock_begin(&upkeep->age_clock, io_wall_ms(shard->loop), io_now_ns(shard->loop),
                     AGE_CLOCK_NOTHING_KNOWN);
-    upkeep->txn_calls = txn_calls_new(shard);
+    upkeep->leader_calls = leader_calls_new(shard);
     upkeep->hook.run = end_of_turn;
     io_turn_hook_add(shard->loop, &upkeep->hook);
     partition_compactor_start(&upkeep->compactor, shard);
@@ -169,7 +169,7 @@ void upkeep_stop(struct broker_shard *shard)
     struct upkeep *upkeep = shard->upkeep;
     require(upkeep != NULL);
     ensure(list_is_empty(&upkeep->fetches) && list_is_empty(&upkeep->conditions));
-    txn_calls_free(upkeep->txn_calls);
+    leader_calls_free(upkeep->leader_calls);
     map_free(&upkeep->waiting_fetches);
     io_timer_stop(shard->loop, &upkeep->retention);
     partition_compactor_stop(&upkeep->compactor);

@@ -26,7 +26,7 @@
 
 struct broker_shard;
 struct fetch_ask;
-struct txn_calls;
+struct leader_calls;
 
 /* Producer ids this shard may hand out without asking the controller (api/producer_ids.h). */
 struct upkeep_producer_ids {
@@ -55,7 +55,7 @@ struct upkeep {
     struct disk_room disk_room;
     struct partition_compactor compactor;
     struct upkeep_producer_ids producer_ids;
-    struct txn_calls *txn_calls;
+    struct leader_calls *leader_calls;
     struct line_limit txn_lines;
 };
 

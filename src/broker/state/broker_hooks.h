@@ -17,7 +17,10 @@
 
 struct broker_shard;
 struct cluster_change;
+struct hosted_table;
 struct io_stream;
+struct leader_call_batch;
+struct partition;
 struct request;
 struct request_configuration;
 
@@ -41,6 +44,11 @@ struct broker_hooks {
     void (*metadata_changed)(struct broker_shard *shard, const struct cluster_change *change);
     /* Takes a producer id from the next block that the controller commits for this shard. */
     void (*await_producer_ids)(struct broker_shard *shard, struct producer_id_wait *wait);
+    /* Returns the table that a new partition of an internal topic owns; NULL for other topics. */
+    struct hosted_table *(*new_hosted_table)(struct broker_shard *shard,
+                                             struct partition *partition);
+    /* Sends calls and responses of this turn to one broker, which may be this one. */
+    void (*send_leader_calls)(struct broker_shard *shard, const struct leader_call_batch *batch);
 };
 
 #endif

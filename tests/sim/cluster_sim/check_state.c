@@ -16,7 +16,7 @@
 #include "base/assert.h"
 #include "base/crc32c.h"
 #include "broker/broker.h"
-#include "broker/partition/coordinator.h"
+#include "broker/coordinator/coordinator.h"
 #include "broker/partition/hosted_table.h"
 #include "broker/partition/partition.h"
 #include "broker/partition/partition_state.h"
@@ -121,8 +121,10 @@ static bool state_of_partition(struct cluster_sim *sim, uint32_t host, uint64_t 
     }
     state->applied_index = group->applied_index;
     state->digest = digest_producers(sim, partition->producers);
-    if (partition->coordinator != NULL) {
-        state->digest += digest_groups(coordinator_table(partition->coordinator));
+    struct coordinator *groups =
+        coordinator_find(partition->shard, INTERNAL_TOPIC_OFFSETS, partition->spec.group_id);
+    if (groups != NULL) {
+        state->digest += digest_groups(coordinator_enter(groups));
     } else if (partition->hosted != NULL) {
         struct buf *content = partition->hosted->type->snapshot_write(partition->hosted);
         state->digest += content == NULL ? 0 : digest_of(content);

@@ -3,6 +3,9 @@
  * broker_fixture.c -- see broker_fixture.h.
  */
 #include "broker_fixture.h"
+#include "broker/coordinator/coordinator.h"
+#include "broker/coordinator/txn_message.h"
+#include "broker/state/broker_hooks.h"
 
 #include "broker/api/fetch_session.h"
 #include "broker/partition/partition.h"
@@ -51,6 +54,9 @@ void fixture_open(struct fixture *fixture)
     fixture->shards = shards_new(1, 1);
 
     struct broker_shard *shard = &fixture->shard;
+    static const struct broker_hooks hooks = {.new_hosted_table = coordinator_new,
+                                              .send_leader_calls = txn_message_send};
+    shard->hooks = &hooks;
     shard->config = &fixture->config;
     shard->shard = shards_get(fixture->shards, 0);
     shard->loop = shard_loop(shard->shard);

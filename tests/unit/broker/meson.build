@@ -16,6 +16,12 @@ test('broker_fetch_session', executable('test_fetch_session', 'test_fetch_sessio
 test('broker_start_partition_raft_group', executable('test_start_partition_raft_group', 'test_start_partition_raft_group.c',
   link_whole: partition_test_library, dependencies: partition_base), suite: 'unit')
 
+# The two sources that expand the table of internal topics are compiled again, with one row more.
+test('broker_toy_coordinator', executable('test_toy_coordinator', 'test_toy_coordinator.c', 'toy_coordinator/toy_machine.c',
+  '../../../src/cluster/internal_topic.c', '../../../src/broker/coordinator/coordinator_kind.c',
+  include_directories: include_directories('toy_coordinator'),
+  link_whole: partition_test_library, dependencies: partition_base), suite: 'unit')
+
 # Over the real ones, on disk.
 test('broker_partition', executable('test_partition', 'test_partition.c', 'exchange.c', 'fake_controller.c',
   'fake_peer_handlers.c', 'loop_turn.c',
@@ -68,8 +74,8 @@ test('broker_leader_balance', executable('test_leader_balance', 'test_leader_bal
   '../../../src/broker/reconcile/leader_balance.c',
   dependencies: [base_dependency, wire_dependency, thread_dependency, cmocka_dependency]), suite: 'unit')
 
-test('broker_coordinator_proof', executable('test_coordinator_proof', 'test_coordinator_proof.c',
-  '../../../src/broker/partition/coordinator_proof.c',
+test('broker_metadata_proof', executable('test_metadata_proof', 'test_metadata_proof.c',
+  '../../../src/broker/coordinator/metadata_proof.c',
   dependencies: [base_dependency, wire_dependency, cluster_dependency, cmocka_dependency]), suite: 'unit')
 
 # Client connections on a loop that the test turns.

@@ -5,12 +5,15 @@
  * known as duplicates.
  */
 #include "broker/api/fetch_session.h"
+#include "broker/coordinator/coordinator.h"
+#include "broker/coordinator/txn_message.h"
 #include "broker/partition/leader_table.h"
 #include "broker/partition/partition.h"
 #include "broker/partition/partition_ask.h"
 #include "broker/partition/partition_retention.h"
 #include "broker/partition/partition_state.h"
 #include "broker/partition/upkeep.h"
+#include "broker/state/broker_hooks.h"
 #include "exchange.h"
 #include "io/file.h"
 #include "wire/delete_records.h"
@@ -141,6 +144,9 @@ static void world_open(struct world *world)
                                               .election_ms = 100};
     shard->replicas = replica_manager_new(&options, error, sizeof(error));
     assert_non_null(shard->replicas);
+    static const struct broker_hooks hooks = {.new_hosted_table = coordinator_new,
+                                              .send_leader_calls = txn_message_send};
+    shard->hooks = &hooks;
     upkeep_start(shard);
     shard->fetch_sessions = fetch_session_table_new(
         &(struct fetch_session_limits){.sessions_max = 2, .bytes_max = 1 << 20, .seed = 1});

@@ -3,8 +3,8 @@
  * test_txn_markers.c -- tests the way of markers to their partitions: old metadata, changes of
  * leader, and invalid calls.
  */
-#include "broker/partition/txn_markers.h"
-#include "broker/partition/txn_serve.h"
+#include "broker/coordinator/txn_markers.h"
+#include "broker/coordinator/txn_message.h"
 #include "broker_fixture.h"
 #include "fake_group.h"
 #include "loop_turn.h"
@@ -99,9 +99,9 @@ static bool serves(struct fixture *fixture, const struct tell_transactions_reque
 {
     struct wire_writer writer;
     wire_writer_init(&writer, 128);
-    tell_transactions_request_encode(message, TXN_SERVE_VERSION, &writer);
+    tell_transactions_request_encode(message, TXN_MESSAGE_VERSION, &writer);
     struct buf *body = wire_writer_take(&writer);
-    bool is_served = txn_serve(
+    bool is_served = txn_message_serve(
         &fixture->shard, 2, (struct buf_slice){body, body->data, body->length_bytes - cut_bytes});
     buf_release(body);
     return is_served;

@@ -22,7 +22,7 @@ static struct wire_string text_of(const char *text)
 
 /* ---- The host ---- */
 
-static void append(void *owner, struct buf *batch, struct consumer_write *write)
+static void append(void *owner, struct buf *batch, struct coordinator_write *write)
 {
     struct coordinator *coordinator = owner;
     assert_true(coordinator->append_count < APPENDS_MAX);

@@ -12,7 +12,7 @@
 
 struct pending_append {
     struct buf *batch;
-    struct consumer_write *write;
+    struct coordinator_write *write;
 };
 
 struct coordinator {

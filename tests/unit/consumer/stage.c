@@ -133,7 +133,7 @@ static void unique_id(void *owner, char text[37])
     snprintf(text, 37, "%036d", ++((struct stage *)owner)->ids);
 }
 
-static void append(void *owner, struct buf *batch, struct consumer_write *write)
+static void append(void *owner, struct buf *batch, struct coordinator_write *write)
 {
     struct stage *stage = owner;
     array_reserve(stage->appends, stage->append_capacity, stage->append_count + 1);

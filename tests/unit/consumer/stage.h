@@ -60,7 +60,7 @@ struct actor {
 
 struct stage_append {
     struct buf *batch;
-    struct consumer_write *write;
+    struct coordinator_write *write;
     bool is_refused;
 };
 

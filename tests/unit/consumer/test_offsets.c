@@ -699,19 +699,6 @@ static void a_snapshot_brings_everything_back(void **state)
     client_free(&anna);
 }
 
-static void groups_lie_where_kafka_has_them(void **state)
-{
-    (void)state;
-    /* Java's hash codes: -1906497762, 99162322, the smallest integer, 3045921, -1570619006. */
-    assert_int_equal(consumer_group_partition_of(text_of("my-group"), 50), 12);
-    assert_int_equal(consumer_group_partition_of(text_of("hello"), 50), 22);
-    assert_int_equal(consumer_group_partition_of(text_of("polygenelubricants"), 50), 0);
-    assert_int_equal(consumer_group_partition_of(text_of("caf\xc3\xa9"), 50), 21);
-    assert_int_equal(consumer_group_partition_of(text_of("\xf0\x9f\x98\x80 group"), 50), 6);
-    assert_true(consumer_group_partition_of(text_of("\xff\xc3\xf0\x9f"), 50) >= 0); /* no UTF-8 */
-    assert_int_equal(consumer_group_partition_of(text_of("anything"), 1), 0);
-}
-
 static bool note_position(void *context, const struct consumer_position *position)
 {
     *(struct consumer_position *)context = *position;
@@ -769,7 +756,6 @@ int main(void)
         cmocka_unit_test(nothing_is_judged_before_the_metadata_is_there),
         cmocka_unit_test(a_snapshot_brings_everything_back),
         cmocka_unit_test(the_same_offset_again_is_no_progress),
-        cmocka_unit_test(groups_lie_where_kafka_has_them),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

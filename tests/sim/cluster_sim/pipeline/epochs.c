@@ -5,7 +5,7 @@
 #include "cluster_sim/pipeline/epochs.h"
 
 #include "broker/broker.h"
-#include "broker/partition/txn_coordinator.h"
+#include "broker/coordinator/coordinator.h"
 #include "cluster_sim/cluster_sim.h"
 #include "txn/txn_private.h"
 
@@ -25,12 +25,14 @@ void epochs_spend(struct cluster_sim *sim, const char *transactional_id, int16_t
     for (uint32_t host = 1; host <= sim->swarm.brokers; host++) {
         struct broker *broker = sim_host_broker(sim->hosts[host]);
         for (uint32_t i = 0; broker != NULL && i < broker_shard_count(broker); i++) {
-            const struct txn_table *table;
+            struct coordinator *coordinator;
             size_t position = 0;
             bool is_loading = false;
-            while ((table = txn_coordinator_next(broker_shard_at(broker, i), &position,
-                                                 &is_loading)) != NULL) {
-                struct txn_entry *entry = txn_entry_find(table, wire_string_from(transactional_id));
+            while ((coordinator =
+                        coordinator_next(broker_shard_at(broker, i), INTERNAL_TOPIC_TRANSACTIONS,
+                                         &position, &is_loading)) != NULL) {
+                struct txn_entry *entry = txn_entry_find(coordinator_enter(coordinator),
+                                                         wire_string_from(transactional_id));
                 if (entry != NULL) {
                     spend(entry, epoch);
                 }

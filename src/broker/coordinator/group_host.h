@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * coordinator_host.h -- shows topics, racks and configs to groups of the consumer protocol.
+ * group_host.h -- shows topics, racks and configs to groups of the consumer protocol.
  *
  * Locality: the shard of the coordinator, whose copy of the metadata is read.
  */
-#ifndef BROKER_PARTITION_COORDINATOR_HOST_H
-#define BROKER_PARTITION_COORDINATOR_HOST_H
+#ifndef BROKER_COORDINATOR_GROUP_HOST_H
+#define BROKER_COORDINATOR_GROUP_HOST_H
 
 #include "cluster/group_config.h"
 
@@ -13,14 +13,14 @@ struct broker_config;
 struct broker_shard;
 struct consumer_table;
 
-void coordinator_host_attach(struct broker_shard *shard, struct consumer_table *table);
-struct group_config_bounds coordinator_host_bounds(const struct broker_config *config);
+void group_host_attach(struct broker_shard *shard, struct consumer_table *table);
+struct group_config_bounds group_host_bounds(const struct broker_config *config);
 
-#define COORDINATOR_HOST_FEATURE_IS_OFF                                                            \
+#define GROUP_HOST_FEATURE_IS_OFF                                                                  \
     "The feature group.version is off: run flotilla cluster upgrade, or set "                      \
     "group.protocol=classic."
 /* Returns NONE when the cluster serves the consumer protocol, and UNSUPPORTED_VERSION when it does
  * not.  Returns COORDINATOR_LOAD_IN_PROGRESS while the metadata is unknown. */
-enum wire_error coordinator_host_check_feature(const struct broker_shard *shard);
+enum wire_error group_host_check_feature(const struct broker_shard *shard);
 
 #endif

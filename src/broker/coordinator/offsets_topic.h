@@ -5,8 +5,8 @@
  *
  * Locality: the shard of the request, whose copy of the metadata is read.
  */
-#ifndef BROKER_PARTITION_OFFSETS_TOPIC_H
-#define BROKER_PARTITION_OFFSETS_TOPIC_H
+#ifndef BROKER_COORDINATOR_OFFSETS_TOPIC_H
+#define BROKER_COORDINATOR_OFFSETS_TOPIC_H
 
 #include "base/uuid.h"
 #include "wire/cursor.h"
@@ -19,12 +19,6 @@ struct broker_shard;
 struct cluster_topic;
 struct request;
 
-bool offsets_topic_is(const char *name, size_t length);
-/* Returns true when the sender of the request may write to the topic.  Coordinators apply the
- * records of an internal topic.  A client that copied all topics of another cluster would therefore
- * change the committed offsets here.  Kafka's tools that restore such a topic use the client id
- * __admin_client.  Only coordinators write to __transaction_state, once they run. */
-bool offsets_topic_takes_from(const struct request *request, const struct cluster_topic *topic);
 /* From this version on OffsetCommit and OffsetFetch name topics by their ids. */
 #define OFFSETS_BY_TOPIC_ID_MIN_VERSION 10
 /* Returns false with COORDINATOR_LOAD_IN_PROGRESS while an id may belong to a topic that this
@@ -36,12 +30,7 @@ struct wire_string offsets_topic_name_of(struct request *request, const struct u
 /* Returns true when the client lacks the right on the topic of an offset.  An id that no topic has
  * is unknown rather than denied. */
 bool offsets_topic_denies(const struct request *request, struct wire_string topic);
-/* Returns the Raft group whose leader coordinates a consumer group.  Returns 0 with
- * COORDINATOR_NOT_AVAILABLE when the topic does not exist, and with COORDINATOR_LOAD_IN_PROGRESS
- * while the metadata is unknown. */
-uint64_t offsets_topic_group(const struct broker_shard *shard, struct wire_string group_id,
-                             enum wire_error *error);
-/* Does the same for requests that need a group with members.  Returns 0 with
+/* Returns the Raft group for requests that need a group with members.  Returns 0 with
  * GROUP_AUTHORIZATION_FAILED when the client lacks the right.  The empty id is valid for commits
  * only, and gets 0 with INVALID_GROUP_ID on every broker. */
 uint64_t offsets_topic_member_group(const struct request *request, struct wire_string group_id,

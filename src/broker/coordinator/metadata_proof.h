@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * coordinator_proof.h -- proves that the shard's metadata is as new as a coordinator's offsets.
+ * metadata_proof.h -- proves that the shard's metadata is as new as a coordinator's offsets.
  *
  * Only then is an unknown topic a deleted one (consumer/doubt.h).  Mostly the shard knows the
  * topics of all offsets, which is proof enough.  Otherwise it has the controller commit a record,
@@ -10,8 +10,8 @@
  *
  * Locality: the shard of the partition.
  */
-#ifndef BROKER_PARTITION_COORDINATOR_PROOF_H
-#define BROKER_PARTITION_COORDINATOR_PROOF_H
+#ifndef BROKER_COORDINATOR_METADATA_PROOF_H
+#define BROKER_COORDINATOR_METADATA_PROOF_H
 
 #include "broker/state/broker_hooks.h"
 
@@ -20,7 +20,7 @@
 
 struct consumer_table;
 
-enum coordinator_proof_step {
+enum metadata_proof_step {
     PROOF_NONE,
     PROOF_AWAITS_OLD_BLOCK, /* requested before the proof began, so it proves nothing */
     PROOF_MUST_ASK,
@@ -30,19 +30,18 @@ enum coordinator_proof_step {
 };
 
 /* Begins zeroed. */
-struct coordinator_proof {
-    enum coordinator_proof_step step;
+struct metadata_proof {
+    enum metadata_proof_step step;
     uint64_t loaded_ns; /* the shard's; metadata that is loaded again may be older than before */
     int64_t producer_id;
     struct producer_id_wait wait;
 };
 
 /* The leading coordinator calls this regularly. */
-void coordinator_proof_advance(struct coordinator_proof *proof, struct broker_shard *shard,
-                               const struct consumer_table *table);
-bool coordinator_proof_holds(const struct coordinator_proof *proof,
-                             const struct broker_shard *shard);
+void metadata_proof_advance(struct metadata_proof *proof, struct broker_shard *shard,
+                            const struct consumer_table *table);
+bool metadata_proof_holds(const struct metadata_proof *proof, const struct broker_shard *shard);
 /* The coordinator calls this when it stops leading. */
-void coordinator_proof_drop(struct coordinator_proof *proof);
+void metadata_proof_drop(struct metadata_proof *proof);
 
 #endif

@@ -4,11 +4,10 @@
  *
  * Locality: as the header says.
  */
-#include "broker/partition/coordinator_ask.h"
+#include "broker/coordinator/coordinator_ask.h"
 
 #include "base/assert.h"
-#include "broker/partition/coordinator.h"
-#include "broker/partition/partition_state.h"
+#include "broker/coordinator/coordinator.h"
 #include "broker/state/broker_shard.h"
 
 void coordinator_ask_init(struct coordinator_ask *ask, struct broker_shard *home, void *context,
@@ -21,18 +20,15 @@ void coordinator_ask_init(struct coordinator_ask *ask, struct broker_shard *home
     arena_init(&ask->arena, COORDINATOR_ANSWER_BYTES_MAX);
 }
 
-/* Returns NULL when no replica of the partition runs here. */
-static struct partition *partition_of(const struct coordinator_ask *ask)
+static struct coordinator *coordinator_of(const struct coordinator_ask *ask)
 {
-    struct partition *partition =
-        ask->raft_group_id != 0 ? partition_find(ask->performing, ask->raft_group_id) : NULL;
-    return partition != NULL && partition->coordinator != NULL ? partition : NULL;
+    return coordinator_find(ask->performing, INTERNAL_TOPIC_OFFSETS, ask->raft_group_id);
 }
 
 struct consumer_table *coordinator_ask_table(const struct coordinator_ask *ask)
 {
-    struct partition *partition = partition_of(ask);
-    return partition != NULL ? coordinator_table(partition->coordinator) : NULL;
+    struct coordinator *coordinator = ask->raft_group_id != 0 ? coordinator_of(ask) : NULL;
+    return coordinator != NULL ? coordinator_enter(coordinator) : NULL;
 }
 
 static void perform(struct broker_shard *shard, struct coordinator_ask *ask)
@@ -44,21 +40,15 @@ static void perform(struct broker_shard *shard, struct coordinator_ask *ask)
 static void lead_confirmed(void *context, bool is_confirmed)
 {
     struct coordinator_ask *ask = context;
-    struct partition *partition = is_confirmed ? partition_of(ask) : NULL;
-    ask->confirmed(ask, partition != NULL ? coordinator_table(partition->coordinator) : NULL);
+    ask->confirmed(ask, is_confirmed ? coordinator_ask_table(ask) : NULL);
 }
 
 void coordinator_ask_confirm(struct coordinator_ask *ask,
                              void (*confirmed)(struct coordinator_ask *ask,
                                                struct consumer_table *table))
 {
-    struct partition *partition = partition_of(ask);
     ask->confirmed = confirmed;
-    if (partition == NULL || !consumer_table_leads(coordinator_table(partition->coordinator))) {
-        confirmed(ask, NULL);
-    } else {
-        replica_read_barrier(partition->group, lead_confirmed, ask);
-    }
+    coordinator_confirm(coordinator_of(ask), lead_confirmed, ask);
 }
 
 static void deliver_out(struct shard *shard, struct shard_message *message)
@@ -125,18 +115,4 @@ void coordinator_ask_return_to_member(struct coordinator_ask *ask, enum wire_err
 void coordinator_ask_free(struct coordinator_ask *ask)
 {
     arena_free(&ask->arena);
-}
-
-struct consumer_table *coordinator_next(struct broker_shard *shard, size_t *position)
-{
-    struct partition *partition;
-    while ((partition = map_next(&shard->partitions, position)) != NULL) {
-        if (partition->coordinator != NULL) {
-            struct consumer_table *table = coordinator_table(partition->coordinator);
-            if (consumer_table_leads(table)) {
-                return table;
-            }
-        }
-    }
-    return NULL;
 }

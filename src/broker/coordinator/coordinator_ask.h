@@ -9,8 +9,8 @@
  * Locality: coordinator_ask_send() and answered on the home shard, perform,
  * coordinator_ask_confirm() and coordinator_ask_return...() on the performing one.
  */
-#ifndef BROKER_PARTITION_COORDINATOR_ASK_H
-#define BROKER_PARTITION_COORDINATOR_ASK_H
+#ifndef BROKER_COORDINATOR_COORDINATOR_ASK_H
+#define BROKER_COORDINATOR_COORDINATOR_ASK_H
 
 #include "base/arena.h"
 #include "consumer/consumer.h"
@@ -62,9 +62,5 @@ void coordinator_ask_return(struct coordinator_ask *ask);
  * error; otherwise *error becomes NOT_COORDINATOR.  *error belongs to the ask until then. */
 void coordinator_ask_return_to_member(struct coordinator_ask *ask, enum wire_error *error);
 void coordinator_ask_free(struct coordinator_ask *ask);
-
-/* Walks the tables of a shard's partitions that lead: start with position 0; returns NULL at the
- * end. */
-struct consumer_table *coordinator_next(struct broker_shard *shard, size_t *position);
 
 #endif

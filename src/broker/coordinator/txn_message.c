@@ -1,16 +1,18 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * txn_serve.c -- see txn_serve.h.
+ * txn_message.c -- see txn_message.h.
  */
-#include "broker/partition/txn_serve.h"
+#include "broker/coordinator/txn_message.h"
 
 #include "base/assert.h"
 #include "base/memory.h"
+#include "broker/coordinator/txn_coordinator.h"
+#include "broker/partition/leader_call.h"
 #include "broker/partition/partition_markers.h"
-#include "broker/partition/txn_calls.h"
-#include "broker/partition/txn_coordinator.h"
 #include "broker/partition/upkeep.h"
+#include "broker/peer/peer_link.h"
 #include "broker/state/broker_shard.h"
+#include "wire/tell_transactions.h"
 
 #include <string.h>
 
@@ -47,7 +49,7 @@ struct served_verification {
 static void answer_call(struct ask *ask)
 {
     struct served *served = ask->context;
-    txn_calls_send_answer(ask->home, served->from_broker_id, served->call_id, served->item->error);
+    leader_calls_respond(ask->home, served->from_broker_id, served->call_id, served->item->error);
     memory_free(served);
 }
 
@@ -112,7 +114,7 @@ static bool read_message(struct tell_transactions_request *message, struct buf_s
     struct wire_cursor cursor;
     arena_init(arena, 4 * body.length_bytes + 256);
     wire_cursor_init(&cursor, body.data, body.length_bytes, arena);
-    bool is_valid = tell_transactions_request_decode(message, TXN_SERVE_VERSION, &cursor) &&
+    bool is_valid = tell_transactions_request_decode(message, TXN_MESSAGE_VERSION, &cursor) &&
                     wire_expect_end(&cursor);
     for (int32_t i = 0; is_valid && i < message->verifications_count; i++) {
         const struct tell_transactions_request_verification *call = &message->verifications[i];
@@ -139,10 +141,10 @@ static uint32_t serve_own_part(struct broker_shard *shard, uint32_t from_broker_
     uint32_t concerned = 0;
     for (int32_t i = 0; i < message->answers_count; i++) {
         const struct tell_transactions_request_answer *answer = &message->answers[i];
-        uint32_t to = txn_call_shard_id(answer->call_id);
+        uint32_t to = leader_call_shard_id(answer->call_id);
         concerned |= 1u << to;
         if (to == here) {
-            txn_calls_take_answer(shard, answer->call_id, (enum wire_error)answer->error_code);
+            leader_calls_take_response(shard, answer->call_id, (enum wire_error)answer->error_code);
         }
     }
     for (int32_t i = 0; i < message->markers_count; i++) {
@@ -175,7 +177,7 @@ static void deliver_letter(struct shard *shard, struct shard_message *posted)
     memory_free(letter);
 }
 
-bool txn_serve(struct broker_shard *shard, uint32_t from_broker_id, struct buf_slice body)
+bool txn_message_serve(struct broker_shard *shard, uint32_t from_broker_id, struct buf_slice body)
 {
     struct tell_transactions_request message;
     struct arena arena;
@@ -193,4 +195,33 @@ bool txn_serve(struct broker_shard *shard, uint32_t from_broker_id, struct buf_s
         }
     }
     return is_valid;
+}
+
+void txn_message_send(struct broker_shard *shard, const struct leader_call_batch *batch)
+{
+    struct tell_transactions_request_verification verifications[LEADER_CALL_BATCH_MAX];
+    struct tell_transactions_request_marker markers[LEADER_CALL_BATCH_MAX];
+    struct tell_transactions_request_answer responses[LEADER_CALL_BATCH_MAX];
+    struct tell_transactions_request message = {
+        .verifications = verifications, .markers = markers, .answers = responses};
+    for (uint32_t i = 0; i < batch->response_count; i++) {
+        responses[message.answers_count++] = (struct tell_transactions_request_answer){
+            batch->responses[i].call_id, (int16_t)batch->responses[i].error};
+    }
+    for (uint32_t i = 0; i < batch->call_count; i++) {
+        batch->calls[i]->type->write(batch->calls[i], &message);
+    }
+    if (batch->broker_id != shard->broker_id) {
+        (void)peer_link_tell(shard->links, batch->broker_id, TELL_TRANSACTIONS_TYPE,
+                             tell_transactions_request_encode, &message);
+        return;
+    }
+    struct wire_writer writer;
+    wire_writer_init(&writer, 256);
+    tell_transactions_request_encode(&message, TXN_MESSAGE_VERSION, &writer);
+    struct buf *body = wire_writer_take(&writer);
+    bool is_valid = txn_message_serve(shard, shard->broker_id,
+                                      (struct buf_slice){body, body->data, body->length_bytes});
+    ensure(is_valid);
+    buf_release(body);
 }

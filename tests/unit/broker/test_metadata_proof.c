@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * test_coordinator_proof.c -- a new coordinator over a controller whose answers the test gives.
+ * test_metadata_proof.c -- a new coordinator over a controller whose answers the test gives.
  */
-#include "broker/partition/coordinator_proof.h"
+#include "broker/coordinator/metadata_proof.h"
 #include "broker/partition/upkeep.h"
 #include "broker/state/broker_shard.h"
 #include "cluster/metadata.h"
@@ -16,7 +16,7 @@
 static struct cluster_metadata metadata;
 static struct upkeep upkeep;
 static struct broker_shard shard;
-static struct coordinator_proof proof;
+static struct metadata_proof proof;
 static bool knows_all_topics;
 
 bool consumer_table_knows_all_topics(const struct consumer_table *table)
@@ -40,8 +40,8 @@ static void answer(int64_t producer_id)
 
 static bool holds_after_tick(void)
 {
-    coordinator_proof_advance(&proof, &shard, NULL);
-    return coordinator_proof_holds(&proof, &shard);
+    metadata_proof_advance(&proof, &shard, NULL);
+    return metadata_proof_holds(&proof, &shard);
 }
 
 static int set_up(void **state)
@@ -50,7 +50,7 @@ static int set_up(void **state)
     static const struct broker_hooks hooks = {.await_producer_ids = await_producer_ids};
     shard = (struct broker_shard){
         .hooks = &hooks, .metadata = &metadata, .upkeep = &upkeep, .metadata_is_loaded = true};
-    proof = (struct coordinator_proof){0};
+    proof = (struct metadata_proof){0};
     metadata.next_producer_id = 1000;
     upkeep.producer_ids.is_fetching = false;
     list_init(&upkeep.producer_ids.waiting);
@@ -67,7 +67,7 @@ static void known_topics_are_proof_until_the_metadata_is_loaded_again(void **sta
     assert_true(holds_after_tick());
     assert_false(upkeep.producer_ids.is_fetching);
     shard.metadata_loaded_ns++;
-    assert_false(coordinator_proof_holds(&proof, &shard));
+    assert_false(metadata_proof_holds(&proof, &shard));
     assert_false(holds_after_tick());
 }
 
@@ -87,7 +87,7 @@ static void a_request_of_an_earlier_term_proves_nothing(void **state)
 {
     (void)state;
     assert_false(holds_after_tick());
-    coordinator_proof_drop(&proof);
+    metadata_proof_drop(&proof);
     assert_true(list_is_empty(&upkeep.producer_ids.waiting));
     assert_false(holds_after_tick());
     answer(0);

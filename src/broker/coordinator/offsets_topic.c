@@ -4,34 +4,14 @@
  *
  * Locality: the shard of the request.
  */
-#include "broker/partition/offsets_topic.h"
+#include "broker/coordinator/offsets_topic.h"
 
 #include "broker/access/access.h"
 #include "broker/connection/request.h"
-#include "broker/partition/topic_place.h"
-#include "broker/partition/txn_topic.h"
+#include "broker/coordinator/coordinator_kind.h"
 #include "broker/state/broker_shard.h"
-#include "consumer/consumer.h"
 
 #include <string.h>
-
-bool offsets_topic_is(const char *name, size_t length)
-{
-    return length == strlen(CONSUMER_OFFSETS_TOPIC) &&
-           memcmp(name, CONSUMER_OFFSETS_TOPIC, length) == 0;
-}
-
-bool offsets_topic_takes_from(const struct request *request, const struct cluster_topic *topic)
-{
-    static const char admin[] = "__admin_client";
-    struct wire_string id = request->client_id;
-    if (topic->is_internal && wire_string_equal(topic_place_name(topic), TXN_TOPIC) &&
-        txn_topic_is_enabled(request->shard)) {
-        return false;
-    }
-    return !topic->is_internal ||
-           (id.length == (int32_t)strlen(admin) && memcmp(id.data, admin, strlen(admin)) == 0);
-}
 
 bool offsets_topic_knows_ids(const struct request *request, enum wire_error *error)
 {
@@ -60,20 +40,6 @@ bool offsets_topic_denies(const struct request *request, struct wire_string topi
     return !is_unknown_id && access_check(request, ACCESS_TOPIC, topic) != WIRE_ERROR_NONE;
 }
 
-uint64_t offsets_topic_group(const struct broker_shard *shard, struct wire_string group_id,
-                             enum wire_error *error)
-{
-    const struct cluster_topic *topic =
-        topic_place_by_name(shard, topic_place_string(CONSUMER_OFFSETS_TOPIC), error);
-    if (topic == NULL) {
-        *error = *error == WIRE_ERROR_LEADER_NOT_AVAILABLE ? WIRE_ERROR_COORDINATOR_LOAD_IN_PROGRESS
-                                                           : WIRE_ERROR_COORDINATOR_NOT_AVAILABLE;
-        return 0;
-    }
-    return topic_place_group(
-        topic, consumer_group_partition_of(group_id, (int32_t)topic->partition_count));
-}
-
 uint64_t offsets_topic_member_group(const struct request *request, struct wire_string group_id,
                                     enum wire_error *error)
 {
@@ -85,5 +51,5 @@ uint64_t offsets_topic_member_group(const struct request *request, struct wire_s
         *error = WIRE_ERROR_INVALID_GROUP_ID;
         return 0;
     }
-    return offsets_topic_group(request->shard, group_id, error);
+    return coordinator_raft_group(request->shard, INTERNAL_TOPIC_OFFSETS, group_id, error);
 }

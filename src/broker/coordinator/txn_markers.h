@@ -9,8 +9,8 @@
  *
  * Private: only the coordinator sends markers.
  */
-#ifndef BROKER_PARTITION_TXN_MARKERS_H
-#define BROKER_PARTITION_TXN_MARKERS_H
+#ifndef BROKER_COORDINATOR_TXN_MARKERS_H
+#define BROKER_COORDINATOR_TXN_MARKERS_H
 
 #include "base/list.h"
 #include "txn/txn.h"

@@ -2,21 +2,22 @@
  *
  * txn_markers.c -- see txn_markers.h.
  */
-#include "broker/partition/txn_markers.h"
+#include "broker/coordinator/txn_markers.h"
 
 #include "base/memory.h"
 #include "base/trace.h"
+#include "broker/coordinator/coordinator_kind.h"
+#include "broker/partition/leader_call.h"
 #include "broker/partition/topic_place.h"
-#include "broker/partition/txn_calls.h"
-#include "broker/partition/txn_topic.h"
 #include "broker/state/broker_shard.h"
+#include "wire/tell_transactions.h"
 
 #include <inttypes.h>
 
 #define OVERDUE_NS (30 * 1000000000ull)
 
 struct marker_call {
-    struct txn_call call;
+    struct leader_call call;
     struct ending *ending;
     const txn_topic *topic;
     int32_t partition;
@@ -51,7 +52,7 @@ static void finish_empty(struct io_timer *timer)
 
 static void finish_marker(struct marker_call *marker)
 {
-    txn_call_end(&marker->call);
+    leader_call_end(&marker->call);
     if (--marker->ending->unwritten == 0) {
         finish_ending(marker->ending);
     }
@@ -63,7 +64,7 @@ static void warn_if_overdue(const struct marker_call *marker)
     struct wire_string topic = marker->topic->topic;
     struct wire_string id = marker->ending->id;
     if (io_now_ns(shard->loop) - marker->call.started_ns >= OVERDUE_NS &&
-        txn_may_log(shard, "overdue", wire_string_from(""))) {
+        coordinator_may_log(shard, "overdue", wire_string_from(""))) {
         trace_warn("a transaction cannot end, because partition %.*s-%" PRId32
                    " takes no marker (%s): bring back its replicas; transactional id %.*s",
                    topic.length, topic.data, marker->partition, wire_error_text(marker->error),
@@ -71,35 +72,36 @@ static void warn_if_overdue(const struct marker_call *marker)
     }
 }
 
-static bool aim_at_partition(struct txn_call *call)
+static bool route_to_partition(struct leader_call *call)
 {
     struct marker_call *marker = container_of(call, struct marker_call, call);
     uint64_t newest_group_id = (uint64_t)marker->ending->state->newest_group_id;
     warn_if_overdue(marker);
     if (cluster_next_group_id(call->shard->metadata) <= newest_group_id) {
-        call->group_id =
+        call->raft_group_id =
             0; /* this metadata may lack the topic, or show an earlier one of its name */
         return true;
     }
     enum wire_error error = WIRE_ERROR_NONE;
     const struct cluster_topic *topic =
         topic_place_by_name(call->shard, marker->topic->topic, &error);
-    call->group_id = topic != NULL ? topic_place_group(topic, marker->partition) : 0;
-    if (call->group_id == 0 || call->group_id > newest_group_id) {
+    call->raft_group_id = topic != NULL ? topic_place_group(topic, marker->partition) : 0;
+    if (call->raft_group_id == 0 || call->raft_group_id > newest_group_id) {
         finish_marker(marker); /* the transaction's records were deleted with their topic */
         return false;
     }
     return true;
 }
 
-static void write_marker(const struct txn_call *call, struct tell_transactions_request *message)
+static void write_marker(const struct leader_call *call, void *context)
 {
+    struct tell_transactions_request *message = context;
     const struct ending *ending = container_of(call, struct marker_call, call)->ending;
     const txn_state *state = ending->state;
-    counter_add(&call->shard->stats.txn.marker_retries, call->attempts > 0);
+    counter_add(&call->shard->stats.txn.marker_retries, call->attempts > 1);
     message->markers[message->markers_count++] = (struct tell_transactions_request_marker){
         .call_id = call->id,
-        .group_id = (int64_t)call->group_id,
+        .group_id = (int64_t)call->raft_group_id,
         .producer_id = state->producer_id,
         .producer_epoch = state->producer_epoch,
         .commits = state->transaction_status == TXN_PREPARE_COMMIT,
@@ -110,7 +112,7 @@ static void write_marker(const struct txn_call *call, struct tell_transactions_r
 }
 
 /* A fenced coordinator goes on as well, until Raft tells it of its successor. */
-static void marker_answered(struct txn_call *call, enum wire_error error)
+static void marker_responded(struct leader_call *call, enum wire_error error)
 {
     struct marker_call *marker = container_of(call, struct marker_call, call);
     marker->error = error;
@@ -122,7 +124,8 @@ static void marker_answered(struct txn_call *call, enum wire_error error)
 void txn_markers_write(struct txn_markers *markers, struct wire_string id, const txn_state *state,
                        int32_t coordinator_epoch)
 {
-    static const struct txn_call_type type = {aim_at_partition, write_marker, marker_answered};
+    static const struct leader_call_type type = {route_to_partition, write_marker,
+                                                 marker_responded};
     size_t count = 0;
     for (int32_t i = 0; i < state->transaction_partitions_count; i++) {
         count += (size_t)state->transaction_partitions[i].partition_ids_count;
@@ -147,7 +150,7 @@ void txn_markers_write(struct txn_markers *markers, struct wire_string id, const
                                            .topic = topic,
                                            .partition = topic->partition_ids[j],
                                            .error = WIRE_ERROR_LEADER_NOT_AVAILABLE};
-            txn_call_start(markers->shard, &marker->call, &type);
+            leader_call_start(markers->shard, &marker->call, &type);
         }
     }
 }
@@ -158,7 +161,7 @@ void txn_markers_cancel(struct txn_markers *markers)
     {
         struct ending *ending = container_of(node, struct ending, node);
         for (size_t i = 0; i < ending->count; i++) {
-            txn_call_end(&ending->calls[i].call);
+            leader_call_end(&ending->calls[i].call);
         }
         io_timer_stop(markers->shard->loop, &ending->empty);
         memory_free(ending);

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * coordinator_proof.c -- see coordinator_proof.h.
+ * metadata_proof.c -- see metadata_proof.h.
  */
-#include "broker/partition/coordinator_proof.h"
+#include "broker/coordinator/metadata_proof.h"
 
 #include "broker/partition/upkeep.h"
 #include "broker/state/broker_shard.h"
@@ -11,13 +11,13 @@
 
 static void block_arrived(struct producer_id_wait *wait, int64_t producer_id)
 {
-    struct coordinator_proof *proof = container_of(wait, struct coordinator_proof, wait);
+    struct metadata_proof *proof = container_of(wait, struct metadata_proof, wait);
     bool is_of_use = proof->step == PROOF_AWAITS_BLOCK && producer_id >= 0;
     proof->step = is_of_use ? PROOF_AWAITS_RECORD : PROOF_MUST_ASK;
     proof->producer_id = producer_id;
 }
 
-static void await_block(struct coordinator_proof *proof, struct broker_shard *shard)
+static void await_block(struct metadata_proof *proof, struct broker_shard *shard)
 {
     if (shard->upkeep->is_closing) {
         return;
@@ -29,14 +29,14 @@ static void await_block(struct coordinator_proof *proof, struct broker_shard *sh
     shard->hooks->await_producer_ids(shard, &proof->wait);
 }
 
-void coordinator_proof_advance(struct coordinator_proof *proof, struct broker_shard *shard,
-                               const struct consumer_table *table)
+void metadata_proof_advance(struct metadata_proof *proof, struct broker_shard *shard,
+                            const struct consumer_table *table)
 {
     if (!shard->metadata_is_loaded) {
         return;
     }
     if (proof->loaded_ns != shard->metadata_loaded_ns) {
-        coordinator_proof_drop(proof);
+        metadata_proof_drop(proof);
         proof->loaded_ns = shard->metadata_loaded_ns;
     }
     if ((proof->step == PROOF_NONE && consumer_table_knows_all_topics(table)) ||
@@ -48,13 +48,12 @@ void coordinator_proof_advance(struct coordinator_proof *proof, struct broker_sh
     }
 }
 
-bool coordinator_proof_holds(const struct coordinator_proof *proof,
-                             const struct broker_shard *shard)
+bool metadata_proof_holds(const struct metadata_proof *proof, const struct broker_shard *shard)
 {
     return proof->step == PROOF_DONE && proof->loaded_ns == shard->metadata_loaded_ns;
 }
 
-void coordinator_proof_drop(struct coordinator_proof *proof)
+void metadata_proof_drop(struct metadata_proof *proof)
 {
     if (proof->step == PROOF_AWAITS_OLD_BLOCK || proof->step == PROOF_AWAITS_BLOCK) {
         list_remove(&proof->wait.node);

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * coordinator_host.c -- see coordinator_host.h.
+ * group_host.c -- see group_host.h.
  */
-#include "broker/partition/coordinator_host.h"
+#include "broker/coordinator/group_host.h"
 
 #include "base/trace.h"
 #include "broker/state/broker_shard.h"
@@ -14,7 +14,7 @@
 
 enum { QUOTED_BYTES = 200 };
 
-enum wire_error coordinator_host_check_feature(const struct broker_shard *shard)
+enum wire_error group_host_check_feature(const struct broker_shard *shard)
 {
     if (!shard->metadata_is_loaded) {
         return WIRE_ERROR_COORDINATOR_LOAD_IN_PROGRESS;
@@ -32,7 +32,7 @@ static struct group_config_bound bound_of(struct config_group_time time)
                                        (int32_t)time.max_ms};
 }
 
-struct group_config_bounds coordinator_host_bounds(const struct broker_config *config)
+struct group_config_bounds group_host_bounds(const struct broker_config *config)
 {
     return (struct group_config_bounds){{
         [GROUP_CONFIG_ASSIGNMENT_INTERVAL] = bound_of(config->consumer_assignment),
@@ -46,7 +46,7 @@ static void get_settings(void *owner, struct wire_string group_id, struct modern
     const struct broker_shard *shard = owner;
     const struct broker_config *config = shard->config;
     const struct group_config *own = cluster_group_config(shard->metadata, group_id);
-    struct group_config_bounds bounds = coordinator_host_bounds(config);
+    struct group_config_bounds bounds = group_host_bounds(config);
     *settings = (struct modern_settings){
         .session_timeout_ms = group_config_value_ms(own, GROUP_CONFIG_SESSION_TIMEOUT, &bounds),
         .heartbeat_interval_ms =
@@ -136,7 +136,7 @@ static void member_expelled(void *owner, struct wire_string group_id, struct wir
     }
 }
 
-void coordinator_host_attach(struct broker_shard *shard, struct consumer_table *table)
+void group_host_attach(struct broker_shard *shard, struct consumer_table *table)
 {
     const struct modern_host host = {
         .metadata_version = metadata_version,

@@ -1,0 +1,100 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * coordinator_kind.c -- see coordinator_kind.h.
+ */
+#include "broker/coordinator/coordinator_kind.h"
+
+#include "broker/connection/request.h"
+#include "broker/coordinator/state_machine.h"
+#include "broker/partition/upkeep.h"
+#include "broker/state/broker_shard.h"
+
+#include <string.h>
+
+#define INTERNAL_TOPIC(id, name, type, level, machine, ...)                                        \
+    extern const struct state_machine machine;
+#include "cluster/internal_topic_table.h"
+#undef INTERNAL_TOPIC
+
+#define CONFIG_FIELD(field) offsetof(struct broker_config, field)
+#define CONFIG(key, text)                                                                          \
+    {                                                                                              \
+        .name = {key, sizeof(key) - 1}, .value = { text, sizeof(text) - 1 }                        \
+    }
+#define CONFIGS(...)                                                                               \
+    (struct create_topics_request_creatable_topic_config[])                                        \
+    {                                                                                              \
+        __VA_ARGS__,                                                                               \
+        {                                                                                          \
+            .name = { 0 }                                                                          \
+        }                                                                                          \
+    }
+
+const struct coordinator_kind coordinator_kinds[] = {
+#define INTERNAL_TOPIC(id, name, type, level, its_machine, ...)                                    \
+    {.machine = &(its_machine), __VA_ARGS__},
+#include "cluster/internal_topic_table.h"
+#undef INTERNAL_TOPIC
+};
+
+static uint32_t config_number(const struct broker_config *config, size_t place)
+{
+    uint32_t number;
+    memcpy(&number, (const char *)config + place, sizeof number);
+    return number;
+}
+
+/* The topic gets as many of the wanted replicas as the cluster can hold.  The controllers count
+ * even before they have registered, or the topic would keep too few replicas. */
+void coordinator_kind_shape(const struct broker_shard *shard, enum internal_topic_id id,
+                            struct create_topics_request_creatable_topic *topic)
+{
+    const struct coordinator_kind *kind = &coordinator_kinds[id];
+    size_t brokers = cluster_broker_count(shard->metadata);
+    size_t founders = shard->config->controller_count;
+    size_t max = brokers > founders ? brokers : founders;
+    uint32_t replicas = config_number(shard->config, kind->replicas);
+    topic->num_partitions = (int32_t)config_number(shard->config, kind->partitions);
+    topic->replication_factor = (int16_t)(replicas < max ? replicas : max > 0 ? max : 1);
+    topic->configs = kind->configs;
+    for (topic->configs_count = 0; kind->configs[topic->configs_count].name.length > 0;) {
+        topic->configs_count++;
+    }
+}
+
+uint64_t coordinator_raft_group(const struct broker_shard *shard, enum internal_topic_id id,
+                                struct wire_string key, enum wire_error *error)
+{
+    uint64_t raft_group_id = internal_topic_raft_group(shard->metadata, id, key);
+    /* A new cluster gets its level before its first broker. */
+    bool awaits_level = internal_topics[id].level > 0 && cluster_broker_count(shard->metadata) == 0;
+    if (raft_group_id != 0) {
+        *error = WIRE_ERROR_NONE;
+    } else if (!shard->metadata_is_loaded || awaits_level) {
+        *error = WIRE_ERROR_COORDINATOR_LOAD_IN_PROGRESS;
+    } else {
+        *error = coordinator_kinds[id].missing_error;
+    }
+    return raft_group_id;
+}
+
+bool coordinator_lets_write(const struct request *request, const struct cluster_topic *topic)
+{
+    if (!topic->is_internal) {
+        return true;
+    }
+    enum internal_topic_id id =
+        internal_topic_find((struct wire_string){topic->name, (int32_t)topic->name_length})->id;
+    return wire_string_equal(request->client_id, "__admin_client") &&
+           (coordinator_kinds[id].is_restorable ||
+            !internal_topic_is_enabled(request->shard->metadata, id));
+}
+
+bool coordinator_may_log(struct broker_shard *shard, const char *cause, struct wire_string subject)
+{
+    uint64_t missed = 0;
+    uint64_t source = line_limit_source(LINE_LIMIT_SOURCE, cause, strlen(cause));
+    source = line_limit_source(source, subject.data, (size_t)subject.length);
+    return line_limit_allows_source(&shard->upkeep->txn_lines, io_now_ns(shard->loop), source,
+                                    &missed);
+}

@@ -1,0 +1,231 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * txn_coordinator.c -- see txn_coordinator.h.
+ *
+ * The coordinator epoch is the Raft term.  After a loss of leadership requests get NOT_COORDINATOR
+ * although their records may still be committed; clients repeat them at the next coordinator.
+ */
+#include "broker/coordinator/txn_coordinator.h"
+
+#include "base/memory.h"
+#include "base/trace.h"
+#include "broker/coordinator/coordinator.h"
+#include "broker/coordinator/coordinator_kind.h"
+#include "broker/coordinator/state_machine.h"
+#include "broker/coordinator/txn_markers.h"
+#include "broker/partition/upkeep.h"
+#include "broker/state/broker_shard.h"
+
+#include <inttypes.h>
+
+struct txn_coordinator {
+    struct coordinator *runtime;
+    struct broker_shard *shard;
+    struct txn_table *table;
+    struct txn_markers markers;
+    int32_t epoch;
+    struct txn_counts published; /* this table's part of the shard's counters */
+};
+
+/* ---- The table's host ---- */
+
+static uint64_t propose(void *owner, struct buf *batch, uint32_t record_count)
+{
+    (void)record_count;
+    return coordinator_propose(((struct txn_coordinator *)owner)->runtime, batch);
+}
+
+static void write_markers(void *owner, struct wire_string id, const txn_state *state)
+{
+    struct txn_coordinator *coordinator = owner;
+    txn_markers_write(&coordinator->markers, id, state, coordinator->epoch);
+}
+
+static void markers_written(struct txn_markers *markers, struct wire_string id)
+{
+    struct coordinator *runtime = container_of(markers, struct txn_coordinator, markers)->runtime;
+    txn_table_markers_written(coordinator_enter(runtime), id);
+    coordinator_leave(runtime);
+}
+
+static void log_timeout(void *owner, struct wire_string id, const txn_state *state)
+{
+    struct broker_shard *shard = ((struct txn_coordinator *)owner)->shard;
+    counter_add(&shard->stats.txn.timed_out, 1);
+    if (coordinator_may_log(shard, "timeout", id)) {
+        trace_info("aborting a transaction at its timeout of %" PRId32 " ms: transactional id %.*s",
+                   state->transaction_timeout_ms, id.length, id.data);
+    }
+}
+
+/* ---- The state machine ---- */
+
+static struct txn_table *table_of(void *state)
+{
+    return ((struct txn_coordinator *)state)->table;
+}
+
+static void *enter(void *state, int64_t now_ms, int64_t wall_ms)
+{
+    struct txn_coordinator *coordinator = state;
+    txn_table_set_time(coordinator->table, (struct txn_time){.now_ms = now_ms,
+                                                             .wall_ms = wall_ms,
+                                                             .deletion_ms = upkeep_deletion_time_ms(
+                                                                 coordinator->shard)});
+    return coordinator->table;
+}
+
+static int64_t leave(void *state)
+{
+    struct txn_coordinator *coordinator = state;
+    struct txn_stats *stats = &coordinator->shard->stats.txn;
+    struct txn_counts now = txn_table_counts(coordinator->table);
+    struct txn_counts before = coordinator->published;
+    coordinator->published = now;
+    counter_add(&stats->ids, now.ids - before.ids);
+    counter_add(&stats->open, now.open - before.open);
+    counter_add(&stats->ending, now.ending - before.ending);
+    counter_add(&stats->committed, now.committed_total - before.committed_total);
+    counter_add(&stats->aborted, now.aborted_total - before.aborted_total);
+    return txn_table_due_ms(coordinator->table);
+}
+
+static void apply(void *state, const uint8_t *batch, size_t length)
+{
+    txn_table_apply(table_of(state), batch, length);
+}
+
+static void committed(void *state, uint64_t high_watermark)
+{
+    txn_table_committed(table_of(state), high_watermark);
+}
+
+static void lead(void *state, uint64_t term)
+{
+    ((struct txn_coordinator *)state)->epoch = (int32_t)term;
+    txn_table_lead(table_of(state));
+}
+
+static void follow(void *state)
+{
+    txn_markers_cancel(&((struct txn_coordinator *)state)->markers);
+    txn_table_follow(table_of(state));
+}
+
+static void tick(void *state)
+{
+    txn_table_tick(table_of(state));
+}
+
+static struct buf *snapshot(void *state)
+{
+    return txn_table_snapshot_write(table_of(state));
+}
+
+static bool restore(void *state, const uint8_t *content, size_t length)
+{
+    return txn_table_snapshot_restore(table_of(state), content, length);
+}
+
+static void reset(void *state)
+{
+    txn_table_reset(table_of(state));
+}
+
+static void *create(struct coordinator *runtime, struct broker_shard *shard)
+{
+    struct txn_coordinator *coordinator = memory_allocate_zeroed(sizeof *coordinator);
+    const struct txn_host host = {propose, write_markers, log_timeout, coordinator};
+    const struct txn_limits limits = {
+        .timeout_max_ms = (int32_t)shard->config->transaction_max_timeout_ms,
+        .id_expiration_ms = shard->config->transactional_id_expiration_ms,
+        .bytes_max = (size_t)shard->config->transaction_state_bytes_max,
+    };
+    coordinator->runtime = runtime;
+    coordinator->shard = shard;
+    coordinator->table = txn_table_new(&host, &limits);
+    txn_markers_init(&coordinator->markers, shard, markers_written);
+    return coordinator;
+}
+
+static void destroy(void *state)
+{
+    txn_table_free(table_of(state));
+    memory_free(state);
+}
+
+const struct state_machine txn_machine = {
+    .create = create,
+    .destroy = destroy,
+    .enter = enter,
+    .leave = leave,
+    .apply = apply,
+    .committed = committed,
+    .lead = lead,
+    .follow = follow,
+    .tick = tick,
+    .snapshot = snapshot,
+    .restore = restore,
+    .reset = reset,
+    .has_optional_snapshot = true,
+};
+
+/* ---- Requests ---- */
+
+static void count_answer(struct broker_shard *shard, struct ask *ask)
+{
+    if (--ask->unanswered == 0) {
+        ask_return(shard, ask);
+    }
+}
+
+static void answer_item(void *context, bool is_confirmed)
+{
+    struct txn_item *item = context;
+    struct wire_string id = item->request.transactional_id;
+    item->head.error = is_confirmed ? item->request.error : WIRE_ERROR_NOT_COORDINATOR;
+    if (item->head.error == WIRE_ERROR_POLICY_VIOLATION) {
+        counter_add(&item->shard->stats.txn.refused, 1);
+        if (coordinator_may_log(item->shard, "limit", wire_string_from(""))) {
+            trace_warn(
+                "a transaction coordinator has reached its limit of memory: use fewer ids and "
+                "partitions, or raise transaction_state_bytes_max; refused transactional id %.*s",
+                id.length, id.data);
+        }
+    }
+    count_answer(item->shard, item->ask);
+}
+
+static void decided(struct txn_request *request)
+{
+    struct txn_item *item = container_of(request, struct txn_item, request);
+    if (request->needs_confirmation) {
+        coordinator_confirm(
+            coordinator_find(item->shard, INTERNAL_TOPIC_TRANSACTIONS, item->head.group_id),
+            answer_item, item);
+    } else {
+        answer_item(item, true);
+    }
+}
+
+void txn_perform(struct broker_shard *shard, struct ask *ask)
+{
+    ask->unanswered = ask->count + 1;
+    for (uint32_t i = 0; i < ask->count; i++) {
+        struct txn_item *item = container_of(ask->items[i], struct txn_item, head);
+        struct coordinator *coordinator =
+            coordinator_find(shard, INTERNAL_TOPIC_TRANSACTIONS, item->head.group_id);
+        if (coordinator == NULL || coordinator_is_loading(coordinator)) {
+            item->head.error = coordinator == NULL ? WIRE_ERROR_NOT_COORDINATOR
+                                                   : WIRE_ERROR_COORDINATOR_LOAD_IN_PROGRESS;
+            ask->unanswered--;
+            continue;
+        }
+        item->ask = ask;
+        item->shard = shard;
+        item->request.done = decided;
+        txn_table_submit(coordinator_enter(coordinator), &item->request);
+        coordinator_leave(coordinator);
+    }
+    count_answer(shard, ask);
+}

@@ -1,0 +1,85 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * leader_call.h -- a retried call to the leader of a Raft group, wherever it is.
+ *
+ * The calls and responses of a turn leave as one message for each broker.  The hook
+ * send_leader_calls encodes and sends it.  A call is sent again until its owner ends it: after a
+ * response, after a change of leader, and after a second of silence.  So every call must be safe to
+ * repeat.
+ *
+ * Locality: one set for each shard.
+ */
+#ifndef BROKER_PARTITION_LEADER_CALL_H
+#define BROKER_PARTITION_LEADER_CALL_H
+
+#include "base/list.h"
+#include "io/loop.h"
+#include "io/shard.h"
+#include "wire/error.h"
+
+struct broker_shard;
+struct leader_call;
+struct leader_calls;
+
+/* No function is called from inside leader_call_start(). */
+struct leader_call_type {
+    /* Called before each attempt, and four times a second at least.  Sets call->raft_group_id; 0
+     * means not now.  Returns false when it has ended the call. */
+    bool (*route)(struct leader_call *call);
+    /* Adds the call to the message of send_leader_calls. */
+    void (*write)(const struct leader_call *call, void *message);
+    /* Takes the response to any of the attempts, and may end the call. */
+    void (*responded)(struct leader_call *call, enum wire_error error);
+};
+
+/* Embedded in its owner. */
+struct leader_call {
+    const struct leader_call_type *type;
+    struct broker_shard *shard;
+    int64_t id;
+    uint64_t raft_group_id;
+    uint64_t started_ns;
+    uint32_t attempts; /* messages so far, with the one that is being written */
+    /* Private: */
+    struct list_node node;
+    struct io_timer timer;
+    uint64_t pause_ns;
+    uint64_t awaited_until_ns; /* 0: no attempt is under way */
+    uint64_t term;             /* of the leader that got the last attempt */
+};
+
+#define LEADER_CALL_BATCH_MAX 128
+
+struct leader_call_response {
+    int64_t call_id;
+    enum wire_error error;
+};
+
+/* The content of one message, which may get lost. */
+struct leader_call_batch {
+    uint32_t broker_id;
+    uint32_t call_count;
+    uint32_t response_count;
+    const struct leader_call *calls[LEADER_CALL_BATCH_MAX];
+    struct leader_call_response responses[LEADER_CALL_BATCH_MAX];
+};
+
+struct leader_calls *leader_calls_new(struct broker_shard *shard);
+/* Call this when no partition is left, and so no call. */
+void leader_calls_free(struct leader_calls *calls);
+
+void leader_call_start(struct broker_shard *shard, struct leader_call *call,
+                       const struct leader_call_type *type);
+/* Harmless for a call that has ended. */
+void leader_call_end(struct leader_call *call);
+
+static inline uint32_t leader_call_shard_id(int64_t call_id)
+{
+    return (uint32_t)((uint64_t)call_id % SHARDS_MAX);
+}
+
+void leader_calls_respond(struct broker_shard *shard, uint32_t broker_id, int64_t call_id,
+                          enum wire_error error);
+void leader_calls_take_response(struct broker_shard *shard, int64_t call_id, enum wire_error error);
+
+#endif

@@ -1,0 +1,46 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * internal_topic.h -- finds internal topics (internal_topic_table.h), and the partition that
+ * stores a key such as the id of a consumer group.
+ *
+ * Locality: any.
+ */
+#ifndef CLUSTER_INTERNAL_TOPIC_H
+#define CLUSTER_INTERNAL_TOPIC_H
+
+#include "wire/cursor.h"
+
+#include <stdbool.h>
+#include <stdint.h>
+
+struct cluster_metadata;
+
+enum internal_topic_id {
+#define INTERNAL_TOPIC(id, ...) id,
+#include "cluster/internal_topic_table.h"
+#undef INTERNAL_TOPIC
+};
+
+struct internal_topic {
+    enum internal_topic_id id;
+    struct wire_string name;
+    int8_t coordinator_type; /* the key type of FindCoordinator */
+    int16_t level;           /* of flotilla.version, from which on its coordinators serve */
+};
+
+/* By id. */
+extern const struct internal_topic internal_topics[];
+
+/* Both return NULL when there is no such internal topic. */
+const struct internal_topic *internal_topic_find(struct wire_string name);
+const struct internal_topic *internal_topic_of_coordinator(int8_t coordinator_type);
+
+bool internal_topic_is_enabled(const struct cluster_metadata *metadata, enum internal_topic_id id);
+/* Returns the partition that stores a key: the absolute value of Java's String.hashCode() of the
+ * key, modulo the partition count.  Tools find the key where Kafka has it. */
+int32_t internal_topic_partition_of(struct wire_string key, int32_t partition_count);
+/* Returns the Raft group whose leader coordinates a key, or 0 without the topic or its level. */
+uint64_t internal_topic_raft_group(const struct cluster_metadata *metadata,
+                                   enum internal_topic_id id, struct wire_string key);
+
+#endif

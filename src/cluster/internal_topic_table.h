@@ -1,0 +1,34 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * internal_topic_table.h -- the internal topics, each with the coordinator that its records feed.
+ *
+ * A new coordinator is a row here and a state machine (broker/coordinator/state_machine.h).  A file
+ * defines INTERNAL_TOPIC to take the columns that it needs, and includes this one.  The columns:
+ *
+ *   id, name, coordinator type, feature level   struct internal_topic (cluster/internal_topic.h)
+ *   state machine, and the named rest           struct coordinator_kind
+ *                                               (broker/coordinator/coordinator_kind.h)
+ */
+
+/* clang-format off */
+INTERNAL_TOPIC(INTERNAL_TOPIC_OFFSETS, "__consumer_offsets", 0, 0, group_machine,
+               .partitions = CONFIG_FIELD(offsets_topic_partitions),
+               .replicas = CONFIG_FIELD(offsets_topic_replication_factor),
+               .configs = CONFIGS(CONFIG("cleanup.policy", "compact"),
+                                  CONFIG("segment.bytes", "104857600")),
+               .key_target = ACCESS_GROUP,
+               .missing_error = WIRE_ERROR_COORDINATOR_NOT_AVAILABLE,
+               .is_restorable = true)
+
+INTERNAL_TOPIC(INTERNAL_TOPIC_TRANSACTIONS, "__transaction_state", 1, CLUSTER_LEVEL_TRANSACTIONS,
+               txn_machine,
+               .partitions = CONFIG_FIELD(transaction_topic_partitions),
+               .replicas = CONFIG_FIELD(transaction_topic_replication_factor),
+               .configs = CONFIGS(CONFIG("cleanup.policy", "compact"),
+                                  CONFIG("segment.bytes", "104857600")),
+               .key_target = ACCESS_TRANSACTIONAL_ID,
+               .missing_error = WIRE_ERROR_NOT_COORDINATOR,
+               .feature = "transactions",
+               .level_message = "Transactions need flotilla.version 2: run `flotilla cluster upgrade`.",
+               .is_essential = true)
+/* clang-format on */
