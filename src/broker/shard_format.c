@@ -9,6 +9,7 @@
  */
 #include "base/memory.h"
 #include "base/trace.h"
+#include "broker/route/shard_call.h"
 #include "broker/shard_parts.h"
 #include "broker/state/broker_end.h"
 #include "cluster/feature.h"
@@ -31,11 +32,6 @@ struct format_work {
     bool has_warned;
 };
 
-struct format_message {
-    struct shard_message message;
-    uint32_t format;
-};
-
 void broker_shard_follow_format(struct broker_shard *state, uint32_t format)
 {
     state->data_format = format;
@@ -47,22 +43,16 @@ void broker_shard_follow_format(struct broker_shard *state, uint32_t format)
     }
 }
 
-static void deliver_format(struct shard *shard, struct shard_message *message)
+static void follow_format(struct broker_shard *state, const void *format)
 {
-    struct format_message *posted = container_of(message, struct format_message, message);
-    broker_shard_follow_format(shard_owner(shard), posted->format);
-    memory_free(posted);
+    broker_shard_follow_format(state, *(const uint32_t *)format);
 }
 
 static void tell_shards(struct broker_shard *state, uint32_t format)
 {
     broker_shard_follow_format(state, format);
     for (uint32_t to = 1; to < state->broker->shard_count; to++) {
-        struct format_message *posted = memory_allocate_zeroed(sizeof *posted);
-        list_node_init(&posted->message.node);
-        posted->message.deliver = deliver_format;
-        posted->format = format;
-        shard_post(state->shard, to, &posted->message);
+        shard_notify(state, to, follow_format, &format, sizeof format);
     }
 }
 

@@ -8,7 +8,7 @@
 #include "admin/api/topic_client.h"
 #include "base/memory.h"
 #include "base/trace.h"
-#include "broker/partition/partition_ask.h"
+#include "broker/partition/partition_scatter.h"
 #include "broker/state/broker_process.h"
 #include "wire/create_topics.h"
 #include "wire/offset_commit.h"

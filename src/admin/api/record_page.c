@@ -13,7 +13,7 @@
 #include "admin/api/record_query.h"
 #include "admin/api/record_range.h"
 #include "admin/api/topic_client.h"
-#include "broker/partition/partition_ask.h"
+#include "broker/partition/partition_scatter.h"
 
 #include <time.h>
 

@@ -5,7 +5,7 @@
 #include "admin/view/view_lag.h"
 
 #include "base/memory.h"
-#include "broker/partition/ask.h"
+#include "broker/route/scatter.h"
 #include "wire/measure_lag.h"
 
 #include <stdlib.h>
@@ -130,7 +130,7 @@ struct lag_question *view_ask_lag(struct cluster_view *view, const struct cluste
         if (question->count == 0) {
             *question = (struct lag_question){.broker = places[i].broker, .places = &places[i]};
         }
-        question->count += question->count < ASK_ITEMS_MAX;
+        question->count += question->count < SCATTER_ITEMS_MAX;
     }
     return questions;
 }

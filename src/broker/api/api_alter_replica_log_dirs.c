@@ -10,7 +10,7 @@
  */
 #include "broker/access/access.h"
 #include "broker/api/api.h"
-#include "broker/partition/partition_ask.h"
+#include "broker/partition/partition_scatter.h"
 #include "broker/partition/topic_place.h"
 #include "broker/state/broker_shard.h"
 #include "wire/alter_replica_log_dirs.h"
@@ -87,7 +87,7 @@ static bool answer_all(struct request *request, const struct alter_replica_log_d
     request->arena.limit_bytes +=
         topics * (sizeof(answered_topic) + 32) + partitions * sizeof(answered_partition) + 64;
     response->results = arena_allocate_array(&request->arena, topics, sizeof(*response->results));
-    if (partitions > ASK_ITEMS_MAX || response->results == NULL) {
+    if (partitions > SCATTER_ITEMS_MAX || response->results == NULL) {
         return false;
     }
     enum wire_error denial = access_check_cluster(request);

@@ -6,9 +6,8 @@
  * Locality: the shard of the request.
  */
 #include "broker/api/api.h"
-#include "broker/api/ask_fan.h"
 #include "broker/api/audit.h"
-#include "broker/partition/partition_ask.h"
+#include "broker/partition/partition_scatter.h"
 #include "broker/partition/topic_place.h"
 #include "broker/state/broker_shard.h"
 #include "wire/delete_records.h"
@@ -16,17 +15,17 @@
 #define WAIT_MS_MAX 60000
 
 struct delete_work {
-    struct ask_fan fan; /* of struct delete_item */
+    struct scatter scatter; /* of struct delete_item */
     struct delete_records_request body;
 };
 
-static void delete_records_respond(struct ask_fan *fan)
+static void delete_records_respond(struct scatter *scatter)
 {
-    const struct delete_work *work = container_of(fan, struct delete_work, fan);
-    const struct delete_item *item = fan->items;
+    const struct delete_work *work = container_of(scatter, struct delete_work, scatter);
+    const struct delete_item *item = scatter->items;
     struct delete_records_response response;
-    if (!delete_records_response_init_for(&response, &work->body, &fan->request->arena)) {
-        request_drop(fan->request, "the response needs more memory than a request may have");
+    if (!delete_records_response_init_for(&response, &work->body, &scatter->request->arena)) {
+        request_drop(scatter->request, "the response needs more memory than a request may have");
         return;
     }
     for (int32_t i = 0; i < response.topics_count; i++) {
@@ -35,7 +34,7 @@ static void delete_records_respond(struct ask_fan *fan)
             response.topics[i].partitions[j].low_watermark = item->low_watermark;
             if (item->head.error == WIRE_ERROR_NONE) {
                 struct wire_string name = response.topics[i].name;
-                audit_change(fan->request, "deleted the records of %.*s-%d before offset %lld",
+                audit_change(scatter->request, "deleted the records of %.*s-%d before offset %lld",
                              name.length, name.data,
                              response.topics[i].partitions[j].partition_index,
                              (long long)item->low_watermark);
@@ -44,32 +43,24 @@ static void delete_records_respond(struct ask_fan *fan)
     }
     struct wire_writer writer;
     wire_writer_init(&writer, 256);
-    delete_records_response_encode(&response, fan->request->version, &writer);
-    request_respond(fan->request, &writer);
+    delete_records_response_encode(&response, scatter->request->version, &writer);
+    request_respond(scatter->request, &writer);
 }
 
 static void delete_records_fill_items(struct delete_work *work)
 {
-    struct delete_item *item = work->fan.items;
+    struct delete_item *item = work->scatter.items;
     for (int32_t i = 0; i < work->body.topics_count; i++) {
         const struct delete_records_request_delete_records_topic *asked = &work->body.topics[i];
         enum wire_error error = WIRE_ERROR_NONE;
         const struct cluster_topic *topic =
-            topic_place_allowed(work->fan.request, asked->name, &error);
+            topic_place_allowed(work->scatter.request, asked->name, &error);
         for (int32_t j = 0; j < asked->partitions_count; j++, item++) {
             item->offset = asked->partitions[j].offset;
             item->low_watermark = -1;
-            ask_fan_place(&item->head, topic, error, asked->partitions[j].partition_index);
+            topic_place_item(&item->head, topic, error, asked->partitions[j].partition_index);
         }
     }
-}
-
-static void prepare(struct ask_fan *fan, struct ask *ask)
-{
-    const struct delete_work *work = container_of(fan, struct delete_work, fan);
-    int32_t wait_ms = work->body.timeout_ms < WAIT_MS_MAX ? work->body.timeout_ms : WAIT_MS_MAX;
-    uint64_t wait_ns = wait_ms > 0 ? (uint64_t)wait_ms * 1000000u : 0;
-    container_of(ask, struct delete_ask, ask)->deadline_ns = fan->request->received_ns + wait_ns;
 }
 
 void api_delete_records(struct request *request)
@@ -81,15 +72,13 @@ void api_delete_records(struct request *request)
         request_malformed(request, &cursor);
         return;
     }
-    if (!ask_fan_make(&work->fan, request, delete_records_request_partitions(&work->body),
-                      sizeof(struct delete_item),
-                      sizeof(struct delete_records_response_delete_records_partition_result))) {
+    if (scatter_init(&work->scatter, request, delete_records_request_partitions(&work->body),
+                     sizeof(struct delete_item)) == NULL) {
         return;
     }
     delete_records_fill_items(work);
-    work->fan.ask_bytes = sizeof(struct delete_ask);
-    work->fan.prepare = prepare;
-    work->fan.perform = delete_perform;
-    work->fan.respond = delete_records_respond;
-    ask_fan_send(&work->fan);
+    int32_t wait_ms = work->body.timeout_ms < WAIT_MS_MAX ? work->body.timeout_ms : WAIT_MS_MAX;
+    work->scatter.deadline_ns =
+        request->received_ns + (wait_ms > 0 ? (uint64_t)wait_ms * 1000000u : 0);
+    scatter_send(&work->scatter, &delete_scatter_type, delete_records_respond);
 }

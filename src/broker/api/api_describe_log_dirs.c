@@ -10,8 +10,7 @@
 #include "base/map.h"
 #include "broker/access/access.h"
 #include "broker/api/api.h"
-#include "broker/api/ask_fan.h"
-#include "broker/partition/partition_ask.h"
+#include "broker/partition/partition_scatter.h"
 #include "broker/partition/topic_place.h"
 #include "broker/state/broker_shard.h"
 #include "wire/describe_log_dirs.h"
@@ -22,7 +21,7 @@ typedef struct describe_log_dirs_response_describe_log_dirs_topic described_topi
 typedef struct describe_log_dirs_response_describe_log_dirs_partition described_partition;
 
 struct log_dirs_work {
-    struct ask_fan fan; /* of struct size_item, with space for every requested partition */
+    struct scatter scatter; /* of struct size_item, with space for every requested partition */
     struct describe_log_dirs_request body;
     described_topic *topics; /* their partitions are counted first and filled in at the end */
     int32_t topic_count;
@@ -39,8 +38,8 @@ static bool describe_topic(struct log_dirs_work *work, described_topic *topic,
 {
     int32_t count = topic->partitions_count;
     topic->partitions_count = 0;
-    topic->partitions =
-        arena_allocate_array(&work->fan.request->arena, (size_t)count, sizeof(*topic->partitions));
+    topic->partitions = arena_allocate_array(&work->scatter.request->arena, (size_t)count,
+                                             sizeof(*topic->partitions));
     if (topic->partitions == NULL) {
         return false;
     }
@@ -58,13 +57,13 @@ static bool describe_topic(struct log_dirs_work *work, described_topic *topic,
     return true;
 }
 
-static void describe_log_dirs_respond(struct ask_fan *fan)
+static void describe_log_dirs_respond(struct scatter *scatter)
 {
-    struct log_dirs_work *work = container_of(fan, struct log_dirs_work, fan);
-    const char *directory = fan->request->shard->config->data_directory;
+    struct log_dirs_work *work = container_of(scatter, struct log_dirs_work, scatter);
+    const char *directory = scatter->request->shard->config->data_directory;
     struct describe_log_dirs_response response;
     struct describe_log_dirs_response_describe_log_dirs_result result;
-    const struct size_item *item = fan->items;
+    const struct size_item *item = scatter->items;
     struct io_free_space room;
     describe_log_dirs_response_init(&response);
     describe_log_dirs_response_describe_log_dirs_result_init(&result);
@@ -72,7 +71,8 @@ static void describe_log_dirs_respond(struct ask_fan *fan)
     result.topics = work->topics;
     for (int32_t i = 0; i < work->topic_count; i++) {
         if (!describe_topic(work, &work->topics[i], &item)) {
-            request_drop(fan->request, "the response needs more memory than a request may have");
+            request_drop(scatter->request,
+                         "the response needs more memory than a request may have");
             return;
         }
         if (work->topics[i].partitions_count > 0) {
@@ -87,8 +87,8 @@ static void describe_log_dirs_respond(struct ask_fan *fan)
     response.results_count = 1;
     struct wire_writer writer;
     wire_writer_init(&writer, 256);
-    describe_log_dirs_response_encode(&response, fan->request->version, &writer);
-    request_respond(fan->request, &writer);
+    describe_log_dirs_response_encode(&response, scatter->request->version, &writer);
+    request_respond(scatter->request, &writer);
 }
 
 /* Before version 3 a response has no error, and clients take the empty list for a denial. */
@@ -112,13 +112,13 @@ static void add_partition(struct log_dirs_work *work, const struct cluster_topic
     uint64_t group_id = topic_place_group(topic, number);
     if (group_id == 0 ||
         !cluster_partition_find_replica(&topic->partitions[number],
-                                        work->fan.request->shard->broker_id, &position) ||
+                                        work->scatter.request->shard->broker_id, &position) ||
         map_put(&work->seen, group_id, work) != NULL) {
         return;
     }
-    struct size_item *item = (struct size_item *)work->fan.items + work->used++;
+    struct size_item *item = (struct size_item *)work->scatter.items + work->used++;
     item->partition = number;
-    ask_fan_place(&item->head, topic, WIRE_ERROR_NONE, number);
+    topic_place_item(&item->head, topic, WIRE_ERROR_NONE, number);
     work->topics[work->topic_count].partitions_count++;
 }
 
@@ -127,7 +127,7 @@ static void add_partition(struct log_dirs_work *work, const struct cluster_topic
 static bool begin_topic(struct log_dirs_work *work, const struct cluster_topic *topic)
 {
     described_topic *described = &work->topics[work->topic_count];
-    char *name = arena_allocate(&work->fan.request->arena, topic->name_length);
+    char *name = arena_allocate(&work->scatter.request->arena, topic->name_length);
     describe_log_dirs_response_describe_log_dirs_topic_init(described);
     if (name != NULL) {
         memcpy(name, topic->name, topic->name_length);
@@ -140,7 +140,8 @@ static bool add_all(struct log_dirs_work *work)
 {
     const struct cluster_topic *topic = NULL;
     size_t position = 0;
-    while ((topic = cluster_topic_next(work->fan.request->shard->metadata, &position)) != NULL) {
+    while ((topic = cluster_topic_next(work->scatter.request->shard->metadata, &position)) !=
+           NULL) {
         if (!begin_topic(work, topic)) {
             return false;
         }
@@ -157,7 +158,7 @@ static bool add_asked(struct log_dirs_work *work)
     for (int32_t i = 0; i < work->body.topics_count; i++) {
         enum wire_error error = WIRE_ERROR_NONE;
         const struct cluster_topic *topic =
-            topic_place_by_name(work->fan.request->shard, work->body.topics[i].topic, &error);
+            topic_place_by_name(work->scatter.request->shard, work->body.topics[i].topic, &error);
         if (topic == NULL) {
             continue;
         }
@@ -207,8 +208,7 @@ void api_describe_log_dirs(struct request *request)
     size_t topics = 0;
     uint64_t partitions = 0;
     count_asked(request, work, &topics, &partitions);
-    if (!ask_fan_make(&work->fan, request, partitions, sizeof(struct size_item),
-                      sizeof(described_partition))) {
+    if (scatter_init(&work->scatter, request, partitions, sizeof(struct size_item)) == NULL) {
         return;
     }
     request->arena.limit_bytes +=
@@ -222,9 +222,6 @@ void api_describe_log_dirs(struct request *request)
         request_drop(request, "more topics than a request may name");
         return;
     }
-    ask_fan_shorten(&work->fan, work->used);
-    work->fan.ask_bytes = sizeof(struct ask);
-    work->fan.perform = sizes_perform;
-    work->fan.respond = describe_log_dirs_respond;
-    ask_fan_send(&work->fan);
+    work->scatter.count = work->used;
+    scatter_send(&work->scatter, &size_scatter_type, describe_log_dirs_respond);
 }

@@ -7,8 +7,7 @@
  */
 #include "base/memory.h"
 #include "broker/api/api.h"
-#include "broker/api/ask_fan.h"
-#include "broker/partition/partition_ask.h"
+#include "broker/partition/partition_scatter.h"
 #include "broker/partition/topic_place.h"
 #include "broker/state/broker_shard.h"
 #include "producer/producer.h"
@@ -18,7 +17,7 @@ typedef struct describe_producers_response_partition_response answered_partition
 typedef struct describe_producers_response_producer_state producer_state;
 
 struct producers_work {
-    struct ask_fan fan; /* of struct producers_item */
+    struct scatter scatter; /* of struct producers_item */
     struct describe_producers_request body;
 };
 
@@ -50,12 +49,12 @@ static bool describe_partition(struct arena *arena, const struct producers_item 
 }
 
 /* Returns false when the arena is exhausted. */
-static bool describe_producers_describe(const struct ask_fan *fan,
+static bool describe_producers_describe(const struct scatter *scatter,
                                         struct describe_producers_response *response)
 {
-    const struct producers_work *work = container_of(fan, struct producers_work, fan);
-    struct arena *arena = &fan->request->arena;
-    const struct producers_item *item = fan->items;
+    const struct producers_work *work = container_of(scatter, struct producers_work, scatter);
+    struct arena *arena = &scatter->request->arena;
+    const struct producers_item *item = scatter->items;
     bool is_whole = describe_producers_response_init_for(response, &work->body, arena);
     for (int32_t i = 0; is_whole && i < response->topics_count; i++) {
         for (int32_t j = 0; is_whole && j < response->topics[i].partitions_count; j++) {
@@ -65,13 +64,13 @@ static bool describe_producers_describe(const struct ask_fan *fan,
     return is_whole;
 }
 
-static void describe_producers_respond(struct ask_fan *fan)
+static void describe_producers_respond(struct scatter *scatter)
 {
-    struct request *request = fan->request;
-    struct producers_item *items = fan->items;
+    struct request *request = scatter->request;
+    struct producers_item *items = scatter->items;
     struct describe_producers_response response;
-    bool is_whole = describe_producers_describe(fan, &response);
-    for (uint32_t i = 0; i < fan->count; i++) {
+    bool is_whole = describe_producers_describe(scatter, &response);
+    for (uint32_t i = 0; i < scatter->count; i++) {
         memory_free(items[i].producers);
     }
     if (!is_whole) {
@@ -96,21 +95,18 @@ void api_describe_producers(struct request *request)
         request_malformed(request, &cursor);
         return;
     }
-    if (!ask_fan_make(&work->fan, request, describe_producers_request_partitions(&work->body),
-                      sizeof(struct producers_item), sizeof(answered_partition))) {
+    if (scatter_init(&work->scatter, request, describe_producers_request_partitions(&work->body),
+                     sizeof(struct producers_item)) == NULL) {
         return;
     }
-    struct producers_item *item = work->fan.items;
+    struct producers_item *item = work->scatter.items;
     for (int32_t i = 0; i < work->body.topics_count; i++) {
         enum wire_error error = WIRE_ERROR_NONE;
         const struct cluster_topic *topic =
             topic_place_allowed(request, work->body.topics[i].name, &error);
         for (int32_t j = 0; j < work->body.topics[i].partition_indexes_count; j++, item++) {
-            ask_fan_place(&item->head, topic, error, work->body.topics[i].partition_indexes[j]);
+            topic_place_item(&item->head, topic, error, work->body.topics[i].partition_indexes[j]);
         }
     }
-    work->fan.ask_bytes = sizeof(struct ask);
-    work->fan.perform = producers_perform;
-    work->fan.respond = describe_producers_respond;
-    ask_fan_send(&work->fan);
+    scatter_send(&work->scatter, &producers_scatter_type, describe_producers_respond);
 }

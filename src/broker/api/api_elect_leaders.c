@@ -13,7 +13,7 @@
 #include "broker/api/api.h"
 #include "broker/api/audit.h"
 #include "broker/controller/controller.h"
-#include "broker/partition/partition_ask.h"
+#include "broker/partition/partition_scatter.h"
 #include "broker/partition/topic_place.h"
 #include "broker/partition/upkeep.h"
 #include "broker/peer/live_brokers.h"
@@ -215,7 +215,7 @@ static void begin(struct election_work *work, const struct cluster_topic *topic,
 static bool make_room(struct election_work *work, size_t topics, size_t partitions)
 {
     struct arena *arena = &work->request->arena;
-    if (partitions > ASK_ITEMS_MAX) {
+    if (partitions > SCATTER_ITEMS_MAX) {
         return false;
     }
     arena->limit_bytes += topics * (sizeof(elected_topic) + 64 + CLUSTER_TOPIC_NAME_BYTES_MAX) +

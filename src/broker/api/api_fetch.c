@@ -4,8 +4,8 @@
  * that holds them.
  *
  * The request names the partitions to read.  In a fetch session, it names only what has changed
- * since the previous fetch.  Each shard gets one ask for its partitions and waits until the
- * response is worth sending (partition_read.c).  When one shard is ready, the others answer with
+ * since the previous fetch.  Each shard reads its partitions, and waits until the
+ * response is worth sending (partition_read.c).  When one shard is ready, the others return
  * what they have.
  *
  * With several shards, each waits for its part of min_bytes but may return max_bytes.
@@ -21,7 +21,7 @@
 #include "broker/api/fetch_answer.h"
 #include "broker/api/fetch_session.h"
 #include "broker/connection/client.h"
-#include "broker/partition/partition_ask.h"
+#include "broker/partition/partition_scatter.h"
 #include "broker/partition/topic_place.h"
 #include "broker/quota/quota.h"
 #include "broker/state/broker_shard.h"
@@ -37,13 +37,9 @@
 #define EPOCH_NONE (-1)
 
 struct fetch_work {
+    struct fetch_scatter fetch; /* of struct fetch_row */
     struct fetch_request body;
     struct fetch_answer answer;
-    struct fetch_ask *asks;
-    struct ask_share shares[SHARDS_MAX];
-    uint32_t ask_count;
-    uint32_t asks_away;
-    bool is_stopped;
     bool is_denied;       /* the client poses as a replica without the right to do so */
     uint64_t acl_changes; /* the count at the time when the rights were checked */
 };
@@ -62,7 +58,7 @@ static void publish_sessions(struct broker_shard *shard)
     counter_set(&shard->stats.fetch_sessions_refused, stats.refused);
 }
 
-/* ---- Asks coming home ---- */
+/* ---- The response ---- */
 
 /* Withholds the partitions whose right was revoked while the fetch waited. */
 static void check_rights_again(struct fetch_work *work)
@@ -71,11 +67,11 @@ static void check_rights_again(struct fetch_work *work)
         struct fetch_item *item = &work->answer.rows[i].item;
         const struct cluster_topic *topic = NULL;
         uint32_t number = 0;
-        if (item->head.group_id == 0) {
+        if (item->head.raft_group_id == 0) {
             continue;
         }
         enum wire_error error =
-            cluster_group_find(shard_of(work)->metadata, item->head.group_id, &topic, &number)
+            cluster_group_find(shard_of(work)->metadata, item->head.raft_group_id, &topic, &number)
                 ? access_check(work->answer.request, ACCESS_TOPIC, topic_place_name(topic))
                 : WIRE_ERROR_UNKNOWN_TOPIC_OR_PARTITION;
         if (error != WIRE_ERROR_NONE) {
@@ -84,58 +80,18 @@ static void check_rights_again(struct fetch_work *work)
     }
 }
 
-static void fetch_respond(struct fetch_work *work)
+static void gathered(struct scatter *scatter)
 {
-    /* Sending the response frees the request, and work with it. */
+    struct fetch_work *work = container_of(scatter, struct fetch_work, fetch.scatter);
     struct broker_shard *shard = shard_of(work);
-    struct arena results[SHARDS_MAX];
-    uint32_t result_count = work->ask_count;
-    for (uint32_t i = 0; i < result_count; i++) {
-        results[i] = work->asks[i].results;
-        work->answer.request->arena.limit_bytes += results[i].used_bytes; /* they move there */
+    for (uint32_t i = 0; i < scatter->part_count; i++) { /* the results move to the request */
+        scatter->request->arena.limit_bytes += scatter_part_at(scatter, i)->arena.used_bytes;
     }
     if (work->acl_changes != cluster_acl_changes(shard->metadata)) {
         check_rights_again(work);
     }
-    fetch_answer(&work->answer);
-    for (uint32_t i = 0; i < result_count; i++) {
-        arena_free(&results[i]);
-    }
+    fetch_answer(&work->answer); /* frees the request, and work with it */
     publish_sessions(shard);
-}
-
-/* Lets the shares that still wait answer with what they have.  complete: the share that is ready
- * already, or NULL.  The share of this shard comes last, because it answers inside the call and may
- * end the request. */
-static void stop_others(struct fetch_work *work, const struct fetch_ask *complete)
-{
-    work->is_stopped = true;
-    for (uint32_t i = work->ask_count; i-- > 0;) {
-        if (&work->asks[i] != complete) {
-            fetch_ask_stop(&work->asks[i], work->shares[i].shard_id);
-        }
-    }
-}
-
-static void fetch_ask_answered(struct ask *base)
-{
-    struct fetch_work *work = base->context;
-    ensure(work->asks_away > 0);
-    work->asks_away--;
-    if (work->asks_away == 0) {
-        fetch_respond(work);
-    } else if (!work->is_stopped) {
-        stop_others(work, container_of(base, struct fetch_ask, ask));
-    }
-}
-
-/* The client is gone: no share needs to wait any longer. */
-static void abandoned(struct request *request)
-{
-    struct fetch_work *work = request->state;
-    if (!work->is_stopped) {
-        stop_others(work, NULL);
-    }
 }
 
 /* ---- What is to be read ---- */
@@ -206,7 +162,7 @@ static void fill_rows_from_session(struct fetch_work *work, struct fetch_session
 
 /* Checks the right for each row, also within a session, and finds the row's group.  Neighbouring
  * rows of one topic share the look-up. */
-static void place_rows(struct fetch_work *work, struct ask_item **items)
+static void place_rows(struct fetch_work *work)
 {
     const struct request *request = work->answer.request;
     bool has_ids = request->version >= 13;
@@ -220,15 +176,9 @@ static void place_rows(struct fetch_work *work, struct ask_item **items)
                             : topic_place_allowed(request, row->topic, &error);
         }
         /* Java's consumer ends at LEADER_NOT_AVAILABLE, which Kafka never gives to a fetch. */
-        row->item.head.error =
+        error =
             error == WIRE_ERROR_LEADER_NOT_AVAILABLE ? WIRE_ERROR_NOT_LEADER_OR_FOLLOWER : error;
-        if (topic != NULL) {
-            row->item.head.group_id = topic_place_group(topic, row->partition);
-            row->item.head.error = row->item.head.group_id == 0
-                                       ? WIRE_ERROR_UNKNOWN_TOPIC_OR_PARTITION
-                                       : WIRE_ERROR_NONE;
-        }
-        items[i] = &row->item.head;
+        topic_place_item(&row->item.head, topic, error, row->partition);
     }
 }
 
@@ -301,83 +251,31 @@ static uint64_t deadline_of(const struct fetch_work *work)
     return work->answer.request->received_ns + (uint64_t)wait_ms * 1000000u;
 }
 
-static void make_asks(struct fetch_work *work)
+/* Makes the rows, from the session or from the request, and sends them to their shards. */
+static void read_rows(struct fetch_work *work, struct fetch_session *session)
 {
-    uint64_t deadline_ns = deadline_of(work);
-    uint64_t bytes_min = work->body.min_bytes > 0 ? (uint64_t)work->body.min_bytes : 0;
-    for (uint32_t i = 0; i < work->ask_count; i++) {
-        struct fetch_ask *ask = &work->asks[i];
-        ask_init(&ask->ask, &work->shares[i], shard_of(work), fetch_perform, fetch_ask_answered,
-                 work);
-        ask->bytes_min = (bytes_min + work->ask_count - 1) / work->ask_count;
-        ask->bytes_max = work->answer.bytes_max;
-        ask->deadline_ns = deadline_ns;
-        ask->is_read_committed = work->answer.is_read_committed;
-        ask->may_read_follower = work->answer.request->version >= 11;
-        ask->rack = work->body.rack_id;
-    }
-}
-
-static void send_asks(struct fetch_work *work)
-{
-    uint32_t count = work->ask_count;
-    if (count == 0) {
-        fetch_respond(work);
+    struct request *request = work->answer.request;
+    struct fetch_scatter *fetch = &work->fetch;
+    uint64_t count = session != NULL ? session->partition_count : count_partitions(&work->body);
+    struct fetch_row *rows = scatter_init(&fetch->scatter, request, count, sizeof *rows);
+    if (rows == NULL) {
         return;
     }
-    work->asks_away = count; /* all of them, before the first answers */
-    for (uint32_t i = 0; i < count; i++) {
-        struct fetch_ask *ask = &work->asks[i];
-        if (work->is_stopped) { /* the first share was complete at once */
-            ask->deadline_ns = 0;
-        }
-        fetch_ask_send(ask, work->shares[i].shard_id); /* the last one may end the request */
-    }
-}
-
-/* Puts the share of this shard first.  If this share is complete at once, the others do not wait.
- */
-static void begin_at_home(struct fetch_work *work)
-{
-    for (uint32_t i = 1; i < work->ask_count; i++) {
-        if (work->shares[i].shard_id == broker_shard_id(shard_of(work))) {
-            struct ask_share first = work->shares[0];
-            work->shares[0] = work->shares[i];
-            work->shares[i] = first;
-        }
-    }
-}
-
-/* Makes the rows and asks, from the session or from the request.  Returns false when there are too
- * many partitions. */
-static bool make_work(struct fetch_work *work, struct fetch_session *session)
-{
-    struct arena *arena = &work->answer.request->arena;
-    uint64_t count = session != NULL ? session->partition_count : count_partitions(&work->body);
-    if (count > ASK_ITEMS_MAX) {
-        return false;
-    }
+    work->answer.rows = rows;
     work->answer.row_count = (uint32_t)count;
-    ask_allow_items(arena, (uint32_t)count,
-                    sizeof(struct fetch_row) + sizeof(struct fetch_response_partition_data) +
-                        sizeof(struct fetch_response_fetchable_topic_response));
-    work->answer.rows = arena_allocate_array(arena, count, sizeof *work->answer.rows);
-    struct ask_item **items = arena_allocate_array(arena, count, sizeof(*items));
-    if (work->answer.rows == NULL || items == NULL) {
-        return false;
-    }
     if (session != NULL) {
         fill_rows_from_session(work, session);
     } else {
         fill_rows_from_request(work);
     }
-    place_rows(work, items);
-    bool complete = true;
-    work->ask_count = ask_split(arena, items, work->answer.row_count,
-                                shard_count(shard_of(work)->shard), work->shares, &complete);
-    begin_at_home(work);
-    work->asks = arena_allocate_array(arena, work->ask_count, sizeof(*work->asks));
-    return complete && work->asks != NULL;
+    place_rows(work);
+    fetch->scatter.deadline_ns = deadline_of(work);
+    fetch->bytes_min = work->body.min_bytes > 0 ? (uint64_t)work->body.min_bytes : 0;
+    fetch->bytes_max = work->answer.bytes_max;
+    fetch->is_read_committed = work->answer.is_read_committed;
+    fetch->may_read_follower = request->version >= 11;
+    fetch->rack = work->body.rack_id;
+    scatter_send(&fetch->scatter, &fetch_scatter_type, gathered);
 }
 
 static void fetch_refuse(struct request *request, enum wire_error error)
@@ -446,12 +344,5 @@ void api_fetch(struct request *request)
         fetch_refuse(request, error);
         return;
     }
-    if (!make_work(work, session)) {
-        request_drop(request, "more partitions than a request may name");
-        return;
-    }
-    request->state = work;
-    request->abandoned = abandoned;
-    make_asks(work);
-    send_asks(work);
+    read_rows(work, session);
 }

@@ -6,8 +6,7 @@
  * Locality: the shard of the request.
  */
 #include "broker/api/api.h"
-#include "broker/api/ask_fan.h"
-#include "broker/partition/partition_ask.h"
+#include "broker/partition/partition_scatter.h"
 #include "broker/partition/topic_place.h"
 #include "broker/state/broker_shard.h"
 #include "wire/list_offsets.h"
@@ -21,7 +20,7 @@
 #define READ_COMMITTED 1
 
 struct offsets_work {
-    struct ask_fan fan; /* of struct offset_item */
+    struct scatter scatter; /* of struct offset_item */
     struct list_offsets_request body;
 };
 
@@ -41,11 +40,11 @@ list_offsets_describe(struct offset_item *item,
     partition->old_style_offsets_count = is_found ? 1 : 0;
 }
 
-static void list_offsets_respond(struct ask_fan *fan)
+static void list_offsets_respond(struct scatter *scatter)
 {
-    const struct offsets_work *work = container_of(fan, struct offsets_work, fan);
-    struct request *request = fan->request;
-    struct offset_item *item = fan->items;
+    const struct offsets_work *work = container_of(scatter, struct offsets_work, scatter);
+    struct request *request = scatter->request;
+    struct offset_item *item = scatter->items;
     struct list_offsets_response response;
     if (!list_offsets_response_init_for(&response, &work->body, &request->arena)) {
         request_drop(request, "the response needs more memory than a request may have");
@@ -85,8 +84,8 @@ static bool timestamp_is_served(int64_t timestamp_ms, int16_t version)
 
 static void list_offsets_fill_items(struct offsets_work *work)
 {
-    const struct request *request = work->fan.request;
-    struct offset_item *item = work->fan.items;
+    const struct request *request = work->scatter.request;
+    struct offset_item *item = work->scatter.items;
     for (int32_t i = 0; i < work->body.topics_count; i++) {
         const struct list_offsets_request_list_offsets_topic *asked = &work->body.topics[i];
         enum wire_error error = WIRE_ERROR_NONE;
@@ -100,7 +99,7 @@ static void list_offsets_fill_items(struct offsets_work *work)
             item->found_offset = -1;
             item->found_timestamp_ms = -1;
             item->found_epoch = -1;
-            ask_fan_place(&item->head, topic, error, partition->partition_index);
+            topic_place_item(&item->head, topic, error, partition->partition_index);
             if (item->head.error == WIRE_ERROR_NONE &&
                 !timestamp_is_served(item->timestamp_ms, request->version)) {
                 item->head.error = WIRE_ERROR_UNSUPPORTED_VERSION;
@@ -118,14 +117,10 @@ void api_list_offsets(struct request *request)
         request_malformed(request, &cursor);
         return;
     }
-    if (!ask_fan_make(&work->fan, request, list_offsets_request_partitions(&work->body),
-                      sizeof(struct offset_item),
-                      sizeof(struct list_offsets_response_list_offsets_partition_response))) {
+    if (scatter_init(&work->scatter, request, list_offsets_request_partitions(&work->body),
+                     sizeof(struct offset_item)) == NULL) {
         return;
     }
     list_offsets_fill_items(work);
-    work->fan.ask_bytes = sizeof(struct offset_ask);
-    work->fan.perform = offsets_perform;
-    work->fan.respond = list_offsets_respond;
-    ask_fan_send(&work->fan);
+    scatter_send(&work->scatter, &offset_scatter_type, list_offsets_respond);
 }

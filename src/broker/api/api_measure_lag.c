@@ -6,22 +6,21 @@
  * Locality: shard 0.
  */
 #include "broker/api/api.h"
-#include "broker/api/ask_fan.h"
 #include "broker/partition/survey.h"
 
 struct lag_work {
-    struct ask_fan fan; /* of struct lag_item */
+    struct scatter scatter; /* of struct lag_item */
     struct measure_lag_request body;
     struct measure_lag_response response;
 };
 
-static void measure_lag_respond(struct ask_fan *fan)
+static void measure_lag_respond(struct scatter *scatter)
 {
-    const struct lag_work *work = container_of(fan, struct lag_work, fan);
+    const struct lag_work *work = container_of(scatter, struct lag_work, scatter);
     struct wire_writer writer;
     wire_writer_init(&writer, 256);
-    measure_lag_response_encode(&work->response, fan->request->version, &writer);
-    request_respond(fan->request, &writer);
+    measure_lag_response_encode(&work->response, scatter->request->version, &writer);
+    request_respond(scatter->request, &writer);
 }
 
 void api_measure_lag(struct request *request)
@@ -33,23 +32,19 @@ void api_measure_lag(struct request *request)
         request_malformed(request, &cursor);
         return;
     }
-    if (!ask_fan_make(&work->fan, request, (uint64_t)work->body.places_count,
-                      sizeof(struct lag_item), sizeof *work->response.places)) {
+    if (scatter_init(&work->scatter, request, (uint64_t)work->body.places_count,
+                     sizeof(struct lag_item)) == NULL) {
         return;
     }
     if (!measure_lag_response_init_for(&work->response, &work->body, &request->arena)) {
         request_drop(request, "the response needs more memory than a request may have");
         return;
     }
-    struct lag_item *items = work->fan.items;
+    struct lag_item *items = work->scatter.items;
     for (int32_t i = 0; i < work->body.places_count; i++) {
-        items[i].head.group_id = (uint64_t)work->body.places[i].group_id;
+        items[i].head.raft_group_id = (uint64_t)work->body.places[i].group_id;
         items[i].asked = &work->body.places[i];
         items[i].answer = &work->response.places[i];
     }
-    work->fan.allows_copies = true; /* several consumer groups read one partition */
-    work->fan.ask_bytes = sizeof(struct lag_ask);
-    work->fan.perform = lag_perform;
-    work->fan.respond = measure_lag_respond;
-    ask_fan_send(&work->fan);
+    scatter_send(&work->scatter, &lag_scatter_type, measure_lag_respond);
 }

@@ -8,24 +8,24 @@
  * Locality: the shard of the request.
  */
 #include "broker/api/api.h"
-#include "broker/api/ask_fan.h"
-#include "broker/partition/partition_ask.h"
+#include "broker/partition/partition_scatter.h"
 #include "broker/partition/topic_place.h"
 #include "broker/state/broker_shard.h"
 #include "wire/offset_for_leader_epoch.h"
 
 struct epochs_work {
-    struct ask_fan fan; /* of struct offset_item */
+    struct scatter scatter; /* of struct offset_item */
     struct offset_for_leader_epoch_request body;
 };
 
-static void leader_epoch_respond(struct ask_fan *fan)
+static void leader_epoch_respond(struct scatter *scatter)
 {
-    const struct epochs_work *work = container_of(fan, struct epochs_work, fan);
-    const struct offset_item *item = fan->items;
+    const struct epochs_work *work = container_of(scatter, struct epochs_work, scatter);
+    const struct offset_item *item = scatter->items;
     struct offset_for_leader_epoch_response response;
-    if (!offset_for_leader_epoch_response_init_for(&response, &work->body, &fan->request->arena)) {
-        request_drop(fan->request, "the response needs more memory than a request may have");
+    if (!offset_for_leader_epoch_response_init_for(&response, &work->body,
+                                                   &scatter->request->arena)) {
+        request_drop(scatter->request, "the response needs more memory than a request may have");
         return;
     }
     for (int32_t i = 0; i < response.topics_count; i++) {
@@ -39,26 +39,26 @@ static void leader_epoch_respond(struct ask_fan *fan)
     }
     struct wire_writer writer;
     wire_writer_init(&writer, 256);
-    offset_for_leader_epoch_response_encode(&response, fan->request->version, &writer);
-    request_respond(fan->request, &writer);
+    offset_for_leader_epoch_response_encode(&response, scatter->request->version, &writer);
+    request_respond(scatter->request, &writer);
 }
 
 static void leader_epoch_fill_items(struct epochs_work *work)
 {
-    struct offset_item *item = work->fan.items;
+    struct offset_item *item = work->scatter.items;
     for (int32_t i = 0; i < work->body.topics_count; i++) {
         const struct offset_for_leader_epoch_request_offset_for_leader_topic *asked =
             &work->body.topics[i];
         enum wire_error error = WIRE_ERROR_NONE;
         const struct cluster_topic *topic =
-            topic_place_allowed(work->fan.request, asked->topic, &error);
+            topic_place_allowed(work->scatter.request, asked->topic, &error);
         for (int32_t j = 0; j < asked->partitions_count; j++, item++) {
             item->timestamp_ms = OFFSET_OF_EPOCH_END;
             item->epoch = asked->partitions[j].leader_epoch;
             item->current_leader_epoch = asked->partitions[j].current_leader_epoch;
             item->found_offset = -1;
             item->found_epoch = -1;
-            ask_fan_place(&item->head, topic, error, asked->partitions[j].partition);
+            topic_place_item(&item->head, topic, error, asked->partitions[j].partition);
         }
     }
 }
@@ -73,14 +73,11 @@ void api_offset_for_leader_epoch(struct request *request)
         request_malformed(request, &cursor);
         return;
     }
-    if (!ask_fan_make(&work->fan, request, offset_for_leader_epoch_request_partitions(&work->body),
-                      sizeof(struct offset_item),
-                      sizeof(struct offset_for_leader_epoch_response_epoch_end_offset))) {
+    if (scatter_init(&work->scatter, request,
+                     offset_for_leader_epoch_request_partitions(&work->body),
+                     sizeof(struct offset_item)) == NULL) {
         return;
     }
     leader_epoch_fill_items(work);
-    work->fan.ask_bytes = sizeof(struct offset_ask);
-    work->fan.perform = offsets_perform;
-    work->fan.respond = leader_epoch_respond;
-    ask_fan_send(&work->fan);
+    scatter_send(&work->scatter, &offset_scatter_type, leader_epoch_respond);
 }

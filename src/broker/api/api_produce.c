@@ -13,7 +13,7 @@
 #include "broker/api/api.h"
 #include "broker/api/leader_endpoints.h"
 #include "broker/coordinator/coordinator_kind.h"
-#include "broker/partition/partition_ask.h"
+#include "broker/partition/partition_scatter.h"
 #include "broker/partition/topic_place.h"
 #include "broker/state/broker_shard.h"
 #include "cluster/feature.h"
@@ -34,11 +34,9 @@
 #define REQUEST_DECOMPRESSED_BYTES_MAX (64u * 1024 * 1024)
 
 struct produce_work {
+    struct produce_scatter produce; /* of struct produce_item, in the order of the request */
     struct request *request;
     struct produce_request body;
-    struct produce_item *items; /* of all topics, in the order of the request */
-    uint32_t item_count;
-    uint32_t asks_away;
     size_t unpacked_bytes; /* decompressed in the search for records without a key */
 };
 
@@ -78,7 +76,7 @@ static void describe_partition(const struct request *request, const struct produ
 static void produce_describe(const struct produce_work *work, struct produce_response *response,
                              struct leader_endpoints *endpoints)
 {
-    const struct produce_item *item = work->items;
+    const struct produce_item *item = work->produce.scatter.items;
     for (int32_t i = 0; i < response->responses_count; i++) {
         struct produce_response_topic_produce_response *topic = &response->responses[i];
         for (int32_t j = 0; j < topic->partition_responses_count; j++) {
@@ -87,20 +85,30 @@ static void produce_describe(const struct produce_work *work, struct produce_res
     }
 }
 
-static bool has_errors(const struct produce_work *work)
+/* Counts and explains the errors that no partition has seen.  Returns true when any item has an
+ * error. */
+static bool note_errors(const struct scatter *scatter)
 {
-    for (uint32_t i = 0; i < work->item_count; i++) {
-        if (work->items[i].head.error != WIRE_ERROR_NONE) {
-            return true;
+    struct produce_item *items = scatter->items;
+    bool has_errors = false;
+    for (uint32_t i = 0; i < scatter->count; i++) {
+        has_errors = has_errors || items[i].head.error != WIRE_ERROR_NONE;
+        if (items[i].head.part != NULL) {
+            continue;
+        }
+        counter_add(&scatter->request->shard->stats.produce_errors, 1);
+        if (items[i].head.error == WIRE_ERROR_INVALID_REQUEST) {
+            items[i].message = "The request names the partition more than once.";
         }
     }
-    return false;
+    return has_errors;
 }
 
-static void produce_respond(struct produce_work *work)
+static void gathered(struct scatter *scatter)
 {
+    struct produce_work *work = container_of(scatter, struct produce_work, produce.scatter);
     struct request *request = work->request;
-    if (request->wants_no_response && has_errors(work)) {
+    if (note_errors(scatter) && request->wants_no_response) {
         request_drop(request, "the broker could not append a batch that was sent with acks=0");
         return;
     }
@@ -126,15 +134,6 @@ static void produce_respond(struct produce_work *work)
     wire_writer_init(&writer, 128);
     produce_response_encode(&response, request->version, &writer);
     request_respond(request, &writer);
-}
-
-static void produce_ask_answered(struct ask *ask)
-{
-    struct produce_work *work = ask->context;
-    work->asks_away--;
-    if (work->asks_away == 0) {
-        produce_respond(work);
-    }
 }
 
 /* ---- Checks ---- */
@@ -246,7 +245,7 @@ static void check_partition(struct produce_work *work, const struct cluster_topi
     }
     item->head.error = check_batch(work, topic, &partition->records, item);
     /* Kept also with an error, so that a second batch for the partition is found. */
-    item->head.group_id = group_id;
+    item->head.raft_group_id = group_id;
 }
 
 /* Checks the fields that apply to the whole request.  Each partition gets the error. */
@@ -296,7 +295,7 @@ find_topic(const struct request *request, const struct produce_request_topic_pro
 static void check_items(struct produce_work *work)
 {
     const struct produce_request *body = &work->body;
-    struct produce_item *item = work->items;
+    struct produce_item *item = work->produce.scatter.items;
     const char *message = NULL;
     enum wire_error request_error = check_request(body, &message);
     enum wire_error denial = check_transactional_id(work);
@@ -323,68 +322,6 @@ static void check_items(struct produce_work *work)
 
 /* ---- The request ---- */
 
-/* Selects the items that the partitions have to answer.  The others already have their errors. */
-static void select_items(struct produce_work *work, struct ask_item **items)
-{
-    for (uint32_t i = 0; i < work->item_count; i++) {
-        items[i] = &work->items[i].head;
-    }
-    /* The order of the copies is unknown, so the broker appends none of them. */
-    ask_refuse_copies(items, work->item_count);
-    for (uint32_t i = 0; i < work->item_count; i++) {
-        struct produce_item *item = &work->items[i];
-        items[i] = &item->head;
-        if (item->head.error != WIRE_ERROR_NONE) {
-            counter_add(&work->request->shard->stats.produce_errors, 1);
-            item->head.group_id = 0; /* the item has its error */
-        }
-        if (item->head.error == WIRE_ERROR_INVALID_REQUEST) {
-            item->message = "The request names the partition more than once.";
-        }
-    }
-}
-
-static void make_ask(struct produce_work *work, const struct ask_share *share,
-                     struct produce_ask *ask)
-{
-    struct request *request = work->request;
-    int64_t timeout_ms = work->body.timeout_ms;
-    timeout_ms = timeout_ms < 0 ? 0 : timeout_ms > WAIT_MS_MAX ? WAIT_MS_MAX : timeout_ms;
-    ask_init(&ask->ask, share, request->shard, produce_perform, produce_ask_answered, work);
-    ask->frame = request->frame;
-    ask->transactional_id = work->body.transactional_id;
-    ask->adds_partitions = request->version >= ADDS_PARTITIONS_MIN_VERSION;
-    ask->acks = work->body.acks;
-    ask->unpacked_bytes = 0;
-    ask->repacked_bytes = 0;
-    ask->deadline_ns = request->received_ns + (uint64_t)timeout_ms * 1000000u;
-}
-
-static void send_asks(struct produce_work *work, struct ask_item **items)
-{
-    struct request *request = work->request;
-    struct ask_share shares[SHARDS_MAX];
-    bool complete = true;
-    uint32_t share_count = ask_split(&request->arena, items, work->item_count,
-                                     shard_count(request->shard->shard), shares, &complete);
-    struct produce_ask *asks = arena_allocate_array(&request->arena, share_count, sizeof(*asks));
-    if (!complete || asks == NULL) {
-        request_drop(request, "more partitions than a request may name");
-        return;
-    }
-    if (share_count == 0) {
-        produce_respond(work);
-        return;
-    }
-    work->asks_away = share_count; /* all of them, before the first answers */
-    for (uint32_t i = 0; i < share_count; i++) {
-        make_ask(work, &shares[i], &asks[i]);
-    }
-    for (uint32_t i = 0; i < share_count; i++) {
-        ask_send(&asks[i].ask, shares[i].shard_id);
-    }
-}
-
 void api_produce(struct request *request)
 {
     struct wire_cursor cursor = request_cursor(request);
@@ -397,24 +334,18 @@ void api_produce(struct request *request)
     counter_add(&request->shard->stats.produce_requests, 1);
     work->request = request;
     request->wants_no_response = work->body.acks == 0;
-    uint64_t item_count = produce_request_partitions(&work->body);
-    if (item_count > ASK_ITEMS_MAX) {
-        request_drop(request, "more partitions than a request may name");
-        return;
-    }
-    work->item_count = (uint32_t)item_count;
-
-    struct arena *arena = &request->arena;
-    ask_allow_items(arena, work->item_count,
-                    sizeof(struct produce_item) +
-                        sizeof(struct produce_response_partition_produce_response));
-    work->items = arena_allocate_array(arena, work->item_count, sizeof(*work->items));
-    struct ask_item **items = arena_allocate_array(arena, work->item_count, sizeof(*items));
-    if (work->items == NULL || items == NULL) {
-        request_drop(request, "more partitions than a request may name");
+    struct produce_scatter *produce = &work->produce;
+    if (scatter_init(&produce->scatter, request, produce_request_partitions(&work->body),
+                     sizeof(struct produce_item)) == NULL) {
         return;
     }
     check_items(work);
-    select_items(work, items);
-    send_asks(work, items);
+    int64_t timeout_ms = work->body.timeout_ms;
+    timeout_ms = timeout_ms < 0 ? 0 : timeout_ms > WAIT_MS_MAX ? WAIT_MS_MAX : timeout_ms;
+    produce->scatter.deadline_ns = request->received_ns + (uint64_t)timeout_ms * 1000000u;
+    produce->frame = request->frame;
+    produce->transactional_id = work->body.transactional_id;
+    produce->adds_partitions = request->version >= ADDS_PARTITIONS_MIN_VERSION;
+    produce->acks = work->body.acks;
+    scatter_send(&produce->scatter, &produce_scatter_type, gathered);
 }

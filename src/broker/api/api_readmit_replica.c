@@ -11,15 +11,14 @@
  * Locality: shard 0; the change on the shard of the group.
  */
 #include "base/assert.h"
-#include "base/memory.h"
 #include "broker/api/api.h"
 #include "broker/controller/controller_upkeep.h"
 #include "broker/controller/membership_step.h"
+#include "broker/route/shard_call.h"
 #include "broker/state/broker_process.h"
 #include "wire/readmit_replica.h"
 
 struct readmission {
-    struct shard_message message;
     uint64_t group_id;
     uint32_t broker_id;
     uint32_t placement;
@@ -62,8 +61,9 @@ static bool next_role(const struct replica_group_view *view, const struct readmi
     unreachable_code();
 }
 
-static void readmit(struct broker_shard *shard, const struct readmission *readmission)
+static void readmit(struct broker_shard *shard, const void *data)
 {
+    const struct readmission *readmission = data;
     struct replica_group *group = replica_group_find(shard->replicas, readmission->group_id);
     const struct cluster_partition *partition = wanting_partition(shard, readmission);
     if (group == NULL || !replica_leadership(group).is_leader || partition == NULL) {
@@ -80,13 +80,6 @@ static void readmit(struct broker_shard *shard, const struct readmission *readmi
     }
 }
 
-static void deliver_readmission(struct shard *shard, struct shard_message *message)
-{
-    struct readmission *readmission = container_of(message, struct readmission, message);
-    readmit(shard_owner(shard), readmission);
-    memory_free(readmission);
-}
-
 void api_readmit_replica(struct request *request)
 {
     struct readmit_replica_request message;
@@ -99,17 +92,12 @@ void api_readmit_replica(struct request *request)
     if (message.group_id == CLUSTER_CONTROLLER_GROUP_ID) {
         controller_upkeep_note_lost(request->shard->controller_upkeep, request->peer_broker_id);
     } else if (message.group_id >= CLUSTER_FIRST_PARTITION_GROUP_ID) {
-        struct readmission *readmission = memory_allocate_zeroed(sizeof *readmission);
-        list_node_init(&readmission->message.node);
-        readmission->message.deliver = deliver_readmission;
-        readmission->group_id = (uint64_t)message.group_id;
-        readmission->broker_id = request->peer_broker_id;
-        readmission->placement = message.placement;
-        readmission->may_vote = message.may_vote;
-        shard_post(
-            request->shard->shard,
-            replica_shard_of_group(readmission->group_id, request->shard->broker->shard_count),
-            &readmission->message);
+        const struct readmission readmission = {.group_id = (uint64_t)message.group_id,
+                                                .broker_id = request->peer_broker_id,
+                                                .placement = message.placement,
+                                                .may_vote = message.may_vote};
+        shard_notify(request->shard, shard_of_raft_group(request->shard, readmission.group_id),
+                     readmit, &readmission, sizeof readmission);
     }
     request_end(request);
 }

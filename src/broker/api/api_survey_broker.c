@@ -5,23 +5,12 @@
  *
  * Locality: shard 0.
  */
-#include "base/memory.h"
 #include "broker/api/api.h"
 #include "broker/partition/survey.h"
 #include "broker/partition/upkeep.h"
 #include "broker/peer/certificate_watch.h"
 #include "broker/state/broker_process.h"
 #include "broker/state/jwks_keeper.h"
-
-#define GROUPS_BYTES_MAX (32u << 20) /* of all shards */
-
-struct survey_work {
-    struct request *request;
-    uint32_t asks_away;
-    struct survey_broker_response response;
-    struct survey_ask asks[SHARDS_MAX];
-    struct survey_broker_response_shard answers[SHARDS_MAX];
-};
 
 static int32_t fewest_certificate_days(const struct broker_shard *shard)
 {
@@ -34,52 +23,38 @@ static int32_t fewest_certificate_days(const struct broker_shard *shard)
     return (int32_t)fewest;
 }
 
-static void survey_answered(struct ask *ask)
+static void gathered(struct scatter *scatter)
 {
-    struct survey_work *work = ask->context;
-    if (--work->asks_away > 0) {
-        return;
-    }
-    struct request *request = work->request;
-    struct wire_writer writer;
-    wire_writer_init(&writer, 4096);
-    survey_broker_response_encode(&work->response, request->version, &writer);
-    for (int32_t i = 0; i < work->response.shards_count; i++) {
-        arena_free(&work->asks[i].arena);
-    }
-    memory_free(work);
-    request_respond(request, &writer);
-}
-
-void api_survey_broker(struct request *request)
-{
-    static const struct ask_share whole_shard = {.count = 1};
-    struct survey_broker_request body;
-    struct wire_cursor cursor = request_cursor(request);
-    if (!survey_broker_request_decode(&body, request->version, &cursor) ||
-        !request_body_ends(request, &cursor)) {
-        request_malformed(request, &cursor);
-        return;
-    }
-    uint32_t count = shard_count(request->shard->shard);
-    struct survey_work *work = memory_allocate_zeroed(sizeof *work);
-    work->request = request;
-    work->asks_away = count;
+    struct request *request = scatter->request;
     const struct upkeep *upkeep = request->shard->upkeep;
-    work->response = (struct survey_broker_response){
+    struct survey_broker_response_shard shards[SHARDS_MAX];
+    for (uint32_t i = 0; i < scatter->part_count; i++) {
+        shards[i] = container_of(scatter_part_at(scatter, i), struct survey_part, part)->answer;
+    }
+    const struct survey_broker_response response = {
         .started_ms = upkeep->started_ms,
         .disk_free_bytes = (int64_t)upkeep->disk_room.known.free_bytes,
         .disk_total_bytes = (int64_t)upkeep->disk_room.known.total_bytes,
         .certificate_days = fewest_certificate_days(request->shard),
         .lacks_token_keys = jwks_keeper_lacks_keys(request->shard->broker),
-        .shards = work->answers,
-        .shards_count = (int32_t)count,
+        .shards = shards,
+        .shards_count = (int32_t)scatter->part_count,
     };
-    for (uint32_t i = 0; i < count; i++) {
-        struct survey_ask *ask = &work->asks[i];
-        ask_init(&ask->ask, &whole_shard, request->shard, survey_perform, survey_answered, work);
-        arena_init(&ask->arena, GROUPS_BYTES_MAX / count);
-        ask->answer = &work->answers[i];
-        ask_send(&ask->ask, i);
+    struct wire_writer writer;
+    wire_writer_init(&writer, 4096);
+    survey_broker_response_encode(&response, request->version, &writer);
+    request_respond(request, &writer);
+}
+
+void api_survey_broker(struct request *request)
+{
+    struct scatter *scatter = arena_allocate(&request->arena, sizeof *scatter);
+    struct survey_broker_request body;
+    struct wire_cursor cursor = request_cursor(request);
+    if (scatter == NULL || !survey_broker_request_decode(&body, request->version, &cursor) ||
+        !request_body_ends(request, &cursor)) {
+        request_malformed(request, &cursor);
+        return;
     }
+    scatter_send_to_all(scatter, request, &survey_scatter_type, gathered);
 }

@@ -5,23 +5,15 @@
  *
  * Locality: shard 0, which passes the request to the shard of the group.
  */
-#include "base/memory.h"
 #include "broker/api/api.h"
 #include "broker/reconcile/repair.h"
+#include "broker/route/shard_call.h"
 #include "broker/state/broker_process.h"
 #include "wire/withdraw_replica.h"
 
-struct withdrawal {
-    struct shard_message message;
-    struct repair_message content;
-};
-
-static void deliver(struct shard *shard, struct shard_message *message)
+static void withdraw(struct broker_shard *shard, const void *message)
 {
-    struct withdrawal *withdrawal = container_of(message, struct withdrawal, message);
-    struct broker_shard *owner = shard_owner(shard);
-    repairs_take(owner->repairs, &withdrawal->content);
-    memory_free(withdrawal);
+    repairs_take(shard->repairs, message);
 }
 
 void api_withdraw_replica(struct request *request)
@@ -35,17 +27,12 @@ void api_withdraw_replica(struct request *request)
     }
     if (message.group_id == CLUSTER_CONTROLLER_GROUP_ID ||
         message.group_id >= CLUSTER_FIRST_PARTITION_GROUP_ID) {
-        struct withdrawal *withdrawal = memory_allocate_zeroed(sizeof *withdrawal);
-        list_node_init(&withdrawal->message.node);
-        withdrawal->message.deliver = deliver;
-        withdrawal->content = (struct repair_message){.group_id = (uint64_t)message.group_id,
-                                                      .ask = message.ask,
-                                                      .from = request->peer_broker_id,
-                                                      .is_out = message.is_out};
-        shard_post(request->shard->shard,
-                   replica_shard_of_group(withdrawal->content.group_id,
-                                          request->shard->broker->shard_count),
-                   &withdrawal->message);
+        const struct repair_message repair = {.group_id = (uint64_t)message.group_id,
+                                              .ask = message.ask,
+                                              .from = request->peer_broker_id,
+                                              .is_out = message.is_out};
+        shard_notify(request->shard, shard_of_raft_group(request->shard, repair.group_id), withdraw,
+                     &repair, sizeof repair);
     }
     request_end(request);
 }

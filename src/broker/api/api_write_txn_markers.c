@@ -10,7 +10,6 @@
  */
 #include "broker/access/access.h"
 #include "broker/api/api.h"
-#include "broker/api/ask_fan.h"
 #include "broker/api/audit.h"
 #include "broker/partition/partition_markers.h"
 #include "broker/partition/topic_place.h"
@@ -25,7 +24,7 @@ typedef struct write_txn_markers_response_writable_txn_marker_topic_result answe
 typedef struct write_txn_markers_response_writable_txn_marker_partition_result answered_partition;
 
 struct markers_work {
-    struct ask_fan fan; /* of struct marker_item */
+    struct scatter scatter; /* of struct marker_item */
     struct write_txn_markers_request body;
 };
 
@@ -41,11 +40,11 @@ static void describe_partition(const struct request *request, const struct marke
     }
 }
 
-static void write_txn_markers_respond(struct ask_fan *fan)
+static void write_txn_markers_respond(struct scatter *scatter)
 {
-    const struct markers_work *work = container_of(fan, struct markers_work, fan);
-    struct request *request = fan->request;
-    const struct marker_item *item = fan->items;
+    const struct markers_work *work = container_of(scatter, struct markers_work, scatter);
+    struct request *request = scatter->request;
+    const struct marker_item *item = scatter->items;
     struct write_txn_markers_response response;
     if (!write_txn_markers_response_init_for(&response, &work->body, &request->arena)) {
         request_drop(request, "the response needs more memory than a request may have");
@@ -107,7 +106,7 @@ static struct marker_item *fill_items(const struct request *request, const asked
                 .coordinator_epoch = asked->coordinator_epoch,
             };
             item->transaction_version = asked->transaction_version;
-            ask_fan_place(&item->head, topic, error, asked->topics[i].partition_indexes[j]);
+            topic_place_item(&item->head, topic, error, asked->topics[i].partition_indexes[j]);
         }
     }
     return item;
@@ -122,18 +121,14 @@ void api_write_txn_markers(struct request *request)
         request_malformed(request, &cursor);
         return;
     }
-    if (!ask_fan_make(&work->fan, request, count_partitions(&work->body),
-                      sizeof(struct marker_item), sizeof(answered_partition))) {
+    if (scatter_init(&work->scatter, request, count_partitions(&work->body),
+                     sizeof(struct marker_item)) == NULL) {
         return;
     }
     enum wire_error refusal = check_request(request);
-    struct marker_item *item = work->fan.items;
+    struct marker_item *item = work->scatter.items;
     for (int32_t i = 0; i < work->body.markers_count; i++) {
         item = fill_items(request, &work->body.markers[i], refusal, item);
     }
-    work->fan.allows_copies = true;
-    work->fan.ask_bytes = sizeof(struct marker_ask);
-    work->fan.perform = markers_perform;
-    work->fan.respond = write_txn_markers_respond;
-    ask_fan_send(&work->fan);
+    scatter_send(&work->scatter, &marker_scatter_type, write_txn_markers_respond);
 }

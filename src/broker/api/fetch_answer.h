@@ -13,7 +13,7 @@
 #include "base/uuid.h"
 #include "broker/api/fetch_session.h"
 #include "broker/connection/request.h"
-#include "broker/partition/partition_ask.h"
+#include "broker/partition/partition_scatter.h"
 #include "wire/cursor.h"
 #include "wire/error.h"
 

@@ -43,7 +43,7 @@ static void add_node(struct leader_endpoints *endpoints, const struct request *r
 
 struct topic_place_leader leader_endpoints_add(struct leader_endpoints *endpoints,
                                                const struct request *request,
-                                               const struct ask_item *item)
+                                               const struct scatter_item *item)
 {
     const struct broker_shard *shard = request->shard;
     struct topic_place_leader leader = {-1, -1};
@@ -52,8 +52,8 @@ struct topic_place_leader leader_endpoints_add(struct leader_endpoints *endpoint
     }
     const struct cluster_broker *broker =
         item->leader == 0 ? NULL : cluster_broker_find(shard->metadata, item->leader);
-    if (broker == NULL && item->group_id != 0) {
-        leader = topic_place_leader(shard, item->group_id);
+    if (broker == NULL && item->raft_group_id != 0) {
+        leader = topic_place_leader(shard, item->raft_group_id);
         broker = leader.id < 0 ? NULL : cluster_broker_find(shard->metadata, (uint32_t)leader.id);
     }
     if (broker != NULL) {

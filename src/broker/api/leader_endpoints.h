@@ -9,8 +9,8 @@
 #define BROKER_API_LEADER_ENDPOINTS_H
 
 #include "base/arena.h"
-#include "broker/partition/ask.h"
 #include "broker/partition/topic_place.h"
+#include "broker/route/scatter.h"
 
 #include <stdint.h>
 
@@ -36,7 +36,7 @@ void leader_endpoints_init(struct leader_endpoints *endpoints, struct arena *are
  * that is known. */
 struct topic_place_leader leader_endpoints_add(struct leader_endpoints *endpoints,
                                                const struct request *request,
-                                               const struct ask_item *item);
+                                               const struct scatter_item *item);
 
 /* Returns true when the broker has the listener by which the request came. */
 bool leader_endpoints_reach(const struct request *request, uint32_t broker_id);

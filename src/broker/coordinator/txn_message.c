@@ -32,7 +32,7 @@ struct served {
 
 struct served_marker {
     struct served served; /* first */
-    struct marker_ask ask;
+    struct scatter_part part;
     struct marker_item item;
 };
 
@@ -53,21 +53,27 @@ static void answer_call(struct ask *ask)
     memory_free(served);
 }
 
+static void answer_marker(struct shard_call *call)
+{
+    struct served_marker *work = container_of(call, struct served_marker, part.call);
+    leader_calls_respond(call->origin, work->served.from_broker_id, work->served.call_id,
+                         work->item.head.error);
+    memory_free(work);
+}
+
 static void serve_marker(struct broker_shard *shard, uint32_t from_broker_id,
                          const struct tell_transactions_request_marker *call)
 {
     struct served_marker *work = memory_allocate_zeroed(sizeof *work);
-    work->served = (struct served){from_broker_id, call->call_id, &work->item.head};
-    work->item.head.group_id = (uint64_t)call->group_id;
+    work->served = (struct served){from_broker_id, call->call_id, NULL};
+    work->item.head.raft_group_id = (uint64_t)call->group_id;
     work->item.transaction_version = call->transaction_version;
     work->item.marker = (struct wire_marker){.producer_id = call->producer_id,
                                              .producer_epoch = call->producer_epoch,
                                              .is_commit = call->commits,
                                              .coordinator_epoch = call->coordinator_epoch,
                                              .serial = call->serial};
-    const struct ask_share share = {broker_shard_id(shard), 1, &work->served.item};
-    ask_init(&work->ask.ask, &share, shard, markers_perform, answer_call, work);
-    ask_send(&work->ask.ask, share.shard_id);
+    scatter_send_item(&work->part, shard, &marker_scatter_type, &work->item.head, answer_marker);
 }
 
 static void answer_verification(struct ask *ask)

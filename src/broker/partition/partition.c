@@ -560,7 +560,7 @@ const struct partition_spec *partition_spec_of(const struct partition *partition
 
 /* ---- Standing ---- */
 
-enum wire_error partition_leads(const struct partition *partition, struct ask_item *item)
+enum wire_error partition_leads(const struct partition *partition, struct scatter_item *item)
 {
     if (partition->state == PARTITION_RUNNING && partition->leadership.is_leader) {
         return WIRE_ERROR_NONE;
@@ -577,7 +577,7 @@ bool partition_takes_over(const struct partition *partition)
 }
 
 enum wire_error partition_check_epoch(const struct partition *partition, int32_t epoch,
-                                      struct ask_item *item)
+                                      struct scatter_item *item)
 {
     if (epoch < 0 || (uint64_t)epoch == partition->leadership.term) {
         return WIRE_ERROR_NONE;

@@ -3,10 +3,10 @@
  * partition.h -- a Kafka partition on this broker: applies the log of its Raft group, appends,
  * reads, and holds the requests that wait for it.
  *
- * Other shards reach a partition by asks (ask.h), whose payload travels by reference.  A waiting
+ * Other shards reach a partition by scatter-gather (partition_scatter.h).  A waiting
  * request is a struct linked into the partition; nothing polls.
  *
- * Locality: the shard of its group; partition_ask_* on the shard of the request.
+ * Locality: the shard of its group.
  */
 #ifndef BROKER_PARTITION_PARTITION_H
 #define BROKER_PARTITION_PARTITION_H

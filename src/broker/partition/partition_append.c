@@ -45,6 +45,11 @@
  * can be missing. */
 #define FIRST_GAPS_EXPLAINED_NS 500000000ull
 
+static const struct produce_scatter *request_of(const struct produce_item *item)
+{
+    return container_of(item->head.part->scatter, struct produce_scatter, scatter);
+}
+
 /* ---- Lists ---- */
 
 static struct produce_item *first_item(struct list *list)
@@ -75,7 +80,7 @@ static void leave_list(struct produce_item *item)
 
 static void note_refusal(const struct produce_item *item)
 {
-    struct partition *partition = partition_find(item->ask->shard, item->head.group_id);
+    struct partition *partition = partition_of_item(&item->head);
     if (partition != NULL && wire_error_is_retriable(item->head.error)) {
         producer_refused(partition->producers, &item->batch);
     }
@@ -83,27 +88,19 @@ static void note_refusal(const struct produce_item *item)
 
 static void answer(struct produce_item *item, enum wire_error error, const char *message)
 {
-    require(!item->is_answered);
-    struct produce_ask *ask = item->ask;
     leave_list(item);
     partition_withdraw_entrant(&item->entrant);
     buf_release(item->recompressed);
     item->recompressed = NULL;
-    item->is_answered = true;
     item->head.error = error;
     item->message = message;
     if (error != WIRE_ERROR_NONE) {
         item->base_offset = -1;
         item->append_time_ms = -1;
-        counter_add(&ask->shard->stats.produce_errors, 1);
+        counter_add(&scatter_item_shard(&item->head)->stats.produce_errors, 1);
         note_refusal(item);
     }
-    ensure(ask->ask.unanswered > 0);
-    ask->ask.unanswered--;
-    if (ask->ask.unanswered == 0) {
-        io_timer_stop(ask->shard->loop, &ask->timer);
-        ask_return(ask->shard, &ask->ask);
-    }
+    scatter_item_done(&item->head);
 }
 
 static void answer_not_leader(const struct partition *partition, struct produce_item *item)
@@ -183,7 +180,7 @@ static enum wire_error check(const struct partition *partition, struct produce_i
                    "message.timestamp.after.max.ms allow.";
         return WIRE_ERROR_INVALID_TIMESTAMP;
     }
-    if (item->ask->acks == -1 && !has_insync_replicas(partition)) {
+    if (request_of(item)->acks == -1 && !has_insync_replicas(partition)) {
         *message = "Fewer replicas are in sync than min.insync.replicas asks for.";
         return WIRE_ERROR_NOT_ENOUGH_REPLICAS;
     }
@@ -221,12 +218,13 @@ static void wait_until_safe(struct partition *partition, struct produce_item *it
     leave_list(item);
     uint64_t last = (uint64_t)item->last_offset;
     uint64_t high_watermark = replica_high_watermark(partition->group);
-    bool is_safe = item->ask->acks == 0 || last < high_watermark ||
-                   (item->ask->acks == 1 && last < partition->saved_offset);
+    bool is_safe = request_of(item)->acks == 0 || last < high_watermark ||
+                   (request_of(item)->acks == 1 && last < partition->saved_offset);
     if (is_safe) {
         answer_appended(partition, item);
     } else {
-        insert_by_offset(item->ask->acks == 1 ? &partition->saves : &partition->commits, item);
+        insert_by_offset(request_of(item)->acks == 1 ? &partition->saves : &partition->commits,
+                         item);
     }
 }
 
@@ -248,7 +246,7 @@ static enum append_outcome propose(struct partition *partition, struct produce_i
     }
     uint64_t base_offset = 0;
     enum replica_result result = replica_propose(
-        partition->group, item->recompressed != NULL ? item->recompressed : item->ask->frame,
+        partition->group, item->recompressed != NULL ? item->recompressed : request_of(item)->frame,
         item->data, batch->total_bytes, (uint32_t)batch->last_offset_delta + 1, &base_offset);
     switch (result) {
     case REPLICA_OK:
@@ -375,7 +373,7 @@ static bool is_early(const struct partition *partition, const struct produce_ite
 static bool lacks_begin_of_transaction(const struct partition *partition,
                                        const struct produce_item *item)
 {
-    return item->ask->adds_partitions && wire_batch_is_transactional(&item->batch) &&
+    return request_of(item)->adds_partitions && wire_batch_is_transactional(&item->batch) &&
            producer_misses_batches(partition->producers, &item->batch);
 }
 
@@ -474,7 +472,7 @@ static const char *entrance_message(enum wire_error error)
 static void entered(struct partition_entrant *entrant, enum wire_error error)
 {
     struct produce_item *item = container_of(entrant, struct produce_item, entrant);
-    struct partition *partition = partition_find(item->ask->shard, item->head.group_id);
+    struct partition *partition = partition_of_item(&item->head);
     if (error == WIRE_ERROR_NONE) {
         item->is_verified = true;
         append_or_hold(partition, item);
@@ -489,19 +487,27 @@ static void enter_transaction(struct partition *partition, struct produce_item *
 {
     const struct wire_batch *batch = &item->batch;
     item->entrant = (struct partition_entrant){
-        .transactional_id = item->ask->transactional_id,
+        .transactional_id = request_of(item)->transactional_id,
         .producer_id = batch->producer_id,
         .producer_epoch = batch->producer_epoch,
-        .adds_partition = item->ask->adds_partitions,
+        .adds_partition = request_of(item)->adds_partitions,
         .done = entered,
     };
     partition_enter_transaction(partition, &item->entrant);
 }
 
-/* ---- The ask ---- */
+/* ---- An item ---- */
 
-static void append(struct partition *partition, struct produce_item *item)
+static void append(struct scatter_item *head)
 {
+    struct produce_item *item = container_of(head, struct produce_item, head);
+    struct partition *partition = partition_of_item(head);
+    list_node_init(&item->node);
+    list_node_init(&item->entrant.node);
+    if (partition == NULL) {
+        answer(item, WIRE_ERROR_NOT_LEADER_OR_FOLLOWER, NULL);
+        return;
+    }
     producer_arrived(partition->producers, &item->batch);
     const char *problem = partition_judge_compressed(partition, item);
     if (problem != NULL) {
@@ -513,8 +519,9 @@ static void append(struct partition *partition, struct produce_item *item)
     }
 }
 
-static void answer_late(struct produce_item *item)
+static void expire(struct scatter_item *head)
 {
+    struct produce_item *item = container_of(head, struct produce_item, head);
     if (item->holder != NULL) {
         answer(item, WIRE_ERROR_NOT_ENOUGH_REPLICAS, "The replicas did not catch up in time.");
     } else if (list_is_linked(&item->entrant.node)) {
@@ -525,47 +532,12 @@ static void answer_late(struct produce_item *item)
     }
 }
 
-static void deadline(struct io_timer *timer)
-{
-    struct produce_ask *ask = container_of(timer, struct produce_ask, timer);
-    uint32_t unanswered = ask->ask.unanswered;
-    for (uint32_t i = 0; unanswered > 0; i++) {
-        ensure(i < ask->ask.count);
-        struct produce_item *item = container_of(ask->ask.items[i], struct produce_item, head);
-        if (!item->is_answered) {
-            unanswered--; /* the ask may be gone with its last item */
-            answer_late(item);
-        }
-    }
-}
-
-void produce_perform(struct broker_shard *shard, struct ask *base)
-{
-    struct produce_ask *ask = container_of(base, struct produce_ask, ask);
-    require(base->count > 0);
-    ask->shard = shard;
-    io_timer_init(&ask->timer, deadline);
-    io_timer_start(shard->loop, &ask->timer, ask->deadline_ns);
-
-    base->unanswered = base->count;
-    for (uint32_t i = 0, count = base->count; i < count; i++) {
-        /* The ask is returned with its last item's answer and must not be touched after that. */
-        struct produce_item *item = container_of(base->items[i], struct produce_item, head);
-        struct partition *partition = partition_find(shard, item->head.group_id);
-        item->ask = ask;
-        item->is_answered = false;
-        item->holder = NULL;
-        item->recompressed = NULL;
-        item->question_number = 0;
-        list_node_init(&item->node);
-        list_node_init(&item->entrant.node);
-        if (partition == NULL) {
-            answer(item, WIRE_ERROR_NOT_LEADER_OR_FOLLOWER, NULL);
-        } else {
-            append(partition, item);
-        }
-    }
-}
+const struct scatter_type produce_scatter_type = {
+    .perform_item = append,
+    .expire_item = expire,
+    .refuses_duplicates = true, /* their order is unknown, so none is appended */
+    .part_bytes = sizeof(struct produce_part),
+};
 
 /* ---- What the group tells ---- */
 

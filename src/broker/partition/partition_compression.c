@@ -24,6 +24,11 @@
  * data. */
 #define CHECKED_BYTES_MAX (64u * 1024 * 1024)
 
+static struct produce_part *part_of(const struct produce_item *item)
+{
+    return container_of(item->head.part, struct produce_part, part);
+}
+
 /* A batch that will be refused anyway is not worth the work. */
 static bool may_be_appended(const struct partition *partition, struct produce_item *item)
 {
@@ -38,7 +43,7 @@ static const char *recompress(const struct partition_rules *rules, struct produc
     require(item->recompressed == NULL && item->holder == NULL);
     item->recompressed = wire_batch_recompress(
         &item->batch, (enum wire_compression)rules->compression, rules->compression_level,
-        RECOMPRESS_BYTES_MAX, &item->ask->repacked_bytes, &reason);
+        RECOMPRESS_BYTES_MAX, &part_of(item)->repacked_bytes, &reason);
     if (item->recompressed == NULL) {
         return reason; /* without one the batch stays as the producer compressed it */
     }
@@ -50,9 +55,9 @@ static const char *recompress(const struct partition_rules *rules, struct produc
 
 static const char *check_records(struct produce_item *item, size_t record_bytes_max)
 {
-    struct produce_ask *ask = item->ask;
-    ensure(ask->unpacked_bytes <= CHECKED_BYTES_MAX);
-    size_t bytes_max = CHECKED_BYTES_MAX - ask->unpacked_bytes;
+    struct produce_part *part = part_of(item);
+    ensure(part->unpacked_bytes <= CHECKED_BYTES_MAX);
+    size_t bytes_max = CHECKED_BYTES_MAX - part->unpacked_bytes;
     if (bytes_max == 0) {
         return NULL;
     }
@@ -67,7 +72,7 @@ static const char *check_records(struct produce_item *item, size_t record_bytes_
     if (problem == NULL && !wire_record_reader_at_limit(reader)) {
         problem = wire_record_reader_error(reader);
     }
-    ask->unpacked_bytes += wire_record_reader_bytes(reader);
+    part->unpacked_bytes += wire_record_reader_bytes(reader);
     wire_record_reader_close(reader);
     return problem;
 }
@@ -77,7 +82,7 @@ const char *partition_judge_compressed(const struct partition *partition, struct
     const struct partition_rules *rules = &partition->rules;
     int compression = wire_batch_compression(&item->batch);
     bool must_recompress = rules->compression >= 0 && compression != rules->compression &&
-                           item->ask->repacked_bytes < RECOMPRESS_BYTES_MAX;
+                           part_of(item)->repacked_bytes < RECOMPRESS_BYTES_MAX;
     bool is_limited = rules->record_bytes_max < WIRE_RECORD_BYTES_MAX;
     bool must_check = compression != WIRE_COMPRESSION_NONE &&
                       (is_limited || (!item->is_read && !must_recompress &&

@@ -17,24 +17,12 @@
 
 #include <string.h>
 
-static struct delete_item *item_at(const struct delete_ask *ask, uint32_t position)
-{
-    return container_of(ask->ask.items[position], struct delete_item, head);
-}
-
 static void answer(struct delete_item *item, enum wire_error error, int64_t low_watermark)
 {
-    struct delete_ask *ask = item->ask;
     list_remove(&item->node);
     item->head.error = error;
     item->low_watermark = low_watermark;
-    item->is_answered = true;
-    ensure(ask->ask.unanswered > 0);
-    ask->ask.unanswered--;
-    if (ask->ask.unanswered == 0) {
-        io_timer_stop(ask->shard->loop, &ask->timer);
-        ask_return(ask->shard, &ask->ask);
-    }
+    scatter_item_done(&item->head);
 }
 
 static void refuse(struct delete_item *item, enum wire_error error)
@@ -73,9 +61,13 @@ static bool is_proposed(const struct partition *partition, int64_t offset)
     return false;
 }
 
-static void begin(struct partition *partition, struct delete_item *item)
+static void begin(struct scatter_item *head)
 {
-    enum wire_error error = check(partition, item);
+    struct delete_item *item = container_of(head, struct delete_item, head);
+    struct partition *partition = partition_of_item(head);
+    list_node_init(&item->node);
+    enum wire_error error =
+        partition == NULL ? WIRE_ERROR_NOT_LEADER_OR_FOLLOWER : check(partition, item);
     if (error != WIRE_ERROR_NONE) {
         refuse(item, error);
         return;
@@ -96,47 +88,16 @@ static void begin(struct partition *partition, struct delete_item *item)
     list_append(&partition->deletes, &item->node);
 }
 
-static void deadline(struct io_timer *timer)
+static void expire(struct scatter_item *head)
 {
-    struct delete_ask *ask = container_of(timer, struct delete_ask, timer);
-    for (uint32_t i = 0, count = ask->ask.count; i < count; i++) {
-        /* The ask is returned with its last item's answer and must not be touched after that. */
-        bool is_last = ask->ask.unanswered == 1;
-        struct delete_item *item = item_at(ask, i);
-        if (item->is_answered) {
-            continue;
-        }
-        refuse(item, WIRE_ERROR_REQUEST_TIMED_OUT);
-        if (is_last) {
-            return;
-        }
-    }
+    refuse(container_of(head, struct delete_item, head), WIRE_ERROR_REQUEST_TIMED_OUT);
 }
 
-void delete_perform(struct broker_shard *shard, struct ask *base)
-{
-    struct delete_ask *ask = container_of(base, struct delete_ask, ask);
-    require(base->count > 0);
-    ask->shard = shard;
-    base->unanswered = base->count;
-    io_timer_init(&ask->timer, deadline);
-    io_timer_start(shard->loop, &ask->timer, ask->deadline_ns);
-    for (uint32_t i = 0, count = base->count; i < count; i++) {
-        struct delete_item *item = item_at(ask, i);
-        item->ask = ask;
-        item->is_answered = false;
-        list_node_init(&item->node);
-    }
-    for (uint32_t i = 0, count = base->count; i < count; i++) {
-        struct delete_item *item = item_at(ask, i);
-        struct partition *partition = partition_find(shard, item->head.group_id);
-        if (partition == NULL) {
-            refuse(item, WIRE_ERROR_NOT_LEADER_OR_FOLLOWER);
-        } else {
-            begin(partition, item);
-        }
-    }
-}
+const struct scatter_type delete_scatter_type = {
+    .perform_item = begin,
+    .expire_item = expire,
+    .refuses_duplicates = true,
+};
 
 /* Answers the items that wait for a start up to this offset; error NONE: the start has moved. */
 static void answer_waiting(struct partition *partition, int64_t offset, enum wire_error error)

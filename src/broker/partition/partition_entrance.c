@@ -62,7 +62,7 @@ static bool is_decided_here(const struct partition *partition,
     if (partition_takes_over(partition)) {
         return false; /* the table still lacks batches and markers of earlier leaders */
     }
-    struct ask_item unused;
+    struct scatter_item unused;
     *error = partition_leads(partition, &unused);
     if (*error != WIRE_ERROR_NONE) {
         return true;

@@ -13,41 +13,51 @@
 #include "broker/partition/survey.h"
 #include "broker/state/broker_shard.h"
 
-/* The budget of an ask.  A read costs a fixed price, and from a file also its bytes. */
+/* The budget of a part.  A read costs a fixed price, and from a file also its bytes. */
 #define COST_BYTES_MAX (8u << 20)
 #define MEMORY_READ_BYTES (4u << 10)
 #define FILE_READ_BYTES (128u << 10)
 #define READING_NS 20000000
 
-static void read_times(struct lag_ask *ask);
+struct lag_part {
+    struct scatter_part part; /* first */
+    struct log_read read;
+    struct scatter_item *current; /* the item whose record is being read; NULL: none is left */
+    uint64_t after_index;         /* progress of that item; 0: not begun */
+    uint64_t cost_bytes;
+    uint64_t deadline_ns;
+    bool is_reading;
+    bool waits_for_disk;
+};
 
-static struct lag_item *item_at(const struct lag_ask *ask, uint32_t position)
+static void read_times(struct lag_part *part);
+
+static const struct lag_item *lag_item_of(const struct scatter_item *head)
 {
-    return container_of(ask->ask.items[position], struct lag_item, head);
+    return container_of(head, struct lag_item, head);
 }
 
 /* Returns NULL unless the replica knows the end of the partition, which takes a leader. */
-static struct replica_group *group_of(const struct lag_ask *ask, const struct lag_item *item)
+static struct replica_group *group_of(const struct lag_item *item)
 {
-    const struct partition *partition = partition_find(ask->shard, item->head.group_id);
+    const struct partition *partition = partition_of_item(&item->head);
     bool knows = partition != NULL && partition_shows_log(partition) &&
                  partition->leadership.leader != 0 && !partition_takes_over(partition);
     return knows ? partition->group : NULL;
 }
 
-static void pass_item(struct lag_ask *ask)
+static void pass_item(struct lag_part *part)
 {
-    ask->position++;
-    ask->after_index = 0;
+    part->current = part->current->next;
+    part->after_index = 0;
 }
 
-static bool is_for_consumers(const struct lag_ask *ask, const struct wire_batch *batch)
+static bool is_for_consumers(const struct lag_part *part, const struct wire_batch *batch)
 {
     if (batch->record_count == 0 || wire_batch_is_control(batch)) {
         return false;
     }
-    const struct partition *partition =
-        partition_find(ask->shard, item_at(ask, ask->position)->head.group_id);
+    const struct partition *partition = partition_of_item(part->current);
     if (partition == NULL || !wire_batch_is_transactional(batch)) {
         return true;
     }
@@ -63,85 +73,93 @@ static bool is_for_consumers(const struct lag_ask *ask, const struct wire_batch 
 static void entries_read(struct log_read *read, int result, const struct log_entry *entries,
                          size_t count)
 {
-    struct lag_ask *ask = container_of(read, struct lag_ask, read);
-    struct measure_lag_response_place *answer = item_at(ask, ask->position)->answer;
+    struct lag_part *part = container_of(read, struct lag_part, read);
+    struct measure_lag_response_place *answer = lag_item_of(part->current)->answer;
     /* Another read of damaged data, or of a rest without records, would find no more. */
     answer->was_read = result == 0 ? count == 0 : replica_read_met_damage(result);
     for (size_t i = 0; i < count && !answer->was_read; i++) {
         const struct buf_slice *payload = &entries[i].payload;
         struct wire_batch batch;
-        ask->after_index = entries[i].last_index;
-        ask->cost_bytes += ask->waits_for_disk ? payload->length_bytes : 0;
+        part->after_index = entries[i].last_index;
+        part->cost_bytes += part->waits_for_disk ? payload->length_bytes : 0;
         if (entries[i].kind == LOG_ENTRY_BATCH &&
             wire_batch_read(&batch, payload->data, payload->length_bytes) &&
-            is_for_consumers(ask, &batch)) {
+            is_for_consumers(part, &batch)) {
             answer->was_read = true;
             answer->record_ms = batch.max_timestamp;
         }
     }
     if (answer->was_read || result != 0) {
-        pass_item(ask);
+        pass_item(part);
     }
-    ask->is_reading = false;
-    if (ask->waits_for_disk) {
-        ask->waits_for_disk = false;
-        read_times(ask);
+    part->is_reading = false;
+    if (part->waits_for_disk) {
+        part->waits_for_disk = false;
+        read_times(part);
     }
 }
 
 /* Returns false when the item needs no read. */
-static bool begin_read(struct lag_ask *ask, const struct lag_item *item)
+static bool begin_read(struct lag_part *part, const struct lag_item *item)
 {
     const struct measure_lag_response_place *ends = item->answer;
     int64_t offset =
         item->asked->offset > ends->start_offset ? item->asked->offset : ends->start_offset;
     struct replica_group *group =
-        item->asked->wants_time && offset < ends->end_offset ? group_of(ask, item) : NULL;
+        item->asked->wants_time && offset < ends->end_offset ? group_of(item) : NULL;
     if (group == NULL || (uint64_t)ends->end_offset > log_next_offset(replica_group_log(group))) {
         return false;
     }
     struct log *log = replica_group_log(group);
-    ask->read = (struct log_read){
+    part->read = (struct log_read){
         .after_index =
-            ask->after_index != 0 ? ask->after_index : log_index_before(log, (uint64_t)offset),
+            part->after_index != 0 ? part->after_index : log_index_before(log, (uint64_t)offset),
         .last_index = log_index_before(log, (uint64_t)ends->end_offset),
         .bytes_max = 1,
         .done = entries_read,
     };
-    ask->is_reading = true;
-    ask->cost_bytes += MEMORY_READ_BYTES;
-    log_read(log, &ask->read);
+    part->is_reading = true;
+    part->cost_bytes += MEMORY_READ_BYTES;
+    log_read(log, &part->read);
     return true;
 }
 
-static void read_times(struct lag_ask *ask)
+static void read_times(struct lag_part *part)
 {
-    while (ask->position < ask->ask.count && ask->cost_bytes < COST_BYTES_MAX &&
-           io_now_ns(ask->shard->loop) < ask->deadline_ns) {
-        if (!begin_read(ask, item_at(ask, ask->position))) {
-            pass_item(ask);
-        } else if (ask->is_reading) {
-            ask->waits_for_disk = true;
-            ask->cost_bytes += FILE_READ_BYTES;
+    while (part->current != NULL && part->cost_bytes < COST_BYTES_MAX &&
+           io_now_ns(part->part.call.shard->loop) < part->deadline_ns) {
+        if (!begin_read(part, lag_item_of(part->current))) {
+            pass_item(part);
+        } else if (part->is_reading) {
+            part->waits_for_disk = true;
+            part->cost_bytes += FILE_READ_BYTES;
             return;
         }
     }
-    ask_return(ask->shard, &ask->ask);
+    scatter_part_done(&part->part);
 }
 
-void lag_perform(struct broker_shard *shard, struct ask *base)
+static void perform(struct scatter_part *base)
 {
-    struct lag_ask *ask = container_of(base, struct lag_ask, ask);
-    ask->shard = shard;
-    for (uint32_t i = 0; i < base->count; i++) {
-        const struct lag_item *item = item_at(ask, i);
-        struct replica_group *group = group_of(ask, item);
+    struct lag_part *part = container_of(base, struct lag_part, part);
+    const struct broker_shard *shard = base->call.shard;
+    part->current = base->first;
+    scatter_for_each_item(base, head)
+    {
+        const struct lag_item *item = lag_item_of(head);
+        struct replica_group *group = group_of(item);
         if (group != NULL) {
             item->answer->start_offset = (int64_t)log_start_offset(replica_group_log(group));
             item->answer->end_offset = (int64_t)replica_high_watermark(group);
         }
     }
     bool disk_hangs = counter_read(&shard->stats.shards_with_hung_disk) > 0;
-    ask->deadline_ns = disk_hangs ? 0 : io_clock_ns(shard->loop) + READING_NS;
-    read_times(ask);
+    part->deadline_ns = disk_hangs ? 0 : io_clock_ns(shard->loop) + READING_NS;
+    read_times(part);
 }
+
+/* Several consumer groups may read one partition, so items may be duplicates. */
+const struct scatter_type lag_scatter_type = {
+    .perform_part = perform,
+    .part_bytes = sizeof(struct lag_part),
+};

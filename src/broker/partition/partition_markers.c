@@ -24,15 +24,9 @@ static struct marker_item *first_item(const struct list *list)
 
 static void answer(struct marker_item *item, enum wire_error error)
 {
-    struct marker_ask *ask = item->ask;
     list_remove(&item->node);
     item->head.error = error;
-    ensure(ask->ask.unanswered > 0);
-    ask->ask.unanswered--;
-    if (ask->ask.unanswered == 0) {
-        io_timer_stop(ask->shard->loop, &ask->timer);
-        ask_return(ask->shard, &ask->ask);
-    }
+    scatter_item_done(&item->head);
 }
 
 static bool bumps_epoch(const struct marker_item *item)
@@ -104,43 +98,32 @@ static bool try_append(struct partition *partition, struct marker_item *item)
     return true;
 }
 
-/* ---- The ask ---- */
+/* ---- An item ---- */
 
-static void deadline(struct io_timer *timer)
+static void begin(struct scatter_item *head)
 {
-    struct marker_ask *ask = container_of(timer, struct marker_ask, timer);
-    for (uint32_t i = 0, unanswered = ask->ask.unanswered; unanswered > 0; i++) {
-        struct marker_item *item = container_of(ask->ask.items[i], struct marker_item, head);
-        if (list_is_linked(&item->node)) {
-            unanswered--; /* the ask is gone with its last item */
-            answer(item, WIRE_ERROR_REQUEST_TIMED_OUT);
-        }
+    struct marker_item *item = container_of(head, struct marker_item, head);
+    struct partition *partition = partition_of_item(head);
+    list_node_init(&item->node);
+    if (item->marker.producer_id < 0 || item->marker.producer_epoch < 0) {
+        answer(item, WIRE_ERROR_INVALID_PRODUCER_EPOCH);
+    } else if (partition == NULL) {
+        answer(item, WIRE_ERROR_NOT_LEADER_OR_FOLLOWER);
+    } else if (!try_append(partition, item)) {
+        list_append(&partition->transactions.markers_held, &item->node);
     }
 }
 
-void markers_perform(struct broker_shard *shard, struct ask *base)
+static void expire(struct scatter_item *head)
 {
-    struct marker_ask *ask = container_of(base, struct marker_ask, ask);
-    require(base->count > 0);
-    ask->shard = shard;
-    io_timer_init(&ask->timer, deadline);
-    io_timer_start(shard->loop, &ask->timer, io_now_ns(shard->loop) + MARKER_WAIT_NS);
-    base->unanswered = base->count;
-    for (uint32_t i = 0, count = base->count; i < count; i++) {
-        /* The ask is returned with its last item's answer and must not be touched after that. */
-        struct marker_item *item = container_of(base->items[i], struct marker_item, head);
-        struct partition *partition = partition_find(shard, item->head.group_id);
-        item->ask = ask;
-        list_node_init(&item->node);
-        if (item->marker.producer_id < 0 || item->marker.producer_epoch < 0) {
-            answer(item, WIRE_ERROR_INVALID_PRODUCER_EPOCH);
-        } else if (partition == NULL) {
-            answer(item, WIRE_ERROR_NOT_LEADER_OR_FOLLOWER);
-        } else if (!try_append(partition, item)) {
-            list_append(&partition->transactions.markers_held, &item->node);
-        }
-    }
+    answer(container_of(head, struct marker_item, head), WIRE_ERROR_REQUEST_TIMED_OUT);
 }
+
+const struct scatter_type marker_scatter_type = {
+    .perform_item = begin,
+    .expire_item = expire,
+    .timeout_ns = MARKER_WAIT_NS,
+};
 
 /* ---- What the group tells ---- */
 

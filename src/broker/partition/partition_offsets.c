@@ -6,30 +6,51 @@
  * The log finds the batch.  The record is found by reading the batch, on the worker thread if the
  * batch must be decompressed.
  *
+ * The worker thread also reads from disk for all other clients of the shard.  So the searches of a
+ * request run one after the other, share a budget for decompression, and end when the client
+ * leaves.
+ *
  * Locality: the shard of the group; search_run() on its worker thread.
  */
 #include "broker/partition/partition_state.h"
 
-#include "base/assert.h"
 #include "broker/state/broker_shard.h"
 
-/* Limit for the decompression of a batch; for larger ones the answer is their first offset. */
-#define DECOMPRESSED_BYTES_MAX (256u * 1024 * 1024)
+/* A batch may grow by this factor when it is decompressed, as ordinary data does.  Further bytes
+ * come out of the budget of the request's part.  Without budget, the result is the batch's first
+ * offset. */
+#define FREE_UNPACK_RATIO 16
+#define UNPACK_BUDGET_BYTES ((size_t)256 << 20)
+
+struct offset_part {
+    struct scatter_part part; /* first */
+    struct list searches;     /* items that wait for the running search */
+    size_t spent_bytes;       /* of UNPACK_BUDGET_BYTES */
+    bool is_searching;
+    bool is_beginning_searches;
+};
+
+static void begin(struct offset_item *item);
+
+static struct offset_part *part_of(const struct offset_item *item)
+{
+    return container_of(item->head.part, struct offset_part, part);
+}
+
+static void find_nothing(struct offset_item *item)
+{
+    item->found_offset = -1;
+    item->found_timestamp_ms = -1;
+    item->found_epoch = -1;
+}
 
 static void answer(struct offset_item *item, enum wire_error error)
 {
-    struct offset_ask *ask = item->ask;
     item->head.error = error;
     if (error != WIRE_ERROR_NONE) {
-        item->found_offset = -1;
-        item->found_timestamp_ms = -1;
-        item->found_epoch = -1;
+        find_nothing(item);
     }
-    ensure(ask->ask.unanswered > 0);
-    ask->ask.unanswered--;
-    if (ask->ask.unanswered == 0) {
-        ask_return(ask->shard, &ask->ask);
-    }
+    scatter_item_done(&item->head);
 }
 
 /* Returns the term in which an offset was written: the first term that ends beyond the offset.  -1:
@@ -91,7 +112,7 @@ static void search_batch(struct offset_item *item, const struct wire_batch *batc
     item->found_timestamp_ms = batch->max_timestamp;
 
     struct wire_record record;
-    struct wire_record_reader *reader = wire_record_reader_open(batch, DECOMPRESSED_BYTES_MAX);
+    struct wire_record_reader *reader = wire_record_reader_open(batch, item->unpack_bytes);
     while (wire_record_reader_next(reader, &record)) {
         int64_t offset = batch->base_offset + record.offset_delta;
         int64_t timestamp_ms =
@@ -102,62 +123,81 @@ static void search_batch(struct offset_item *item, const struct wire_batch *batc
             break;
         }
     }
+    item->unpack_bytes = wire_record_reader_bytes(reader);
     wire_record_reader_close(reader);
     /* DeleteRecords may have moved the last stable offset into a batch of an open transaction. */
     if ((uint64_t)item->found_offset >= item->find.limit_offset) {
-        item->found_offset = -1;
-        item->found_timestamp_ms = -1;
-        item->found_epoch = -1;
+        find_nothing(item);
     }
 }
 
-static void search(struct offset_item *item)
+/* Begins the next searches first, because the part ends with its last item. */
+static void end_search(struct offset_item *item, enum wire_error error)
 {
+    struct offset_part *part = part_of(item);
+    part->is_searching = false;
+    if (!part->is_beginning_searches) { /* a search in memory ends inside begin() */
+        struct list_node *node = NULL;
+        part->is_beginning_searches = true;
+        while (!part->is_searching && (node = list_take_first(&part->searches)) != NULL) {
+            begin(container_of(node, struct offset_item, node));
+        }
+        part->is_beginning_searches = false;
+    }
+    answer(item, error);
+}
+
+static void search_run(struct io_work *work)
+{
+    struct offset_item *item = container_of(work, struct offset_item, work);
     struct wire_batch batch;
     if (wire_batch_read(&batch, item->batch.data, item->batch.length_bytes)) {
         search_batch(item, &batch);
     }
 }
 
-static void search_run(struct io_work *work)
-{
-    search(container_of(work, struct offset_item, work));
-}
-
 static void search_done(struct io_work *work)
 {
     struct offset_item *item = container_of(work, struct offset_item, work);
+    size_t free_bytes = FREE_UNPACK_RATIO * item->batch.length_bytes;
+    part_of(item)->spent_bytes +=
+        item->unpack_bytes > free_bytes ? item->unpack_bytes - free_bytes : 0;
     buf_release(item->batch.buf);
     item->batch.buf = NULL;
-    answer(item, WIRE_ERROR_NONE);
+    end_search(item, WIRE_ERROR_NONE);
+}
+
+static size_t unpack_bytes_max(const struct offset_part *part, size_t batch_bytes)
+{
+    size_t free_bytes = FREE_UNPACK_RATIO * batch_bytes;
+    return free_bytes < part->spent_bytes ? UNPACK_BUDGET_BYTES - part->spent_bytes + free_bytes
+                                          : UNPACK_BUDGET_BYTES;
 }
 
 static void batch_found(struct log_find_time *find, int result, struct buf_slice slice)
 {
     struct offset_item *item = container_of(find, struct offset_item, find);
-    struct partition *partition = partition_find(item->ask->shard, item->head.group_id);
+    struct partition *partition = partition_of_item(&item->head);
     if (replica_read_met_damage(result) && partition != NULL) {
         replica_group_report_damage(partition->group, "a search by time met damaged data");
     }
-    if (result < 0) {
-        answer(item, WIRE_ERROR_KAFKA_STORAGE_ERROR);
-        return;
-    }
     struct wire_batch batch;
-    if (slice.length_bytes == 0 || !wire_batch_read(&batch, slice.data, slice.length_bytes)) {
-        answer(item, WIRE_ERROR_NONE);
+    if (result < 0 || slice.length_bytes == 0 ||
+        !wire_batch_read(&batch, slice.data, slice.length_bytes)) {
+        end_search(item, result < 0 ? WIRE_ERROR_KAFKA_STORAGE_ERROR : WIRE_ERROR_NONE);
         return;
     }
+    item->unpack_bytes = unpack_bytes_max(part_of(item), slice.length_bytes);
     if (wire_batch_compression(&batch) == WIRE_COMPRESSION_NONE) {
         search_batch(item, &batch);
-        answer(item, WIRE_ERROR_NONE);
+        end_search(item, WIRE_ERROR_NONE);
         return;
     }
     item->batch = slice;
     buf_reference(slice.buf);
     item->work.run = search_run;
     item->work.done = search_done;
-    io_work_submit(item->ask->shard->loop, &item->work);
+    io_work_submit(scatter_item_shard(&item->head)->loop, &item->work);
 }
 
 static uint64_t visible_end(const struct partition *partition, const struct offset_item *item)
@@ -169,13 +209,19 @@ static uint64_t visible_end(const struct partition *partition, const struct offs
 static void find_time(const struct partition *partition, struct offset_item *item,
                       int64_t timestamp_ms)
 {
+    struct offset_part *part = part_of(item);
+    if (part->is_searching) {
+        list_append(&part->searches, &item->node);
+        return;
+    }
+    part->is_searching = true;
     item->find.timestamp_ms = timestamp_ms;
     item->find.limit_offset = visible_end(partition, item);
     item->find.done = batch_found;
     log_find_time(replica_group_log(partition->group), &item->find);
 }
 
-/* ---- The ask ---- */
+/* ---- An item ---- */
 
 static void find(const struct partition *partition, struct offset_item *item)
 {
@@ -223,7 +269,7 @@ static void find(const struct partition *partition, struct offset_item *item)
 static void lead_confirmed(void *context, bool confirmed)
 {
     struct offset_item *item = context;
-    struct partition *partition = partition_find(item->ask->shard, item->head.group_id);
+    struct partition *partition = partition_of_item(&item->head);
     enum wire_error error = WIRE_ERROR_NOT_LEADER_OR_FOLLOWER;
     if (confirmed && partition != NULL) {
         error = partition_leads(partition, &item->head);
@@ -238,8 +284,13 @@ static void lead_confirmed(void *context, bool confirmed)
 /* A request waits while the leader is taking over, as a produce or a fetch does.  Clients ask for
  * the ends of a log once, and some of them treat a refusal as the answer.  The wait ends with the
  * election, whatever its result. */
-static void begin(struct partition *partition, struct offset_item *item)
+static void begin(struct offset_item *item)
 {
+    struct partition *partition = partition_of_item(&item->head);
+    if (partition == NULL) {
+        answer(item, WIRE_ERROR_NOT_LEADER_OR_FOLLOWER);
+        return;
+    }
     enum wire_error error = partition_leads(partition, &item->head);
     if (error != WIRE_ERROR_NONE && partition_takes_over(partition)) {
         list_append(&partition->offsets, &item->node);
@@ -266,29 +317,33 @@ void partition_find_offsets(struct partition *partition)
         list_append(&waiting, node);
     }
     while ((node = list_take_first(&waiting)) != NULL) {
-        begin(partition, container_of(node, struct offset_item, node));
+        begin(container_of(node, struct offset_item, node));
     }
 }
 
-void offsets_perform(struct broker_shard *shard, struct ask *base)
+static void perform(struct scatter_item *head)
 {
-    struct offset_ask *ask = container_of(base, struct offset_ask, ask);
-    require(base->count > 0);
-    ask->shard = shard;
-    base->unanswered = base->count;
-    for (uint32_t i = 0, count = base->count; i < count; i++) {
-        /* The ask is returned with its last item's answer and must not be touched after that. */
-        struct offset_item *item = container_of(base->items[i], struct offset_item, head);
-        struct partition *partition = partition_find(shard, item->head.group_id);
-        item->ask = ask;
-        list_node_init(&item->node);
-        item->found_offset = -1;
-        item->found_timestamp_ms = -1;
-        item->found_epoch = -1;
-        if (partition == NULL) {
-            answer(item, WIRE_ERROR_NOT_LEADER_OR_FOLLOWER);
-        } else {
-            begin(partition, item);
-        }
+    struct offset_item *item = container_of(head, struct offset_item, head);
+    if (head == head->part->first) {
+        list_init(&part_of(item)->searches);
+    }
+    list_node_init(&item->node);
+    find_nothing(item);
+    begin(item);
+}
+
+static void drop_searches(struct scatter_part *part)
+{
+    struct list *searches = &container_of(part, struct offset_part, part)->searches;
+    struct list_node *node = NULL;
+    while ((node = list_take_first(searches)) != NULL) {
+        answer(container_of(node, struct offset_item, node), WIRE_ERROR_REQUEST_TIMED_OUT);
     }
 }
+
+const struct scatter_type offset_scatter_type = {
+    .perform_item = perform,
+    .stop_part = drop_searches,
+    .refuses_duplicates = true,
+    .part_bytes = sizeof(struct offset_part),
+};

@@ -34,33 +34,28 @@ void partition_expire_producers(struct partition *partition, int64_t wall_ms)
                     (int64_t)shard->config->producer_id_expiration_ms, write_age_ms, &dating);
 }
 
-static void describe(const struct partition *partition, struct producers_item *item)
-{
-    size_t max = producer_count(partition->producers);
-    if (max > 0) {
-        item->producers = memory_allocate(max * sizeof *item->producers);
-        item->producer_count = producer_describe(partition->producers, item->producers);
-    }
-}
-
 /* A replica without a ready leader may lack much of the committed log. */
-static enum wire_error check(const struct partition *partition, struct ask_item *item)
+static enum wire_error check(const struct partition *partition, struct scatter_item *item)
 {
     bool follows = partition_shows_log(partition) && partition->leadership.leader != 0 &&
                    partition->leadership.leader != partition->shard->broker_id;
     return follows ? WIRE_ERROR_NONE : partition_leads(partition, item);
 }
 
-void producers_perform(struct broker_shard *shard, struct ask *ask)
+static void describe(struct scatter_item *head)
 {
-    for (uint32_t i = 0; i < ask->count; i++) {
-        struct producers_item *item = container_of(ask->items[i], struct producers_item, head);
-        const struct partition *partition = partition_find(shard, item->head.group_id);
-        item->head.error =
-            partition == NULL ? WIRE_ERROR_NOT_LEADER_OR_FOLLOWER : check(partition, &item->head);
-        if (item->head.error == WIRE_ERROR_NONE) {
-            describe(partition, item);
-        }
+    struct producers_item *item = container_of(head, struct producers_item, head);
+    const struct partition *partition = partition_of_item(head);
+    head->error = partition == NULL ? WIRE_ERROR_NOT_LEADER_OR_FOLLOWER : check(partition, head);
+    size_t count = head->error == WIRE_ERROR_NONE ? producer_count(partition->producers) : 0;
+    if (count > 0) {
+        item->producers = memory_allocate(count * sizeof *item->producers);
+        item->producer_count = producer_describe(partition->producers, item->producers);
     }
-    ask_return(shard, ask);
+    scatter_item_done(head);
 }
+
+const struct scatter_type producers_scatter_type = {
+    .perform_item = describe,
+    .refuses_duplicates = true,
+};

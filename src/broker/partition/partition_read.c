@@ -9,8 +9,8 @@
  * its data.  The consumer skips their records.
  *
  * A fetch that has to wait drops what it has read.  Its items stand in the lists of their
- * partitions.  When one of these partitions changes, the whole ask is read again at the end of the
- * turn.  When data must come from disk first, the ask waits for the log to load it.
+ * partitions.  When one of these partitions changes, the whole part is read again at the end of the
+ * turn.  When data must come from disk first, the part waits for the log to load it.
  *
  * A consumer gives up its position when it hears that the log ends before it.  So only a leader
  * that a majority has confirmed says so: any other replica may lack records that the consumer has
@@ -21,7 +21,6 @@
 #include "broker/partition/partition_state.h"
 
 #include "base/assert.h"
-#include "base/memory.h"
 #include "broker/partition/read_replica.h"
 #include "broker/partition/upkeep.h"
 #include "broker/state/broker_shard.h"
@@ -34,11 +33,25 @@
 /* Limit for references and positions of the batches found, far above what one response needs. */
 #define RESULTS_BYTES_MAX (16u * 1024 * 1024)
 
-/* Returns true when the ask must answer with what it has: its deadline has come, or the home shard
- * has stopped it. */
-static bool is_due(const struct fetch_ask *ask)
+static struct fetch_item *fetch_item_of(struct scatter_item *head)
 {
-    return io_now_ns(ask->shard->loop) >= ask->deadline_ns;
+    return container_of(head, struct fetch_item, head);
+}
+
+static struct fetch_part *part_of(const struct fetch_item *item)
+{
+    return container_of(item->head.part, struct fetch_part, part);
+}
+
+static const struct fetch_scatter *request_of(const struct scatter_part *part)
+{
+    return container_of(part->scatter, struct fetch_scatter, scatter);
+}
+
+/* Returns true when the part must return with what it has. */
+static bool is_due(const struct scatter_part *part)
+{
+    return part->is_stopped || io_now_ns(part->call.shard->loop) >= part->scatter->deadline_ns;
 }
 
 /* ---- One partition ---- */
@@ -83,7 +96,8 @@ static enum wire_error check_range(const struct partition *partition, const stru
 static enum wire_error check_leadership(const struct partition *partition, struct fetch_item *item)
 {
     enum wire_error error = partition_leads(partition, &item->head);
-    item->is_follower = error != WIRE_ERROR_NONE && item->ask->may_read_follower &&
+    item->is_follower = error != WIRE_ERROR_NONE &&
+                        request_of(item->head.part)->may_read_follower &&
                         read_replica_may_serve(partition);
     if (error == WIRE_ERROR_NONE || item->is_follower) {
         error = partition_check_epoch(partition, item->current_leader_epoch, &item->head);
@@ -100,7 +114,7 @@ static enum wire_error check_follower(const struct partition *partition, struct 
         return WIRE_ERROR_NOT_LEADER_OR_FOLLOWER;
     }
     if (error == WIRE_ERROR_NONE && item->offset > item->high_watermark) {
-        return is_due(item->ask) ? WIRE_ERROR_OFFSET_NOT_AVAILABLE : WIRE_ERROR_NONE;
+        return is_due(item->head.part) ? WIRE_ERROR_OFFSET_NOT_AVAILABLE : WIRE_ERROR_NONE;
     }
     item->diverges = error == WIRE_ERROR_NONE && diverges(partition, item);
     return error;
@@ -123,7 +137,7 @@ static bool confirm_lead(const struct partition *partition, struct fetch_item *i
     if (item->lead == FETCH_LEAD_UNKNOWN) {
         replica_read_barrier(partition->group, lead_judged, item);
         item->is_loading = item->lead == FETCH_LEAD_UNKNOWN;
-        item->ask->loading += item->is_loading;
+        part_of(item)->loading += item->is_loading;
     }
     return item->lead == FETCH_LEAD_CONFIRMED;
 }
@@ -146,18 +160,20 @@ static enum wire_error check(const struct partition *partition, struct fetch_ite
         item->diverges = false;
         return WIRE_ERROR_NOT_LEADER_OR_FOLLOWER;
     }
-    if (error == WIRE_ERROR_NONE && !item->diverges && item->ask->may_read_follower) {
-        item->preferred_replica = read_replica_choose(partition, item->ask->rack, item->offset);
+    if (error == WIRE_ERROR_NONE && !item->diverges &&
+        request_of(item->head.part)->may_read_follower) {
+        item->preferred_replica =
+            read_replica_choose(partition, request_of(item->head.part)->rack, item->offset);
     }
     return error;
 }
 
-/* Copies the result into the ask's arena, without unused slices. */
-static struct log_fetched *keep(struct fetch_ask *ask, struct log_fetched *fetched)
+/* Copies the result into the part's arena, without unused slices. */
+static struct log_fetched *keep(struct scatter_part *part, struct log_fetched *fetched)
 {
     size_t size =
         offsetof(struct log_fetched, slices) + fetched->slice_count * sizeof(struct buf_slice);
-    struct log_fetched *kept = arena_allocate(&ask->results, size);
+    struct log_fetched *kept = arena_allocate(&part->arena, size);
     if (kept == NULL) {
         log_fetched_release(fetched);
         return NULL;
@@ -185,7 +201,7 @@ static bool list_aborted(const struct partition *partition, struct fetch_item *i
         return false;
     }
     walk = producer_aborts_within(aborts, first_offset, end_offset);
-    item->aborted = arena_allocate_array(&item->ask->results, producer_abort_count(walk),
+    item->aborted = arena_allocate_array(&item->head.part->arena, producer_abort_count(walk),
                                          sizeof *item->aborted);
     const struct producer_abort *entry;
     while (item->aborted != NULL && (entry = producer_abort_next(&walk)) != NULL) {
@@ -195,13 +211,13 @@ static bool list_aborted(const struct partition *partition, struct fetch_item *i
     return item->aborted != NULL;
 }
 
-/* bytes_left: what the share may still return.  The first data may exceed it; otherwise no client
+/* bytes_left: what the part may still return.  The first data may exceed it; otherwise no client
  * could read a batch above all limits. */
 static void read_item(const struct partition *partition, struct fetch_item *item,
                       uint64_t bytes_left, bool is_first)
 {
     bool is_elsewhere = item->diverges || item->preferred_replica != 0;
-    bool is_read_committed = item->ask->is_read_committed;
+    bool is_read_committed = request_of(item->head.part)->is_read_committed;
     int64_t end_offset = is_read_committed ? item->last_stable_offset : item->high_watermark;
     if (item->is_loading || is_elsewhere || item->offset >= end_offset) {
         return;
@@ -215,7 +231,7 @@ static void read_item(const struct partition *partition, struct fetch_item *item
                                    (uint64_t)end_offset, limit, &fetched, &item->wait);
     if (result == -EAGAIN) {
         item->is_loading = true;
-        item->ask->loading++;
+        part_of(item)->loading++;
         return;
     }
     if (replica_read_met_damage(result)) {
@@ -236,16 +252,11 @@ static void read_item(const struct partition *partition, struct fetch_item *item
          * adds nothing when the log has stopped before the end, as at the end of a segment. */
         item->is_full =
             fetched.length_bytes >= limit / 2 || fetched.end_offset < (uint64_t)end_offset;
-        item->fetched = keep(item->ask, &fetched);
+        item->fetched = keep(item->head.part, &fetched);
     }
 }
 
-/* ---- The ask ---- */
-
-static struct fetch_item *item_at(const struct fetch_ask *ask, uint32_t position)
-{
-    return container_of(ask->ask.items[position], struct fetch_item, head);
-}
+/* ---- The part ---- */
 
 /* The result of reading all items once. */
 struct look {
@@ -253,7 +264,7 @@ struct look {
     bool is_final; /* some item does not wait: it has an error, for instance */
 };
 
-static void look_at_item(struct fetch_ask *ask, struct fetch_item *item, struct look *look)
+static void look_at_item(struct fetch_item *item, struct look *look)
 {
     item->diverges = false;
     item->preferred_replica = 0;
@@ -261,14 +272,15 @@ static void look_at_item(struct fetch_ask *ask, struct fetch_item *item, struct 
     item->fetched = NULL;
     item->aborted_count = 0;
     item->put_off = WIRE_ERROR_NONE;
-    struct partition *partition = partition_find(ask->shard, item->head.group_id);
+    struct partition *partition = partition_of_item(&item->head);
     item->head.error =
         partition == NULL ? WIRE_ERROR_NOT_LEADER_OR_FOLLOWER : check(partition, item);
-    if (partition != NULL && partition_takes_over(partition) && !is_due(ask)) {
+    if (partition != NULL && partition_takes_over(partition) && !is_due(item->head.part)) {
         item->put_off = item->head.error; /* this replica is about to lead: wait for it */
         item->head.error = WIRE_ERROR_NONE;
     } else if (item->head.error == WIRE_ERROR_NONE) {
-        uint64_t bytes_left = look->bytes < ask->bytes_max ? ask->bytes_max - look->bytes : 0;
+        uint64_t bytes_max = request_of(item->head.part)->bytes_max;
+        uint64_t bytes_left = look->bytes < bytes_max ? bytes_max - look->bytes : 0;
         if (bytes_left > 0 || look->bytes == 0) {
             read_item(partition, item, bytes_left, look->bytes == 0);
         }
@@ -278,72 +290,60 @@ static void look_at_item(struct fetch_ask *ask, struct fetch_item *item, struct 
                      item->is_full || item->preferred_replica != 0;
 }
 
-static void release_results(struct fetch_ask *ask)
+/* Drops what was read.  The end of a load, or else a change in a partition, lets the part go on. */
+static void wait_for_data(struct fetch_part *part)
 {
-    for (uint32_t i = 0; i < ask->ask.count; i++) {
-        struct fetch_item *item = item_at(ask, i);
+    scatter_for_each_item(&part->part, head)
+    {
+        struct fetch_item *item = fetch_item_of(head);
+        struct partition *partition = partition_of_item(head);
         if (item->fetched != NULL) {
             log_fetched_release(item->fetched);
             item->fetched = NULL;
         }
-    }
-    arena_reset(&ask->results);
-}
-
-static void stop_watching(struct fetch_ask *ask)
-{
-    list_remove(&ask->node);
-    for (uint32_t i = 0; i < ask->ask.count; i++) {
-        list_remove(&item_at(ask, i)->watch);
-    }
-}
-
-static void watch(struct fetch_ask *ask)
-{
-    for (uint32_t i = 0; i < ask->ask.count; i++) {
-        struct fetch_item *item = item_at(ask, i);
-        struct partition *partition = partition_find(ask->shard, item->head.group_id);
-        if (partition != NULL) {
+        if (part->loading == 0 && partition != NULL) {
             list_append(&partition->fetches, &item->watch);
         }
     }
+    arena_reset(&part->part.arena);
 }
 
-static void answer(struct fetch_ask *ask, uint64_t bytes)
+static void answer(struct scatter_part *part, uint64_t bytes)
 {
-    for (uint32_t i = 0; i < ask->ask.count; i++) {
-        struct fetch_item *item = item_at(ask, i);
+    scatter_for_each_item(part, head)
+    {
+        const struct fetch_item *item = fetch_item_of(head);
         if (item->put_off != WIRE_ERROR_NONE) {
-            item->head.error = item->put_off;
+            head->error = item->put_off;
         }
         if (item->fetched != NULL) {
-            partition_find(ask->shard, item->head.group_id)->bytes_out +=
-                item->fetched->length_bytes;
+            partition_of_item(head)->bytes_out += item->fetched->length_bytes;
         }
     }
-    io_timer_stop(ask->shard->loop, &ask->timer);
-    map_take(&ask->shard->upkeep->waiting_fetches, ask->number);
-    ask->ask.unanswered = 0;
-    counter_add(&ask->shard->stats.fetch_bytes, bytes);
-    ask_return(ask->shard, &ask->ask);
+    counter_add(&part->call.shard->stats.fetch_bytes, bytes);
+    scatter_part_done(part);
 }
 
-static void look(struct fetch_ask *ask)
+void fetch_part_read(struct fetch_part *part)
 {
+    require(part->loading == 0);
     struct look found = {0};
-    stop_watching(ask);
-    for (uint32_t i = 0; i < ask->ask.count; i++) {
-        look_at_item(ask, item_at(ask, i), &found);
+    list_remove(&part->node);
+    scatter_for_each_item(&part->part, head)
+    {
+        list_remove(&fetch_item_of(head)->watch);
     }
-    bool is_enough = is_due(ask) || found.is_final || found.bytes >= ask->bytes_min;
-    if (is_enough && ask->loading == 0) {
-        answer(ask, found.bytes);
-        return;
+    scatter_for_each_item(&part->part, head)
+    {
+        look_at_item(fetch_item_of(head), &found);
     }
-    release_results(ask);
-    map_put(&ask->shard->upkeep->waiting_fetches, ask->number, ask);
-    if (ask->loading == 0) {
-        watch(ask);
+    const struct fetch_scatter *request = request_of(&part->part);
+    bool is_enough = is_due(&part->part) || found.is_final ||
+                     found.bytes * request->scatter.part_count >= request->bytes_min;
+    if (is_enough && part->loading == 0) {
+        answer(&part->part, found.bytes);
+    } else {
+        wait_for_data(part);
     }
 }
 
@@ -351,101 +351,43 @@ static void look(struct fetch_ask *ask)
 static void loaded(struct log_wait *wait)
 {
     struct fetch_item *item = container_of(wait, struct fetch_item, wait);
-    struct fetch_ask *ask = item->ask;
-    ensure(item->is_loading && ask->loading > 0);
+    struct fetch_part *part = part_of(item);
+    ensure(item->is_loading && part->loading > 0);
     item->is_loading = false;
-    ask->loading--;
-    if (ask->loading == 0) {
-        look(ask);
+    part->loading--;
+    if (part->loading == 0) {
+        fetch_part_read(part);
     }
 }
 
-static void deadline(struct io_timer *timer)
+static void stop(struct scatter_part *base)
 {
-    struct fetch_ask *ask = container_of(timer, struct fetch_ask, timer);
-    if (ask->loading == 0) {
-        look(ask);
+    struct fetch_part *part = container_of(base, struct fetch_part, part);
+    if (part->loading == 0) {
+        fetch_part_read(part);
     }
 }
 
-void fetch_ask_look(struct fetch_ask *ask)
+static void perform(struct scatter_part *base)
 {
-    require(ask->loading == 0);
-    look(ask);
-}
-
-void fetch_perform(struct broker_shard *shard, struct ask *base)
-{
-    struct fetch_ask *ask = container_of(base, struct fetch_ask, ask);
-    require(base->count > 0);
-    ask->shard = shard;
-    base->unanswered = base->count;
-    list_node_init(&ask->node);
-    arena_init(&ask->results, RESULTS_BYTES_MAX);
-    for (uint32_t i = 0; i < base->count; i++) {
-        struct fetch_item *item = item_at(ask, i);
-        item->ask = ask;
-        item->wait = (struct log_wait){.resume = loaded};
-        item->is_loading = false;
-        item->lead = FETCH_LEAD_UNKNOWN;
+    struct fetch_part *part = container_of(base, struct fetch_part, part);
+    list_node_init(&part->node);
+    scatter_for_each_item(base, head)
+    {
+        struct fetch_item *item = fetch_item_of(head);
+        item->wait.resume = loaded;
         list_node_init(&item->watch);
     }
-    ask->loading = 0;
-    io_timer_init(&ask->timer, deadline);
-    io_timer_start(shard->loop, &ask->timer, ask->deadline_ns);
-    look(ask);
+    fetch_part_read(part);
 }
 
-/* ---- Sending and stopping ---- */
-
-void fetch_ask_send(struct fetch_ask *ask, uint32_t to)
-{
-    struct broker_shard *home = ask->ask.home;
-    ask->number = ++home->upkeep->fetches_sent * SHARDS_MAX + broker_shard_id(home);
-    ask_send(&ask->ask, to);
-}
-
-/* Names the ask by its number, because the ask may have answered before the message arrives. */
-struct fetch_stop {
-    struct shard_message message;
-    uint64_t number;
+const struct scatter_type fetch_scatter_type = {
+    .perform_part = perform,
+    .stop_part = stop,
+    .stops_with_first_part = true,
+    .part_bytes = sizeof(struct fetch_part),
+    .arena_bytes_max = RESULTS_BYTES_MAX,
 };
-
-static void stop_fetch(const struct broker_shard *shard, uint64_t number)
-{
-    struct fetch_ask *ask = map_get(&shard->upkeep->waiting_fetches, number);
-    if (ask == NULL) {
-        return; /* it has answered */
-    }
-    ask->deadline_ns = 0;
-    if (ask->loading == 0) {
-        look(ask);
-    }
-}
-
-static void deliver_stop(struct shard *shard, struct shard_message *message)
-{
-    struct fetch_stop *stop = container_of(message, struct fetch_stop, message);
-    stop_fetch(shard_owner(shard), stop->number);
-    memory_free(stop);
-}
-
-void fetch_ask_stop(const struct fetch_ask *ask, uint32_t to)
-{
-    struct broker_shard *home = ask->ask.home;
-    if (to == broker_shard_id(home)) {
-        stop_fetch(home, ask->number);
-        return;
-    }
-    if (ask->number == 0) {
-        return; /* it is not sent yet */
-    }
-    struct fetch_stop *stop = memory_allocate_zeroed(sizeof *stop);
-    stop->message.deliver = deliver_stop;
-    list_node_init(&stop->message.node);
-    stop->number = ask->number;
-    shard_post(home->shard, to, &stop->message);
-}
 
 /* ---- What the group tells ---- */
 
@@ -454,6 +396,6 @@ void partition_wake_fetches(struct partition *partition)
     struct list_node *node;
     while ((node = list_take_first(&partition->fetches)) != NULL) {
         struct fetch_item *item = container_of(node, struct fetch_item, watch);
-        upkeep_fetch_is_due(partition->shard->upkeep, item->ask);
+        upkeep_fetch_is_due(partition->shard->upkeep, part_of(item));
     }
 }

@@ -14,13 +14,13 @@ bool partition_shows_log(const struct partition *partition)
            replica_group_is_running(partition->shard->replicas, partition->spec.group_id);
 }
 
-void sizes_perform(struct broker_shard *shard, struct ask *ask)
+static void measure(struct scatter_item *head)
 {
-    for (uint32_t i = 0; i < ask->count; i++) {
-        struct size_item *item = container_of(ask->items[i], struct size_item, head);
-        const struct partition *partition = partition_find(shard, item->head.group_id);
-        item->is_here = partition != NULL && partition_shows_log(partition);
-        item->size_bytes = item->is_here ? log_size_bytes(replica_group_log(partition->group)) : 0;
-    }
-    ask_return(shard, ask);
+    struct size_item *item = container_of(head, struct size_item, head);
+    const struct partition *partition = partition_of_item(head);
+    item->is_here = partition != NULL && partition_shows_log(partition);
+    item->size_bytes = item->is_here ? log_size_bytes(replica_group_log(partition->group)) : 0;
+    scatter_item_done(head);
 }
+
+const struct scatter_type size_scatter_type = {.perform_item = measure};

@@ -12,14 +12,14 @@
  *
  * Locality: the shard of the group.
  *
- * Private: other folders use partition.h and partition_ask.h.
+ * Private: other folders use partition.h and partition_scatter.h.
  */
 #ifndef BROKER_PARTITION_PARTITION_STATE_H
 #define BROKER_PARTITION_PARTITION_STATE_H
 
 #include "base/list.h"
 #include "broker/partition/partition.h"
-#include "broker/partition/partition_ask.h"
+#include "broker/partition/partition_scatter.h"
 #include "broker/partition/partition_transactions.h"
 #include "log/compaction.h"
 #include "producer/producer.h"
@@ -87,9 +87,15 @@ struct partition {
     uint64_t bytes_out;
 };
 
+/* Returns the partition that an item names, or NULL when no replica of it runs here. */
+static inline struct partition *partition_of_item(const struct scatter_item *item)
+{
+    return partition_find(scatter_item_shard(item), item->raft_group_id);
+}
+
 /* Returns NONE when this broker may serve requests for the item, else NOT_LEADER_OR_FOLLOWER and
  * the leader. */
-enum wire_error partition_leads(const struct partition *partition, struct ask_item *item);
+enum wire_error partition_leads(const struct partition *partition, struct scatter_item *item);
 /* Returns true when the replica runs and its log may be looked at. */
 bool partition_shows_log(const struct partition *partition);
 /* Returns true while this broker is elected but not ready: entries of earlier leaders must be
@@ -98,7 +104,7 @@ bool partition_takes_over(const struct partition *partition);
 /* Compares the leader epoch that the client knows with this broker's (KIP-320).  -1: the client
  * knows none. */
 enum wire_error partition_check_epoch(const struct partition *partition, int32_t epoch,
-                                      struct ask_item *item);
+                                      struct scatter_item *item);
 
 /* Finds the largest epoch up to the given one, and its end offset here (KIP-101, KIP-320).  For an
  * epoch older than the log, these are the epoch itself and the log's start.  Returns false when the

@@ -22,13 +22,14 @@
 #define GROUP_STEPS_MAX 100000
 #define SHARD_STEPS_MAX 400000
 #define MEMBER_TEXT_BYTES_MAX 256
+#define GROUPS_BYTES_MAX (32u << 20) /* of all shards */
 
 typedef struct survey_broker_response_position position_row;
 
 struct survey {
     struct shard_message resume;
     struct broker_shard *shard;
-    struct survey_ask *ask;
+    struct survey_part *part;
     uint64_t *coordinators; /* Raft groups that are left to visit */
     size_t coordinator_count, coordinator_capacity;
     struct survey_broker_response_group *groups;
@@ -45,7 +46,7 @@ struct survey {
 static bool keep_text(struct survey *survey, struct wire_string text, struct wire_string *kept)
 {
     size_t length = text.length > 0 ? (size_t)text.length : 0;
-    char *copy = arena_allocate(&survey->ask->arena, length);
+    char *copy = arena_allocate(&survey->part->part.arena, length);
     if (copy != NULL && length > 0) {
         memcpy(copy, text.data, length);
     }
@@ -56,8 +57,8 @@ static bool keep_text(struct survey *survey, struct wire_string text, struct wir
 /* Allocates beyond the arena's limit, for rows whose number has another bound. */
 static void *allocate_rows(struct survey *survey, size_t bytes)
 {
-    survey->ask->arena.limit_bytes += bytes + 64;
-    void *rows = arena_allocate(&survey->ask->arena, bytes);
+    survey->part->part.arena.limit_bytes += bytes + 64;
+    void *rows = arena_allocate(&survey->part->part.arena, bytes);
     ensure(rows != NULL);
     return rows;
 }
@@ -137,7 +138,7 @@ static bool copy_group(struct survey *survey, const struct consumer_table *table
 {
     static const struct consumer_progress_visitor visitor = {visit_member, visit_assigned,
                                                              visit_committed};
-    struct arena *arena = &survey->ask->arena;
+    struct arena *arena = &survey->part->part.arena;
     struct survey_broker_response_group *group = &survey->group;
     *group = (struct survey_broker_response_group){
         .state = wire_string_from(view->state),
@@ -174,7 +175,7 @@ static void copy_groups(struct survey *survey, uint64_t group_id)
             array_reserve(survey->groups, survey->group_capacity, survey->group_count + 1);
             survey->groups[survey->group_count++] = survey->group;
         } else {
-            survey->ask->answer->omitted_groups++;
+            survey->part->answer.omitted_groups++;
         }
     }
 }
@@ -191,12 +192,12 @@ static void survey_continue(struct shard *shard, struct shard_message *message)
         }
         copy_groups(survey, survey->coordinators[--survey->coordinator_count]);
     }
-    struct survey_broker_response_shard *answer = survey->ask->answer;
+    struct survey_broker_response_shard *answer = &survey->part->answer;
     answer->groups = allocate_rows(survey, survey->group_count * sizeof *answer->groups);
     for (size_t i = 0; i < survey->group_count; i++) {
         answer->groups[answer->groups_count++] = survey->groups[i];
     }
-    ask_return(survey->shard, &survey->ask->ask);
+    scatter_part_done(&survey->part->part);
     memory_free(survey->coordinators);
     memory_free(survey->groups);
     memory_free(survey->positions);
@@ -205,7 +206,7 @@ static void survey_continue(struct shard *shard, struct shard_message *message)
 
 static void copy_replica(struct survey *survey, const struct partition *partition)
 {
-    struct survey_broker_response_shard *answer = survey->ask->answer;
+    struct survey_broker_response_shard *answer = &survey->part->answer;
     const struct log *log = replica_group_log(partition->group);
     answer->replicas[answer->replicas_count++] = (struct survey_broker_response_replica){
         .group_id = (int64_t)partition->spec.group_id,
@@ -223,13 +224,15 @@ static void copy_replica(struct survey *survey, const struct partition *partitio
     }
 }
 
-void survey_perform(struct broker_shard *shard, struct ask *base)
+static void perform(struct scatter_part *part)
 {
+    struct broker_shard *shard = part->call.shard;
+    part->arena.limit_bytes = GROUPS_BYTES_MAX / shard_count(shard->shard);
     struct survey *survey = memory_allocate_zeroed(sizeof *survey);
     survey->resume.deliver = survey_continue;
     survey->shard = shard;
-    survey->ask = container_of(base, struct survey_ask, ask);
-    struct survey_broker_response_shard *answer = survey->ask->answer;
+    survey->part = container_of(part, struct survey_part, part);
+    struct survey_broker_response_shard *answer = &survey->part->answer;
     *answer = (struct survey_broker_response_shard){
         .is_short_of_room = shard->is_short_of_room,
         .connections = (int32_t)counter_read(&shard->stats.connections_open),
@@ -245,3 +248,8 @@ void survey_perform(struct broker_shard *shard, struct ask *base)
     }
     survey_continue(shard->shard, &survey->resume);
 }
+
+const struct scatter_type survey_scatter_type = {
+    .perform_part = perform,
+    .part_bytes = sizeof(struct survey_part),
+};

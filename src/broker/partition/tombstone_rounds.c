@@ -13,6 +13,7 @@
 #include "broker/partition/partition_state.h"
 #include "broker/partition/tombstone_floor.h"
 #include "broker/peer/peer_link.h"
+#include "broker/route/shard_call.h"
 #include "broker/state/broker_process.h"
 #include "log/compaction.h"
 
@@ -221,7 +222,6 @@ static void round_due(struct io_timer *timer)
 /* ---- A message ---- */
 
 struct told_message {
-    struct shard_message message;
     uint32_t from;
     struct tell_compacted_request told; /* the message owns its arrays */
 };
@@ -277,59 +277,46 @@ static void take_answers(struct broker_shard *shard, uint32_t from,
     }
 }
 
-static void deliver_told(struct shard *shard, struct shard_message *message)
+static void take_part(struct broker_shard *shard, const void *data)
 {
-    struct told_message *letter = container_of(message, struct told_message, message);
-    struct broker_shard *state = shard_owner(shard);
-    if (letter->told.asks_count > 0) {
-        answer_asks(state, letter->from, &letter->told);
+    const struct told_message *part = data;
+    if (part->told.asks_count > 0) {
+        answer_asks(shard, part->from, &part->told);
     }
-    take_answers(state, letter->from, &letter->told);
-    memory_free(letter->told.asks);
-    memory_free(letter->told.answers);
-    memory_free(letter);
+    take_answers(shard, part->from, &part->told);
+    memory_free(part->told.asks);
+    memory_free(part->told.answers);
 }
 
-/* Returns the part of the message about the groups of one shard, or NULL when there is none. */
-static struct told_message *letter_to(uint32_t to, uint32_t shard_count,
-                                      const struct tell_compacted_request *told)
+/* Returns the part of the message about the Raft groups of one shard.  The caller frees its arrays.
+ */
+static struct tell_compacted_request part_for(const struct broker_shard *shard, uint32_t to,
+                                              const struct tell_compacted_request *told)
 {
-    struct told_message *letter = memory_allocate_zeroed(sizeof *letter);
-    struct tell_compacted_request *part = &letter->told;
-    part->round = told->round;
-    part->asks = memory_allocate((size_t)told->asks_count * sizeof part->asks[0]);
-    part->answers = memory_allocate((size_t)told->answers_count * sizeof part->answers[0]);
+    struct tell_compacted_request part = {
+        .round = told->round,
+        .asks = memory_allocate((size_t)told->asks_count * sizeof part.asks[0]),
+        .answers = memory_allocate((size_t)told->answers_count * sizeof part.answers[0]),
+    };
     for (int32_t i = 0; i < told->asks_count; i++) {
-        if (replica_shard_of_group((uint64_t)told->asks[i].group_id, shard_count) == to) {
-            part->asks[part->asks_count++] = told->asks[i];
+        if (shard_of_raft_group(shard, (uint64_t)told->asks[i].group_id) == to) {
+            part.asks[part.asks_count++] = told->asks[i];
         }
     }
     for (int32_t i = 0; i < told->answers_count; i++) {
-        if (replica_shard_of_group((uint64_t)told->answers[i].group_id, shard_count) == to) {
-            part->answers[part->answers_count++] = told->answers[i];
+        if (shard_of_raft_group(shard, (uint64_t)told->answers[i].group_id) == to) {
+            part.answers[part.answers_count++] = told->answers[i];
         }
     }
-    if (part->asks_count + part->answers_count > 0) {
-        return letter;
-    }
-    memory_free(part->asks);
-    memory_free(part->answers);
-    memory_free(letter);
-    return NULL;
+    return part;
 }
 
 void tombstone_rounds_spread(struct broker_shard *shard, uint32_t from,
                              const struct tell_compacted_request *told)
 {
-    uint32_t shard_count = shard->broker->shard_count;
-    for (uint32_t to = 0; to < shard_count; to++) {
-        struct told_message *letter = letter_to(to, shard_count, told);
-        if (letter != NULL) {
-            list_node_init(&letter->message.node);
-            letter->message.deliver = deliver_told;
-            letter->from = from;
-            shard_post(shard->shard, to, &letter->message);
-        }
+    for (uint32_t to = 0; to < shard->broker->shard_count; to++) {
+        const struct told_message part = {from, part_for(shard, to, told)};
+        shard_notify(shard, to, take_part, &part, sizeof part);
     }
 }
 

@@ -11,6 +11,7 @@
 #include "broker/connection/request.h"
 #include "broker/partition/leader_table.h"
 #include "broker/peer/live_brokers.h"
+#include "broker/route/scatter.h"
 #include "broker/state/broker_shard.h"
 
 #include <string.h>
@@ -71,6 +72,14 @@ uint64_t topic_place_group(const struct cluster_topic *topic, int32_t partition)
         return 0;
     }
     return topic->partitions[partition].group_id;
+}
+
+void topic_place_item(struct scatter_item *item, const struct cluster_topic *topic,
+                      enum wire_error error, int32_t partition)
+{
+    item->raft_group_id = topic == NULL ? 0 : topic_place_group(topic, partition);
+    item->error =
+        topic != NULL && item->raft_group_id == 0 ? WIRE_ERROR_UNKNOWN_TOPIC_OR_PARTITION : error;
 }
 
 struct topic_place_leader topic_place_leader(const struct broker_shard *shard, uint64_t group_id)

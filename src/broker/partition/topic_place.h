@@ -17,6 +17,7 @@
 
 struct broker_shard;
 struct request;
+struct scatter_item;
 
 /* Returns NULL with an error when the topic is unknown.  Until the metadata is loaded, the error
  * asks the client to try again. */
@@ -35,6 +36,9 @@ const struct cluster_topic *topic_place_allowed_by_id(const struct request *requ
 struct wire_string topic_place_name(const struct cluster_topic *topic);
 /* Returns the Raft group of a partition; 0: there is no such partition. */
 uint64_t topic_place_group(const struct cluster_topic *topic, int32_t partition);
+/* Gives the item the Raft group of a partition, or an error.  topic NULL: the item gets error. */
+void topic_place_item(struct scatter_item *item, const struct cluster_topic *topic,
+                      enum wire_error error, int32_t partition);
 
 /* A leader as the Kafka protocol names it; -1: unknown. */
 struct topic_place_leader {

@@ -10,8 +10,8 @@
 #include "base/assert.h"
 #include "base/memory.h"
 #include "broker/partition/leader_call.h"
-#include "broker/partition/partition_ask.h"
 #include "broker/partition/partition_retention.h"
+#include "broker/partition/partition_scatter.h"
 #include "broker/partition/partition_transactions.h"
 #include "broker/state/broker_process.h"
 
@@ -33,7 +33,7 @@ static void look_at_fetches(struct upkeep *upkeep)
         list_append(&due, node);
     }
     while ((node = list_take_first(&due)) != NULL) {
-        fetch_ask_look(container_of(node, struct fetch_ask, node));
+        fetch_part_read(container_of(node, struct fetch_part, node));
     }
 }
 
@@ -86,10 +86,10 @@ static void end_of_turn(struct io_turn_hook *hook)
     look_at_conditions(upkeep);
 }
 
-void upkeep_fetch_is_due(struct upkeep *upkeep, struct fetch_ask *ask)
+void upkeep_fetch_is_due(struct upkeep *upkeep, struct fetch_part *part)
 {
-    if (!list_is_linked(&ask->node)) {
-        list_append(&upkeep->fetches, &ask->node);
+    if (!list_is_linked(&part->node)) {
+        list_append(&upkeep->fetches, &part->node);
         io_loop_again(upkeep->shard->loop);
     }
 }
@@ -149,7 +149,6 @@ void upkeep_start(struct broker_shard *shard)
     upkeep->shard = shard;
     upkeep->started_ms = io_wall_ms(shard->loop);
     list_init(&upkeep->fetches);
-    map_init(&upkeep->waiting_fetches);
     list_init(&upkeep->conditions);
     list_init(&upkeep->producer_ids.waiting);
     age_clock_begin(&upkeep->age_clock, io_wall_ms(shard->loop), io_now_ns(shard->loop),
@@ -170,7 +169,6 @@ void upkeep_stop(struct broker_shard *shard)
     require(upkeep != NULL);
     ensure(list_is_empty(&upkeep->fetches) && list_is_empty(&upkeep->conditions));
     leader_calls_free(upkeep->leader_calls);
-    map_free(&upkeep->waiting_fetches);
     io_timer_stop(shard->loop, &upkeep->retention);
     partition_compactor_stop(&upkeep->compactor);
     io_turn_hook_remove(shard->loop, &upkeep->hook);

@@ -25,7 +25,7 @@
 #include <stdint.h>
 
 struct broker_shard;
-struct fetch_ask;
+struct fetch_part;
 struct leader_calls;
 
 /* Producer ids this shard may hand out without asking the controller (api/producer_ids.h). */
@@ -39,12 +39,10 @@ struct upkeep_producer_ids {
 struct upkeep {
     struct broker_shard *shard;
     struct io_turn_hook hook;
-    struct list fetches;        /* fetch asks to check at the end of this turn */
-    struct map waiting_fetches; /* number -> struct fetch_ask, those that wait on this shard */
-    uint64_t fetches_sent;      /* fetch asks that requests of this shard have sent */
-    struct list conditions;     /* see struct upkeep_condition */
-    uint32_t held_requests;     /* conditions among them that have not begun (request_dispatch.c) */
-    bool is_starting;           /* requests of clients wait (controller/start_wait.h) */
+    struct list fetches;    /* fetch asks to check at the end of this turn */
+    struct list conditions; /* see struct upkeep_condition */
+    uint32_t held_requests; /* conditions among them that have not begun (request_dispatch.c) */
+    bool is_starting;       /* requests of clients wait (controller/start_wait.h) */
     bool is_closing;
     int64_t started_ms;             /* wall clock */
     struct line_limit rewind_lines; /* api_offset_commit.c */
@@ -71,7 +69,7 @@ int64_t upkeep_deletion_time_ms(struct broker_shard *shard);
 void upkeep_stop(struct broker_shard *shard);
 
 /* Checks the ask again at the end of this turn. */
-void upkeep_fetch_is_due(struct upkeep *upkeep, struct fetch_ask *ask);
+void upkeep_fetch_is_due(struct upkeep *upkeep, struct fetch_part *part);
 
 /* A condition that a request waits for, embedded in its owner.  done is called once, at the end of
  * a later turn or at the deadline; in_time tells which. */

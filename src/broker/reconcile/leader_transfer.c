@@ -5,17 +5,16 @@
 #include "broker/reconcile/leader_transfer.h"
 
 #include "base/assert.h"
-#include "base/memory.h"
 #include "base/trace.h"
 #include "broker/controller/membership_step.h"
 #include "broker/peer/peer_link.h"
+#include "broker/route/shard_call.h"
 #include "broker/state/broker_process.h"
 #include "wire/pass_lead.h"
 
 #include <inttypes.h>
 
 struct transfer_order {
-    struct shard_message message;
     uint64_t group_id;
     uint32_t to_broker_id;
 };
@@ -29,8 +28,9 @@ bool leader_may_transfer_to(const struct replica_group *group, uint32_t broker_i
            member_is_caught_up(&view, member);
 }
 
-static void transfer(struct broker_shard *shard, const struct transfer_order *order)
+static void transfer(struct broker_shard *shard, const void *data)
 {
+    const struct transfer_order *order = data;
     struct replica_group *group = replica_group_find(shard->replicas, order->group_id);
     if (group == NULL || !replica_leadership(group).is_leader ||
         order->to_broker_id == shard->broker_id ||
@@ -49,23 +49,10 @@ static void transfer(struct broker_shard *shard, const struct transfer_order *or
     }
 }
 
-static void deliver(struct shard *shard, struct shard_message *message)
-{
-    struct transfer_order *order = container_of(message, struct transfer_order, message);
-    transfer(shard_owner(shard), order);
-    memory_free(order);
-}
-
 void leader_transfer_begin(struct broker_shard *shard, uint64_t group_id, uint32_t to_broker_id)
 {
-    require(group_id != 0);
-    struct transfer_order *order = memory_allocate_zeroed(sizeof *order);
-    list_node_init(&order->message.node);
-    order->message.deliver = deliver;
-    order->group_id = group_id;
-    order->to_broker_id = to_broker_id;
-    shard_post(shard->shard, replica_shard_of_group(group_id, shard->broker->shard_count),
-               &order->message);
+    const struct transfer_order order = {group_id, to_broker_id};
+    shard_notify(shard, shard_of_raft_group(shard, group_id), transfer, &order, sizeof order);
 }
 
 void leader_transfer_ask(struct broker_shard *shard, uint64_t group_id, uint32_t leader,

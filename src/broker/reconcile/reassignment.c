@@ -9,11 +9,11 @@
  */
 #include "broker/reconcile/reassignment.h"
 
-#include "base/memory.h"
 #include "base/trace.h"
 #include "broker/controller/controller.h"
 #include "broker/controller/membership_step.h"
 #include "broker/peer/peer_link.h"
+#include "broker/route/shard_call.h"
 #include "broker/state/broker_process.h"
 #include "wire/complete_reassignment.h"
 
@@ -49,27 +49,14 @@ void reassignment_record_completion(struct broker_shard *shard, uint64_t group_i
 /* ---- Reporting the completion: leader of the group ---- */
 
 struct completion {
-    struct shard_message message;
     uint64_t group_id;
     uint32_t assignment_version;
 };
 
-static void deliver_completion(struct shard *shard, struct shard_message *message)
+static void record_completion(struct broker_shard *shard, const void *data)
 {
-    struct completion *completion = container_of(message, struct completion, message);
-    reassignment_record_completion(shard_owner(shard), completion->group_id,
-                                   completion->assignment_version);
-    memory_free(completion);
-}
-
-static void report_here(struct broker_shard *shard, uint64_t group_id, uint32_t assignment_version)
-{
-    struct completion *completion = memory_allocate_zeroed(sizeof *completion);
-    list_node_init(&completion->message.node);
-    completion->message.deliver = deliver_completion;
-    completion->group_id = group_id;
-    completion->assignment_version = assignment_version;
-    shard_post(shard->shard, 0, &completion->message);
+    const struct completion *completion = data;
+    reassignment_record_completion(shard, completion->group_id, completion->assignment_version);
 }
 
 static void report_completion(struct broker_shard *shard, uint64_t group_id,
@@ -77,7 +64,8 @@ static void report_completion(struct broker_shard *shard, uint64_t group_id,
 {
     uint32_t leader = controller_leader(shard);
     if (leader == shard->broker_id) {
-        report_here(shard, group_id, assignment_version);
+        const struct completion completion = {group_id, assignment_version};
+        shard_notify(shard, 0, record_completion, &completion, sizeof completion);
         return;
     }
     struct complete_reassignment_request request;

@@ -44,9 +44,21 @@ void scatter_part_done(struct scatter_part *part)
     release_part(part);
 }
 
-static void expire_items(struct io_timer *timer)
+static void stop(struct scatter_part *part)
+{
+    part->is_stopped = true;
+    part->pending_count++;
+    part->type->stop_part(part);
+    release_part(part);
+}
+
+static void expire(struct io_timer *timer)
 {
     struct scatter_part *part = container_of(timer, struct scatter_part, timer);
+    if (part->type->expire_item == NULL) {
+        stop(part);
+        return;
+    }
     part->pending_count++;
     scatter_for_each_item(part, item)
     {
@@ -62,10 +74,12 @@ static void let_wait(struct scatter_part *part)
 {
     struct broker_shard *shard = part->call.shard;
     const struct scatter_type *type = part->type;
-    if (type->expire_item != NULL) {
-        io_timer_start(shard->loop, &part->timer,
-                       type->timeout_ns != 0 ? io_now_ns(shard->loop) + type->timeout_ns
-                                             : part->scatter->deadline_ns);
+    uint64_t deadline_ns = part->scatter != NULL ? part->scatter->deadline_ns : 0;
+    if (type->timeout_ns != 0) {
+        deadline_ns = io_now_ns(shard->loop) + type->timeout_ns;
+    }
+    if (deadline_ns != 0) {
+        io_timer_start(shard->loop, &part->timer, deadline_ns);
     }
     part->is_stoppable = type->stop_part != NULL && part->scatter != NULL;
     if (part->is_stoppable) {
@@ -76,7 +90,7 @@ static void let_wait(struct scatter_part *part)
 static void perform(struct shard_call *call)
 {
     struct scatter_part *part = container_of(call, struct scatter_part, call);
-    io_timer_init(&part->timer, expire_items);
+    io_timer_init(&part->timer, expire);
     part->pending_count = 1;
     if (part->type->perform_part != NULL) {
         part->pending_count++;
@@ -100,10 +114,7 @@ static void stop_part(struct broker_shard *shard, const void *number)
 {
     struct scatter_part *part = map_get(&shard->stoppable_parts, *(const uint64_t *)number);
     if (part != NULL) {
-        part->is_stopped = true;
-        part->pending_count++;
-        part->type->stop_part(part);
-        release_part(part);
+        stop(part);
     }
 }
 
@@ -326,7 +337,7 @@ void scatter_send_item(struct scatter_part *part, struct broker_shard *origin,
                        const struct scatter_type *type, struct scatter_item *item,
                        shard_call_function returned)
 {
-    require(type->part_bytes == 0 && (type->expire_item == NULL || type->timeout_ns != 0));
+    require(type->part_bytes == 0);
     *part = (struct scatter_part){.type = type, .first = item};
     item->part = part;
     item->next = NULL;

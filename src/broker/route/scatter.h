@@ -54,10 +54,10 @@ struct scatter_type {
     void (*perform_item)(struct scatter_item *item);
     /* Begins all items together.  Ends with scatter_part_done(), at once or in a later turn. */
     void (*perform_part)(struct scatter_part *part);
-    /* Ends an item that is not done at the deadline, before it returns.  NULL: no deadline. */
+    /* Ends an item that is not done at the deadline, from inside the call.  May be NULL. */
     void (*expire_item)(struct scatter_item *item);
-    /* Hurries a part whose result the origin no longer waits for: the client has left, or see
-     * stops_with_first_part.  NULL: parts are never stopped. */
+    /* Hurries a part: the client has left, or another part has returned (stops_with_first_part).
+     * Without expire_item, the deadline stops the part too.  NULL: parts are never stopped. */
     void (*stop_part)(struct scatter_part *part);
     bool stops_with_first_part; /* the first part that returns stops the others */
     bool refuses_duplicates;    /* all items that name the same Raft group get INVALID_REQUEST */
@@ -87,7 +87,7 @@ struct scatter {
     void *items;
     uint32_t count;       /* the handler may lower it before scatter_send() */
     uint32_t part_count;  /* final before the first part is performed */
-    uint64_t deadline_ns; /* set by the handler, for a type that needs one */
+    uint64_t deadline_ns; /* set by the handler; 0: none */
     /* Private: */
     void (*gathered)(struct scatter *scatter);
     uint8_t *parts;

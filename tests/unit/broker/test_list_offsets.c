@@ -247,6 +247,80 @@ static void a_leader_that_was_replaced_does_not_tell_the_end(void **state)
     fixture_close(&fixture);
 }
 
+/* Searches partition 0 of each topic, whose names are single letters, for the time 1099. */
+static void search_topics(struct exchange *exchange, struct fixture *fixture, const char *names)
+{
+    struct list_offsets_request_list_offsets_partition partition = {.current_leader_epoch = -1,
+                                                                    .timestamp = 1099};
+    struct list_offsets_request_list_offsets_topic topics[4];
+    struct list_offsets_request body = {.replica_id = -1, .topics = topics};
+    for (const char *name = names; *name != '\0'; name++) {
+        topics[body.topics_count++] = (struct list_offsets_request_list_offsets_topic){
+            .name = {name, 1}, .partitions = &partition, .partitions_count = 1};
+    }
+    struct wire_writer writer;
+    wire_writer_init(&writer, 256);
+    list_offsets_request_encode(&body, 9, &writer);
+    exchange_run(exchange, &fixture->shard, LIST_OFFSETS_TYPE, 9, &writer);
+}
+
+/* Gives a new topic one compressed batch, with the times 1000 to 1099. */
+static void add_compressed_topic(struct fixture *fixture, const char *name, uint32_t value_bytes)
+{
+    fixture_add_topic(fixture, name, 1, NULL);
+    exchange_produce(&fixture->shard, name,
+                     &(struct batch_spec){.record_count = 100,
+                                          .timestamp_ms = 1000,
+                                          .step_ms = 1,
+                                          .is_compressed = true,
+                                          .value_bytes = value_bytes});
+    fake_group_commit_all(fixture_group(fixture, name, 0));
+}
+
+static void assert_offsets(struct exchange *exchange, struct fixture *fixture,
+                           const int64_t *offsets, int32_t count)
+{
+    struct list_offsets_response response;
+    shard_turn_until_answered(&fixture->shard, exchange);
+    struct wire_cursor cursor = exchange_answer(exchange);
+    assert_true(list_offsets_response_decode(&response, 9, &cursor));
+    assert_int_equal(response.topics_count, count);
+    for (int32_t i = 0; i < count; i++) {
+        assert_int_equal(response.topics[i].partitions[0].offset, offsets[i]);
+    }
+    exchange_free(exchange);
+}
+
+static void the_searches_of_a_request_share_a_budget(void **state)
+{
+    (void)state;
+    struct fixture fixture;
+    struct exchange exchange;
+    fixture_open(&fixture);
+    add_compressed_topic(&fixture, "a", 1400000); /* more than half of the budget */
+    add_compressed_topic(&fixture, "b", 1400000);
+    add_compressed_topic(&fixture, "c", 10); /* ordinary data needs no budget */
+    search_topics(&exchange, &fixture, "abc");
+    assert_offsets(&exchange, &fixture, (const int64_t[]){99, 0, 99}, 3);
+    search_topics(&exchange, &fixture, "b");
+    assert_offsets(&exchange, &fixture, (const int64_t[]){99}, 1);
+    fixture_close(&fixture);
+}
+
+static void no_search_begins_after_the_client_has_left(void **state)
+{
+    (void)state;
+    struct fixture fixture;
+    struct exchange exchange;
+    fixture_open(&fixture);
+    add_compressed_topic(&fixture, "a", 10);
+    add_compressed_topic(&fixture, "b", 10);
+    search_topics(&exchange, &fixture, "ab");
+    exchange.request.abandoned(&exchange.request);
+    assert_offsets(&exchange, &fixture, (const int64_t[]){99, -1}, 2);
+    fixture_close(&fixture);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -260,6 +334,8 @@ int main(void)
         cmocka_unit_test(epochs_are_fenced_and_copies_refused),
         cmocka_unit_test(a_leader_that_takes_over_is_waited_for),
         cmocka_unit_test(a_leader_that_was_replaced_does_not_tell_the_end),
+        cmocka_unit_test(the_searches_of_a_request_share_a_budget),
+        cmocka_unit_test(no_search_begins_after_the_client_has_left),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

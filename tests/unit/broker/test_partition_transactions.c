@@ -52,31 +52,28 @@ static void verify(int64_t id, enum wire_error error)
 }
 
 struct marking {
-    struct marker_ask ask;
+    struct scatter_part part;
     struct marker_item item;
-    struct ask_item *items[1];
     bool is_answered;
 };
 
-static void marked(struct ask *ask)
+static void marked(struct shard_call *call)
 {
-    container_of(ask, struct marking, ask.ask)->is_answered = true;
+    container_of(call, struct marking, part.call)->is_answered = true;
 }
 
 /* Aborts the transaction of producer 1 in epoch 0. */
 static void mark(struct marking *marking, int8_t protocol)
 {
     *marking = (struct marking){
-        .item = {.head.group_id = hosted->spec.group_id,
+        .item = {.head.raft_group_id = hosted->spec.group_id,
                  .marker = {.producer_id = 1,
                             .producer_epoch = (int16_t)(protocol - 1),
                             .serial = 1},
                  .transaction_version = protocol},
-        .items = {&marking->item.head},
     };
-    const struct ask_share share = {.count = 1, .items = marking->items};
-    ask_init(&marking->ask.ask, &share, &fixture.shard, markers_perform, marked, NULL);
-    ask_send(&marking->ask.ask, 0);
+    scatter_send_item(&marking->part, &fixture.shard, &marker_scatter_type, &marking->item.head,
+                      marked);
 }
 
 static void abort_now(int8_t protocol)

@@ -1,22 +1,19 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * partition_ask.h -- the asks that partitions answer: append a batch, read, find an offset, delete
- * records, tell sizes and producers.
+ * partition_scatter.h -- the work that partitions do for requests: append a batch, read, find an
+ * offset, delete records, report sizes and producers.
  *
- * The handler on the home shard fills in the ask.  The *_perform function answers on the shard of
- * the partitions.
+ * A handler fills in the items, and sends them with one of the scatter types below.
  *
- * Locality: see broker/partition/ask.h.
+ * Locality: see broker/route/scatter.h.
  */
-#ifndef BROKER_PARTITION_PARTITION_ASK_H
-#define BROKER_PARTITION_PARTITION_ASK_H
+#ifndef BROKER_PARTITION_PARTITION_SCATTER_H
+#define BROKER_PARTITION_PARTITION_SCATTER_H
 
-#include "base/arena.h"
 #include "base/buf.h"
 #include "base/list.h"
-#include "broker/partition/ask.h"
 #include "broker/partition/partition_entrance.h"
-#include "io/file.h"
+#include "broker/route/scatter.h"
 #include "io/loop.h"
 #include "log/log.h"
 #include "wire/batch.h"
@@ -31,10 +28,9 @@ struct producer_description;
 /* ---- Append ---- */
 
 struct produce_item {
-    struct ask_item head;  /* first */
-    struct list_node node; /* in the partition's list of items that wait */
-    struct produce_ask *ask;
-    uint8_t *data; /* one valid batch, whose header the log stamps */
+    struct scatter_item head; /* first */
+    struct list_node node;    /* in the partition's list of items that wait */
+    uint8_t *data;            /* one valid batch, whose header the log stamps */
     struct wire_batch batch;
     bool is_read;        /* all records of the batch were read and are valid */
     const char *message; /* more about the error; static, may be NULL */
@@ -52,23 +48,24 @@ struct produce_item {
     uint64_t question_number;
     struct partition_entrant entrant; /* of a transactional batch */
     bool is_verified;                 /* a marker for its transaction is still to come */
-    bool is_answered;
 };
 
-struct produce_ask {
-    struct ask ask;             /* first */
-    struct broker_shard *shard; /* the shard that performs the ask */
+/* The request, as all its parts see it.  A batch that is not safe at the deadline fails. */
+struct produce_scatter {
+    struct scatter scatter;
     struct buf *frame;
     struct wire_string transactional_id;
-    bool adds_partitions;  /* the client speaks the second protocol of transactions */
-    int16_t acks;          /* -1, 0, 1 */
-    size_t unpacked_bytes; /* size of its compressed batches when decompressed for the check */
-    size_t repacked_bytes; /* the same for those that got another compression */
-    uint64_t deadline_ns;
-    struct io_timer timer;
+    bool adds_partitions; /* the client speaks transactions v2 */
+    int16_t acks;         /* -1, 0, 1 */
 };
 
-void produce_perform(struct broker_shard *shard, struct ask *ask);
+struct produce_part {
+    struct scatter_part part; /* first */
+    size_t unpacked_bytes;    /* size of its compressed batches when decompressed for the check */
+    size_t repacked_bytes;    /* the same for those that got another compression */
+};
+
+extern const struct scatter_type produce_scatter_type;
 
 /* ---- Read ---- */
 
@@ -76,9 +73,8 @@ void produce_perform(struct broker_shard *shard, struct ask *ask);
 enum fetch_lead { FETCH_LEAD_UNKNOWN, FETCH_LEAD_CONFIRMED, FETCH_LEAD_LOST };
 
 struct fetch_item {
-    struct ask_item head;   /* first */
-    struct list_node watch; /* in the partition's list of fetches that wait for data */
-    struct fetch_ask *ask;
+    struct scatter_item head; /* first */
+    struct list_node watch;   /* in the partition's list of fetches that wait for data */
     int64_t offset;
     int32_t bytes_max;
     int32_t current_leader_epoch; /* -1: unknown */
@@ -93,8 +89,8 @@ struct fetch_item {
     bool is_follower;            /* this replica is a follower that may serve the client */
     uint32_t preferred_replica;  /* broker from which the client should read instead; 0: none */
     bool is_full;                /* the partition has more data than the limit allows */
-    struct log_fetched *fetched; /* NULL: no data; holds references; memory in the ask's results */
-    /* The aborted transactions that overlap the data, for read_committed; in the ask's results. */
+    struct log_fetched *fetched; /* NULL: no data; holds references; in the part's arena */
+    /* The aborted transactions that overlap the data, for read_committed; in the part's arena. */
     struct fetch_response_aborted_transaction *aborted;
     int32_t aborted_count;
     struct log_wait wait; /* used by the log while is_loading */
@@ -102,33 +98,28 @@ struct fetch_item {
     enum fetch_lead lead;
 };
 
-/* A fetch ask waits until its share of the response is worth sending: it has bytes_min, an error
- * or a full partition, its deadline has come, or the home shard stops it because another share is
- * complete. */
-struct fetch_ask {
-    struct ask ask;        /* first */
-    uint64_t number;       /* unique in this process; 0: not sent */
-    struct list_node node; /* in the list of asks that upkeep looks at again */
-    struct broker_shard *shard;
-    uint64_t bytes_min;
-    uint64_t bytes_max;
-    uint64_t deadline_ns; /* 0: the ask was stopped */
+/* The request, as all its parts see it. */
+struct fetch_scatter {
+    struct scatter scatter;
+    uint64_t bytes_min; /* of all parts together */
+    uint64_t bytes_max; /* of each part */
     bool is_read_committed;
     bool may_read_follower;  /* the client supports it (version 11) */
     struct wire_string rack; /* of the client; borrowed from the request */
-    struct io_timer timer;
-    uint32_t loading; /* items with is_loading; the ask cannot answer before them */
-    struct arena results;
 };
 
-void fetch_perform(struct broker_shard *shard, struct ask *ask);
-/* Looks again after a change in one of the partitions: answers, or goes on waiting. */
-void fetch_ask_look(struct fetch_ask *ask);
-/* The next two are called on the home shard. */
-void fetch_ask_send(struct fetch_ask *ask, uint32_t shard_id);
-/* Lets the ask answer with what it has: at once on this shard, else when the message arrives.  The
- * message does not touch an ask that has answered, so the request need not wait for it. */
-void fetch_ask_stop(const struct fetch_ask *ask, uint32_t shard_id);
+/* A part waits until it is worth sending: it has its fraction of bytes_min, an error or a full
+ * partition, its deadline has come, or another part has returned. */
+struct fetch_part {
+    struct scatter_part part; /* first */
+    struct list_node node;    /* in the list of parts to read again at the end of the turn */
+    uint32_t loading;         /* items with is_loading; the part cannot return before them */
+};
+
+extern const struct scatter_type fetch_scatter_type;
+
+/* Reads all items again: the part returns, or goes on waiting. */
+void fetch_part_read(struct fetch_part *part);
 
 /* ---- Offsets ---- */
 
@@ -141,9 +132,9 @@ void fetch_ask_stop(const struct fetch_ask *ask, uint32_t shard_id);
 #define OFFSET_OF_EPOCH_END (-100) /* not in Kafka's ListOffsets: the end of a leader epoch */
 
 struct offset_item {
-    struct ask_item head;  /* first */
-    struct list_node node; /* in the partition's list, while its new leader takes over */
-    struct offset_ask *ask;
+    struct scatter_item head; /* first */
+    struct list_node
+        node; /* in the partition's list while its leader takes over, or in the part's searches */
     int64_t timestamp_ms; /* a timestamp, or one of the above */
     bool is_read_committed;
     int32_t current_leader_epoch;
@@ -154,57 +145,45 @@ struct offset_item {
     uint64_t log_start_offset;
     struct log_find_time find;
     struct buf_slice batch; /* the batch being searched, with a reference */
+    size_t unpack_bytes;    /* the limit for decompressing the batch; afterwards the bytes used */
     struct io_work work;
 };
 
-struct offset_ask {
-    struct ask ask; /* first */
-    struct broker_shard *shard;
-};
-
-void offsets_perform(struct broker_shard *shard, struct ask *ask);
+extern const struct scatter_type offset_scatter_type;
 
 /* ---- Deletion of records ---- */
 
 #define DELETE_TO_HIGH_WATERMARK (-1)
 
 struct delete_item {
-    struct ask_item head;  /* first */
-    struct list_node node; /* in the partition's list of deletions */
-    struct delete_ask *ask;
-    int64_t offset;        /* deletes the records before it; or DELETE_TO_HIGH_WATERMARK */
-    int64_t low_watermark; /* new start of the log; -1 with an error */
-    bool is_answered;
+    struct scatter_item head; /* first */
+    struct list_node node;    /* in the partition's list of deletions */
+    int64_t offset;           /* deletes the records before it; or DELETE_TO_HIGH_WATERMARK */
+    int64_t low_watermark;    /* new start of the log; -1 with an error */
 };
 
-struct delete_ask {
-    struct ask ask; /* first */
-    struct broker_shard *shard;
-    uint64_t deadline_ns;
-    struct io_timer timer;
-};
-
-void delete_perform(struct broker_shard *shard, struct ask *ask);
+/* A deletion that is not committed at the scatter's deadline gets REQUEST_TIMED_OUT. */
+extern const struct scatter_type delete_scatter_type;
 
 /* ---- Sizes ---- */
 
 struct size_item {
-    struct ask_item head; /* first */
+    struct scatter_item head; /* first */
     int32_t partition;
     bool is_here; /* this broker has a replica of the partition */
     uint64_t size_bytes;
 };
 
-void sizes_perform(struct broker_shard *shard, struct ask *ask);
+extern const struct scatter_type size_scatter_type;
 
 /* ---- Producers ---- */
 
 struct producers_item {
-    struct ask_item head;                   /* first */
-    struct producer_description *producers; /* the asker frees them; NULL: none */
+    struct scatter_item head;               /* first */
+    struct producer_description *producers; /* the handler frees them; NULL: none */
     size_t producer_count;
 };
 
-void producers_perform(struct broker_shard *shard, struct ask *ask);
+extern const struct scatter_type producers_scatter_type;
 
 #endif
