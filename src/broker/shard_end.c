@@ -150,7 +150,7 @@ static bool everything_is_gone(const struct broker_shard *state)
     bool is_gone = connection_table_is_empty(state->connections) &&
                    peer_links_are_closed(state->links) && reconciler_is_idle(state->reconciler) &&
                    repairs_are_idle(state->repairs) && state->partitions.count == 0 &&
-                   waits_for_nothing(state);
+                   state->assignor_jobs == 0 && waits_for_nothing(state);
     if (state->controller == NULL) {
         return is_gone;
     }

@@ -16,6 +16,7 @@ consumer_sources = files(
   'modern_fencing.c',
   'modern_group.c',
   'modern_heartbeat.c',
+  'modern_job.c',
   'modern_journal.c',
   'modern_kept.c',
   'modern_member.c',

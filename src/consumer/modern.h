@@ -39,6 +39,14 @@ struct modern_settings {
     bool may_downgrade;             /* a modern group with only classic members becomes classic */
 };
 
+/* A run of the assignor. */
+struct modern_job;
+/* Any thread may call this function. */
+void modern_job_run(struct modern_job *job);
+/* Gives a job back after its run, also when the table is gone.  The group takes the result at its
+ * next heartbeat. */
+void modern_job_return(struct modern_job *job);
+
 struct modern_host {
     /* Returns 0 until the metadata is loaded.  Afterwards the number rises at least with every
      * change of topics, replicas, racks or rights.  Every heartbeat calls this and get_settings. */
@@ -55,6 +63,9 @@ struct modern_host {
     /* Tells why a member was removed against its will, for the broker's log. */
     void (*member_expelled)(void *owner, struct wire_string group_id, struct wire_string member_id,
                             const char *reason);
+    /* Returns true when the host runs the job and gives it back later; otherwise the table runs it
+     * at once.  size: the partitions plus the subscriptions.  May be NULL. */
+    bool (*start_job)(void *owner, struct modern_job *job, size_t size);
     void *owner;
 };
 

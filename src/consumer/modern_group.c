@@ -57,6 +57,7 @@ void modern_group_free(struct consumer_group *group)
 {
     struct modern_group *modern = group->modern;
     if (modern != NULL) {
+        modern_job_drop(modern);
         list_for_each(&modern->members, node)
         {
             modern_member_remove(modern, modern_member_at(node));

@@ -58,7 +58,7 @@ struct modern_partitions {
 struct modern_name {
     struct consumer_text text;
     uint32_t users;
-    int32_t job_index; /* while the assignor runs; -1: no such topic */
+    int32_t job_index; /* while a job is made; -1: no such topic */
 };
 
 /* Ascending and distinct; all zero when empty. */
@@ -132,6 +132,7 @@ struct modern_group {
     int32_t target_epoch;
     int64_t target_ms;      /* wall clock: the last assignment, or the leave of the last member */
     int64_t next_target_ms; /* earliest time of the next assignment */
+    struct modern_job *job; /* computes the next target; or NULL */
     uint64_t metadata_hash;
     uint64_t metadata_version; /* of metadata_hash */
     bool ignores_racks; /* no member has a rack, or no replica of a subscribed topic has one */
@@ -285,6 +286,15 @@ enum assignor modern_group_assignor(const struct modern_group *modern);
 void modern_update_epoch(struct modern_group *modern);
 /* The same, and computes the target assignment for that epoch if it is due. */
 void modern_update_target(struct modern_group *modern);
+
+/* ---- modern_job.c ---- */
+
+/* Makes the job for the group's epoch, and runs it unless the host does so. */
+void modern_job_start(struct modern_group *modern);
+/* Gives the group the target of its job.  Returns false when there is no job, or it still runs. */
+bool modern_job_finish(struct modern_group *modern);
+/* Gives up the result of the group's job, if there is one. */
+void modern_job_drop(struct modern_group *modern);
 
 /* ---- modern_reconcile.c ---- */
 

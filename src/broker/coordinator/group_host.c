@@ -4,15 +4,19 @@
  */
 #include "broker/coordinator/group_host.h"
 
+#include "base/memory.h"
 #include "base/trace.h"
 #include "broker/state/broker_shard.h"
 #include "cluster/acl.h"
 #include "cluster/feature.h"
 #include "consumer/modern.h"
+#include "io/file.h"
 
 #include <inttypes.h>
 
 enum { QUOTED_BYTES = 200 };
+/* The shard itself runs an assignor on so many partitions plus subscriptions: a few ms at most. */
+enum { JOB_SIZE_ON_SHARD_MAX = 10000 };
 
 enum wire_error group_host_check_feature(const struct broker_shard *shard)
 {
@@ -136,6 +140,39 @@ static void member_expelled(void *owner, struct wire_string group_id, struct wir
     }
 }
 
+/* ---- Assignors ---- */
+
+struct assignor_work {
+    struct io_work work;
+    struct broker_shard *shard;
+    struct modern_job *job;
+};
+
+static void run_job(struct io_work *work)
+{
+    modern_job_run(container_of(work, struct assignor_work, work)->job);
+}
+
+static void return_job(struct io_work *done)
+{
+    struct assignor_work *work = container_of(done, struct assignor_work, work);
+    modern_job_return(work->job);
+    work->shard->assignor_jobs--;
+    memory_free(work);
+}
+
+static bool start_job(void *owner, struct modern_job *job, size_t size)
+{
+    if (size <= JOB_SIZE_ON_SHARD_MAX) {
+        return false;
+    }
+    struct assignor_work *work = memory_allocate(sizeof *work);
+    *work = (struct assignor_work){{.run = run_job, .done = return_job}, owner, job};
+    work->shard->assignor_jobs++;
+    io_compute_submit(work->shard->loop, &work->work);
+    return true;
+}
+
 void group_host_attach(struct broker_shard *shard, struct consumer_table *table)
 {
     const struct modern_host host = {
@@ -145,6 +182,7 @@ void group_host_attach(struct broker_shard *shard, struct consumer_table *table)
         .topic_by_id = topic_by_id,
         .replica_rack = replica_rack,
         .member_expelled = member_expelled,
+        .start_job = start_job,
         .owner = shard,
     };
     modern_set_host(table, &host);

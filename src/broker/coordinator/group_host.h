@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * group_host.h -- shows topics, racks and configs to groups of the consumer protocol.
+ * group_host.h -- shows topics, racks and configs to groups of the consumer protocol, and runs
+ * their large assignments on the compute thread.
  *
  * Locality: the shard of the coordinator, whose copy of the metadata is read.
  */

@@ -96,6 +96,7 @@ struct broker_shard {
     struct raft_group_flows *flows;
     struct registration *registration;
     uint32_t controller_requests; /* requests for the controller leader that run here */
+    uint32_t assignor_jobs;       /* on the compute thread (coordinator/group_host.c) */
     struct quota_stopwatch quota_stopwatch;
     struct line_limit denial_lines;
     struct line_limit expulsion_lines;

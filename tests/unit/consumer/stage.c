@@ -122,6 +122,24 @@ static void get_settings(void *owner, struct wire_string group_id, struct modern
     *settings = ((const struct stage *)owner)->settings;
 }
 
+void stage_finish_job(struct stage *stage)
+{
+    if (stage->job != NULL) {
+        modern_job_run(stage->job);
+        modern_job_return(stage->job);
+        stage->job = NULL;
+    }
+}
+
+static bool start_job(void *owner, struct modern_job *job, size_t size)
+{
+    (void)size;
+    struct stage *stage = owner;
+    stage_finish_job(stage);
+    stage->job = stage->delays_jobs ? job : NULL;
+    return stage->delays_jobs;
+}
+
 static void member_expelled(void *owner, struct wire_string group_id, struct wire_string member_id,
                             const char *reason)
 {
@@ -240,6 +258,7 @@ void stage_fail_over(struct stage *stage, size_t survivors, enum stage_source so
 
 void stage_pass(struct stage *stage, int64_t ms)
 {
+    stage_finish_job(stage);
     stage->now_ms += ms;
     consumer_table_set_time(stage->table, stage->now_ms, stage->now_ms);
     consumer_table_tick(stage->table);
@@ -259,6 +278,7 @@ struct stage *stage_new(void)
                                             .topic_by_id = topic_by_id,
                                             .replica_rack = replica_rack,
                                             .member_expelled = member_expelled,
+                                            .start_job = start_job,
                                             .owner = stage};
     stage->settings = (struct modern_settings){.session_timeout_ms = STAGE_SESSION_MS,
                                                .heartbeat_interval_ms = 5000,
@@ -278,6 +298,7 @@ void stage_free(struct stage *stage)
 {
     resign(stage, 0);
     consumer_table_free(stage->table);
+    stage_finish_job(stage);
     for (int i = 0; i < STAGE_ACTORS; i++) {
         ensure(!stage->actors[i].is_waiting);
         arena_free(&stage->actors[i].arena);

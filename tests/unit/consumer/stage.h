@@ -80,7 +80,9 @@ struct stage {
     int32_t partition_counts[STAGE_TOPICS]; /* 0: no such topic */
     uint32_t hidden_topics;                 /* known to clients, but not yet to the coordinator */
     uint64_t metadata_version;
-    int32_t rack_shift; /* a partition lies in "east" when the sum is even, else in "west" */
+    int32_t rack_shift;     /* a partition lies in "east" when the sum is even, else in "west" */
+    bool delays_jobs;       /* assignors run in stage_finish_job() and stage_pass() */
+    struct modern_job *job; /* the one that waits for that */
     int ids;
     int matches;
     struct actor actors[STAGE_ACTORS];
@@ -114,6 +116,7 @@ uint64_t stage_mask(const struct modern_assignment *assignment);
 void stage_apply(struct stage *stage, struct buf *batch);
 void stage_finish_write(struct stage *stage);
 void stage_finish_writes(struct stage *stage);
+void stage_finish_job(struct stage *stage);
 void stage_pass(struct stage *stage, int64_t ms);
 /* All open writes fail, but the first survivors of them are committed nevertheless. */
 void stage_fail_over(struct stage *stage, size_t survivors, enum stage_source source);

@@ -314,6 +314,7 @@ static void run(uint64_t seed)
     prng_init(&model.prng, seed);
     model.stage->settings.assignment_interval_ms = 1000 * pick(&model, 2);
     model.stage->settings.may_downgrade = pick(&model, 8) != 0;
+    model.stage->delays_jobs = seed % 4 == 0;
     for (int i = 0; i < ACTS; i++) {
         model.modern_percent = model.has_classics ? prng_below(&model.prng, 50) : 100;
         for (int j = 0; j < STEPS_PER_ACT; j++) {

@@ -44,6 +44,43 @@ static struct consumer_stats stats_of(const struct stage *stage)
     return stats;
 }
 
+/* ---- Assignors on another thread ---- */
+
+static void a_late_target_belongs_to_the_epoch_of_its_job(void **state)
+{
+    struct stage *stage = *state;
+    stage->delays_jobs = true;
+    struct actor *anna = join(stage, 0, "pod");
+    struct actor *bert = join(stage, 1, NULL);
+    assert_int_equal(anna->error, WIRE_ERROR_NONE);
+    assert_int_equal(anna->owned, 0);
+    assert_int_equal(anna->heartbeat.interval_ms, 500);
+    actor_close(anna);
+    stage_finish_writes(stage);
+    anna = join(stage, 0, "pod");
+    stage_finish_job(stage);
+    assert_int_equal(actor_ask(anna), WIRE_ERROR_NONE);
+    assert_int_equal(anna->epoch, 2);
+    assert_int_equal(anna->owned, ALL);
+    stage_play(stage, 5);
+    assert_int_equal(__builtin_popcountll(bert->owned), 2);
+    assert_string_equal(stage_view(stage).state, "Stable");
+}
+
+static void a_job_outlives_its_group_without_effect(void **state)
+{
+    struct stage *stage = *state;
+    stage->delays_jobs = true;
+    actor_close(join(stage, 0, NULL));
+    stage_finish_writes(stage);
+    stage_finish_job(stage);
+    struct actor *bert = join(stage, 1, NULL);
+    assert_int_equal(stage_modern_view(stage).assignment_epoch, 3);
+    stage_fail_over(stage, 0, STAGE_APPLIED);
+    stage_play(stage, 3);
+    assert_int_equal(bert->owned, ALL);
+}
+
 /* ---- Reconciliation ---- */
 
 static void a_partition_moves_only_after_its_owner_has_let_go(void **state)
@@ -545,6 +582,8 @@ static void a_join_writes_only_what_it_changes(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        stage_test(a_late_target_belongs_to_the_epoch_of_its_job),
+        stage_test(a_job_outlives_its_group_without_effect),
         stage_test(a_partition_moves_only_after_its_owner_has_let_go),
         stage_test(answers_wait_for_the_log_and_share_its_writes),
         stage_test(a_refused_write_is_part_of_the_next),
