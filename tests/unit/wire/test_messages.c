@@ -105,6 +105,31 @@ static void check_damage(const struct sample *sample, int16_t version,
     memory_free(copy);
 }
 
+/* Returns a writer that has only counted the message. */
+static struct wire_writer measure(const struct sample *sample, int16_t version, const void *message,
+                                  size_t counted_bytes_max)
+{
+    struct wire_writer writer;
+    wire_writer_init(&writer, 0);
+    writer.buf->length_bytes = writer.buf->capacity_bytes;
+    wire_writer_limit(&writer, writer.buf->capacity_bytes, counted_bytes_max);
+    sample->encode(message, version, &writer);
+    buf_release(writer.buf);
+    return writer;
+}
+
+/* The count never falls short of the message, wherever the encoder gives up. */
+static void check_measure(const struct sample *sample, int16_t version, const void *message,
+                          size_t length)
+{
+    struct wire_writer whole = measure(sample, version, message, SIZE_MAX);
+    assert_in_range(whole.counted_bytes, length, 3 * length);
+    for (size_t counted_bytes_max = 0; counted_bytes_max < length; counted_bytes_max++) {
+        struct wire_writer part = measure(sample, version, message, counted_bytes_max);
+        assert_true(wire_writer_gave_up(&part));
+    }
+}
+
 static void check_version(const struct sample *sample, int16_t version, uint64_t seed)
 {
     struct sample_source source;
@@ -118,6 +143,7 @@ static void check_version(const struct sample *sample, int16_t version, uint64_t
     check_round_trip(sample, version, message, &writer);
     if (seed % 4 == 0) {
         check_truncations(sample, version, &writer);
+        check_measure(sample, version, message, wire_writer_length(&writer));
     }
     check_damage(sample, version, &writer, &source);
     wire_writer_free(&writer);
