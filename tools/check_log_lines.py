@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Compares docs/LOG_LINES.md, and log lines in docs/OPERATING.md, with the texts of the sources.
+"""Compares docs/LOG_LINES.md, and log lines in the manuals for operators, with the texts of the sources.
 
 tools/check_style runs it.  Every warning needs a row, and every row a log line that still exists.  A row quotes the
 beginning of the line, or a part after a value, with "…" for each value:
@@ -13,7 +13,7 @@ import sys
 
 ROOT = pathlib.Path(__file__).resolve().parent.parent
 PAGE = ROOT / "docs/LOG_LINES.md"
-MANUAL = ROOT / "docs/OPERATING.md"
+MANUALS = (ROOT / "docs/OPERATING.md", ROOT / "docs/EMERGENCIES.md")
 VALUE = "\0"  # stands for what printf fills in
 
 STRING = re.compile(r'"((?:\\.|[^"\\])*)"')
@@ -43,9 +43,9 @@ def quotes_of_page() -> collections.abc.Iterator[tuple[int, str]]:
                 yield number, quote
 
 
-def quotes_of_manual() -> collections.abc.Iterator[tuple[int, str]]:
+def quotes_of_manual(manual: pathlib.Path) -> collections.abc.Iterator[tuple[int, str]]:
     """Log lines stand between double quotes, outside of code."""
-    text = re.sub(r"```.*?```", lambda block: "\n" * block.group().count("\n"), MANUAL.read_text(), flags=re.S)
+    text = re.sub(r"```.*?```", lambda block: "\n" * block.group().count("\n"), manual.read_text(), flags=re.S)
     for match in re.finditer(r'"([^"]+)"', text):
         yield text.count("\n", 0, match.start()) + 1, " ".join(match.group(1).split())
 
@@ -62,7 +62,7 @@ def check(report: collections.abc.Callable[[pathlib.Path, int, str], None]) -> N
                 shown = text.replace(VALUE, "…")
                 report(path, source.count("\n", 0, match.start()) + 1,
                        f'docs/LOG_LINES.md does not explain "{shown}": add it, or change the row with the old words')
-    for page, quoted in ((PAGE, quotes), (MANUAL, list(quotes_of_manual()))):
+    for page, quoted in ((PAGE, quotes), *((manual, list(quotes_of_manual(manual))) for manual in MANUALS)):
         for number, quote in quoted:
             if not any(describes(quote, text) for text in texts):
                 report(page, number, f'no log line says "{quote}" any more: change or remove it')

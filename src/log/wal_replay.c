@@ -42,7 +42,7 @@ static int damaged(struct wal_replay *replay, const char *path, uint32_t positio
 {
     snprintf(replay->error, replay->error_size,
              "the write-ahead stream is damaged: %s: position %" PRIu32
-             ": %s; delete nothing before you have read \"Files lost\" in docs/OPERATING.md",
+             ": %s; delete nothing before you have read \"Files lost\" in docs/EMERGENCIES.md",
              path, position, problem);
     return -EBADMSG;
 }

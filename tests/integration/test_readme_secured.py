@@ -124,8 +124,8 @@ def test_a_secured_cluster_in_five_minutes(open_terminal, tmp_path):
 @pytest.mark.slow
 def test_the_procedures_of_the_manual_on_its_secured_cluster(open_terminal, tmp_path):
     """Each machine has its /etc and /var below a directory of the test, and neither systemd nor a user flotilla."""
-    def manual(heading):
-        return blocks_of("docs/OPERATING.md", heading)
+    def manual(heading, page="OPERATING"):
+        return blocks_of(f"docs/{page}.md", heading)
 
     def on_machine(number, text):
         text = re.sub(r"(broker|broker_id: |address: 10\.1\.0\.)1", rf"\g<1>{number}", text).replace(" -g flotilla", "")
@@ -159,13 +159,13 @@ def test_the_procedures_of_the_manual_on_its_secured_cluster(open_terminal, tmp_
     assert "broker 4: added, 6 replicas moved" in operator.run(add)
     assert "broker 4: left" in operator.run(manual("Remove a broker")[0])
     assert added.shell.wait(PATIENCE_SECONDS) == 0
-    operator.run(manual("Move replicas by hand")[0] + manual("Disk full")[0])
+    operator.run(manual("Move replicas by hand")[0] + manual("Disk full", "EMERGENCIES")[0])
 
     for broker in brokers.values():
         broker.close()
     survivor = start(1)
     wait_until_ready(operator, {1: survivor}, "healthz")
-    status, recover = manual("Majority lost")
+    status, recover = manual("Majority lost", "EMERGENCIES")
     assert "flotilla cluster recover" in operator.run(status)
     operator.run(on_machine(1, recover).replace("--lost 2,3", "--lost 2,3,4 --yes"))
     wait_until_ready(operator, {1: survivor})
