@@ -6,7 +6,7 @@ import re
 import statistics
 
 OURS = "Flotilla"
-PART = re.compile(r"(<!-- rows: ([\w ]+) -->\n).*?(<!-- end -->)", re.DOTALL)
+PART = re.compile(r"(<!-- (chosen )?rows: ([\w ]+) -->\n)(.*?)(<!-- end -->)", re.DOTALL)
 
 
 @dataclasses.dataclass
@@ -46,12 +46,16 @@ class Results:
         path.write_text("".join(json.dumps(dataclasses.asdict(figure)) + "\n" for figure in self.figures.values()))
 
     def record(self, page: str, heading: str) -> str:
-        """Returns the page with a new table in each part whose rows have all run."""
+        """Returns the page with a new table in each part whose rows have all run.  A part of "chosen rows" gets
+        only the figures that its table already has."""
         def renewed(part: re.Match[str]) -> str:
-            rows, own = set(part[2].split()), Results()
+            rows, own = set(part[3].split()), Results()
             own.figures = {key: figure for key, figure in self.figures.items() if figure.row in rows}
             is_whole = {figure.row for figure in own.figures.values()} == rows
-            return f"{part[1]}{heading}\n\n{own.table()}\n{part[3]}" if is_whole else part[0]
+            if part[2]:
+                own.figures = {(work, unit): figure for (work, unit), figure in own.figures.items()
+                               if f"\n| {work} | {unit} |" in part[4]}
+            return f"{part[1]}{heading}\n\n{own.table()}\n{part[5]}" if is_whole else part[0]
 
         return PART.sub(renewed, page)
 

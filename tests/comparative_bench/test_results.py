@@ -29,6 +29,14 @@ class TableTest(unittest.TestCase):
         self.assertEqual(results.record(page.format("old"), "Today."),
                          page.format("Today.\n\n| work | unit | Flotilla |\n| --- | --- | --- |\n| start | s | 1 |\n"))
 
+    def test_a_part_of_chosen_rows_keeps_its_choice(self) -> None:
+        results = Results()
+        results.row = "start"
+        for unit in ("s", "MB"):
+            results.add("start", unit, "Flotilla", 1)
+        page = "<!-- chosen rows: start -->\nToday.\n\n| work | unit | Flotilla |\n| --- | --- | --- |\n{}\n\n<!-- end -->"
+        self.assertEqual(results.record(page.format("| start | MB | 7 |"), "Today."), page.format("| start | MB | 1 |"))
+
     def test_numbers_have_no_exponent(self) -> None:
         self.assertEqual([rounded(value) for value in (1234567, 999.9, 99.99, 1.234, 0.01234)],
                          ["1,230,000", "1,000", "100", "1.23", "0.012"])
