@@ -147,7 +147,8 @@ def test_the_procedures_of_the_manual_on_its_secured_cluster(open_terminal, tmp_
     wait_until_ready(operator, brokers)
     operator.run(f"{look}\nflotilla topic create orders --partitions 4; echo kept | flotilla produce orders")
 
-    assert "\nkept\n" in operator.run(manual("Back-up")[0] + "flotilla consume restored --exit")
+    back_up = manual("Back up and restore a topic", "TOOL")[0].replace("-p 3", "-p 4")
+    assert "\nkept\n" in operator.run(back_up + "flotilla consume restored --exit")
 
     operator.run(manual("Certificates")[0] + on_machine(1, install))
     brokers[1].shell.send_signal(signal.SIGHUP)
