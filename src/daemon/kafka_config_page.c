@@ -88,14 +88,16 @@ static void print_names_without_effect(FILE *out)
 
 void kafka_config_page_print(FILE *out)
 {
-    fprintf(out, "# Kafka's configs\n\n"
-                 "DescribeConfigs answers with every config on this page.\n\n"
-                 "`build/flotillad --help-kafka-markdown` prints this page.\n\n"
-                 "## Topic configs\n\n"
-                 "CreateTopics, AlterConfigs and IncrementalAlterConfigs set these for a topic. A "
-                 "topic without a value of its own\ntakes the first that exists of: the broker "
-                 "config as changed for one broker, as changed for all brokers,\n`topic_defaults` "
-                 "in the config file, the default.\n\n");
+    fprintf(out,
+            "# Kafka's configs\n\n"
+            "This page lists Kafka's topic and broker configs, and what each does in Flotilla. "
+            "DescribeConfigs returns all of them.\nThe keys of the config file are in "
+            "[Configuration](CONFIG.md). `flotillad --help-kafka-markdown` prints this page.\n\n"
+            "## Topic configs\n\n"
+            "CreateTopics, AlterConfigs and IncrementalAlterConfigs set these for a topic. A "
+            "topic without a value of its own\ntakes the first that exists of: the broker "
+            "config as changed for one broker, as changed for all brokers,\n`topic_defaults` "
+            "in the config file, the default.\n\n");
     print_topic_rows(out);
     fprintf(out, "\n## Broker configs\n\n"
                  "The broker configs of the table above can change while brokers run, too.\n\n");

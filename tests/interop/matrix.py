@@ -5,10 +5,16 @@ import checks
 
 HEAD = """# Which clients work
 
-Made by `make interop` from what each client's program (`tests/interop`) found against a cluster of three
-brokers; not written by hand. **yes**: the check passed; **no**: it failed, and why stands below the table;
-–: the client has no such call, or the check cannot be made with it. A client without transactions, or without
-the consumer protocol, has no column in that table.
+These tables show which features work with which Kafka clients, against a cluster of three brokers.
+
+| cell | meaning |
+|---|---|
+| yes | The check passed. |
+| **no** | The check failed. The reason stands below the table. |
+| – | The client has no such call, or the check cannot be made with it. |
+
+A client without transactions, or without the consumer protocol, has no column in that table. `make interop` runs the
+checks (`tests/interop`) and writes this page.
 
 """
 
