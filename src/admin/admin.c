@@ -3,7 +3,8 @@
  * admin.c -- joins libmicrohttpd with the limits, TLS, the gate and the pages.
  *
  * The plain port of admin_listener, without admin_tokens_file, has only libmicrohttpd's limits.
- * Every other port also has HTTP clients, and a second thread for deadlines and renewals.
+ * Every other port also limits its HTTP clients, and has a second thread for deadlines and
+ * renewals.
  */
 #include "admin/admin.h"
 
@@ -64,7 +65,7 @@ struct admin {
     _Atomic bool upkeep_runs;
 };
 
-/* The state of a connection, on a port with HTTP clients. */
+/* The state of a connection, on a port that limits its clients. */
 struct visit {
     struct http_client http_client;
     struct io_address address;
@@ -179,7 +180,7 @@ static void *keep_up(void *argument)
 
 /* ---- Requests ---- */
 
-/* Returns NULL on a port without HTTP clients. */
+/* Returns NULL on a port that does not limit its clients. */
 static struct visit *visit_of(struct MHD_Connection *connection)
 {
     return MHD_get_connection_info(connection, MHD_CONNECTION_INFO_SOCKET_CONTEXT)->socket_context;
@@ -317,8 +318,8 @@ static enum MHD_Result take_headers(struct admin *admin, struct http_exchange *e
         return respond(admin, exchange);
     }
     /* Connections are few, so only a sender that asks for it keeps one.  Browsers do. */
-    const char *wish = page_header(request, MHD_HTTP_HEADER_CONNECTION);
-    exchange->keeps_alive = wish != NULL && strcasecmp(wish, "keep-alive") == 0 &&
+    const char *wanted = page_header(request, MHD_HTTP_HEADER_CONNECTION);
+    exchange->keeps_alive = wanted != NULL && strcasecmp(wanted, "keep-alive") == 0 &&
                             admin->connection_count <= KEEP_ALIVE_CONNECTIONS_MAX &&
                             (visit == NULL || request->now_ns - visit->began_ns < KEEP_ALIVE_NS);
     return MHD_YES;

@@ -131,7 +131,7 @@ void io_long_work_submit(struct io_loop *loop, struct io_work *work);
  * wait for it. */
 void io_sync_work_submit(struct io_loop *loop, struct io_work *work);
 /* Runs a work that only computes, and that unauthenticated clients can cause, such as the check of
- * a password. Such works run in order on a thread of low priority, which starts with the first of
+ * a password.  Such works run in order on a thread of low priority, which starts with the first of
  * them. */
 void io_compute_submit(struct io_loop *loop, struct io_work *work);
 /* Runs each item once, several at the same time, and returns when all are done.  Call this in a

@@ -3,9 +3,9 @@
  * handshake.h -- the TLS handshakes of a listener that unauthenticated clients reach.
  *
  * A handshake takes about a millisecond of computing and 50 KiB, and an unauthenticated client pays
- * for neither. So a thread of low priority computes, and a listener has a fixed number of places
- * for handshakes. A stream asks for a place when its first record has arrived whole, and has no TLS
- * state before. While streams wait for a place, a client that has not finished within a second
+ * for neither.  So a thread of low priority computes, and a listener has a fixed number of places
+ * for handshakes.  A stream asks for a place when its first record has arrived whole, and has no
+ * TLS state before.  While streams wait for a place, a client that has not finished within a second
  * loses its own.
  *
  * Locality: the loop's own thread.

@@ -3,9 +3,10 @@
  * wal.h -- the write-ahead stream of a shard: one sync in place of many (docs/design/wal.md).
  *
  * A flush writes the files of the logs as it would without the stream.  It then writes the small
- * appends once more, as one record, and syncs the record in place of their files.  A write-back
- * syncs these files later, and so retires a generation of records.  With many appends, their writes
- * come later too (wal_deferred.h).
+ * appends once more, as one WAL record, and syncs the record in place of their files.  A write-back
+ * syncs these files later, and so retires a WAL generation: the records of one pass through a file
+ * of the stream.  (The generation of a data directory is another thing.)  With many appends, their
+ * writes come later too (wal_deferred.h).
  *
  * Invariant: while a live generation holds bytes of a file, nothing cuts the file, overwrites these
  * bytes, or gives the file's name to another file.  A replay can therefore never do harm.

@@ -2,7 +2,7 @@
  *
  * wal_format.h -- the bytes of the write-ahead stream, and the reader that checks them.
  *
- * A generation is a run of records from the beginning of a file.  Numbers are big-endian:
+ * A WAL generation is a run of WAL records from the beginning of a file.  Numbers are big-endian:
  *
  *     record: head, extents, the bytes of each extent, zeros up to a whole block
  *     head:   crc32c of the head (4), salt (8), generation (8), position (4), length (4),

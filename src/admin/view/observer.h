@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * observer.h -- makes cluster views of the cluster (view.h) when somebody asks, and keeps the last
+ * observer.h -- makes cluster views (view.h) when somebody asks, and keeps the last
  * ones.
  *
  * The observer has no thread and no timer, so it costs nothing while nobody looks.  All HTTP

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * view.h -- the cluster view: the cluster at one moment: brokers, topics, partitions and consumer
- * groups.
+ * view.h -- the cluster view: brokers, topics, partitions and consumer groups at one moment.
  *
  * A view is made in four steps:
  *
