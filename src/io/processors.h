@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * processors.h -- the share of the machine's processors that this process may use.
+ * processors.h -- the part of the machine's processors that this process may use.
  *
  * Locality: any thread that may block.
  *

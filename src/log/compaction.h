@@ -37,7 +37,8 @@ struct log_compaction_rules {
     int64_t max_lag_ms; /* compaction is due when a dirty segment is older; > 0 */
     /* Minimum time for which a tombstone is kept after its first compaction. */
     int64_t delete_retention_ms;
-    double dirty_ratio_min; /* compaction is due when the dirty part is a larger share than this */
+    double
+        dirty_ratio_min; /* compaction is due when the dirty part is a larger fraction than this */
 };
 
 /* Size of the part that may be compacted now. */

@@ -137,7 +137,7 @@ struct log_stream *log_stream_new(struct io_loop *loop);
 void log_stream_set_files(struct log_stream *stream, struct io_file_pool *files);
 void log_stream_free(struct log_stream *stream);
 
-/* One log's share of a submit: everything appended or truncated since its previous submit, and
+/* One log's part of a submit: everything appended or truncated since its previous submit, and
  * optionally the hard state, as a unit. */
 struct log_write {
     struct log *log;

@@ -15,7 +15,7 @@
 
 #include <stdatomic.h>
 
-/* One log's share of a flush. */
+/* One log's part of a flush. */
 struct log_unit {
     struct log *log;
     uint64_t write_id;

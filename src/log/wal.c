@@ -22,7 +22,7 @@
 /* A generation ends at a length that is worth the syncs of its files. */
 #define GENERATION_BYTES_MIN (8u << 20)
 #define GENERATION_BYTES_PER_FILE (1u << 20)
-#define FREE_SPACE_SHARE 256       /* a file grows up to this fraction of the free space */
+#define FREE_SPACE_DIVISOR 256     /* a file grows up to this fraction of the free space */
 #define FILE_BYTES_MIN (64u << 10) /* or up to this size */
 #define FILES_PER_THREAD 16        /* a few files are synced in turn, which delays flushes least */
 #define THREADS_MAX 8
@@ -146,10 +146,10 @@ static void job_succeeded(struct log_wal *wal, enum wal_job job)
     if (job == WAL_JOB_GROW_RESERVE) {
         return;
     }
-    uint64_t share = wal->free_bytes / FREE_SPACE_SHARE;
-    share = share > FILE_BYTES_MIN ? share : FILE_BYTES_MIN;
+    uint64_t part = wal->free_bytes / FREE_SPACE_DIVISOR;
+    part = part > FILE_BYTES_MIN ? part : FILE_BYTES_MIN;
     wal->file_bytes_max =
-        wal_whole_blocks(share < WAL_FILE_BYTES_MAX ? (uint32_t)share : WAL_FILE_BYTES_MAX);
+        wal_whole_blocks(part < WAL_FILE_BYTES_MAX ? (uint32_t)part : WAL_FILE_BYTES_MAX);
     wal->is_open = job != WAL_JOB_REMOVE;
     if (job != WAL_JOB_WRITE_BACK) {
         wal->file_bytes[0] = WAL_BLOCK_BYTES - wal_generation_position(wal->files.version);

@@ -212,7 +212,7 @@ void replica_group_check_joined(struct replica_group *group);
  * or leadership changed. */
 void replica_apply_mark(struct replica_group *group);
 void replica_apply_mark_if_moved(struct replica_group *group);
-/* Applies committed entries, a bounded share in each turn, and reports the changes to the applier.
+/* Applies committed entries, a bounded part in each turn, and reports the changes to the applier.
  */
 void replica_apply_run(struct replica_group *group);
 /* Reports the loss of the leadership to an applier whose group ends. */

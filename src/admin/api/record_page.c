@@ -98,9 +98,9 @@ static void begin_attempt(struct reading *reading, int64_t limit)
     for (uint32_t i = 0; i < reading->client.count; i++) {
         int64_t low = reading->lows[i];
         int64_t high = reading->highs[i];
-        int64_t share =
+        int64_t part =
             reading->is_sample ? 1 + limit * (high - low) / reading->offset_count : limit;
-        int64_t from = reading->is_forward ? low : clamp(high - clamp(share, 1, limit), low, high);
+        int64_t from = reading->is_forward ? low : clamp(high - clamp(part, 1, limit), low, high);
         json_decref(reading->ranges[i].records);
         reading->ranges[i] = (struct record_range){reading->client.first + (int32_t)i, from, from,
                                                    high, json_array()};
