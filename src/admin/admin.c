@@ -38,7 +38,7 @@
 #define KEEP_ALIVE_CONNECTIONS_MAX 24 /* so that open tabs leave connections for monitoring */
 #define CONSOLE_HEADER "X-Flotilla-Console"
 
-/* Headers of every answer.  A browser runs only the console's own files, and makes no markup from
+/* Headers of every response.  A browser runs only the console's own files, and makes no markup from
  * any string. */
 static const char *const common_headers[][2] = {
     {"X-Content-Type-Options", "nosniff"},
@@ -74,7 +74,7 @@ struct visit {
     struct gate_pass pass;
 };
 
-/* A request, from the end of its headers to the end of its answer. */
+/* A request, from the end of its headers to the end of its response. */
 struct http_exchange {
     struct page_work work;
     char *body;
@@ -281,7 +281,7 @@ static bool has_too_large_headers(const struct page_request *request)
            bytes > login_bytes + HEADER_BYTES_MAX;
 }
 
-/* Unauthenticated and refused requests get their answer here, at the end of the headers.
+/* Unauthenticated and refused requests get their response here, at the end of the headers.
  * libmicrohttpd then reads no body and no further request. */
 static enum MHD_Result take_headers(struct admin *admin, struct http_exchange *exchange)
 {

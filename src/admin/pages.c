@@ -31,10 +31,10 @@ static const struct client *http_client_of(const struct page_request *request)
 
 static struct page serve_view(const struct page_request *request)
 {
-    const struct observer_question question = {request->path, page_parameter(request, "name"),
-                                               http_client_of(request)};
+    const struct observer_request question = {request->path, page_parameter(request, "name"),
+                                              http_client_of(request)};
     struct page page = {.content_type = "application/json"};
-    page.text = observer_answer(request->observer, &question, &page.status, &page.length);
+    page.text = observer_respond(request->observer, &question, &page.status, &page.length);
     return page;
 }
 

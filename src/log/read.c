@@ -19,7 +19,7 @@
 #include <inttypes.h>
 #include <string.h>
 
-/* The source of the batches for one answer. */
+/* The source of the batches for one response. */
 struct source {
     const struct log *log;
     struct buf *content;  /* NULL: the tail */
@@ -49,7 +49,7 @@ struct answer {
     size_t count;
     uint64_t bytes;
     struct log_entry entries[LOG_READ_ENTRIES_MAX];
-    /* Entry made for this answer: a copied membership, or a part of a filler. */
+    /* Entry made for this response: a copied membership, or a part of a filler. */
     bool is_made[LOG_READ_ENTRIES_MAX];
 };
 
@@ -278,7 +278,7 @@ static void job_run(struct io_work *work)
     if (result == 0) {
         uint64_t length = job->end - scan.position;
         length = length < job->bytes_max ? length : job->bytes_max;
-        /* An answer holds only so many batches, and neighbours are mostly of similar size. */
+        /* A response holds only so many batches, and neighbours are mostly of similar size. */
         uint64_t useful = (uint64_t)head.total_bytes * (LOG_READ_ENTRIES_MAX + 1);
         length = length < useful ? length : useful;
         length = length > head.total_bytes ? length : head.total_bytes;

@@ -5,7 +5,7 @@
  *
  * A producer has a committed state.  While some of its batches are not committed, the leader also
  * has a copy that includes them, and can drop this copy at any time without loss.  The leader
- * judges by the copy, so the answer is the same before and after a commit.
+ * judges by the copy, so the response is the same before and after a commit.
  *
  * snapshot.c encodes the table.
  *
@@ -167,7 +167,7 @@ static const struct producer_batch *find_duplicate(const struct producer_state *
 
 /* Returns true when the batch has a sequence number of a transaction that has ended.  librdkafka
  * gives the numbers of unanswered batches to new records after an abort.  A late copy looks the
- * same, but no client waits for its answer. */
+ * same, but no client waits for its response. */
 static bool reuses_sequence(const struct producer_state *state, const struct wire_batch *batch)
 {
     if (!wire_batch_is_transactional(batch) || batch->producer_epoch != state->epoch) {

@@ -2,7 +2,7 @@
  *
  * transactions.c -- judges markers, and answers questions about transactions.
  *
- * A coordinator repeats a marker that got no answer, so the first copy may arrive during the
+ * A coordinator repeats a marker that got no response, so the first copy may arrive during the
  * producer's next transaction.  The epoch exposes such a copy in the second protocol.  In the first
  * protocol the coordinator's epoch and the marker's serial do.
  */

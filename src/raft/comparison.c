@@ -50,7 +50,7 @@ struct copy {
 };
 
 struct raft_comparison {
-    uint64_t id; /* repeated in the answers, so that those to an earlier order do not count */
+    uint64_t id; /* repeated in the responses, so that those to an earlier order do not count */
     uint64_t due_ticks;
     uint32_t rounds;
     uint32_t yielded_to; /* node id; 0: none */

@@ -21,7 +21,7 @@
 
 #include <string.h>
 
-/* Capacity kept between turns: enough for a follower's answers, or a leader's heartbeat and one
+/* Capacity kept between turns: enough for a follower's responses, or a leader's heartbeat and one
  * more message for each peer. */
 #define MESSAGES_KEPT 4
 
@@ -190,7 +190,7 @@ static void collect_barriers(struct raft *raft, struct raft_effects *effects)
         raft_heartbeat(raft);
     }
     if (raft->role == RAFT_LEADER) {
-        raft_barriers_confirm(raft); /* a leader without other voters needs no answer */
+        raft_barriers_confirm(raft); /* a leader without other voters needs no response */
     }
     /* Only a leader has barriers that wait. */
     ensure(raft->role == RAFT_LEADER ||

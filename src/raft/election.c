@@ -266,8 +266,8 @@ static void run_for_term(struct raft *raft)
     ensure(!raft_hard_state_is_saved(raft));
 }
 
-/* Notes a voter's answer.  Returns false when the node is not a voter, so that its answer does not
- * count. */
+/* Notes a voter's response.  Returns false when the node is not a voter, so that its response does
+ * not count. */
 static bool take_answer(const struct raft *raft, struct raft_poll *poll, uint32_t node_id,
                         bool granted)
 {

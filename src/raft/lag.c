@@ -3,9 +3,9 @@
  * lag.c -- since when each follower lags behind its leader, as Kafka's replica.lag.time.max.ms
  * needs it.
  *
- * Under load a follower never has the whole log when its answer arrives.  So the leader samples the
- * end of its log.  A follower that has reached the sampled index had caught up at the time of the
- * sample, and the leader takes the next sample.
+ * Under load a follower never has the whole log when its response arrives.  So the leader samples
+ * the end of its log.  A follower that has reached the sampled index had caught up at the time of
+ * the sample, and the leader takes the next sample.
  *
  * A new leader starts the lag of every follower now: time shows who really lags.  A follower that
  * is new or whose connection broke may have an empty disk.  It must answer before it counts as
@@ -41,7 +41,7 @@ void raft_lag_disconnected(struct raft_progress *progress)
     progress->lag_start_ticks = 0;
 }
 
-/* Returns true for an answer that tells what the follower has and whether it may vote. */
+/* Returns true for a response that tells what the follower has and whether it may vote. */
 static bool tells_match(const struct raft_message *message)
 {
     return message->kind == RAFT_MESSAGE_HEARTBEAT_REPLY ||

@@ -322,7 +322,7 @@ static struct raft_progress *take_report(struct raft *raft, uint32_t to)
     require(progress != NULL && progress->is_send_pending);
     progress->is_send_pending = false;
     if (progress->next != progress->send_index + 1 || progress->state == RAFT_SNAPSHOT) {
-        return NULL; /* an answer has changed next in the meantime */
+        return NULL; /* a response has changed next in the meantime */
     }
     return progress;
 }

@@ -364,7 +364,7 @@ enum raft_role raft_role(const struct raft *raft);
 const char *raft_role_name(enum raft_role role);
 uint64_t raft_term(const struct raft *raft);
 uint32_t raft_leader(const struct raft *raft); /* 0: unknown */
-/* Returns whether this replica may vote.  The answer changes from false to true at most once. */
+/* Returns whether this replica may vote.  The result changes from false to true at most once. */
 bool raft_may_vote(const struct raft *raft);
 /* Returns true when this replica may not vote yet, but its leader has proven that no forgotten vote
  * matters, or it has the newest log in raft_recover_from_newest().  The host then notes durably

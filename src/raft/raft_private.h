@@ -44,8 +44,8 @@
 
 /* The states of a follower's progress, as in etcd. */
 enum raft_progress_state {
-    RAFT_PROBE,     /* unknown where the logs match: send one entry, then wait for the answer */
-    RAFT_REPLICATE, /* known: send ahead of the answers, within the inflight limits */
+    RAFT_PROBE,     /* unknown where the logs match: send one entry, then wait for the response */
+    RAFT_REPLICATE, /* known: send ahead of the responses, within the inflight limits */
     RAFT_SNAPSHOT,  /* the next entry is gone from the log: the host transfers a snapshot */
     RAFT_PROGRESS_STATES
 };
@@ -74,7 +74,7 @@ struct raft_loss_check {
  *     acknowledged        |   sent, in flight      |   to be sent
  *
  * The follower's log is durable up to match and equals the leader's up to there.  The next append
- * begins at next.  In PROBE next is a guess, which the follower's answers correct. */
+ * begins at next.  In PROBE next is a guess, which the follower's responses correct. */
 struct raft_progress {
     uint32_t node_id;
     uint8_t state;           /* enum raft_progress_state */
@@ -360,13 +360,13 @@ bool raft_has_orphaned_send(const struct raft *raft, uint32_t node_id);
 bool raft_progress_wants_send(const struct raft *raft, const struct raft_progress *progress);
 bool raft_progress_wants_snapshot(const struct raft *raft, const struct raft_progress *progress);
 /* Returns true when the follower has the whole log and the commit index, and the leader waits for
- * none of its answers. */
+ * none of its responses. */
 bool raft_progress_is_idle(const struct raft *raft, const struct raft_progress *progress);
 
 /* ---- lag.c ---- */
 /* Starts the lag of every follower of a new leader now. */
 void raft_lag_begin(struct raft *raft);
-/* Updates the lag after an answer of the follower. */
+/* Updates the lag after a response of the follower. */
 void raft_lag_answered(struct raft *raft, struct raft_progress *progress,
                        const struct raft_message *message);
 /* Counts the follower as caught up until the end of the quiet period. */
@@ -383,7 +383,7 @@ uint32_t raft_quiesce_offer(struct raft *raft);
 void raft_quiesce_accept(struct raft *raft, const struct raft_message *heartbeat);
 /* A follower heard from its leader before the quiet period ended, and wakes. */
 void raft_quiesce_leave(struct raft *raft);
-/* A leader takes in a follower's answer, and quiesces when all members have accepted. */
+/* A leader takes in a follower's response, and quiesces when all members have accepted. */
 void raft_quiesce_accepted(struct raft *raft, struct raft_progress *progress,
                            const struct raft_message *reply);
 /* A leader sends heartbeats again. */

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * replication.c -- a leader's work: new entries, heartbeats, the followers' answers and the commit
- * index.
+ * replication.c -- a leader's work: new entries, heartbeats, the followers' responses and the
+ * commit index.
  *
  * The leader's disk counts like any other: the leader's own copy counts only after raft_saved().  A
  * majority of followers may commit an entry before the leader's own flush ends (thesis 10.2.1).
@@ -259,7 +259,7 @@ static void judge_probe(struct raft_progress *progress, uint64_t round, uint64_t
     require(progress->state == RAFT_PROBE);
     bool is_probe_later = progress->is_paused && round <= progress->loss.probe_round;
     if (is_probe_later && received < progress->loss.probe_last) {
-        return; /* the probe left after this heartbeat, so its answer may still come */
+        return; /* the probe left after this heartbeat, so its response may still come */
     }
     if (received + 1 >= progress->next) {
         raft_progress_enter(progress, RAFT_REPLICATE, raft_max(progress->match, received) + 1);

@@ -4,7 +4,7 @@
  * its votes.
  *
  * Until then the replica does not vote or campaign.  Its leader counts neither its copies nor its
- * answers to read barriers, because the replica may have voted for another leader.
+ * responses to read barriers, because the replica may have voted for another leader.
  *
  * The vote is safe again after a membership has committed in which the replica is no voter.  Every
  * majority that could count a forgotten vote or rely on a lost copy shares a node with the majority
@@ -14,7 +14,7 @@
  * Old memberships prove nothing: the log that refills the replica also tells of times before it
  * became a voter.  So the replica needs a proof from after the loss:
  *
- *   1. At each start the replica draws a nonce and sends it with its answers.
+ *   1. At each start the replica draws a nonce and sends it with its responses.
  *   2. A leader hears the nonce.  Then a majority confirms that leader, and its latest membership,
  *      with the replica as a learner, has committed.
  *   3. The leader sends the index of that membership with the nonce in a heartbeat.

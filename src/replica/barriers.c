@@ -86,7 +86,7 @@ void replica_barriers_fail(struct replica_group *group)
     }
 }
 
-void replica_barriers_answer(struct replica_manager *manager)
+void replica_barriers_respond(struct replica_manager *manager)
 {
     require(manager->is_in_hook);
     struct list_node *node;

@@ -100,7 +100,7 @@ void replica_group_start(struct replica_manager *manager, const struct replica_g
     require(done != NULL);
     enum replica_result result = check(manager, spec);
     if (result != REPLICA_OK) {
-        replica_answer_start(manager, done, context, result, NULL);
+        replica_respond_start(manager, done, context, result, NULL);
         return;
     }
     struct replica_group *group = replica_group_new(manager, spec->group_id, spec->applier);

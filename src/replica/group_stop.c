@@ -52,22 +52,22 @@ static void stop(struct replica_manager *manager, uint64_t group_id, uint32_t fl
     uint32_t old_floor = replica_tombstones_floor(&manager->tombstones, group_id);
     enum replica_result result = group != NULL ? check_stop(group, floor) : REPLICA_OK;
     if (group_id == 0) {
-        replica_answer_stop(manager, done, context, REPLICA_INVALID_GROUP_ID);
+        replica_respond_stop(manager, done, context, REPLICA_INVALID_GROUP_ID);
     } else if (result != REPLICA_OK) {
-        replica_answer_stop(manager, done, context, result);
+        replica_respond_stop(manager, done, context, result);
     } else if (group != NULL) {
         add_waiter(group, done, context);
         replica_group_begin_stop(group, floor);
     } else if (floor == 0) {
-        replica_answer_stop(manager, done, context,
-                            old_floor > 0 ? REPLICA_DELETED : REPLICA_NOT_RUNNING);
+        replica_respond_stop(manager, done, context,
+                             old_floor > 0 ? REPLICA_DELETED : REPLICA_NOT_RUNNING);
     } else if (floor <= old_floor) {
         commit_checkpoint_forget(manager->checkpoint, group_id);
-        replica_answer_stop(manager, done, context,
-                            REPLICA_OK); /* deleted before: the same answer again */
+        replica_respond_stop(manager, done, context,
+                             REPLICA_OK); /* deleted before: the same response again */
     } else if (manager->is_stopping && !manager->is_transferring) {
         /* The tombstone's flush would outlast the stop.  The next start removes the replica. */
-        replica_answer_stop(manager, done, context, REPLICA_BUSY);
+        replica_respond_stop(manager, done, context, REPLICA_BUSY);
     } else {
         group = replica_group_new(manager, group_id, NULL);
         add_waiter(group, done, context);
@@ -342,7 +342,7 @@ static void answer_waiters(struct replica_group *group, enum replica_result resu
     struct list_node *node;
     while ((node = list_take_first(&group->stop_waiters)) != NULL) {
         struct replica_stop_waiter *waiter = container_of(node, struct replica_stop_waiter, node);
-        replica_answer_stop(group->manager, waiter->done, waiter->context, result);
+        replica_respond_stop(group->manager, waiter->done, waiter->context, result);
         memory_free(waiter);
     }
 }

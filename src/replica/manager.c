@@ -60,7 +60,7 @@ static void init_lists(struct replica_manager *manager)
 {
     struct list *lists[] = {&manager->dirty,
                             &manager->applying,
-                            &manager->answers,
+                            &manager->responses,
                             &manager->decided_barriers,
                             &manager->spare_sends,
                             &manager->learner_sends,
@@ -116,7 +116,7 @@ struct replica_manager *replica_manager_new(const struct replica_manager_options
 void replica_manager_free(struct replica_manager *manager)
 {
     require(manager->groups.count == 0 && manager->works == 0);
-    require(list_is_empty(&manager->answers) && list_is_empty(&manager->decided_barriers));
+    require(list_is_empty(&manager->responses) && list_is_empty(&manager->decided_barriers));
     replica_scrubber_free(&manager->scrubber);
     replica_snapshot_budget_end(manager);
     replica_turn_end(manager);
@@ -535,7 +535,7 @@ void replica_manager_stop_progress(struct replica_manager *manager)
     }
     ensure(!manager->is_transferring);
     bool is_idle = end_write_ahead(manager) && manager->groups.count == 0 && manager->works == 0 &&
-                   list_is_empty(&manager->answers) &&
+                   list_is_empty(&manager->responses) &&
                    !replica_tombstones_are_busy(&manager->tombstones) &&
                    commit_checkpoint_finish(manager->checkpoint);
     if (is_idle && manager->stop_done != NULL) {

@@ -30,7 +30,7 @@
 #define REPLICA_OPEN_BULK 1024
 
 /* A callback that runs at the end of the turn, because its caller is still inside the call. */
-struct replica_answer {
+struct replica_response {
     struct list_node node;
     void (*start_done)(void *context, enum replica_result result, struct replica_group *group);
     void (*stop_done)(void *context, enum replica_result result);
@@ -74,7 +74,7 @@ struct replica_manager {
     struct list applying;
     struct list retiring;   /* groups that left RUNNING in this turn */
     struct list installing; /* of struct replica_install */
-    struct list answers;
+    struct list responses;
     struct list decided_barriers; /* barriers to be answered at the end of the turn */
     struct log_stream *stream;
     struct log_write *writes;
@@ -127,21 +127,21 @@ void replica_manager_disk_failed(struct replica_manager *manager, int result);
 /* Continues the stop of the manager after a group ended or lost its leadership. */
 void replica_manager_stop_progress(struct replica_manager *manager);
 
-/* ---- answers.c ---- */
+/* ---- responses.c ---- */
 
-void replica_answer_start(struct replica_manager *manager,
-                          void (*done)(void *context, enum replica_result result,
-                                       struct replica_group *group),
-                          void *context, enum replica_result result, struct replica_group *group);
-void replica_answer_stop(struct replica_manager *manager,
-                         void (*done)(void *context, enum replica_result result), void *context,
-                         enum replica_result result);
-void replica_answers_give(struct replica_manager *manager);
+void replica_respond_start(struct replica_manager *manager,
+                           void (*done)(void *context, enum replica_result result,
+                                        struct replica_group *group),
+                           void *context, enum replica_result result, struct replica_group *group);
+void replica_respond_stop(struct replica_manager *manager,
+                          void (*done)(void *context, enum replica_result result), void *context,
+                          enum replica_result result);
+void replica_responses_give(struct replica_manager *manager);
 
 /* ---- barriers.c ---- */
 
 /* Calls the callbacks of decided barriers, at the end of the turn. */
-void replica_barriers_answer(struct replica_manager *manager);
+void replica_barriers_respond(struct replica_manager *manager);
 
 /* ---- open_close.c ---- */
 

@@ -1,5 +1,5 @@
 replica_sources = files(
-  'answers.c',
+  'responses.c',
   'append_sender.c',
   'apply.c',
   'barriers.c',

@@ -86,7 +86,7 @@ void replica_group_quarantine(struct replica_manager *manager, uint64_t group_id
 {
     require(description_length <= REPLICA_DESCRIPTION_BYTES_MAX);
     if (!replica_group_may_be_quarantined(manager, group_id)) {
-        replica_answer_stop(manager, done, context, REPLICA_NOT_RUNNING);
+        replica_respond_stop(manager, done, context, REPLICA_NOT_RUNNING);
         return;
     }
     struct replica_group *group = map_get(&manager->groups, group_id);

@@ -14,7 +14,7 @@
 #include "replica/manager.h"
 
 #define WINDOW_BYTES (1u << 20)
-#define RESEND_TICKS 200   /* 2 s without an answer: continue from the last one */
+#define RESEND_TICKS 200   /* 2 s without a response: continue from the last one */
 #define GIVE_UP_TICKS 3000 /* 30 s */
 
 struct replica_transfer {
@@ -25,7 +25,8 @@ struct replica_transfer {
     struct replica_snapshot snapshot;
     uint64_t acked;
     uint64_t sent;
-    /* A chunk was sent since the last answer or resend; an empty snapshot needs one chunk as well.
+    /* A chunk was sent since the last response or resend; an empty snapshot needs one chunk as
+     * well.
      */
     bool is_asked;
     uint64_t answered_ticks;

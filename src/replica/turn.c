@@ -230,7 +230,7 @@ static void submit_tombstones(struct replica_manager *manager)
 static bool has_more(const struct replica_manager *manager)
 {
     return !list_is_empty(&manager->dirty) || !list_is_empty(&manager->applying) ||
-           !list_is_empty(&manager->answers) || !list_is_empty(&manager->retiring) ||
+           !list_is_empty(&manager->responses) || !list_is_empty(&manager->retiring) ||
            !list_is_empty(&manager->decided_barriers);
 }
 
@@ -245,8 +245,8 @@ static void run(struct io_turn_hook *hook)
     apply_groups(manager);
     retire_groups(manager);
     replica_installs_run(manager);
-    replica_answers_give(manager);
-    replica_barriers_answer(manager);
+    replica_responses_give(manager);
+    replica_barriers_respond(manager);
     replica_sends_retry(manager);
     collect_groups(manager);
     replica_heartbeats_send(manager);

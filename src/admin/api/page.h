@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * page.h -- a request to the admin port, and its answer.
+ * page.h -- a request to the admin port, and its response.
  *
  * Locality: the thread that serves the request.
  */
@@ -14,7 +14,7 @@
 #include <jansson.h>
 #include <microhttpd.h>
 
-/* The last answer to an unauthenticated client about readiness. */
+/* The last response to an unauthenticated client about readiness. */
 struct told_readiness {
     bool is_ready;
     uint64_t stale_ns;

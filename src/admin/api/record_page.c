@@ -184,7 +184,7 @@ static bool read_records(struct reading *reading)
     }
 }
 
-/* ---- The answer ---- */
+/* ---- The response ---- */
 
 static int64_t number_of(const json_t *record, const char *name)
 {
@@ -226,7 +226,7 @@ static json_t *merge_ranges(struct reading *reading)
     return merged;
 }
 
-/* Tells after the merge which offsets the answer covers, so that the next page leaves no gap. */
+/* Tells after the merge which offsets the response covers, so that the next page leaves no gap. */
 static json_t *describe_partition(const struct reading *reading, uint32_t position)
 {
     const struct record_range *range = &reading->ranges[position];

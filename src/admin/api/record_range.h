@@ -11,7 +11,7 @@
 
 #include <jansson.h>
 
-/* Shared by the ranges of one answer.  The budget is spent when a rest is 0 or less. */
+/* Shared by the ranges of one response.  The budget is spent when a rest is 0 or less. */
 struct record_budget {
     size_t limit;          /* records of one range */
     size_t shown_bytes;    /* as in record_query.h */

@@ -3,7 +3,7 @@
  * shard_query.c -- a message to the shard, and a condition variable for the way back.
  *
  * Invariant: the last of the two frees a request: the asking thread after its timeout, or the shard
- * after its answer.
+ * after its response.
  */
 #include "admin/call/shard_query.h"
 

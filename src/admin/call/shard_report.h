@@ -33,7 +33,7 @@ struct broker_report {
     uint64_t replica_count; /* replicas that are being added or removed included */
     uint64_t leader_count;
     bool is_voter; /* has a vote in the controller group, as far as this broker knows */
-    /* The last answer of another broker about its replicas without a vote. */
+    /* The last response of another broker about its replicas without a vote. */
     bool has_told_votes;
     int32_t replicas_without_vote; /* VOTES_UNKNOWN: the broker has no metadata yet */
     struct peer_profile profile;   /* zero: this broker has never reached the other one */

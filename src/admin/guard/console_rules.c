@@ -4,7 +4,8 @@
  *
  * A foreign web page can make an operator's browser send requests.  With a login that the browser
  * adds by itself, such a request would change the cluster (CSRF).  And a page whose host name
- * suddenly resolves to the broker could read the answers of a port without a login (DNS rebinding).
+ * suddenly resolves to the broker could read the responses of a port without a login (DNS
+ * rebinding).
  */
 #include "admin/guard/console_rules.h"
 

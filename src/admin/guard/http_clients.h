@@ -39,10 +39,10 @@ bool http_clients_admit(struct http_clients *http_clients, const struct io_addre
 /* Gives a connection authentication_timeout_ms for its handshake and its request. */
 void http_clients_add(struct http_clients *http_clients, struct http_client *http_client,
                       int socket, const struct io_address *address, uint64_t now_ns);
-/* Gives a connection whose request is allowed response_stall_ms to read the answer. */
+/* Gives a connection whose request is allowed response_stall_ms to read the response. */
 void http_clients_welcome(struct http_clients *http_clients, struct http_client *http_client,
                           uint64_t now_ns);
-/* Treats a connection that stays open after its answer like a new one. */
+/* Treats a connection that stays open after its response like a new one. */
 void http_clients_await_request(struct http_clients *http_clients, struct http_client *http_client,
                                 uint64_t now_ns);
 /* Call this before the socket is closed. */

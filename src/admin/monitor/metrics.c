@@ -3,7 +3,7 @@
  * metrics.c -- the table of metrics and its Prometheus text.
  *
  * A row of the table names the counter that it prints, unless a function here computes the value.
- * view_metrics.c has the metrics that need an answer from shards or other brokers.
+ * view_metrics.c has the metrics that need a response from shards or other brokers.
  */
 #include "admin/monitor/metrics.h"
 

@@ -151,8 +151,8 @@ static bool look(struct observer *observer, struct view_cache *cache,
 
 /* ---- Answers ---- */
 
-char *observer_answer(struct observer *observer, const struct observer_question *question,
-                      unsigned int *http_status, size_t *length)
+char *observer_respond(struct observer *observer, const struct observer_request *question,
+                       unsigned int *http_status, size_t *length)
 {
     struct filtered_view filtered = {0};
     char *text = NULL;

@@ -21,7 +21,7 @@ struct broker;
 struct client;
 struct observer;
 
-struct observer_question {
+struct observer_request {
     const char *path;
     const char *name;                 /* of one topic or group; NULL: all */
     const struct client *http_client; /* NULL: sees everything */
@@ -35,8 +35,8 @@ time_t observer_start_time(const struct observer *observer);
 void observer_expire(struct observer *observer);
 
 /* Returns a document of view_json.h, or an error as JSON.  The caller frees it with free(). */
-char *observer_answer(struct observer *observer, const struct observer_question *question,
-                      unsigned int *http_status, size_t *length);
+char *observer_respond(struct observer *observer, const struct observer_request *question,
+                       unsigned int *http_status, size_t *length);
 /* Prints the metrics of view_metrics.h. */
 void observer_print_metrics(struct observer *observer, const struct client *http_client, FILE *out);
 

@@ -12,7 +12,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define ARENA_BYTES_MAX (SIZE_MAX / 2) /* the metadata and the size of answers bound a view */
+#define ARENA_BYTES_MAX (SIZE_MAX / 2) /* the metadata and the size of responses bound a view */
 #define REFRESH_MS_MAX 30000
 
 struct cluster_view *view_new(void)

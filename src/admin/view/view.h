@@ -5,7 +5,7 @@
  * A view is made in four steps:
  *
  *  1. Shard 0 adds the brokers, topics and leaders that it knows (view_layout.h).
- *  2. view_take_survey() adds the answer of each broker, and view_sum() adds them up.
+ *  2. view_take_survey() adds the response of each broker, and view_sum() adds them up.
  *  3. The leaders of partitions say what lies behind the committed offsets (view_lag.h).
  *  4. view_sum_lag() adds that up.
  *
@@ -49,7 +49,7 @@ struct view_broker {
     int64_t leaders;
     int64_t replicas_without_vote;
     enum view_answer answer;
-    bool has_missed_lag; /* MeasureLag got no answer */
+    bool has_missed_lag; /* MeasureLag got no response */
     /* With ANSWER_GIVEN: */
     struct buf *survey_bytes; /* a reference */
     struct survey_broker_response survey;
