@@ -5,6 +5,8 @@ broker_sources = files(
   'shard_format.c',
   'shard_hooks.c',
   'shard_metadata.c',
+  'shard_partitions.c',
+  'shard_service_table.c',
   'shard_start.c',
   'start_check.c',
 )

@@ -22,23 +22,10 @@
 #include "broker/connection/connection.h"
 #include "broker/connection/listener.h"
 #include "broker/controller/controller.h"
-#include "broker/controller/controller_upkeep.h"
 #include "broker/controller/forward.h"
-#include "broker/controller/founding.h"
-#include "broker/controller/raft_group_flow.h"
-#include "broker/controller/registration.h"
-#include "broker/partition/disk_pulse.h"
-#include "broker/partition/partition.h"
-#include "broker/partition/tombstone_rounds.h"
 #include "broker/partition/topic_place.h"
-#include "broker/partition/upkeep.h"
-#include "broker/peer/generation_keeper.h"
 #include "broker/peer/live_brokers.h"
-#include "broker/peer/peer_link.h"
-#include "broker/reconcile/leader_balance.h"
-#include "broker/reconcile/reconciler.h"
-#include "broker/reconcile/repair.h"
-#include "broker/reconcile/vote_watch.h"
+#include "broker/route/shard_call.h"
 #include "broker/shard_parts.h"
 #include "broker/state/broker_process.h"
 
@@ -85,33 +72,14 @@ void shard_end_free(struct shard_end *end)
 
 /* ---- Steps ---- */
 
-/* A step of the end, to one shard; the answer goes to shard 0. */
-struct step_message {
-    struct shard_message message;
-};
-
-static void post_step(struct broker_shard *state, uint32_t to,
-                      void (*deliver)(struct shard *shard, struct shard_message *message))
-{
-    struct step_message *step = memory_allocate_zeroed(sizeof *step);
-    list_node_init(&step->message.node);
-    step->message.deliver = deliver;
-    shard_post(state->shard, to, &step->message);
-}
-
+/* Begins a step on all shards; each reports its end to shard 0. */
 static void post_step_to_all(struct broker_shard *state,
-                             void (*deliver)(struct shard *shard, struct shard_message *message))
+                             void (*step)(struct broker_shard *state, const void *nothing))
 {
     state->broker->shards_awaited = state->broker->shard_count;
     for (uint32_t to = 0; to < state->broker->shard_count; to++) {
-        post_step(state, to, deliver);
+        shard_notify(state, to, step, NULL, 0);
     }
-}
-
-static struct broker_shard *take_step(struct shard *shard, struct shard_message *message)
-{
-    memory_free(container_of(message, struct step_message, message));
-    return shard_owner(shard);
 }
 
 /* Shard 0: one more has done its step; true when it was the last. */
@@ -122,14 +90,15 @@ static bool is_last(struct broker_shard *state)
 }
 
 /* Frees nothing, because the rest of this turn still delivers messages and fires timers. */
-static void end_loop(struct shard *shard, struct shard_message *message)
+static void end_loop(struct broker_shard *state, const void *nothing)
 {
-    io_loop_stop(take_step(shard, message)->loop);
+    (void)nothing;
+    io_loop_stop(state->loop);
 }
 
-static void shard_closed(struct shard *shard, struct shard_message *message)
+static void shard_closed(struct broker_shard *state, const void *nothing)
 {
-    struct broker_shard *state = take_step(shard, message);
+    (void)nothing;
     if (is_last(state)) {
         post_step_to_all(state, end_loop);
     }
@@ -137,74 +106,25 @@ static void shard_closed(struct shard *shard, struct shard_message *message)
 
 /* ---- Closing ---- */
 
-static bool waits_for_nothing(const struct broker_shard *state)
-{
-    const struct upkeep *upkeep = state->upkeep;
-    return !upkeep->alive_mark.is_writing && !upkeep->disk_room.is_looking &&
-           list_is_empty(&upkeep->fetches) && list_is_empty(&upkeep->conditions) &&
-           !upkeep->producer_ids.is_fetching;
-}
-
-static bool everything_is_gone(const struct broker_shard *state)
-{
-    bool is_gone = connection_table_is_empty(state->connections) &&
-                   peer_links_are_closed(state->links) && reconciler_is_idle(state->reconciler) &&
-                   repairs_are_idle(state->repairs) && state->partitions.count == 0 &&
-                   state->assignor_jobs == 0 && waits_for_nothing(state);
-    if (state->controller == NULL) {
-        return is_gone;
-    }
-    return is_gone && state->forwarder == NULL && raft_group_flows_are_done(state->flows) &&
-           registration_is_idle(state->registration) && founding_is_idle(state->founding) &&
-           generation_keeper_is_idle(state->generation_keeper) &&
-           controller_upkeep_is_idle(state->controller_upkeep) && !state->broker->is_raising_format;
-}
-
 static void look_whether_closed(struct io_timer *timer)
 {
     struct shard_end *end = container_of(timer, struct shard_end, timer);
     struct broker_shard *state = end->state;
     uint64_t now_ns = io_now_ns(state->loop);
-    end->is_clean = everything_is_gone(state);
+    end->is_clean = shard_services_are_idle(state) &&
+                    (state->controller == NULL || !state->broker->is_raising_format);
     if (end->is_clean || ++end->closing_looks == CLOSING_LOOKS_MAX) {
-        post_step(state, 0, shard_closed);
+        shard_notify(state, 0, shard_closed, NULL, 0);
         return;
     }
     io_timer_start(state->loop, timer, now_ns + CLOSING_LOOK_NS);
 }
 
-static void partition_let_go(void *context, enum replica_result result)
+static void close_shard(struct broker_shard *state, const void *nothing)
 {
-    (void)context;
-    (void)result;
-}
-
-static void let_partitions_go(struct broker_shard *state)
-{
-    size_t count = 0;
-    size_t position = 0;
-    struct partition *partition = NULL;
-    uint64_t *group_ids = memory_allocate(state->partitions.count * sizeof *group_ids);
-    while ((partition = map_next(&state->partitions, &position)) != NULL) {
-        group_ids[count++] = partition_spec_of(partition)->group_id;
-    }
-    for (size_t i = 0; i < count; i++) {
-        partition_stop(state, group_ids[i], false, partition_let_go, NULL);
-    }
-    memory_free(group_ids);
-}
-
-static void close_shard(struct shard *shard, struct shard_message *message)
-{
-    struct broker_shard *state = take_step(shard, message);
+    (void)nothing;
     listener_close_all(state);
-    upkeep_close(state->upkeep);
-    let_partitions_go(state);
-    connection_table_close_all(state->connections);
-    peer_links_stop(state->links);
-    if (state->controller != NULL) {
-        forwarder_stop(state->forwarder);
-    }
+    shard_services_close(state);
     io_timer_init(&state->end->timer, look_whether_closed);
     io_timer_start(state->loop, &state->end->timer, io_now_ns(state->loop));
 }
@@ -235,9 +155,9 @@ static bool owes_answers(const struct broker_shard *state)
             connection_table_awaits_controller(state->connections));
 }
 
-static void shard_answered(struct shard *shard, struct shard_message *message)
+static void shard_answered(struct broker_shard *state, const void *nothing)
 {
-    struct broker_shard *state = take_step(shard, message);
+    (void)nothing;
     if (is_last(state)) {
         post_step_to_all(state, close_shard);
     }
@@ -250,13 +170,13 @@ static void look_whether_answered(struct io_timer *timer)
     if (end->answers_looks++ < ANSWERS_LOOKS_MAX && owes_answers(state)) {
         io_timer_start(state->loop, timer, io_now_ns(state->loop) + ANSWERS_LOOK_NS);
     } else {
-        post_step(state, 0, shard_answered);
+        shard_notify(state, 0, shard_answered, NULL, 0);
     }
 }
 
-static void give_last_answers(struct shard *shard, struct shard_message *message)
+static void give_last_answers(struct broker_shard *state, const void *nothing)
 {
-    struct broker_shard *state = take_step(shard, message);
+    (void)nothing;
     connection_table_stop_reading(state->connections);
     io_timer_init(&state->end->timer, look_whether_answered);
     look_whether_answered(&state->end->timer);
@@ -307,9 +227,9 @@ static void look_whether_others_lead(struct io_timer *timer)
     io_timer_start(state->loop, timer, now_ns + FAREWELL_NS);
 }
 
-static void shard_groups_stopped(struct shard *shard, struct shard_message *message)
+static void shard_groups_stopped(struct broker_shard *state, const void *nothing)
 {
-    struct broker_shard *state = take_step(shard, message);
+    (void)nothing;
     if (!is_last(state)) {
         return;
     }
@@ -326,27 +246,13 @@ static void shard_groups_stopped(struct shard *shard, struct shard_message *mess
 static void groups_stopped(void *context)
 {
     struct broker_shard *state = context;
-    post_step(state, 0, shard_groups_stopped);
+    shard_notify(state, 0, shard_groups_stopped, NULL, 0);
 }
 
-static void stop_groups(struct shard *shard, struct shard_message *message)
+static void stop_groups(struct broker_shard *state, const void *nothing)
 {
-    struct broker_shard *state = take_step(shard, message);
-    reconciler_stop(state->reconciler);
-    repairs_stop(state->repairs);
-    leader_balance_stop(state->leader_balance);
-    tombstone_rounds_stop(state->tombstone_rounds);
-    disk_pulse_stop(state->disk_pulse);
-    disk_room_stop(&state->upkeep->disk_room);
-    vote_watch_stop(state);
-    if (state->controller != NULL) {
-        alive_mark_stop(&state->upkeep->alive_mark);
-        generation_keeper_stop(state->generation_keeper);
-        founding_stop(state->founding);
-        controller_upkeep_stop(state->controller_upkeep);
-        registration_stop(state->registration);
-        raft_group_flows_stop(state->flows);
-    }
+    (void)nothing;
+    shard_services_stop(state);
     replica_manager_stop(state->replicas, groups_stopped, state);
 }
 

@@ -8,6 +8,11 @@
 #define BROKER_SHARD_PARTS_H
 
 #include "broker/state/broker_process.h"
+#include "broker/state/shard_service.h"
+
+/* shard_service_table.c, shard_partitions.c */
+extern const struct shard_service *const shard_service_table[];
+extern const struct shard_service stored_partitions_service;
 
 /* shard_start.c */
 bool broker_shard_prepare(struct broker_shard *state, char *error, size_t error_size);

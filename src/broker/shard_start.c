@@ -8,42 +8,18 @@
  *
  * Locality: as each function says.
  */
-#include "base/array.h"
-#include "base/memory.h"
 #include "base/trace.h"
 #include "broker/api/fetch_session.h"
 #include "broker/connection/connection.h"
-#include "broker/connection/connection_trim.h"
 #include "broker/connection/descriptor_room.h"
 #include "broker/connection/listener.h"
 #include "broker/controller/controller.h"
-#include "broker/controller/controller_applier.h"
-#include "broker/controller/controller_upkeep.h"
-#include "broker/controller/forward.h"
-#include "broker/controller/founding.h"
-#include "broker/controller/metadata_wait.h"
-#include "broker/controller/raft_group_flow.h"
-#include "broker/controller/registration.h"
-#include "broker/controller/start_wait.h"
-#include "broker/partition/disk_pulse.h"
-#include "broker/partition/leader_feed.h"
 #include "broker/partition/leader_table.h"
-#include "broker/partition/partition.h"
-#include "broker/partition/tombstone_rounds.h"
-#include "broker/partition/upkeep.h"
-#include "broker/peer/generation_keeper.h"
-#include "broker/peer/peer_link.h"
-#include "broker/peer/peer_presence.h"
-#include "broker/reconcile/leader_balance.h"
-#include "broker/reconcile/reconciler.h"
-#include "broker/reconcile/repair.h"
-#include "broker/reconcile/vote_watch.h"
 #include "broker/shard_parts.h"
 #include "broker/state/broker_end.h"
 #include "broker/state/broker_process.h"
 #include "replica/write_ahead.h"
 
-#include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -136,138 +112,27 @@ bool broker_shard_prepare(struct broker_shard *state, char *error, size_t error_
     if (!prepare_replicas(state, error, error_size)) {
         return false;
     }
-    state->links = peer_links_new(state);
-    state->leader_feed = leader_feed_new(state);
-    state->reconciler = reconciler_new(state);
-    state->leader_balance = leader_balance_new(state);
-    state->repairs = repairs_new(state);
-    state->tombstone_rounds = tombstone_rounds_new(state);
-    state->disk_pulse = disk_pulse_new(state);
-    vote_watch_new(state);
-    if (broker_shard_id(state) == 0) {
-        state->controller = controller_new(state);
-        state->presence = peer_presence_new();
-        state->generation_keeper = generation_keeper_new(state);
-        state->founding = founding_new(state);
-        state->controller_upkeep = controller_upkeep_new(state);
-        state->forwarder = forwarder_new(state);
-        state->metadata_waits = metadata_waits_new(state);
-        state->flows = raft_group_flows_new(state);
-        state->registration = registration_new(state);
-    }
+    shard_services_make(state, shard_service_table);
     return listener_open_all(state, error, error_size);
 }
 
 /* ---- Running: the shard's thread ---- */
-
-struct found_groups {
-    struct partition_spec *specs;
-    size_t count;
-    size_t capacity;
-};
-
-static void found_group(uint64_t group_id, const uint8_t *description, size_t description_length,
-                        void *context)
-{
-    struct found_groups *found = context;
-    if (group_id == CLUSTER_CONTROLLER_GROUP_ID) {
-        return;
-    }
-    array_reserve(found->specs, found->capacity, found->count + 1);
-    struct partition_spec *spec = &found->specs[found->count];
-    if (!partition_spec_decode(spec, description, description_length) ||
-        spec->group_id != group_id) {
-        trace_error("group %" PRIu64
-                    ": the broker does not start it, because its stored description is invalid",
-                    group_id);
-        return;
-    }
-    found->count++;
-}
-
-static void found_started(void *context, enum replica_result result)
-{
-    const struct broker_shard *state = context;
-    if (result == REPLICA_NO_FILES) {
-        reconciler_note_unserved(state->reconciler);
-        return;
-    }
-    /* A stop, or the topic's deletion, that overtakes the start is no failure. */
-    bool is_wanted = result != REPLICA_NOT_RUNNING && result != REPLICA_DELETED;
-    if (result != REPLICA_OK && is_wanted) {
-        trace_error("cannot start a group of the data directory: %s", replica_result_text(result));
-    }
-}
-
-static void start_found(struct broker_shard *state)
-{
-    struct found_groups found = {NULL, 0, 0};
-    replica_manager_scan(state->replicas, found_group, &found);
-    for (size_t i = 0; i < found.count; i++) {
-        partition_start(state, &found.specs[i], found_started, state);
-    }
-    memory_free(found.specs);
-}
 
 void broker_shard_run(struct shard *shard)
 {
     struct broker_shard *state = shard_owner(shard);
     trace_set_shard((int)broker_shard_id(state));
     broker_shard_follow_format(state, state->data_format);
-    upkeep_start(state);
-    start_wait_begin(state);
-    age_clock_begin(&state->upkeep->age_clock, io_wall_ms(state->loop), io_now_ns(state->loop),
-                    state->broker->directory.alive_ms);
-    disk_room_start(&state->upkeep->disk_room, state);
-    if (state->controller != NULL) {
-        controller_start(state); /* before the partitions: groups open one after the other */
-    }
-    start_found(state);
-    peer_links_update(state->links);
-    reconciler_wake(state->reconciler);
-    leader_balance_start(state->leader_balance);
-    tombstone_rounds_start(state->tombstone_rounds);
-    disk_pulse_start(state->disk_pulse);
-    vote_watch_start(state);
-    if (state->controller != NULL) {
-        alive_mark_start(&state->upkeep->alive_mark, state);
-        connection_trim_watch_heap(state->connections);
-        controller_upkeep_start(state->controller_upkeep);
-        generation_keeper_start(state->generation_keeper);
-        repairs_start(state->repairs);
-        registration_wake(state->registration);
-    }
+    state->started_ms = io_wall_ms(state->loop);
+    shard_services_start(state);
 }
 
 /* ---- Taking apart: main thread, after the loop; or what prepare left half done ---- */
 
 static void free_members(struct broker_shard *state)
 {
-    if (state->upkeep != NULL) {
-        upkeep_stop(state);
-    }
-    if (state->registration != NULL) {
-        registration_free(state->registration);
-        raft_group_flows_free(state->flows);
-        peer_presence_free(state->presence);
-        metadata_waits_free(state->metadata_waits);
-        controller_upkeep_free(state->controller_upkeep);
-        generation_keeper_free(state->generation_keeper);
-        founding_free(state->founding);
-        controller_free(state->controller);
-    }
-    if (state->forwarder != NULL) {
-        forwarder_stop(state->forwarder);
-    }
-    if (state->links != NULL) {
-        leader_balance_free(state->leader_balance);
-        reconciler_free(state->reconciler);
-        repairs_free(state->repairs);
-        tombstone_rounds_free(state->tombstone_rounds);
-        disk_pulse_free(state->disk_pulse);
-        vote_watch_free(state);
-        leader_feed_free(state->leader_feed);
-        peer_links_free(state->links);
+    if (state->replicas != NULL) {
+        shard_services_free(state);
         replica_manager_free(state->replicas);
     }
     connection_table_free(state->connections);
@@ -286,7 +151,7 @@ void broker_shard_free(struct broker_shard *state)
     listener_close_all(state);
     /* A shard that was cut off by the time limit still has its parts entangled; the process ends.
      */
-    bool never_ran = state->upkeep == NULL;
+    bool never_ran = state->started_ms == 0;
     if (shard_end_is_clean(state->end) || never_ran) {
         free_members(state);
     }

@@ -15,9 +15,9 @@
 #include "broker/controller/controller.h"
 #include "broker/partition/partition_scatter.h"
 #include "broker/partition/topic_place.h"
-#include "broker/partition/upkeep.h"
 #include "broker/peer/live_brokers.h"
 #include "broker/reconcile/leader_transfer.h"
+#include "broker/route/delayed_operation.h"
 #include "broker/state/broker_shard.h"
 #include "wire/elect_leaders.h"
 
@@ -45,7 +45,7 @@ struct election_work {
     struct elect_leaders_response response;
     struct election *waiting;
     uint32_t waiting_count;
-    struct upkeep_condition condition;
+    struct delayed_operation condition;
     struct io_timer ask_again;
 };
 
@@ -77,7 +77,7 @@ static bool decide_if_elected(const struct election_work *work, const struct ele
     return leader == (int32_t)election->preferred;
 }
 
-static void elect_leaders_waited(struct upkeep_condition *condition, bool in_time)
+static void elect_leaders_waited(struct delayed_operation *condition, bool in_time)
 {
     struct election_work *work = container_of(condition, struct election_work, condition);
     (void)in_time;
@@ -98,7 +98,7 @@ static void elect_leaders_waited(struct upkeep_condition *condition, bool in_tim
 }
 
 /* Looks at the last elections alone, because this runs in every turn. */
-static bool is_over(struct upkeep_condition *condition)
+static bool is_over(struct delayed_operation *condition)
 {
     struct election_work *work = container_of(condition, struct election_work, condition);
     while (work->waiting_count > 0 &&
@@ -170,7 +170,7 @@ static void wait_for_leaders(struct election_work *work)
     ask_all(work);
     work->condition.holds = is_over;
     work->condition.done = elect_leaders_waited;
-    upkeep_wait(shard->upkeep, &work->condition, io_now_ns(shard->loop) + wait_ns);
+    delayed_operation_start(shard, &work->condition, io_now_ns(shard->loop) + wait_ns);
 }
 
 /* ---- The request ---- */

@@ -15,7 +15,7 @@
 #include "broker/connection/listener_address.h"
 #include "broker/coordinator/coordinator_kind.h"
 #include "broker/partition/topic_place.h"
-#include "broker/partition/upkeep.h"
+#include "broker/route/delayed_operation.h"
 #include "broker/state/broker_shard.h"
 #include "wire/error.h"
 #include "wire/find_coordinator.h"
@@ -35,7 +35,7 @@ struct find_work {
     struct topic_creation creation;
     struct wire_string topic_name;
     enum wire_error topic_error;
-    struct upkeep_condition leaders;
+    struct delayed_operation leaders;
     int32_t awaited_key; /* the keys before it have had their coordinators */
 };
 
@@ -160,7 +160,7 @@ static void find_coordinator_respond(struct find_work *work)
 
 /* ---- An election on the way ---- */
 
-static bool have_leaders(struct upkeep_condition *condition)
+static bool have_leaders(struct delayed_operation *condition)
 {
     struct find_work *work = container_of(condition, struct find_work, leaders);
     bool is_batch = work->request->version >= BATCH_MIN_VERSION;
@@ -176,7 +176,7 @@ static bool have_leaders(struct upkeep_condition *condition)
     return true;
 }
 
-static void waited_for_leaders(struct upkeep_condition *condition, bool in_time)
+static void waited_for_leaders(struct delayed_operation *condition, bool in_time)
 {
     (void)in_time;
     find_coordinator_respond(container_of(condition, struct find_work, leaders));
@@ -184,10 +184,10 @@ static void waited_for_leaders(struct upkeep_condition *condition, bool in_time)
 
 static void wait_for_leaders(struct find_work *work)
 {
-    const struct broker_shard *shard = work->request->shard;
+    struct broker_shard *shard = work->request->shard;
     work->leaders.holds = have_leaders;
     work->leaders.done = waited_for_leaders;
-    upkeep_wait(shard->upkeep, &work->leaders, io_now_ns(shard->loop) + LEADER_WAIT_NS);
+    delayed_operation_start(shard, &work->leaders, io_now_ns(shard->loop) + LEADER_WAIT_NS);
 }
 
 /* ---- The topic ---- */

@@ -53,8 +53,8 @@ struct metadata_work {
     struct request *request;
     struct metadata_request body;
     struct topic_creation creation;
-    struct upkeep_condition notice;  /* see DEATH_NOTICE_MS */
-    struct upkeep_condition leaders; /* see LEADER_WAIT_MS */
+    struct delayed_operation notice;  /* see DEATH_NOTICE_MS */
+    struct delayed_operation leaders; /* see LEADER_WAIT_MS */
     int32_t awaited_topic; /* place in the request at which the search for leaders continues */
     uint32_t awaited_partition;
     struct arena answer;
@@ -285,7 +285,7 @@ static void metadata_respond(struct metadata_work *work)
 
 /* ---- An election on the way ---- */
 
-static bool have_leaders(struct upkeep_condition *condition)
+static bool have_leaders(struct delayed_operation *condition)
 {
     struct metadata_work *work = container_of(condition, struct metadata_work, leaders);
     for (int32_t i = 0; i < work->body.topics_count; i++) {
@@ -321,7 +321,7 @@ static uint64_t leader_wait_ms(const struct metadata_work *work)
     return LEADER_WAIT_MS;
 }
 
-static void waited_for_leaders(struct upkeep_condition *condition, bool in_time)
+static void waited_for_leaders(struct delayed_operation *condition, bool in_time)
 {
     (void)in_time;
     metadata_respond(container_of(condition, struct metadata_work, leaders));
@@ -329,15 +329,15 @@ static void waited_for_leaders(struct upkeep_condition *condition, bool in_time)
 
 static void wait_for_leaders(struct metadata_work *work)
 {
-    const struct broker_shard *shard = work->request->shard;
+    struct broker_shard *shard = work->request->shard;
     if (have_leaders(&work->leaders)) {
         metadata_respond(work);
         return;
     }
     work->leaders.holds = have_leaders;
     work->leaders.done = waited_for_leaders;
-    upkeep_wait(shard->upkeep, &work->leaders,
-                io_now_ns(shard->loop) + leader_wait_ms(work) * 1000000ull);
+    delayed_operation_start(shard, &work->leaders,
+                            io_now_ns(shard->loop) + leader_wait_ms(work) * 1000000ull);
 }
 
 /* ---- A death on the way ---- */
@@ -358,13 +358,13 @@ static bool names_another_leader(const struct metadata_work *work)
 }
 
 /* Always false: only the passing of time shows that a leader has not died. */
-static bool only_time_tells(struct upkeep_condition *condition)
+static bool only_time_tells(struct delayed_operation *condition)
 {
     (void)condition;
     return false;
 }
 
-static void waited_for_notice(struct upkeep_condition *condition, bool in_time)
+static void waited_for_notice(struct delayed_operation *condition, bool in_time)
 {
     (void)in_time;
     wait_for_leaders(container_of(condition, struct metadata_work, notice));
@@ -372,7 +372,7 @@ static void waited_for_notice(struct upkeep_condition *condition, bool in_time)
 
 static void respond_with_leaders(struct metadata_work *work)
 {
-    const struct broker_shard *shard = work->request->shard;
+    struct broker_shard *shard = work->request->shard;
     if (asks_for_all(work)) {
         metadata_respond(work);
         return;
@@ -383,8 +383,8 @@ static void respond_with_leaders(struct metadata_work *work)
     }
     work->notice.holds = only_time_tells;
     work->notice.done = waited_for_notice;
-    upkeep_wait(shard->upkeep, &work->notice,
-                io_now_ns(shard->loop) + DEATH_NOTICE_MS * 1000000ull);
+    delayed_operation_start(shard, &work->notice,
+                            io_now_ns(shard->loop) + DEATH_NOTICE_MS * 1000000ull);
 }
 
 /* ---- Creation on the way ---- */

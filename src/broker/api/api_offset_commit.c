@@ -11,7 +11,6 @@
 #include "broker/coordinator/coordinator_ask.h"
 #include "broker/coordinator/coordinator_kind.h"
 #include "broker/coordinator/offsets_topic.h"
-#include "broker/partition/upkeep.h"
 #include "broker/state/broker_shard.h"
 #include "wire/offset_commit.h"
 
@@ -97,7 +96,7 @@ static void audit_rewind(const struct commit_work *work)
     struct broker_shard *shard = work->request->shard;
     uint64_t missed = 0;
     if (offset != NULL && offset->error == WIRE_ERROR_NONE &&
-        line_limit_allows(&shard->upkeep->rewind_lines, io_now_ns(shard->loop), &missed)) {
+        line_limit_allows(&shard->rewind_lines, io_now_ns(shard->loop), &missed)) {
         audit_change(
             work->request,
             "rewound consumer group %.*s: %.*s-%d to offset %lld (offsets in the request: %d)",

@@ -20,9 +20,9 @@
 #include "base/trace.h"
 #include "broker/api/api.h"
 #include "broker/partition/replica_error.h"
-#include "broker/partition/upkeep.h"
 #include "broker/reconcile/group_order.h"
 #include "broker/reconcile/reconciler.h"
+#include "broker/route/delayed_operation.h"
 #include "broker/state/broker_process.h"
 #include "wire/start_partition_raft_group.h"
 
@@ -32,7 +32,7 @@
 #define KNOWING_NS 2000000000ull
 
 struct start_work {
-    struct upkeep_condition knows; /* waits until the metadata is known */
+    struct delayed_operation knows; /* waits until the metadata is known */
     struct request *request;
     struct partition_spec spec;
     const char *objection; /* NULL, or why the group cannot be started */
@@ -130,13 +130,13 @@ static void start(struct start_work *work)
     group_order_start(shard, &work->spec, work->objection, start_group_started, work);
 }
 
-static bool knows(struct upkeep_condition *condition)
+static bool knows(struct delayed_operation *condition)
 {
     struct start_work *work = container_of(condition, struct start_work, knows);
     return work->spec.join || reconciler_knows_founding(work->request->shard);
 }
 
-static void start_group_waited(struct upkeep_condition *condition, bool in_time)
+static void start_group_waited(struct delayed_operation *condition, bool in_time)
 {
     struct start_work *work = container_of(condition, struct start_work, knows);
     if (in_time) {
@@ -181,5 +181,6 @@ void api_start_partition_raft_group(struct request *request,
     }
     work->knows.holds = knows;
     work->knows.done = start_group_waited;
-    upkeep_wait(request->shard->upkeep, &work->knows, io_now_ns(request->shard->loop) + KNOWING_NS);
+    delayed_operation_start(request->shard, &work->knows,
+                            io_now_ns(request->shard->loop) + KNOWING_NS);
 }

@@ -6,8 +6,8 @@
  * Locality: shard 0.
  */
 #include "broker/api/api.h"
+#include "broker/partition/disk_room.h"
 #include "broker/partition/survey.h"
-#include "broker/partition/upkeep.h"
 #include "broker/peer/certificate_watch.h"
 #include "broker/state/broker_process.h"
 #include "broker/state/jwks_keeper.h"
@@ -26,15 +26,15 @@ static int32_t fewest_certificate_days(const struct broker_shard *shard)
 static void gathered(struct scatter *scatter)
 {
     struct request *request = scatter->request;
-    const struct upkeep *upkeep = request->shard->upkeep;
+    struct io_free_space space = disk_room_known(request->shard);
     struct survey_broker_response_shard shards[SHARDS_MAX];
     for (uint32_t i = 0; i < scatter->part_count; i++) {
         shards[i] = container_of(scatter_part_at(scatter, i), struct survey_part, part)->answer;
     }
     const struct survey_broker_response response = {
-        .started_ms = upkeep->started_ms,
-        .disk_free_bytes = (int64_t)upkeep->disk_room.known.free_bytes,
-        .disk_total_bytes = (int64_t)upkeep->disk_room.known.total_bytes,
+        .started_ms = request->shard->started_ms,
+        .disk_free_bytes = (int64_t)space.free_bytes,
+        .disk_total_bytes = (int64_t)space.total_bytes,
         .certificate_days = fewest_certificate_days(request->shard),
         .lacks_token_keys = jwks_keeper_lacks_keys(request->shard->broker),
         .shards = shards,

@@ -5,7 +5,6 @@
 #include "broker/api/producer_ids.h"
 
 #include "broker/controller/forward.h"
-#include "broker/partition/upkeep.h"
 #include "broker/state/broker_shard.h"
 #include "wire/allocate_producer_ids.h"
 
@@ -30,7 +29,7 @@ static void fetched(void *context, enum wire_error error, struct buf *buf, const
 {
     (void)buf;
     struct broker_shard *shard = context;
-    struct upkeep_producer_ids *ids = &shard->upkeep->producer_ids;
+    struct producer_id_pool *ids = &shard->producer_ids;
     struct allocate_producer_ids_response block;
     bool is_good = error == WIRE_ERROR_NONE && read_block(data, length, &block);
     ids->is_fetching = false;
@@ -50,7 +49,7 @@ static void fetched(void *context, enum wire_error error, struct buf *buf, const
 
 static void fetch_block(struct broker_shard *shard)
 {
-    struct upkeep_producer_ids *ids = &shard->upkeep->producer_ids;
+    struct producer_id_pool *ids = &shard->producer_ids;
     if (ids->is_fetching) {
         return;
     }
@@ -68,7 +67,7 @@ static void fetch_block(struct broker_shard *shard)
 
 void producer_ids_take(struct broker_shard *shard, struct producer_id_wait *wait)
 {
-    struct upkeep_producer_ids *ids = &shard->upkeep->producer_ids;
+    struct producer_id_pool *ids = &shard->producer_ids;
     if (ids->next < ids->end) {
         wait->done(wait, ids->next++);
         return;
@@ -78,6 +77,18 @@ void producer_ids_take(struct broker_shard *shard, struct producer_id_wait *wait
 
 void producer_ids_await_block(struct broker_shard *shard, struct producer_id_wait *wait)
 {
-    list_append(&shard->upkeep->producer_ids.waiting, &wait->node);
+    list_append(&shard->producer_ids.waiting, &wait->node);
     fetch_block(shard);
 }
+
+static void make(struct broker_shard *shard)
+{
+    list_init(&shard->producer_ids.waiting);
+}
+
+static bool is_idle(const struct broker_shard *shard)
+{
+    return !shard->producer_ids.is_fetching;
+}
+
+const struct shard_service producer_id_service = {.make = make, .is_idle = is_idle};

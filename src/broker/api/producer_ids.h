@@ -11,8 +11,9 @@
 #define BROKER_API_PRODUCER_IDS_H
 
 #include "broker/state/broker_hooks.h"
+#include "broker/state/shard_service.h"
 
-struct broker_shard;
+extern const struct shard_service producer_id_service;
 
 void producer_ids_take(struct broker_shard *shard, struct producer_id_wait *wait);
 /* Takes the id from the next block that arrives, and asks for a block unless one is on its way. */

@@ -9,7 +9,7 @@
 #include "broker/connection/request.h"
 #include "broker/controller/controller.h"
 #include "broker/controller/forward.h"
-#include "broker/partition/upkeep.h"
+#include "broker/route/delayed_operation.h"
 #include "broker/state/broker_shard.h"
 
 #define FORWARD_TIMEOUT_MS 30000
@@ -40,7 +40,7 @@ static void route(struct request *request)
 
 /* Lives in the request's arena. */
 struct held_request {
-    struct upkeep_condition condition;
+    struct delayed_operation condition;
     struct request *request;
 };
 
@@ -56,7 +56,7 @@ static bool needs_cluster(const struct request *request)
 static bool is_too_early(const struct request *request)
 {
     const struct broker_shard *shard = request->shard;
-    return (shard->upkeep->is_starting && needs_cluster(request)) ||
+    return (shard->is_starting && needs_cluster(request)) ||
            (!shard->metadata_is_loaded && access_depends_on_acls(request));
 }
 
@@ -64,19 +64,19 @@ static bool is_too_early(const struct request *request)
  * order. */
 static bool must_wait(const struct request *request)
 {
-    return is_too_early(request) || (request->shard->upkeep->held_requests > 0 &&
+    return is_too_early(request) || (request->shard->held_requests > 0 &&
                                      (needs_cluster(request) || access_depends_on_acls(request)));
 }
 
-static bool may_begin(struct upkeep_condition *condition)
+static bool may_begin(struct delayed_operation *condition)
 {
     return !is_too_early(container_of(condition, struct held_request, condition)->request);
 }
 
-static void waited(struct upkeep_condition *condition, bool in_time)
+static void waited(struct delayed_operation *condition, bool in_time)
 {
     struct request *request = container_of(condition, struct held_request, condition)->request;
-    request->shard->upkeep->held_requests--;
+    request->shard->held_requests--;
     if (in_time && !request->connection_is_gone) {
         route(request);
     } else {
@@ -105,6 +105,6 @@ void request_dispatch(struct request *request)
     wait->request = request;
     wait->condition.holds = may_begin;
     wait->condition.done = waited;
-    shard->upkeep->held_requests++;
-    upkeep_wait(shard->upkeep, &wait->condition, io_now_ns(shard->loop) + ACL_WAIT_NS);
+    shard->held_requests++;
+    delayed_operation_start(shard, &wait->condition, io_now_ns(shard->loop) + ACL_WAIT_NS);
 }

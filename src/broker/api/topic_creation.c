@@ -27,7 +27,7 @@
 
 /* ---- Waiting until they are here ---- */
 
-static bool are_here(struct upkeep_condition *condition)
+static bool are_here(struct delayed_operation *condition)
 {
     struct topic_creation *creation = container_of(condition, struct topic_creation, condition);
     for (int32_t i = 0; i < creation->count; i++) {
@@ -45,7 +45,7 @@ static bool are_here(struct upkeep_condition *condition)
     return true;
 }
 
-static void topic_creation_waited(struct upkeep_condition *condition, bool in_time)
+static void topic_creation_waited(struct delayed_operation *condition, bool in_time)
 {
     (void)in_time;
     struct topic_creation *creation = container_of(condition, struct topic_creation, condition);
@@ -124,7 +124,7 @@ static void topic_creation_answered(void *context, enum wire_error error, struct
     creation->awaited_partition = 0;
     creation->condition.holds = are_here;
     creation->condition.done = topic_creation_waited;
-    upkeep_wait(creation->shard->upkeep, &creation->condition, creation->deadline_ns);
+    delayed_operation_start(creation->shard, &creation->condition, creation->deadline_ns);
 }
 
 /* A topic that is not internal gets the defaults of the controller's broker. */

@@ -9,7 +9,7 @@
 #define BROKER_API_TOPIC_CREATION_H
 
 #include "base/arena.h"
-#include "broker/partition/upkeep.h"
+#include "broker/route/delayed_operation.h"
 #include "wire/cursor.h"
 #include "wire/error.h"
 
@@ -30,7 +30,7 @@ struct topic_creation {
     void (*done)(struct topic_creation *creation);
     void *context;
 
-    struct upkeep_condition condition; /* the module's own, as the next fields */
+    struct delayed_operation condition; /* the module's own, as the next fields */
     uint64_t deadline_ns;
     int32_t awaited_topic; /* place in names at which the search for leaders continues */
     uint32_t awaited_partition;

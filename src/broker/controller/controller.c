@@ -217,12 +217,12 @@ void controller_quarantine(struct broker_shard *shard,
                              sizeof description - 1, done, context);
 }
 
-void controller_start(struct broker_shard *shard)
+static void controller_start(struct broker_shard *shard)
 {
     founding_start(shard->founding, founders_known, shard);
 }
 
-struct controller *controller_new(struct broker_shard *shard)
+static void controller_new(struct broker_shard *shard)
 {
     struct controller *controller = memory_allocate_zeroed(sizeof *controller);
     controller->applier.type = &controller_applier_type;
@@ -233,14 +233,22 @@ struct controller *controller_new(struct broker_shard *shard)
     list_node_init(&controller->hook.node);
     controller->hook.run = end_of_turn;
     io_turn_hook_add(shard->loop, &controller->hook);
-    return controller;
+    shard->controller = controller;
 }
 
-void controller_free(struct controller *controller)
+static void controller_free(struct broker_shard *shard)
 {
+    struct controller *controller = shard->controller;
     ensure(!controller->addresses.is_reading);
     ensure(list_is_empty(&controller->deferred) && list_is_empty(&controller->proposals) &&
            list_is_empty(&controller->refused));
-    io_turn_hook_remove(controller->shard->loop, &controller->hook);
+    io_turn_hook_remove(shard->loop, &controller->hook);
     memory_free(controller);
 }
+
+const struct shard_service controller_service = {
+    .is_for_shard_0 = true,
+    .make = controller_new,
+    .start = controller_start,
+    .free = controller_free,
+};

@@ -13,6 +13,7 @@
 #include "base/list.h"
 #include "broker/controller/controller.h"
 #include "broker/controller/controller_addresses.h"
+#include "broker/state/shard_service.h"
 #include "replica/replica.h"
 
 /* A metadata record that waits to be committed. */
@@ -44,11 +45,8 @@ extern const struct applier_type controller_applier_type;
 /* Answers all proposals of the list with the error; NONE stands for the error of each proposal. */
 void controller_fail_proposals(struct list *proposals, enum wire_error error);
 
-/* To be called after the replica manager was made, because its turn hook must run first. */
-struct controller *controller_new(struct broker_shard *shard);
 /* Starts group 1 on this broker as soon as its founders are known.  A founder starts as a voter;
  * any other broker joins with an empty replica. */
-void controller_start(struct broker_shard *shard);
-void controller_free(struct controller *controller);
+extern const struct shard_service controller_service;
 
 #endif

@@ -24,7 +24,6 @@
 
 struct controller_upkeep {
     struct broker_shard *shard;
-    struct io_timer timer;
     uint32_t lost;               /* broker id of a voter that lost its disk; 0: none */
     uint32_t withdrawn;          /* broker id of a member whose replica is damaged; 0: none */
     uint64_t withdrawn_until_ns; /* unless that broker asks again */
@@ -240,10 +239,9 @@ bool controller_upkeep_withdraw(struct controller_upkeep *upkeep, uint32_t broke
 
 /* ---- Start and stop ---- */
 
-static void pass_due(struct io_timer *timer)
+static void pass_due(struct broker_shard *shard)
 {
-    struct controller_upkeep *upkeep = container_of(timer, struct controller_upkeep, timer);
-    struct broker_shard *shard = upkeep->shard;
+    struct controller_upkeep *upkeep = shard->controller_upkeep;
     lost_brokers_pass(&upkeep->lost_brokers);
     missing_votes_pass(&upkeep->missing_votes);
     if (!controller_is_leader(shard)) {
@@ -254,38 +252,36 @@ static void pass_due(struct io_timer *timer)
         keep_members(upkeep);
         help_leavers(upkeep);
     }
-    io_timer_start(shard->loop, timer, io_now_ns(shard->loop) + PASS_NS);
 }
 
-struct controller_upkeep *controller_upkeep_new(struct broker_shard *shard)
+static void controller_upkeep_new(struct broker_shard *shard)
 {
     struct controller_upkeep *upkeep = memory_allocate_zeroed(sizeof *upkeep);
     upkeep->shard = shard;
     upkeep->lost_brokers.shard = shard;
     upkeep->missing_votes.shard = shard;
-    io_timer_init(&upkeep->timer, pass_due);
-    return upkeep;
+    shard->controller_upkeep = upkeep;
 }
 
-void controller_upkeep_start(struct controller_upkeep *upkeep)
+static bool controller_upkeep_is_idle(const struct broker_shard *shard)
 {
-    io_timer_start(upkeep->shard->loop, &upkeep->timer, io_now_ns(upkeep->shard->loop) + PASS_NS);
-}
-
-void controller_upkeep_stop(struct controller_upkeep *upkeep)
-{
-    io_timer_stop(upkeep->shard->loop, &upkeep->timer);
-}
-
-bool controller_upkeep_is_idle(const struct controller_upkeep *upkeep)
-{
+    const struct controller_upkeep *upkeep = shard->controller_upkeep;
     return upkeep->under_way == 0 && lost_brokers_is_idle(&upkeep->lost_brokers) &&
            missing_votes_is_idle(&upkeep->missing_votes);
 }
 
-void controller_upkeep_free(struct controller_upkeep *upkeep)
+static void controller_upkeep_free(struct broker_shard *shard)
 {
-    require(controller_upkeep_is_idle(upkeep));
-    given_up_keeper_free(&upkeep->lost_brokers.keeper);
-    memory_free(upkeep);
+    require(controller_upkeep_is_idle(shard));
+    given_up_keeper_free(&shard->controller_upkeep->lost_brokers.keeper);
+    memory_free(shard->controller_upkeep);
 }
+
+const struct shard_service controller_upkeep_service = {
+    .is_for_shard_0 = true,
+    .make = controller_upkeep_new,
+    .tick = pass_due,
+    .tick_ns = PASS_NS,
+    .is_idle = controller_upkeep_is_idle,
+    .free = controller_upkeep_free,
+};

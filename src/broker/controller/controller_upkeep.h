@@ -14,18 +14,14 @@
 #ifndef BROKER_CONTROLLER_CONTROLLER_UPKEEP_H
 #define BROKER_CONTROLLER_CONTROLLER_UPKEEP_H
 
+#include "broker/state/shard_service.h"
+
 #include <stdbool.h>
 #include <stdint.h>
 
-struct broker_shard;
 struct controller_upkeep;
 
-struct controller_upkeep *controller_upkeep_new(struct broker_shard *shard);
-void controller_upkeep_start(struct controller_upkeep *upkeep);
-void controller_upkeep_stop(struct controller_upkeep *upkeep);
-/* Returns true when no work is in progress, so that controller_upkeep_free() may be called. */
-bool controller_upkeep_is_idle(const struct controller_upkeep *upkeep);
-void controller_upkeep_free(struct controller_upkeep *upkeep);
+extern const struct shard_service controller_upkeep_service;
 
 /* A broker with an empty replica of the controller group asks for its vote. */
 void controller_upkeep_note_lost(struct controller_upkeep *upkeep, uint32_t broker_id);

@@ -7,13 +7,13 @@
 #include "broker/connection/listener_address.h"
 #include "broker/connection/request.h"
 #include "broker/controller/advertised_controller.h"
-#include "broker/partition/upkeep.h"
+#include "broker/route/delayed_operation.h"
 #include "broker/state/broker_shard.h"
 
 #define WAIT_NS 10000000000ull
 
 struct first_metadata_wait {
-    struct upkeep_condition condition;
+    struct delayed_operation condition;
     struct request *request;
     void (*answer)(struct request *request);
 };
@@ -38,12 +38,12 @@ static bool knows_cluster(const struct request *request)
     return advertised_controller(request->shard) >= 0 && knows_listener(request);
 }
 
-static bool is_over(struct upkeep_condition *condition)
+static bool is_over(struct delayed_operation *condition)
 {
     return knows_cluster(container_of(condition, struct first_metadata_wait, condition)->request);
 }
 
-static void waited(struct upkeep_condition *condition, bool in_time)
+static void waited(struct delayed_operation *condition, bool in_time)
 {
     struct first_metadata_wait *wait =
         container_of(condition, struct first_metadata_wait, condition);
@@ -70,5 +70,5 @@ void first_metadata_await(struct request *request, void (*answer)(struct request
     wait->answer = answer;
     wait->condition.holds = is_over;
     wait->condition.done = waited;
-    upkeep_wait(shard->upkeep, &wait->condition, io_now_ns(shard->loop) + WAIT_NS);
+    delayed_operation_start(shard, &wait->condition, io_now_ns(shard->loop) + WAIT_NS);
 }

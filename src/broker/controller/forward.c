@@ -541,7 +541,7 @@ void forward_request(struct request *request, uint32_t timeout_ms,
     shard_post(shard->shard, 0, &forward->message);
 }
 
-struct forwarder *forwarder_new(struct broker_shard *shard)
+static void forwarder_new(struct broker_shard *shard)
 {
     struct forwarder *forwarder = memory_allocate_zeroed(sizeof *forwarder);
     forwarder->shard = shard;
@@ -549,7 +549,7 @@ struct forwarder *forwarder_new(struct broker_shard *shard)
     list_init(&forwarder->waiting);
     list_init(&forwarder->links);
     io_timer_init(&forwarder->retry, retry_due);
-    return forwarder;
+    shard->forwarder = forwarder;
 }
 
 struct relay *forwarder_relay(const struct forwarder *forwarder)
@@ -599,10 +599,11 @@ static void relay_stopped(void *context)
     free_if_stopped(forwarder);
 }
 
-void forwarder_stop(struct forwarder *forwarder)
+static void forwarder_stop(struct broker_shard *shard)
 {
+    struct forwarder *forwarder = shard->forwarder;
     forwarder->is_stopping = true;
-    io_timer_stop(forwarder->shard->loop, &forwarder->retry);
+    io_timer_stop(shard->loop, &forwarder->retry);
     try_waiting(forwarder);
     list_for_each(&forwarder->links, node) /* closed links are freed in a later turn */
     {
@@ -610,3 +611,23 @@ void forwarder_stop(struct forwarder *forwarder)
     }
     relay_stop(forwarder->relay, relay_stopped, forwarder);
 }
+
+static bool forwarder_is_gone(const struct broker_shard *shard)
+{
+    return shard->forwarder == NULL;
+}
+
+static void forwarder_free(struct broker_shard *shard)
+{
+    if (!forwarder_is_gone(shard)) { /* the shard never ran */
+        forwarder_stop(shard);
+    }
+}
+
+const struct shard_service forwarder_service = {
+    .is_for_shard_0 = true,
+    .make = forwarder_new,
+    .close = forwarder_stop,
+    .is_idle = forwarder_is_gone,
+    .free = forwarder_free,
+};

@@ -12,6 +12,7 @@
 #define BROKER_CONTROLLER_FORWARD_H
 
 #include "base/buf.h"
+#include "broker/state/shard_service.h"
 #include "wire/error.h"
 #include "wire/writer.h"
 
@@ -19,16 +20,15 @@
 #include <stddef.h>
 #include <stdint.h>
 
-struct broker_shard;
 struct relay;
 struct request;
 
 /* The part on shard 0: the forwards that wait for a leader, and the connections to leaders. */
 struct forwarder;
-struct forwarder *forwarder_new(struct broker_shard *shard);
-/* Fails all forwards.  The forwarder frees itself when its connections are closed. */
-void forwarder_stop(struct forwarder *forwarder);
-/* Returns the way to other brokers than the leader (relay.h), or NULL after forwarder_stop().
+/* The close fails all forwards.  The forwarder frees itself when its connections are closed. */
+extern const struct shard_service forwarder_service;
+
+/* Returns the way to other brokers than the leader (relay.h), or NULL after the close.
  * Accepts NULL. */
 struct relay *forwarder_relay(const struct forwarder *forwarder);
 /* Tries again, because the controller leader may have changed. */

@@ -309,7 +309,7 @@ static void round_due(struct io_timer *timer)
 
 /* ---- Start and stop ---- */
 
-struct founding *founding_new(struct broker_shard *shard)
+static void founding_new(struct broker_shard *shard)
 {
     const struct broker_config *config = shard->config;
     const struct data_directory *directory = &shard->broker->directory;
@@ -329,7 +329,7 @@ struct founding *founding_new(struct broker_shard *shard)
     }
     memcpy(founding->founders, directory->founders, sizeof founding->founders);
     founding->founder_count = directory->founder_count;
-    return founding;
+    shard->founding = founding;
 }
 
 void founding_start(struct founding *founding, void (*done)(void *context), void *context)
@@ -347,10 +347,11 @@ void founding_start(struct founding *founding, void (*done)(void *context), void
     io_timer_start(founding->shard->loop, &founding->timer, io_now_ns(founding->shard->loop));
 }
 
-void founding_stop(struct founding *founding)
+static void founding_stop(struct broker_shard *shard)
 {
+    struct founding *founding = shard->founding;
     founding->is_stopping = true;
-    io_timer_stop(founding->shard->loop, &founding->timer);
+    io_timer_stop(shard->loop, &founding->timer);
     for (uint32_t i = 0; i < founding->peer_count; i++) {
         if (founding->peers[i].client != NULL) {
             peer_client_close(founding->peers[i].client);
@@ -358,8 +359,9 @@ void founding_stop(struct founding *founding)
     }
 }
 
-bool founding_is_idle(const struct founding *founding)
+static bool founding_is_idle(const struct broker_shard *shard)
 {
+    const struct founding *founding = shard->founding;
     for (uint32_t i = 0; i < founding->peer_count; i++) {
         if (founding->peers[i].is_asking) {
             return false;
@@ -368,10 +370,10 @@ bool founding_is_idle(const struct founding *founding)
     return !founding->is_writing;
 }
 
-void founding_free(struct founding *founding)
+static void founding_free(struct broker_shard *shard)
 {
-    require(founding_is_idle(founding));
-    memory_free(founding);
+    require(founding_is_idle(shard));
+    memory_free(shard->founding);
 }
 
 uint32_t founding_founders(const struct founding *founding,
@@ -391,3 +393,11 @@ bool founding_is_founder(const struct founding *founding)
     }
     return false;
 }
+
+const struct shard_service founding_service = {
+    .is_for_shard_0 = true,
+    .make = founding_new,
+    .stop = founding_stop,
+    .is_idle = founding_is_idle,
+    .free = founding_free,
+};

@@ -25,21 +25,18 @@
 #define BROKER_CONTROLLER_FOUNDING_H
 
 #include "broker/state/data_directory.h"
+#include "broker/state/shard_service.h"
 
 #include <stdbool.h>
 #include <stdint.h>
 
-struct broker_shard;
 struct founding;
 
-struct founding *founding_new(struct broker_shard *shard);
+extern const struct shard_service founding_service;
+
 /* Calls done once, perhaps at once, when the founders are known and durable.  Does not call it
- * after founding_stop(). */
+ * after the service has stopped. */
 void founding_start(struct founding *founding, void (*done)(void *context), void *context);
-void founding_stop(struct founding *founding);
-/* Returns true when no request and no write is in progress. */
-bool founding_is_idle(const struct founding *founding);
-void founding_free(struct founding *founding);
 
 /* Returns the number of founders, which are durable; 0: not known yet. */
 uint32_t founding_founders(const struct founding *founding,

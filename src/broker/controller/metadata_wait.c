@@ -25,26 +25,26 @@ struct metadata_waits {
 
 /* A question, from another broker or this one, whether an index is applied here. */
 struct metadata_ask {
-    struct upkeep_condition condition;
+    struct delayed_operation condition;
     struct shard_message message;
     struct metadata_waits *waits;
     struct metadata_wait_message content;
 };
 
-struct metadata_waits *metadata_waits_new(struct broker_shard *shard)
+static void metadata_waits_new(struct broker_shard *shard)
 {
     struct metadata_waits *waits = memory_allocate_zeroed(sizeof *waits);
     waits->shard = shard;
     waits->last_ask =
         (int64_t)(io_random(shard->loop) >> 2); /* differs from the numbers of an earlier process */
     list_init(&waits->waiting);
-    return waits;
+    shard->metadata_waits = waits;
 }
 
-void metadata_waits_free(struct metadata_waits *waits)
+static void metadata_waits_free(struct broker_shard *shard)
 {
-    ensure(list_is_empty(&waits->waiting));
-    memory_free(waits);
+    ensure(list_is_empty(&shard->metadata_waits->waiting));
+    memory_free(shard->metadata_waits);
 }
 
 static bool send(struct broker_shard *shard, uint32_t to, int64_t ask, uint64_t index,
@@ -100,7 +100,7 @@ static void deliver_ask(struct shard *shard, struct shard_message *message)
     memory_free(asked);
 }
 
-static bool is_applied(struct upkeep_condition *condition)
+static bool is_applied(struct delayed_operation *condition)
 {
     const struct metadata_ask *asked = container_of(condition, struct metadata_ask, condition);
     const struct broker_shard *shard = asked->waits->shard;
@@ -118,7 +118,7 @@ static bool is_applied(struct upkeep_condition *condition)
     return view.applied_index >= asked->content.index;
 }
 
-static void applied(struct upkeep_condition *condition, bool in_time)
+static void applied(struct delayed_operation *condition, bool in_time)
 {
     struct metadata_ask *asked = container_of(condition, struct metadata_ask, condition);
     const struct broker_shard *shard = asked->waits->shard;
@@ -143,12 +143,12 @@ void metadata_waits_take(struct metadata_waits *waits, const struct metadata_wai
     asked->content = *message;
     asked->condition.holds = is_applied;
     asked->condition.done = applied;
-    upkeep_wait(shard->upkeep, &asked->condition, io_now_ns(shard->loop) + WAIT_NS);
+    delayed_operation_start(shard, &asked->condition, io_now_ns(shard->loop) + WAIT_NS);
 }
 
 /* ---- Waiting ---- */
 
-static bool have_applied(struct upkeep_condition *condition)
+static bool have_applied(struct delayed_operation *condition)
 {
     struct metadata_wait *wait = container_of(condition, struct metadata_wait, condition);
     uint32_t i = 0;
@@ -162,7 +162,7 @@ static bool have_applied(struct upkeep_condition *condition)
     return wait->awaited_count == 0;
 }
 
-static void waited(struct upkeep_condition *condition, bool in_time)
+static void waited(struct delayed_operation *condition, bool in_time)
 {
     (void)in_time;
     struct metadata_wait *wait = container_of(condition, struct metadata_wait, condition);
@@ -205,5 +205,11 @@ void metadata_wait_begin(struct broker_shard *shard, struct metadata_wait *wait)
     if (wait->deadline_ns != 0 && wait->deadline_ns < deadline_ns) {
         deadline_ns = wait->deadline_ns;
     }
-    upkeep_wait(shard->upkeep, &wait->condition, deadline_ns);
+    delayed_operation_start(shard, &wait->condition, deadline_ns);
 }
+
+const struct shard_service metadata_wait_service = {
+    .is_for_shard_0 = true,
+    .make = metadata_waits_new,
+    .free = metadata_waits_free,
+};

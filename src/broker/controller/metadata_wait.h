@@ -12,17 +12,15 @@
 #define BROKER_CONTROLLER_METADATA_WAIT_H
 
 #include "base/list.h"
-#include "broker/partition/upkeep.h"
+#include "broker/route/delayed_operation.h"
+#include "broker/state/shard_service.h"
 
 #include <stdbool.h>
 #include <stdint.h>
 
-struct broker_shard;
 struct metadata_waits;
 
-struct metadata_waits *metadata_waits_new(struct broker_shard *shard);
-/* To be called when no wait is left in upkeep. */
-void metadata_waits_free(struct metadata_waits *waits);
+extern const struct shard_service metadata_wait_service;
 
 /* Embedded in its owner, which fills in the first two fields. */
 struct metadata_wait {
@@ -32,7 +30,7 @@ struct metadata_wait {
     uint64_t deadline_ns;
 
     struct list_node node; /* private, as are the fields below */
-    struct upkeep_condition condition;
+    struct delayed_operation condition;
     struct metadata_waits *waits;
     int64_t ask;
     uint32_t *awaited; /* ids of the brokers that have not answered yet */

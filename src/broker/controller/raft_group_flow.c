@@ -229,19 +229,19 @@ void controller_stop_groups(struct broker_shard *shard, const struct cluster_top
     flow_begin(shard, flow, deadline_ns);
 }
 
-struct raft_group_flows *raft_group_flows_new(struct broker_shard *shard)
+static void raft_group_flows_new(struct broker_shard *shard)
 {
     struct raft_group_flows *flows = memory_allocate_zeroed(sizeof *flows);
     flows->shard = shard;
     list_init(&flows->flows);
     map_init(&flows->awaited);
-    return flows;
+    shard->flows = flows;
 }
 
-void raft_group_flows_stop(struct raft_group_flows *flows)
+static void raft_group_flows_stop(struct broker_shard *shard)
 {
-    flows->is_stopped = true;
-    list_for_each(&flows->flows, node)
+    shard->flows->is_stopped = true;
+    list_for_each(&shard->flows->flows, node)
     {
         struct flow *flow = container_of(node, struct flow, node);
         flow_close_targets(flow);
@@ -250,14 +250,22 @@ void raft_group_flows_stop(struct raft_group_flows *flows)
     }
 }
 
-bool raft_group_flows_are_done(const struct raft_group_flows *flows)
+static bool raft_group_flows_are_done(const struct broker_shard *shard)
 {
-    return list_is_empty(&flows->flows);
+    return list_is_empty(&shard->flows->flows);
 }
 
-void raft_group_flows_free(struct raft_group_flows *flows)
+static void raft_group_flows_free(struct broker_shard *shard)
 {
-    require(raft_group_flows_are_done(flows));
-    map_free(&flows->awaited);
-    memory_free(flows);
+    require(raft_group_flows_are_done(shard));
+    map_free(&shard->flows->awaited);
+    memory_free(shard->flows);
 }
+
+const struct shard_service raft_group_flow_service = {
+    .is_for_shard_0 = true,
+    .make = raft_group_flows_new,
+    .stop = raft_group_flows_stop,
+    .is_idle = raft_group_flows_are_done,
+    .free = raft_group_flows_free,
+};

@@ -13,17 +13,15 @@
 #ifndef BROKER_CONTROLLER_RAFT_GROUP_FLOW_H
 #define BROKER_CONTROLLER_RAFT_GROUP_FLOW_H
 
+#include "broker/state/shard_service.h"
+
 #include <stdbool.h>
 #include <stdint.h>
 
-struct broker_shard;
 struct raft_group_flows;
 
-struct raft_group_flows *raft_group_flows_new(struct broker_shard *shard);
-/* Ends all flows without an error, present and later ones.  The flows are gone some turns later. */
-void raft_group_flows_stop(struct raft_group_flows *flows);
-bool raft_group_flows_are_done(const struct raft_group_flows *flows);
-void raft_group_flows_free(struct raft_group_flows *flows);
+/* The stop ends all flows without an error, present and later ones. */
+extern const struct shard_service raft_group_flow_service;
 
 /* Notes the leader of a group; 0: the group has none. */
 void raft_group_flows_leader_known(struct raft_group_flows *flows, uint64_t group_id,

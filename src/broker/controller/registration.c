@@ -183,12 +183,12 @@ static void due(struct io_timer *timer)
     }
 }
 
-struct registration *registration_new(struct broker_shard *shard)
+static void registration_new(struct broker_shard *shard)
 {
     struct registration *registration = memory_allocate_zeroed(sizeof *registration);
     registration->shard = shard;
     io_timer_init(&registration->timer, due);
-    return registration;
+    shard->registration = registration;
 }
 
 void registration_wake(struct registration *registration)
@@ -199,19 +199,33 @@ void registration_wake(struct registration *registration)
     }
 }
 
-void registration_stop(struct registration *registration)
+static void registration_start(struct broker_shard *shard)
 {
-    registration->is_stopping = true;
-    io_timer_stop(registration->shard->loop, &registration->timer);
+    registration_wake(shard->registration);
 }
 
-bool registration_is_idle(const struct registration *registration)
+static void registration_stop(struct broker_shard *shard)
 {
-    return !registration->is_asking;
+    shard->registration->is_stopping = true;
+    io_timer_stop(shard->loop, &shard->registration->timer);
 }
 
-void registration_free(struct registration *registration)
+static bool registration_is_idle(const struct broker_shard *shard)
 {
-    require(registration_is_idle(registration));
-    memory_free(registration);
+    return !shard->registration->is_asking;
 }
+
+static void registration_free(struct broker_shard *shard)
+{
+    require(registration_is_idle(shard));
+    memory_free(shard->registration);
+}
+
+const struct shard_service registration_service = {
+    .is_for_shard_0 = true,
+    .make = registration_new,
+    .start = registration_start,
+    .stop = registration_stop,
+    .is_idle = registration_is_idle,
+    .free = registration_free,
+};

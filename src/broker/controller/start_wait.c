@@ -6,8 +6,8 @@
 
 #include "base/memory.h"
 #include "broker/partition/topic_place.h"
-#include "broker/partition/upkeep.h"
 #include "broker/peer/live_brokers.h"
+#include "broker/route/delayed_operation.h"
 #include "broker/state/broker_shard.h"
 
 /* Clients give a new connection ten seconds, and the tool gives it five. */
@@ -16,8 +16,7 @@
 #define OTHERS_WAIT_NS 500000000ull
 
 struct start_wait {
-    struct upkeep_condition condition;
-    struct broker_shard *shard;
+    struct delayed_operation condition;
     size_t topic_position; /* the topics before it have had their leaders */
     uint32_t awaited_partition;
 };
@@ -39,8 +38,8 @@ static bool knows_leaders(struct start_wait *wait)
 {
     const struct cluster_topic *topic = NULL;
     size_t position = wait->topic_position;
-    while ((topic = cluster_topic_next(wait->shard->metadata, &position)) != NULL) {
-        if (!topic_place_has_leaders(wait->shard, topic, &wait->awaited_partition)) {
+    while ((topic = cluster_topic_next(wait->condition.shard->metadata, &position)) != NULL) {
+        if (!topic_place_has_leaders(wait->condition.shard, topic, &wait->awaited_partition)) {
             return false;
         }
         wait->topic_position = position;
@@ -48,10 +47,10 @@ static bool knows_leaders(struct start_wait *wait)
     return true;
 }
 
-static bool knows_cluster(struct upkeep_condition *condition)
+static bool knows_cluster(struct delayed_operation *condition)
 {
     struct start_wait *wait = container_of(condition, struct start_wait, condition);
-    const struct broker_shard *shard = wait->shard;
+    const struct broker_shard *shard = wait->condition.shard;
     if (!shard->metadata_is_loaded) {
         return false;
     }
@@ -61,20 +60,23 @@ static bool knows_cluster(struct upkeep_condition *condition)
            (knows_brokers(shard) && knows_leaders(wait));
 }
 
-static void waited(struct upkeep_condition *condition, bool in_time)
+static void waited(struct delayed_operation *condition, bool in_time)
 {
     (void)in_time;
-    struct upkeep *upkeep = condition->upkeep;
-    upkeep->is_starting = upkeep->is_closing; /* a closing shard begins no waiting request */
+    struct broker_shard *shard = condition->shard;
+    shard->is_starting = shard->is_closing; /* a closing shard begins no waiting request */
     memory_free(container_of(condition, struct start_wait, condition));
 }
 
-void start_wait_begin(struct broker_shard *shard)
+static void start_wait_begin(struct broker_shard *shard)
 {
     struct start_wait *wait = memory_allocate_zeroed(sizeof *wait);
-    wait->shard = shard;
     wait->condition.holds = knows_cluster;
     wait->condition.done = waited;
-    shard->upkeep->is_starting = true;
-    upkeep_wait(shard->upkeep, &wait->condition, io_clock_ns(shard->loop) + WAIT_NS);
+    shard->is_starting = true;
+    delayed_operation_start(shard, &wait->condition, io_clock_ns(shard->loop) + WAIT_NS);
 }
+
+const struct shard_service start_wait_service = {
+    .start = start_wait_begin,
+};

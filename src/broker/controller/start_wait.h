@@ -12,11 +12,11 @@
 #ifndef BROKER_CONTROLLER_START_WAIT_H
 #define BROKER_CONTROLLER_START_WAIT_H
 
-struct broker_shard;
+#include "broker/state/shard_service.h"
 
-/* Sets upkeep->is_starting until the shard has loaded the metadata and has heard of the other
- * brokers and the leaders; for four seconds at most.  Call this before any other upkeep_wait(), so
+/* Sets shard->is_starting until the shard has loaded the metadata and has heard of the other
+ * brokers and the leaders; for four seconds at most.  Starts before any other delayed operation, so
  * that all waiting requests see the end in the same turn and keep their order. */
-void start_wait_begin(struct broker_shard *shard);
+extern const struct shard_service start_wait_service;
 
 #endif

@@ -6,7 +6,6 @@
 
 #include "broker/connection/request.h"
 #include "broker/coordinator/state_machine.h"
-#include "broker/partition/upkeep.h"
 #include "broker/state/broker_shard.h"
 
 #include <string.h>
@@ -95,6 +94,5 @@ bool coordinator_may_log(struct broker_shard *shard, const char *cause, struct w
     uint64_t missed = 0;
     uint64_t source = line_limit_source(LINE_LIMIT_SOURCE, cause, strlen(cause));
     source = line_limit_source(source, subject.data, (size_t)subject.length);
-    return line_limit_allows_source(&shard->upkeep->txn_lines, io_now_ns(shard->loop), source,
-                                    &missed);
+    return line_limit_allows_source(&shard->txn_lines, io_now_ns(shard->loop), source, &missed);
 }

@@ -11,8 +11,8 @@
 #include "broker/coordinator/metadata_proof.h"
 #include "broker/coordinator/state_machine.h"
 #include "broker/partition/topic_place.h"
-#include "broker/partition/upkeep.h"
 #include "broker/state/broker_shard.h"
+#include "broker/state/data_age.h"
 #include "consumer/consumer.h"
 #include "consumer/doubt.h"
 
@@ -102,7 +102,7 @@ static void forget_if_due(struct group_coordinator *coordinator)
     }
     if (now_ms >= coordinator->expire_ms) {
         coordinator->expire_ms = now_ms + EXPIRE_MS;
-        consumer_table_set_time(coordinator->table, now_ms, upkeep_deletion_time_ms(shard));
+        consumer_table_set_time(coordinator->table, now_ms, data_age_deletion_time_ms(shard));
         consumer_table_expire(coordinator->table);
     }
 }

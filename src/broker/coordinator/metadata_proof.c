@@ -4,7 +4,6 @@
  */
 #include "broker/coordinator/metadata_proof.h"
 
-#include "broker/partition/upkeep.h"
 #include "broker/state/broker_shard.h"
 #include "cluster/producer_ids.h"
 #include "consumer/doubt.h"
@@ -19,10 +18,10 @@ static void block_arrived(struct producer_id_wait *wait, int64_t producer_id)
 
 static void await_block(struct metadata_proof *proof, struct broker_shard *shard)
 {
-    if (shard->upkeep->is_closing) {
+    if (shard->is_closing) {
         return;
     }
-    bool is_old = proof->step == PROOF_NONE && shard->upkeep->producer_ids.is_fetching;
+    bool is_old = proof->step == PROOF_NONE && shard->producer_ids.is_fetching;
     proof->step = is_old ? PROOF_AWAITS_OLD_BLOCK : PROOF_AWAITS_BLOCK;
     proof->wait.done = block_arrived;
     list_node_init(&proof->wait.node);

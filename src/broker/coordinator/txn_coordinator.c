@@ -13,8 +13,8 @@
 #include "broker/coordinator/coordinator_kind.h"
 #include "broker/coordinator/state_machine.h"
 #include "broker/coordinator/txn_markers.h"
-#include "broker/partition/upkeep.h"
 #include "broker/state/broker_shard.h"
+#include "broker/state/data_age.h"
 
 #include <inttypes.h>
 
@@ -68,10 +68,11 @@ static struct txn_table *table_of(void *state)
 static void *enter(void *state, int64_t now_ms, int64_t wall_ms)
 {
     struct txn_coordinator *coordinator = state;
-    txn_table_set_time(coordinator->table, (struct txn_time){.now_ms = now_ms,
-                                                             .wall_ms = wall_ms,
-                                                             .deletion_ms = upkeep_deletion_time_ms(
-                                                                 coordinator->shard)});
+    txn_table_set_time(
+        coordinator->table,
+        (struct txn_time){.now_ms = now_ms,
+                          .wall_ms = wall_ms,
+                          .deletion_ms = data_age_deletion_time_ms(coordinator->shard)});
     return coordinator->table;
 }
 

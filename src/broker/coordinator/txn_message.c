@@ -9,7 +9,6 @@
 #include "broker/coordinator/txn_coordinator.h"
 #include "broker/partition/leader_call.h"
 #include "broker/partition/partition_markers.h"
-#include "broker/partition/upkeep.h"
 #include "broker/peer/peer_link.h"
 #include "broker/state/broker_shard.h"
 #include "wire/tell_transactions.h"
@@ -139,7 +138,7 @@ static bool read_message(struct tell_transactions_request *message, struct buf_s
 static uint32_t serve_own_part(struct broker_shard *shard, uint32_t from_broker_id,
                                const struct tell_transactions_request *message)
 {
-    if (shard->upkeep == NULL || shard->upkeep->is_closing) {
+    if (shard->is_closing) {
         return 0;
     }
     uint32_t here = broker_shard_id(shard);

@@ -4,10 +4,18 @@
  */
 #include "broker/partition/alive_mark.h"
 
-#include "broker/partition/upkeep.h"
+#include "base/memory.h"
 #include "broker/state/broker_process.h"
+#include "broker/state/data_age.h"
 
 #define INTERVAL_NS (60ull * 1000 * 1000 * 1000)
+
+struct alive_mark {
+    struct broker_shard *shard;
+    struct io_work work;
+    int64_t alive_ms;
+    bool is_writing;
+};
 
 static void run(struct io_work *work)
 {
@@ -20,33 +28,40 @@ static void done(struct io_work *work)
     container_of(work, struct alive_mark, work)->is_writing = false;
 }
 
-static void write_mark(struct alive_mark *mark)
+static void write_mark(struct broker_shard *shard)
 {
+    struct alive_mark *mark = shard->alive_mark;
     if (!mark->is_writing) {
         mark->is_writing = true;
-        mark->alive_ms = upkeep_deletion_time_ms(mark->shard);
+        mark->alive_ms = data_age_deletion_time_ms(shard);
         mark->work = (struct io_work){.run = run, .done = done};
         list_node_init(&mark->work.node);
-        io_work_submit(mark->shard->loop, &mark->work);
+        io_work_submit(shard->loop, &mark->work);
     }
 }
 
-static void due(struct io_timer *timer)
+static void make(struct broker_shard *shard)
 {
-    struct alive_mark *mark = container_of(timer, struct alive_mark, timer);
-    write_mark(mark);
-    io_timer_start(mark->shard->loop, timer, io_now_ns(mark->shard->loop) + INTERVAL_NS);
+    shard->alive_mark = memory_allocate_zeroed(sizeof *shard->alive_mark);
+    shard->alive_mark->shard = shard;
 }
 
-void alive_mark_start(struct alive_mark *mark, struct broker_shard *shard)
+static bool is_idle(const struct broker_shard *shard)
 {
-    mark->shard = shard;
-    io_timer_init(&mark->timer, due);
-    io_timer_start(shard->loop, &mark->timer, io_now_ns(shard->loop) + INTERVAL_NS);
+    return !shard->alive_mark->is_writing;
 }
 
-void alive_mark_stop(struct alive_mark *mark)
+static void free_mark(struct broker_shard *shard)
 {
-    io_timer_stop(mark->shard->loop, &mark->timer);
-    write_mark(mark);
+    memory_free(shard->alive_mark);
 }
+
+const struct shard_service alive_mark_service = {
+    .is_for_shard_0 = true,
+    .make = make,
+    .tick = write_mark,
+    .tick_ns = INTERVAL_NS,
+    .stop = write_mark,
+    .is_idle = is_idle,
+    .free = free_mark,
+};

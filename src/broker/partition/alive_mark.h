@@ -5,29 +5,13 @@
  * (age_clock.h).
  *
  * Locality: shard 0.
- *
- * Private: for this folder alone.
  */
 #ifndef BROKER_PARTITION_ALIVE_MARK_H
 #define BROKER_PARTITION_ALIVE_MARK_H
 
-#include "io/file.h"
+#include "broker/state/shard_service.h"
 
-#include <stdbool.h>
-
-struct broker_shard;
-
-struct alive_mark {
-    struct broker_shard *shard;
-    struct io_timer timer;
-    struct io_work work;
-    int64_t alive_ms;
-    bool is_writing;
-};
-
-/* Writes the mark every minute from now on. */
-void alive_mark_start(struct alive_mark *mark, struct broker_shard *shard);
-/* Writes the mark a last time.  The write has ended when is_writing is false. */
-void alive_mark_stop(struct alive_mark *mark);
+/* Writes the mark every minute, and at the stop. */
+extern const struct shard_service alive_mark_service;
 
 #endif

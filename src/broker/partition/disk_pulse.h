@@ -9,20 +9,14 @@
  * elections would make it slower.
  *
  * Locality: one for each shard.
- *
- * Private: for this folder alone.
  */
 #ifndef BROKER_PARTITION_DISK_PULSE_H
 #define BROKER_PARTITION_DISK_PULSE_H
 
-struct broker_shard;
-struct disk_pulse;
+#include "broker/state/shard_service.h"
 
 #define DISK_PULSE_HUNG_NS 5000000000ull
 
-struct disk_pulse *disk_pulse_new(struct broker_shard *shard);
-void disk_pulse_start(struct disk_pulse *pulse);
-void disk_pulse_stop(struct disk_pulse *pulse);
-void disk_pulse_free(struct disk_pulse *pulse);
+extern const struct shard_service disk_pulse_service;
 
 #endif

@@ -7,6 +7,7 @@
 #include "broker/partition/disk_room.h"
 
 #include "base/list.h"
+#include "base/memory.h"
 #include "base/trace.h"
 #include "broker/state/broker_shard.h"
 #include "broker/state/held_room.h"
@@ -19,6 +20,17 @@
 #define FILES_MIN 256u /* enough for some dozens of new partitions */
 #define AGAIN_BYTES                                                                                \
     (1ull << 20) /* bytes free beyond the reserve at which the shard takes data again */
+
+struct disk_room {
+    struct broker_shard *shard;
+    struct io_work work;
+    bool is_looking;
+    bool adjusts_held_room; /* shard 0 */
+    struct io_free_space
+        room; /* as last measured, without the space that is held or was given back */
+    struct io_free_space known; /* the shard's copy, which no running check writes */
+    int result;
+};
 
 /* Transfers once only: if all brokers are short of space, leaderships would move in circles. */
 static void transfer_leaderships(struct broker_shard *shard)
@@ -127,29 +139,50 @@ static void looked_at(struct io_work *work)
 }
 
 /* A disk that hangs blocks the worker, and nothing else. */
-static void look_due(struct io_timer *timer)
+static void look_due(struct broker_shard *shard)
 {
-    struct disk_room *room = container_of(timer, struct disk_room, timer);
+    struct disk_room *room = shard->disk_room;
     if (!room->is_looking) {
         room->is_looking = true;
         list_node_init(&room->work.node);
-        io_work_submit(room->shard->loop, &room->work);
+        io_work_submit(shard->loop, &room->work);
     }
-    io_timer_start(room->shard->loop, timer, io_now_ns(room->shard->loop) + LOOK_NS);
 }
 
-void disk_room_start(struct disk_room *room, struct broker_shard *shard)
+struct io_free_space disk_room_known(const struct broker_shard *shard)
 {
-    room->shard = shard;
-    room->adjusts_held_room = shard->controller != NULL;
-    room->work = (struct io_work){.run = look, .done = looked_at};
-    look(&room->work);
-    looked_at(&room->work);
-    io_timer_init(&room->timer, look_due);
-    io_timer_start(shard->loop, &room->timer, io_now_ns(shard->loop) + LOOK_NS);
+    return shard->disk_room->known;
 }
 
-void disk_room_stop(struct disk_room *room)
+static void make(struct broker_shard *shard)
 {
-    io_timer_stop(room->shard->loop, &room->timer);
+    shard->disk_room = memory_allocate(sizeof *shard->disk_room);
+    *shard->disk_room = (struct disk_room){.shard = shard,
+                                           .work = {.run = look, .done = looked_at},
+                                           .adjusts_held_room = broker_shard_id(shard) == 0};
 }
+
+static void start(struct broker_shard *shard)
+{
+    look(&shard->disk_room->work);
+    looked_at(&shard->disk_room->work);
+}
+
+static bool is_idle(const struct broker_shard *shard)
+{
+    return !shard->disk_room->is_looking;
+}
+
+static void free_state(struct broker_shard *shard)
+{
+    memory_free(shard->disk_room);
+}
+
+const struct shard_service disk_room_service = {
+    .make = make,
+    .start = start,
+    .tick = look_due,
+    .tick_ns = LOOK_NS,
+    .is_idle = is_idle,
+    .free = free_state,
+};

@@ -15,34 +15,18 @@
  * A failed write still ends the broker, as every failed write does (log.md).  The next start finds
  * the disk full and takes no data.
  *
- * Locality: one for each shard, part of its upkeep.
- *
- * Private: for this folder alone.
+ * Locality: one for each shard.
  */
 #ifndef BROKER_PARTITION_DISK_ROOM_H
 #define BROKER_PARTITION_DISK_ROOM_H
 
+#include "broker/state/shard_service.h"
 #include "io/file.h"
 
-#include <stdbool.h>
+/* Checks at the start, which may block, and then every second. */
+extern const struct shard_service disk_room_service;
 
-struct broker_shard;
-
-struct disk_room {
-    struct broker_shard *shard;
-    struct io_timer timer;
-    struct io_work work;
-    bool is_looking;
-    bool adjusts_held_room; /* shard 0 */
-    struct io_free_space
-        room; /* as last measured, without the space that is held or was given back */
-    struct io_free_space known; /* the shard's copy, which no running check writes */
-    int result;
-};
-
-/* Checks once, which may block, and then every second. */
-void disk_room_start(struct disk_room *room, struct broker_shard *shard);
-/* Stops the checks, which have ended when is_looking is false. */
-void disk_room_stop(struct disk_room *room);
+/* Returns the result of the last check. */
+struct io_free_space disk_room_known(const struct broker_shard *shard);
 
 #endif

@@ -6,7 +6,6 @@
 
 #include "base/array.h"
 #include "broker/partition/leader_table.h"
-#include "broker/partition/upkeep.h"
 #include "broker/peer/peer_link.h"
 #include "broker/state/broker_hooks.h"
 #include "broker/state/broker_shard.h"
@@ -128,7 +127,7 @@ static void depart(struct io_timer *timer)
 static void call_is_due(struct io_timer *timer)
 {
     struct leader_call *call = container_of(timer, struct leader_call, timer);
-    struct leader_calls *calls = call->shard->upkeep->leader_calls;
+    struct leader_calls *calls = call->shard->leader_calls;
     list_remove(&call->node);
     list_append(&calls->due, &call->node);
     depart_soon(calls);
@@ -137,7 +136,7 @@ static void call_is_due(struct io_timer *timer)
 void leader_call_start(struct broker_shard *shard, struct leader_call *call,
                        const struct leader_call_type *type)
 {
-    struct leader_calls *calls = shard->upkeep->leader_calls;
+    struct leader_calls *calls = shard->leader_calls;
     if (calls->next_id == 0) { /* random, so that no response to an earlier process fits */
         uint64_t random = 0;
         io_random_secure(shard->loop, &random, sizeof random);
@@ -158,7 +157,7 @@ void leader_call_start(struct broker_shard *shard, struct leader_call *call,
 
 void leader_call_end(struct leader_call *call)
 {
-    map_take(&call->shard->upkeep->leader_calls->by_id, (uint64_t)call->id);
+    map_take(&call->shard->leader_calls->by_id, (uint64_t)call->id);
     list_remove(&call->node);
     io_timer_stop(call->shard->loop, &call->timer);
 }
@@ -168,7 +167,7 @@ void leader_call_end(struct leader_call *call)
 void leader_calls_respond(struct broker_shard *shard, uint32_t broker_id, int64_t call_id,
                           enum wire_error error)
 {
-    struct leader_calls *calls = shard->upkeep->leader_calls;
+    struct leader_calls *calls = shard->leader_calls;
     struct outbox *outbox = outbox_for(calls, broker_id);
     array_reserve(outbox->responses, outbox->response_capacity, outbox->response_count + 1);
     outbox->responses[outbox->response_count++] = (struct leader_call_response){call_id, error};
@@ -177,7 +176,7 @@ void leader_calls_respond(struct broker_shard *shard, uint32_t broker_id, int64_
 
 void leader_calls_take_response(struct broker_shard *shard, int64_t call_id, enum wire_error error)
 {
-    struct leader_call *call = map_get(&shard->upkeep->leader_calls->by_id, (uint64_t)call_id);
+    struct leader_call *call = map_get(&shard->leader_calls->by_id, (uint64_t)call_id);
     if (call != NULL) {
         pause_call(call);
         call->type->responded(call, error);
@@ -186,7 +185,7 @@ void leader_calls_take_response(struct broker_shard *shard, int64_t call_id, enu
 
 /* ---- Life ---- */
 
-struct leader_calls *leader_calls_new(struct broker_shard *shard)
+static void leader_calls_new(struct broker_shard *shard)
 {
     struct leader_calls *calls = memory_allocate_zeroed(sizeof *calls);
     calls->shard = shard;
@@ -195,11 +194,12 @@ struct leader_calls *leader_calls_new(struct broker_shard *shard)
     list_init(&calls->due);
     list_init(&calls->filled);
     io_timer_init(&calls->departure, depart);
-    return calls;
+    shard->leader_calls = calls;
 }
 
-void leader_calls_free(struct leader_calls *calls)
+static void leader_calls_free(struct broker_shard *shard)
 {
+    struct leader_calls *calls = shard->leader_calls;
     require(calls->by_id.count == 0);
     size_t position = 0;
     struct outbox *outbox;
@@ -207,8 +207,13 @@ void leader_calls_free(struct leader_calls *calls)
         memory_free(outbox->responses);
         memory_free(outbox);
     }
-    io_timer_stop(calls->shard->loop, &calls->departure);
+    io_timer_stop(shard->loop, &calls->departure);
     map_free(&calls->outboxes);
     map_free(&calls->by_id);
     memory_free(calls);
 }
+
+const struct shard_service leader_call_service = {
+    .make = leader_calls_new,
+    .free = leader_calls_free,
+};

@@ -13,11 +13,11 @@
 #define BROKER_PARTITION_LEADER_CALL_H
 
 #include "base/list.h"
+#include "broker/state/shard_service.h"
 #include "io/loop.h"
 #include "io/shard.h"
 #include "wire/error.h"
 
-struct broker_shard;
 struct leader_call;
 struct leader_calls;
 
@@ -64,9 +64,7 @@ struct leader_call_batch {
     struct leader_call_response responses[LEADER_CALL_BATCH_MAX];
 };
 
-struct leader_calls *leader_calls_new(struct broker_shard *shard);
-/* Call this when no partition is left, and so no call. */
-void leader_calls_free(struct leader_calls *calls);
+extern const struct shard_service leader_call_service;
 
 void leader_call_start(struct broker_shard *shard, struct leader_call *call,
                        const struct leader_call_type *type);

@@ -20,7 +20,6 @@
 
 struct leader_feed {
     struct broker_shard *shard;
-    struct io_turn_hook hook;
     struct io_timer look;     /* time of the next check of the replicas in sync */
     struct leader_news *news; /* of this turn */
     uint32_t count;
@@ -142,9 +141,9 @@ static void announce_own(struct leader_feed *feed)
     }
 }
 
-static void end_of_turn(struct io_turn_hook *hook)
+static void end_of_turn(struct broker_shard *shard)
 {
-    struct leader_feed *feed = container_of(hook, struct leader_feed, hook);
+    struct leader_feed *feed = shard->leader_feed;
     if (feed->count > 0) {
         post_news(feed->shard, feed->news, feed->count);
         announce_own(feed);
@@ -255,21 +254,24 @@ void leader_feed_tell(struct leader_feed *feed, struct io_stream *stream)
     memory_free(news);
 }
 
-struct leader_feed *leader_feed_new(struct broker_shard *shard)
+static void leader_feed_new(struct broker_shard *shard)
 {
     struct leader_feed *feed = memory_allocate_zeroed(sizeof *feed);
     feed->shard = shard;
-    list_node_init(&feed->hook.node);
-    feed->hook.run = end_of_turn;
     io_timer_init(&feed->look, look_due);
-    io_turn_hook_add(shard->loop, &feed->hook);
-    return feed;
+    shard->leader_feed = feed;
 }
 
-void leader_feed_free(struct leader_feed *feed)
+static void leader_feed_free(struct broker_shard *shard)
 {
-    io_turn_hook_remove(feed->shard->loop, &feed->hook);
-    io_timer_stop(feed->shard->loop, &feed->look);
+    struct leader_feed *feed = shard->leader_feed;
+    io_timer_stop(shard->loop, &feed->look);
     memory_free(feed->news);
     memory_free(feed);
 }
+
+const struct shard_service leader_feed_service = {
+    .make = leader_feed_new,
+    .end_turn = end_of_turn,
+    .free = leader_feed_free,
+};

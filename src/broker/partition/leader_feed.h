@@ -13,16 +13,14 @@
 #define BROKER_PARTITION_LEADER_FEED_H
 
 #include "broker/partition/leader_table.h"
+#include "broker/state/shard_service.h"
 
 #include <stdint.h>
 
-struct broker_shard;
 struct io_stream;
 struct leader_feed;
 
-/* Call this when the replica manager exists, whose turn hook must run before this one's. */
-struct leader_feed *leader_feed_new(struct broker_shard *shard);
-void leader_feed_free(struct leader_feed *feed);
+extern const struct shard_service leader_feed_service;
 
 /* Announces all groups that this shard leads to a broker that has just connected. */
 void leader_feed_tell(struct leader_feed *feed, struct io_stream *stream);

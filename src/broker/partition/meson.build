@@ -30,5 +30,4 @@ broker_sources += files(
   'tombstone_rounds.c',
   'topic_place.c',
   'txn_verify.c',
-  'upkeep.c',
 )

@@ -11,8 +11,8 @@
 #include "base/memory.h"
 #include "base/trace.h"
 #include "broker/partition/partition_state.h"
-#include "broker/partition/upkeep.h"
 #include "broker/state/broker_shard.h"
+#include "broker/state/data_age.h"
 
 #include <errno.h>
 #include <inttypes.h>
@@ -21,6 +21,14 @@
 #define NS_A_MS 1000000u
 /* Time until a failed compaction is tried again; other partitions go first. */
 #define RETRY_NS (300ull * 1000 * 1000 * 1000)
+
+struct partition_compactor {
+    struct broker_shard *shard;
+    struct io_timer timer;
+    struct partition *partition; /* being compacted; NULL: none */
+    struct log_compaction compaction;
+    uint64_t *heads;
+};
 
 static void start_timer(struct partition_compactor *compactor, uint64_t pause_ns)
 {
@@ -58,7 +66,7 @@ static struct partition *choose(struct broker_shard *shard)
         }
         struct log_compaction_extent extent;
         log_compaction_measure(replica_group_log(partition->group), &partition->rules.compaction,
-                               applied_index(partition), upkeep_age_time_ms(shard), &extent);
+                               applied_index(partition), data_age_time_ms(shard), &extent);
         clean_bytes += extent.clean_bytes;
         dirty_bytes += extent.dirty_bytes;
         if (!extent.is_due) {
@@ -152,7 +160,7 @@ static void begin(struct partition_compactor *compactor, struct partition *parti
     uint64_t floor = is_hosting || producer_knows_transactions(partition->producers)
                          ? floor_for_appliers(partition)
                          : 0;
-    int64_t now_ms = upkeep_age_time_ms(shard);
+    int64_t now_ms = data_age_time_ms(shard);
     compactor->compaction = (struct log_compaction){
         .rules = partition->rules.compaction,
         .applied_index = applied_index(partition),
@@ -185,16 +193,27 @@ static void due(struct io_timer *timer)
 
 /* ---- Life ---- */
 
-void partition_compactor_start(struct partition_compactor *compactor, struct broker_shard *shard)
+static void make(struct broker_shard *shard)
 {
-    require(compactor->shard == NULL);
-    compactor->shard = shard;
-    io_timer_init(&compactor->timer, due);
-    start_timer(compactor, (uint64_t)shard->config->compaction_check_ms * NS_A_MS);
+    shard->compactor = memory_allocate_zeroed(sizeof *shard->compactor);
+    shard->compactor->shard = shard;
+    io_timer_init(&shard->compactor->timer, due);
 }
 
-void partition_compactor_stop(struct partition_compactor *compactor)
+static void start(struct broker_shard *shard)
 {
-    require(compactor->partition == NULL);
-    io_timer_stop(compactor->shard->loop, &compactor->timer);
+    start_timer(shard->compactor, (uint64_t)shard->config->compaction_check_ms * NS_A_MS);
 }
+
+static void free_compactor(struct broker_shard *shard)
+{
+    require(shard->compactor->partition == NULL);
+    io_timer_stop(shard->loop, &shard->compactor->timer);
+    memory_free(shard->compactor);
+}
+
+const struct shard_service compaction_service = {
+    .make = make,
+    .start = start,
+    .free = free_compactor,
+};

@@ -22,7 +22,6 @@
 
 #include "base/assert.h"
 #include "broker/partition/read_replica.h"
-#include "broker/partition/upkeep.h"
 #include "broker/state/broker_shard.h"
 #include "log/compact_prefix.h"
 #include "wire/fetch.h"
@@ -324,7 +323,8 @@ static void answer(struct scatter_part *part, uint64_t bytes)
     scatter_part_done(part);
 }
 
-void fetch_part_read(struct fetch_part *part)
+/* Reads all items: the part returns, or goes on waiting. */
+static void read_part(struct fetch_part *part)
 {
     require(part->loading == 0);
     struct look found = {0};
@@ -356,7 +356,7 @@ static void loaded(struct log_wait *wait)
     item->is_loading = false;
     part->loading--;
     if (part->loading == 0) {
-        fetch_part_read(part);
+        read_part(part);
     }
 }
 
@@ -364,7 +364,7 @@ static void stop(struct scatter_part *base)
 {
     struct fetch_part *part = container_of(base, struct fetch_part, part);
     if (part->loading == 0) {
-        fetch_part_read(part);
+        read_part(part);
     }
 }
 
@@ -378,7 +378,7 @@ static void perform(struct scatter_part *base)
         item->wait.resume = loaded;
         list_node_init(&item->watch);
     }
-    fetch_part_read(part);
+    read_part(part);
 }
 
 const struct scatter_type fetch_scatter_type = {
@@ -389,13 +389,46 @@ const struct scatter_type fetch_scatter_type = {
     .arena_bytes_max = RESULTS_BYTES_MAX,
 };
 
-/* ---- What the group tells ---- */
+/* ---- Changes in partitions ---- */
 
 void partition_wake_fetches(struct partition *partition)
 {
     struct list_node *node;
     while ((node = list_take_first(&partition->fetches)) != NULL) {
-        struct fetch_item *item = container_of(node, struct fetch_item, watch);
-        upkeep_fetch_is_due(partition->shard->upkeep, part_of(item));
+        struct fetch_part *part = part_of(container_of(node, struct fetch_item, watch));
+        if (!list_is_linked(&part->node)) {
+            list_append(&partition->shard->due_fetches, &part->node);
+            io_loop_again(partition->shard->loop);
+        }
     }
 }
+
+/* Parts that become due meanwhile wait for the next turn. */
+static void read_due_parts(struct broker_shard *shard)
+{
+    struct list due;
+    struct list_node *node;
+    list_init(&due);
+    while ((node = list_take_first(&shard->due_fetches)) != NULL) {
+        list_append(&due, node);
+    }
+    while ((node = list_take_first(&due)) != NULL) {
+        read_part(container_of(node, struct fetch_part, node));
+    }
+}
+
+static void make(struct broker_shard *shard)
+{
+    list_init(&shard->due_fetches);
+}
+
+static bool is_idle(const struct broker_shard *shard)
+{
+    return list_is_empty(&shard->due_fetches);
+}
+
+const struct shard_service fetch_service = {
+    .make = make,
+    .end_turn = read_due_parts,
+    .is_idle = is_idle,
+};

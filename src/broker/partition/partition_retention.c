@@ -10,6 +10,12 @@
 
 #include "broker/partition/partition_state.h"
 #include "broker/state/broker_shard.h"
+#include "broker/state/data_age.h"
+
+/* Partitions that retention checks in a turn, so that a broker with thousands of them keeps its
+ * turns short. */
+#define PARTITIONS_A_TURN 64
+#define NEXT_TURN_NS 1000000u
 
 void partition_apply_retention(struct partition *partition, int64_t now_ms)
 {
@@ -37,3 +43,24 @@ void partition_apply_retention(struct partition *partition, int64_t now_ms)
                            (int64_t)partition->tombstone_floor);
     partition_expire_producers(partition, now_ms);
 }
+
+static void visit_partitions(struct broker_shard *shard)
+{
+    for (uint32_t i = 0; i < PARTITIONS_A_TURN; i++) {
+        struct partition *partition = map_next(&shard->partitions, &shard->retention_position);
+        if (partition == NULL) {
+            partition_count_transactions(shard);
+            shard->retention_position = 0;
+            return;
+        }
+        partition_apply_retention(partition, data_age_deletion_time_ms(shard));
+    }
+}
+
+static uint64_t pause_ns(const struct broker_shard *shard)
+{
+    return shard->retention_position != 0 ? NEXT_TURN_NS
+                                          : (uint64_t)shard->config->retention_check_ms * 1000000u;
+}
+
+const struct shard_service retention_service = {.tick = visit_partitions, .next_tick_ns = pause_ns};

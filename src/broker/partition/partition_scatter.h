@@ -14,6 +14,7 @@
 #include "base/list.h"
 #include "broker/partition/partition_entrance.h"
 #include "broker/route/scatter.h"
+#include "broker/state/shard_service.h"
 #include "io/loop.h"
 #include "log/log.h"
 #include "wire/batch.h"
@@ -117,9 +118,8 @@ struct fetch_part {
 };
 
 extern const struct scatter_type fetch_scatter_type;
-
-/* Reads all items again: the part returns, or goes on waiting. */
-void fetch_part_read(struct fetch_part *part);
+/* Reads the parts again whose partitions have changed in a turn. */
+extern const struct shard_service fetch_service;
 
 /* ---- Offsets ---- */
 

@@ -35,7 +35,6 @@ struct addressed_ask {
 
 struct tombstone_rounds {
     struct broker_shard *shard;
-    struct io_timer timer;
     struct addressed_ask *asks; /* of the new round */
     uint32_t count;
     uint32_t capacity;
@@ -192,18 +191,15 @@ static void drop_proof(struct partition *partition)
     partition->tombstone_proof = NULL;
 }
 
-static void start_timer(struct tombstone_rounds *rounds)
+static uint64_t round_pause_ns(const struct broker_shard *shard)
 {
-    struct io_loop *loop = rounds->shard->loop;
-    uint32_t pause_ms = rounds->shard->config->compaction_check_ms;
-    pause_ms = pause_ms > ROUND_MS_MIN ? pause_ms : ROUND_MS_MIN;
-    io_timer_start(loop, &rounds->timer, io_now_ns(loop) + pause_ms * NS_A_MS);
+    uint32_t pause_ms = shard->config->compaction_check_ms;
+    return (pause_ms > ROUND_MS_MIN ? pause_ms : ROUND_MS_MIN) * NS_A_MS;
 }
 
-static void round_due(struct io_timer *timer)
+static void round_due(struct broker_shard *shard)
 {
-    struct tombstone_rounds *rounds = container_of(timer, struct tombstone_rounds, timer);
-    struct broker_shard *shard = rounds->shard;
+    struct tombstone_rounds *rounds = shard->tombstone_rounds;
     struct partition *partition = NULL;
     size_t position = 0;
     uint64_t number = (io_random(shard->loop) >> 1) | 1;
@@ -216,7 +212,6 @@ static void round_due(struct io_timer *timer)
         }
     }
     send_asks(rounds, number);
-    start_timer(rounds);
 }
 
 /* ---- A message ---- */
@@ -322,26 +317,22 @@ void tombstone_rounds_spread(struct broker_shard *shard, uint32_t from,
 
 /* ---- Life ---- */
 
-struct tombstone_rounds *tombstone_rounds_new(struct broker_shard *shard)
+static void tombstone_rounds_new(struct broker_shard *shard)
 {
     struct tombstone_rounds *rounds = memory_allocate_zeroed(sizeof *rounds);
     rounds->shard = shard;
-    io_timer_init(&rounds->timer, round_due);
-    return rounds;
+    shard->tombstone_rounds = rounds;
 }
 
-void tombstone_rounds_start(struct tombstone_rounds *rounds)
+static void tombstone_rounds_free(struct broker_shard *shard)
 {
-    start_timer(rounds);
+    memory_free(shard->tombstone_rounds->asks);
+    memory_free(shard->tombstone_rounds);
 }
 
-void tombstone_rounds_stop(struct tombstone_rounds *rounds)
-{
-    io_timer_stop(rounds->shard->loop, &rounds->timer);
-}
-
-void tombstone_rounds_free(struct tombstone_rounds *rounds)
-{
-    memory_free(rounds->asks);
-    memory_free(rounds);
-}
+const struct shard_service tombstone_rounds_service = {
+    .make = tombstone_rounds_new,
+    .tick = round_due,
+    .next_tick_ns = round_pause_ns,
+    .free = tombstone_rounds_free,
+};

@@ -15,17 +15,14 @@
 #ifndef BROKER_PARTITION_TOMBSTONE_ROUNDS_H
 #define BROKER_PARTITION_TOMBSTONE_ROUNDS_H
 
+#include "broker/state/shard_service.h"
 #include "wire/tell_compacted.h"
 
 #include <stdint.h>
 
-struct broker_shard;
 struct tombstone_rounds;
 
-struct tombstone_rounds *tombstone_rounds_new(struct broker_shard *shard);
-void tombstone_rounds_start(struct tombstone_rounds *rounds);
-void tombstone_rounds_stop(struct tombstone_rounds *rounds);
-void tombstone_rounds_free(struct tombstone_rounds *rounds);
+extern const struct shard_service tombstone_rounds_service;
 
 /* Takes a TellCompacted from a broker, on shard 0: each shard of this broker gets the part about
  * its groups.  told is borrowed for the call. */

@@ -25,7 +25,6 @@
 
 struct generation_keeper {
     struct broker_shard *shard;
-    struct io_timer timer;
     struct io_work work;
     struct buf *record; /* being written; NULL: no work runs */
     uint64_t generation;
@@ -143,11 +142,9 @@ static bool has_company(const struct broker_shard *shard)
     return false;
 }
 
-static void raise_due(struct io_timer *timer)
+static void raise_due(struct broker_shard *shard)
 {
-    struct generation_keeper *keeper = container_of(timer, struct generation_keeper, timer);
-    struct broker_shard *shard = keeper->shard;
-    generation_keeper_start(keeper);
+    struct generation_keeper *keeper = shard->generation_keeper;
     if (keeper->record == NULL && shard->broker->has_joined && !shard->is_short_of_room &&
         has_company(shard)) {
         keeper->generation = atomic_load(&shard->broker->generation) + 1;
@@ -158,35 +155,32 @@ static void raise_due(struct io_timer *timer)
 
 /* ---- Start and stop ---- */
 
-struct generation_keeper *generation_keeper_new(struct broker_shard *shard)
+static void generation_keeper_new(struct broker_shard *shard)
 {
     struct generation_keeper *keeper = memory_allocate_zeroed(sizeof *keeper);
     keeper->shard = shard;
-    io_timer_init(&keeper->timer, raise_due);
     keeper->work.run = write_record;
     keeper->work.done = record_written;
     list_node_init(&keeper->work.node);
-    return keeper;
+    shard->generation_keeper = keeper;
 }
 
-void generation_keeper_start(struct generation_keeper *keeper)
+static bool generation_keeper_is_idle(const struct broker_shard *shard)
 {
-    struct io_loop *loop = keeper->shard->loop;
-    io_timer_start(loop, &keeper->timer, io_now_ns(loop) + GENERATION_NS);
+    return shard->generation_keeper->record == NULL;
 }
 
-void generation_keeper_stop(struct generation_keeper *keeper)
+static void generation_keeper_free(struct broker_shard *shard)
 {
-    io_timer_stop(keeper->shard->loop, &keeper->timer);
+    require(generation_keeper_is_idle(shard));
+    memory_free(shard->generation_keeper);
 }
 
-bool generation_keeper_is_idle(const struct generation_keeper *keeper)
-{
-    return keeper->record == NULL;
-}
-
-void generation_keeper_free(struct generation_keeper *keeper)
-{
-    require(generation_keeper_is_idle(keeper));
-    memory_free(keeper);
-}
+const struct shard_service generation_keeper_service = {
+    .is_for_shard_0 = true,
+    .make = generation_keeper_new,
+    .tick = raise_due,
+    .tick_ns = GENERATION_NS,
+    .is_idle = generation_keeper_is_idle,
+    .free = generation_keeper_free,
+};

@@ -11,11 +11,12 @@
 #ifndef BROKER_PEER_GENERATION_KEEPER_H
 #define BROKER_PEER_GENERATION_KEEPER_H
 
+#include "broker/state/shard_service.h"
+
 #include <stdbool.h>
 #include <stdint.h>
 
 struct broker;
-struct broker_shard;
 struct generation_keeper;
 struct generations;
 
@@ -26,10 +27,6 @@ int generations_load(struct broker *broker, struct generations *others);
  * all brokers from about the same moment fit together. */
 uint64_t generation_to_tell(const struct broker *broker);
 
-struct generation_keeper *generation_keeper_new(struct broker_shard *shard);
-void generation_keeper_start(struct generation_keeper *keeper);
-void generation_keeper_stop(struct generation_keeper *keeper);
-bool generation_keeper_is_idle(const struct generation_keeper *keeper);
-void generation_keeper_free(struct generation_keeper *keeper);
+extern const struct shard_service generation_keeper_service;
 
 #endif

@@ -197,13 +197,13 @@ static const struct peer_dial_handler link_handler = {
     .on_close = link_closed,
 };
 
-struct peer_links *peer_links_new(struct broker_shard *shard)
+static void peer_links_new(struct broker_shard *shard)
 {
     struct peer_links *links = memory_allocate_zeroed(sizeof *links);
     links->shard = shard;
     map_init(&links->links);
     io_timer_init(&links->ping, ping_due);
-    return links;
+    shard->links = links;
 }
 
 static struct peer_link *link_add(struct peer_links *links, uint32_t broker_id)
@@ -359,23 +359,29 @@ void peer_links_redial(struct broker_shard *shard, uint32_t broker_id,
     }
 }
 
-void peer_links_stop(struct peer_links *links)
+static void peer_links_stop(struct broker_shard *shard)
 {
+    struct peer_links *links = shard->links;
     links->is_stopping = true;
-    io_timer_stop(links->shard->loop, &links->ping);
+    io_timer_stop(shard->loop, &links->ping);
     size_t position = 0;
     struct peer_link *link = NULL;
     while ((link = map_next(&links->links, &position)) != NULL) {
-        io_timer_stop(links->shard->loop, &link->retry);
+        io_timer_stop(shard->loop, &link->retry);
         peer_dial_close(&link->dial);
     }
 }
 
-bool peer_links_are_closed(const struct peer_links *links)
+static void peer_links_start(struct broker_shard *shard)
+{
+    peer_links_update(shard->links);
+}
+
+static bool peer_links_are_closed(const struct broker_shard *shard)
 {
     size_t position = 0;
     struct peer_link *link = NULL;
-    while ((link = map_next(&links->links, &position)) != NULL) {
+    while ((link = map_next(&shard->links->links, &position)) != NULL) {
         if (link->dial.state != PEER_DIAL_CLOSED) {
             return false;
         }
@@ -383,11 +389,12 @@ bool peer_links_are_closed(const struct peer_links *links)
     return true;
 }
 
-void peer_links_free(struct peer_links *links)
+static void peer_links_free(struct broker_shard *shard)
 {
+    struct peer_links *links = shard->links;
     size_t position = 0;
     struct peer_link *link = NULL;
-    require(peer_links_are_closed(links));
+    require(peer_links_are_closed(shard));
     while ((link = map_next(&links->links, &position)) != NULL) {
         memory_free(link);
     }
@@ -471,3 +478,11 @@ void peer_links_send_written(struct peer_links *links, struct wire_writer *write
     peer_links_send(links, frame);
     buf_release(frame);
 }
+
+const struct shard_service peer_link_service = {
+    .make = peer_links_new,
+    .start = peer_links_start,
+    .close = peer_links_stop,
+    .is_idle = peer_links_are_closed,
+    .free = peer_links_free,
+};

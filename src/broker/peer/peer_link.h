@@ -26,6 +26,7 @@
 #include "base/buf.h"
 #include "base/uuid.h"
 #include "broker/peer/peer_request_frame.h"
+#include "broker/state/shard_service.h"
 #include "cluster/cluster.h"
 #include "io/stream.h"
 #include "wire/cursor.h"
@@ -33,11 +34,11 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-struct broker_shard;
 struct peer_links;
 struct peer_profile;
 
-struct peer_links *peer_links_new(struct broker_shard *shard);
+extern const struct shard_service peer_link_service;
+
 /* Dials the brokers that have no link yet: at the start, and after a broker has registered. */
 void peer_links_update(struct peer_links *links);
 /* Shard 0: takes the address at which a broker can be reached. */
@@ -56,10 +57,6 @@ enum io_host_verdict peer_links_compare(struct peer_links *links, const struct i
  * wait to dial again do so now, and links to an earlier process close.  Callable on any shard. */
 void peer_links_redial(struct broker_shard *shard, uint32_t broker_id,
                        const struct uuid *incarnation);
-/* Closes all links, which takes some turns. */
-void peer_links_stop(struct peer_links *links);
-bool peer_links_are_closed(const struct peer_links *links);
-void peer_links_free(struct peer_links *links);
 
 #define PEER_LINK_ANSWER_NS 3000000000ull
 

@@ -7,6 +7,7 @@
 #include "base/assert.h"
 #include "base/map.h"
 #include "base/memory.h"
+#include "broker/state/broker_shard.h"
 
 struct peer_presence {
     struct map peers; /* broker id -> struct present_peer; entries stay, because ids are few */
@@ -87,3 +88,19 @@ bool peer_presence_is_live(const struct peer_presence *presence, uint32_t broker
     return present != NULL && present->connections > 0 &&
            now_ns - present->heard_ns < PEER_PRESENCE_HEARD_NS;
 }
+
+static void make(struct broker_shard *shard)
+{
+    shard->presence = peer_presence_new();
+}
+
+static void free_presence(struct broker_shard *shard)
+{
+    peer_presence_free(shard->presence);
+}
+
+const struct shard_service peer_presence_service = {
+    .is_for_shard_0 = true,
+    .make = make,
+    .free = free_presence,
+};

@@ -12,6 +12,7 @@
 #define BROKER_PEER_PEER_PRESENCE_H
 
 #include "broker/peer/peer_identity.h"
+#include "broker/state/shard_service.h"
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -20,6 +21,8 @@
 #define PEER_PRESENCE_HEARD_NS 2000000000ull
 
 struct peer_presence;
+
+extern const struct shard_service peer_presence_service;
 
 struct peer_presence *peer_presence_new(void);
 void peer_presence_free(struct peer_presence *presence);

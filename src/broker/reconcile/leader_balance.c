@@ -96,28 +96,35 @@ static void pass_due(struct io_timer *timer)
     io_timer_start(shard->loop, timer, io_now_ns(shard->loop) + pause_ns);
 }
 
-struct leader_balance *leader_balance_new(struct broker_shard *shard)
+static void leader_balance_new(struct broker_shard *shard)
 {
     struct leader_balance *balance = memory_allocate_zeroed(sizeof *balance);
     balance->shard = shard;
     io_timer_init(&balance->timer, pass_due);
-    return balance;
+    shard->leader_balance = balance;
 }
 
-void leader_balance_start(struct leader_balance *balance)
+static void leader_balance_start(struct broker_shard *shard)
 {
-    if (balance->shard->config->leader_balance) {
-        io_timer_start(balance->shard->loop, &balance->timer,
-                       io_now_ns(balance->shard->loop) + PASS_NS);
+    if (shard->config->leader_balance) {
+        io_timer_start(shard->loop, &shard->leader_balance->timer,
+                       io_now_ns(shard->loop) + PASS_NS);
     }
 }
 
-void leader_balance_stop(struct leader_balance *balance)
+static void leader_balance_stop(struct broker_shard *shard)
 {
-    io_timer_stop(balance->shard->loop, &balance->timer);
+    io_timer_stop(shard->loop, &shard->leader_balance->timer);
 }
 
-void leader_balance_free(struct leader_balance *balance)
+static void leader_balance_free(struct broker_shard *shard)
 {
-    memory_free(balance);
+    memory_free(shard->leader_balance);
 }
+
+const struct shard_service leader_balance_service = {
+    .make = leader_balance_new,
+    .start = leader_balance_start,
+    .stop = leader_balance_stop,
+    .free = leader_balance_free,
+};

@@ -18,13 +18,11 @@
 #ifndef BROKER_RECONCILE_LEADER_BALANCE_H
 #define BROKER_RECONCILE_LEADER_BALANCE_H
 
-struct broker_shard;
+#include "broker/state/shard_service.h"
+
 struct leader_balance;
 
-struct leader_balance *leader_balance_new(struct broker_shard *shard);
 /* Does nothing when leader_balance is off in the config. */
-void leader_balance_start(struct leader_balance *balance);
-void leader_balance_stop(struct leader_balance *balance);
-void leader_balance_free(struct leader_balance *balance);
+extern const struct shard_service leader_balance_service;
 
 #endif

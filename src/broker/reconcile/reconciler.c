@@ -368,12 +368,12 @@ static void pass_due(struct io_timer *timer)
 
 /* ---- Start and stop ---- */
 
-struct reconciler *reconciler_new(struct broker_shard *shard)
+static void reconciler_new(struct broker_shard *shard)
 {
     struct reconciler *reconciler = memory_allocate_zeroed(sizeof *reconciler);
     reconciler->shard = shard;
     io_timer_init(&reconciler->timer, pass_due);
-    return reconciler;
+    shard->reconciler = reconciler;
 }
 
 static void pass_within(struct reconciler *reconciler, uint64_t delay_ns)
@@ -398,19 +398,32 @@ void reconciler_hurry(struct reconciler *reconciler)
     pass_within(reconciler, 0);
 }
 
-void reconciler_stop(struct reconciler *reconciler)
+static void reconciler_start(struct broker_shard *shard)
 {
-    reconciler->is_stopping = true;
-    io_timer_stop(reconciler->shard->loop, &reconciler->timer);
+    reconciler_wake(shard->reconciler);
 }
 
-bool reconciler_is_idle(const struct reconciler *reconciler)
+static void reconciler_stop(struct broker_shard *shard)
 {
-    return reconciler->under_way == 0;
+    shard->reconciler->is_stopping = true;
+    io_timer_stop(shard->loop, &shard->reconciler->timer);
 }
 
-void reconciler_free(struct reconciler *reconciler)
+static bool reconciler_is_idle(const struct broker_shard *shard)
 {
-    require(reconciler_is_idle(reconciler));
-    memory_free(reconciler);
+    return shard->reconciler->under_way == 0;
 }
+
+static void reconciler_free(struct broker_shard *shard)
+{
+    require(reconciler_is_idle(shard));
+    memory_free(shard->reconciler);
+}
+
+const struct shard_service reconciler_service = {
+    .make = reconciler_new,
+    .start = reconciler_start,
+    .stop = reconciler_stop,
+    .is_idle = reconciler_is_idle,
+    .free = reconciler_free,
+};

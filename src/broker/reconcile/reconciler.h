@@ -11,15 +11,17 @@
 #ifndef BROKER_RECONCILE_RECONCILER_H
 #define BROKER_RECONCILE_RECONCILER_H
 
+#include "broker/state/shard_service.h"
+
 #include <stdbool.h>
 #include <stdint.h>
 
-struct broker_shard;
 struct cluster_topic;
 struct partition_spec;
 struct reconciler;
 
-struct reconciler *reconciler_new(struct broker_shard *shard);
+extern const struct shard_service reconciler_service;
+
 /* Looks again in a second, because the metadata has changed. */
 void reconciler_wake(struct reconciler *reconciler);
 /* Looks again at once, after a change for which the controller leader sends no requests. */
@@ -27,10 +29,6 @@ void reconciler_hurry(struct reconciler *reconciler);
 /* Notes a partition on disk that is not served, because the broker may open no more files.  The
  * reconciler logs it, and starts the partition when others have closed their files. */
 void reconciler_note_unserved(struct reconciler *reconciler);
-void reconciler_stop(struct reconciler *reconciler);
-/* Returns true when no start and no removal is in progress. */
-bool reconciler_is_idle(const struct reconciler *reconciler);
-void reconciler_free(struct reconciler *reconciler);
 
 /* Returns true when this broker knows which groups are older than its data directory.  The broker
  * learns this when the metadata first names this broker. */

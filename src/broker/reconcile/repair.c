@@ -41,7 +41,6 @@ struct repairs {
     struct map by_group; /* struct repair */
     uint32_t moving;
     bool gave_up_leadership; /* a damaged replica has led since repairs_gave_up_leadership() */
-    struct io_timer timer;   /* shard 0: for the controller group's replica */
     bool is_stopping;
 };
 
@@ -169,15 +168,13 @@ bool repairs_attend(struct repairs *repairs, const struct cluster_topic *topic, 
     return true;
 }
 
-static void attend_controller(struct io_timer *timer)
+static void attend_controller(struct broker_shard *shard)
 {
-    struct repairs *repairs = container_of(timer, struct repairs, timer);
+    struct repairs *repairs = shard->repairs;
     struct repair *repair = find_repair(repairs, CLUSTER_CONTROLLER_GROUP_ID);
     if (repair != NULL) {
         (void)attend(repair);
     }
-    struct io_loop *loop = repairs->shard->loop;
-    io_timer_start(loop, timer, io_now_ns(loop) + CONTROLLER_PASS_NS);
 }
 
 bool repairs_gave_up_leadership(struct repairs *repairs)
@@ -346,35 +343,34 @@ void repairs_take(struct repairs *repairs, const struct repair_message *message)
 
 /* ---- Start and stop ---- */
 
-struct repairs *repairs_new(struct broker_shard *shard)
+static void repairs_new(struct broker_shard *shard)
 {
     struct repairs *repairs = memory_allocate_zeroed(sizeof *repairs);
     repairs->shard = shard;
     map_init(&repairs->by_group);
-    io_timer_init(&repairs->timer, attend_controller);
-    return repairs;
+    shard->repairs = repairs;
 }
 
-void repairs_start(struct repairs *repairs)
+/* Shard 0 alone has a replica of the controller group. */
+static uint64_t controller_pause_ns(const struct broker_shard *shard)
 {
-    struct io_loop *loop = repairs->shard->loop;
-    io_timer_start(loop, &repairs->timer, io_now_ns(loop) + CONTROLLER_PASS_NS);
+    return broker_shard_id(shard) == 0 ? CONTROLLER_PASS_NS : 0;
 }
 
-void repairs_stop(struct repairs *repairs)
+static void repairs_stop(struct broker_shard *shard)
 {
-    repairs->is_stopping = true;
-    io_timer_stop(repairs->shard->loop, &repairs->timer);
+    shard->repairs->is_stopping = true;
 }
 
-bool repairs_are_idle(const struct repairs *repairs)
+static bool repairs_are_idle(const struct broker_shard *shard)
 {
-    return repairs->moving == 0;
+    return shard->repairs->moving == 0;
 }
 
-void repairs_free(struct repairs *repairs)
+static void repairs_free(struct broker_shard *shard)
 {
-    require(repairs_are_idle(repairs));
+    struct repairs *repairs = shard->repairs;
+    require(repairs_are_idle(shard));
     size_t position = 0;
     struct repair *repair;
     while ((repair = map_next(&repairs->by_group, &position)) != NULL) {
@@ -383,3 +379,12 @@ void repairs_free(struct repairs *repairs)
     map_free(&repairs->by_group);
     memory_free(repairs);
 }
+
+const struct shard_service repair_service = {
+    .make = repairs_new,
+    .tick = attend_controller,
+    .next_tick_ns = controller_pause_ns,
+    .stop = repairs_stop,
+    .is_idle = repairs_are_idle,
+    .free = repairs_free,
+};

@@ -19,10 +19,11 @@
 #ifndef BROKER_RECONCILE_REPAIR_H
 #define BROKER_RECONCILE_REPAIR_H
 
+#include "broker/state/shard_service.h"
+
 #include <stdbool.h>
 #include <stdint.h>
 
-struct broker_shard;
 struct cluster_topic;
 struct repairs;
 
@@ -34,14 +35,9 @@ struct repair_message {
     bool is_out;   /* from the leader: the damaged replica is no member any more */
 };
 
-struct repairs *repairs_new(struct broker_shard *shard);
-/* Looks after the controller group's replica from now on.  For shard 0. */
-void repairs_start(struct repairs *repairs);
-/* Begins no repair any more. */
-void repairs_stop(struct repairs *repairs);
-/* Returns true when no replica is being moved aside, so that repairs_free() may be called. */
-bool repairs_are_idle(const struct repairs *repairs);
-void repairs_free(struct repairs *repairs);
+/* Also looks after the controller group's replica.  Is idle when no replica is being moved aside.
+ */
+extern const struct shard_service repair_service;
 
 /* Takes the next step for the partition's replica here if it is damaged.  Returns true when it is,
  * and the caller must not start it. */

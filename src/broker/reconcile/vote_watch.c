@@ -22,7 +22,6 @@
 
 struct vote_watch {
     struct broker_shard *shard;
-    struct io_timer timer;
     /* The result of the last count. */
     struct counter is_known;
     struct counter without;
@@ -175,43 +174,38 @@ static void count_own(struct vote_watch *watch)
         io_now_ns(shard->loop) + (is_known && without == 0 ? COUNT_NS : COUNT_AGAIN_NS);
 }
 
-static void look_due(struct io_timer *timer)
+static void look_due(struct broker_shard *shard)
 {
-    struct vote_watch *watch = container_of(timer, struct vote_watch, timer);
-    struct broker_shard *shard = watch->shard;
+    struct vote_watch *watch = watch_of(shard);
     if (io_now_ns(shard->loop) >= watch->count_again_ns) {
         count_own(watch);
     }
     if (broker_shard_id(shard) == 0) {
         log_missing(watch);
     }
-    io_timer_start(shard->loop, timer, io_now_ns(shard->loop) + LOOK_NS);
 }
 
 /* ---- Start and stop ---- */
 
-void vote_watch_new(struct broker_shard *shard)
+static void vote_watch_new(struct broker_shard *shard)
 {
     struct vote_watch *watch = memory_allocate_zeroed(sizeof *watch);
     watch->shard = shard;
-    io_timer_init(&watch->timer, look_due);
     map_init(&watch->start.moving);
     shard->broker->vote_watches[broker_shard_id(shard)] = watch;
 }
 
-void vote_watch_start(struct broker_shard *shard)
-{
-    io_timer_start(shard->loop, &watch_of(shard)->timer, io_now_ns(shard->loop));
-}
-
-void vote_watch_stop(struct broker_shard *shard)
-{
-    io_timer_stop(shard->loop, &watch_of(shard)->timer);
-}
-
-void vote_watch_free(struct broker_shard *shard)
+static void vote_watch_free(struct broker_shard *shard)
 {
     map_free(&watch_of(shard)->start.moving);
     memory_free(watch_of(shard));
     shard->broker->vote_watches[broker_shard_id(shard)] = NULL;
 }
+
+const struct shard_service vote_watch_service = {
+    .make = vote_watch_new,
+    .start = look_due,
+    .tick = look_due,
+    .tick_ns = LOOK_NS,
+    .free = vote_watch_free,
+};

@@ -13,13 +13,11 @@
 #define BROKER_RECONCILE_VOTE_WATCH_H
 
 #include "broker/reconcile/vote_census.h"
+#include "broker/state/shard_service.h"
 
 struct vote_watch;
 
-void vote_watch_new(struct broker_shard *shard);
-void vote_watch_start(struct broker_shard *shard);
-void vote_watch_stop(struct broker_shard *shard);
-void vote_watch_free(struct broker_shard *shard);
+extern const struct shard_service vote_watch_service;
 
 /* Adds this shard's replicas to the census.  Returns false when its metadata is not loaded. */
 bool vote_watch_count(struct broker_shard *shard, struct vote_census *census);

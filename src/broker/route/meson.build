@@ -1,5 +1,6 @@
 # The ways from a request to the shard, the Raft group and the leader that serve it.
 broker_sources += files(
+  'delayed_operation.c',
   'scatter.c',
   'shard_call.c',
 )

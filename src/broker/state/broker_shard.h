@@ -15,6 +15,7 @@
 #include "base/map.h"
 #include "base/uuid.h"
 #include "broker/config/config.h"
+#include "broker/state/age_clock.h"
 #include "broker/state/broker_stats.h"
 #include "broker/state/effective_config.h"
 #include "broker/state/generations.h"
@@ -28,30 +29,14 @@
 #include <stdint.h>
 
 struct broker;
-struct broker_hooks;
-struct budget;
-struct connection_table;
-struct controller;
-struct controller_upkeep;
-struct disk_pulse;
-struct fetch_session_table;
-struct forwarder;
-struct founding;
-struct generation_keeper;
-struct leader_balance;
-struct leader_feed;
-struct leader_table;
-struct listeners;
-struct metadata_waits;
-struct peer_links;
-struct peer_presence;
-struct raft_group_flows;
-struct reconciler;
-struct repairs;
-struct registration;
-struct shard_end;
-struct tombstone_rounds;
-struct upkeep;
+
+/* Producer ids that a shard may hand out without asking the controller (api/producer_ids.h). */
+struct producer_id_pool {
+    int64_t next;
+    int64_t end; /* next == end: none left */
+    bool is_fetching;
+    struct list waiting; /* requests that wait for a block */
+};
 
 struct broker_shard {
     struct broker *broker;
@@ -71,23 +56,37 @@ struct broker_shard {
     struct leader_table *leaders; /* known leaders of all groups */
     struct map partitions;      /* group id -> struct partition, for the partitions on this shard */
     struct map stoppable_parts; /* number -> struct scatter_part, of those that wait here */
-    uint64_t stoppable_scatters;   /* sent from here so far (broker/route/scatter.h) */
-    struct controller *controller; /* shard 0 only, else NULL */
-    struct upkeep *upkeep; /* waiting requests and periodic work (broker/partition/upkeep.h) */
-    struct leader_feed
-        *leader_feed; /* leader changes to announce (broker/partition/leader_feed.h) */
+    uint64_t stoppable_scatters; /* sent from here so far (broker/route/scatter.h) */
     struct connection_table *connections;
-    struct budget *request_pool; /* of the process (connection/request.h); NULL: none */
     struct fetch_session_table *fetch_sessions; /* sessions of its connections */
     struct listeners *listeners;
-    struct peer_links *links;       /* connections to the other brokers */
     struct generations generations; /* of the other brokers */
+    int64_t started_ms;             /* wall clock; 0: the shard has not run */
+    bool is_starting;               /* requests of clients wait (controller/start_wait.h) */
+    bool is_closing;
+    uint32_t held_requests;       /* requests that wait before they begin (request_dispatch.c) */
+    uint32_t controller_requests; /* requests for the controller leader that run here */
+
+    /* The state of the services (shard_service.h): */
+    struct service_slot *services;
+    struct age_clock age_clock;
+    struct disk_room *disk_room;
+    struct peer_links *links;        /* connections to the other brokers */
+    struct leader_feed *leader_feed; /* leader changes to announce */
+    struct leader_calls *leader_calls;
+    struct list due_fetches; /* parts of fetches to read again at the end of this turn */
+    struct list delayed_operations;
+    size_t retention_position; /* in partitions */
+    struct partition_compactor *compactor;
+    struct tombstone_rounds *tombstone_rounds;
+    struct producer_id_pool producer_ids;
     struct reconciler *reconciler;
     struct leader_balance *leader_balance;
     struct repairs *repairs;
-    struct tombstone_rounds *tombstone_rounds;
-    struct disk_pulse *disk_pulse;
-    struct forwarder *forwarder; /* shard 0 only, as are the next seven */
+    /* On shard 0 only, else NULL: */
+    struct controller *controller;
+    struct alive_mark *alive_mark;
+    struct forwarder *forwarder;
     struct generation_keeper *generation_keeper;
     struct metadata_waits *metadata_waits;
     struct founding *founding;
@@ -95,10 +94,11 @@ struct broker_shard {
     struct peer_presence *presence; /* brokers connected to this one */
     struct raft_group_flows *flows;
     struct registration *registration;
-    uint32_t controller_requests; /* requests for the controller leader that run here */
-    uint32_t assignor_jobs;       /* on the compute thread (coordinator/group_host.c) */
+
     struct quota_stopwatch quota_stopwatch;
     struct line_limit denial_lines;
+    struct line_limit rewind_lines;
+    struct line_limit txn_lines;
     struct line_limit expulsion_lines;
     struct line_limit unauthorized_lines;
     uint64_t

@@ -2,10 +2,12 @@
 broker_sources += files(
   'broker_end.c',
   'broker_shard.c',
+  'data_age.c',
   'data_directory.c',
   'effective_config.c',
   'generations.c',
   'held_room.c',
   'jwks_keeper.c',
   'sasl_facts.c',
+  'shard_service.c',
 )

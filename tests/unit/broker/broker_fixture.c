@@ -9,7 +9,7 @@
 
 #include "broker/api/fetch_session.h"
 #include "broker/partition/partition.h"
-#include "broker/partition/upkeep.h"
+#include "broker/state/shard_service.h"
 #include "fake_group.h"
 
 #include <setjmp.h>
@@ -67,7 +67,7 @@ void fixture_open(struct fixture *fixture)
     shard->broker_id = 1;
     map_init(&shard->partitions);
     map_init(&shard->stoppable_parts);
-    upkeep_start(shard);
+    shard_start_partition_services(shard);
     shard->fetch_sessions = fetch_session_table_new(&(struct fetch_session_limits){
         .sessions_max = FIXTURE_FETCH_SESSIONS, .bytes_max = 1 << 20, .seed = 1});
 
@@ -100,7 +100,8 @@ void fixture_close(struct fixture *fixture)
         position = 0;
     }
     shard_turn(&fixture->shard);
-    upkeep_stop(shard);
+    assert_true(shard_services_are_idle(shard));
+    shard_services_free(shard);
     fetch_session_table_free(shard->fetch_sessions);
     map_free(&shard->partitions);
     map_free(&shard->stoppable_parts);

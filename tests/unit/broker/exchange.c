@@ -6,8 +6,14 @@
 #include "loop_turn.h"
 
 #include "base/crc32c.h"
+#include "broker/api/producer_ids.h"
 #include "broker/api/request_table.h"
 #include "broker/connection/client.h"
+#include "broker/partition/leader_call.h"
+#include "broker/partition/partition_compaction.h"
+#include "broker/partition/partition_retention.h"
+#include "broker/partition/partition_scatter.h"
+#include "broker/route/delayed_operation.h"
 #include "io/file.h"
 #include "log/log.h"
 #include "wire/produce.h"
@@ -26,6 +32,21 @@
 void shard_turn(struct broker_shard *shard)
 {
     loop_turn(shard->loop);
+}
+
+void shard_start_partition_services(struct broker_shard *shard)
+{
+    static const struct shard_service *const services[] = {&leader_call_service,
+                                                           &fetch_service,
+                                                           &delayed_operation_service,
+                                                           &producer_id_service,
+                                                           &retention_service,
+                                                           &compaction_service,
+                                                           NULL};
+    age_clock_begin(&shard->age_clock, io_wall_ms(shard->loop), io_now_ns(shard->loop),
+                    AGE_CLOCK_NOTHING_KNOWN);
+    shard_services_make(shard, services);
+    shard_services_start(shard);
 }
 
 void shard_turn_until_answered(struct broker_shard *shard, struct exchange *exchange)

@@ -15,6 +15,8 @@
 
 struct exchange;
 
+/* Makes and starts the services that partitions and handlers need. */
+void shard_start_partition_services(struct broker_shard *shard);
 /* Runs one turn of the shard's loop. */
 void shard_turn(struct broker_shard *shard);
 /* Runs turns until the exchange is answered.  The test fails when that takes seconds. */

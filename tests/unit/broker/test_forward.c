@@ -268,7 +268,7 @@ static void open(struct fixture *fixture)
     shard_set_owner(shard->shard, shard);
     shard->metadata = cluster_metadata_new();
     shard->broker_id = 4;
-    shard->forwarder = forwarder_new(shard);
+    forwarder_service.make(shard);
 }
 
 static void turn(struct fixture *fixture)
@@ -280,7 +280,7 @@ static void turn(struct fixture *fixture)
 static void close_all(struct fixture *fixture)
 {
     uint64_t end_ns = io_clock_ns(fixture->shard.loop) + ANSWER_NS;
-    forwarder_stop(fixture->shard.forwarder);
+    forwarder_service.close(&fixture->shard);
     while (fixture->shard.forwarder != NULL && io_clock_ns(fixture->shard.loop) < end_ns) {
         turn(fixture);
     }

@@ -126,15 +126,15 @@ static void test_slow_flushes_postpone_transfers(UNUSED void **state)
 {
     static struct broker_config config = {.leader_balance = true, .election_ms = 1000};
     static struct broker_shard shard = {.broker_id = 1, .config = &config};
-    struct leader_balance *balance = leader_balance_new(&shard);
-    leader_balance_start(balance);
+    leader_balance_service.make(&shard);
+    leader_balance_service.start(&shard);
     assert_int_equal(run(3, 1), 3);
     assert_int_equal(run(60, 12), 0);
     assert_int_not_equal(run(15, 0), 0);
     assert_int_equal(run(1, 3600), 0); /* a disk that hung for an hour */
     assert_int_not_equal(run(32, 0), 0);
-    leader_balance_stop(balance);
-    leader_balance_free(balance);
+    leader_balance_service.stop(&shard);
+    leader_balance_service.free(&shard);
 }
 
 int main(void)

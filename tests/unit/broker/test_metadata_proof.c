@@ -3,7 +3,6 @@
  * test_metadata_proof.c -- a new coordinator over a controller whose answers the test gives.
  */
 #include "broker/coordinator/metadata_proof.h"
-#include "broker/partition/upkeep.h"
 #include "broker/state/broker_shard.h"
 #include "cluster/metadata.h"
 #include "consumer/doubt.h"
@@ -14,7 +13,6 @@
 #include <cmocka.h>
 
 static struct cluster_metadata metadata;
-static struct upkeep upkeep;
 static struct broker_shard shard;
 static struct metadata_proof proof;
 static bool knows_all_topics;
@@ -27,14 +25,14 @@ bool consumer_table_knows_all_topics(const struct consumer_table *table)
 
 static void await_producer_ids(struct broker_shard *asking, struct producer_id_wait *wait)
 {
-    list_append(&asking->upkeep->producer_ids.waiting, &wait->node);
-    asking->upkeep->producer_ids.is_fetching = true;
+    list_append(&asking->producer_ids.waiting, &wait->node);
+    asking->producer_ids.is_fetching = true;
 }
 
 static void answer(int64_t producer_id)
 {
-    assert_ptr_equal(list_take_first(&upkeep.producer_ids.waiting), &proof.wait.node);
-    upkeep.producer_ids.is_fetching = false;
+    assert_ptr_equal(list_take_first(&shard.producer_ids.waiting), &proof.wait.node);
+    shard.producer_ids.is_fetching = false;
     proof.wait.done(&proof.wait, producer_id);
 }
 
@@ -48,12 +46,11 @@ static int set_up(void **state)
 {
     (void)state;
     static const struct broker_hooks hooks = {.await_producer_ids = await_producer_ids};
-    shard = (struct broker_shard){
-        .hooks = &hooks, .metadata = &metadata, .upkeep = &upkeep, .metadata_is_loaded = true};
+    shard =
+        (struct broker_shard){.hooks = &hooks, .metadata = &metadata, .metadata_is_loaded = true};
     proof = (struct metadata_proof){0};
     metadata.next_producer_id = 1000;
-    upkeep.producer_ids.is_fetching = false;
-    list_init(&upkeep.producer_ids.waiting);
+    list_init(&shard.producer_ids.waiting);
     knows_all_topics = false;
     return 0;
 }
@@ -65,7 +62,7 @@ static void known_topics_are_proof_until_the_metadata_is_loaded_again(void **sta
     assert_true(holds_after_tick());
     knows_all_topics = false;
     assert_true(holds_after_tick());
-    assert_false(upkeep.producer_ids.is_fetching);
+    assert_false(shard.producer_ids.is_fetching);
     shard.metadata_loaded_ns++;
     assert_false(metadata_proof_holds(&proof, &shard));
     assert_false(holds_after_tick());
@@ -88,7 +85,7 @@ static void a_request_of_an_earlier_term_proves_nothing(void **state)
     (void)state;
     assert_false(holds_after_tick());
     metadata_proof_drop(&proof);
-    assert_true(list_is_empty(&upkeep.producer_ids.waiting));
+    assert_true(list_is_empty(&shard.producer_ids.waiting));
     assert_false(holds_after_tick());
     answer(0);
     assert_false(holds_after_tick());

@@ -12,8 +12,8 @@
 #include "broker/partition/partition_retention.h"
 #include "broker/partition/partition_scatter.h"
 #include "broker/partition/partition_state.h"
-#include "broker/partition/upkeep.h"
 #include "broker/state/broker_hooks.h"
+#include "broker/state/shard_service.h"
 #include "exchange.h"
 #include "io/file.h"
 #include "wire/delete_records.h"
@@ -147,7 +147,7 @@ static void world_open(struct world *world)
     static const struct broker_hooks hooks = {.new_hosted_table = coordinator_new,
                                               .send_leader_calls = txn_message_send};
     shard->hooks = &hooks;
-    upkeep_start(shard);
+    shard_start_partition_services(shard);
     shard->fetch_sessions = fetch_session_table_new(
         &(struct fetch_session_limits){.sessions_max = 2, .bytes_max = 1 << 20, .seed = 1});
     make_metadata(world);
@@ -161,7 +161,8 @@ static void set_flag(void *context)
 /* Called after the replica manager has stopped. */
 static void world_end(struct world *world)
 {
-    upkeep_stop(&world->shard);
+    assert_true(shard_services_are_idle(&world->shard));
+    shard_services_free(&world->shard);
     replica_manager_free(world->shard.replicas);
     fetch_session_table_free(world->shard.fetch_sessions);
     map_free(&world->shard.partitions);

@@ -199,7 +199,7 @@ static int open(void **state)
     fixture.shard.loop = shard_loop(fixture.shard.shard);
     fixture.shard.broker_id = 1;
     fixture.shard.metadata = cluster_metadata_new();
-    fixture.shard.links = peer_links_new(&fixture.shard);
+    peer_link_service.make(&fixture.shard);
     peer_links_introduce(fixture.shard.links, 2, wire_string_from("127.0.0.1"),
                          listen_as_broker_2(&fixture));
     connect_brokers(&fixture);
@@ -210,11 +210,11 @@ static int open(void **state)
 static int close_all(void **state)
 {
     struct fixture *fixture = *state;
-    peer_links_stop(fixture->shard.links);
-    while (!peer_links_are_closed(fixture->shard.links)) {
+    peer_link_service.close(&fixture->shard);
+    while (!peer_link_service.is_idle(&fixture->shard)) {
         turn(fixture);
     }
-    peer_links_free(fixture->shard.links);
+    peer_link_service.free(&fixture->shard);
     close(fixture->accepted);
     close(fixture->listener);
     cluster_metadata_free(fixture->shard.metadata);

@@ -70,7 +70,7 @@ static void open(struct fixture *fixture)
     shard->loop = shard_loop(shard->shard);
     shard->broker_id = 1;
     shard->leaders = leader_table_new();
-    shard->flows = raft_group_flows_new(shard);
+    raft_group_flow_service.make(shard);
     fixture->partition =
         (struct cluster_partition){.group_id = GROUP, .replica_count = 3, .replicas = {1, 2, 3}};
     fixture->topic =
@@ -80,8 +80,8 @@ static void open(struct fixture *fixture)
 
 static void close_all(struct fixture *fixture)
 {
-    assert_true(raft_group_flows_are_done(fixture->shard.flows));
-    raft_group_flows_free(fixture->shard.flows);
+    assert_true(raft_group_flow_service.is_idle(&fixture->shard));
+    raft_group_flow_service.free(&fixture->shard);
     leader_table_free(fixture->shard.leaders);
     shards_free(fixture->shards);
 }
@@ -118,8 +118,8 @@ static void test_a_start_is_done_when_its_group_has_a_leader(void **state)
     raft_group_flows_leader_known(fixture.shard.flows, GROUP, 2);
     assert_int_equal(fixture.told, 1);
     assert_int_equal(fixture.error, WIRE_ERROR_NONE);
-    assert_false(raft_group_flows_are_done(fixture.shard.flows));
-    raft_group_flows_stop(fixture.shard.flows);
+    assert_false(raft_group_flow_service.is_idle(&fixture.shard));
+    raft_group_flow_service.stop(&fixture.shard);
     assert_int_equal(fixture.told, 1);
     close_all(&fixture);
 }
@@ -142,7 +142,7 @@ static void test_a_start_waits_for_a_majority_until_its_deadline(void **state)
     turn_until_told(&fixture);
     assert_int_equal(fixture.error, WIRE_ERROR_REQUEST_TIMED_OUT);
     assert_true(io_clock_ns(fixture.shard.loop) >= deadline_ns);
-    raft_group_flows_stop(fixture.shard.flows);
+    raft_group_flow_service.stop(&fixture.shard);
     close_all(&fixture);
 }
 
@@ -157,7 +157,7 @@ static void test_a_start_does_not_wait_for_a_group_that_has_lost_its_majority(vo
     turn_until_told(&fixture);
     assert_int_equal(fixture.error, WIRE_ERROR_NONE);
     assert_true(io_clock_ns(fixture.shard.loop) < begin_ns + FAR_NS);
-    raft_group_flows_stop(fixture.shard.flows);
+    raft_group_flow_service.stop(&fixture.shard);
     close_all(&fixture);
 }
 
@@ -167,7 +167,7 @@ static void test_a_stopping_broker_ends_its_flows(void **state)
     (void)state;
     open(&fixture);
     start(&fixture);
-    raft_group_flows_stop(fixture.shard.flows);
+    raft_group_flow_service.stop(&fixture.shard);
     assert_int_equal(fixture.told, 1);
     assert_int_equal(fixture.error, WIRE_ERROR_NONE);
     close_all(&fixture);
@@ -178,7 +178,7 @@ static void test_a_flow_sends_nothing_while_the_broker_stops(void **state)
     struct fixture fixture;
     (void)state;
     open(&fixture);
-    raft_group_flows_stop(fixture.shard.flows);
+    raft_group_flow_service.stop(&fixture.shard);
     start(&fixture);
     controller_stop_groups(&fixture.shard, &fixture.topic, io_clock_ns(fixture.shard.loop) + FAR_NS,
                            told, &fixture);

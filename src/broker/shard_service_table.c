@@ -1,0 +1,92 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * shard_service_table.c -- the services of a shard, in the order in which they take each step
+ * (state/shard_service.h).
+ */
+#include "broker/api/producer_ids.h"
+#include "broker/connection/connection.h"
+#include "broker/connection/connection_trim.h"
+#include "broker/controller/controller_applier.h"
+#include "broker/controller/controller_upkeep.h"
+#include "broker/controller/forward.h"
+#include "broker/controller/founding.h"
+#include "broker/controller/metadata_wait.h"
+#include "broker/controller/raft_group_flow.h"
+#include "broker/controller/registration.h"
+#include "broker/controller/start_wait.h"
+#include "broker/partition/alive_mark.h"
+#include "broker/partition/disk_pulse.h"
+#include "broker/partition/disk_room.h"
+#include "broker/partition/leader_call.h"
+#include "broker/partition/leader_feed.h"
+#include "broker/partition/partition_compaction.h"
+#include "broker/partition/partition_retention.h"
+#include "broker/partition/partition_scatter.h"
+#include "broker/partition/tombstone_rounds.h"
+#include "broker/peer/generation_keeper.h"
+#include "broker/peer/peer_link.h"
+#include "broker/peer/peer_presence.h"
+#include "broker/reconcile/leader_balance.h"
+#include "broker/reconcile/reconciler.h"
+#include "broker/reconcile/repair.h"
+#include "broker/reconcile/vote_watch.h"
+#include "broker/route/delayed_operation.h"
+#include "broker/shard_parts.h"
+#include "broker/state/data_age.h"
+
+static void start_connections(struct broker_shard *shard)
+{
+    if (broker_shard_id(shard) == 0) {
+        connection_trim_watch_heap(shard->connections);
+    }
+}
+
+static void close_connections(struct broker_shard *shard)
+{
+    connection_table_close_all(shard->connections);
+}
+
+static bool has_no_connections(const struct broker_shard *shard)
+{
+    return connection_table_is_empty(shard->connections);
+}
+
+/* The shard makes the connection table itself, whose turn hook runs before the Raft groups. */
+static const struct shard_service connection_service = {
+    .start = start_connections,
+    .close = close_connections,
+    .is_idle = has_no_connections,
+};
+
+const struct shard_service *const shard_service_table[] = {
+    &data_age_service,
+    &start_wait_service, /* before any other delayed operation */
+    &disk_room_service,  /* before the first write */
+    &leader_feed_service,
+    &leader_call_service,
+    &controller_service, /* before the partitions: Raft groups open one after the other */
+    &stored_partitions_service,
+    &fetch_service,
+    &delayed_operation_service, /* after all whose end of a turn may fulfil a condition */
+    &connection_service,
+    &peer_link_service,
+    &producer_id_service,
+    &retention_service,
+    &compaction_service,
+    &tombstone_rounds_service,
+    &reconciler_service,
+    &repair_service,
+    &leader_balance_service,
+    &vote_watch_service,
+    &disk_pulse_service,
+    &alive_mark_service,
+    &peer_presence_service,
+    &generation_keeper_service,
+    &founding_service,
+    &controller_upkeep_service,
+    &forwarder_service,
+    &metadata_wait_service,
+    &registration_service,
+    &raft_group_flow_service,
+    NULL,
+};
