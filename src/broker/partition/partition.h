@@ -22,6 +22,7 @@
 
 struct broker_shard;
 struct partition;
+struct producer_table;
 
 /* The description from which a broker starts a partition's group.  The group's directory stores it
  * (partition_spec_encode), so that the group can start again before the metadata is known. */
@@ -61,5 +62,24 @@ void partition_configure(struct broker_shard *shard, uint64_t group_id,
                          const struct topic_config *config);
 struct partition *partition_find(struct broker_shard *shard, uint64_t group_id);
 const struct partition_spec *partition_spec_of(const struct partition *partition);
+
+/* The traffic of clients since the replica started. */
+struct partition_traffic {
+    uint64_t records_in;
+    uint64_t bytes_in;
+    uint64_t bytes_out;
+};
+
+/* A replica as reports see it; valid in this turn. */
+struct partition_view {
+    struct replica_group *group;
+    const struct producer_table *producers;
+    bool knows_end; /* the high watermark is up to date, which takes a ready leader */
+    bool is_internal;
+    struct partition_traffic traffic;
+};
+
+/* Returns false unless the replica runs and its log may be read.  Accepts NULL. */
+bool partition_view(const struct partition *partition, struct partition_view *view);
 
 #endif

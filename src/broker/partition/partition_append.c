@@ -275,8 +275,8 @@ static enum append_outcome propose(struct partition *partition, struct produce_i
     set_place(item, (int64_t)base_offset);
     counter_add(&shard->stats.produce_records, (uint64_t)batch->record_count);
     counter_add(&shard->stats.produce_bytes, batch->total_bytes);
-    partition->records_in += (uint64_t)batch->record_count;
-    partition->bytes_in += batch->total_bytes;
+    partition->traffic.records_in += (uint64_t)batch->record_count;
+    partition->traffic.bytes_in += batch->total_bytes;
     wait_until_safe(partition, item);
     return APPEND_DONE;
 }

@@ -9,9 +9,11 @@
  *
  * Locality: the shard of the partitions.
  */
-#include "broker/partition/partition_state.h"
+#include "broker/partition/partition.h"
 #include "broker/partition/survey.h"
 #include "broker/state/broker_shard.h"
+#include "log/log.h"
+#include "producer/producer.h"
 
 /* The budget of a part.  A read costs a fixed price, and from a file also its bytes. */
 #define COST_BYTES_MAX (8u << 20)
@@ -37,13 +39,16 @@ static const struct lag_item *lag_item_of(const struct scatter_item *head)
     return container_of(head, struct lag_item, head);
 }
 
+static bool view_of(const struct scatter_item *item, struct partition_view *view)
+{
+    return partition_view(partition_find(scatter_item_shard(item), item->raft_group_id), view);
+}
+
 /* Returns NULL unless the replica knows the end of the partition, which takes a leader. */
 static struct replica_group *group_of(const struct lag_item *item)
 {
-    const struct partition *partition = partition_of_item(&item->head);
-    bool knows = partition != NULL && partition_shows_log(partition) &&
-                 partition->leadership.leader != 0 && !partition_takes_over(partition);
-    return knows ? partition->group : NULL;
+    struct partition_view view;
+    return view_of(&item->head, &view) && view.knows_end ? view.group : NULL;
 }
 
 static void pass_item(struct lag_part *part)
@@ -57,12 +62,12 @@ static bool is_for_consumers(const struct lag_part *part, const struct wire_batc
     if (batch->record_count == 0 || wire_batch_is_control(batch)) {
         return false;
     }
-    const struct partition *partition = partition_of_item(part->current);
-    if (partition == NULL || !wire_batch_is_transactional(batch)) {
+    struct partition_view view;
+    if (!wire_batch_is_transactional(batch) || !view_of(part->current, &view)) {
         return true;
     }
     struct producer_abort_walk walk = producer_aborts_within(
-        producer_aborts(partition->producers), batch->base_offset, batch->base_offset + 1);
+        producer_aborts(view.producers), batch->base_offset, batch->base_offset + 1);
     const struct producer_abort *entry;
     while ((entry = producer_abort_next(&walk)) != NULL &&
            entry->producer_id != batch->producer_id) {

@@ -316,7 +316,7 @@ static void answer(struct scatter_part *part, uint64_t bytes)
             head->error = item->put_off;
         }
         if (item->fetched != NULL) {
-            partition_of_item(head)->bytes_out += item->fetched->length_bytes;
+            partition_of_item(head)->traffic.bytes_out += item->fetched->length_bytes;
         }
     }
     counter_add(&part->call.shard->stats.fetch_bytes, bytes);

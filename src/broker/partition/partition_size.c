@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * partition_size.c -- measures the disk space of the replicas on this broker.
+ * partition_size.c -- shows the replicas of this broker to reports, and measures their disk space.
  *
  * Locality: the shard of the partitions.
  */
@@ -12,6 +12,21 @@ bool partition_shows_log(const struct partition *partition)
 {
     return partition->state == PARTITION_RUNNING &&
            replica_group_is_running(partition->shard->replicas, partition->spec.group_id);
+}
+
+bool partition_view(const struct partition *partition, struct partition_view *view)
+{
+    if (partition == NULL || !partition_shows_log(partition)) {
+        return false;
+    }
+    *view = (struct partition_view){
+        .group = partition->group,
+        .producers = partition->producers,
+        .knows_end = partition->leadership.leader != 0 && !partition_takes_over(partition),
+        .is_internal = partition->hosted != NULL,
+        .traffic = partition->traffic,
+    };
+    return true;
 }
 
 static void measure(struct scatter_item *head)

@@ -81,10 +81,7 @@ struct partition {
     struct list fetches;     /* fetch items that wait for data */
     struct list offsets;     /* offset items that wait for a leader that takes over */
     struct list deletes;     /* delete items that wait for the log's start to move */
-    /* The traffic of clients since this replica started. */
-    uint64_t records_in;
-    uint64_t bytes_in;
-    uint64_t bytes_out;
+    struct partition_traffic traffic;
 };
 
 /* Returns the partition that an item names, or NULL when no replica of it runs here. */

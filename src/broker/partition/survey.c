@@ -10,10 +10,11 @@
 
 #include "base/array.h"
 #include "broker/coordinator/coordinator.h"
-#include "broker/partition/partition_state.h"
+#include "broker/partition/partition.h"
 #include "broker/partition/topic_place.h"
 #include "broker/state/broker_shard.h"
 #include "consumer/progress.h"
+#include "log/log.h"
 
 #include <string.h>
 
@@ -204,23 +205,23 @@ static void survey_continue(struct shard *shard, struct shard_message *message)
     memory_free(survey);
 }
 
-static void copy_replica(struct survey *survey, const struct partition *partition)
+static void copy_replica(struct survey *survey, const struct partition_view *replica)
 {
     struct survey_broker_response_shard *answer = &survey->part->answer;
-    const struct log *log = replica_group_log(partition->group);
+    const struct log *log = replica_group_log(replica->group);
     answer->replicas[answer->replicas_count++] = (struct survey_broker_response_replica){
-        .group_id = (int64_t)partition->spec.group_id,
+        .group_id = (int64_t)replica_group_id(replica->group),
         .start_offset = (int64_t)log_start_offset(log),
-        .end_offset = (int64_t)replica_high_watermark(partition->group),
+        .end_offset = (int64_t)replica_high_watermark(replica->group),
         .size_bytes = (int64_t)log_size_bytes(log),
-        .records_in = (int64_t)partition->records_in,
-        .bytes_in = (int64_t)partition->bytes_in,
-        .bytes_out = (int64_t)partition->bytes_out,
+        .records_in = (int64_t)replica->traffic.records_in,
+        .bytes_in = (int64_t)replica->traffic.bytes_in,
+        .bytes_out = (int64_t)replica->traffic.bytes_out,
     };
-    if (partition->hosted != NULL) {
+    if (replica->is_internal) {
         array_reserve(survey->coordinators, survey->coordinator_capacity,
                       survey->coordinator_count + 1);
-        survey->coordinators[survey->coordinator_count++] = partition->spec.group_id;
+        survey->coordinators[survey->coordinator_count++] = replica_group_id(replica->group);
     }
 }
 
@@ -242,8 +243,9 @@ static void perform(struct scatter_part *part)
     size_t position = 0;
     const struct partition *partition = NULL;
     while ((partition = map_next(&shard->partitions, &position)) != NULL) {
-        if (partition_shows_log(partition)) {
-            copy_replica(survey, partition);
+        struct partition_view replica;
+        if (partition_view(partition, &replica)) {
+            copy_replica(survey, &replica);
         }
     }
     survey_continue(shard->shard, &survey->resume);
