@@ -10,7 +10,8 @@ broker_sources = files(
   'shard_start.c',
   'start_check.c',
 )
-foreach folder : ['config', 'state', 'peer', 'quota', 'connection', 'access', 'route', 'partition', 'coordinator', 'controller', 'reconcile', 'api']
+foreach folder : ['config', 'state', 'disk', 'peer', 'quota', 'connection', 'access', 'route', 'partition', 'coordinator', 'report', 'controller',
+                  'reconcile', 'api']
   subdir(folder)
 endforeach
 

@@ -23,9 +23,9 @@
 #include "broker/connection/listener.h"
 #include "broker/controller/controller.h"
 #include "broker/controller/forward.h"
-#include "broker/partition/topic_place.h"
 #include "broker/peer/live_brokers.h"
 #include "broker/route/shard_call.h"
+#include "broker/route/topic_place.h"
 #include "broker/shard_parts.h"
 #include "broker/state/broker_process.h"
 

@@ -7,7 +7,7 @@
 #include "broker/controller/forward.h"
 #include "broker/controller/raft_group_flow.h"
 #include "broker/controller/registration.h"
-#include "broker/partition/leader_feed.h"
+#include "broker/route/leader_feed.h"
 #include "broker/shard_parts.h"
 
 void broker_shard_peer_connected(struct broker_shard *state, struct io_stream *stream)

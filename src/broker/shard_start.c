@@ -14,7 +14,7 @@
 #include "broker/connection/descriptor_room.h"
 #include "broker/connection/listener.h"
 #include "broker/controller/controller.h"
-#include "broker/partition/leader_table.h"
+#include "broker/route/leader_table.h"
 #include "broker/shard_parts.h"
 #include "broker/state/broker_end.h"
 #include "broker/state/broker_process.h"

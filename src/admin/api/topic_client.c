@@ -7,7 +7,7 @@
 #include "admin/call/shard_query.h"
 #include "base/memory.h"
 #include "broker/coordinator/coordinator_kind.h"
-#include "broker/partition/topic_place.h"
+#include "broker/route/topic_place.h"
 #include "broker/state/broker_process.h"
 #include "wire/fetch.h"
 #include "wire/list_offsets.h"

@@ -11,7 +11,7 @@
 #include "broker/api/api.h"
 #include "broker/api/topic_creation.h"
 #include "broker/api/txn_work.h"
-#include "broker/partition/topic_place.h"
+#include "broker/route/topic_place.h"
 #include "cluster/internal_topic.h"
 #include "wire/add_offsets_to_txn.h"
 

@@ -13,7 +13,7 @@
 #include "broker/api/ask_fan.h"
 #include "broker/api/txn_work.h"
 #include "broker/coordinator/coordinator_kind.h"
-#include "broker/partition/topic_place.h"
+#include "broker/route/topic_place.h"
 #include "wire/add_partitions_to_txn.h"
 
 #define FENCED_MIN_VERSION 2

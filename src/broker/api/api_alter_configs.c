@@ -11,7 +11,7 @@
  */
 #include "broker/api/api.h"
 #include "broker/api/config_alteration.h"
-#include "broker/partition/topic_place.h"
+#include "broker/route/topic_place.h"
 #include "wire/alter_configs.h"
 #include "wire/incremental_alter_configs.h"
 

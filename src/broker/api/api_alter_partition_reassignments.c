@@ -14,7 +14,7 @@
 #include "broker/api/topic_growth.h"
 #include "broker/controller/controller.h"
 #include "broker/controller/proposal_line.h"
-#include "broker/partition/topic_place.h"
+#include "broker/route/topic_place.h"
 #include "broker/state/broker_shard.h"
 #include "wire/alter_partition_reassignments.h"
 

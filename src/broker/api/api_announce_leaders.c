@@ -9,7 +9,7 @@
  */
 #include "base/arena.h"
 #include "broker/api/api.h"
-#include "broker/partition/leader_feed.h"
+#include "broker/route/leader_feed.h"
 #include "broker/state/broker_process.h"
 #include "wire/announce_leaders.h"
 

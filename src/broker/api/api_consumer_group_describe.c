@@ -10,7 +10,7 @@
 #include "broker/api/api.h"
 #include "broker/api/coordinator_fan.h"
 #include "broker/coordinator/group_host.h"
-#include "broker/partition/topic_place.h"
+#include "broker/route/topic_place.h"
 #include "consumer/modern.h"
 #include "wire/consumer_group_describe.h"
 

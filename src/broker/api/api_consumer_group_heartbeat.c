@@ -14,7 +14,7 @@
 #include "broker/coordinator/coordinator_kind.h"
 #include "broker/coordinator/group_host.h"
 #include "broker/coordinator/offsets_topic.h"
-#include "broker/partition/topic_place.h"
+#include "broker/route/topic_place.h"
 #include "broker/state/broker_shard.h"
 #include "wire/consumer_group_heartbeat.h"
 

@@ -9,7 +9,7 @@
 #include "broker/api/api.h"
 #include "broker/api/topic_growth.h"
 #include "broker/controller/controller.h"
-#include "broker/partition/topic_place.h"
+#include "broker/route/topic_place.h"
 #include "broker/state/broker_shard.h"
 #include "wire/create_topics.h"
 

@@ -16,7 +16,7 @@
 #include "broker/controller/controller.h"
 #include "broker/controller/metadata_wait.h"
 #include "broker/controller/proposal_line.h"
-#include "broker/partition/topic_place.h"
+#include "broker/route/topic_place.h"
 #include "broker/state/broker_shard.h"
 #include "wire/delete_topics.h"
 

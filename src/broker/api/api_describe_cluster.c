@@ -11,8 +11,8 @@
 #include "broker/connection/listener_address.h"
 #include "broker/controller/advertised_controller.h"
 #include "broker/controller/first_metadata.h"
-#include "broker/partition/topic_place.h"
 #include "broker/peer/live_brokers.h"
+#include "broker/route/topic_place.h"
 #include "broker/state/broker_shard.h"
 #include "wire/describe_cluster.h"
 

@@ -18,7 +18,7 @@
 #include "broker/config/kafka_config_table.h"
 #include "broker/config/kafka_config_value.h"
 #include "broker/coordinator/group_host.h"
-#include "broker/partition/topic_place.h"
+#include "broker/route/topic_place.h"
 #include "broker/state/broker_shard.h"
 #include "broker/state/effective_config.h"
 #include "cluster/dynamic_config.h"

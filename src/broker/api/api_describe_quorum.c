@@ -12,7 +12,7 @@
 #include "broker/access/access.h"
 #include "broker/api/api.h"
 #include "broker/controller/controller.h"
-#include "broker/partition/topic_place.h"
+#include "broker/route/topic_place.h"
 #include "broker/state/broker_shard.h"
 #include "io/loop.h"
 #include "wire/describe_quorum.h"

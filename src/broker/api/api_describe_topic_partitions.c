@@ -8,7 +8,7 @@
 #include "broker/access/access.h"
 #include "broker/api/api.h"
 #include "broker/api/topic_picture.h"
-#include "broker/partition/topic_place.h"
+#include "broker/route/topic_place.h"
 #include "broker/state/broker_shard.h"
 #include "wire/describe_topic_partitions.h"
 

@@ -14,10 +14,10 @@
 #include "broker/api/audit.h"
 #include "broker/controller/controller.h"
 #include "broker/partition/partition_scatter.h"
-#include "broker/partition/topic_place.h"
 #include "broker/peer/live_brokers.h"
 #include "broker/reconcile/leader_transfer.h"
 #include "broker/route/delayed_operation.h"
+#include "broker/route/topic_place.h"
 #include "broker/state/broker_shard.h"
 #include "wire/elect_leaders.h"
 

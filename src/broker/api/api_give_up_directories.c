@@ -14,8 +14,8 @@
 #include "base/trace.h"
 #include "broker/api/api.h"
 #include "broker/controller/controller.h"
-#include "broker/partition/leader_table.h"
 #include "broker/peer/live_brokers.h"
+#include "broker/route/leader_table.h"
 #include "broker/state/broker_shard.h"
 #include "wire/give_up_directories.h"
 

@@ -8,7 +8,7 @@
 #include "broker/api/member_host.h"
 #include "broker/coordinator/coordinator_ask.h"
 #include "broker/coordinator/offsets_topic.h"
-#include "broker/partition/topic_place.h"
+#include "broker/route/topic_place.h"
 #include "broker/state/broker_shard.h"
 #include "io/stream.h"
 #include "wire/join_group.h"

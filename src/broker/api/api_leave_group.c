@@ -7,7 +7,7 @@
 #include "broker/api/api.h"
 #include "broker/coordinator/coordinator_ask.h"
 #include "broker/coordinator/offsets_topic.h"
-#include "broker/partition/topic_place.h"
+#include "broker/route/topic_place.h"
 #include "broker/state/broker_shard.h"
 #include "wire/leave_group.h"
 

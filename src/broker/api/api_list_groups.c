@@ -8,7 +8,7 @@
 #include "broker/api/api.h"
 #include "broker/api/coordinator_fan.h"
 #include "broker/coordinator/coordinator.h"
-#include "broker/partition/topic_place.h"
+#include "broker/route/topic_place.h"
 #include "broker/state/broker_shard.h"
 #include "wire/list_groups.h"
 

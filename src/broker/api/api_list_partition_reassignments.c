@@ -11,7 +11,7 @@
 #include "broker/access/access.h"
 #include "broker/api/api.h"
 #include "broker/controller/proposal_line.h"
-#include "broker/partition/topic_place.h"
+#include "broker/route/topic_place.h"
 #include "broker/state/broker_shard.h"
 #include "wire/list_partition_reassignments.h"
 

@@ -6,7 +6,7 @@
  * Locality: shard 0.
  */
 #include "broker/api/api.h"
-#include "broker/partition/survey.h"
+#include "broker/report/survey.h"
 
 struct lag_work {
     struct scatter scatter; /* of struct lag_item */

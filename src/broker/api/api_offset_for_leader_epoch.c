@@ -9,7 +9,7 @@
  */
 #include "broker/api/api.h"
 #include "broker/partition/partition_scatter.h"
-#include "broker/partition/topic_place.h"
+#include "broker/route/topic_place.h"
 #include "broker/state/broker_shard.h"
 #include "wire/offset_for_leader_epoch.h"
 

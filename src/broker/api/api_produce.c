@@ -14,7 +14,7 @@
 #include "broker/api/leader_endpoints.h"
 #include "broker/coordinator/coordinator_kind.h"
 #include "broker/partition/partition_scatter.h"
-#include "broker/partition/topic_place.h"
+#include "broker/route/topic_place.h"
 #include "broker/state/broker_shard.h"
 #include "cluster/feature.h"
 #include "wire/produce.h"

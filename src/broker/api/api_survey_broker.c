@@ -6,9 +6,9 @@
  * Locality: shard 0.
  */
 #include "broker/api/api.h"
-#include "broker/partition/disk_room.h"
-#include "broker/partition/survey.h"
+#include "broker/disk/disk_room.h"
 #include "broker/peer/certificate_watch.h"
+#include "broker/report/survey.h"
 #include "broker/state/broker_process.h"
 #include "broker/state/jwks_keeper.h"
 

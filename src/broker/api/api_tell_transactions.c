@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * api_tell_transactions.c -- TellTransactions (1022): verifications, markers and their answers
- * (partition/leader_call.h).  Has no response.
+ * (route/leader_call.h).  Has no response.
  *
  * Locality: the shard of the link.
  */

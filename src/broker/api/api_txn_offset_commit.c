@@ -16,7 +16,7 @@
 #include "broker/coordinator/offsets_topic.h"
 #include "broker/partition/partition.h"
 #include "broker/partition/partition_entrance.h"
-#include "broker/partition/topic_place.h"
+#include "broker/route/topic_place.h"
 #include "broker/state/broker_shard.h"
 #include "cluster/feature.h"
 #include "wire/txn_offset_commit.h"

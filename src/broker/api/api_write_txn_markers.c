@@ -12,7 +12,7 @@
 #include "broker/api/api.h"
 #include "broker/api/audit.h"
 #include "broker/partition/partition_markers.h"
-#include "broker/partition/topic_place.h"
+#include "broker/route/topic_place.h"
 #include "broker/state/broker_shard.h"
 #include "cluster/feature.h"
 #include "wire/write_txn_markers.h"

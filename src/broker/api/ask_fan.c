@@ -6,7 +6,7 @@
 
 #include "base/assert.h"
 #include "broker/connection/request.h"
-#include "broker/partition/topic_place.h"
+#include "broker/route/topic_place.h"
 #include "broker/state/broker_shard.h"
 
 static struct ask_item *item_at(const struct ask_fan *fan, uint32_t position)

@@ -17,7 +17,7 @@
 #include "broker/config/kafka_config_table.h"
 #include "broker/connection/request.h"
 #include "broker/coordinator/group_host.h"
-#include "broker/partition/topic_place.h"
+#include "broker/route/topic_place.h"
 #include "broker/state/broker_shard.h"
 #include "cluster/dynamic_config.h"
 

@@ -9,8 +9,8 @@
 #define BROKER_API_LEADER_ENDPOINTS_H
 
 #include "base/arena.h"
-#include "broker/partition/topic_place.h"
 #include "broker/route/scatter.h"
+#include "broker/route/topic_place.h"
 
 #include <stdint.h>
 

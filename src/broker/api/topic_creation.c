@@ -15,7 +15,7 @@
 #include "broker/connection/request.h"
 #include "broker/controller/forward.h"
 #include "broker/coordinator/coordinator_kind.h"
-#include "broker/partition/topic_place.h"
+#include "broker/route/topic_place.h"
 #include "broker/state/broker_shard.h"
 #include "wire/create_topics.h"
 

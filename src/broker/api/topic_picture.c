@@ -8,9 +8,9 @@
 
 #include "base/assert.h"
 #include "broker/api/leader_endpoints.h"
-#include "broker/partition/leader_table.h"
-#include "broker/partition/topic_place.h"
 #include "broker/peer/live_brokers.h"
+#include "broker/route/leader_table.h"
+#include "broker/route/topic_place.h"
 #include "broker/state/broker_shard.h"
 
 static bool has(const struct leader_in_sync *in_sync, uint32_t broker_id)

@@ -14,7 +14,7 @@
 #include "base/trace.h"
 #include "broker/controller/forward.h"
 #include "broker/controller/registration.h"
-#include "broker/partition/leader_table.h"
+#include "broker/route/leader_table.h"
 #include "broker/state/broker_end.h"
 #include "broker/state/broker_hooks.h"
 #include "broker/state/broker_process.h"

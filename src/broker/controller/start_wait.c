@@ -5,9 +5,9 @@
 #include "broker/controller/start_wait.h"
 
 #include "base/memory.h"
-#include "broker/partition/topic_place.h"
 #include "broker/peer/live_brokers.h"
 #include "broker/route/delayed_operation.h"
+#include "broker/route/topic_place.h"
 #include "broker/state/broker_shard.h"
 
 /* Clients give a new connection ten seconds, and the tool gives it five. */

@@ -10,7 +10,7 @@
 #include "broker/coordinator/group_host.h"
 #include "broker/coordinator/metadata_proof.h"
 #include "broker/coordinator/state_machine.h"
-#include "broker/partition/topic_place.h"
+#include "broker/route/topic_place.h"
 #include "broker/state/broker_shard.h"
 #include "broker/state/data_age.h"
 #include "consumer/consumer.h"

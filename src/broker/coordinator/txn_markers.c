@@ -7,8 +7,8 @@
 #include "base/memory.h"
 #include "base/trace.h"
 #include "broker/coordinator/coordinator_kind.h"
-#include "broker/partition/leader_call.h"
-#include "broker/partition/topic_place.h"
+#include "broker/route/leader_call.h"
+#include "broker/route/topic_place.h"
 #include "broker/state/broker_shard.h"
 #include "wire/tell_transactions.h"
 

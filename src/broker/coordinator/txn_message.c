@@ -7,9 +7,9 @@
 #include "base/assert.h"
 #include "base/memory.h"
 #include "broker/coordinator/txn_coordinator.h"
-#include "broker/partition/leader_call.h"
 #include "broker/partition/partition_markers.h"
 #include "broker/peer/peer_link.h"
+#include "broker/route/leader_call.h"
 #include "broker/state/broker_shard.h"
 #include "wire/tell_transactions.h"
 

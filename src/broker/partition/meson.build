@@ -1,20 +1,13 @@
-# Partitions and their leaders.
+# Partitions on their Raft groups.
 broker_sources += files(
-  'alive_mark.c',
   'ask.c',
-  'disk_pulse.c',
-  'disk_room.c',
   'hosted_table.c',
-  'leader_call.c',
-  'leader_feed.c',
-  'leader_table.c',
   'partition.c',
   'partition_append.c',
   'partition_compaction.c',
   'partition_compression.c',
   'partition_delete.c',
   'partition_entrance.c',
-  'partition_lag.c',
   'partition_markers.c',
   'partition_offsets.c',
   'partition_producers.c',
@@ -25,9 +18,7 @@ broker_sources += files(
   'partition_transactions.c',
   'read_replica.c',
   'replica_error.c',
-  'survey.c',
   'tombstone_floor.c',
   'tombstone_rounds.c',
-  'topic_place.c',
   'txn_verify.c',
 )

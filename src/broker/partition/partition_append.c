@@ -31,9 +31,9 @@
 
 #include "base/assert.h"
 #include "base/memory.h"
-#include "broker/partition/leader_table.h"
 #include "broker/partition/partition_compression.h"
 #include "broker/partition/replica_error.h"
+#include "broker/route/leader_table.h"
 #include "broker/state/broker_shard.h"
 
 #define NO_TIMESTAMP (-1)

@@ -6,7 +6,7 @@
 
 #include "base/assert.h"
 #include "base/memory.h"
-#include "broker/partition/leader_call.h"
+#include "broker/route/leader_call.h"
 #include "broker/state/broker_shard.h"
 #include "cluster/internal_topic.h"
 #include "wire/tell_transactions.h"

@@ -6,9 +6,9 @@
 
 #include "base/assert.h"
 #include "broker/controller/controller_members.h"
-#include "broker/partition/leader_table.h"
 #include "broker/peer/live_brokers.h"
 #include "broker/reconcile/reconciler.h"
+#include "broker/route/leader_table.h"
 #include "broker/state/broker_process.h"
 #include "replica/group_vote.h"
 

@@ -6,7 +6,7 @@
 
 #include "base/assert.h"
 #include "broker/broker.h"
-#include "broker/partition/leader_table.h"
+#include "broker/route/leader_table.h"
 #include "cluster/cluster.h"
 #include "cluster_sim/cluster_sim.h"
 #include "replica/group.h"

@@ -6,7 +6,7 @@
 
 #include "base/assert.h"
 #include "base/memory.h"
-#include "broker/partition/leader_table.h"
+#include "broker/route/leader_table.h"
 #include "log/compaction.h"
 #include "log/log.h"
 #include "log/write_age.h"

@@ -40,7 +40,7 @@ endforeach
 
 # Over brokers that never answer.
 test('broker_raft_group_flow', executable('test_raft_group_flow', 'test_raft_group_flow.c', 'loop_turn.c',
-  '../../../src/broker/partition/leader_table.c', '../../../src/broker/controller/raft_group_flow.c',
+  '../../../src/broker/route/leader_table.c', '../../../src/broker/controller/raft_group_flow.c',
   include_directories: source_include,
   dependencies: [base_dependency, io_dependency, wire_dependency, raft_dependency, cluster_dependency,
                  consumer_dependency, producer_dependency, cmocka_dependency]), suite: 'unit')

@@ -5,8 +5,8 @@
  */
 #include "broker/partition/partition_markers.h"
 #include "broker/partition/partition_state.h"
-#include "broker/partition/topic_place.h"
 #include "broker/partition/txn_verify.h"
+#include "broker/route/topic_place.h"
 #include "broker_fixture.h"
 #include "cluster/feature.h"
 #include "fake_group.h"

@@ -8,12 +8,12 @@
 #define _GNU_SOURCE
 #include "loop_turn.h"
 
-#include "broker/partition/leader_feed.h"
 #include "broker/peer/given_up_directories.h"
 #include "broker/peer/peer_guard.h"
 #include "broker/peer/peer_link.h"
 #include "broker/peer/peer_presence.h"
 #include "broker/peer/peer_request_frame.h"
+#include "broker/route/leader_feed.h"
 #include "broker/state/broker_hooks.h"
 #include "broker/state/broker_process.h"
 

@@ -10,8 +10,8 @@
 #include "broker/controller/controller.h"
 #include "broker/controller/raft_group_flow.h"
 #include "broker/controller/raft_group_flow_internal.h"
-#include "broker/partition/leader_table.h"
 #include "broker/peer/live_brokers.h"
+#include "broker/route/leader_table.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -2,7 +2,7 @@
  *
  * alive_mark.c -- see alive_mark.h.
  */
-#include "broker/partition/alive_mark.h"
+#include "broker/disk/alive_mark.h"
 
 #include "base/memory.h"
 #include "broker/state/broker_process.h"

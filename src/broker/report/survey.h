@@ -6,8 +6,8 @@
  *
  * Locality: see broker/route/scatter.h.
  */
-#ifndef BROKER_PARTITION_SURVEY_H
-#define BROKER_PARTITION_SURVEY_H
+#ifndef BROKER_REPORT_SURVEY_H
+#define BROKER_REPORT_SURVEY_H
 
 #include "broker/route/scatter.h"
 #include "wire/measure_lag.h"

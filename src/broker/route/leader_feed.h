@@ -9,10 +9,10 @@
  *
  * Locality: one for each shard.
  */
-#ifndef BROKER_PARTITION_LEADER_FEED_H
-#define BROKER_PARTITION_LEADER_FEED_H
+#ifndef BROKER_ROUTE_LEADER_FEED_H
+#define BROKER_ROUTE_LEADER_FEED_H
 
-#include "broker/partition/leader_table.h"
+#include "broker/route/leader_table.h"
 #include "broker/state/shard_service.h"
 
 #include <stdint.h>

@@ -2,7 +2,7 @@
  *
  * disk_pulse.c -- see disk_pulse.h.
  */
-#include "broker/partition/disk_pulse.h"
+#include "broker/disk/disk_pulse.h"
 
 #include "base/trace.h"
 #include "broker/state/broker_process.h"

@@ -17,8 +17,8 @@
  *
  * Locality: one for each shard.
  */
-#ifndef BROKER_PARTITION_DISK_ROOM_H
-#define BROKER_PARTITION_DISK_ROOM_H
+#ifndef BROKER_DISK_DISK_ROOM_H
+#define BROKER_DISK_DISK_ROOM_H
 
 #include "broker/state/shard_service.h"
 #include "io/file.h"

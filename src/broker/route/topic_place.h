@@ -4,8 +4,8 @@
  *
  * Locality: the shard of the request, whose copies of metadata and leader table are read.
  */
-#ifndef BROKER_PARTITION_TOPIC_PLACE_H
-#define BROKER_PARTITION_TOPIC_PLACE_H
+#ifndef BROKER_ROUTE_TOPIC_PLACE_H
+#define BROKER_ROUTE_TOPIC_PLACE_H
 
 #include "base/uuid.h"
 #include "cluster/cluster.h"

@@ -9,8 +9,8 @@
  *
  * Locality: one set for each shard.
  */
-#ifndef BROKER_PARTITION_LEADER_CALL_H
-#define BROKER_PARTITION_LEADER_CALL_H
+#ifndef BROKER_ROUTE_LEADER_CALL_H
+#define BROKER_ROUTE_LEADER_CALL_H
 
 #include "base/list.h"
 #include "broker/state/shard_service.h"

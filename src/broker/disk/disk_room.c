@@ -4,7 +4,7 @@
  *
  * Locality: one a shard.
  */
-#include "broker/partition/disk_room.h"
+#include "broker/disk/disk_room.h"
 
 #include "base/list.h"
 #include "base/memory.h"

@@ -2,7 +2,7 @@
  *
  * leader_table.c -- see leader_table.h; leader_feed.c publishes the changes.
  */
-#include "broker/partition/leader_table.h"
+#include "broker/route/leader_table.h"
 
 #include "base/assert.h"
 #include "base/map.h"

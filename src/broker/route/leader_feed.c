@@ -2,7 +2,7 @@
  *
  * leader_feed.c -- see leader_feed.h.
  */
-#include "broker/partition/leader_feed.h"
+#include "broker/route/leader_feed.h"
 
 #include "base/array.h"
 #include "base/memory.h"

@@ -6,12 +6,12 @@
  *
  * Locality: the surveyed shard.
  */
-#include "broker/partition/survey.h"
+#include "broker/report/survey.h"
 
 #include "base/array.h"
 #include "broker/coordinator/coordinator.h"
 #include "broker/partition/partition.h"
-#include "broker/partition/topic_place.h"
+#include "broker/route/topic_place.h"
 #include "broker/state/broker_shard.h"
 #include "consumer/progress.h"
 #include "log/log.h"

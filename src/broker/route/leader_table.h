@@ -14,8 +14,8 @@
  *
  * Locality: the shard that owns the copy.
  */
-#ifndef BROKER_PARTITION_LEADER_TABLE_H
-#define BROKER_PARTITION_LEADER_TABLE_H
+#ifndef BROKER_ROUTE_LEADER_TABLE_H
+#define BROKER_ROUTE_LEADER_TABLE_H
 
 #include "raft/membership.h"
 

@@ -4,13 +4,13 @@
  *
  * Locality: the shard of the request.
  */
-#include "broker/partition/topic_place.h"
+#include "broker/route/topic_place.h"
 
 #include "base/assert.h"
 #include "broker/access/access.h"
 #include "broker/connection/request.h"
-#include "broker/partition/leader_table.h"
 #include "broker/peer/live_brokers.h"
+#include "broker/route/leader_table.h"
 #include "broker/route/scatter.h"
 #include "broker/state/broker_shard.h"
 

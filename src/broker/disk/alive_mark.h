@@ -6,8 +6,8 @@
  *
  * Locality: shard 0.
  */
-#ifndef BROKER_PARTITION_ALIVE_MARK_H
-#define BROKER_PARTITION_ALIVE_MARK_H
+#ifndef BROKER_DISK_ALIVE_MARK_H
+#define BROKER_DISK_ALIVE_MARK_H
 
 #include "broker/state/shard_service.h"
 

@@ -2,11 +2,11 @@
  *
  * leader_call.c -- see leader_call.h.
  */
-#include "broker/partition/leader_call.h"
+#include "broker/route/leader_call.h"
 
 #include "base/array.h"
-#include "broker/partition/leader_table.h"
 #include "broker/peer/peer_link.h"
+#include "broker/route/leader_table.h"
 #include "broker/state/broker_hooks.h"
 #include "broker/state/broker_shard.h"
 

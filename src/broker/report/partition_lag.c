@@ -10,7 +10,7 @@
  * Locality: the shard of the partitions.
  */
 #include "broker/partition/partition.h"
-#include "broker/partition/survey.h"
+#include "broker/report/survey.h"
 #include "broker/state/broker_shard.h"
 #include "log/log.h"
 #include "producer/producer.h"

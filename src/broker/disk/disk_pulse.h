@@ -10,8 +10,8 @@
  *
  * Locality: one for each shard.
  */
-#ifndef BROKER_PARTITION_DISK_PULSE_H
-#define BROKER_PARTITION_DISK_PULSE_H
+#ifndef BROKER_DISK_DISK_PULSE_H
+#define BROKER_DISK_DISK_PULSE_H
 
 #include "broker/state/shard_service.h"
 
