@@ -14,6 +14,7 @@
 #include "broker/controller/raft_group_flow.h"
 #include "broker/controller/registration.h"
 #include "broker/controller/start_wait.h"
+#include "broker/coordinator/group_host.h"
 #include "broker/disk/alive_mark.h"
 #include "broker/disk/disk_pulse.h"
 #include "broker/disk/disk_room.h"
@@ -71,6 +72,7 @@ const struct shard_service *const shard_service_table[] = {
     &connection_service,
     &peer_link_service,
     &producer_id_service,
+    &assignor_service,
     &retention_service,
     &compaction_service,
     &tombstone_rounds_service,

@@ -173,6 +173,13 @@ static bool start_job(void *owner, struct modern_job *job, size_t size)
     return true;
 }
 
+static bool has_no_jobs(const struct broker_shard *shard)
+{
+    return shard->assignor_jobs == 0;
+}
+
+const struct shard_service assignor_service = {.is_idle = has_no_jobs};
+
 void group_host_attach(struct broker_shard *shard, struct consumer_table *table)
 {
     const struct modern_host host = {

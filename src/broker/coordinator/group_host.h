@@ -8,10 +8,10 @@
 #ifndef BROKER_COORDINATOR_GROUP_HOST_H
 #define BROKER_COORDINATOR_GROUP_HOST_H
 
+#include "broker/state/shard_service.h"
 #include "cluster/group_config.h"
 
 struct broker_config;
-struct broker_shard;
 struct consumer_table;
 
 void group_host_attach(struct broker_shard *shard, struct consumer_table *table);
@@ -23,5 +23,8 @@ struct group_config_bounds group_host_bounds(const struct broker_config *config)
 /* Returns NONE when the cluster serves the consumer protocol, and UNSUPPORTED_VERSION when it does
  * not.  Returns COORDINATOR_LOAD_IN_PROGRESS while the metadata is unknown. */
 enum wire_error group_host_check_feature(const struct broker_shard *shard);
+
+/* Keeps a closing shard until its assignors have returned. */
+extern const struct shard_service assignor_service;
 
 #endif

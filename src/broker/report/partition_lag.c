@@ -13,7 +13,7 @@
 #include "broker/report/survey.h"
 #include "broker/state/broker_shard.h"
 #include "log/log.h"
-#include "producer/producer.h"
+#include "producer/transactions.h"
 
 /* The budget of a part.  A read costs a fixed price, and from a file also its bytes. */
 #define COST_BYTES_MAX (8u << 20)

@@ -66,6 +66,8 @@ struct broker_shard {
     bool is_closing;
     uint32_t held_requests;       /* requests that wait before they begin (request_dispatch.c) */
     uint32_t controller_requests; /* requests for the controller leader that run here */
+    struct budget *request_pool;  /* of the process (connection/request.h); NULL: none */
+    uint32_t assignor_jobs;       /* on the compute thread (coordinator/group_host.c) */
 
     /* The state of the services (shard_service.h): */
     struct service_slot *services;
