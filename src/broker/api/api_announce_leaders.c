@@ -7,7 +7,6 @@
  *
  * Locality: shard 0.
  */
-#include "base/arena.h"
 #include "broker/api/api.h"
 #include "broker/route/leader_feed.h"
 #include "broker/state/broker_process.h"
@@ -21,25 +20,15 @@ static void take_in_sync(const struct announce_leaders_request_group *group,
     }
 }
 
-void api_announce_leaders(struct request *request)
+void api_announce_leaders(struct request *request, struct announce_leaders_request *body)
 {
-    struct announce_leaders_request message;
-    struct wire_cursor cursor = request_cursor(request);
-    if (!announce_leaders_request_decode(&message, request->version, &cursor) ||
-        !request_body_ends(request, &cursor)) {
-        request_malformed(request, &cursor);
-        return;
-    }
-    size_t capacity = (size_t)message.groups_count;
-    struct leader_news *news =
-        arena_allocate_array(&request->arena, capacity, sizeof(struct leader_news));
+    struct leader_news *news = request_allocate(request, (size_t)body->groups_count, sizeof *news);
     if (news == NULL) {
-        request_drop(request, "the request announces too many groups");
         return;
     }
     uint32_t count = 0;
-    for (int32_t i = 0; i < message.groups_count; i++) {
-        const struct announce_leaders_request_group *group = &message.groups[i];
+    for (int32_t i = 0; i < body->groups_count; i++) {
+        const struct announce_leaders_request_group *group = &body->groups[i];
         if (group->group_id > 0 && group->term > 0 && group->leader_id == request->peer_broker_id) {
             news[count] = (struct leader_news){.group_id = (uint64_t)group->group_id,
                                                .term = (uint64_t)group->term,

@@ -14,18 +14,12 @@
 
 #define WAIT_MS_MAX 60000
 
-struct delete_work {
-    struct scatter scatter; /* of struct delete_item */
-    struct delete_records_request body;
-};
-
-static void delete_records_respond(struct scatter *scatter)
+static void gathered(struct scatter *scatter)
 {
-    const struct delete_work *work = container_of(scatter, struct delete_work, scatter);
     const struct delete_item *item = scatter->items;
     struct delete_records_response response;
-    if (!delete_records_response_init_for(&response, &work->body, &scatter->request->arena)) {
-        request_drop(scatter->request, "the response needs more memory than a request may have");
+    if (!delete_records_response_init_for(&response, scatter->context, &scatter->request->arena)) {
+        request_drop_over_budget(scatter->request);
         return;
     }
     for (int32_t i = 0; i < response.topics_count; i++) {
@@ -41,44 +35,28 @@ static void delete_records_respond(struct scatter *scatter)
             }
         }
     }
-    struct wire_writer writer;
-    wire_writer_init(&writer, 256);
-    delete_records_response_encode(&response, scatter->request->version, &writer);
-    request_respond(scatter->request, &writer);
+    delete_records_respond(scatter->request, &response);
 }
 
-static void delete_records_fill_items(struct delete_work *work)
+void api_delete_records(struct request *request, struct delete_records_request *body)
 {
-    struct delete_item *item = work->scatter.items;
-    for (int32_t i = 0; i < work->body.topics_count; i++) {
-        const struct delete_records_request_delete_records_topic *asked = &work->body.topics[i];
+    struct scatter *scatter = scatter_new(request, body, delete_records_request_partitions(body),
+                                          sizeof(struct delete_item));
+    if (scatter == NULL) {
+        return;
+    }
+    struct delete_item *item = scatter->items;
+    for (int32_t i = 0; i < body->topics_count; i++) {
+        const struct delete_records_request_delete_records_topic *requested = &body->topics[i];
         enum wire_error error = WIRE_ERROR_NONE;
-        const struct cluster_topic *topic =
-            topic_place_allowed(work->scatter.request, asked->name, &error);
-        for (int32_t j = 0; j < asked->partitions_count; j++, item++) {
-            item->offset = asked->partitions[j].offset;
+        const struct cluster_topic *topic = topic_place_allowed(request, requested->name, &error);
+        for (int32_t j = 0; j < requested->partitions_count; j++, item++) {
+            item->offset = requested->partitions[j].offset;
             item->low_watermark = -1;
-            topic_place_item(&item->head, topic, error, asked->partitions[j].partition_index);
+            topic_place_item(&item->head, topic, error, requested->partitions[j].partition_index);
         }
     }
-}
-
-void api_delete_records(struct request *request)
-{
-    struct wire_cursor cursor = request_cursor(request);
-    struct delete_work *work = arena_allocate(&request->arena, sizeof(*work));
-    if (work == NULL || !delete_records_request_decode(&work->body, request->version, &cursor) ||
-        !request_body_ends(request, &cursor)) {
-        request_malformed(request, &cursor);
-        return;
-    }
-    if (scatter_init(&work->scatter, request, delete_records_request_partitions(&work->body),
-                     sizeof(struct delete_item)) == NULL) {
-        return;
-    }
-    delete_records_fill_items(work);
-    int32_t wait_ms = work->body.timeout_ms < WAIT_MS_MAX ? work->body.timeout_ms : WAIT_MS_MAX;
-    work->scatter.deadline_ns =
-        request->received_ns + (wait_ms > 0 ? (uint64_t)wait_ms * 1000000u : 0);
-    scatter_send(&work->scatter, &delete_scatter_type, delete_records_respond);
+    int32_t wait_ms = body->timeout_ms < WAIT_MS_MAX ? body->timeout_ms : WAIT_MS_MAX;
+    scatter->deadline_ns = request->received_ns + (wait_ms > 0 ? (uint64_t)wait_ms * 1000000u : 0);
+    scatter_send(scatter, &delete_scatter_type, gathered);
 }

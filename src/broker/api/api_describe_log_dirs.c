@@ -21,15 +21,14 @@ typedef struct describe_log_dirs_response_describe_log_dirs_topic described_topi
 typedef struct describe_log_dirs_response_describe_log_dirs_partition described_partition;
 
 struct log_dirs_work {
-    struct scatter scatter; /* of struct size_item, with space for every requested partition */
-    struct describe_log_dirs_request body;
+    struct scatter scatter;  /* of struct size_item, with space for every requested partition */
     described_topic *topics; /* their partitions are counted first and filled in at the end */
     int32_t topic_count;
     uint32_t used;   /* number of items in use */
     struct map seen; /* the groups of requested partitions; each is described once */
 };
 
-/* ---- The answer ---- */
+/* ---- The response ---- */
 
 /* Describes one topic from its items and advances *item past them.  Returns false when the arena is
  * exhausted. */
@@ -57,50 +56,34 @@ static bool describe_topic(struct log_dirs_work *work, described_topic *topic,
     return true;
 }
 
-static void describe_log_dirs_respond(struct scatter *scatter)
+static void gathered(struct scatter *scatter)
 {
     struct log_dirs_work *work = container_of(scatter, struct log_dirs_work, scatter);
     const char *directory = scatter->request->shard->config->data_directory;
     struct describe_log_dirs_response response;
     struct describe_log_dirs_response_describe_log_dirs_result result;
     const struct size_item *item = scatter->items;
-    struct io_free_space room;
+    struct io_free_space space;
     describe_log_dirs_response_init(&response);
     describe_log_dirs_response_describe_log_dirs_result_init(&result);
     result.log_dir = topic_place_string(directory);
     result.topics = work->topics;
     for (int32_t i = 0; i < work->topic_count; i++) {
         if (!describe_topic(work, &work->topics[i], &item)) {
-            request_drop(scatter->request,
-                         "the response needs more memory than a request may have");
+            request_drop_over_budget(scatter->request);
             return;
         }
         if (work->topics[i].partitions_count > 0) {
             result.topics[result.topics_count++] = work->topics[i];
         }
     }
-    if (io_path_free_space(directory, &room) == 0) {
-        result.total_bytes = (int64_t)room.total_bytes;
-        result.usable_bytes = (int64_t)room.free_bytes;
+    if (io_path_free_space(directory, &space) == 0) {
+        result.total_bytes = (int64_t)space.total_bytes;
+        result.usable_bytes = (int64_t)space.free_bytes;
     }
     response.results = &result;
     response.results_count = 1;
-    struct wire_writer writer;
-    wire_writer_init(&writer, 256);
-    describe_log_dirs_response_encode(&response, scatter->request->version, &writer);
-    request_respond(scatter->request, &writer);
-}
-
-/* Before version 3 a response has no error, and clients take the empty list for a denial. */
-static void describe_log_dirs_refuse(struct request *request, enum wire_error error)
-{
-    struct describe_log_dirs_response response;
-    describe_log_dirs_response_init(&response);
-    response.error_code = (int16_t)error;
-    struct wire_writer writer;
-    wire_writer_init(&writer, 16);
-    describe_log_dirs_response_encode(&response, request->version, &writer);
-    request_respond(request, &writer);
+    describe_log_dirs_respond(scatter->request, &response);
 }
 
 /* ---- The request ---- */
@@ -153,20 +136,20 @@ static bool add_all(struct log_dirs_work *work)
     return true;
 }
 
-static bool add_asked(struct log_dirs_work *work)
+static bool add_requested(struct log_dirs_work *work, const struct describe_log_dirs_request *body)
 {
-    for (int32_t i = 0; i < work->body.topics_count; i++) {
+    for (int32_t i = 0; i < body->topics_count; i++) {
         enum wire_error error = WIRE_ERROR_NONE;
         const struct cluster_topic *topic =
-            topic_place_by_name(work->scatter.request->shard, work->body.topics[i].topic, &error);
+            topic_place_by_name(work->scatter.request->shard, body->topics[i].topic, &error);
         if (topic == NULL) {
             continue;
         }
         if (!begin_topic(work, topic)) {
             return false;
         }
-        for (int32_t j = 0; j < work->body.topics[i].partitions_count; j++) {
-            add_partition(work, topic, work->body.topics[i].partitions[j]);
+        for (int32_t j = 0; j < body->topics[i].partitions_count; j++) {
+            add_partition(work, topic, body->topics[i].partitions[j]);
         }
         work->topic_count++;
     }
@@ -174,54 +157,51 @@ static bool add_asked(struct log_dirs_work *work)
 }
 
 /* Counts the topics and partitions that the response may contain. */
-static void count_asked(const struct request *request, const struct log_dirs_work *work,
-                        size_t *topics, uint64_t *partitions)
+static void count_requested(const struct request *request,
+                            const struct describe_log_dirs_request *body, size_t *topics,
+                            uint64_t *partitions)
 {
     const struct cluster_topic *topic = NULL;
     size_t position = 0;
-    *topics = work->body.topics_count < 0 ? cluster_topic_count(request->shard->metadata)
-                                          : (size_t)work->body.topics_count;
+    *topics = body->topics_count < 0 ? cluster_topic_count(request->shard->metadata)
+                                     : (size_t)body->topics_count;
     *partitions = 0;
-    for (int32_t i = 0; i < work->body.topics_count; i++) {
-        *partitions += (uint64_t)work->body.topics[i].partitions_count;
+    for (int32_t i = 0; i < body->topics_count; i++) {
+        *partitions += (uint64_t)body->topics[i].partitions_count;
     }
-    while (work->body.topics_count < 0 &&
+    while (body->topics_count < 0 &&
            (topic = cluster_topic_next(request->shard->metadata, &position)) != NULL) {
         *partitions += topic->partition_count;
     }
 }
 
-void api_describe_log_dirs(struct request *request)
+void api_describe_log_dirs(struct request *request, struct describe_log_dirs_request *body)
 {
-    struct wire_cursor cursor = request_cursor(request);
-    struct log_dirs_work *work = arena_allocate(&request->arena, sizeof(*work));
-    if (work == NULL || !describe_log_dirs_request_decode(&work->body, request->version, &cursor) ||
-        !request_body_ends(request, &cursor)) {
-        request_malformed(request, &cursor);
-        return;
-    }
     enum wire_error denial = access_check_cluster(request);
     if (denial != WIRE_ERROR_NONE) {
-        describe_log_dirs_refuse(request, denial);
+        /* Before version 3 a response has no error, and clients take the empty list for a denial.
+         */
+        describe_log_dirs_respond(
+            request, &(struct describe_log_dirs_response){.error_code = (int16_t)denial});
         return;
     }
     size_t topics = 0;
     uint64_t partitions = 0;
-    count_asked(request, work, &topics, &partitions);
-    if (scatter_init(&work->scatter, request, partitions, sizeof(struct size_item)) == NULL) {
+    count_requested(request, body, &topics, &partitions);
+    struct log_dirs_work *work = request_allocate(request, 1, sizeof *work);
+    if (work == NULL ||
+        scatter_init(&work->scatter, request, partitions, sizeof(struct size_item)) == NULL) {
         return;
     }
-    request->arena.limit_bytes +=
-        topics * (sizeof(*work->topics) + CLUSTER_TOPIC_NAME_BYTES_MAX + 64) + 64;
     work->topics = arena_allocate_array(&request->arena, topics, sizeof(*work->topics));
     map_init(&work->seen);
-    bool is_good =
-        work->topics != NULL && (work->body.topics_count < 0 ? add_all(work) : add_asked(work));
+    bool fits = work->topics != NULL &&
+                (body->topics_count < 0 ? add_all(work) : add_requested(work, body));
     map_free(&work->seen);
-    if (!is_good) {
-        request_drop(request, "more topics than a request may name");
+    if (!fits) {
+        request_drop_over_budget(request);
         return;
     }
     work->scatter.count = work->used;
-    scatter_send(&work->scatter, &size_scatter_type, describe_log_dirs_respond);
+    scatter_send(&work->scatter, &size_scatter_type, gathered);
 }

@@ -38,7 +38,7 @@
 
 struct fetch_work {
     struct fetch_scatter fetch; /* of struct fetch_row */
-    struct fetch_request body;
+    const struct fetch_request *body;
     struct fetch_answer answer;
     bool is_denied;       /* the client poses as a replica without the right to do so */
     uint64_t acl_changes; /* the count at the time when the rights were checked */
@@ -84,9 +84,6 @@ static void gathered(struct scatter *scatter)
 {
     struct fetch_work *work = container_of(scatter, struct fetch_work, fetch.scatter);
     struct broker_shard *shard = shard_of(work);
-    for (uint32_t i = 0; i < scatter->part_count; i++) { /* the results move to the request */
-        scatter->request->arena.limit_bytes += scatter_part_at(scatter, i)->arena.used_bytes;
-    }
     if (work->acl_changes != cluster_acl_changes(shard->metadata)) {
         check_rights_again(work);
     }
@@ -105,13 +102,13 @@ static uint64_t count_partitions(const struct fetch_request *body)
     return count;
 }
 
-static struct fetch_session_wish wish_of(const struct fetch_request_fetch_partition *asked)
+static struct fetch_session_wish wish_of(const struct fetch_request_fetch_partition *requested)
 {
     return (struct fetch_session_wish){
-        .offset = asked->fetch_offset,
-        .bytes_max = asked->partition_max_bytes,
-        .current_leader_epoch = asked->current_leader_epoch,
-        .last_fetched_epoch = asked->last_fetched_epoch,
+        .offset = requested->fetch_offset,
+        .bytes_max = requested->partition_max_bytes,
+        .current_leader_epoch = requested->current_leader_epoch,
+        .last_fetched_epoch = requested->last_fetched_epoch,
     };
 }
 
@@ -131,8 +128,8 @@ static void fill_row(struct fetch_row *row, int32_t partition,
 static void fill_rows_from_request(struct fetch_work *work)
 {
     struct fetch_row *row = work->answer.rows;
-    for (int32_t i = 0; i < work->body.topics_count; i++) {
-        const struct fetch_request_fetch_topic *topic = &work->body.topics[i];
+    for (int32_t i = 0; i < work->body->topics_count; i++) {
+        const struct fetch_request_fetch_topic *topic = &work->body->topics[i];
         for (int32_t j = 0; j < topic->partitions_count; j++, row++) {
             struct fetch_session_wish wish = wish_of(&topic->partitions[j]);
             fill_row(row, topic->partitions[j].partition, &wish);
@@ -214,7 +211,7 @@ static bool change_session(const struct fetch_request *body, struct fetch_sessio
 static enum wire_error enter_session(struct fetch_work *work, struct fetch_session **session)
 {
     struct fetch_session_table *table = shard_of(work)->fetch_sessions;
-    const struct fetch_request *body = &work->body;
+    const struct fetch_request *body = work->body;
     enum wire_error error = fetch_session_advance(table, body->session_id, body->session_epoch,
                                                   work->answer.request->version >= 13,
                                                   work->answer.request->received_ns, session);
@@ -243,9 +240,9 @@ static bool has_errors(const struct fetch_work *work)
 
 static uint64_t deadline_of(const struct fetch_work *work)
 {
-    int64_t wait_ms = work->body.max_wait_ms;
+    int64_t wait_ms = work->body->max_wait_ms;
     wait_ms = wait_ms < 0 ? 0 : wait_ms > WAIT_MS_MAX ? WAIT_MS_MAX : wait_ms;
-    if (work->body.min_bytes <= 0 || has_errors(work)) {
+    if (work->body->min_bytes <= 0 || has_errors(work)) {
         wait_ms = 0; /* errors do not wait */
     }
     return work->answer.request->received_ns + (uint64_t)wait_ms * 1000000u;
@@ -256,7 +253,7 @@ static void read_rows(struct fetch_work *work, struct fetch_session *session)
 {
     struct request *request = work->answer.request;
     struct fetch_scatter *fetch = &work->fetch;
-    uint64_t count = session != NULL ? session->partition_count : count_partitions(&work->body);
+    uint64_t count = session != NULL ? session->partition_count : count_partitions(work->body);
     struct fetch_row *rows = scatter_init(&fetch->scatter, request, count, sizeof *rows);
     if (rows == NULL) {
         return;
@@ -270,11 +267,11 @@ static void read_rows(struct fetch_work *work, struct fetch_session *session)
     }
     place_rows(work);
     fetch->scatter.deadline_ns = deadline_of(work);
-    fetch->bytes_min = work->body.min_bytes > 0 ? (uint64_t)work->body.min_bytes : 0;
+    fetch->bytes_min = work->body->min_bytes > 0 ? (uint64_t)work->body->min_bytes : 0;
     fetch->bytes_max = work->answer.bytes_max;
     fetch->is_read_committed = work->answer.is_read_committed;
     fetch->may_read_follower = request->version >= 11;
-    fetch->rack = work->body.rack_id;
+    fetch->rack = work->body->rack_id;
     scatter_send(&fetch->scatter, &fetch_scatter_type, gathered);
 }
 
@@ -291,7 +288,7 @@ static void fetch_refuse(struct request *request, enum wire_error error)
 /* Finds the kind of the fetch and its session.  An error refuses the whole request. */
 static enum wire_error find_kind(struct fetch_work *work, struct fetch_session **session)
 {
-    const struct fetch_request *body = &work->body;
+    const struct fetch_request *body = work->body;
     struct fetch_answer *answer = &work->answer;
     int32_t replica_id =
         answer->request->version >= 15 ? body->replica_state.replica_id : body->replica_id;
@@ -320,23 +317,19 @@ static enum wire_error find_kind(struct fetch_work *work, struct fetch_session *
     return error;
 }
 
-void api_fetch(struct request *request)
+void api_fetch(struct request *request, struct fetch_request *body)
 {
-    struct wire_cursor cursor = request_cursor(request);
-    struct fetch_work *work = arena_allocate(&request->arena, sizeof(*work));
-    if (work == NULL || !fetch_request_decode(&work->body, request->version, &cursor) ||
-        !request_body_ends(request, &cursor)) {
-        request_malformed(request, &cursor);
+    struct fetch_work *work = request_allocate(request, 1, sizeof *work);
+    if (work == NULL) {
         return;
     }
     counter_add(&request->shard->stats.fetch_requests, 1);
-    if (work->body.max_bytes > BYTES_MAX) {
-        work->body.max_bytes = BYTES_MAX;
-    }
+    int32_t bytes_max = body->max_bytes < BYTES_MAX ? body->max_bytes : BYTES_MAX;
+    work->body = body;
     work->answer.request = request;
-    work->answer.bytes_max = quota_fetch_bytes_max(
-        &request->quota, work->body.max_bytes > 0 ? (uint64_t)work->body.max_bytes : 0);
-    work->answer.is_read_committed = work->body.isolation_level == READ_COMMITTED;
+    work->answer.bytes_max =
+        quota_fetch_bytes_max(&request->quota, bytes_max > 0 ? (uint64_t)bytes_max : 0);
+    work->answer.is_read_committed = body->isolation_level == READ_COMMITTED;
     struct fetch_session *session = NULL;
     enum wire_error error = find_kind(work, &session);
     publish_sessions(request->shard);

@@ -19,11 +19,6 @@
 
 #define READ_COMMITTED 1
 
-struct offsets_work {
-    struct scatter scatter; /* of struct offset_item */
-    struct list_offsets_request body;
-};
-
 /* ---- The response ---- */
 
 static void
@@ -40,14 +35,13 @@ list_offsets_describe(struct offset_item *item,
     partition->old_style_offsets_count = is_found ? 1 : 0;
 }
 
-static void list_offsets_respond(struct scatter *scatter)
+static void gathered(struct scatter *scatter)
 {
-    const struct offsets_work *work = container_of(scatter, struct offsets_work, scatter);
     struct request *request = scatter->request;
     struct offset_item *item = scatter->items;
     struct list_offsets_response response;
-    if (!list_offsets_response_init_for(&response, &work->body, &request->arena)) {
-        request_drop(request, "the response needs more memory than a request may have");
+    if (!list_offsets_response_init_for(&response, scatter->context, &request->arena)) {
+        request_drop_over_budget(request);
         return;
     }
     for (int32_t i = 0; i < response.topics_count; i++) {
@@ -55,10 +49,7 @@ static void list_offsets_respond(struct scatter *scatter)
             list_offsets_describe(item++, &response.topics[i].partitions[j]);
         }
     }
-    struct wire_writer writer;
-    wire_writer_init(&writer, 256);
-    list_offsets_response_encode(&response, request->version, &writer);
-    request_respond(request, &writer);
+    list_offsets_respond(request, &response);
 }
 
 /* ---- The request ---- */
@@ -82,19 +73,23 @@ static bool timestamp_is_served(int64_t timestamp_ms, int16_t version)
     }
 }
 
-static void list_offsets_fill_items(struct offsets_work *work)
+void api_list_offsets(struct request *request, struct list_offsets_request *body)
 {
-    const struct request *request = work->scatter.request;
-    struct offset_item *item = work->scatter.items;
-    for (int32_t i = 0; i < work->body.topics_count; i++) {
-        const struct list_offsets_request_list_offsets_topic *asked = &work->body.topics[i];
+    struct scatter *scatter = scatter_new(request, body, list_offsets_request_partitions(body),
+                                          sizeof(struct offset_item));
+    if (scatter == NULL) {
+        return;
+    }
+    struct offset_item *item = scatter->items;
+    for (int32_t i = 0; i < body->topics_count; i++) {
+        const struct list_offsets_request_list_offsets_topic *requested = &body->topics[i];
         enum wire_error error = WIRE_ERROR_NONE;
-        const struct cluster_topic *topic = topic_place_allowed(request, asked->name, &error);
-        for (int32_t j = 0; j < asked->partitions_count; j++, item++) {
+        const struct cluster_topic *topic = topic_place_allowed(request, requested->name, &error);
+        for (int32_t j = 0; j < requested->partitions_count; j++, item++) {
             const struct list_offsets_request_list_offsets_partition *partition =
-                &asked->partitions[j];
+                &requested->partitions[j];
             item->timestamp_ms = partition->timestamp;
-            item->is_read_committed = work->body.isolation_level == READ_COMMITTED;
+            item->is_read_committed = body->isolation_level == READ_COMMITTED;
             item->current_leader_epoch = partition->current_leader_epoch;
             item->found_offset = -1;
             item->found_timestamp_ms = -1;
@@ -106,21 +101,5 @@ static void list_offsets_fill_items(struct offsets_work *work)
             }
         }
     }
-}
-
-void api_list_offsets(struct request *request)
-{
-    struct wire_cursor cursor = request_cursor(request);
-    struct offsets_work *work = arena_allocate(&request->arena, sizeof(*work));
-    if (work == NULL || !list_offsets_request_decode(&work->body, request->version, &cursor) ||
-        !request_body_ends(request, &cursor)) {
-        request_malformed(request, &cursor);
-        return;
-    }
-    if (scatter_init(&work->scatter, request, list_offsets_request_partitions(&work->body),
-                     sizeof(struct offset_item)) == NULL) {
-        return;
-    }
-    list_offsets_fill_items(work);
-    scatter_send(&work->scatter, &offset_scatter_type, list_offsets_respond);
+    scatter_send(scatter, &offset_scatter_type, gathered);
 }

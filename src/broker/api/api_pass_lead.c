@@ -10,17 +10,10 @@
 #include "broker/state/broker_shard.h"
 #include "wire/pass_lead.h"
 
-void api_pass_lead(struct request *request)
+void api_pass_lead(struct request *request, struct pass_lead_request *body)
 {
-    struct pass_lead_request message;
-    struct wire_cursor cursor = request_cursor(request);
-    if (!pass_lead_request_decode(&message, request->version, &cursor) ||
-        !request_body_ends(request, &cursor)) {
-        request_malformed(request, &cursor);
-        return;
-    }
-    if (message.group_id >= CLUSTER_FIRST_PARTITION_GROUP_ID) {
-        leader_transfer_begin(request->shard, (uint64_t)message.group_id, message.broker_id);
+    if (body->group_id >= CLUSTER_FIRST_PARTITION_GROUP_ID) {
+        leader_transfer_begin(request->shard, (uint64_t)body->group_id, body->broker_id);
     }
     request_end(request);
 }

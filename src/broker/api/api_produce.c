@@ -36,11 +36,11 @@
 struct produce_work {
     struct produce_scatter produce; /* of struct produce_item, in the order of the request */
     struct request *request;
-    struct produce_request body;
+    const struct produce_request *body;
     size_t unpacked_bytes; /* decompressed in the search for records without a key */
 };
 
-/* ---- The answer ---- */
+/* ---- The response ---- */
 
 /* Replaces an error of a transaction's coordinator that clients of this version do not expect. */
 static enum wire_error error_in_version(enum wire_error error, int16_t version)
@@ -115,8 +115,8 @@ static void gathered(struct scatter *scatter)
 
     struct produce_response response;
     struct leader_endpoints endpoints;
-    if (!produce_response_init_for(&response, &work->body, &request->arena)) {
-        request_drop(request, "the response needs more memory than a request may have");
+    if (!produce_response_init_for(&response, work->body, &request->arena)) {
+        request_drop_over_budget(request);
         return;
     }
     leader_endpoints_init(&endpoints, &request->arena);
@@ -129,21 +129,17 @@ static void gathered(struct scatter *scatter)
     }
     response.node_endpoints = nodes;
     response.node_endpoints_count = (int32_t)endpoints.count;
-
-    struct wire_writer writer;
-    wire_writer_init(&writer, 128);
-    produce_response_encode(&response, request->version, &writer);
-    request_respond(request, &writer);
+    produce_respond(request, &response);
 }
 
 /* ---- Checks ---- */
 
 /* Counts the records without a key: a compacted topic keeps the newest record of each key, so every
- * record needs one.  Writes the positions of the first ones, as many as room allows.  *is_read: all
- * records were read. */
+ * record needs one.  Writes the positions of the first ones, as many as capacity allows.  *is_read:
+ * all records were read. */
 static int32_t find_null_keys(struct produce_work *work, const struct wire_batch *batch,
                               struct produce_response_batch_index_and_error_message *found,
-                              int32_t room, bool *is_read)
+                              int32_t capacity, bool *is_read)
 {
     struct wire_record record;
     int32_t count = 0;
@@ -152,7 +148,7 @@ static int32_t find_null_keys(struct produce_work *work, const struct wire_batch
         if (record.key.length >= 0) {
             continue;
         }
-        if (count < room) {
+        if (count < capacity) {
             produce_response_batch_index_and_error_message_init(&found[count]);
             found[count].batch_index = i;
         }
@@ -269,7 +265,7 @@ static bool is_transactional(const struct wire_records *records)
  * needs this right, because a client could leave the id out. */
 static enum wire_error check_transactional_id(const struct produce_work *work)
 {
-    const struct produce_request *body = &work->body;
+    const struct produce_request *body = work->body;
     for (int32_t i = 0; i < body->topic_data_count; i++) {
         for (int32_t j = 0; j < body->topic_data[i].partition_data_count; j++) {
             if (is_transactional(&body->topic_data[i].partition_data[j].records)) {
@@ -284,17 +280,17 @@ static enum wire_error check_transactional_id(const struct produce_work *work)
 }
 
 static const struct cluster_topic *
-find_topic(const struct request *request, const struct produce_request_topic_produce_data *asked,
-           enum wire_error *error)
+find_topic(const struct request *request,
+           const struct produce_request_topic_produce_data *requested, enum wire_error *error)
 {
     return request->version >= TOPIC_ID_MIN_VERSION
-               ? topic_place_allowed_by_id(request, &asked->topic_id, error)
-               : topic_place_allowed(request, asked->name, error);
+               ? topic_place_allowed_by_id(request, &requested->topic_id, error)
+               : topic_place_allowed(request, requested->name, error);
 }
 
 static void check_items(struct produce_work *work)
 {
-    const struct produce_request *body = &work->body;
+    const struct produce_request *body = work->body;
     struct produce_item *item = work->produce.scatter.items;
     const char *message = NULL;
     enum wire_error request_error = check_request(body, &message);
@@ -322,30 +318,28 @@ static void check_items(struct produce_work *work)
 
 /* ---- The request ---- */
 
-void api_produce(struct request *request)
+void api_produce(struct request *request, struct produce_request *body)
 {
-    struct wire_cursor cursor = request_cursor(request);
-    struct produce_work *work = arena_allocate(&request->arena, sizeof(*work));
-    if (work == NULL || !produce_request_decode(&work->body, request->version, &cursor) ||
-        !request_body_ends(request, &cursor)) {
-        request_malformed(request, &cursor);
+    struct produce_work *work = request_allocate(request, 1, sizeof *work);
+    if (work == NULL) {
         return;
     }
     counter_add(&request->shard->stats.produce_requests, 1);
     work->request = request;
-    request->wants_no_response = work->body.acks == 0;
+    work->body = body;
+    request->wants_no_response = body->acks == 0;
     struct produce_scatter *produce = &work->produce;
-    if (scatter_init(&produce->scatter, request, produce_request_partitions(&work->body),
+    if (scatter_init(&produce->scatter, request, produce_request_partitions(body),
                      sizeof(struct produce_item)) == NULL) {
         return;
     }
     check_items(work);
-    int64_t timeout_ms = work->body.timeout_ms;
+    int64_t timeout_ms = body->timeout_ms;
     timeout_ms = timeout_ms < 0 ? 0 : timeout_ms > WAIT_MS_MAX ? WAIT_MS_MAX : timeout_ms;
     produce->scatter.deadline_ns = request->received_ns + (uint64_t)timeout_ms * 1000000u;
     produce->frame = request->frame;
-    produce->transactional_id = work->body.transactional_id;
+    produce->transactional_id = body->transactional_id;
     produce->adds_partitions = request->version >= ADDS_PARTITIONS_MIN_VERSION;
-    produce->acks = work->body.acks;
+    produce->acks = body->acks;
     scatter_send(&produce->scatter, &produce_scatter_type, gathered);
 }

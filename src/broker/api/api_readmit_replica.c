@@ -80,22 +80,15 @@ static void readmit(struct broker_shard *shard, const void *data)
     }
 }
 
-void api_readmit_replica(struct request *request)
+void api_readmit_replica(struct request *request, struct readmit_replica_request *body)
 {
-    struct readmit_replica_request message;
-    struct wire_cursor cursor = request_cursor(request);
-    if (!readmit_replica_request_decode(&message, request->version, &cursor) ||
-        !request_body_ends(request, &cursor)) {
-        request_malformed(request, &cursor);
-        return;
-    }
-    if (message.group_id == CLUSTER_CONTROLLER_GROUP_ID) {
+    if (body->group_id == CLUSTER_CONTROLLER_GROUP_ID) {
         controller_upkeep_note_lost(request->shard->controller_upkeep, request->peer_broker_id);
-    } else if (message.group_id >= CLUSTER_FIRST_PARTITION_GROUP_ID) {
-        const struct readmission readmission = {.group_id = (uint64_t)message.group_id,
+    } else if (body->group_id >= CLUSTER_FIRST_PARTITION_GROUP_ID) {
+        const struct readmission readmission = {.group_id = (uint64_t)body->group_id,
                                                 .broker_id = request->peer_broker_id,
-                                                .placement = message.placement,
-                                                .may_vote = message.may_vote};
+                                                .placement = body->placement,
+                                                .may_vote = body->may_vote};
         shard_notify(request->shard, shard_of_raft_group(request->shard, readmission.group_id),
                      readmit, &readmission, sizeof readmission);
     }

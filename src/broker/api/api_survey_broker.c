@@ -40,21 +40,14 @@ static void gathered(struct scatter *scatter)
         .shards = shards,
         .shards_count = (int32_t)scatter->part_count,
     };
-    struct wire_writer writer;
-    wire_writer_init(&writer, 4096);
-    survey_broker_response_encode(&response, request->version, &writer);
-    request_respond(request, &writer);
+    survey_broker_respond(request, &response);
 }
 
-void api_survey_broker(struct request *request)
+void api_survey_broker(struct request *request, struct survey_broker_request *body)
 {
-    struct scatter *scatter = arena_allocate(&request->arena, sizeof *scatter);
-    struct survey_broker_request body;
-    struct wire_cursor cursor = request_cursor(request);
-    if (scatter == NULL || !survey_broker_request_decode(&body, request->version, &cursor) ||
-        !request_body_ends(request, &cursor)) {
-        request_malformed(request, &cursor);
-        return;
+    (void)body;
+    struct scatter *scatter = request_allocate(request, 1, sizeof *scatter);
+    if (scatter != NULL) {
+        scatter_send_to_all(scatter, request, &survey_scatter_type, gathered);
     }
-    scatter_send_to_all(scatter, request, &survey_scatter_type, gathered);
 }

@@ -24,19 +24,12 @@ static bool is_sound(const struct tell_compacted_request *told)
     return is_sound;
 }
 
-void api_tell_compacted(struct request *request)
+void api_tell_compacted(struct request *request, struct tell_compacted_request *body)
 {
-    struct tell_compacted_request told;
-    struct wire_cursor cursor = request_cursor(request);
-    if (!tell_compacted_request_decode(&told, request->version, &cursor) ||
-        !request_body_ends(request, &cursor)) {
-        request_malformed(request, &cursor);
-        return;
-    }
-    if (!is_sound(&told)) {
+    if (!is_sound(body)) {
         request_drop(request, "a count or an id is negative");
         return;
     }
-    tombstone_rounds_spread(request->shard, request->peer_broker_id, &told);
+    tombstone_rounds_spread(request->shard, request->peer_broker_id, body);
     request_end(request);
 }

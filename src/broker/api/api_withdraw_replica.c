@@ -16,21 +16,14 @@ static void withdraw(struct broker_shard *shard, const void *message)
     repairs_take(shard->repairs, message);
 }
 
-void api_withdraw_replica(struct request *request)
+void api_withdraw_replica(struct request *request, struct withdraw_replica_request *body)
 {
-    struct withdraw_replica_request message;
-    struct wire_cursor cursor = request_cursor(request);
-    if (!withdraw_replica_request_decode(&message, request->version, &cursor) ||
-        !request_body_ends(request, &cursor)) {
-        request_malformed(request, &cursor);
-        return;
-    }
-    if (message.group_id == CLUSTER_CONTROLLER_GROUP_ID ||
-        message.group_id >= CLUSTER_FIRST_PARTITION_GROUP_ID) {
-        const struct repair_message repair = {.group_id = (uint64_t)message.group_id,
-                                              .ask = message.ask,
+    if (body->group_id == CLUSTER_CONTROLLER_GROUP_ID ||
+        body->group_id >= CLUSTER_FIRST_PARTITION_GROUP_ID) {
+        const struct repair_message repair = {.group_id = (uint64_t)body->group_id,
+                                              .ask = body->ask,
                                               .from = request->peer_broker_id,
-                                              .is_out = message.is_out};
+                                              .is_out = body->is_out};
         shard_notify(request->shard, shard_of_raft_group(request->shard, repair.group_id), withdraw,
                      &repair, sizeof repair);
     }

@@ -19,17 +19,12 @@
 
 #include <inttypes.h>
 
-typedef struct write_txn_markers_request_writable_txn_marker asked_marker;
-typedef struct write_txn_markers_response_writable_txn_marker_topic_result answered_topic;
-typedef struct write_txn_markers_response_writable_txn_marker_partition_result answered_partition;
-
-struct markers_work {
-    struct scatter scatter; /* of struct marker_item */
-    struct write_txn_markers_request body;
-};
+typedef struct write_txn_markers_request_writable_txn_marker requested_marker;
+typedef struct write_txn_markers_response_writable_txn_marker_topic_result topic_result;
+typedef struct write_txn_markers_response_writable_txn_marker_partition_result partition_result;
 
 static void describe_partition(const struct request *request, const struct marker_item *item,
-                               struct wire_string topic, answered_partition *partition)
+                               struct wire_string topic, partition_result *partition)
 {
     partition->error_code = (int16_t)item->head.error;
     if (item->head.error == WIRE_ERROR_NONE) {
@@ -40,28 +35,24 @@ static void describe_partition(const struct request *request, const struct marke
     }
 }
 
-static void write_txn_markers_respond(struct scatter *scatter)
+static void gathered(struct scatter *scatter)
 {
-    const struct markers_work *work = container_of(scatter, struct markers_work, scatter);
     struct request *request = scatter->request;
     const struct marker_item *item = scatter->items;
     struct write_txn_markers_response response;
-    if (!write_txn_markers_response_init_for(&response, &work->body, &request->arena)) {
-        request_drop(request, "the response needs more memory than a request may have");
+    if (!write_txn_markers_response_init_for(&response, scatter->context, &request->arena)) {
+        request_drop_over_budget(request);
         return;
     }
     for (int32_t i = 0; i < response.markers_count; i++) {
         for (int32_t j = 0; j < response.markers[i].topics_count; j++) {
-            answered_topic *topic = &response.markers[i].topics[j];
+            topic_result *topic = &response.markers[i].topics[j];
             for (int32_t k = 0; k < topic->partitions_count; k++, item++) {
                 describe_partition(request, item, topic->name, &topic->partitions[k]);
             }
         }
     }
-    struct wire_writer writer;
-    wire_writer_init(&writer, 128);
-    write_txn_markers_response_encode(&response, request->version, &writer);
-    request_respond(request, &writer);
+    write_txn_markers_respond(request, &response);
 }
 
 static uint64_t count_partitions(const struct write_txn_markers_request *body)
@@ -89,46 +80,41 @@ static enum wire_error check_request(const struct request *request)
 }
 
 /* Fills the items of one marker, and returns the item after them. */
-static struct marker_item *fill_items(const struct request *request, const asked_marker *asked,
-                                      enum wire_error refusal, struct marker_item *item)
+static struct marker_item *fill_items(const struct request *request,
+                                      const requested_marker *requested, enum wire_error refusal,
+                                      struct marker_item *item)
 {
-    for (int32_t i = 0; i < asked->topics_count; i++) {
+    for (int32_t i = 0; i < requested->topics_count; i++) {
         enum wire_error error = refusal;
         const struct cluster_topic *topic =
             refusal == WIRE_ERROR_NONE
-                ? topic_place_by_name(request->shard, asked->topics[i].name, &error)
+                ? topic_place_by_name(request->shard, requested->topics[i].name, &error)
                 : NULL;
-        for (int32_t j = 0; j < asked->topics[i].partition_indexes_count; j++, item++) {
+        for (int32_t j = 0; j < requested->topics[i].partition_indexes_count; j++, item++) {
             item->marker = (struct wire_marker){
-                .producer_id = asked->producer_id,
-                .producer_epoch = asked->producer_epoch,
-                .is_commit = asked->transaction_result,
-                .coordinator_epoch = asked->coordinator_epoch,
+                .producer_id = requested->producer_id,
+                .producer_epoch = requested->producer_epoch,
+                .is_commit = requested->transaction_result,
+                .coordinator_epoch = requested->coordinator_epoch,
             };
-            item->transaction_version = asked->transaction_version;
-            topic_place_item(&item->head, topic, error, asked->topics[i].partition_indexes[j]);
+            item->transaction_version = requested->transaction_version;
+            topic_place_item(&item->head, topic, error, requested->topics[i].partition_indexes[j]);
         }
     }
     return item;
 }
 
-void api_write_txn_markers(struct request *request)
+void api_write_txn_markers(struct request *request, struct write_txn_markers_request *body)
 {
-    struct wire_cursor cursor = request_cursor(request);
-    struct markers_work *work = arena_allocate(&request->arena, sizeof(*work));
-    if (work == NULL || !write_txn_markers_request_decode(&work->body, request->version, &cursor) ||
-        !request_body_ends(request, &cursor)) {
-        request_malformed(request, &cursor);
-        return;
-    }
-    if (scatter_init(&work->scatter, request, count_partitions(&work->body),
-                     sizeof(struct marker_item)) == NULL) {
+    struct scatter *scatter =
+        scatter_new(request, body, count_partitions(body), sizeof(struct marker_item));
+    if (scatter == NULL) {
         return;
     }
     enum wire_error refusal = check_request(request);
-    struct marker_item *item = work->scatter.items;
-    for (int32_t i = 0; i < work->body.markers_count; i++) {
-        item = fill_items(request, &work->body.markers[i], refusal, item);
+    struct marker_item *item = scatter->items;
+    for (int32_t i = 0; i < body->markers_count; i++) {
+        item = fill_items(request, &body->markers[i], refusal, item);
     }
-    scatter_send(&work->scatter, &marker_scatter_type, write_txn_markers_respond);
+    scatter_send(scatter, &marker_scatter_type, gathered);
 }

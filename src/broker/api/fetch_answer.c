@@ -4,6 +4,7 @@
  */
 #include "broker/api/fetch_answer.h"
 
+#include "broker/api/api.h"
 #include "broker/api/leader_endpoints.h"
 #include "broker/connection/client.h"
 #include "broker/quota/quota.h"
@@ -202,10 +203,10 @@ static bool fetch_answer_describe(const struct fetch_answer *answer,
     return true;
 }
 
-/* ---- The answer ---- */
+/* ---- The response ---- */
 
-static void encode_and_respond(struct request *request, struct fetch_response *response,
-                               const struct leader_endpoints *endpoints)
+static void respond_with_endpoints(struct request *request, struct fetch_response *response,
+                                   const struct leader_endpoints *endpoints)
 {
     struct fetch_response_node_endpoint nodes[LEADER_ENDPOINTS_MAX];
     for (uint32_t i = 0; i < endpoints->count; i++) {
@@ -215,11 +216,7 @@ static void encode_and_respond(struct request *request, struct fetch_response *r
     }
     response->node_endpoints = nodes;
     response->node_endpoints_count = (int32_t)endpoints->count;
-
-    struct wire_writer writer;
-    wire_writer_init(&writer, 256);
-    fetch_response_encode(response, request->version, &writer);
-    request_respond(request, &writer);
+    fetch_respond(request, response);
 }
 
 void fetch_answer_error(struct request *request, enum wire_error error)
@@ -230,7 +227,7 @@ void fetch_answer_error(struct request *request, enum wire_error error)
     fetch_response_init(&response);
     response.error_code = (int16_t)error;
     leader_endpoints_init(&endpoints, &request->arena);
-    encode_and_respond(request, &response, &endpoints);
+    respond_with_endpoints(request, &response, &endpoints);
 }
 
 static void release_rows(struct fetch_answer *answer)
@@ -280,8 +277,8 @@ void fetch_answer(struct fetch_answer *answer)
     bool is_complete = fetch_answer_describe(answer, &response, &endpoints);
     release_rows(answer); /* the rows that the response omits */
     if (!is_complete) {
-        request_drop(request, "the response needs more memory than a request may have");
+        request_drop_over_budget(request);
         return;
     }
-    encode_and_respond(request, &response, &endpoints);
+    respond_with_endpoints(request, &response, &endpoints);
 }

@@ -10,7 +10,6 @@
  */
 #include "broker/partition/partition_state.h"
 
-#include "base/memory.h"
 #include "broker/state/broker_shard.h"
 #include "log/write_age.h"
 #include "producer/producer.h"
@@ -47,9 +46,11 @@ static void describe(struct scatter_item *head)
     struct producers_item *item = container_of(head, struct producers_item, head);
     const struct partition *partition = partition_of_item(head);
     head->error = partition == NULL ? WIRE_ERROR_NOT_LEADER_OR_FOLLOWER : check(partition, head);
-    size_t count = head->error == WIRE_ERROR_NONE ? producer_count(partition->producers) : 0;
-    if (count > 0) {
-        item->producers = memory_allocate(count * sizeof *item->producers);
+    if (head->error == WIRE_ERROR_NONE) {
+        item->producers = arena_allocate_array(
+            &head->part->arena, producer_count(partition->producers), sizeof *item->producers);
+    }
+    if (item->producers != NULL) {
         item->producer_count = producer_describe(partition->producers, item->producers);
     }
     scatter_item_done(head);

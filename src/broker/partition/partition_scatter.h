@@ -180,7 +180,7 @@ extern const struct scatter_type size_scatter_type;
 
 struct producers_item {
     struct scatter_item head;               /* first */
-    struct producer_description *producers; /* the handler frees them; NULL: none */
+    struct producer_description *producers; /* in the part's arena; NULL: no memory for them */
     size_t producer_count;
 };
 

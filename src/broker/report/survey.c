@@ -228,7 +228,8 @@ static void copy_replica(struct survey *survey, const struct partition_view *rep
 static void perform(struct scatter_part *part)
 {
     struct broker_shard *shard = part->call.shard;
-    part->arena.limit_bytes = GROUPS_BYTES_MAX / shard_count(shard->shard);
+    /* Outside the request's budget: a broker that is short of memory must still report. */
+    arena_init(&part->arena, GROUPS_BYTES_MAX / shard_count(shard->shard));
     struct survey *survey = memory_allocate_zeroed(sizeof *survey);
     survey->resume.deliver = survey_continue;
     survey->shard = shard;

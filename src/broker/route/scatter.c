@@ -13,9 +13,6 @@
 
 #include <stdlib.h>
 
-/* Memory that an item needs for the check of duplicates and in the response. */
-#define ITEM_EXTRA_BYTES 384
-
 /* ---- The performing shard ---- */
 
 static void release_part(struct scatter_part *part)
@@ -189,16 +186,6 @@ static struct scatter_item *item_at(const struct scatter *scatter, uint32_t posi
     return (void *)((uint8_t *)scatter->items + (size_t)position * scatter->item_bytes);
 }
 
-static void *allocate(struct request *request, size_t count, size_t bytes_each, size_t extra_bytes)
-{
-    request->arena.limit_bytes += count * (bytes_each + extra_bytes) + 16;
-    void *memory = arena_allocate_array(&request->arena, count, bytes_each);
-    if (memory == NULL) {
-        request_drop(request, "the request needs too much memory");
-    }
-    return memory;
-}
-
 void *scatter_init(struct scatter *scatter, struct request *request, uint64_t count,
                    size_t item_bytes)
 {
@@ -207,7 +194,7 @@ void *scatter_init(struct scatter *scatter, struct request *request, uint64_t co
         request_drop(request, "more partitions than a request may name");
         return NULL;
     }
-    void *items = allocate(request, (size_t)count, item_bytes, ITEM_EXTRA_BYTES);
+    void *items = request_allocate(request, (size_t)count, item_bytes);
     if (items != NULL) {
         *scatter = (struct scatter){.request = request,
                                     .items = items,
@@ -215,6 +202,17 @@ void *scatter_init(struct scatter *scatter, struct request *request, uint64_t co
                                     .item_bytes = (uint32_t)item_bytes};
     }
     return items;
+}
+
+struct scatter *scatter_new(struct request *request, void *context, uint64_t count,
+                            size_t item_bytes)
+{
+    struct scatter *scatter = request_allocate(request, 1, sizeof *scatter);
+    if (scatter == NULL || scatter_init(scatter, request, count, item_bytes) == NULL) {
+        return NULL;
+    }
+    scatter->context = context;
+    return scatter;
 }
 
 static int compare_raft_groups(const void *left, const void *right)
@@ -227,7 +225,8 @@ static int compare_raft_groups(const void *left, const void *right)
 /* Returns false when the request is dropped. */
 static bool refuse_duplicates(const struct scatter *scatter)
 {
-    struct scatter_item **sorted = allocate(scatter->request, scatter->count, sizeof *sorted, 0);
+    struct scatter_item **sorted =
+        request_allocate(scatter->request, scatter->count, sizeof *sorted);
     if (sorted == NULL) {
         return false;
     }
@@ -261,7 +260,7 @@ static void send_parts(struct scatter *scatter, const struct scatter_type *type,
     struct request *request = scatter->request;
     struct broker_shard *origin = request->shard;
     size_t part_bytes = type->part_bytes != 0 ? type->part_bytes : sizeof(struct scatter_part);
-    uint8_t *parts = allocate(request, part_count, part_bytes, 0);
+    uint8_t *parts = request_allocate(request, part_count, part_bytes);
     if (parts == NULL) {
         return;
     }
@@ -284,7 +283,10 @@ static void send_parts(struct scatter *scatter, const struct scatter_type *type,
         *part = (struct scatter_part){
             .scatter = scatter, .type = type, .first = firsts[to], .to_shard_id = (uint8_t)to};
         shard_call_init(&part->call, request, part_returned);
-        arena_init(&part->arena, type->arena_bytes_max);
+        request_arena_init(request, &part->arena);
+        if (type->arena_bytes_max != 0) {
+            part->arena.limit_bytes = type->arena_bytes_max;
+        }
         scatter_for_each_item(part, item)
         {
             item->part = part;

@@ -7,8 +7,8 @@
  * part, which is one shard call.  Items and parts lie in the request's arena, and items point into
  * the request's frame, so no payload is copied.  A handler takes three steps:
  *
- *     struct offset_item *items = scatter_init(scatter, request, count, sizeof *items);
- *     ... gives each item its Raft group or its error ...
+ *     struct scatter *scatter = scatter_new(request, body, count, sizeof(struct offset_item));
+ *     ... gives each of scatter->items its Raft group or its error ...
  *     scatter_send(scatter, &offset_scatter_type, gathered);
  *
  * A part and its items belong to the performing shard until the part returns.  That shard may also
@@ -63,7 +63,7 @@ struct scatter_type {
     bool refuses_duplicates;    /* all items that name the same Raft group get INVALID_REQUEST */
     uint64_t timeout_ns;        /* from a part's arrival to its deadline; 0: the scatter's holds */
     size_t part_bytes;          /* of a struct that begins with the part; 0: the part alone */
-    size_t arena_bytes_max;     /* of each part */
+    size_t arena_bytes_max;     /* of each part, within the request's budget; 0: the budget alone */
 };
 
 struct scatter_part {
@@ -81,9 +81,10 @@ struct scatter_part {
     struct io_timer timer;
 };
 
-/* Embedded in the handler's state, which lies in the request's arena. */
+/* Lies in the request's arena, and may be embedded in the handler's state. */
 struct scatter {
     struct request *request;
+    void *context; /* the handler's */
     void *items;
     uint32_t count;       /* the handler may lower it before scatter_send() */
     uint32_t part_count;  /* final before the first part is performed */
@@ -101,9 +102,12 @@ struct scatter {
 #define scatter_for_each_item(part, item)                                                          \
     for (struct scatter_item *item = (part)->first; item != NULL; item = item->next)
 
-/* Returns count zeroed items, or NULL when there are too many; the request is dropped then. */
+/* Returns count zeroed items, or NULL after dropping the request. */
 void *scatter_init(struct scatter *scatter, struct request *request, uint64_t count,
                    size_t item_bytes);
+/* Does the same for a handler without state of its own, and returns the scatter. */
+struct scatter *scatter_new(struct request *request, void *context, uint64_t count,
+                            size_t item_bytes);
 /* Sends the items.  Calls gathered once, perhaps from inside this call, unless the request is
  * dropped for lack of memory.  gathered may end the request, or send the items again. */
 void scatter_send(struct scatter *scatter, const struct scatter_type *type,

@@ -89,7 +89,8 @@ static int set_up(void **state)
         shard_set_owner(world.shard[i].shard, &world.shard[i]);
     }
     world.request.shard = &world.shard[0];
-    arena_init(&world.request.arena, 65536);
+    budget_init(&world.request.budget, 65536, NULL);
+    arena_init_on_budget(&world.request.arena, &world.request.budget);
     world.items = scatter_init(&world.scatter, &world.request, ITEMS, sizeof *world.items);
     uint32_t shards_used = 0;
     for (uint32_t i = 0; i < ITEMS; i++) {
