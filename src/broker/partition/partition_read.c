@@ -32,6 +32,10 @@
 /* Limit for references and positions of the batches found, far above what one response needs. */
 #define RESULTS_BYTES_MAX (16u * 1024 * 1024)
 
+/* A fetch that names a partition more often gets no further records of it, and does not wait.
+ * Each copy could cost a read from disk, and a waiting fetch is read again after every commit. */
+#define DUPLICATES_READ_MAX 4
+
 static struct fetch_item *fetch_item_of(struct scatter_item *head)
 {
     return container_of(head, struct fetch_item, head);
@@ -263,6 +267,15 @@ struct look {
     bool is_final; /* some item does not wait: it has an error, for instance */
 };
 
+static bool is_named_too_often(struct partition *partition)
+{
+    if (partition->fetch_pass != partition->shard->fetch_pass) {
+        partition->fetch_pass = partition->shard->fetch_pass;
+        partition->fetch_pass_items = 0;
+    }
+    return ++partition->fetch_pass_items > DUPLICATES_READ_MAX;
+}
+
 static void look_at_item(struct fetch_item *item, struct look *look)
 {
     item->diverges = false;
@@ -274,7 +287,9 @@ static void look_at_item(struct fetch_item *item, struct look *look)
     struct partition *partition = partition_of_item(&item->head);
     item->head.error =
         partition == NULL ? WIRE_ERROR_NOT_LEADER_OR_FOLLOWER : check(partition, item);
-    if (partition != NULL && partition_takes_over(partition) && !is_due(item->head.part)) {
+    if (partition != NULL && is_named_too_often(partition)) {
+        look->is_final = true;
+    } else if (partition != NULL && partition_takes_over(partition) && !is_due(item->head.part)) {
         item->put_off = item->head.error; /* this replica is about to lead: wait for it */
         item->head.error = WIRE_ERROR_NONE;
     } else if (item->head.error == WIRE_ERROR_NONE) {
@@ -328,6 +343,7 @@ static void read_part(struct fetch_part *part)
 {
     require(part->loading == 0);
     struct look found = {0};
+    part->part.call.shard->fetch_pass++;
     list_remove(&part->node);
     scatter_for_each_item(&part->part, head)
     {

@@ -75,12 +75,14 @@ struct partition {
     struct list saves;     /* produce items that wait for this broker's flush (acks=1) */
     struct list room; /* produce items that are not appended yet: they wait for space in the log, or
                          for the leader to be ready */
-    uint64_t room_bytes;     /* Invariant: the sum of their batches */
-    uint64_t room_bytes_max; /* beyond this limit, batches are refused for the moment */
-    uint64_t questions;      /* numbers the questions who leads (partition_append.c) */
-    struct list fetches;     /* fetch items that wait for data */
-    struct list offsets;     /* offset items that wait for a leader that takes over */
-    struct list deletes;     /* delete items that wait for the log's start to move */
+    uint64_t room_bytes;       /* Invariant: the sum of their batches */
+    uint64_t room_bytes_max;   /* beyond this limit, batches are refused for the moment */
+    uint64_t questions;        /* numbers the questions who leads (partition_append.c) */
+    struct list fetches;       /* fetch items that wait for data */
+    uint64_t fetch_pass;       /* the shard's last one that has read here */
+    uint32_t fetch_pass_items; /* items of that pass that name this partition */
+    struct list offsets;       /* offset items that wait for a leader that takes over */
+    struct list deletes;       /* delete items that wait for the log's start to move */
     struct partition_traffic traffic;
 };
 

@@ -304,6 +304,26 @@ static void min_bytes_are_waited_for(void **state)
     fixture_close(&fixture);
 }
 
+static void a_partition_that_is_named_too_often_is_not_read_or_waited_for(void **state)
+{
+    (void)state;
+    struct fixture fixture;
+    struct exchange exchange;
+    open_with_topic(&fixture, 1);
+    append_committed(&fixture, 0, 10);
+    fetch(&exchange, &fixture, &(struct ask_for){.min_bytes = 100000, .wait_ms = FOR_EVER_MS},
+          (struct place[5]){{0}}, 5);
+    assert_true(exchange.is_answered);
+    struct fetch_response response = take(&exchange);
+    for (int32_t i = 0; i < 5; i++) {
+        assert_int_equal(response.responses[0].partitions[i].error_code, WIRE_ERROR_NONE);
+        assert_int_equal(response.responses[0].partitions[i].high_watermark, 1);
+        assert_int_equal(response.responses[0].partitions[i].records.length > 0, i < 4);
+    }
+    exchange_free(&exchange);
+    fixture_close(&fixture);
+}
+
 static void a_full_partition_ends_the_wait(void **state)
 {
     (void)state;
@@ -957,6 +977,7 @@ int main(void)
         cmocka_unit_test(a_parted_log_is_sent_back_to_where_it_parts),
         cmocka_unit_test(a_fetch_waits_for_the_commit),
         cmocka_unit_test(min_bytes_are_waited_for),
+        cmocka_unit_test(a_partition_that_is_named_too_often_is_not_read_or_waited_for),
         cmocka_unit_test(a_full_partition_ends_the_wait),
         cmocka_unit_test(the_wait_ends_with_nothing_in_time),
         cmocka_unit_test(lost_leadership_ends_the_wait),
