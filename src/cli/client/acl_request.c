@@ -40,7 +40,7 @@ static void keep(int *status, struct acl_table *table, const struct acl *acl)
     if (acl_error(acl) == NULL) {
         (void)acl_table_add(table, acl); /* two filters may find the same ACL */
     } else if (*status == TOOL_DONE) {
-        *status = tool_fail(KAFKA_ANSWER_UNREADABLE);
+        *status = tool_fail(KAFKA_RESPONSE_UNREADABLE);
     }
 }
 
@@ -52,7 +52,7 @@ static int read_created(struct wire_cursor *cursor, const struct acl *acls, int3
     struct create_acls_response response;
     if (!create_acls_response_decode(&response, VERSION, cursor) ||
         response.results_count != count) {
-        return tool_fail(KAFKA_ANSWER_UNREADABLE);
+        return tool_fail(KAFKA_RESPONSE_UNREADABLE);
     }
     int status = TOOL_DONE;
     for (int32_t i = 0; i < count; i++) {
@@ -67,7 +67,7 @@ int acl_request_create(const struct tool_options *options, const struct acl *acl
                        struct acl_table *created)
 {
     struct create_acls_request request = {.creations_count = count};
-    struct kafka_answer answer;
+    struct kafka_response answer;
     struct wire_writer body;
     request.creations = memory_allocate((size_t)count * sizeof *request.creations);
     for (int32_t i = 0; i < count; i++) {
@@ -87,7 +87,7 @@ int acl_request_create(const struct tool_options *options, const struct acl *acl
         return TOOL_FAILED;
     }
     int status = read_created(&answer.cursor, acls, count, created);
-    kafka_answer_free(&answer);
+    kafka_response_free(&answer);
     return status;
 }
 
@@ -97,7 +97,7 @@ static int read_found(struct wire_cursor *cursor, struct acl_table *found)
 {
     struct describe_acls_response response;
     if (!describe_acls_response_decode(&response, VERSION, cursor)) {
-        return tool_fail(KAFKA_ANSWER_UNREADABLE);
+        return tool_fail(KAFKA_RESPONSE_UNREADABLE);
     }
     int status = TOOL_DONE;
     judge(&status, response.error_code, response.error_message);
@@ -128,7 +128,7 @@ int acl_request_describe(const struct tool_options *options, const struct acl *f
                                                   .host_filter = filter->host,
                                                   .operation = filter->operation,
                                                   .permission_type = filter->permission};
-    struct kafka_answer answer;
+    struct kafka_response answer;
     struct wire_writer body;
     wire_writer_init(&body, 256);
     describe_acls_request_encode(&request, VERSION, &body);
@@ -136,7 +136,7 @@ int acl_request_describe(const struct tool_options *options, const struct acl *f
         return TOOL_FAILED;
     }
     int status = read_found(&answer.cursor, found);
-    kafka_answer_free(&answer);
+    kafka_response_free(&answer);
     return status;
 }
 
@@ -146,7 +146,7 @@ static int read_deleted(struct wire_cursor *cursor, struct acl_table *deleted)
 {
     struct delete_acls_response response;
     if (!delete_acls_response_decode(&response, VERSION, cursor)) {
-        return tool_fail(KAFKA_ANSWER_UNREADABLE);
+        return tool_fail(KAFKA_RESPONSE_UNREADABLE);
     }
     int status = TOOL_DONE;
     for (int32_t i = 0; i < response.filter_results_count; i++) {
@@ -175,7 +175,7 @@ int acl_request_delete(const struct tool_options *options, const struct acl *fil
                        struct acl_table *deleted)
 {
     struct delete_acls_request request = {.filters_count = count};
-    struct kafka_answer answer;
+    struct kafka_response answer;
     struct wire_writer body;
     request.filters = memory_allocate((size_t)count * sizeof *request.filters);
     for (int32_t i = 0; i < count; i++) {
@@ -195,6 +195,6 @@ int acl_request_delete(const struct tool_options *options, const struct acl *fil
         return TOOL_FAILED;
     }
     int status = read_deleted(&answer.cursor, deleted);
-    kafka_answer_free(&answer);
+    kafka_response_free(&answer);
     return status;
 }

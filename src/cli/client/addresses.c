@@ -36,9 +36,9 @@ static void append(char **list, const char *address)
 }
 
 /* Turns the address at which a broker listens into one that the tool can dial.  Returns false with
- * the survey's error. */
-static bool locate(struct survey *survey, const struct survey_broker *broker, const char *listener,
-                   char address[ADDRESS_BYTES])
+ * the admin client's error. */
+static bool locate(struct admin_client *admin, const struct admin_broker *broker,
+                   const char *listener, char address[ADDRESS_BYTES])
 {
     char host[CHANNEL_HOST_BYTES];
     char peer[CHANNEL_HOST_BYTES];
@@ -47,88 +47,88 @@ static bool locate(struct survey *survey, const struct survey_broker *broker, co
     bool is_here = channel_find_peer(&broker->channel, peer);
     bool is_loopback = channel_host_is_loopback(host);
     if (port == 0) {
-        return survey_fail(survey, "it has no admin port");
+        return admin_fail(admin, "it has no admin port");
     }
     if (is_loopback && !is_here) {
-        return survey_fail(survey, "its admin port %s is open only on its own machine", listener);
+        return admin_fail(admin, "its admin port %s is open only on its own machine", listener);
     }
     /* A certificate is more likely to list the advertised name than an address. */
     bool is_same_host =
         strcmp(host, "0.0.0.0") == 0 || strcmp(host, "::") == 0 || strcmp(host, peer) == 0;
     channel_write_address(place, sizeof place, is_same_host ? broker->channel.host : host, port);
-    /* TLS is given up only within this machine, and admin_client.c then holds the secrets back. */
-    bool is_plain = survey->options->security->uses_tls && is_loopback &&
-                    tool_admin_is_plain(survey->options, place);
+    /* TLS is given up only within this machine, and admin_http.c then holds the secrets back. */
+    bool is_plain = admin->options->security->uses_tls && is_loopback &&
+                    admin_http_is_plain(admin->options, place);
     snprintf(address, ADDRESS_BYTES, "%s%s", is_plain ? "http://" : "", place);
     return true;
 }
 
-static bool verify(struct survey *survey, const struct survey_broker *broker, const char *address)
+static bool verify(struct admin_client *admin, const struct admin_broker *broker,
+                   const char *address)
 {
-    struct tool_admin_error error;
-    json_t *view = tool_admin_get(survey->options, address, "/v1/cluster", &error);
+    struct admin_http_error error;
+    json_t *view = admin_http_get(admin->options, address, "/v1/cluster", &error);
     if (view == NULL) {
-        survey->is_refused = survey->is_refused || error.is_refusal;
-        return survey_fail(survey, "%s", error.text);
+        admin->is_refused = admin->is_refused || error.is_refusal;
+        return admin_fail(admin, "%s", error.text);
     }
     bool is_same = tool_number_member(view, "broker") == broker->id &&
-                   strcmp(tool_shown_member(view, "cluster_id"), survey->cluster_id) == 0;
+                   strcmp(tool_shown_member(view, "cluster_id"), admin->cluster_id) == 0;
     json_decref(view);
-    return is_same ||
-           survey_fail(survey, "another broker answers at its admin address %s", address);
+    return is_same || admin_fail(admin, "another broker answers at its admin address %s", address);
 }
 
-static bool ask_broker(struct survey *survey, struct survey_broker *broker,
+static bool ask_broker(struct admin_client *admin, struct admin_broker *broker,
                        char address[ADDRESS_BYTES])
 {
-    json_t *configs = configs_of_broker(survey, broker, "admin_listener");
+    json_t *configs = configs_of_broker(admin, broker, "admin_listener");
     const char *listener =
         json_string_value(json_object_get(json_object_get(configs, "admin_listener"), "value"));
     bool is_found = json_is_object(configs) &&
-                    locate(survey, broker, listener != NULL ? listener : ":0", address) &&
-                    verify(survey, broker, address);
-    survey->is_refused = survey->is_refused || json_is_null(configs);
+                    locate(admin, broker, listener != NULL ? listener : ":0", address) &&
+                    verify(admin, broker, address);
+    admin->is_refused = admin->is_refused || json_is_null(configs);
     json_decref(configs);
     return is_found;
 }
 
-static char *ask_brokers(const struct tool_options *options, struct tool_admin_error *error)
+static char *ask_brokers(const struct tool_options *options, struct admin_http_error *error)
 {
     struct tool_options impatient = *options;
-    struct survey survey;
+    struct admin_client admin;
     char *list = NULL;
     impatient.timeout_ms = impatient.reach_ms = MIN(options->reach_ms, LOOK_MS);
     impatient.tries_once = true;
-    if (!survey_open(&survey, &impatient)) {
-        snprintf(error->text, sizeof error->text, "%.290s%s", survey.error,
-                 survey.is_refused
+    if (!admin_open(&admin, &impatient)) {
+        snprintf(error->text, sizeof error->text, "%.290s%s", admin.error,
+                 admin.is_refused
                      ? ""
                      : "; a broker that waits for its cluster answers only with --admin HOST:PORT");
     }
-    for (int32_t i = 0; i < survey.broker_count; i++) {
+    for (int32_t i = 0; i < admin.broker_count; i++) {
         char address[ADDRESS_BYTES];
-        if (ask_broker(&survey, &survey.brokers[i], address)) {
+        if (ask_broker(&admin, &admin.brokers[i], address)) {
             append(&list, address);
         } else if (!error->is_refusal) {
-            error->is_refusal = survey.is_refused;
+            error->is_refusal = admin.is_refused;
             snprintf(error->text, sizeof error->text,
                      "broker %d: %.300s (--admin names an admin address by hand)",
-                     survey.brokers[i].id, survey.error);
+                     admin.brokers[i].id, admin.error);
         }
     }
-    error->is_refusal = survey.is_refused;
-    survey_close(&survey);
+    error->is_refusal = admin.is_refused;
+    admin_close(&admin);
     return list;
 }
 
-const char *addresses_of_admin(const struct tool_options *options, struct tool_admin_error *error)
+const char *addresses_of_admin(const struct tool_options *options, struct admin_http_error *error)
 {
     static char *known;
-    static struct tool_admin_error left_out;
+    static struct admin_http_error left_out;
     static int64_t stale_ms;
-    *error = (struct tool_admin_error){0};
-    if (options->admin != NULL) {
-        return options->admin;
+    *error = (struct admin_http_error){0};
+    if (options->admin_addresses != NULL) {
+        return options->admin_addresses;
     }
     if (units_monotonic_ms() >= stale_ms) {
         char *list = ask_brokers(options, error);
@@ -160,16 +160,17 @@ static bool names_default_admin(const char *list)
     return is_named;
 }
 
-const char *addresses_of_kafka(const struct tool_options *options, struct tool_admin_error *error)
+const char *addresses_of_kafka(const struct tool_options *options, struct admin_http_error *error)
 {
     static char *known;
-    struct tool_admin_error cause = {.text = "an answer without TLS could name any host"};
-    if (!options->has_default_brokers || options->admin == NULL) {
+    struct admin_http_error cause = {.text = "an answer without TLS could name any host"};
+    if (!options->has_default_brokers || options->admin_addresses == NULL) {
         return options->brokers;
     }
-    bool is_weaker = options->security->uses_tls && strstr(options->admin, "http://") != NULL;
+    bool is_weaker =
+        options->security->uses_tls && strstr(options->admin_addresses, "http://") != NULL;
     json_t *view =
-        known == NULL && !is_weaker ? tool_admin_get_any(options, "/v1/cluster", &cause) : NULL;
+        known == NULL && !is_weaker ? admin_http_get_any(options, "/v1/cluster", &cause) : NULL;
     const json_t *brokers = json_object_get(view, "brokers");
     for (size_t i = 0; i < json_array_size(brokers); i++) {
         append(&known, tool_shown_member(json_array_get(brokers, i), "kafka"));
@@ -178,5 +179,6 @@ const char *addresses_of_kafka(const struct tool_options *options, struct tool_a
              "--admin tells no Kafka address (%.300s): add --brokers",
              view != NULL ? "no broker has joined yet" : cause.text);
     json_decref(view);
-    return known == NULL && names_default_admin(options->admin) ? options->brokers : known;
+    return known == NULL && names_default_admin(options->admin_addresses) ? options->brokers
+                                                                          : known;
 }

@@ -10,11 +10,11 @@
 #ifndef CLI_CLIENT_ADDRESSES_H
 #define CLI_CLIENT_ADDRESSES_H
 
-#include "cli/client/admin_client.h"
+#include "cli/client/admin_http.h"
 
 /* Each returns a list separated by commas, which is valid until its next call, or NULL with an
  * error.  Beside a list of admin addresses, the error names a broker that is left out, or is "". */
-const char *addresses_of_admin(const struct tool_options *options, struct tool_admin_error *error);
-const char *addresses_of_kafka(const struct tool_options *options, struct tool_admin_error *error);
+const char *addresses_of_admin(const struct tool_options *options, struct admin_http_error *error);
+const char *addresses_of_kafka(const struct tool_options *options, struct admin_http_error *error);
 
 #endif

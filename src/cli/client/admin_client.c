@@ -1,297 +1,324 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * admin_client.c -- reads JSON from a broker's admin port, with libcurl.
- *
- * An address has TLS when the Kafka addresses have, unless it begins with http:// or https://.
+ * admin_client.c -- see admin_client.h.
  */
 #include "cli/client/admin_client.h"
-#include "cli/client/addresses.h"
-#include "cli/client/channel.h"
-#include "cli/client/client_tls.h"
-#include "cli/tool/names.h"
-#include "cli/tool/output.h"
-#include "cli/tool/tool.h"
-#include "io/tls_trust.h"
 
-#include <curl/curl.h>
-#include <signal.h>
+#include "base/assert.h"
+#include "cli/client/addresses.h"
+#include "cli/tool/names.h"
+#include "cli/tool/progress.h"
+#include "cli/tool/units.h"
+#include "wire/metadata.h"
+
+#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
-#define ANSWER_BYTES_MAX (256u << 20)
+#define METADATA_VERSION 9
+#define PAUSE_MS 100
+#define TRY_MS_MAX 5000 /* longest wait for a broker that hangs, while another may answer */
 
-struct call {
-    const struct tool_options *options;
-    const char *address; /* without the scheme */
-    bool uses_tls;
-    CURLcode result;
-    long status;
-    char detail[CURL_ERROR_SIZE + 128]; /* also for a path with its fault */
-};
+typedef struct metadata_response_metadata_response_broker listed_broker;
+typedef struct metadata_response_metadata_response_topic listed_topic;
+typedef struct metadata_response_metadata_response_partition listed_partition;
 
-struct answer {
-    char *data;
-    size_t length;
-};
-
-static size_t take_bytes(char *data, size_t size, size_t count, void *context)
+void *admin_allocate(struct admin_client *admin, size_t count, size_t size)
 {
-    struct answer *answer = context;
-    size_t length = size * count;
-    if (length > ANSWER_BYTES_MAX - answer->length) {
-        return 0;
-    }
-    char *grown = realloc(answer->data, answer->length + length + 1);
-    if (grown == NULL) {
-        return 0;
-    }
-    memcpy(grown + answer->length, data, length);
-    answer->data = grown;
-    answer->length += length;
-    grown[answer->length] = 0;
-    return length;
+    void *memory = arena_allocate_array(&admin->arena, count, size);
+    ensure(memory != NULL);
+    return memory;
 }
 
-static void take_scheme(struct call *call, const char *scheme, bool uses_tls)
+const char *admin_copy_string(struct admin_client *admin, struct wire_string text)
 {
-    if (strncmp(call->address, scheme, strlen(scheme)) == 0) {
-        call->address += strlen(scheme);
-        call->uses_tls = uses_tls;
-    }
+    size_t length = (size_t)MAX(text.length, 0);
+    return length > 0 ? memcpy(admin_allocate(admin, length + 1, 1), text.data, length) : "";
 }
 
-/* HTTP carries the password itself, even for a user of SCRAM. */
-static bool may_send_secret(const struct call *call)
+struct admin_broker *admin_find_broker(const struct admin_client *admin, int32_t id)
 {
-    return call->uses_tls || call->options->security->allows_plain_without_tls;
-}
-
-static void set_credentials(CURL *curl, const struct security *security)
-{
-    struct secret token;
-    if (security->admin_token_file != NULL) {
-        curl_easy_setopt(curl, CURLOPT_HTTPAUTH, CURLAUTH_BEARER);
-        curl_easy_setopt(curl, CURLOPT_XOAUTH2_BEARER, security->admin_token.text);
-    } else if (security->token_file != NULL) {
-        security_current_token(security, &token);
-        curl_easy_setopt(curl, CURLOPT_HTTPAUTH, CURLAUTH_BEARER);
-        curl_easy_setopt(curl, CURLOPT_XOAUTH2_BEARER, token.text);
-        secret_wipe(&token);
-    } else if (security->user != NULL) {
-        curl_easy_setopt(curl, CURLOPT_USERNAME, security->user);
-        curl_easy_setopt(curl, CURLOPT_PASSWORD, security->secret.text);
-    }
-}
-
-static CURLcode lend_trust(CURL *curl, void *context, void *trust)
-{
-    (void)curl;
-    return io_tls_trust_lend(trust, context) ? CURLE_OK : CURLE_OUT_OF_MEMORY;
-}
-
-static CURLcode set_tls(CURL *curl, struct call *call)
-{
-    const struct security *security = call->options->security;
-    SSL_CTX *trust = client_tls_trust(security, call->detail, sizeof call->detail);
-    if (trust == NULL) {
-        return CURLE_SSL_CACERT_BADFILE;
-    }
-    curl_easy_setopt(curl, CURLOPT_SSLVERSION, (long)CURL_SSLVERSION_TLSv1_2);
-    curl_easy_setopt(curl, CURLOPT_SSLCERT, security->tls_certificate);
-    curl_easy_setopt(curl, CURLOPT_SSLKEY, security->tls_key);
-    /* libcurl needs authorities only to complete the client's chain. */
-    curl_easy_setopt(curl, CURLOPT_CAINFO, security->tls_ca);
-    curl_easy_setopt(curl, CURLOPT_CAPATH, NULL);
-    curl_easy_setopt(curl, CURLOPT_SSL_CTX_DATA, trust);
-    return curl_easy_setopt(curl, CURLOPT_SSL_CTX_FUNCTION, lend_trust);
-}
-
-static void perform(struct call *call, const char *path, struct answer *answer)
-{
-    char url[512];
-    CURL *curl = curl_easy_init();
-    if (curl == NULL) {
-        call->result = CURLE_FAILED_INIT;
-        return;
-    }
-    snprintf(url, sizeof url, "%s://%s%s", call->uses_tls ? "https" : "http", call->address, path);
-    curl_easy_setopt(curl, CURLOPT_URL, url);
-    curl_easy_setopt(curl, CURLOPT_NOPROXY, "*");
-    curl_easy_setopt(curl, CURLOPT_NOSIGNAL, 1L);
-    curl_easy_setopt(curl, CURLOPT_TIMEOUT_MS, (long)call->options->timeout_ms);
-    curl_easy_setopt(curl, CURLOPT_ERRORBUFFER, call->detail);
-    curl_easy_setopt(curl, CURLOPT_WRITEFUNCTION, take_bytes);
-    curl_easy_setopt(curl, CURLOPT_WRITEDATA, answer);
-    call->result = call->uses_tls ? set_tls(curl, call) : CURLE_OK;
-    if (may_send_secret(call)) {
-        set_credentials(curl, call->options->security);
-    }
-    sighandler_t handler = signal(SIGPIPE, SIG_IGN); /* OpenSSL may write to a closed socket */
-    if (call->result == CURLE_OK) {
-        call->result = curl_easy_perform(curl);
-    }
-    curl_easy_getinfo(curl, CURLINFO_RESPONSE_CODE, &call->status);
-    curl_easy_cleanup(curl);
-    signal(SIGPIPE, handler);
-    if (call->result == CURLE_SSL_CERTPROBLEM) {
-        client_tls_explain_identity(call->options->security, call->detail, sizeof call->detail);
-    }
-}
-
-/* Returns why the broker has refused the caller, or NULL for another HTTP status. */
-static const char *refusal_of_status(const struct call *call)
-{
-    const struct security *security = call->options->security;
-    if (call->status == 403) {
-        return "you are not authorized: the admin port needs the right to describe the cluster";
-    }
-    if (call->status != 401) {
-        return NULL;
-    }
-    if (security->mechanism == NULL && security->admin_token_file == NULL) {
-        return "the admin port wants authentication: add --user, --admin-token-file or "
-               "--tls-certificate";
-    }
-    return may_send_secret(call) ? "authentication failed: wrong user, password or token"
-                                 : "the admin port wants a password or token but has no TLS: add "
-                                   "--allow-plain-without-tls to send it anyway";
-}
-
-static bool is_broken(CURLcode result)
-{
-    return result == CURLE_GOT_NOTHING || result == CURLE_SEND_ERROR ||
-           result == CURLE_RECV_ERROR || result == CURLE_UNSUPPORTED_PROTOCOL;
-}
-
-/* Returns a likely cause for a connection with TLS that has ended without a reason, or "". */
-static const char *hint_for_tls(CURLcode result)
-{
-    if (result == CURLE_SSL_CONNECT_ERROR || result == CURLE_OPERATION_TIMEDOUT) {
-        return "; write http:// before an address without TLS";
-    }
-    return is_broken(result) ? "; the port may want a --tls-certificate that it trusts" : "";
-}
-
-/* Returns why TLS has failed, or NULL for another failure of the connection. */
-static const char *refusal_of_tls(const struct call *call)
-{
-    CURLcode result = call->result;
-    if (result == CURLE_PEER_FAILED_VERIFICATION || result == CURLE_SSL_CACERT_BADFILE ||
-        result == CURLE_SSL_CERTPROBLEM) {
-        return call->detail;
-    }
-    if (!call->uses_tls && is_broken(result) &&
-        channel_finds_tls(call->address, call->options->timeout_ms)) {
-        return "the admin port wants TLS: add --tls-ca FILE, or write https:// before the address";
+    for (int32_t i = 0; i < admin->broker_count; i++) {
+        if (admin->brokers[i].id == id) {
+            return &admin->brokers[i];
+        }
     }
     return NULL;
 }
 
-static void explain(const struct call *call, struct tool_admin_error *error)
+struct admin_topic *admin_find_topic(const struct admin_client *admin, struct wire_string name)
 {
-    const char *refusal = call->result == CURLE_OK ? refusal_of_status(call) : refusal_of_tls(call);
-    error->is_refusal = refusal != NULL;
-    if (refusal != NULL) {
-        snprintf(error->text, sizeof error->text, "%s: %s", call->address, refusal);
-    } else if (call->result == CURLE_OK) {
-        snprintf(error->text, sizeof error->text, "%s: HTTP status %ld%s", call->address,
-                 call->status, call->status == 404 ? "; the broker may run an older release" : "");
-    } else {
-        snprintf(error->text, sizeof error->text, "%s: %s%s", call->address,
-                 curl_easy_strerror(call->result),
-                 call->uses_tls ? hint_for_tls(call->result) : "");
+    return name.length > 0 ? map_get_bytes(&admin->topics_by_name, name.data, (size_t)name.length)
+                           : NULL;
+}
+
+struct admin_partition *admin_find_partition(const struct admin_client *admin,
+                                             struct wire_string topic, int32_t index)
+{
+    struct admin_topic *found = admin_find_topic(admin, topic);
+    return found != NULL && index >= 0 && index < found->partition_count ? &found->partitions[index]
+                                                                         : NULL;
+}
+
+/* ---- Requests ---- */
+
+bool admin_fail(struct admin_client *admin, const char *format, ...)
+{
+    char text[sizeof admin->error]; /* the last error may be an argument */
+    va_list arguments;
+    va_start(arguments, format);
+    vsnprintf(text, sizeof text, format, arguments);
+    va_end(arguments);
+    memcpy(admin->error, text, sizeof text);
+    return false;
+}
+
+bool admin_expect(struct admin_client *admin, bool is_readable)
+{
+    return is_readable || admin_fail(admin, KAFKA_RESPONSE_UNREADABLE);
+}
+
+struct wire_writer *admin_begin_request(struct admin_client *admin)
+{
+    wire_writer_init(&admin->body, 256);
+    return &admin->body;
+}
+
+static void forget_answer(struct admin_client *admin)
+{
+    if (admin->answer.frame != NULL) {
+        kafka_response_free(&admin->answer);
+        admin->answer.frame = NULL;
     }
 }
 
-/* Returns false with an error.  The caller frees the answer's data in both cases. */
-static bool get(const struct tool_options *options, const char *address, const char *path,
-                struct answer *answer, struct tool_admin_error *error)
+bool admin_exchange(struct admin_client *admin, struct admin_broker *broker, int16_t type,
+                    int16_t version)
 {
-    struct call call = {
-        .options = options, .address = address, .uses_tls = options->security->uses_tls};
-    *error = (struct tool_admin_error){0};
-    take_scheme(&call, "http://", false);
-    take_scheme(&call, "https://", true);
-    perform(&call, path, answer);
-    if (call.result != CURLE_OK || call.status != 200) {
-        explain(&call, error);
+    forget_answer(admin);
+    if (broker == NULL) {
+        wire_writer_free(&admin->body);
+        return admin_fail(admin, "the broker does not run");
+    }
+    if (kafka_request_ask_at(admin->options, broker->address, &broker->channel, type, version,
+                             &admin->body, &admin->answer)) {
+        return true;
+    }
+    admin->answer.frame = NULL;
+    if (admin->is_refused) {
+        return false; /* the first refusal says more than later errors */
+    }
+    admin->is_refused = broker->channel.failure == CHANNEL_REFUSED;
+    return admin_fail(admin, "%s", broker->channel.error);
+}
+
+/* ---- Metadata ---- */
+
+static bool ask_metadata(struct admin_client *admin, struct admin_broker *broker, int wait_ms,
+                         struct metadata_response *response)
+{
+    const struct metadata_request request = {.topics_count = -1};
+    const struct tool_options *usual = admin->options;
+    struct tool_options impatient = *usual;
+    impatient.reach_ms = impatient.timeout_ms = MAX(wait_ms, 1);
+    admin->options = &impatient;
+    bool is_answered =
+        ADMIN_CALL(admin, broker, metadata, METADATA_TYPE, METADATA_VERSION, &request, response);
+    admin->options = usual;
+    return is_answered &&
+           (response->brokers_count > 0 ||
+            admin_fail(admin, "%s has not joined its cluster yet; its log says what it waits for",
+                       broker->address));
+}
+
+static int compare_brokers(const void *left, const void *right)
+{
+    int32_t left_id = ((const listed_broker *)left)->node_id;
+    int32_t right_id = ((const listed_broker *)right)->node_id;
+    return (left_id > right_id) - (left_id < right_id);
+}
+
+static void close_brokers(struct admin_client *admin)
+{
+    for (int32_t i = 0; i < admin->broker_count; i++) {
+        channel_close(&admin->brokers[i].channel);
+    }
+}
+
+static void take_brokers(struct admin_client *admin, struct metadata_response *response)
+{
+    size_t count = (size_t)response->brokers_count;
+    struct admin_broker *brokers = admin_allocate(admin, count, sizeof *brokers);
+    qsort(response->brokers, count, sizeof *response->brokers, compare_brokers);
+    for (size_t i = 0; i < count; i++) {
+        const listed_broker *listed = &response->brokers[i];
+        struct admin_broker *known = admin_find_broker(admin, listed->node_id);
+        const struct channel closed = {.descriptor = -1};
+        brokers[i] = (struct admin_broker){.id = listed->node_id, .channel = closed};
+        channel_write_address(brokers[i].address, sizeof brokers[i].address,
+                              admin_copy_string(admin, listed->host), listed->port);
+        if (known != NULL) {
+            brokers[i].channel = known->channel;
+            known->channel = closed;
+        }
+    }
+    close_brokers(admin);
+    admin->brokers = brokers;
+    admin->broker_count = response->brokers_count;
+}
+
+static int compare_topics(const void *left, const void *right)
+{
+    return strcmp(((const struct admin_topic *)left)->name,
+                  ((const struct admin_topic *)right)->name);
+}
+
+static void take_topics(struct admin_client *admin, const struct metadata_response *response)
+{
+    admin->topic_count = response->topics_count;
+    admin->topics = admin_allocate(admin, (size_t)admin->topic_count, sizeof *admin->topics);
+    for (int32_t i = 0; i < admin->topic_count; i++) {
+        const listed_topic *listed = &response->topics[i];
+        admin->topics[i] = (struct admin_topic){.name = admin_copy_string(admin, listed->name),
+                                                .is_internal = listed->is_internal,
+                                                .partition_count = listed->partitions_count};
+        admin->partition_count += listed->partitions_count;
+    }
+    qsort(admin->topics, (size_t)admin->topic_count, sizeof *admin->topics, compare_topics);
+    struct admin_partition *next =
+        admin_allocate(admin, (size_t)admin->partition_count, sizeof *next);
+    admin->partitions = next;
+    for (int32_t i = 0; i < admin->topic_count; i++) {
+        struct admin_topic *topic = &admin->topics[i];
+        map_put_bytes(&admin->topics_by_name, topic->name, strlen(topic->name), topic);
+        topic->partitions = next;
+        for (int32_t index = 0; index < topic->partition_count; index++) {
+            *next++ = (struct admin_partition){.topic = topic,
+                                               .index = index,
+                                               .leader = -1,
+                                               .offsets = {-1, -1, -1, -1},
+                                               .bytes = -1,
+                                               .disk_bytes = -1};
+        }
+    }
+}
+
+static void take_ids(struct admin_client *admin, struct admin_ids *kept, const int32_t *ids,
+                     int32_t count)
+{
+    if (count > kept->count) {
+        kept->ids = admin_allocate(admin, (size_t)count, sizeof *ids);
+    }
+    for (kept->count = 0; kept->count < count; kept->count++) {
+        kept->ids[kept->count] = ids[kept->count];
+    }
+}
+
+static void take_leaders(struct admin_client *admin, const struct metadata_response *response)
+{
+    for (int32_t i = 0; i < response->topics_count; i++) {
+        const listed_topic *topic = &response->topics[i];
+        for (int32_t j = 0; j < topic->partitions_count; j++) {
+            const listed_partition *listed = &topic->partitions[j];
+            struct admin_partition *partition =
+                admin_find_partition(admin, topic->name, listed->partition_index);
+            if (partition != NULL) {
+                partition->leader = listed->leader_id;
+                take_ids(admin, &partition->replicas, listed->replica_nodes,
+                         listed->replica_nodes_count);
+                take_ids(admin, &partition->in_sync, listed->isr_nodes, listed->isr_nodes_count);
+            }
+        }
+    }
+}
+
+/* Tries the addresses in turn, again and again, as a broker may be starting. */
+static bool reach(struct admin_client *admin, const struct names *addresses,
+                  struct metadata_response *response)
+{
+    int64_t deadline_ms = units_monotonic_ms() + admin->options->reach_ms;
+    admin_fail(admin, "--brokers names no broker");
+    do {
+        for (size_t i = 0; i < addresses->count; i++) {
+            int64_t share_ms =
+                (deadline_ms - units_monotonic_ms()) / (int64_t)(addresses->count - i);
+            channel_close(&admin->bootstrap.channel);
+            snprintf(admin->bootstrap.address, sizeof admin->bootstrap.address, "%s",
+                     addresses->items[i]);
+            if (ask_metadata(admin, &admin->bootstrap,
+                             (int)(addresses->count > 1 ? MIN(share_ms, TRY_MS_MAX) : share_ms),
+                             response)) {
+                admin->is_refused = false;
+                return true;
+            }
+        }
+        if (admin->is_refused) {
+            return false;
+        }
+    } while (!admin->options->tries_once && progress_pause(PAUSE_MS) &&
+             units_monotonic_ms() + PAUSE_MS < deadline_ms);
+    return admin_fail(admin, "no broker answered within %d ms; is --brokers right? (%s)",
+                      admin->options->reach_ms, admin->error);
+}
+
+bool admin_open(struct admin_client *admin, const struct tool_options *options)
+{
+    struct metadata_response response;
+    struct admin_http_error error;
+    struct names addresses = {0};
+    *admin = (struct admin_client){.options = options, .bootstrap.channel.descriptor = -1};
+    arena_init(&admin->arena, SIZE_MAX / 2);
+    map_init(&admin->topics_by_name);
+    const char *list = addresses_of_kafka(options, &error);
+    if (list == NULL) {
+        return admin_fail(admin, "%s", error.text);
+    }
+    names_add_list(&addresses, list);
+    bool is_reached = reach(admin, &addresses, &response);
+    names_free(&addresses);
+    if (is_reached) {
+        admin->cluster_id = admin_copy_string(admin, response.cluster_id);
+        take_brokers(admin, &response);
+        take_topics(admin, &response);
+        take_leaders(admin, &response);
+    }
+    return is_reached;
+}
+
+bool admin_refresh(struct admin_client *admin, int64_t deadline_ms)
+{
+    struct metadata_response response;
+    int wait_ms = MIN(admin->options->reach_ms, TRY_MS_MAX);
+    if (admin->is_refused || units_monotonic_ms() >= deadline_ms || !progress_pause(PAUSE_MS)) {
         return false;
+    }
+    bool is_answered = ask_metadata(admin, &admin->bootstrap, wait_ms, &response);
+    for (int32_t i = 0; !is_answered && i < admin->broker_count; i++) {
+        is_answered = ask_metadata(admin, &admin->brokers[i], wait_ms, &response);
+    }
+    if (is_answered) {
+        take_brokers(admin, &response);
+        take_leaders(admin, &response);
     }
     return true;
 }
 
-json_t *tool_admin_get(const struct tool_options *options, const char *address, const char *path,
-                       struct tool_admin_error *error)
+void admin_close(struct admin_client *admin)
 {
-    struct answer answer = {NULL, 0};
-    json_t *document = NULL;
-    json_error_t problem;
-    if (get(options, address, path, &answer, error)) {
-        document = json_loadb(answer.data != NULL ? answer.data : "", answer.length, JSON_ALLOW_NUL,
-                              &problem);
-        if (document == NULL) {
-            snprintf(error->text, sizeof error->text, "%s: not JSON: %s", address, problem.text);
-        }
-    }
-    free(answer.data);
-    return document;
+    forget_answer(admin);
+    close_brokers(admin);
+    channel_close(&admin->bootstrap.channel);
+    map_free(&admin->topics_by_name);
+    arena_free(&admin->arena);
 }
 
-json_t *tool_admin_get_text(const struct tool_options *options, const char *address,
-                            const char *path, struct tool_admin_error *error)
+int admin_run(const struct tool_options *options,
+              int (*work)(struct admin_client *admin, void *context), void *context)
 {
-    struct answer answer = {NULL, 0};
-    json_t *text = get(options, address, path, &answer, error) ? tool_json_text(answer.data) : NULL;
-    free(answer.data);
-    return text;
-}
-
-bool tool_admin_is_plain(const struct tool_options *options, const char *address)
-{
-    struct security none = {0};
-    const struct tool_options anonymous = {.timeout_ms = options->timeout_ms, .security = &none};
-    struct call call = {.options = &anonymous, .address = address};
-    struct answer answer = {NULL, 0};
-    perform(&call, "/healthz", &answer);
-    free(answer.data);
-    return call.result == CURLE_OK;
-}
-
-void tool_admin_each(const struct tool_options *options,
-                     void (*visit)(const char *address, void *context), void *context)
-{
-    struct tool_admin_error error;
-    struct names addresses = {0};
-    const char *list = addresses_of_admin(options, &error);
-    names_add_list(&addresses, list != NULL ? list : "");
-    for (size_t i = 0; i < addresses.count; i++) {
-        visit(addresses.items[i], context);
-    }
-    names_free(&addresses);
-}
-
-json_t *tool_admin_get_any(const struct tool_options *options, const char *path,
-                           struct tool_admin_error *error)
-{
-    static size_t first; /* the address that answered last, so that a broker that hangs delays only
-                            one call */
-    struct names addresses = {0};
-    json_t *document = NULL;
-    const char *list = addresses_of_admin(options, error);
-    if (list == NULL) {
-        return NULL;
-    }
-    names_add_list(&addresses, list);
-    *error = (struct tool_admin_error){.text = "--admin names no broker"};
-    for (size_t i = 0; i < addresses.count && document == NULL; i++) {
-        struct tool_admin_error next;
-        document = tool_admin_get(options, addresses.items[first % addresses.count], path, &next);
-        first += document == NULL;
-        if (!error->is_refusal) {
-            *error = next;
-        }
-    }
-    names_free(&addresses);
-    return document;
+    struct admin_client admin;
+    int status = admin_open(&admin, options) ? work(&admin, context) : tool_fail("%s", admin.error);
+    admin_close(&admin);
+    return status;
 }

@@ -8,7 +8,7 @@
 #include "cli/client/blockers.h"
 
 #include "base/array.h"
-#include "cli/client/measure.h"
+#include "cli/client/partitions.h"
 #include "cli/client/transactions.h"
 #include "wire/describe_producers.h"
 #include "wire/write_txn_markers.h"
@@ -27,12 +27,12 @@ void blockers_free(struct blockers *blockers)
 
 int64_t blockers_held_back(const struct blocker *blocker)
 {
-    return blocker->partition->offsets[SURVEY_END] - blocker->start_offset;
+    return blocker->partition->offsets[OFFSET_END] - blocker->start_offset;
 }
 
 /* ---- The leaders ---- */
 
-static void take_producers(struct blockers *blockers, struct survey_partition *partition,
+static void take_producers(struct blockers *blockers, struct admin_partition *partition,
                            const struct describe_producers_response_partition_response *answer)
 {
     partition->error = answer->error_code;
@@ -40,7 +40,7 @@ static void take_producers(struct blockers *blockers, struct survey_partition *p
         const struct describe_producers_response_producer_state *producer =
             &answer->active_producers[i];
         int64_t start = producer->current_txn_start_offset;
-        if (start >= 0 && start < partition->offsets[SURVEY_END]) {
+        if (start >= 0 && start < partition->offsets[OFFSET_END]) {
             array_reserve(blockers->items, blockers->capacity, blockers->count + 1);
             blockers->items[blockers->count++] =
                 (struct blocker){.partition = partition,
@@ -53,11 +53,11 @@ static void take_producers(struct blockers *blockers, struct survey_partition *p
     }
 }
 
-static bool ask_producers(struct survey *survey, struct survey_broker *leader,
-                          struct survey_partition **partitions, int32_t count, void *context)
+static bool ask_producers(struct admin_client *admin, struct admin_broker *leader,
+                          struct admin_partition **partitions, int32_t count, void *context)
 {
-    struct describe_producers_request_topic_request topics[MEASURE_PARTITIONS_MAX];
-    int32_t indexes[MEASURE_PARTITIONS_MAX];
+    struct describe_producers_request_topic_request topics[PARTITIONS_PER_REQUEST_MAX];
+    int32_t indexes[PARTITIONS_PER_REQUEST_MAX];
     struct describe_producers_request request = {.topics = topics};
     struct describe_producers_response response;
     for (int32_t i = 0; i < count; i++) {
@@ -69,15 +69,15 @@ static bool ask_producers(struct survey *survey, struct survey_broker *leader,
         topics[request.topics_count - 1].partition_indexes_count++;
         indexes[i] = partitions[i]->index;
     }
-    if (!SURVEY_ASK(survey, leader, describe_producers, DESCRIBE_PRODUCERS_TYPE, DESCRIBE_VERSION,
+    if (!ADMIN_CALL(admin, leader, describe_producers, DESCRIBE_PRODUCERS_TYPE, DESCRIBE_VERSION,
                     &request, &response)) {
         return false;
     }
     for (int32_t i = 0; i < response.topics_count; i++) {
         const struct describe_producers_response_topic_response *topic = &response.topics[i];
         for (int32_t j = 0; j < topic->partitions_count; j++) {
-            struct survey_partition *partition =
-                survey_partition(survey, topic->name, topic->partitions[j].partition_index);
+            struct admin_partition *partition =
+                admin_find_partition(admin, topic->name, topic->partitions[j].partition_index);
             if (partition != NULL) {
                 take_producers(context, partition, &topic->partitions[j]);
             }
@@ -97,9 +97,9 @@ static int compare_blockers(const void *left, const void *right)
            (first->start_offset < second->start_offset);
 }
 
-static bool ask_leaders(struct survey *survey, struct blockers *blockers)
+static bool ask_leaders(struct admin_client *admin, struct blockers *blockers)
 {
-    bool is_complete = measure_at_leaders(survey, ask_producers, blockers);
+    bool is_complete = partitions_call_leaders(admin, ask_producers, blockers);
     if (blockers->count > 0) {
         qsort(blockers->items, blockers->count, sizeof *blockers->items, compare_blockers);
     }
@@ -107,13 +107,13 @@ static bool ask_leaders(struct survey *survey, struct blockers *blockers)
 }
 
 /* A partition without a leader keeps transactions open elsewhere, so nothing waits for it. */
-static bool choose_answering(struct survey *survey)
+static bool choose_answering(struct admin_client *admin)
 {
     bool is_complete = true;
-    measure_glance(survey);
-    for (int32_t i = 0; i < survey->partition_count; i++) {
-        struct survey_partition *partition = &survey->partitions[i];
-        if (partition->is_chosen && partition->offsets[SURVEY_END] < 0) {
+    partitions_try_offsets(admin);
+    for (int32_t i = 0; i < admin->partition_count; i++) {
+        struct admin_partition *partition = &admin->partitions[i];
+        if (partition->is_chosen && partition->offsets[OFFSET_END] < 0) {
             if (is_complete) {
                 tool_fail("%s-%d: no leader answers; flotilla cluster health says why",
                           partition->topic->name, partition->index);
@@ -124,24 +124,24 @@ static bool choose_answering(struct survey *survey)
     return is_complete;
 }
 
-bool blockers_find(struct survey *survey, struct blockers *blockers)
+bool blockers_find(struct admin_client *admin, struct blockers *blockers)
 {
-    bool is_complete = choose_answering(survey);
-    is_complete = measure_stable(survey) && is_complete;
-    for (int32_t i = 0; i < survey->partition_count; i++) {
-        struct survey_partition *partition = &survey->partitions[i];
-        partition->is_chosen = partition->is_chosen && measure_is_blocked(partition);
+    bool is_complete = choose_answering(admin);
+    is_complete = partitions_list_stable(admin) && is_complete;
+    for (int32_t i = 0; i < admin->partition_count; i++) {
+        struct admin_partition *partition = &admin->partitions[i];
+        partition->is_chosen = partition->is_chosen && partition_is_blocked(partition);
     }
-    return ask_leaders(survey, blockers) && is_complete;
+    return ask_leaders(admin, blockers) && is_complete;
 }
 
 /* ---- The coordinators ---- */
 
-static bool ask_coordinators(struct survey *survey, struct blockers *blockers)
+static bool ask_coordinators(struct admin_client *admin, struct blockers *blockers)
 {
     struct transactions transactions = {0};
     struct map by_producer;
-    bool is_listed = transactions_list(survey, &transactions);
+    bool is_listed = transactions_list(admin, &transactions);
     bool is_described = true;
     map_init(&by_producer);
     for (size_t i = 0; i < transactions.count; i++) {
@@ -154,7 +154,7 @@ static bool ask_coordinators(struct survey *survey, struct blockers *blockers)
             continue;
         }
         blocker->transactional_id = owner->id;
-        is_described = owner->partitions != NULL || transactions_describe(survey, owner);
+        is_described = owner->partitions != NULL || transactions_describe(admin, owner);
         if (is_described) {
             blocker->verdict =
                 transactions_includes(owner, blocker->partition) ? BLOCKER_OPEN : BLOCKER_HANGING;
@@ -165,12 +165,12 @@ static bool ask_coordinators(struct survey *survey, struct blockers *blockers)
     return is_listed && is_described;
 }
 
-bool blockers_judge(struct survey *survey, struct blockers *blockers)
+bool blockers_judge(struct admin_client *admin, struct blockers *blockers)
 {
     struct blockers later = {0};
     size_t kept = 0;
-    bool is_complete = blockers->count == 0 || ask_coordinators(survey, blockers);
-    is_complete = (blockers->count == 0 || ask_leaders(survey, &later)) && is_complete;
+    bool is_complete = blockers->count == 0 || ask_coordinators(admin, blockers);
+    is_complete = (blockers->count == 0 || ask_leaders(admin, &later)) && is_complete;
     for (size_t i = 0; i < blockers->count && later.count > 0; i++) {
         if (bsearch(&blockers->items[i], later.items, later.count, sizeof *later.items,
                     compare_blockers) != NULL) {
@@ -185,9 +185,9 @@ bool blockers_judge(struct survey *survey, struct blockers *blockers)
 /* ---- The marker ---- */
 
 /* A marker names no offset, so a second try could abort the producer's next transaction. */
-bool blockers_abort(struct survey *survey, const struct blocker *blocker)
+bool blockers_abort(struct admin_client *admin, const struct blocker *blocker)
 {
-    struct survey_partition *partition = blocker->partition;
+    struct admin_partition *partition = blocker->partition;
     struct write_txn_markers_request_writable_txn_marker_topic topic = {
         .name = wire_string_from(partition->topic->name),
         .partition_indexes = &partition->index,
@@ -200,11 +200,11 @@ bool blockers_abort(struct survey *survey, const struct blocker *blocker)
         .topics_count = 1};
     const struct write_txn_markers_request request = {.markers = &marker, .markers_count = 1};
     struct write_txn_markers_response response;
-    const char *reason = survey->error;
-    if (SURVEY_ASK(survey, survey_broker(survey, partition->leader), write_txn_markers,
+    const char *reason = admin->error;
+    if (ADMIN_CALL(admin, admin_find_broker(admin, partition->leader), write_txn_markers,
                    WRITE_TXN_MARKERS_TYPE, MARKERS_VERSION, &request, &response) &&
-        survey_expect(survey, response.markers_count == 1 && response.markers->topics_count == 1 &&
-                                  response.markers->topics->partitions_count == 1)) {
+        admin_expect(admin, response.markers_count == 1 && response.markers->topics_count == 1 &&
+                                response.markers->topics->partitions_count == 1)) {
         int16_t error = response.markers->topics->partitions->error_code;
         if (error == WIRE_ERROR_NONE) {
             return true;

@@ -10,7 +10,7 @@
 #ifndef CLI_CLIENT_BLOCKERS_H
 #define CLI_CLIENT_BLOCKERS_H
 
-#include "cli/client/survey.h"
+#include "cli/client/admin_client.h"
 
 enum blocker_verdict {
     BLOCKER_UNKNOWN, /* no transactional id that the user may describe has this producer */
@@ -19,7 +19,7 @@ enum blocker_verdict {
 };
 
 struct blocker {
-    struct survey_partition *partition;
+    struct admin_partition *partition;
     int64_t start_offset;
     int64_t producer_id;
     int32_t producer_epoch;
@@ -37,13 +37,13 @@ struct blockers {
     size_t capacity;
 };
 
-/* Asks the leaders of the chosen partitions, and measures SURVEY_END.  Only partitions with open
+/* Asks the leaders of the chosen partitions, and measures OFFSET_END.  Only partitions with open
  * transactions stay chosen.  Keeps what it has found after a failure. */
-bool blockers_find(struct survey *survey, struct blockers *blockers);
+bool blockers_find(struct admin_client *admin, struct blockers *blockers);
 /* Asks the coordinators for the verdicts, and drops blockers that have ended meanwhile. */
-bool blockers_judge(struct survey *survey, struct blockers *blockers);
+bool blockers_judge(struct admin_client *admin, struct blockers *blockers);
 /* Writes a marker that aborts the transaction in this partition alone. */
-bool blockers_abort(struct survey *survey, const struct blocker *blocker);
+bool blockers_abort(struct admin_client *admin, const struct blocker *blocker);
 void blockers_free(struct blockers *blockers);
 
 /* Returns the number of offsets from the start of a blocker to the end of its partition. */

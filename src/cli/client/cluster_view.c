@@ -13,18 +13,18 @@ struct look {
     struct tool_options options;
     json_t *view;
     bool is_answered;
-    struct tool_admin_error error; /* the first refusal, or else the last error */
+    struct admin_http_error error; /* the first refusal, or else the last error */
     json_int_t leader; /* as a broker says that does not lead itself; 0: no broker knows a leader */
 };
 
 static void look_at(const char *address, void *context)
 {
     struct look *look = context;
-    struct tool_admin_error error;
+    struct admin_http_error error;
     if (look->view != NULL) {
         return;
     }
-    json_t *view = tool_admin_get(&look->options, address, "/v1/cluster", &error);
+    json_t *view = admin_http_get(&look->options, address, "/v1/cluster", &error);
     if (!look->error.is_refusal) {
         look->error = error;
     }
@@ -38,35 +38,35 @@ static void look_at(const char *address, void *context)
     look->view = view;
 }
 
-static void explain(const struct look *look, struct tool_admin_error *reason)
+static void explain(const struct look *look, struct admin_http_error *reason)
 {
     reason->is_refusal = false;
     if (!look->is_answered && look->error.is_refusal) {
         *reason = look->error;
     } else if (!look->is_answered) {
         snprintf(reason->text, sizeof reason->text,
-                 "no broker answers at %s; is --admin right? (%.200s)", look->options.admin,
-                 look->error.text);
+                 "no broker answers at %s; is --admin right? (%.200s)",
+                 look->options.admin_addresses, look->error.text);
     } else if (look->leader == 0) {
         snprintf(reason->text, sizeof reason->text, "the controllers have no leader");
     } else {
         snprintf(reason->text, sizeof reason->text,
                  "broker %lld leads the controllers, and its admin address is not among --admin %s",
-                 (long long)look->leader, look->options.admin);
+                 (long long)look->leader, look->options.admin_addresses);
     }
 }
 
-json_t *cluster_view(const struct tool_options *options, struct tool_admin_error *reason)
+json_t *cluster_view(const struct tool_options *options, struct admin_http_error *reason)
 {
     struct look look = {.options = *options};
     if (look.options.timeout_ms > LOOK_TIMEOUT_MS) {
         look.options.timeout_ms = LOOK_TIMEOUT_MS;
     }
-    look.options.admin = addresses_of_admin(options, reason);
-    if (look.options.admin == NULL) {
+    look.options.admin_addresses = addresses_of_admin(options, reason);
+    if (look.options.admin_addresses == NULL) {
         return NULL;
     }
-    tool_admin_each(&look.options, look_at, &look);
+    admin_http_each(&look.options, look_at, &look);
     if (look.view == NULL) {
         explain(&look, reason);
     }

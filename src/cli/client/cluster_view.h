@@ -7,12 +7,12 @@
 #ifndef CLI_CLIENT_CLUSTER_VIEW_H
 #define CLI_CLIENT_CLUSTER_VIEW_H
 
-#include "cli/client/admin_client.h"
+#include "cli/client/admin_http.h"
 #include "cli/tool/tool.h"
 
 /* Returns /v1/cluster of the controller leader, which the caller releases.  Returns NULL when the
  * leader is not among the admin addresses of the options; reason then says what to do. */
-json_t *cluster_view(const struct tool_options *options, struct tool_admin_error *reason);
+json_t *cluster_view(const struct tool_options *options, struct admin_http_error *reason);
 
 /* Returns the row {id, live, leaving, rack, replicas, ...} of a broker, which belongs to the view.
  * Returns NULL when the view is NULL or has no such broker. */

@@ -18,7 +18,7 @@ static const char *source_text(int8_t source)
     return texts[source > 0 && (size_t)source < sizeof texts / sizeof texts[0] ? source : 0];
 }
 
-static json_t *describe(struct survey *survey, struct survey_broker *broker,
+static json_t *describe(struct admin_client *admin, struct admin_broker *broker,
                         enum config_resource type, const char *name, const char *key)
 {
     struct wire_string only = wire_string_from(key);
@@ -29,19 +29,19 @@ static json_t *describe(struct survey *survey, struct survey_broker *broker,
         .configuration_keys_count = key != NULL ? 1 : -1};
     const struct describe_configs_request request = {.resources = &resource, .resources_count = 1};
     struct describe_configs_response response;
-    if (!SURVEY_ASK(survey, broker, describe_configs, DESCRIBE_CONFIGS_TYPE, VERSION, &request,
+    if (!ADMIN_CALL(admin, broker, describe_configs, DESCRIBE_CONFIGS_TYPE, VERSION, &request,
                     &response) ||
-        !survey_expect(survey, response.results_count == 1)) {
+        !admin_expect(admin, response.results_count == 1)) {
         return NULL;
     }
     int16_t error = response.results->error_code;
     if (error == WIRE_ERROR_TOPIC_AUTHORIZATION_FAILED ||
         error == WIRE_ERROR_CLUSTER_AUTHORIZATION_FAILED) {
-        survey_fail(survey, "you are not authorized: configs need the right describe-configs");
+        admin_fail(admin, "you are not authorized: configs need the right describe-configs");
         return json_null();
     }
     if (error != WIRE_ERROR_NONE) {
-        survey_fail(survey, "%s", kafka_request_error_text(error));
+        admin_fail(admin, "%s", kafka_request_error_text(error));
         return NULL;
     }
     json_t *configs = json_object();
@@ -57,14 +57,14 @@ static json_t *describe(struct survey *survey, struct survey_broker *broker,
     return configs;
 }
 
-json_t *configs_of_topic(struct survey *survey, const char *topic)
+json_t *configs_of_topic(struct admin_client *admin, const char *topic)
 {
-    return describe(survey, &survey->first, CONFIG_RESOURCE_TOPIC, topic, NULL);
+    return describe(admin, &admin->bootstrap, CONFIG_RESOURCE_TOPIC, topic, NULL);
 }
 
-json_t *configs_of_broker(struct survey *survey, struct survey_broker *broker, const char *key)
+json_t *configs_of_broker(struct admin_client *admin, struct admin_broker *broker, const char *key)
 {
     char name[16];
     snprintf(name, sizeof name, "%d", broker->id);
-    return describe(survey, broker, CONFIG_RESOURCE_BROKER, name, key);
+    return describe(admin, broker, CONFIG_RESOURCE_BROKER, name, key);
 }

@@ -3,19 +3,19 @@
  * configs.h -- reads the configs of topics and brokers.
  *
  * Both functions return {name: {value, source}}, which the caller releases.  They return
- * JSON's null to a user without the right describe-configs, and NULL with the survey's error.
+ * JSON's null to a user without the right describe-configs, and NULL with the admin client's error.
  *
  * Locality: main thread; blocks.
  */
 #ifndef CLI_CLIENT_CONFIGS_H
 #define CLI_CLIENT_CONFIGS_H
 
-#include "cli/client/survey.h"
+#include "cli/client/admin_client.h"
 
 enum config_resource { CONFIG_RESOURCE_TOPIC = 2, CONFIG_RESOURCE_BROKER = 4 };
 
-json_t *configs_of_topic(struct survey *survey, const char *topic);
+json_t *configs_of_topic(struct admin_client *admin, const char *topic);
 /* key: the only config to read, or NULL for all. */
-json_t *configs_of_broker(struct survey *survey, struct survey_broker *broker, const char *key);
+json_t *configs_of_broker(struct admin_client *admin, struct admin_broker *broker, const char *key);
 
 #endif

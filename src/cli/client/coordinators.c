@@ -9,18 +9,18 @@
 
 #define FIND_VERSION 3
 
-static const char *error_text(const struct survey *survey, int16_t error)
+static const char *error_text(const struct admin_client *admin, int16_t error)
 {
-    return error == WIRE_ERROR_NETWORK_EXCEPTION ? survey->error : kafka_request_error_text(error);
+    return error == WIRE_ERROR_NETWORK_EXCEPTION ? admin->error : kafka_request_error_text(error);
 }
 
-static int16_t find(struct survey *survey, enum coordinators_kind kind, struct wire_string key,
+static int16_t find(struct admin_client *admin, enum coordinators_kind kind, struct wire_string key,
                     int32_t *coordinator)
 {
     const struct find_coordinator_request request = {.key = key, .key_type = (int8_t)kind};
     struct find_coordinator_response response;
-    for (int32_t i = -1; i < survey->broker_count; i++) {
-        if (SURVEY_ASK(survey, i < 0 ? &survey->first : &survey->brokers[i], find_coordinator,
+    for (int32_t i = -1; i < admin->broker_count; i++) {
+        if (ADMIN_CALL(admin, i < 0 ? &admin->bootstrap : &admin->brokers[i], find_coordinator,
                        FIND_COORDINATOR_TYPE, FIND_VERSION, &request, &response)) {
             *coordinator = response.node_id;
             return response.error_code;
@@ -29,31 +29,31 @@ static int16_t find(struct survey *survey, enum coordinators_kind kind, struct w
     return WIRE_ERROR_NETWORK_EXCEPTION;
 }
 
-bool coordinators_ask(struct survey *survey, enum coordinators_kind kind, struct wire_string key,
-                      int32_t *coordinator, coordinators_request *ask, void *context)
+bool coordinators_call(struct admin_client *admin, enum coordinators_kind kind,
+                       struct wire_string key, int32_t *coordinator, coordinators_request *ask,
+                       void *context)
 {
-    int64_t deadline_ms = units_monotonic_ms() + survey->options->timeout_ms;
+    int64_t deadline_ms = units_monotonic_ms() + admin->options->timeout_ms;
     int16_t error;
     do {
         error = WIRE_ERROR_NONE;
         if (*coordinator < 0) {
-            error = find(survey, kind, key, coordinator);
+            error = find(admin, kind, key, coordinator);
         }
         if (error == WIRE_ERROR_NONE) {
-            error = ask(survey, survey_broker(survey, *coordinator), context);
+            error = ask(admin, admin_find_broker(admin, *coordinator), context);
         }
         if (error == WIRE_ERROR_NONE) {
             return true;
         }
         *coordinator = -1;
-    } while (wire_error_is_retriable((enum wire_error)error) &&
-             survey_try_again(survey, deadline_ms));
-    tool_fail("%.*s: %s", (int)key.length, key.data, error_text(survey, error));
+    } while (wire_error_is_retriable((enum wire_error)error) && admin_refresh(admin, deadline_ms));
+    tool_fail("%.*s: %s", (int)key.length, key.data, error_text(admin, error));
     return false;
 }
 
 /* No broker speaks for the keys of a partition without a leader. */
-static int16_t list_once(struct survey *survey, const struct survey_topic *topic,
+static int16_t list_once(struct admin_client *admin, const struct admin_topic *topic,
                          coordinators_request *ask, void *context)
 {
     int16_t error = WIRE_ERROR_NONE;
@@ -62,8 +62,8 @@ static int16_t list_once(struct survey *survey, const struct survey_topic *topic
             error = WIRE_ERROR_COORDINATOR_NOT_AVAILABLE;
         }
     }
-    for (int32_t i = 0; i < survey->broker_count; i++) {
-        int16_t result = ask(survey, &survey->brokers[i], context);
+    for (int32_t i = 0; i < admin->broker_count; i++) {
+        int16_t result = ask(admin, &admin->brokers[i], context);
         if (result != WIRE_ERROR_NONE) {
             error = result;
         }
@@ -71,20 +71,20 @@ static int16_t list_once(struct survey *survey, const struct survey_topic *topic
     return error;
 }
 
-bool coordinators_list(struct survey *survey, enum coordinators_kind kind,
+bool coordinators_list(struct admin_client *admin, enum coordinators_kind kind,
                        coordinators_request *ask, void (*clear)(void *context), void *context)
 {
     const char *name =
         kind == COORDINATORS_OF_GROUPS ? "__consumer_offsets" : "__transaction_state";
-    int64_t deadline_ms = units_monotonic_ms() + survey->options->reach_ms;
+    int64_t deadline_ms = units_monotonic_ms() + admin->options->reach_ms;
     int16_t error;
     do {
         clear(context);
-        error = list_once(survey, survey_topic(survey, wire_string_from(name)), ask, context);
-    } while (error != WIRE_ERROR_NONE && survey_try_again(survey, deadline_ms));
+        error = list_once(admin, admin_find_topic(admin, wire_string_from(name)), ask, context);
+    } while (error != WIRE_ERROR_NONE && admin_refresh(admin, deadline_ms));
     if (error != WIRE_ERROR_NONE) {
         tool_fail("the list is not complete, because a broker did not answer: %s",
-                  error_text(survey, error));
+                  error_text(admin, error));
     }
     return error == WIRE_ERROR_NONE;
 }

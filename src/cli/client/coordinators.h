@@ -7,22 +7,24 @@
 #ifndef CLI_CLIENT_COORDINATORS_H
 #define CLI_CLIENT_COORDINATORS_H
 
-#include "cli/client/survey.h"
+#include "cli/client/admin_client.h"
 
 /* The key types of FindCoordinator. */
 enum coordinators_kind { COORDINATORS_OF_GROUPS, COORDINATORS_OF_TRANSACTIONS };
 
-/* Sends requests to a broker.  Returns their error, or NETWORK_EXCEPTION with the survey's. */
-typedef int16_t coordinators_request(struct survey *survey, struct survey_broker *coordinator,
+/* Sends requests to a broker.  Returns their error, or NETWORK_EXCEPTION with the admin client's.
+ */
+typedef int16_t coordinators_request(struct admin_client *admin, struct admin_broker *coordinator,
                                      void *context);
 
 /* Asks the coordinator of a key, again after errors that pass.  *coordinator holds its id, or -1
  * while it is unknown.  Returns false after a message. */
-bool coordinators_ask(struct survey *survey, enum coordinators_kind kind, struct wire_string key,
-                      int32_t *coordinator, coordinators_request *ask, void *context);
+bool coordinators_call(struct admin_client *admin, enum coordinators_kind kind,
+                       struct wire_string key, int32_t *coordinator, coordinators_request *ask,
+                       void *context);
 /* Asks all brokers for their parts of a list, and calls clear before each new try.  Returns false
  * after a message when a part may be missing. */
-bool coordinators_list(struct survey *survey, enum coordinators_kind kind,
+bool coordinators_list(struct admin_client *admin, enum coordinators_kind kind,
                        coordinators_request *ask, void (*clear)(void *context), void *context);
 
 #endif

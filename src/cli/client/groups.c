@@ -6,7 +6,7 @@
 
 #include "base/array.h"
 #include "cli/client/coordinators.h"
-#include "cli/client/measure.h"
+#include "cli/client/partitions.h"
 #include "cli/tool/assignment.h"
 #include "cli/tool/output.h"
 #include "cli/tool/progress.h"
@@ -50,26 +50,27 @@ struct question {
     group_request *ask;
 };
 
-static int16_t put_question(struct survey *survey, struct survey_broker *coordinator, void *context)
+static int16_t put_question(struct admin_client *admin, struct admin_broker *coordinator,
+                            void *context)
 {
     const struct question *question = context;
-    return question->ask(survey, coordinator, question->group);
+    return question->ask(admin, coordinator, question->group);
 }
 
-bool groups_ask(struct survey *survey, struct group *group, group_request *ask)
+bool groups_call(struct admin_client *admin, struct group *group, group_request *ask)
 {
-    return coordinators_ask(survey, COORDINATORS_OF_GROUPS, group->name, &group->coordinator,
-                            put_question, &(struct question){group, ask});
+    return coordinators_call(admin, COORDINATORS_OF_GROUPS, group->name, &group->coordinator,
+                             put_question, &(struct question){group, ask});
 }
 
 /* ---- The list ---- */
 
-static int16_t list_at(struct survey *survey, struct survey_broker *broker, void *context)
+static int16_t list_at(struct admin_client *admin, struct admin_broker *broker, void *context)
 {
     struct groups *groups = context;
     const struct list_groups_request request = {0};
     struct list_groups_response response;
-    if (!SURVEY_ASK(survey, broker, list_groups, LIST_GROUPS_TYPE, LIST_VERSION, &request,
+    if (!ADMIN_CALL(admin, broker, list_groups, LIST_GROUPS_TYPE, LIST_VERSION, &request,
                     &response)) {
         return WIRE_ERROR_NETWORK_EXCEPTION;
     }
@@ -78,7 +79,7 @@ static int16_t list_at(struct survey *survey, struct survey_broker *broker, void
         if (listed->protocol_type.length == 0 ||
             wire_string_equal(listed->protocol_type, "consumer")) {
             struct group *group =
-                groups_add(groups, (struct wire_string){survey_keep(survey, listed->group_id),
+                groups_add(groups, (struct wire_string){admin_copy_string(admin, listed->group_id),
                                                         listed->group_id.length});
             group->coordinator = broker->id;
             json_object_set_new(group->document, "state", tool_json_view(listed->group_state));
@@ -98,10 +99,10 @@ static int compare_groups(const void *left, const void *right)
                   ((const struct group *)right)->name.data);
 }
 
-bool groups_list(struct survey *survey, struct groups *groups)
+bool groups_list(struct admin_client *admin, struct groups *groups)
 {
     bool is_complete =
-        coordinators_list(survey, COORDINATORS_OF_GROUPS, list_at, clear_list, groups);
+        coordinators_list(admin, COORDINATORS_OF_GROUPS, list_at, clear_list, groups);
     if (groups->count > 0) {
         qsort(groups->items, groups->count, sizeof *groups->items, compare_groups);
     }
@@ -178,13 +179,13 @@ static void take_modern(const struct consumer_group_describe_response_described_
 }
 
 /* An older broker would close the connection at ConsumerGroupDescribe. */
-static int16_t check_serves_modern(struct survey *survey, struct survey_broker *broker)
+static int16_t check_serves_modern(struct admin_client *admin, struct admin_broker *broker)
 {
     const struct api_versions_request request = {.client_software_name =
                                                      wire_string_from("flotilla"),
                                                  .client_software_version = wire_string_from("0")};
     struct api_versions_response response;
-    if (!SURVEY_ASK(survey, broker, api_versions, API_VERSIONS_TYPE, API_VERSIONS_VERSION, &request,
+    if (!ADMIN_CALL(admin, broker, api_versions, API_VERSIONS_TYPE, API_VERSIONS_VERSION, &request,
                     &response)) {
         return WIRE_ERROR_NETWORK_EXCEPTION;
     }
@@ -198,17 +199,17 @@ static int16_t check_serves_modern(struct survey *survey, struct survey_broker *
 }
 
 /* Leaves the document as it is when no group of the consumer protocol has this name. */
-static int16_t ask_modern_members(struct survey *survey, struct survey_broker *coordinator,
+static int16_t ask_modern_members(struct admin_client *admin, struct admin_broker *coordinator,
                                   struct group *group, json_t *rows)
 {
     const struct consumer_group_describe_request request = {.group_ids = &group->name,
                                                             .group_ids_count = 1};
     struct consumer_group_describe_response response;
-    int16_t error = check_serves_modern(survey, coordinator);
+    int16_t error = check_serves_modern(admin, coordinator);
     if (error == WIRE_ERROR_NONE) {
-        if (!SURVEY_ASK(survey, coordinator, consumer_group_describe, CONSUMER_GROUP_DESCRIBE_TYPE,
+        if (!ADMIN_CALL(admin, coordinator, consumer_group_describe, CONSUMER_GROUP_DESCRIBE_TYPE,
                         MODERN_DESCRIBE_VERSION, &request, &response) ||
-            !survey_expect(survey, response.groups_count == 1)) {
+            !admin_expect(admin, response.groups_count == 1)) {
             return WIRE_ERROR_NETWORK_EXCEPTION;
         }
         error = response.groups->error_code;
@@ -221,14 +222,14 @@ static int16_t ask_modern_members(struct survey *survey, struct survey_broker *c
     return (int16_t)(is_absent ? WIRE_ERROR_NONE : error);
 }
 
-static int16_t ask_members(struct survey *survey, struct survey_broker *coordinator,
+static int16_t ask_members(struct admin_client *admin, struct admin_broker *coordinator,
                            struct group *group, json_t *rows)
 {
     const struct describe_groups_request request = {.groups = &group->name, .groups_count = 1};
     struct describe_groups_response response;
-    if (!SURVEY_ASK(survey, coordinator, describe_groups, DESCRIBE_GROUPS_TYPE, DESCRIBE_VERSION,
+    if (!ADMIN_CALL(admin, coordinator, describe_groups, DESCRIBE_GROUPS_TYPE, DESCRIBE_VERSION,
                     &request, &response) ||
-        !survey_expect(survey, response.groups_count == 1)) {
+        !admin_expect(admin, response.groups_count == 1)) {
         return WIRE_ERROR_NETWORK_EXCEPTION;
     }
     bool is_consumer = wire_string_equal(response.groups->protocol_type, "consumer");
@@ -249,15 +250,15 @@ static int16_t ask_members(struct survey *survey, struct survey_broker *coordina
     if (is_classic || response.groups->error_code != WIRE_ERROR_NONE) {
         return response.groups->error_code;
     }
-    return ask_modern_members(survey, coordinator, group, rows);
+    return ask_modern_members(admin, coordinator, group, rows);
 }
 
-static int16_t ask_offsets(struct survey *survey, struct survey_broker *coordinator,
+static int16_t ask_offsets(struct admin_client *admin, struct admin_broker *coordinator,
                            const struct group *group, json_t *rows)
 {
     const struct offset_fetch_request request = {.group_id = group->name, .topics_count = -1};
     struct offset_fetch_response response;
-    if (!SURVEY_ASK(survey, coordinator, offset_fetch, OFFSET_FETCH_TYPE, FETCH_VERSION, &request,
+    if (!ADMIN_CALL(admin, coordinator, offset_fetch, OFFSET_FETCH_TYPE, FETCH_VERSION, &request,
                     &response)) {
         return WIRE_ERROR_NETWORK_EXCEPTION;
     }
@@ -273,13 +274,13 @@ static int16_t ask_offsets(struct survey *survey, struct survey_broker *coordina
     return response.error_code;
 }
 
-static int16_t describe(struct survey *survey, struct survey_broker *coordinator,
+static int16_t describe(struct admin_client *admin, struct admin_broker *coordinator,
                         struct group *group)
 {
     json_t *rows = json_object();
-    int16_t error = ask_members(survey, coordinator, group, rows);
+    int16_t error = ask_members(admin, coordinator, group, rows);
     if (error == WIRE_ERROR_NONE) {
-        error = ask_offsets(survey, coordinator, group, rows);
+        error = ask_offsets(admin, coordinator, group, rows);
     }
     if (error == WIRE_ERROR_NONE) {
         json_object_set_new(group->document, "offsets", tool_json_sorted_values(rows));
@@ -289,11 +290,11 @@ static int16_t describe(struct survey *survey, struct survey_broker *coordinator
 }
 
 /* The right to describe the cluster lists groups that the user may not look into. */
-static int16_t describe_listed(struct survey *survey, struct survey_broker *coordinator,
+static int16_t describe_listed(struct admin_client *admin, struct admin_broker *coordinator,
                                struct group *group)
 {
     json_t *listed = json_copy(group->document);
-    int16_t error = describe(survey, coordinator, group);
+    int16_t error = describe(admin, coordinator, group);
     if (error != WIRE_ERROR_NONE) {
         json_object_clear(group->document);
         json_object_update(group->document, listed);
@@ -304,14 +305,14 @@ static int16_t describe_listed(struct survey *survey, struct survey_broker *coor
     return (int16_t)(is_denied ? WIRE_ERROR_NONE : error);
 }
 
-bool groups_describe(struct survey *survey, struct groups *groups)
+bool groups_describe(struct admin_client *admin, struct groups *groups)
 {
     for (size_t i = 0; i < groups->count; i++) {
         bool is_listed = json_object_get(groups->items[i].document, "state") != NULL;
         if (i > 0 && i % 100 == 0) {
             progress_show("%zu of %zu groups", i, groups->count);
         }
-        if (!groups_ask(survey, &groups->items[i], is_listed ? describe_listed : describe)) {
+        if (!groups_call(admin, &groups->items[i], is_listed ? describe_listed : describe)) {
             return false;
         }
     }
@@ -321,14 +322,14 @@ bool groups_describe(struct survey *survey, struct groups *groups)
 
 /* ---- Lag ---- */
 
-struct survey_partition *groups_partition(const struct survey *survey, const json_t *row)
+struct admin_partition *groups_partition(const struct admin_client *admin, const json_t *row)
 {
-    return survey_partition(survey,
-                            wire_string_from(json_string_value(json_object_get(row, "topic"))),
-                            (int32_t)tool_number_member(row, "partition"));
+    return admin_find_partition(admin,
+                                wire_string_from(json_string_value(json_object_get(row, "topic"))),
+                                (int32_t)tool_number_member(row, "partition"));
 }
 
-static void add_lag(const struct survey *survey, json_t *document)
+static void add_lag(const struct admin_client *admin, json_t *document)
 {
     const json_t *rows = json_object_get(document, "offsets");
     bool is_known = rows != NULL;
@@ -336,16 +337,16 @@ static void add_lag(const struct survey *survey, json_t *document)
     int64_t uncommitted = 0;
     for (size_t i = 0; i < json_array_size(rows); i++) {
         json_t *row = json_array_get(rows, i);
-        const struct survey_partition *partition = groups_partition(survey, row);
-        if (partition == NULL || partition->offsets[SURVEY_END] < 0) {
+        const struct admin_partition *partition = groups_partition(admin, row);
+        if (partition == NULL || partition->offsets[OFFSET_END] < 0) {
             is_known = is_known && partition == NULL;
             continue;
         }
         int64_t offset = tool_number_member(row, "offset");
         int64_t next =
-            MAX(offset, partition->offsets[SURVEY_START]); /* deleted records are no lag */
-        int64_t unread = MAX(partition->offsets[SURVEY_END] - next, 0);
-        json_object_set_new(row, "end", json_integer(partition->offsets[SURVEY_END]));
+            MAX(offset, partition->offsets[OFFSET_START]); /* deleted records are no lag */
+        int64_t unread = MAX(partition->offsets[OFFSET_END] - next, 0);
+        json_object_set_new(row, "end", json_integer(partition->offsets[OFFSET_END]));
         json_object_set_new(row, "lag", tool_json_number(offset >= 0 ? unread : -1));
         *(offset >= 0 ? &lag : &uncommitted) += unread;
     }
@@ -353,19 +354,19 @@ static void add_lag(const struct survey *survey, json_t *document)
     json_object_set_new(document, "uncommitted", tool_json_number(is_known ? uncommitted : -1));
 }
 
-void groups_measure(struct survey *survey, struct groups *groups)
+void groups_add_lag(struct admin_client *admin, struct groups *groups)
 {
     for (size_t i = 0; i < groups->count; i++) {
         const json_t *rows = json_object_get(groups->items[i].document, "offsets");
         for (size_t j = 0; j < json_array_size(rows); j++) {
-            struct survey_partition *partition = groups_partition(survey, json_array_get(rows, j));
+            struct admin_partition *partition = groups_partition(admin, json_array_get(rows, j));
             if (partition != NULL) {
                 partition->is_chosen = true;
             }
         }
     }
-    measure_glance(survey);
+    partitions_try_offsets(admin);
     for (size_t i = 0; i < groups->count; i++) {
-        add_lag(survey, groups->items[i].document);
+        add_lag(admin, groups->items[i].document);
     }
 }

@@ -7,7 +7,7 @@
 #ifndef CLI_CLIENT_GROUPS_H
 #define CLI_CLIENT_GROUPS_H
 
-#include "cli/client/survey.h"
+#include "cli/client/admin_client.h"
 
 struct group {
     struct wire_string name;
@@ -27,24 +27,25 @@ struct groups {
 struct group *groups_add(struct groups *groups, struct wire_string name);
 /* Adds the groups of all brokers, and sorts them by name.  Returns false after a message when some
  * may be missing. */
-bool groups_list(struct survey *survey, struct groups *groups);
+bool groups_list(struct admin_client *admin, struct groups *groups);
 /* Adds members: [{member, client, host, assigned}], and offsets: [{topic, partition, offset,
  * member, host}] for every committed or assigned partition.  The consumer protocol also has an
  * assignor, epochs and targets.  Returns false after a message. */
-bool groups_describe(struct survey *survey, struct groups *groups);
+bool groups_describe(struct admin_client *admin, struct groups *groups);
 /* Adds end and lag to the offsets.  Adds the sums lag and uncommitted, which counts the records in
- * assigned partitions without an offset.  Changes the survey's choice of partitions. */
-void groups_measure(struct survey *survey, struct groups *groups);
+ * assigned partitions without an offset.  Changes the admin client's choice of partitions. */
+void groups_add_lag(struct admin_client *admin, struct groups *groups);
 void groups_free(struct groups *groups);
 
 /* Returns the partition of a row of offsets, or NULL when its topic is gone. */
-struct survey_partition *groups_partition(const struct survey *survey, const json_t *row);
+struct admin_partition *groups_partition(const struct admin_client *admin, const json_t *row);
 
-/* Sends requests about a group.  Returns their error, or NETWORK_EXCEPTION with the survey's. */
-typedef int16_t group_request(struct survey *survey, struct survey_broker *coordinator,
+/* Sends requests about a group.  Returns their error, or NETWORK_EXCEPTION with the admin client's.
+ */
+typedef int16_t group_request(struct admin_client *admin, struct admin_broker *coordinator,
                               struct group *group);
 /* Finds the coordinator and asks it, again after errors that pass.  Returns false after a message.
  */
-bool groups_ask(struct survey *survey, struct group *group, group_request *ask);
+bool groups_call(struct admin_client *admin, struct group *group, group_request *ask);
 
 #endif

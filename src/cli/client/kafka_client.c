@@ -96,7 +96,7 @@ static bool set_connection(rd_kafka_conf_t *config, const struct tool_options *o
                            char error[ERROR_BYTES])
 {
     const struct security *security = options->security;
-    struct tool_admin_error problem;
+    struct admin_http_error problem;
     const char *brokers = addresses_of_kafka(options, &problem);
     if (brokers == NULL) {
         snprintf(error, ERROR_BYTES, "%s", problem.text);

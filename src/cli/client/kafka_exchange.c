@@ -71,7 +71,7 @@ static struct buf *receive_frame(struct channel *channel)
     return frame;
 }
 
-static bool read_head(struct kafka_answer *answer, int16_t type)
+static bool read_head(struct kafka_response *answer, int16_t type)
 {
     arena_init(&answer->arena, DECODED_BYTES_MAX);
     wire_cursor_init(&answer->cursor, answer->frame->data, answer->frame->length_bytes,
@@ -83,20 +83,20 @@ static bool read_head(struct kafka_answer *answer, int16_t type)
 }
 
 bool kafka_exchange(struct channel *channel, int16_t type, int16_t version,
-                    struct wire_writer *body, struct kafka_answer *answer)
+                    struct wire_writer *body, struct kafka_response *answer)
 {
     answer->frame = send_frame(channel, type, version, body) ? receive_frame(channel) : NULL;
     if (answer->frame == NULL) {
         return false;
     }
     if (!read_head(answer, type)) {
-        kafka_answer_free(answer);
-        return channel_fail(channel, CHANNEL_BROKEN, KAFKA_ANSWER_UNREADABLE);
+        kafka_response_free(answer);
+        return channel_fail(channel, CHANNEL_BROKEN, KAFKA_RESPONSE_UNREADABLE);
     }
     return true;
 }
 
-void kafka_answer_free(struct kafka_answer *answer)
+void kafka_response_free(struct kafka_response *answer)
 {
     arena_free(&answer->arena);
     buf_release(answer->frame);

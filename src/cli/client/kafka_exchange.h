@@ -14,10 +14,10 @@
 #include "wire/writer.h"
 
 /* The message for an answer that breaks the protocol. */
-#define KAFKA_ANSWER_UNREADABLE                                                                    \
+#define KAFKA_RESPONSE_UNREADABLE                                                                  \
     "the broker sent an answer that this tool cannot read: use the tool of the broker's build"
 
-struct kafka_answer {
+struct kafka_response {
     struct buf *frame;
     struct arena arena;        /* memory of the decoded answer */
     struct wire_cursor cursor; /* at the beginning of the body */
@@ -27,7 +27,7 @@ struct kafka_answer {
  * flexible one, except for SaslHandshake, which has none.  Takes over the contents of the body.
  * Returns false with the channel's error. */
 bool kafka_exchange(struct channel *channel, int16_t type, int16_t version,
-                    struct wire_writer *body, struct kafka_answer *answer);
-void kafka_answer_free(struct kafka_answer *answer);
+                    struct wire_writer *body, struct kafka_response *answer);
+void kafka_response_free(struct kafka_response *answer);
 
 #endif

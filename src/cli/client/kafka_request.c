@@ -84,7 +84,7 @@ static bool connect_to(const struct tool_options *options, const char *address,
  * errors, so a channel that has failed keeps it. */
 static bool connect_to_any(const struct tool_options *options, struct channel *channel)
 {
-    struct tool_admin_error error;
+    struct admin_http_error error;
     const char *list = addresses_of_kafka(options, &error);
     if (list == NULL) {
         *channel = (struct channel){.descriptor = -1};
@@ -111,7 +111,7 @@ static bool connect_to_any(const struct tool_options *options, struct channel *c
 
 bool kafka_request_ask_at(const struct tool_options *options, const char *address,
                           struct channel *channel, int16_t type, int16_t version,
-                          struct wire_writer *body, struct kafka_answer *answer)
+                          struct wire_writer *body, struct kafka_response *answer)
 {
     if (channel->descriptor < 0 && !connect_to(options, address, channel)) {
         wire_writer_free(body);
@@ -128,7 +128,7 @@ bool kafka_request_ask_at(const struct tool_options *options, const char *addres
 
 /* Leaves the channel closed. */
 static bool ask(const struct tool_options *options, struct channel *channel, int16_t type,
-                int16_t version, struct wire_writer *body, struct kafka_answer *answer)
+                int16_t version, struct wire_writer *body, struct kafka_response *answer)
 {
     if (!connect_to_any(options, channel)) {
         wire_writer_free(body);
@@ -140,7 +140,7 @@ static bool ask(const struct tool_options *options, struct channel *channel, int
 }
 
 bool kafka_request_ask(const struct tool_options *options, int16_t type, int16_t version,
-                       struct wire_writer *body, struct kafka_answer *answer)
+                       struct wire_writer *body, struct kafka_response *answer)
 {
     struct channel channel;
     if (!ask(options, &channel, type, version, body, answer)) {
@@ -182,14 +182,14 @@ bool kafka_request_is_refused(const struct tool_options *options)
     const struct metadata_request without_topics = {0};
     struct tool_options impatient = *options;
     struct channel channel;
-    struct kafka_answer answer;
+    struct kafka_response answer;
     struct wire_writer body;
     impatient.reach_ms = options->reach_ms < TRY_MS_MAX ? options->reach_ms : TRY_MS_MAX;
     impatient.timeout_ms = impatient.reach_ms;
     wire_writer_init(&body, 16);
     metadata_request_encode(&without_topics, METADATA_VERSION, &body);
     if (ask(&impatient, &channel, METADATA_TYPE, METADATA_VERSION, &body, &answer)) {
-        kafka_answer_free(&answer);
+        kafka_response_free(&answer);
         return false;
     }
     if (channel.failure == CHANNEL_REFUSED) {

@@ -15,13 +15,13 @@
  * answer, which the caller frees.  The version must be a flexible one.  Takes over the contents of
  * the body.  Returns false after a message. */
 bool kafka_request_ask(const struct tool_options *options, int16_t type, int16_t version,
-                       struct wire_writer *body, struct kafka_answer *answer);
+                       struct wire_writer *body, struct kafka_response *answer);
 
 /* Does the same at one address, on a channel that stays open; a closed one is opened first. Returns
  * false with the error of the channel, which is then closed. */
 bool kafka_request_ask_at(const struct tool_options *options, const char *address,
                           struct channel *channel, int16_t type, int16_t version,
-                          struct wire_writer *body, struct kafka_answer *answer);
+                          struct wire_writer *body, struct kafka_response *answer);
 
 /* Returns what an error code of the protocol means to a user of the tool. */
 const char *kafka_request_error_text(int16_t error);

@@ -32,7 +32,7 @@ json_t *reassignment_list(const struct tool_options *options, const char *topic)
     struct list_partition_reassignments_request request;
     struct list_partition_reassignments_response response;
     struct wire_writer body;
-    struct kafka_answer answer;
+    struct kafka_response answer;
     list_partition_reassignments_request_init(&request);
     request.timeout_ms = options->timeout_ms;
     request.topics_count = -1;
@@ -44,7 +44,7 @@ json_t *reassignment_list(const struct tool_options *options, const char *topic)
     }
     json_t *rows = NULL;
     if (!list_partition_reassignments_response_decode(&response, LIST_VERSION, &answer.cursor)) {
-        tool_fail(KAFKA_ANSWER_UNREADABLE);
+        tool_fail(KAFKA_RESPONSE_UNREADABLE);
     } else if (response.error_code != WIRE_ERROR_NONE) {
         kafka_request_status("the cluster", response.error_code, response.error_message);
     } else {
@@ -68,7 +68,7 @@ json_t *reassignment_list(const struct tool_options *options, const char *topic)
                           ids_of(row->removing_replicas, row->removing_replicas_count)));
         }
     }
-    kafka_answer_free(&answer);
+    kafka_response_free(&answer);
     return rows;
 }
 
@@ -78,7 +78,7 @@ int reassignment_ask(const struct tool_options *options, const char *topic,
 {
     struct alter_partition_reassignments_request request;
     struct alter_partition_reassignments_response response;
-    struct kafka_answer answer;
+    struct kafka_response answer;
     struct wire_writer body;
     asked_topic asked = {.name = {topic, (int32_t)strlen(topic)},
                          .partitions = partitions,
@@ -97,8 +97,8 @@ int reassignment_ask(const struct tool_options *options, const char *topic,
     if (alter_partition_reassignments_response_decode(&response, ALTER_VERSION, &answer.cursor)) {
         status = judge(&response, context);
     } else {
-        tool_fail(KAFKA_ANSWER_UNREADABLE);
+        tool_fail(KAFKA_RESPONSE_UNREADABLE);
     }
-    kafka_answer_free(&answer);
+    kafka_response_free(&answer);
     return status;
 }

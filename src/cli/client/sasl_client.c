@@ -31,7 +31,7 @@ static bool shake_hands(struct channel *channel, const char *mechanism, struct s
 {
     const struct sasl_handshake_request request = {.mechanism = wire_string_from(mechanism)};
     struct sasl_handshake_response response;
-    struct kafka_answer answer;
+    struct kafka_response answer;
     struct wire_writer body;
     wire_writer_init(&body, 32);
     sasl_handshake_request_encode(&request, HANDSHAKE_VERSION, &body);
@@ -46,8 +46,8 @@ static bool shake_hands(struct channel *channel, const char *mechanism, struct s
                  i > 0 ? ", " : "", (int)response.mechanisms[i].length,
                  response.mechanisms[i].data);
     }
-    kafka_answer_free(&answer);
-    return is_read || channel_fail(channel, CHANNEL_BROKEN, KAFKA_ANSWER_UNREADABLE);
+    kafka_response_free(&answer);
+    return is_read || channel_fail(channel, CHANNEL_BROKEN, KAFKA_RESPONSE_UNREADABLE);
 }
 
 bool sasl_client_ask_offer(struct channel *channel, struct sasl_offer *offer)
@@ -73,7 +73,7 @@ static bool take_reply(struct conversation *conversation, struct wire_cursor *cu
     struct sasl_authenticate_response response;
     if (!sasl_authenticate_response_decode(&response, AUTHENTICATE_VERSION, cursor) ||
         response.auth_bytes.length > REPLY_BYTES_MAX) {
-        return channel_fail(conversation->channel, CHANNEL_BROKEN, KAFKA_ANSWER_UNREADABLE);
+        return channel_fail(conversation->channel, CHANNEL_BROKEN, KAFKA_RESPONSE_UNREADABLE);
     }
     if (response.error_code != WIRE_ERROR_NONE) {
         const char *text = wire_error_text((enum wire_error)response.error_code);
@@ -94,7 +94,7 @@ static bool take_turn(struct conversation *conversation)
     struct buf *message = conversation->message.buf;
     const struct sasl_authenticate_request request = {
         .auth_bytes = {message->data, (int32_t)message->length_bytes}};
-    struct kafka_answer answer;
+    struct kafka_response answer;
     struct wire_writer body;
     wire_writer_init(&body, message->length_bytes + 16);
     sasl_authenticate_request_encode(&request, AUTHENTICATE_VERSION, &body);
@@ -105,7 +105,7 @@ static bool take_turn(struct conversation *conversation)
         return false;
     }
     bool good = take_reply(conversation, &answer.cursor);
-    kafka_answer_free(&answer);
+    kafka_response_free(&answer);
     return good;
 }
 

@@ -35,7 +35,7 @@ static int compare_partitions(const void *left, const void *right)
 }
 
 bool transactions_includes(const struct transaction *transaction,
-                           const struct survey_partition *partition)
+                           const struct admin_partition *partition)
 {
     const struct transaction_partition wanted = {partition->topic->name, partition->index};
     return transaction->partition_count > 0 &&
@@ -45,12 +45,12 @@ bool transactions_includes(const struct transaction *transaction,
 
 /* ---- The list ---- */
 
-static int16_t list_at(struct survey *survey, struct survey_broker *broker, void *context)
+static int16_t list_at(struct admin_client *admin, struct admin_broker *broker, void *context)
 {
     struct transactions *transactions = context;
     const struct list_transactions_request request = {.duration_filter = -1};
     struct list_transactions_response response;
-    if (!SURVEY_ASK(survey, broker, list_transactions, LIST_TRANSACTIONS_TYPE, LIST_VERSION,
+    if (!ADMIN_CALL(admin, broker, list_transactions, LIST_TRANSACTIONS_TYPE, LIST_VERSION,
                     &request, &response)) {
         return WIRE_ERROR_NETWORK_EXCEPTION;
     }
@@ -58,11 +58,12 @@ static int16_t list_at(struct survey *survey, struct survey_broker *broker, void
         const struct list_transactions_response_transaction_state *listed =
             &response.transaction_states[i];
         array_reserve(transactions->items, transactions->capacity, transactions->count + 1);
-        transactions->items[transactions->count++] = (struct transaction){
-            .id = {survey_keep(survey, listed->transactional_id), listed->transactional_id.length},
-            .coordinator = broker->id,
-            .producer_id = listed->producer_id,
-            .state = survey_keep(survey, listed->transaction_state)};
+        transactions->items[transactions->count++] =
+            (struct transaction){.id = {admin_copy_string(admin, listed->transactional_id),
+                                        listed->transactional_id.length},
+                                 .coordinator = broker->id,
+                                 .producer_id = listed->producer_id,
+                                 .state = admin_copy_string(admin, listed->transaction_state)};
     }
     return response.error_code;
 }
@@ -78,10 +79,10 @@ static int compare_ids(const void *left, const void *right)
                   ((const struct transaction *)right)->id.data);
 }
 
-bool transactions_list(struct survey *survey, struct transactions *transactions)
+bool transactions_list(struct admin_client *admin, struct transactions *transactions)
 {
     bool is_complete =
-        coordinators_list(survey, COORDINATORS_OF_TRANSACTIONS, list_at, clear_list, transactions);
+        coordinators_list(admin, COORDINATORS_OF_TRANSACTIONS, list_at, clear_list, transactions);
     if (transactions->count > 0) {
         qsort(transactions->items, transactions->count, sizeof *transactions->items, compare_ids);
     }
@@ -96,16 +97,16 @@ void transactions_free(struct transactions *transactions)
 
 /* ---- A single id ---- */
 
-static void take_partitions(struct survey *survey, struct transaction *transaction,
+static void take_partitions(struct admin_client *admin, struct transaction *transaction,
                             const described_state *described)
 {
     size_t count = 0;
     for (int32_t i = 0; i < described->topics_count; i++) {
         count += (size_t)described->topics[i].partitions_count;
     }
-    transaction->partitions = survey_allocate(survey, count, sizeof *transaction->partitions);
+    transaction->partitions = admin_allocate(admin, count, sizeof *transaction->partitions);
     for (int32_t i = 0; i < described->topics_count; i++) {
-        const char *topic = survey_keep(survey, described->topics[i].topic);
+        const char *topic = admin_copy_string(admin, described->topics[i].topic);
         for (int32_t j = 0; j < described->topics[i].partitions_count; j++) {
             transaction->partitions[transaction->partition_count++] =
                 (struct transaction_partition){topic, described->topics[i].partitions[j]};
@@ -114,15 +115,16 @@ static void take_partitions(struct survey *survey, struct transaction *transacti
     qsort(transaction->partitions, count, sizeof *transaction->partitions, compare_partitions);
 }
 
-static int16_t ask_state(struct survey *survey, struct survey_broker *coordinator, void *context)
+static int16_t ask_state(struct admin_client *admin, struct admin_broker *coordinator,
+                         void *context)
 {
     struct transaction *transaction = context;
     const struct describe_transactions_request request = {.transactional_ids = &transaction->id,
                                                           .transactional_ids_count = 1};
     struct describe_transactions_response response;
-    if (!SURVEY_ASK(survey, coordinator, describe_transactions, DESCRIBE_TRANSACTIONS_TYPE,
+    if (!ADMIN_CALL(admin, coordinator, describe_transactions, DESCRIBE_TRANSACTIONS_TYPE,
                     DESCRIBE_VERSION, &request, &response) ||
-        !survey_expect(survey, response.transaction_states_count == 1)) {
+        !admin_expect(admin, response.transaction_states_count == 1)) {
         return WIRE_ERROR_NETWORK_EXCEPTION;
     }
     const described_state *described = response.transaction_states;
@@ -132,24 +134,25 @@ static int16_t ask_state(struct survey *survey, struct survey_broker *coordinato
         return WIRE_ERROR_NONE;
     }
     if (described->error_code == WIRE_ERROR_NONE) {
-        transaction->state = survey_keep(survey, described->transaction_state);
+        transaction->state = admin_copy_string(admin, described->transaction_state);
         transaction->producer_id = described->producer_id;
         transaction->producer_epoch = described->producer_epoch;
         transaction->timeout_ms = described->transaction_timeout_ms;
         transaction->start_ms =
             transactions_is_open(transaction) ? described->transaction_start_time_ms : -1;
-        take_partitions(survey, transaction, described);
+        take_partitions(admin, transaction, described);
     }
     return described->error_code;
 }
 
-bool transactions_describe(struct survey *survey, struct transaction *transaction)
+bool transactions_describe(struct admin_client *admin, struct transaction *transaction)
 {
-    return coordinators_ask(survey, COORDINATORS_OF_TRANSACTIONS, transaction->id,
-                            &transaction->coordinator, ask_state, transaction);
+    return coordinators_call(admin, COORDINATORS_OF_TRANSACTIONS, transaction->id,
+                             &transaction->coordinator, ask_state, transaction);
 }
 
-static int16_t ask_epoch(struct survey *survey, struct survey_broker *coordinator, void *context)
+static int16_t ask_epoch(struct admin_client *admin, struct admin_broker *coordinator,
+                         void *context)
 {
     const struct transaction *transaction = context;
     const struct init_producer_id_request request = {.transactional_id = transaction->id,
@@ -158,15 +161,15 @@ static int16_t ask_epoch(struct survey *survey, struct survey_broker *coordinato
                                                      .producer_id = -1,
                                                      .producer_epoch = -1};
     struct init_producer_id_response response;
-    if (!SURVEY_ASK(survey, coordinator, init_producer_id, INIT_PRODUCER_ID_TYPE, INIT_VERSION,
+    if (!ADMIN_CALL(admin, coordinator, init_producer_id, INIT_PRODUCER_ID_TYPE, INIT_VERSION,
                     &request, &response)) {
         return WIRE_ERROR_NETWORK_EXCEPTION;
     }
     return response.error_code;
 }
 
-bool transactions_fence(struct survey *survey, struct transaction *transaction)
+bool transactions_fence(struct admin_client *admin, struct transaction *transaction)
 {
-    return coordinators_ask(survey, COORDINATORS_OF_TRANSACTIONS, transaction->id,
-                            &transaction->coordinator, ask_epoch, transaction);
+    return coordinators_call(admin, COORDINATORS_OF_TRANSACTIONS, transaction->id,
+                             &transaction->coordinator, ask_epoch, transaction);
 }

@@ -9,14 +9,14 @@
 #ifndef CLI_CLIENT_TRANSACTIONS_H
 #define CLI_CLIENT_TRANSACTIONS_H
 
-#include "cli/client/survey.h"
+#include "cli/client/admin_client.h"
 
 struct transaction_partition {
     const char *topic;
     int32_t index;
 };
 
-/* Borrows from the survey. */
+/* Borrows from the admin client. */
 struct transaction {
     struct wire_string id;
     int32_t coordinator; /* -1: unknown */
@@ -39,16 +39,16 @@ struct transactions {
 };
 
 /* Lists the ids that the user may describe, sorted by name.  Keeps what it has after a failure. */
-bool transactions_list(struct survey *survey, struct transactions *transactions);
+bool transactions_list(struct admin_client *admin, struct transactions *transactions);
 void transactions_free(struct transactions *transactions);
 /* Fills a transaction of which id and coordinator are set. */
-bool transactions_describe(struct survey *survey, struct transaction *transaction);
+bool transactions_describe(struct admin_client *admin, struct transaction *transaction);
 /* Gives a described id a new epoch.  The coordinator aborts an ongoing transaction before that. */
-bool transactions_fence(struct survey *survey, struct transaction *transaction);
+bool transactions_fence(struct admin_client *admin, struct transaction *transaction);
 
 /* Returns whether a transaction has begun, and not all of its markers are written. */
 bool transactions_is_open(const struct transaction *transaction);
 bool transactions_includes(const struct transaction *transaction,
-                           const struct survey_partition *partition);
+                           const struct admin_partition *partition);
 
 #endif

@@ -107,21 +107,21 @@ static int answer(const struct tool_options *options, const struct acl_words *wo
 /* Asks one broker after another.  Returns false too when the user may not read configs. */
 static bool brokers_allow_everyone(const struct tool_options *options)
 {
-    struct survey survey;
+    struct admin_client admin;
     json_t *configs = NULL;
-    bool is_open = survey_open(&survey, options);
-    for (int32_t i = 0; is_open && configs == NULL && i < survey.broker_count; i++) {
-        configs = configs_of_broker(&survey, &survey.brokers[i], ALLOW_EVERYONE);
+    bool is_open = admin_open(&admin, options);
+    for (int32_t i = 0; is_open && configs == NULL && i < admin.broker_count; i++) {
+        configs = configs_of_broker(&admin, &admin.brokers[i], ALLOW_EVERYONE);
     }
     if (!json_is_object(configs)) {
         (void)tool_fail("the answer assumes that allow_everyone_if_no_acl_found is not set, "
                         "because the brokers' config cannot be read: %s",
-                        survey.error);
+                        admin.error);
     }
     const json_t *config = json_object_get(configs, ALLOW_EVERYONE);
     bool allows = strcmp(tool_shown_member(config, "value"), "true") == 0;
     json_decref(configs);
-    survey_close(&survey);
+    admin_close(&admin);
     return allows;
 }
 

@@ -4,7 +4,7 @@
  */
 #include "cli/command/choice.h"
 
-#include "cli/client/measure.h"
+#include "cli/client/partitions.h"
 #include "cli/tool/names.h"
 #include "cli/tool/units.h"
 #include "help/suggestion.h"
@@ -15,15 +15,15 @@
 
 /* ---- Topics and partitions ---- */
 
-struct survey_topic *choice_find_topic(const struct survey *survey, const char *name)
+struct admin_topic *choice_find_topic(const struct admin_client *admin, const char *name)
 {
-    const struct security *security = survey->options->security;
-    struct survey_topic *topic = survey_topic(survey, wire_string_from(name));
+    const struct security *security = admin->options->security;
+    struct admin_topic *topic = admin_find_topic(admin, wire_string_from(name));
     if (topic == NULL) {
         struct suggestion suggestion = {.typed = name};
         bool has_principal = security->mechanism != NULL || security->tls_certificate != NULL;
-        for (int32_t i = 0; i < survey->topic_count; i++) {
-            suggestion_offer(&suggestion, survey->topics[i].name, survey->topics[i].name);
+        for (int32_t i = 0; i < admin->topic_count; i++) {
+            suggestion_offer(&suggestion, admin->topics[i].name, admin->topics[i].name);
         }
         tool_fail("%s: there is no such topic%s%s", name,
                   has_principal ? ", or you are not authorized to see it" : "", suggestion.text);
@@ -33,15 +33,15 @@ struct survey_topic *choice_find_topic(const struct survey *survey, const char *
 
 int choice_count_partitions(const struct tool_options *options, const char *topic)
 {
-    struct survey survey;
-    const struct survey_topic *found = NULL;
-    if (survey_open(&survey, options)) {
-        found = choice_find_topic(&survey, topic);
+    struct admin_client admin;
+    const struct admin_topic *found = NULL;
+    if (admin_open(&admin, options)) {
+        found = choice_find_topic(&admin, topic);
     } else {
-        tool_fail("%s", survey.error);
+        tool_fail("%s", admin.error);
     }
     int count = found != NULL ? found->partition_count : -1;
-    survey_close(&survey);
+    admin_close(&admin);
     return count;
 }
 
@@ -56,15 +56,15 @@ static bool compile(regex_t *expression, const char *pattern)
     return error == 0;
 }
 
-static bool choose_matches(struct survey *survey, const char *pattern)
+static bool choose_matches(struct admin_client *admin, const char *pattern)
 {
     regex_t expression;
     bool is_any = false;
     if (!compile(&expression, pattern)) {
         return false;
     }
-    for (int32_t i = 0; i < survey->topic_count; i++) {
-        struct survey_topic *topic = &survey->topics[i];
+    for (int32_t i = 0; i < admin->topic_count; i++) {
+        struct admin_topic *topic = &admin->topics[i];
         regmatch_t match;
         if (!topic->is_internal && regexec(&expression, topic->name, 1, &match, 0) == 0 &&
             match.rm_so == 0 && topic->name[match.rm_eo] == 0) {
@@ -79,22 +79,22 @@ static bool choose_matches(struct survey *survey, const char *pattern)
     return is_any;
 }
 
-static bool choose_topics(struct survey *survey, const char *option)
+static bool choose_topics(struct admin_client *admin, const char *option)
 {
-    const struct tool_options *options = survey->options;
+    const struct tool_options *options = admin->options;
     struct names names = {0};
     const char *pattern;
     bool is_good = true;
     if (tool_has_flag(options, "--regex")) {
         for (int cursor = 0;
              is_good && (pattern = tool_next_value(options, option, &cursor)) != NULL;) {
-            is_good = choose_matches(survey, pattern);
+            is_good = choose_matches(admin, pattern);
         }
         return is_good;
     }
     names_add_arguments(&names, options, option);
     for (size_t i = 0; i < names.count; i++) {
-        struct survey_topic *topic = choice_find_topic(survey, names.items[i]);
+        struct admin_topic *topic = choice_find_topic(admin, names.items[i]);
         if (topic != NULL) {
             topic->is_chosen = true;
         } else {
@@ -106,7 +106,7 @@ static bool choose_topics(struct survey *survey, const char *option)
 }
 
 /* topic NULL: only checks the numbers. */
-static bool choose_partitions(struct survey_topic *topic, const struct names *numbers)
+static bool choose_partitions(struct admin_topic *topic, const struct names *numbers)
 {
     for (int32_t i = 0; topic != NULL && i < topic->partition_count; i++) {
         topic->partitions[i].is_chosen = numbers->count == 0;
@@ -147,14 +147,14 @@ bool choice_check(const struct tool_options *options, const char *option)
     return is_good;
 }
 
-bool choice_take(struct survey *survey, const char *option)
+bool choice_take(struct admin_client *admin, const char *option)
 {
     struct names numbers = {0};
-    bool takes_all = tool_take_option(survey->options, option) == NULL;
-    bool is_good = choose_topics(survey, option);
-    names_add_arguments(&numbers, survey->options, "--partition");
-    for (int32_t i = 0; i < survey->topic_count && is_good; i++) {
-        struct survey_topic *topic = &survey->topics[i];
+    bool takes_all = tool_take_option(admin->options, option) == NULL;
+    bool is_good = choose_topics(admin, option);
+    names_add_arguments(&numbers, admin->options, "--partition");
+    for (int32_t i = 0; i < admin->topic_count && is_good; i++) {
+        struct admin_topic *topic = &admin->topics[i];
         topic->is_chosen = topic->is_chosen || takes_all;
         is_good = !topic->is_chosen || choose_partitions(topic, &numbers);
     }
@@ -162,11 +162,11 @@ bool choice_take(struct survey *survey, const char *option)
     return is_good;
 }
 
-struct survey_partition *choice_next(const struct survey *survey,
-                                     struct survey_partition *partition)
+struct admin_partition *choice_next(const struct admin_client *admin,
+                                    struct admin_partition *partition)
 {
-    const struct survey_partition *end = survey->partitions + survey->partition_count;
-    for (partition = partition != NULL ? partition + 1 : survey->partitions; partition < end;
+    const struct admin_partition *end = admin->partitions + admin->partition_count;
+    for (partition = partition != NULL ? partition + 1 : admin->partitions; partition < end;
          partition++) {
         if (partition->is_chosen) {
             return partition;
@@ -207,33 +207,33 @@ bool choice_read_position(const struct tool_options *options, const char *option
     return true;
 }
 
-bool choice_locate(struct survey *survey, struct position position)
+bool choice_locate(struct admin_client *admin, struct position position)
 {
-    if (!measure_bounds(survey)) {
+    if (!partitions_list_offsets(admin)) {
         return false;
     }
     if (position.kind == POSITION_TIME) {
-        return measure_time(survey, position.number);
+        return partitions_search_time(admin, position.number);
     }
-    for (struct survey_partition *at = NULL; (at = choice_next(survey, at)) != NULL;) {
+    for (struct admin_partition *at = NULL; (at = choice_next(admin, at)) != NULL;) {
         int64_t *offsets = at->offsets;
         if (position.kind == POSITION_BEFORE_END) {
-            offsets[SURVEY_TARGET] =
-                MAX(offsets[SURVEY_END] - position.number, offsets[SURVEY_START]);
+            offsets[OFFSET_TARGET] =
+                MAX(offsets[OFFSET_END] - position.number, offsets[OFFSET_START]);
         } else {
-            offsets[SURVEY_TARGET] =
-                position.kind == POSITION_OFFSET ? position.number : offsets[SURVEY_START];
+            offsets[OFFSET_TARGET] =
+                position.kind == POSITION_OFFSET ? position.number : offsets[OFFSET_START];
         }
     }
     return true;
 }
 
-bool choice_check_targets(const struct survey *survey)
+bool choice_check_targets(const struct admin_client *admin)
 {
-    for (struct survey_partition *at = NULL; (at = choice_next(survey, at)) != NULL;) {
-        long long target = at->offsets[SURVEY_TARGET];
-        long long start = at->offsets[SURVEY_START];
-        long long end = at->offsets[SURVEY_END];
+    for (struct admin_partition *at = NULL; (at = choice_next(admin, at)) != NULL;) {
+        long long target = at->offsets[OFFSET_TARGET];
+        long long start = at->offsets[OFFSET_START];
+        long long end = at->offsets[OFFSET_END];
         if (target < start || target > end) {
             tool_fail("%s-%d has the offsets from %lld to %lld, not %lld; nothing was changed",
                       at->topic->name, at->index, start, end, target);

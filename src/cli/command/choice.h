@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * choice.h -- chooses the topics, partitions and offsets of a survey that a command line names.
+ * choice.h -- chooses the topics, partitions and offsets of an admin client that a command line
+ * names.
  *
  * Functions that return false have printed a message.
  *
@@ -9,7 +10,7 @@
 #ifndef CLI_COMMAND_CHOICE_H
 #define CLI_COMMAND_CHOICE_H
 
-#include "cli/client/survey.h"
+#include "cli/client/admin_client.h"
 
 /* clang-format off */
 #define CHOICE_REGEX_OPTION {"--regex", 'r', NULL, "names are regular expressions for whole names"}
@@ -20,13 +21,13 @@
 bool choice_check(const struct tool_options *options, const char *option);
 /* Chooses the topics that an option names, or all when it names none, and their partitions. Follows
  * --regex and --partition.  The option NULL stands for the arguments that are no options. */
-bool choice_take(struct survey *survey, const char *option);
+bool choice_take(struct admin_client *admin, const char *option);
 /* Returns the chosen partition after this one, the first for NULL, and NULL after the last. */
-struct survey_partition *choice_next(const struct survey *survey,
-                                     struct survey_partition *partition);
+struct admin_partition *choice_next(const struct admin_client *admin,
+                                    struct admin_partition *partition);
 
 /* Returns NULL after a message. */
-struct survey_topic *choice_find_topic(const struct survey *survey, const char *name);
+struct admin_topic *choice_find_topic(const struct admin_client *admin, const char *name);
 /* Returns the number of partitions of a topic, or -1 after a message. */
 int choice_count_partitions(const struct tool_options *options, const char *topic);
 
@@ -40,10 +41,10 @@ struct position {
  */
 bool choice_read_position(const struct tool_options *options, const char *option,
                           struct position *position);
-/* Measures the chosen partitions and sets their SURVEY_TARGET.  Only a POSITION_OFFSET can lie
+/* Measures the chosen partitions and sets their OFFSET_TARGET.  Only a POSITION_OFFSET can lie
  * outside of a partition. */
-bool choice_locate(struct survey *survey, struct position position);
+bool choice_locate(struct admin_client *admin, struct position position);
 /* Checks that every target lies in its partition. */
-bool choice_check_targets(const struct survey *survey);
+bool choice_check_targets(const struct admin_client *admin);
 
 #endif

@@ -76,7 +76,7 @@ static json_t *wait_until_live(const struct tool_options *options, long long bro
 {
     bool is_told = false;
     bool is_reached = false;
-    struct tool_admin_error reason;
+    struct admin_http_error reason;
     int64_t begin_ms = now_ms();
     for (bool is_over = false; !is_over;) {
         is_over = now_ms() - begin_ms > options->timeout_ms;

@@ -10,7 +10,7 @@
 #include "cli/client/addresses.h"
 #include "cli/client/configs.h"
 #include "cli/client/groups.h"
-#include "cli/client/measure.h"
+#include "cli/client/partitions.h"
 #include "cli/command/command_table.h"
 #include "cli/command/topic_view.h"
 #include "cli/tool/output.h"
@@ -83,37 +83,37 @@ static json_t *changed_configs(json_t *configs, bool hides_texts)
     return changed;
 }
 
-static json_t *gather_configs(struct bundle *bundle, struct survey *survey)
+static json_t *gather_configs(struct bundle *bundle, struct admin_client *admin)
 {
     json_t *rows = json_array();
-    for (int32_t i = 0; i < survey->broker_count; i++) {
-        json_t *configs = configs_of_broker(survey, &survey->brokers[i], NULL);
+    for (int32_t i = 0; i < admin->broker_count; i++) {
+        json_t *configs = configs_of_broker(admin, &admin->brokers[i], NULL);
         if (!json_is_object(configs)) {
-            note_missing(bundle, "the configs of a broker", survey->error);
+            note_missing(bundle, "the configs of a broker", admin->error);
         }
-        json_array_append_new(rows, json_pack("{si so}", "broker", survey->brokers[i].id, "configs",
+        json_array_append_new(rows, json_pack("{si so}", "broker", admin->brokers[i].id, "configs",
                                               changed_configs(configs, true)));
     }
     return rows;
 }
 
-static json_t *gather_topics(struct bundle *bundle, struct survey *survey)
+static json_t *gather_topics(struct bundle *bundle, struct admin_client *admin)
 {
     json_t *rows = json_array();
     bool asks_configs = true;
-    for (int32_t i = 0; i < survey->partition_count; i++) {
-        survey->partitions[i].is_chosen = true;
+    for (int32_t i = 0; i < admin->partition_count; i++) {
+        admin->partitions[i].is_chosen = true;
     }
-    measure_glance(survey);
-    measure_sizes(survey);
-    for (int32_t i = 0; i < survey->topic_count; i++) {
-        const struct survey_topic *topic = &survey->topics[i];
-        json_t *configs = asks_configs ? configs_of_topic(survey, topic->name) : NULL;
+    partitions_try_offsets(admin);
+    partitions_describe_sizes(admin);
+    for (int32_t i = 0; i < admin->topic_count; i++) {
+        const struct admin_topic *topic = &admin->topics[i];
+        json_t *configs = asks_configs ? configs_of_topic(admin, topic->name) : NULL;
         if (asks_configs && !json_is_object(configs)) {
-            note_missing(bundle, "configs of topics", survey->error);
+            note_missing(bundle, "configs of topics", admin->error);
             asks_configs = false;
         }
-        progress_show("%d of %d topics", i, survey->topic_count);
+        progress_show("%d of %d topics", i, admin->topic_count);
         json_array_append_new(rows, json_pack("{so so so}", "topic", tool_json_text(topic->name),
                                               "partitions", topic_view_partitions(topic), "configs",
                                               changed_configs(configs, false)));
@@ -121,15 +121,15 @@ static json_t *gather_topics(struct bundle *bundle, struct survey *survey)
     return rows;
 }
 
-static json_t *gather_groups(struct bundle *bundle, struct survey *survey)
+static json_t *gather_groups(struct bundle *bundle, struct admin_client *admin)
 {
     json_t *rows = json_array();
     struct groups groups = {0};
-    bool is_listed = groups_list(survey, &groups);
-    if (!groups_describe(survey, &groups) || !is_listed) {
+    bool is_listed = groups_list(admin, &groups);
+    if (!groups_describe(admin, &groups) || !is_listed) {
         note_missing(bundle, "some groups", "their coordinator did not answer");
     }
-    groups_measure(survey, &groups);
+    groups_add_lag(admin, &groups);
     for (size_t i = 0; i < groups.count; i++) {
         json_array_append(rows, groups.items[i].document);
     }
@@ -143,8 +143,8 @@ static void gather_pages(const char *address, void *context)
     struct bundle *bundle = context;
     json_t *pages = json_object();
     for (size_t i = 0; i < sizeof paths / sizeof paths[0]; i++) {
-        struct tool_admin_error error;
-        json_t *page = (strcmp(paths[i], "/metrics") == 0 ? tool_admin_get_text : tool_admin_get)(
+        struct admin_http_error error;
+        json_t *page = (strcmp(paths[i], "/metrics") == 0 ? admin_http_get_text : admin_http_get)(
             &bundle->options, address, paths[i], &error);
         if (page == NULL) {
             note_missing(bundle, "pages of an admin port", error.text);
@@ -161,19 +161,19 @@ static void gather_pages(const char *address, void *context)
 /* Returns false when nothing has answered.  A broken cluster is the usual reason for a bundle. */
 static bool gather(struct bundle *bundle)
 {
-    struct survey survey;
-    struct tool_admin_error error;
-    bool is_reached = survey_open(&survey, &bundle->options);
+    struct admin_client admin;
+    struct admin_http_error error;
+    bool is_reached = admin_open(&admin, &bundle->options);
     if (is_reached) {
-        json_object_set_new(bundle->document, "configs", gather_configs(bundle, &survey));
-        json_object_set_new(bundle->document, "topics", gather_topics(bundle, &survey));
-        json_object_set_new(bundle->document, "groups", gather_groups(bundle, &survey));
+        json_object_set_new(bundle->document, "configs", gather_configs(bundle, &admin));
+        json_object_set_new(bundle->document, "topics", gather_topics(bundle, &admin));
+        json_object_set_new(bundle->document, "groups", gather_groups(bundle, &admin));
     } else {
-        note_missing(bundle, "configs, topics and groups", survey.error);
+        note_missing(bundle, "configs, topics and groups", admin.error);
     }
-    survey_close(&survey);
+    admin_close(&admin);
     if (addresses_of_admin(&bundle->options, &error) != NULL) {
-        tool_admin_each(&bundle->options, gather_pages, bundle);
+        admin_http_each(&bundle->options, gather_pages, bundle);
     }
     if (*error.text != 0) {
         note_missing(bundle, "pages of an admin port", error.text);

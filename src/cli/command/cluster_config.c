@@ -59,22 +59,22 @@ static void print_table(const json_t *rows)
     table_print(table);
 }
 
-static int show(struct survey *survey, void *context)
+static int show(struct admin_client *admin, void *context)
 {
     int32_t only = (int32_t) * (const int64_t *)context;
     int status = TOOL_DONE;
-    if (only != 0 && survey_broker(survey, only) == NULL) {
+    if (only != 0 && admin_find_broker(admin, only) == NULL) {
         return tool_fail("broker %d does not run, or is not in the cluster", only);
     }
     json_t *rows = json_object();
-    for (int32_t i = 0; i < survey->broker_count; i++) {
-        struct survey_broker *broker = &survey->brokers[i];
+    for (int32_t i = 0; i < admin->broker_count; i++) {
+        struct admin_broker *broker = &admin->brokers[i];
         if (only == 0 || only == broker->id) {
-            json_t *configs = configs_of_broker(survey, broker, NULL);
+            json_t *configs = configs_of_broker(admin, broker, NULL);
             if (!json_is_object(configs)) {
-                status = tool_fail("broker %d: %s", broker->id, survey->error);
+                status = tool_fail("broker %d: %s", broker->id, admin->error);
             }
-            add_rows(survey->options, rows, broker->id, configs);
+            add_rows(admin->options, rows, broker->id, configs);
             json_decref(configs);
         }
     }
@@ -85,7 +85,7 @@ static int show(struct survey *survey, void *context)
                 ? status
                 : tool_fail(
                       "no config matches; --all lists them, by Kafka's names where Kafka has one");
-    } else if (survey->options->json) {
+    } else if (admin->options->json) {
         tool_print_json(json_incref(sorted));
     } else {
         print_table(sorted);
@@ -98,7 +98,7 @@ static int show(struct survey *survey, void *context)
 static int run_cluster_config(const struct tool_options *options)
 {
     int64_t only = 0;
-    return tool_take_number(options, "--id", 1, INT32_MAX, &only) ? survey_run(options, show, &only)
+    return tool_take_number(options, "--id", 1, INT32_MAX, &only) ? admin_run(options, show, &only)
                                                                   : TOOL_USAGE;
 }
 

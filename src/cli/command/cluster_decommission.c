@@ -35,7 +35,7 @@ static int ask_to_leave(const struct tool_options *options, long long broker_id)
 {
     struct unregister_broker_request request;
     struct unregister_broker_response response;
-    struct kafka_answer answer;
+    struct kafka_response answer;
     struct wire_writer body;
     unregister_broker_request_init(&request);
     request.broker_id = (int32_t)broker_id;
@@ -46,8 +46,8 @@ static int ask_to_leave(const struct tool_options *options, long long broker_id)
     }
     int status = unregister_broker_response_decode(&response, VERSION, &answer.cursor)
                      ? judge(broker_id, response.error_code, response.error_message)
-                     : tool_fail(KAFKA_ANSWER_UNREADABLE);
-    kafka_answer_free(&answer);
+                     : tool_fail(KAFKA_RESPONSE_UNREADABLE);
+    kafka_response_free(&answer);
     return status;
 }
 
@@ -55,7 +55,7 @@ static int ask_to_stay(const struct tool_options *options, long long broker_id)
 {
     struct recommission_broker_request request;
     struct recommission_broker_response response;
-    struct kafka_answer answer;
+    struct kafka_response answer;
     struct wire_writer body;
     recommission_broker_request_init(&request);
     request.broker_id = (int32_t)broker_id;
@@ -66,8 +66,8 @@ static int ask_to_stay(const struct tool_options *options, long long broker_id)
     }
     int status = recommission_broker_response_decode(&response, VERSION, &answer.cursor)
                      ? judge(broker_id, response.error_code, response.error_message)
-                     : tool_fail(KAFKA_ANSWER_UNREADABLE);
-    kafka_answer_free(&answer);
+                     : tool_fail(KAFKA_RESPONSE_UNREADABLE);
+    kafka_response_free(&answer);
     return status;
 }
 
@@ -94,7 +94,7 @@ static int follow(const struct tool_options *options, long long broker_id)
 {
     const struct timespec pause = {.tv_nsec = LOOK_NS};
     long long shown = -1;
-    struct tool_admin_error reason;
+    struct admin_http_error reason;
     for (int missed = 0;; nanosleep(&pause, NULL)) {
         json_t *view = cluster_view(options, &reason);
         if (view == NULL && reason.is_refusal) {

@@ -17,11 +17,11 @@
 #define LOOK_MS 10000 /* longest wait for a broker, which itself waits for the others */
 #define PAUSE_MS 500
 
-json_t *cluster_health_get(const struct tool_options *options, struct tool_admin_error *error)
+json_t *cluster_health_get(const struct tool_options *options, struct admin_http_error *error)
 {
     struct tool_options impatient = *options;
     impatient.timeout_ms = MIN(options->timeout_ms, LOOK_MS);
-    return tool_admin_get_any(&impatient, "/v1/health", error);
+    return admin_http_get_any(&impatient, "/v1/health", error);
 }
 
 static void print_level(const char *level, FILE *out)
@@ -66,7 +66,7 @@ static const char *first_problem(const json_t *health)
 
 static int run_cluster_health(const struct tool_options *options)
 {
-    struct tool_admin_error error;
+    struct admin_http_error error;
     int64_t wait_ms = 0;
     if (!tool_take_duration(options, "--wait", 0, INT32_MAX, &wait_ms)) {
         return TOOL_USAGE;

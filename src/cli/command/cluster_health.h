@@ -7,10 +7,10 @@
 #ifndef CLI_COMMAND_CLUSTER_HEALTH_H
 #define CLI_COMMAND_CLUSTER_HEALTH_H
 
-#include "cli/client/admin_client.h"
+#include "cli/client/admin_http.h"
 
 /* Returns /v1/health, which the caller releases, or NULL with an error. */
-json_t *cluster_health_get(const struct tool_options *options, struct tool_admin_error *error);
+json_t *cluster_health_get(const struct tool_options *options, struct admin_http_error *error);
 /* Prints each problem with its remedy. */
 void cluster_health_print_problems(const json_t *health, FILE *out);
 

@@ -79,7 +79,7 @@ static int ask_levels(const struct tool_options *options, struct upgrade *upgrad
         .client_software_version = wire_string_from("tool"),
     };
     struct api_versions_response response;
-    struct kafka_answer answer;
+    struct kafka_response answer;
     struct wire_writer body;
     wire_writer_init(&body, 64);
     api_versions_request_encode(&request, API_VERSIONS_VERSION, &body);
@@ -88,8 +88,8 @@ static int ask_levels(const struct tool_options *options, struct upgrade *upgrad
     }
     int status = api_versions_response_decode(&response, API_VERSIONS_VERSION, &answer.cursor)
                      ? take_levels(upgrade, &response)
-                     : tool_fail(KAFKA_ANSWER_UNREADABLE);
-    kafka_answer_free(&answer);
+                     : tool_fail(KAFKA_RESPONSE_UNREADABLE);
+    kafka_response_free(&answer);
     return status;
 }
 
@@ -110,7 +110,7 @@ static int ask_to_raise(const struct tool_options *options, struct upgrade *upgr
         .validate_only = upgrade->is_trial,
     };
     struct update_features_response response;
-    struct kafka_answer answer;
+    struct kafka_response answer;
     struct wire_writer body;
     wire_writer_init(&body, 64);
     update_features_request_encode(&request, UPDATE_FEATURES_VERSION, &body);
@@ -120,13 +120,13 @@ static int ask_to_raise(const struct tool_options *options, struct upgrade *upgr
     }
     int status = ASK_AGAIN;
     if (!update_features_response_decode(&response, UPDATE_FEATURES_VERSION, &answer.cursor)) {
-        status = tool_fail(KAFKA_ANSWER_UNREADABLE);
+        status = tool_fail(KAFKA_RESPONSE_UNREADABLE);
     } else if (response.error_code != WIRE_ERROR_NOT_CONTROLLER &&
                response.error_code != WIRE_ERROR_REQUEST_TIMED_OUT) {
         status =
             kafka_request_status("cannot upgrade", response.error_code, response.error_message);
     }
-    kafka_answer_free(&answer);
+    kafka_response_free(&answer);
     return status;
 }
 

@@ -109,7 +109,7 @@ static int ask(const struct tool_options *options, const struct configuration *c
     struct incremental_alter_configs_request request;
     struct incremental_alter_configs_request_alter_configs_resource resource;
     struct incremental_alter_configs_response response;
-    struct kafka_answer answer;
+    struct kafka_response answer;
     struct wire_writer body;
     incremental_alter_configs_request_init(&request);
     incremental_alter_configs_request_alter_configs_resource_init(&resource);
@@ -128,8 +128,8 @@ static int ask(const struct tool_options *options, const struct configuration *c
     bool is_good = incremental_alter_configs_response_decode(&response, VERSION, &answer.cursor) &&
                    response.responses_count == 1;
     int status = is_good ? report(options, configuration, &response.responses[0])
-                         : tool_fail(KAFKA_ANSWER_UNREADABLE);
-    kafka_answer_free(&answer);
+                         : tool_fail(KAFKA_RESPONSE_UNREADABLE);
+    kafka_response_free(&answer);
     return status;
 }
 

@@ -136,16 +136,16 @@ static int check_group(const struct tool_options *options, struct position start
     return *group != 0 ? TOOL_DONE : tool_usage("--group needs the name of a group");
 }
 
-static int consume(struct survey *survey, void *context)
+static int consume(struct admin_client *admin, void *context)
 {
     struct consumption *consumption = context;
-    const char *group = tool_take_option(survey->options, "--group");
-    if (!choice_take(survey, NULL)) {
+    const char *group = tool_take_option(admin->options, "--group");
+    if (!choice_take(admin, NULL)) {
         return TOOL_FAILED;
     }
     message_arena_init(&consumption->arena);
-    int status = group != NULL ? consume_as_member(consumption, survey, group)
-                               : consume_partitions(consumption, survey);
+    int status = group != NULL ? consume_as_member(consumption, admin, group)
+                               : consume_partitions(consumption, admin);
     arena_free(&consumption->arena);
     if (status == TOOL_DONE && consumption->exits && progress_is_interrupted()) {
         return tool_fail("interrupted before the end; the output is not complete");
@@ -166,7 +166,7 @@ static int run_consume(const struct tool_options *options)
         choice_check(options, NULL) && tool_check_exclusive(options, "--format --verbose") &&
         read_format(options, &consumption.format) == TOOL_DONE &&
         read_range(options, &consumption) && check_group(options, consumption.start) == TOOL_DONE;
-    return is_good ? survey_run(options, consume, &consumption) : TOOL_USAGE;
+    return is_good ? admin_run(options, consume, &consumption) : TOOL_USAGE;
 }
 
 const struct tool_command command_consume = {

@@ -20,13 +20,12 @@ struct membership {
     rd_kafka_topic_partition_list_t *ended; /* partitions whose end was reached */
 };
 
-static bool join(struct membership *membership, const struct survey *survey)
+static bool join(struct membership *membership, const struct admin_client *admin)
 {
     rd_kafka_topic_partition_list_t *topics = rd_kafka_topic_partition_list_new(1);
-    for (int32_t i = 0; i < survey->topic_count; i++) {
-        if (survey->topics[i].is_chosen) {
-            rd_kafka_topic_partition_list_add(topics, survey->topics[i].name,
-                                              RD_KAFKA_PARTITION_UA);
+    for (int32_t i = 0; i < admin->topic_count; i++) {
+        if (admin->topics[i].is_chosen) {
+            rd_kafka_topic_partition_list_add(topics, admin->topics[i].name, RD_KAFKA_PARTITION_UA);
         }
     }
     rd_kafka_poll_set_consumer(membership->client);
@@ -136,7 +135,7 @@ static int leave(struct membership *membership)
     return status;
 }
 
-int consume_as_member(struct consumption *consumption, const struct survey *survey,
+int consume_as_member(struct consumption *consumption, const struct admin_client *admin,
                       const char *group)
 {
     const char *const set[] = {"group.id",
@@ -164,7 +163,7 @@ int consume_as_member(struct consumption *consumption, const struct survey *surv
     progress_catch_interrupts();
     membership.ended = rd_kafka_topic_partition_list_new(1);
     int status = TOOL_FAILED;
-    if (join(&membership, survey)) {
+    if (join(&membership, admin)) {
         status = take_messages(&membership);
         int left = leave(&membership);
         status = status == TOOL_DONE ? left : status;

@@ -10,7 +10,7 @@
  * --last takes the records before the transaction as the newest.
  */
 #include "base/array.h"
-#include "cli/client/measure.h"
+#include "cli/client/partitions.h"
 #include "cli/command/consumption.h"
 #include "cli/tool/output.h"
 #include "cli/tool/progress.h"
@@ -46,10 +46,10 @@ struct kept {
 
 struct reading {
     struct consumption *consumption;
-    struct survey *survey;
+    struct admin_client *admin;
     rd_kafka_t *client;
     rd_kafka_queue_t *queue;
-    struct range *ranges; /* for each partition of the survey */
+    struct range *ranges; /* for each partition of the admin client */
     int32_t running_count;
     int64_t read_count;
     int64_t expected_count; /* 0: no progress is shown */
@@ -60,9 +60,9 @@ struct reading {
 };
 
 static struct range *range_of(const struct reading *reading,
-                              const struct survey_partition *partition)
+                              const struct admin_partition *partition)
 {
-    return &reading->ranges[partition - reading->survey->partitions];
+    return &reading->ranges[partition - reading->admin->partitions];
 }
 
 /* ---- The newest messages ---- */
@@ -105,7 +105,7 @@ static void keep(struct reading *reading, struct range *range, rd_kafka_message_
 
 /* ---- Reading the ranges ---- */
 
-static bool start(struct reading *reading, const struct survey_partition *partition)
+static bool start(struct reading *reading, const struct admin_partition *partition)
 {
     struct range *range = range_of(reading, partition);
     range->count = range->newest_ms = 0;
@@ -113,7 +113,7 @@ static bool start(struct reading *reading, const struct survey_partition *partit
         return true;
     }
     /* Retention may have moved the start since it was measured. */
-    bool is_at_start = range->from >= 0 && range->from == partition->offsets[SURVEY_START];
+    bool is_at_start = range->from >= 0 && range->from == partition->offsets[OFFSET_START];
     if (range->topic == NULL ||
         rd_kafka_consume_start_queue(range->topic, partition->index,
                                      is_at_start ? RD_KAFKA_OFFSET_BEGINNING : range->from,
@@ -127,7 +127,7 @@ static bool start(struct reading *reading, const struct survey_partition *partit
     return true;
 }
 
-static void stop(struct reading *reading, const struct survey_partition *partition)
+static void stop(struct reading *reading, const struct admin_partition *partition)
 {
     struct range *range = range_of(reading, partition);
     if (range->is_running) {
@@ -151,8 +151,8 @@ static void report_error(const char *topic, const rd_kafka_message_t *message)
 static bool take(struct reading *reading, rd_kafka_message_t *message)
 {
     const char *topic = message->rkt != NULL ? rd_kafka_topic_name(message->rkt) : "";
-    const struct survey_partition *partition =
-        survey_partition(reading->survey, wire_string_from(topic), message->partition);
+    const struct admin_partition *partition =
+        admin_find_partition(reading->admin, wire_string_from(topic), message->partition);
     bool is_record = message->err == RD_KAFKA_RESP_ERR_NO_ERROR;
     if (partition == NULL || (!is_record && message->err != RD_KAFKA_RESP_ERR__PARTITION_EOF)) {
         rd_kafka_poll(reading->client, 0); /* reports a refusal */
@@ -183,11 +183,11 @@ static bool take(struct reading *reading, rd_kafka_message_t *message)
  * that is demanded. */
 static void report_transaction(const struct reading *reading, bool must_run, const char *result)
 {
-    for (struct survey_partition *at = NULL; (at = choice_next(reading->survey, at)) != NULL;) {
-        if (measure_is_blocked(at) && (!must_run || range_of(reading, at)->is_running)) {
+    for (struct admin_partition *at = NULL; (at = choice_next(reading->admin, at)) != NULL;) {
+        if (partition_is_blocked(at) && (!must_run || range_of(reading, at)->is_running)) {
             tool_fail("%s-%d: %s the open transaction at offset %lld; see flotilla transaction "
                       "list --blocking, or add --uncommitted",
-                      at->topic->name, at->index, result, (long long)at->offsets[SURVEY_STABLE]);
+                      at->topic->name, at->index, result, (long long)at->offsets[OFFSET_STABLE]);
             return;
         }
     }
@@ -195,9 +195,9 @@ static void report_transaction(const struct reading *reading, bool must_run, con
 
 static void report_silence(const struct reading *reading)
 {
-    struct survey_partition *at = choice_next(reading->survey, NULL);
+    struct admin_partition *at = choice_next(reading->admin, NULL);
     while (!range_of(reading, at)->is_running) {
-        at = choice_next(reading->survey, at);
+        at = choice_next(reading->admin, at);
     }
     tool_fail("%s-%d: no record has come for %s, so the output is not complete; flotilla cluster "
               "health may say why",
@@ -238,12 +238,12 @@ static bool take_all(struct reading *reading)
 static bool read_ranges(struct reading *reading)
 {
     bool is_good = true;
-    for (struct survey_partition *at = NULL;
-         is_good && (at = choice_next(reading->survey, at)) != NULL;) {
+    for (struct admin_partition *at = NULL;
+         is_good && (at = choice_next(reading->admin, at)) != NULL;) {
         is_good = start(reading, at);
     }
     is_good = is_good && take_all(reading);
-    for (struct survey_partition *at = NULL; (at = choice_next(reading->survey, at)) != NULL;) {
+    for (struct admin_partition *at = NULL; (at = choice_next(reading->admin, at)) != NULL;) {
         stop(reading, at);
     }
     return is_good;
@@ -256,11 +256,11 @@ static bool find_last(struct reading *reading)
     int64_t wanted = reading->consumption->last_count;
     for (bool is_first = true; !progress_is_interrupted(); is_first = false) {
         bool is_widened = false;
-        for (struct survey_partition *at = NULL; (at = choice_next(reading->survey, at)) != NULL;) {
+        for (struct admin_partition *at = NULL; (at = choice_next(reading->admin, at)) != NULL;) {
             struct range *range = range_of(reading, at);
-            if (is_first || (range->count < wanted && range->from > at->offsets[SURVEY_START])) {
+            if (is_first || (range->count < wanted && range->from > at->offsets[OFFSET_START])) {
                 int64_t span = is_first ? wanted : (range->to - range->from) * WIDENING;
-                range->from = MAX(range->to - span, at->offsets[SURVEY_START]);
+                range->from = MAX(range->to - span, at->offsets[OFFSET_START]);
                 is_widened = true;
             }
         }
@@ -280,9 +280,9 @@ static bool find_last(struct reading *reading)
 static bool read_last(struct reading *reading)
 {
     struct consumption *consumption = reading->consumption;
-    for (struct survey_partition *at = NULL; (at = choice_next(reading->survey, at)) != NULL;) {
-        if (measure_is_blocked(at)) {
-            range_of(reading, at)->to = MIN(range_of(reading, at)->to, at->offsets[SURVEY_STABLE]);
+    for (struct admin_partition *at = NULL; (at = choice_next(reading->admin, at)) != NULL;) {
+        if (partition_is_blocked(at)) {
+            range_of(reading, at)->to = MIN(range_of(reading, at)->to, at->offsets[OFFSET_STABLE]);
         }
     }
     report_transaction(reading, false, "newer records wait behind");
@@ -295,7 +295,7 @@ static bool read_last(struct reading *reading)
     }
     keep_newest(reading, 0);
     memory_free(reading->kept);
-    for (struct survey_partition *at = NULL; (at = choice_next(reading->survey, at)) != NULL;) {
+    for (struct admin_partition *at = NULL; (at = choice_next(reading->admin, at)) != NULL;) {
         range_of(reading, at)->from = range_of(reading, at)->to;
         range_of(reading, at)->to = NO_END;
     }
@@ -314,35 +314,35 @@ static bool writes_file(void)
 static bool find_ranges(struct reading *reading)
 {
     const struct consumption *consumption = reading->consumption;
-    struct survey *survey = reading->survey;
+    struct admin_client *admin = reading->admin;
     const struct position start = consumption->start;
     bool has_end = consumption->exits || consumption->last_count > 0;
     /* A command that only follows needs no offsets, and so waits for no missing leader. */
     bool needs_offsets = has_end || start.number != 0;
-    if (needs_offsets && !choice_locate(survey, start)) {
+    if (needs_offsets && !choice_locate(admin, start)) {
         return false;
     }
-    if (has_end && !consumption->reads_uncommitted && !measure_stable(survey)) {
+    if (has_end && !consumption->reads_uncommitted && !partitions_list_stable(admin)) {
         return false;
     }
-    for (struct survey_partition *at = NULL; (at = choice_next(survey, at)) != NULL;) {
+    for (struct admin_partition *at = NULL; (at = choice_next(admin, at)) != NULL;) {
         struct range *range = range_of(reading, at);
-        range->to = has_end ? at->offsets[SURVEY_END] : NO_END;
+        range->to = has_end ? at->offsets[OFFSET_END] : NO_END;
         if (needs_offsets) {
-            range->from = MAX(at->offsets[SURVEY_TARGET], at->offsets[SURVEY_START]);
-            range->from = MIN(range->from, at->offsets[SURVEY_END]);
+            range->from = MAX(at->offsets[OFFSET_TARGET], at->offsets[OFFSET_START]);
+            range->from = MIN(range->from, at->offsets[OFFSET_END]);
         } else {
             range->from =
                 start.kind == POSITION_BEFORE_END ? RD_KAFKA_OFFSET_END : RD_KAFKA_OFFSET_BEGINNING;
         }
     }
-    if (consumption->until_ms >= 0 && !measure_time(survey, consumption->until_ms)) {
+    if (consumption->until_ms >= 0 && !partitions_search_time(admin, consumption->until_ms)) {
         return false;
     }
     bool shows_progress = consumption->exits && writes_file();
-    for (struct survey_partition *at = NULL; (at = choice_next(survey, at)) != NULL;) {
+    for (struct admin_partition *at = NULL; (at = choice_next(admin, at)) != NULL;) {
         struct range *range = range_of(reading, at);
-        range->to = consumption->until_ms >= 0 ? at->offsets[SURVEY_TARGET] : range->to;
+        range->to = consumption->until_ms >= 0 ? at->offsets[OFFSET_TARGET] : range->to;
         reading->expected_count += shows_progress ? MAX(range->to - range->from, 0) : 0;
     }
     return true;
@@ -352,7 +352,7 @@ static bool find_ranges(struct reading *reading)
 static void open_topics(struct reading *reading)
 {
     const rd_kafka_metadata_t *metadata;
-    for (struct survey_partition *at = NULL; (at = choice_next(reading->survey, at)) != NULL;) {
+    for (struct admin_partition *at = NULL; (at = choice_next(reading->admin, at)) != NULL;) {
         range_of(reading, at)->topic = rd_kafka_topic_new(reading->client, at->topic->name, NULL);
     }
     if (rd_kafka_metadata(reading->client, 0, NULL, &metadata,
@@ -361,7 +361,7 @@ static void open_topics(struct reading *reading)
     }
 }
 
-int consume_partitions(struct consumption *consumption, struct survey *survey)
+int consume_partitions(struct consumption *consumption, struct admin_client *admin)
 {
     /* clang-format off */
     const char *const set[] = {
@@ -375,8 +375,8 @@ int consume_partitions(struct consumption *consumption, struct survey *survey)
     /* clang-format on */
     struct reading reading = {
         .consumption = consumption,
-        .survey = survey,
-        .ranges = survey_allocate(survey, (size_t)survey->partition_count, sizeof *reading.ranges)};
+        .admin = admin,
+        .ranges = admin_allocate(admin, (size_t)admin->partition_count, sizeof *reading.ranges)};
     reading.client = find_ranges(&reading)
                          ? tool_client(consumption->options, RD_KAFKA_CONSUMER, set, NULL)
                          : NULL;
@@ -388,7 +388,7 @@ int consume_partitions(struct consumption *consumption, struct survey *survey)
     reading.queue = rd_kafka_queue_new(reading.client);
     bool is_good = consumption->last_count > 0 ? read_last(&reading) : read_ranges(&reading);
     rd_kafka_queue_destroy(reading.queue);
-    for (int32_t i = 0; i < survey->partition_count; i++) {
+    for (int32_t i = 0; i < admin->partition_count; i++) {
         if (reading.ranges[i].topic != NULL) {
             rd_kafka_topic_destroy(reading.ranges[i].topic);
         }

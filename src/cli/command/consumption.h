@@ -30,10 +30,10 @@ bool consume_print(struct consumption *consumption, const rd_kafka_message_t *me
 /* Returns the value for librdkafka's isolation.level. */
 const char *consume_isolation(const struct consumption *consumption);
 
-/* Each reads what is chosen in the survey, and returns a tool status. */
-int consume_partitions(struct consumption *consumption, struct survey *survey);
+/* Each reads what is chosen in the admin client, and returns a tool status. */
+int consume_partitions(struct consumption *consumption, struct admin_client *admin);
 /* Commits the printed messages. */
-int consume_as_member(struct consumption *consumption, const struct survey *survey,
+int consume_as_member(struct consumption *consumption, const struct admin_client *admin,
                       const char *group);
 
 #endif

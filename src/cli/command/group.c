@@ -65,16 +65,16 @@ static void print_list_json(const struct groups *groups)
     tool_print_json(rows);
 }
 
-static int list(struct survey *survey, void *unused)
+static int list(struct admin_client *admin, void *unused)
 {
     (void)unused;
-    const struct tool_options *options = survey->options;
+    const struct tool_options *options = admin->options;
     struct groups groups = {0};
     bool is_quiet = tool_has_flag(options, "--quiet");
-    bool is_complete = groups_list(survey, &groups);
+    bool is_complete = groups_list(admin, &groups);
     if (options->json || (options->prefers_tables && !is_quiet)) {
-        is_complete = groups_describe(survey, &groups) && is_complete;
-        groups_measure(survey, &groups);
+        is_complete = groups_describe(admin, &groups) && is_complete;
+        groups_add_lag(admin, &groups);
         (options->json ? print_list_json : print_list_table)(&groups);
     } else {
         for (size_t i = 0; i < groups.count; i++) {
@@ -90,7 +90,7 @@ static int list(struct survey *survey, void *unused)
 
 static int run_group_list(const struct tool_options *options)
 {
-    return survey_run(options, list, NULL);
+    return admin_run(options, list, NULL);
 }
 
 /* ---- describe ---- */
@@ -211,17 +211,17 @@ static bool print_group(const struct tool_options *options, json_t *group)
     return exists;
 }
 
-static int describe(struct survey *survey, void *unused)
+static int describe(struct admin_client *admin, void *unused)
 {
     (void)unused;
     struct groups groups = {0};
     int status = TOOL_FAILED;
-    add_named(&groups, survey->options);
-    if (groups_describe(survey, &groups)) {
+    add_named(&groups, admin->options);
+    if (groups_describe(admin, &groups)) {
         status = TOOL_DONE;
-        groups_measure(survey, &groups);
+        groups_add_lag(admin, &groups);
         for (size_t i = 0; i < groups.count; i++) {
-            if (!print_group(survey->options, groups.items[i].document)) {
+            if (!print_group(admin->options, groups.items[i].document)) {
                 status = tool_fail("%s: there is no such group", groups.items[i].name.data);
             }
         }
@@ -235,30 +235,30 @@ static int run_group_describe(const struct tool_options *options)
     if (tool_has_flag(options, "--csv") && tool_positional(options, 1) != NULL) {
         return tool_usage("--csv takes one group, because its lines do not name the group");
     }
-    return tool_positional(options, 0) != NULL ? survey_run(options, describe, NULL)
+    return tool_positional(options, 0) != NULL ? admin_run(options, describe, NULL)
                                                : tool_usage("group describe needs a group");
 }
 
 /* ---- delete ---- */
 
-static int16_t ask_deletion(struct survey *survey, struct survey_broker *coordinator,
+static int16_t ask_deletion(struct admin_client *admin, struct admin_broker *coordinator,
                             struct group *group)
 {
     const struct delete_groups_request request = {.groups_names = &group->name,
                                                   .groups_names_count = 1};
     struct delete_groups_response response;
-    if (!SURVEY_ASK(survey, coordinator, delete_groups, DELETE_GROUPS_TYPE, DELETE_VERSION,
-                    &request, &response) ||
-        !survey_expect(survey, response.results_count == 1)) {
+    if (!ADMIN_CALL(admin, coordinator, delete_groups, DELETE_GROUPS_TYPE, DELETE_VERSION, &request,
+                    &response) ||
+        !admin_expect(admin, response.results_count == 1)) {
         return WIRE_ERROR_NETWORK_EXCEPTION;
     }
     return response.results->error_code;
 }
 
 /* A name may be a mistyped option, or half of a name with a blank. */
-static bool check_all_exist(struct survey *survey, struct groups *groups)
+static bool check_all_exist(struct admin_client *admin, struct groups *groups)
 {
-    if (!groups_describe(survey, groups)) {
+    if (!groups_describe(admin, groups)) {
         return false;
     }
     for (size_t i = 0; i < groups->count; i++) {
@@ -271,21 +271,21 @@ static bool check_all_exist(struct survey *survey, struct groups *groups)
     return true;
 }
 
-static int delete_named(struct survey *survey, void *unused)
+static int delete_named(struct admin_client *admin, void *unused)
 {
     (void)unused;
     struct groups groups = {0};
     int status = TOOL_DONE;
-    add_named(&groups, survey->options);
-    if (groups.count > 1 && !check_all_exist(survey, &groups)) {
+    add_named(&groups, admin->options);
+    if (groups.count > 1 && !check_all_exist(admin, &groups)) {
         groups_free(&groups);
         return TOOL_FAILED;
     }
     for (size_t i = 0; i < groups.count; i++) {
         struct group *group = &groups.items[i];
-        if (!groups_ask(survey, group, ask_deletion)) {
+        if (!groups_call(admin, group, ask_deletion)) {
             status = TOOL_FAILED;
-        } else if (survey->options->json) {
+        } else if (admin->options->json) {
             tool_print_json(
                 json_pack("{so ss}", "group", tool_json_view(group->name), "result", "deleted"));
         } else {
@@ -298,7 +298,7 @@ static int delete_named(struct survey *survey, void *unused)
 
 static int run_group_delete(const struct tool_options *options)
 {
-    return tool_positional(options, 0) != NULL ? survey_run(options, delete_named, NULL)
+    return tool_positional(options, 0) != NULL ? admin_run(options, delete_named, NULL)
                                                : tool_usage("group delete needs a group");
 }
 

@@ -4,7 +4,7 @@
  * commits them.
  */
 #include "cli/client/groups.h"
-#include "cli/client/measure.h"
+#include "cli/client/partitions.h"
 #include "cli/command/choice.h"
 #include "cli/command/command_table.h"
 #include "cli/tool/offset_file.h"
@@ -23,21 +23,21 @@ struct reset {
     int64_t shift;
     const char *path; /* of the file with offsets, or NULL */
     bool is_dry_run;
-    int64_t *committed; /* for each partition of the survey; -1: no offset */
+    int64_t *committed; /* for each partition of the admin client; -1: no offset */
 };
 
 /* ---- The new offsets ---- */
 
 /* Returns NULL, or what is wrong with the line. */
-static const char *take_line(struct survey *survey, struct line line)
+static const char *take_line(struct admin_client *admin, struct line line)
 {
     struct offset_row row;
     enum offset_line kind = offset_file_read_line(line, &row);
     if (kind != OFFSET_LINE_ROW) {
         return kind == OFFSET_LINE_EMPTY ? NULL : "write topic,partition,offset with plain numbers";
     }
-    struct survey_partition *partition =
-        survey_partition(survey, wire_string_from(row.topic), row.partition);
+    struct admin_partition *partition =
+        admin_find_partition(admin, wire_string_from(row.topic), row.partition);
     if (partition == NULL) {
         return "there is no such topic or partition";
     }
@@ -45,18 +45,18 @@ static const char *take_line(struct survey *survey, struct line line)
         return "the partition stands twice";
     }
     partition->is_chosen = true;
-    partition->offsets[SURVEY_TARGET] = row.offset;
+    partition->offsets[OFFSET_TARGET] = row.offset;
     return NULL;
 }
 
-static bool take_file(struct survey *survey, const char *path)
+static bool take_file(struct admin_client *admin, const char *path)
 {
     struct line_reader reader;
     struct line line;
     const char *problem = NULL;
     line_reader_open(&reader, path);
     while (problem == NULL && line_reader_next_text(&reader, &line)) {
-        problem = take_line(survey, line);
+        problem = take_line(admin, line);
     }
     if (problem != NULL) {
         tool_fail("%s:%llu: '%.*s': %s", reader.name, reader.number, (int)MIN(line.length, 100),
@@ -68,34 +68,35 @@ static bool take_file(struct survey *survey, const char *path)
     return problem == NULL && reader.error == NULL;
 }
 
-static void take_committed(struct survey *survey, const struct group *group, struct reset *reset)
+static void take_committed(struct admin_client *admin, const struct group *group,
+                           struct reset *reset)
 {
     const json_t *rows = json_object_get(group->document, "offsets");
     reset->committed =
-        survey_allocate(survey, (size_t)survey->partition_count, sizeof *reset->committed);
-    for (int32_t i = 0; i < survey->partition_count; i++) {
+        admin_allocate(admin, (size_t)admin->partition_count, sizeof *reset->committed);
+    for (int32_t i = 0; i < admin->partition_count; i++) {
         reset->committed[i] = -1;
     }
     for (size_t i = 0; i < json_array_size(rows); i++) {
         const json_t *row = json_array_get(rows, i);
-        struct survey_partition *partition = groups_partition(survey, row);
+        struct admin_partition *partition = groups_partition(admin, row);
         if (partition != NULL) {
-            reset->committed[partition - survey->partitions] = tool_number_member(row, "offset");
-            partition->topic->is_chosen = tool_has_flag(survey->options, "--all-topics");
+            reset->committed[partition - admin->partitions] = tool_number_member(row, "offset");
+            partition->topic->is_chosen = tool_has_flag(admin->options, "--all-topics");
         }
     }
-    for (int32_t i = 0; i < survey->partition_count; i++) {
-        survey->partitions[i].is_chosen = survey->partitions[i].topic->is_chosen;
+    for (int32_t i = 0; i < admin->partition_count; i++) {
+        admin->partitions[i].is_chosen = admin->partitions[i].topic->is_chosen;
     }
 }
 
-static void shift(struct survey *survey, const struct reset *reset)
+static void shift(struct admin_client *admin, const struct reset *reset)
 {
-    for (struct survey_partition *at = NULL; (at = choice_next(survey, at)) != NULL;) {
-        int64_t committed = reset->committed[at - survey->partitions];
+    for (struct admin_partition *at = NULL; (at = choice_next(admin, at)) != NULL;) {
+        int64_t committed = reset->committed[at - admin->partitions];
         int64_t target = MIN(committed, SHIFT_MAX) + reset->shift;
-        target = MAX(target, at->offsets[SURVEY_START]);
-        at->offsets[SURVEY_TARGET] = MIN(target, at->offsets[SURVEY_END]);
+        target = MAX(target, at->offsets[OFFSET_START]);
+        at->offsets[OFFSET_TARGET] = MIN(target, at->offsets[OFFSET_END]);
         if (committed < 0) {
             tool_fail("%s-%d is left out, as it has no committed offset", at->topic->name,
                       at->index);
@@ -104,17 +105,17 @@ static void shift(struct survey *survey, const struct reset *reset)
     }
 }
 
-static bool find_targets(struct survey *survey, const struct reset *reset)
+static bool find_targets(struct admin_client *admin, const struct reset *reset)
 {
     if (reset->path != NULL) {
-        return take_file(survey, reset->path) && measure_bounds(survey);
+        return take_file(admin, reset->path) && partitions_list_offsets(admin);
     }
-    if ((tool_has_flag(survey->options, "--topic") && !choice_take(survey, "--topic")) ||
-        !choice_locate(survey, reset->position)) {
+    if ((tool_has_flag(admin->options, "--topic") && !choice_take(admin, "--topic")) ||
+        !choice_locate(admin, reset->position)) {
         return false;
     }
-    if (tool_has_flag(survey->options, "--shift")) {
-        shift(survey, reset);
+    if (tool_has_flag(admin->options, "--shift")) {
+        shift(admin, reset);
     }
     return true;
 }
@@ -122,15 +123,16 @@ static bool find_targets(struct survey *survey, const struct reset *reset)
 /* ---- The commit ---- */
 
 /* Leaves final errors in the partitions, as the broker may take some offsets and refuse others. */
-static int16_t take_results(struct survey *survey, const struct offset_commit_response *response)
+static int16_t take_results(struct admin_client *admin,
+                            const struct offset_commit_response *response)
 {
     for (int32_t i = 0; i < response->topics_count; i++) {
         const struct offset_commit_response_offset_commit_response_topic *topic =
             &response->topics[i];
         for (int32_t j = 0; j < topic->partitions_count; j++) {
             int16_t error = topic->partitions[j].error_code;
-            struct survey_partition *partition =
-                survey_partition(survey, topic->name, topic->partitions[j].partition_index);
+            struct admin_partition *partition =
+                admin_find_partition(admin, topic->name, topic->partitions[j].partition_index);
             if (error == WIRE_ERROR_UNKNOWN_MEMBER_ID) {
                 return WIRE_ERROR_NON_EMPTY_GROUP;
             }
@@ -146,18 +148,18 @@ static int16_t take_results(struct survey *survey, const struct offset_commit_re
     return WIRE_ERROR_NONE;
 }
 
-static int16_t ask_commit(struct survey *survey, struct survey_broker *coordinator,
+static int16_t ask_commit(struct admin_client *admin, struct admin_broker *coordinator,
                           struct group *group)
 {
     struct offset_commit_request_offset_commit_request_partition *next =
-        survey_allocate(survey, (size_t)survey->partition_count, sizeof *next);
-    const struct survey_topic *topic = NULL;
+        admin_allocate(admin, (size_t)admin->partition_count, sizeof *next);
+    const struct admin_topic *topic = NULL;
     struct offset_commit_request request;
     struct offset_commit_response response;
     offset_commit_request_init(&request);
     request.group_id = group->name;
-    request.topics = survey_allocate(survey, (size_t)survey->topic_count, sizeof *request.topics);
-    for (struct survey_partition *at = NULL; (at = choice_next(survey, at)) != NULL; next++) {
+    request.topics = admin_allocate(admin, (size_t)admin->topic_count, sizeof *request.topics);
+    for (struct admin_partition *at = NULL; (at = choice_next(admin, at)) != NULL; next++) {
         if (at->topic != topic) {
             topic = at->topic;
             request.topics[request.topics_count].name = wire_string_from(topic->name);
@@ -166,27 +168,27 @@ static int16_t ask_commit(struct survey *survey, struct survey_broker *coordinat
         request.topics[request.topics_count - 1].partitions_count++;
         offset_commit_request_offset_commit_request_partition_init(next);
         next->partition_index = at->index;
-        next->committed_offset = at->offsets[SURVEY_TARGET];
+        next->committed_offset = at->offsets[OFFSET_TARGET];
         at->error = WIRE_ERROR_UNKNOWN_SERVER_ERROR;
     }
-    if (!SURVEY_ASK(survey, coordinator, offset_commit, OFFSET_COMMIT_TYPE, COMMIT_VERSION,
-                    &request, &response)) {
+    if (!ADMIN_CALL(admin, coordinator, offset_commit, OFFSET_COMMIT_TYPE, COMMIT_VERSION, &request,
+                    &response)) {
         return WIRE_ERROR_NETWORK_EXCEPTION;
     }
-    return take_results(survey, &response);
+    return take_results(admin, &response);
 }
 
-static int report(const struct survey *survey, const char *name, const struct reset *reset)
+static int report(const struct admin_client *admin, const char *name, const struct reset *reset)
 {
     struct table *table = NULL;
     int status = TOOL_DONE;
-    if (survey->options->prefers_tables) {
+    if (admin->options->prefers_tables) {
         table = table_new(reset->is_dry_run ? "TOPIC|>PARTITION|>IS|>WOULD BE|>LAG"
                                             : "TOPIC|>PARTITION|>WAS|>IS|>LAG");
     }
-    for (struct survey_partition *at = NULL; (at = choice_next(survey, at)) != NULL;) {
-        int64_t before = reset->committed[at - survey->partitions];
-        long long offset = at->offsets[SURVEY_TARGET];
+    for (struct admin_partition *at = NULL; (at = choice_next(admin, at)) != NULL;) {
+        int64_t before = reset->committed[at - admin->partitions];
+        long long offset = at->offsets[OFFSET_TARGET];
         if (at->error != WIRE_ERROR_NONE) {
             status = tool_fail("%s-%d: %s", at->topic->name, at->index,
                                kafka_request_error_text(at->error));
@@ -195,8 +197,8 @@ static int report(const struct survey *survey, const char *name, const struct re
             table_add_number(table, at->index);
             table_add_number(table, before);
             table_add_number(table, offset);
-            table_add_number(table, at->offsets[SURVEY_END] - offset);
-        } else if (survey->options->json) {
+            table_add_number(table, at->offsets[OFFSET_END] - offset);
+        } else if (admin->options->json) {
             tool_print_json(json_pack("{so so si sI so sb}", "group", tool_json_text(name), "topic",
                                       tool_json_text(at->topic->name), "partition", at->index,
                                       "offset", offset, "previous", tool_json_number(before),
@@ -213,7 +215,7 @@ static int report(const struct survey *survey, const char *name, const struct re
     return status;
 }
 
-static int reset_group(struct survey *survey, struct group *group, struct reset *reset)
+static int reset_group(struct admin_client *admin, struct group *group, struct reset *reset)
 {
     const char *name = group->name.data;
     if (json_array_size(json_object_get(group->document, "members")) > 0) {
@@ -223,25 +225,23 @@ static int reset_group(struct survey *survey, struct group *group, struct reset 
             return TOOL_FAILED;
         }
     }
-    take_committed(survey, group, reset);
-    if (!find_targets(survey, reset) || !choice_check_targets(survey)) {
+    take_committed(admin, group, reset);
+    if (!find_targets(admin, reset) || !choice_check_targets(admin)) {
         return TOOL_FAILED;
     }
-    if (choice_next(survey, NULL) == NULL) {
+    if (choice_next(admin, NULL) == NULL) {
         return tool_fail("%s has no offsets; nothing was changed",
                          reset->path != NULL ? reset->path : name);
     }
-    return reset->is_dry_run || groups_ask(survey, group, ask_commit) ? report(survey, name, reset)
+    return reset->is_dry_run || groups_call(admin, group, ask_commit) ? report(admin, name, reset)
                                                                       : TOOL_FAILED;
 }
 
-static int find_and_reset(struct survey *survey, void *context)
+static int find_and_reset(struct admin_client *admin, void *context)
 {
     struct groups groups = {0};
-    struct group *group =
-        groups_add(&groups, wire_string_from(tool_positional(survey->options, 0)));
-    int status =
-        groups_describe(survey, &groups) ? reset_group(survey, group, context) : TOOL_FAILED;
+    struct group *group = groups_add(&groups, wire_string_from(tool_positional(admin->options, 0)));
+    int status = groups_describe(admin, &groups) ? reset_group(admin, group, context) : TOOL_FAILED;
     groups_free(&groups);
     return status;
 }
@@ -263,7 +263,7 @@ static int run_group_reset_offsets(const struct tool_options *options)
                    choice_check(options, "--topic") &&
                    choice_read_position(options, "--to", &reset.position) &&
                    tool_take_number(options, "--shift", -SHIFT_MAX, SHIFT_MAX, &reset.shift);
-    return is_good ? survey_run(options, find_and_reset, &reset) : TOOL_USAGE;
+    return is_good ? admin_run(options, find_and_reset, &reset) : TOOL_USAGE;
 }
 
 const struct tool_command command_group_reset_offsets = {

@@ -4,8 +4,8 @@
  *
  * The command succeeds only if all input was read and every message was acknowledged.
  */
+#include "cli/client/admin_client.h"
 #include "cli/client/delivery.h"
-#include "cli/client/survey.h"
 #include "cli/command/command_table.h"
 #include "cli/tool/message_json.h"
 #include "cli/tool/output.h"
@@ -135,9 +135,9 @@ static int read_record(struct production *production, struct line line, struct m
 }
 
 /* A missing topic passes for partition 0, because the cluster may create it. */
-static int check_room(const struct survey *survey, const char *name, long long needed)
+static int check_room(const struct admin_client *admin, const char *name, long long needed)
 {
-    const struct survey_topic *topic = survey_topic(survey, wire_string_from(name));
+    const struct admin_topic *topic = admin_find_topic(admin, wire_string_from(name));
     if (needed <= (topic != NULL ? topic->partition_count : 1)) {
         return TOOL_DONE;
     }
@@ -148,7 +148,7 @@ static int check_room(const struct survey *survey, const char *name, long long n
 }
 
 /* Reads a file once without sending, so that a damaged backup leaves nothing half restored. */
-static int check_records(struct production *production, const struct survey *survey)
+static int check_records(struct production *production, const struct admin_client *admin)
 {
     json_t *needs = json_object(); /* the number of partitions, by topic */
     struct message message;
@@ -163,7 +163,7 @@ static int check_records(struct production *production, const struct survey *sur
     }
     for (void *at = json_object_iter(needs); at != NULL && status == TOOL_DONE;
          at = json_object_iter_next(needs, at)) {
-        status = check_room(survey, json_object_iter_key(at),
+        status = check_room(admin, json_object_iter_key(at),
                             json_integer_value(json_object_iter_value(at)));
     }
     json_decref(needs);
@@ -171,12 +171,12 @@ static int check_records(struct production *production, const struct survey *sur
     return status;
 }
 
-static int send_records(struct survey *survey, void *context)
+static int send_records(struct admin_client *admin, void *context)
 {
     struct production *production = context;
     struct message message;
     struct line line;
-    int status = production->reader.origin >= 0 ? check_records(production, survey) : TOOL_DONE;
+    int status = production->reader.origin >= 0 ? check_records(production, admin) : TOOL_DONE;
     while (status == TOOL_DONE && line_reader_next_text(&production->reader, &line)) {
         if (production->delivery.failed > 0) {
             return fail_line(production,
@@ -184,7 +184,7 @@ static int send_records(struct survey *survey, void *context)
         }
         status = read_record(production, line, &message);
         if (status == TOOL_DONE) {
-            status = check_room(survey, message.topic, message.partition + 1LL);
+            status = check_room(admin, message.topic, message.partition + 1LL);
         }
         if (status == TOOL_DONE) {
             delivery_send(&production->delivery, &message);
@@ -360,7 +360,7 @@ static int send_input(struct production *production)
                               for_texts[i]);
         }
     }
-    return survey_run(production->options, send_records, production);
+    return admin_run(production->options, send_records, production);
 }
 
 static int produce(struct production *production)

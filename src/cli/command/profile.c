@@ -88,7 +88,7 @@ static int use(const struct tool_options *options, json_t *document, const char 
         json_object_del(document, "current");
         return TOOL_DONE;
     }
-    if (!options->has_default_brokers || options->admin != NULL) {
+    if (!options->has_default_brokers || options->admin_addresses != NULL) {
         tool_fail(
             "FLOTILLA_BROKERS and FLOTILLA_ADMIN come before the current profile; unset them");
     }

@@ -175,7 +175,7 @@ static int read_rows(struct wire_cursor *cursor, json_t *rows)
 {
     struct describe_client_quotas_response response;
     if (!describe_client_quotas_response_decode(&response, VERSION, cursor)) {
-        return tool_fail(KAFKA_ANSWER_UNREADABLE);
+        return tool_fail(KAFKA_RESPONSE_UNREADABLE);
     }
     for (int32_t i = 0; i < response.entries_count; i++) {
         const struct describe_client_quotas_response_entry_data *entry = &response.entries[i];
@@ -206,7 +206,7 @@ static int describe(const struct tool_options *options, const struct change *cha
     struct describe_client_quotas_request_component_data components[CLUSTER_ENTITY_TYPES];
     const struct describe_client_quotas_request request = {
         .components = components, .components_count = change->part_count, .strict = is_strict};
-    struct kafka_answer answer;
+    struct kafka_response answer;
     struct wire_writer body;
     for (int32_t i = 0; i < change->part_count; i++) {
         components[i].entity_type = change->parts[i].entity_type;
@@ -220,7 +220,7 @@ static int describe(const struct tool_options *options, const struct change *cha
         return TOOL_FAILED;
     }
     int status = read_rows(&answer.cursor, rows);
-    kafka_answer_free(&answer);
+    kafka_response_free(&answer);
     return status;
 }
 
@@ -248,7 +248,7 @@ static int alter(const struct tool_options *options, struct change *change)
                                                            .ops_count = change->step_count};
     const struct alter_client_quotas_request request = {.entries = &entry, .entries_count = 1};
     struct alter_client_quotas_response response;
-    struct kafka_answer answer;
+    struct kafka_response answer;
     struct wire_writer body;
     wire_writer_init(&body, 256);
     alter_client_quotas_request_encode(&request, VERSION, &body);
@@ -259,8 +259,8 @@ static int alter(const struct tool_options *options, struct change *change)
                    response.entries_count == 1;
     int status = is_read ? kafka_request_status("quotas", response.entries->error_code,
                                                 response.entries->error_message)
-                         : tool_fail(KAFKA_ANSWER_UNREADABLE);
-    kafka_answer_free(&answer);
+                         : tool_fail(KAFKA_RESPONSE_UNREADABLE);
+    kafka_response_free(&answer);
     if (status == TOOL_DONE) {
         print_change(options, change);
     }

@@ -6,7 +6,7 @@
  * A broker that does not answer is named, and the reports of the others are shown.
  */
 #include "cli/client/addresses.h"
-#include "cli/client/admin_client.h"
+#include "cli/client/admin_http.h"
 #include "cli/command/cluster_health.h"
 #include "cli/command/command_table.h"
 #include "cli/tool/output.h"
@@ -30,8 +30,8 @@ struct gathering {
 static void gather_one(const char *address, void *context)
 {
     struct gathering *gathering = context;
-    struct tool_admin_error error;
-    json_t *document = tool_admin_get(&gathering->options, address, gathering->path, &error);
+    struct admin_http_error error;
+    json_t *document = admin_http_get(&gathering->options, address, gathering->path, &error);
     if (document != NULL) {
         json_array_append_new(gathering->answers, document);
     } else {
@@ -46,7 +46,7 @@ static struct gathering gather(const struct tool_options *options, const char *p
     if (gathering.options.timeout_ms > STATUS_TIMEOUT_MS) {
         gathering.options.timeout_ms = STATUS_TIMEOUT_MS;
     }
-    struct tool_admin_error error;
+    struct admin_http_error error;
     if (addresses_of_admin(options, &error) == NULL) {
         tool_fail("%s", error.text);
         gathering.is_explained = true;
@@ -55,7 +55,7 @@ static struct gathering gather(const struct tool_options *options, const char *p
     if (*error.text != 0) {
         json_array_append_new(gathering.unreachable, tool_json_text(error.text));
     }
-    tool_admin_each(options, gather_one, &gathering);
+    admin_http_each(options, gather_one, &gathering);
     return gathering;
 }
 
@@ -185,7 +185,7 @@ static void print_upgrade_advice(const struct tool_options *options, const json_
 /* Brokers of an older release have no verdict. */
 static void print_problems(const struct tool_options *options)
 {
-    struct tool_admin_error error;
+    struct admin_http_error error;
     json_t *health = cluster_health_get(options, &error);
     cluster_health_print_problems(health, options->prefers_tables ? stdout : stderr);
     json_decref(health);

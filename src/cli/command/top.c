@@ -3,7 +3,7 @@
  * top.c -- `flotilla top`: the cluster, its busiest topics and its slowest consumer groups, live.
  */
 #include "base/memory.h"
-#include "cli/client/admin_client.h"
+#include "cli/client/admin_http.h"
 #include "cli/command/command_table.h"
 #include "cli/tool/output.h"
 #include "cli/tool/progress.h"
@@ -265,11 +265,11 @@ static void print_frame(const struct top *top, const json_t *frame, const char *
 }
 
 /* Returns NULL with an error. */
-static json_t *fetch_frame(const struct tool_options *options, struct tool_admin_error *error)
+static json_t *fetch_frame(const struct tool_options *options, struct admin_http_error *error)
 {
-    json_t *frame = json_pack("{so}", "health", tool_admin_get_any(options, "/v1/health", error));
+    json_t *frame = json_pack("{so}", "health", admin_http_get_any(options, "/v1/health", error));
     for (size_t i = 0; frame != NULL && i < SECTIONS; i++) {
-        json_t *document = tool_admin_get_any(options, sections[i].path, error);
+        json_t *document = admin_http_get_any(options, sections[i].path, error);
         if (document == NULL) {
             json_decref(frame);
             return NULL;
@@ -300,7 +300,7 @@ static bool pause_for(const struct top *top, int64_t duration_ms)
 static int show_frames(struct top *top)
 {
     for (bool is_first = true;; is_first = false) {
-        struct tool_admin_error error = {0};
+        struct admin_http_error error = {0};
         json_t *frame = fetch_frame(top->options, &error);
         if (frame == NULL && (is_first || error.is_refusal || !top->fills_screen)) {
             return tool_fail("%s", error.text);

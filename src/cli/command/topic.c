@@ -212,14 +212,14 @@ bool topic_delete_quietly(const struct tool_options *options, const char *name)
     return status == TOOL_DONE;
 }
 
-static int find_names(struct survey *survey, void *names)
+static int find_names(struct admin_client *admin, void *names)
 {
-    if (!choice_take(survey, NULL)) {
+    if (!choice_take(admin, NULL)) {
         return TOOL_FAILED;
     }
-    for (int32_t i = 0; i < survey->topic_count; i++) {
-        if (survey->topics[i].is_chosen) {
-            names_add_list(names, survey->topics[i].name);
+    for (int32_t i = 0; i < admin->topic_count; i++) {
+        if (admin->topics[i].is_chosen) {
+            names_add_list(names, admin->topics[i].name);
         }
     }
     return TOOL_DONE;
@@ -237,7 +237,7 @@ static int run_topic_delete(const struct tool_options *options)
     /* All of several names must exist, since one of them may be a mistyped --dry-run. */
     if (has_patterns || is_dry_run || tool_positional(options, 1) != NULL ||
         strchr(tool_positional(options, 0), ',') != NULL) {
-        status = choice_check(options, NULL) ? survey_run(options, find_names, &names) : TOOL_USAGE;
+        status = choice_check(options, NULL) ? admin_run(options, find_names, &names) : TOOL_USAGE;
     } else {
         names_add_arguments(&names, options, NULL);
     }

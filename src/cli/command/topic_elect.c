@@ -83,7 +83,7 @@ static int show(const struct tool_options *options, const struct elect_leaders_r
 static int ask(const struct tool_options *options, const struct elect_leaders_request *request)
 {
     struct elect_leaders_response response;
-    struct kafka_answer answer;
+    struct kafka_response answer;
     struct wire_writer body;
     wire_writer_init(&body, 256);
     elect_leaders_request_encode(request, ELECT_VERSION, &body);
@@ -94,9 +94,9 @@ static int ask(const struct tool_options *options, const struct elect_leaders_re
     if (elect_leaders_response_decode(&response, ELECT_VERSION, &answer.cursor)) {
         status = show(options, &response);
     } else {
-        tool_fail(KAFKA_ANSWER_UNREADABLE);
+        tool_fail(KAFKA_RESPONSE_UNREADABLE);
     }
-    kafka_answer_free(&answer);
+    kafka_response_free(&answer);
     return status;
 }
 

@@ -2,7 +2,7 @@
  *
  * topic_resize.c -- flotilla topic add-partitions and trim.
  */
-#include "cli/client/measure.h"
+#include "cli/client/partitions.h"
 #include "cli/command/choice.h"
 #include "cli/command/command_table.h"
 #include "cli/tool/output.h"
@@ -19,11 +19,11 @@
 
 /* ---- add-partitions ---- */
 
-static int grow(struct survey *survey, void *context)
+static int grow(struct admin_client *admin, void *context)
 {
-    const struct tool_options *options = survey->options;
+    const struct tool_options *options = admin->options;
     const int64_t *number = context;
-    const struct survey_topic *topic = choice_find_topic(survey, tool_positional(options, 0));
+    const struct admin_topic *topic = choice_find_topic(admin, tool_positional(options, 0));
     if (topic == NULL) {
         return TOOL_FAILED;
     }
@@ -38,10 +38,10 @@ static int grow(struct survey *survey, void *context)
                                                       .validate_only =
                                                           tool_has_flag(options, "--dry-run")};
     struct create_partitions_response response;
-    if (!SURVEY_ASK(survey, &survey->first, create_partitions, CREATE_PARTITIONS_TYPE,
+    if (!ADMIN_CALL(admin, &admin->bootstrap, create_partitions, CREATE_PARTITIONS_TYPE,
                     CREATE_PARTITIONS_VERSION, &request, &response) ||
-        !survey_expect(survey, response.results_count == 1)) {
-        return tool_fail("%s", survey->error);
+        !admin_expect(admin, response.results_count == 1)) {
+        return tool_fail("%s", admin->error);
     }
     int status = kafka_request_status(topic->name, response.results->error_code,
                                       response.results->error_message);
@@ -66,37 +66,37 @@ static int run_topic_add_partitions(const struct tool_options *options)
     if (tool_positional(options, 0) == NULL || number == 0) {
         return tool_usage("topic add-partitions needs a name, and --count or --total");
     }
-    return survey_run(options, grow, &number);
+    return admin_run(options, grow, &number);
 }
 
 /* ---- trim ---- */
 
 /* All partitions are of one topic.  The request names offsets, so a repetition does no harm. */
-static bool ask_deletion(struct survey *survey, struct survey_broker *leader,
-                         struct survey_partition **partitions, int32_t count, void *unused)
+static bool ask_deletion(struct admin_client *admin, struct admin_broker *leader,
+                         struct admin_partition **partitions, int32_t count, void *unused)
 {
     (void)unused;
-    struct delete_records_request_delete_records_partition asked[MEASURE_PARTITIONS_MAX];
+    struct delete_records_request_delete_records_partition asked[PARTITIONS_PER_REQUEST_MAX];
     struct delete_records_request_delete_records_topic topic = {
         .name = wire_string_from(partitions[0]->topic->name),
         .partitions = asked,
         .partitions_count = count};
     const struct delete_records_request request = {
-        .topics = &topic, .topics_count = 1, .timeout_ms = survey->options->timeout_ms};
+        .topics = &topic, .topics_count = 1, .timeout_ms = admin->options->timeout_ms};
     struct delete_records_response response;
     for (int32_t i = 0; i < count; i++) {
         asked[i] = (struct delete_records_request_delete_records_partition){
             .partition_index = partitions[i]->index,
-            .offset = partitions[i]->offsets[SURVEY_TARGET]};
+            .offset = partitions[i]->offsets[OFFSET_TARGET]};
     }
-    if (!SURVEY_ASK(survey, leader, delete_records, DELETE_RECORDS_TYPE, DELETE_RECORDS_VERSION,
+    if (!ADMIN_CALL(admin, leader, delete_records, DELETE_RECORDS_TYPE, DELETE_RECORDS_VERSION,
                     &request, &response) ||
-        !survey_expect(survey, response.topics_count == 1)) {
+        !admin_expect(admin, response.topics_count == 1)) {
         return false;
     }
     for (int32_t i = 0; i < response.topics->partitions_count; i++) {
-        struct survey_partition *partition =
-            survey_partition(survey, topic.name, response.topics->partitions[i].partition_index);
+        struct admin_partition *partition =
+            admin_find_partition(admin, topic.name, response.topics->partitions[i].partition_index);
         if (partition != NULL) {
             partition->error = response.topics->partitions[i].error_code;
         }
@@ -104,18 +104,18 @@ static bool ask_deletion(struct survey *survey, struct survey_broker *leader,
     return true;
 }
 
-static void report_trim(const struct survey *survey, bool is_dry_run)
+static void report_trim(const struct admin_client *admin, bool is_dry_run)
 {
     json_t *rows = json_array();
-    for (struct survey_partition *at = NULL; (at = choice_next(survey, at)) != NULL;) {
-        long long start = at->offsets[SURVEY_TARGET];
-        long long deleted = start - at->offsets[SURVEY_START];
+    for (struct admin_partition *at = NULL; (at = choice_next(admin, at)) != NULL;) {
+        long long start = at->offsets[OFFSET_TARGET];
+        long long deleted = start - at->offsets[OFFSET_START];
         if (at->error == WIRE_ERROR_POLICY_VIOLATION) {
             tool_fail("%s: only a topic whose cleanup.policy includes delete can be trimmed",
                       at->topic->name);
             break;
         }
-        if (at->error == WIRE_ERROR_NONE && survey->options->json) {
+        if (at->error == WIRE_ERROR_NONE && admin->options->json) {
             json_array_append_new(rows, json_pack("{so si sI sI sb}", "topic",
                                                   tool_json_text(at->topic->name), "partition",
                                                   at->index, "start_offset", start, "deleted",
@@ -126,29 +126,29 @@ static void report_trim(const struct survey *survey, bool is_dry_run)
                    deleted == 1 ? "" : "s", start);
         }
     }
-    if (survey->options->json) {
+    if (admin->options->json) {
         tool_print_json(json_incref(rows));
     }
     json_decref(rows);
 }
 
-static int trim(struct survey *survey, void *context)
+static int trim(struct admin_client *admin, void *context)
 {
     const struct position *position = context;
-    bool is_dry_run = tool_has_flag(survey->options, "--dry-run");
+    bool is_dry_run = tool_has_flag(admin->options, "--dry-run");
     /* The first check refuses a list of topics. */
-    if (choice_find_topic(survey, tool_positional(survey->options, 0)) == NULL ||
-        !choice_take(survey, NULL) || !choice_locate(survey, *position)) {
+    if (choice_find_topic(admin, tool_positional(admin->options, 0)) == NULL ||
+        !choice_take(admin, NULL) || !choice_locate(admin, *position)) {
         return TOOL_FAILED;
     }
-    for (struct survey_partition *at = NULL; (at = choice_next(survey, at)) != NULL;) {
-        at->offsets[SURVEY_TARGET] = MAX(at->offsets[SURVEY_TARGET], at->offsets[SURVEY_START]);
+    for (struct admin_partition *at = NULL; (at = choice_next(admin, at)) != NULL;) {
+        at->offsets[OFFSET_TARGET] = MAX(at->offsets[OFFSET_TARGET], at->offsets[OFFSET_START]);
     }
-    if (!choice_check_targets(survey)) {
+    if (!choice_check_targets(admin)) {
         return TOOL_FAILED;
     }
-    bool is_done = is_dry_run || measure_at_leaders(survey, ask_deletion, NULL);
-    report_trim(survey, is_dry_run);
+    bool is_done = is_dry_run || partitions_call_leaders(admin, ask_deletion, NULL);
+    report_trim(admin, is_dry_run);
     return is_done ? TOOL_DONE : TOOL_FAILED;
 }
 
@@ -167,7 +167,7 @@ static int run_topic_trim(const struct tool_options *options)
         return tool_usage("--before: %s lies in the future; --before end deletes all records",
                           units_time(position.number).text);
     }
-    return survey_run(options, trim, &position);
+    return admin_run(options, trim, &position);
 }
 
 const struct tool_command command_topic_add_partitions = {

@@ -5,7 +5,7 @@
 #include "cli/command/topic_view.h"
 
 #include "cli/client/configs.h"
-#include "cli/client/measure.h"
+#include "cli/client/partitions.h"
 #include "cli/command/choice.h"
 #include "cli/command/command_table.h"
 #include "cli/tool/output.h"
@@ -17,21 +17,21 @@
 #include <string.h>
 #include <sys/param.h>
 
-static bool is_under_replicated(const struct survey_partition *partition)
+static bool is_under_replicated(const struct admin_partition *partition)
 {
     return partition->leader < 0 || partition->in_sync.count < partition->replicas.count;
 }
 
-static int64_t count_records(const struct survey_partition *partition)
+static int64_t count_records(const struct admin_partition *partition)
 {
     const int64_t *offsets = partition->offsets;
-    return offsets[SURVEY_END] >= 0 ? offsets[SURVEY_END] - offsets[SURVEY_START] : -1;
+    return offsets[OFFSET_END] >= 0 ? offsets[OFFSET_END] - offsets[OFFSET_START] : -1;
 }
 
 /* ---- list ---- */
 
 struct summary {
-    const struct survey_topic *topic;
+    const struct admin_topic *topic;
     int32_t replicas;
     int32_t leaderless;
     int32_t under_replicated;
@@ -46,11 +46,11 @@ static void add_known(int64_t *sum, int64_t part)
     *sum = *sum >= 0 && part >= 0 ? *sum + part : -1;
 }
 
-static struct summary sum_up(const struct survey_topic *topic)
+static struct summary sum_up(const struct admin_topic *topic)
 {
     struct summary sum = {.topic = topic};
     for (int32_t i = 0; i < topic->partition_count; i++) {
-        const struct survey_partition *partition = &topic->partitions[i];
+        const struct admin_partition *partition = &topic->partitions[i];
         sum.replicas =
             i == 0 ? partition->replicas.count : MIN(sum.replicas, partition->replicas.count);
         sum.leaderless += partition->leader < 0;
@@ -124,25 +124,25 @@ static void print_list_lines(const struct summary *sums, size_t count, bool is_q
     }
 }
 
-static int list(struct survey *survey, void *unused)
+static int list(struct admin_client *admin, void *unused)
 {
     (void)unused;
-    const struct tool_options *options = survey->options;
+    const struct tool_options *options = admin->options;
     bool is_by_size = tool_has_flag(options, "--by-size");
     bool is_quiet = tool_has_flag(options, "--quiet");
     bool is_table = !is_quiet && (options->prefers_tables || is_by_size);
-    struct summary *sums = survey_allocate(survey, (size_t)survey->topic_count, sizeof *sums);
+    struct summary *sums = admin_allocate(admin, (size_t)admin->topic_count, sizeof *sums);
     size_t count = 0;
-    if (!choice_take(survey, NULL)) {
+    if (!choice_take(admin, NULL)) {
         return TOOL_FAILED;
     }
     if (options->json || is_table || is_by_size) {
-        measure_glance(survey);
-        measure_sizes(survey);
+        partitions_try_offsets(admin);
+        partitions_describe_sizes(admin);
     }
-    for (int32_t i = 0; i < survey->topic_count; i++) {
-        if (survey->topics[i].is_chosen) {
-            sums[count++] = sum_up(&survey->topics[i]);
+    for (int32_t i = 0; i < admin->topic_count; i++) {
+        if (admin->topics[i].is_chosen) {
+            sums[count++] = sum_up(&admin->topics[i]);
         }
     }
     if (is_by_size) {
@@ -160,12 +160,12 @@ static int list(struct survey *survey, void *unused)
 
 static int run_topic_list(const struct tool_options *options)
 {
-    return choice_check(options, NULL) ? survey_run(options, list, NULL) : TOOL_USAGE;
+    return choice_check(options, NULL) ? admin_run(options, list, NULL) : TOOL_USAGE;
 }
 
 /* ---- describe ---- */
 
-static json_t *ids_json(struct survey_ids brokers)
+static json_t *ids_json(struct admin_ids brokers)
 {
     json_t *array = json_array();
     for (int32_t i = 0; i < brokers.count; i++) {
@@ -174,18 +174,18 @@ static json_t *ids_json(struct survey_ids brokers)
     return array;
 }
 
-json_t *topic_view_partitions(const struct survey_topic *topic)
+json_t *topic_view_partitions(const struct admin_topic *topic)
 {
     json_t *rows = json_array();
     for (int32_t i = 0; i < topic->partition_count; i++) {
-        const struct survey_partition *at = &topic->partitions[i];
+        const struct admin_partition *at = &topic->partitions[i];
         if (at->is_chosen) {
             json_array_append_new(
                 rows,
                 json_pack("{si si so so so so so so}", "partition", at->index, "leader", at->leader,
                           "replicas", ids_json(at->replicas), "in_sync", ids_json(at->in_sync),
-                          "start_offset", tool_json_number(at->offsets[SURVEY_START]), "end_offset",
-                          tool_json_number(at->offsets[SURVEY_END]), "bytes",
+                          "start_offset", tool_json_number(at->offsets[OFFSET_START]), "end_offset",
+                          tool_json_number(at->offsets[OFFSET_END]), "bytes",
                           tool_json_number(at->bytes), "disk_bytes",
                           tool_json_number(at->disk_bytes)));
         }
@@ -197,7 +197,7 @@ struct ids_text {
     char text[400];
 };
 
-static struct ids_text ids_text(struct survey_ids brokers)
+static struct ids_text ids_text(struct admin_ids brokers)
 {
     struct ids_text result = {""};
     for (int32_t i = 0; i < brokers.count; i++) {
@@ -208,20 +208,20 @@ static struct ids_text ids_text(struct survey_ids brokers)
     return result;
 }
 
-static void print_partition(const struct survey_partition *partition)
+static void print_partition(const struct admin_partition *partition)
 {
     printf("  partition %d  leader %d  replicas %s  in sync %s  offsets ", partition->index,
            partition->leader, ids_text(partition->replicas).text,
            ids_text(partition->in_sync).text);
-    if (partition->offsets[SURVEY_END] < 0) {
+    if (partition->offsets[OFFSET_END] < 0) {
         puts("unknown");
     } else {
-        printf("%lld..%lld\n", (long long)partition->offsets[SURVEY_START],
-               (long long)partition->offsets[SURVEY_END]);
+        printf("%lld..%lld\n", (long long)partition->offsets[OFFSET_START],
+               (long long)partition->offsets[OFFSET_END]);
     }
 }
 
-static void add_partition(struct table *table, const struct survey_partition *partition)
+static void add_partition(struct table *table, const struct admin_partition *partition)
 {
     table_add(table, "%d", partition->index);
     if (partition->leader >= 0) {
@@ -233,12 +233,12 @@ static void add_partition(struct table *table, const struct survey_partition *pa
     table_add(table, "%s", ids_text(partition->replicas).text);
     table_add(table, "%s", ids_text(partition->in_sync).text);
     table_colour(table, is_under_replicated(partition) ? COLOUR_YELLOW : COLOUR_NONE);
-    table_add_number(table, partition->offsets[SURVEY_START]);
-    table_add_number(table, partition->offsets[SURVEY_END]);
+    table_add_number(table, partition->offsets[OFFSET_START]);
+    table_add_number(table, partition->offsets[OFFSET_END]);
     table_add(table, "%s", units_size(partition->bytes).text);
 }
 
-static void print_topic(const struct survey_topic *topic, json_t *configs, bool is_table)
+static void print_topic(const struct admin_topic *topic, json_t *configs, bool is_table)
 {
     struct table *table =
         is_table ? table_new(">PARTITION|>LEADER|REPLICAS|IN SYNC|>START|>END|>SIZE") : NULL;
@@ -265,50 +265,50 @@ static void print_topic(const struct survey_topic *topic, json_t *configs, bool 
     }
 }
 
-static int describe_topic(struct survey *survey, const struct survey_topic *topic)
+static int describe_topic(struct admin_client *admin, const struct admin_topic *topic)
 {
-    json_t *configs = configs_of_topic(survey, topic->name);
+    json_t *configs = configs_of_topic(admin, topic->name);
     if (configs == NULL) {
-        return tool_fail("%s: the broker did not send the configs: %s", topic->name, survey->error);
+        return tool_fail("%s: the broker did not send the configs: %s", topic->name, admin->error);
     }
     if (json_is_null(configs)) {
         tool_fail("%s: the configs are left out, as they need the right describe-configs",
                   topic->name);
     }
-    if (survey->options->json) {
+    if (admin->options->json) {
         tool_print_json(json_pack("{so so sO}", "topic", tool_json_text(topic->name), "partitions",
                                   topic_view_partitions(topic), "configs", configs));
     } else {
-        print_topic(topic, configs, survey->options->prefers_tables);
+        print_topic(topic, configs, admin->options->prefers_tables);
     }
     json_decref(configs);
     return TOOL_DONE;
 }
 
-static int describe(struct survey *survey, void *unused)
+static int describe(struct admin_client *admin, void *unused)
 {
     (void)unused;
-    const struct tool_options *options = survey->options;
+    const struct tool_options *options = admin->options;
     bool wants_short = tool_has_flag(options, "--under-replicated");
     bool wants_leaderless = tool_has_flag(options, "--leaderless");
-    const struct survey_topic *shown = NULL;
+    const struct admin_topic *shown = NULL;
     int status = TOOL_DONE;
-    if (!choice_take(survey, NULL)) {
+    if (!choice_take(admin, NULL)) {
         return TOOL_FAILED;
     }
-    for (struct survey_partition *at = NULL; (at = choice_next(survey, at)) != NULL;) {
+    for (struct admin_partition *at = NULL; (at = choice_next(admin, at)) != NULL;) {
         at->is_chosen = wants_short ? is_under_replicated(at) : !wants_leaderless || at->leader < 0;
     }
-    measure_glance(survey);
+    partitions_try_offsets(admin);
     if (options->json || options->prefers_tables) {
-        measure_sizes(survey);
+        partitions_describe_sizes(admin);
     }
-    for (struct survey_partition *at = NULL;
-         status == TOOL_DONE && (at = choice_next(survey, at)) != NULL;) {
+    for (struct admin_partition *at = NULL;
+         status == TOOL_DONE && (at = choice_next(admin, at)) != NULL;) {
         if (at->topic != shown) {
             fputs(shown != NULL && options->prefers_tables ? "\n" : "", stdout);
             shown = at->topic;
-            status = describe_topic(survey, shown);
+            status = describe_topic(admin, shown);
         }
     }
     if (shown == NULL) {
@@ -324,7 +324,7 @@ static int run_topic_describe(const struct tool_options *options)
         !tool_has_flag(options, "--leaderless")) {
         return tool_usage("topic describe needs a name");
     }
-    return choice_check(options, NULL) ? survey_run(options, describe, NULL) : TOOL_USAGE;
+    return choice_check(options, NULL) ? admin_run(options, describe, NULL) : TOOL_USAGE;
 }
 
 const struct tool_command command_topic_list = {

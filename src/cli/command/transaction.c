@@ -85,12 +85,12 @@ static void print_ids(const json_t *rows)
     table_print(table);
 }
 
-static int list_ids(struct survey *survey, void *unused)
+static int list_ids(struct admin_client *admin, void *unused)
 {
     (void)unused;
     struct transactions transactions = {0};
-    bool takes_all = !tool_has_flag(survey->options, "--open");
-    bool is_listed = transactions_list(survey, &transactions);
+    bool takes_all = !tool_has_flag(admin->options, "--open");
+    bool is_listed = transactions_list(admin, &transactions);
     bool is_described = true;
     json_t *rows = json_array();
     for (size_t i = 0; i < transactions.count && is_described; i++) {
@@ -98,12 +98,12 @@ static int list_ids(struct survey *survey, void *unused)
         if (!takes_all && !transactions_is_open(each)) {
             continue;
         }
-        is_described = transactions_describe(survey, each);
+        is_described = transactions_describe(admin, each);
         if (is_described && (takes_all ? each->state != NULL : transactions_is_open(each))) {
             json_array_append_new(rows, document_of(each));
         }
     }
-    print(survey->options, rows, print_ids);
+    print(admin->options, rows, print_ids);
     transactions_free(&transactions);
     return is_listed && is_described ? TOOL_DONE : TOOL_FAILED;
 }
@@ -127,15 +127,15 @@ static void print_blockers(const json_t *rows)
     table_print(table);
 }
 
-static int list_blockers(struct survey *survey, void *unused)
+static int list_blockers(struct admin_client *admin, void *unused)
 {
     (void)unused;
     struct blockers blockers = {0};
-    if (!choice_take(survey, "--topic")) {
+    if (!choice_take(admin, "--topic")) {
         return TOOL_FAILED;
     }
-    bool is_complete = blockers_find(survey, &blockers);
-    is_complete = blockers_judge(survey, &blockers) && is_complete;
+    bool is_complete = blockers_find(admin, &blockers);
+    is_complete = blockers_judge(admin, &blockers) && is_complete;
     json_t *rows = json_array();
     for (size_t i = 0; i < blockers.count; i++) {
         const struct blocker *each = &blockers.items[i];
@@ -146,7 +146,7 @@ static int list_blockers(struct survey *survey, void *unused)
         set_offsets(row, each);
         json_array_append_new(rows, row);
     }
-    print(survey->options, rows, print_blockers);
+    print(admin->options, rows, print_blockers);
     blockers_free(&blockers);
     return is_complete ? TOOL_DONE : TOOL_FAILED;
 }
@@ -155,7 +155,7 @@ static int run_transaction_list(const struct tool_options *options)
 {
     bool is_by_partition =
         tool_has_flag(options, "--blocking") || tool_has_flag(options, "--topic");
-    return survey_run(options, is_by_partition ? list_blockers : list_ids, NULL);
+    return admin_run(options, is_by_partition ? list_blockers : list_ids, NULL);
 }
 
 /* ---- describe ---- */
@@ -182,19 +182,19 @@ static void print_description(const json_t *document)
 }
 
 /* Adds the offsets to the rows of a transaction's partitions.  Returns false after a message. */
-static bool locate(struct survey *survey, const struct transaction *transaction, const json_t *rows)
+static bool locate(struct admin_client *admin, const struct transaction *transaction,
+                   const json_t *rows)
 {
     struct blockers blockers = {0};
-    for (int32_t i = 0; i < survey->partition_count; i++) {
-        survey->partitions[i].is_chosen =
-            transactions_includes(transaction, &survey->partitions[i]);
+    for (int32_t i = 0; i < admin->partition_count; i++) {
+        admin->partitions[i].is_chosen = transactions_includes(transaction, &admin->partitions[i]);
     }
-    bool is_complete = blockers_find(survey, &blockers);
+    bool is_complete = blockers_find(admin, &blockers);
     size_t next = 0; /* blockers and rows have the same order */
     for (int32_t i = 0; i < transaction->partition_count; i++) {
         const struct transaction_partition *each = &transaction->partitions[i];
-        const struct survey_partition *partition =
-            survey_partition(survey, wire_string_from(each->topic), each->index);
+        const struct admin_partition *partition =
+            admin_find_partition(admin, wire_string_from(each->topic), each->index);
         const struct blocker *own = NULL;
         for (; next < blockers.count && blockers.items[next].partition == partition; next++) {
             if (blockers.items[next].producer_id == transaction->producer_id) {
@@ -207,14 +207,14 @@ static bool locate(struct survey *survey, const struct transaction *transaction,
     return is_complete;
 }
 
-static int describe(struct survey *survey, void *unused)
+static int describe(struct admin_client *admin, void *unused)
 {
     (void)unused;
     int status = TOOL_DONE;
     const char *id;
-    for (int cursor = 0; (id = tool_next_value(survey->options, NULL, &cursor)) != NULL;) {
+    for (int cursor = 0; (id = tool_next_value(admin->options, NULL, &cursor)) != NULL;) {
         struct transaction transaction = {.id = wire_string_from(id), .coordinator = -1};
-        if (!transactions_describe(survey, &transaction)) {
+        if (!transactions_describe(admin, &transaction)) {
             return TOOL_FAILED;
         }
         if (transaction.state == NULL) {
@@ -222,10 +222,10 @@ static int describe(struct survey *survey, void *unused)
             continue;
         }
         json_t *document = document_of(&transaction);
-        if (!locate(survey, &transaction, json_object_get(document, "partitions"))) {
+        if (!locate(admin, &transaction, json_object_get(document, "partitions"))) {
             status = TOOL_FAILED;
         }
-        print(survey->options, document, print_description);
+        print(admin->options, document, print_description);
     }
     return status;
 }
@@ -233,7 +233,7 @@ static int describe(struct survey *survey, void *unused)
 static int run_transaction_describe(const struct tool_options *options)
 {
     return tool_positional(options, 0) != NULL
-               ? survey_run(options, describe, NULL)
+               ? admin_run(options, describe, NULL)
                : tool_usage("transaction describe needs a transactional id");
 }
 

@@ -21,12 +21,12 @@ struct place {
     int64_t start_offset;
 };
 
-static int abort_by_id(struct survey *survey, void *unused)
+static int abort_by_id(struct admin_client *admin, void *unused)
 {
     (void)unused;
-    const char *id = tool_positional(survey->options, 0);
+    const char *id = tool_positional(admin->options, 0);
     struct transaction transaction = {.id = wire_string_from(id), .coordinator = -1};
-    if (!transactions_describe(survey, &transaction)) {
+    if (!transactions_describe(admin, &transaction)) {
         return TOOL_FAILED;
     }
     if (transaction.state == NULL) {
@@ -40,10 +40,10 @@ static int abort_by_id(struct survey *survey, void *unused)
                          "nothing was changed",
                          id, transaction.state);
     }
-    if (!transactions_fence(survey, &transaction)) {
+    if (!transactions_fence(admin, &transaction)) {
         return TOOL_FAILED;
     }
-    if (survey->options->json) {
+    if (admin->options->json) {
         tool_print_json(
             json_pack("{so ss}", "transactional_id", tool_json_text(id), "result", "aborted"));
     } else {
@@ -53,22 +53,22 @@ static int abort_by_id(struct survey *survey, void *unused)
     return TOOL_DONE;
 }
 
-static int abort_blocker(struct survey *survey, const struct blocker *blocker)
+static int abort_blocker(struct admin_client *admin, const struct blocker *blocker)
 {
-    const struct survey_partition *partition = blocker->partition;
+    const struct admin_partition *partition = blocker->partition;
     if (blocker->verdict == BLOCKER_OPEN) {
         return tool_fail("this transaction does not hang; abort all of it by its id: %s",
                          blocker->transactional_id.data);
     }
-    if (blocker->verdict == BLOCKER_UNKNOWN && !tool_has_flag(survey->options, "--force")) {
+    if (blocker->verdict == BLOCKER_UNKNOWN && !tool_has_flag(admin->options, "--force")) {
         return tool_fail("no transactional id that you may describe has producer %lld; add --force "
                          "if you may describe all ids",
                          (long long)blocker->producer_id);
     }
-    if (!blockers_abort(survey, blocker)) {
+    if (!blockers_abort(admin, blocker)) {
         return TOOL_FAILED;
     }
-    if (survey->options->json) {
+    if (admin->options->json) {
         tool_print_json(json_pack("{so si sI ss}", "topic", tool_json_text(partition->topic->name),
                                   "partition", partition->index, "start_offset",
                                   (json_int_t)blocker->start_offset, "result", "aborted"));
@@ -80,12 +80,12 @@ static int abort_blocker(struct survey *survey, const struct blocker *blocker)
     return TOOL_DONE;
 }
 
-static int abort_at(struct survey *survey, const struct blockers *blockers,
+static int abort_at(struct admin_client *admin, const struct blockers *blockers,
                     const struct place *place)
 {
     for (size_t i = 0; i < blockers->count; i++) {
         if (blockers->items[i].start_offset == place->start_offset) {
-            return abort_blocker(survey, &blockers->items[i]);
+            return abort_blocker(admin, &blockers->items[i]);
         }
     }
     return tool_fail("%s-%lld: no open transaction starts at offset %lld; see flotilla transaction "
@@ -93,15 +93,15 @@ static int abort_at(struct survey *survey, const struct blockers *blockers,
                      place->topic, (long long)place->partition, (long long)place->start_offset);
 }
 
-static int abort_by_place(struct survey *survey, void *context)
+static int abort_by_place(struct admin_client *admin, void *context)
 {
     const struct place *place = context;
     struct blockers blockers = {0};
     /* The first check refuses a list of topics. */
-    bool is_judged = choice_find_topic(survey, place->topic) != NULL &&
-                     choice_take(survey, "--topic") && blockers_find(survey, &blockers) &&
-                     blockers_judge(survey, &blockers);
-    int status = is_judged ? abort_at(survey, &blockers, place) : TOOL_FAILED;
+    bool is_judged = choice_find_topic(admin, place->topic) != NULL &&
+                     choice_take(admin, "--topic") && blockers_find(admin, &blockers) &&
+                     blockers_judge(admin, &blockers);
+    int status = is_judged ? abort_at(admin, &blockers, place) : TOOL_FAILED;
     blockers_free(&blockers);
     return status;
 }
@@ -111,7 +111,7 @@ static int run_transaction_abort(const struct tool_options *options)
     struct place place = {tool_take_option(options, "--topic"), -1, -1};
     bool has_id = tool_positional(options, 0) != NULL;
     if (has_id && options->argument_count == 1) {
-        return survey_run(options, abort_by_id, NULL);
+        return admin_run(options, abort_by_id, NULL);
     }
     if (!tool_check_once(options, "--topic --partition --start-offset") ||
         !tool_take_number(options, "--partition", 0, INT32_MAX, &place.partition) ||
@@ -122,7 +122,7 @@ static int run_transaction_abort(const struct tool_options *options)
         return tool_usage(
             "transaction abort needs an id alone, or else --topic, --partition and --start-offset");
     }
-    return survey_run(options, abort_by_place, &place);
+    return admin_run(options, abort_by_place, &place);
 }
 
 const struct tool_command command_transaction_abort = {

@@ -53,7 +53,7 @@ static int read_users(struct wire_cursor *cursor, json_t *rows)
 {
     struct describe_user_scram_credentials_response response;
     if (!describe_user_scram_credentials_response_decode(&response, VERSION, cursor)) {
-        return tool_fail(KAFKA_ANSWER_UNREADABLE);
+        return tool_fail(KAFKA_RESPONSE_UNREADABLE);
     }
     int status = kafka_request_status("users", response.error_code, response.error_message);
     for (int32_t i = 0; i < response.results_count && status == TOOL_DONE; i++) {
@@ -73,7 +73,7 @@ static int describe(const struct tool_options *options, const char *name, json_t
                                                                          wire_string_from(name)};
     const struct describe_user_scram_credentials_request request = {
         .users = &user, .users_count = name != NULL ? 1 : -1};
-    struct kafka_answer answer;
+    struct kafka_response answer;
     struct wire_writer body;
     wire_writer_init(&body, 64);
     describe_user_scram_credentials_request_encode(&request, VERSION, &body);
@@ -82,7 +82,7 @@ static int describe(const struct tool_options *options, const char *name, json_t
         return TOOL_FAILED;
     }
     int status = read_users(&answer.cursor, rows);
-    kafka_answer_free(&answer);
+    kafka_response_free(&answer);
     return status;
 }
 
@@ -116,7 +116,7 @@ static int alter(const struct tool_options *options, const char *name,
                  const struct alter_user_scram_credentials_request *request, int *change_count)
 {
     struct alter_user_scram_credentials_response response;
-    struct kafka_answer answer;
+    struct kafka_response answer;
     struct wire_writer body;
     wire_writer_init(&body, 1024);
     alter_user_scram_credentials_request_encode(request, VERSION, &body);
@@ -126,14 +126,14 @@ static int alter(const struct tool_options *options, const char *name,
     int status = TOOL_DONE;
     if (!alter_user_scram_credentials_response_decode(&response, VERSION, &answer.cursor) ||
         response.results_count != 1) {
-        status = tool_fail(KAFKA_ANSWER_UNREADABLE);
+        status = tool_fail(KAFKA_RESPONSE_UNREADABLE);
     } else if (request->deletions_count == 0 ||
                response.results->error_code != WIRE_ERROR_RESOURCE_NOT_FOUND) {
         status = kafka_request_status(name, response.results->error_code,
                                       response.results->error_message);
         *change_count += status == TOOL_DONE;
     }
-    kafka_answer_free(&answer);
+    kafka_response_free(&answer);
     return status;
 }
 

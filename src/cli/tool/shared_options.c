@@ -172,7 +172,7 @@ bool shared_options_take(struct tool_options *options, bool uses_profiles)
         return false;
     }
     options->brokers = values[SHARED_BROKERS] != NULL ? values[SHARED_BROKERS] : DEFAULT_BROKERS;
-    options->admin = values[SHARED_ADMIN];
+    options->admin_addresses = values[SHARED_ADMIN];
     options->has_default_brokers = values[SHARED_BROKERS] == NULL;
     options->timeout_ms = (int)timeout_ms;
     options->reach_ms = values[SHARED_TIMEOUT] != NULL ? (int)timeout_ms : DEFAULT_REACH_MS;

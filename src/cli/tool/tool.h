@@ -41,9 +41,9 @@ struct tool_argument {
 };
 
 struct tool_options {
-    const char *brokers; /* bootstrap list */
-    const char *admin;   /* admin addresses, separated by commas; NULL: the brokers tell them */
-    bool has_default_brokers; /* the user has not named any */
+    const char *brokers;         /* bootstrap list */
+    const char *admin_addresses; /* separated by commas; NULL: the brokers name them */
+    bool has_default_brokers;    /* the user has not named any */
     bool json;
     bool prefers_tables; /* where a command also has plain lines for scripts */
     int timeout_ms;      /* longest wait for an answer */
