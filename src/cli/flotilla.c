@@ -4,6 +4,7 @@
  */
 #include "base/hash.h"
 #include "base/version.h"
+#include "cli/client/admin_client.h"
 #include "cli/command/command_table.h"
 #include "cli/tool/command_line.h"
 #include "cli/tool/help.h"
@@ -17,11 +18,19 @@
 
 #define WATCH_MS 2000
 
+static int run_once(const struct tool_command *command, const struct tool_options *options)
+{
+    admin_init(options->admin, options);
+    int status = command->run(options);
+    admin_free(options->admin);
+    return status;
+}
+
 static int run_or_watch(const struct tool_command *command, const struct tool_options *options)
 {
     int status;
     if (!tool_has_flag(options, "--watch")) {
-        return command->run(options);
+        return run_once(command, options);
     }
     progress_catch_interrupts();
     do {
@@ -29,7 +38,7 @@ static int run_or_watch(const struct tool_command *command, const struct tool_op
             printf("%s%s\n", tool_output_is_terminal() ? "\033[H\033[J" : "",
                    units_time(units_now_ms()).text);
         }
-        status = command->run(options);
+        status = run_once(command, options);
     } while (status != TOOL_USAGE && tool_output_is_good() && progress_pause(WATCH_MS));
     return status;
 }
@@ -38,8 +47,10 @@ static int run(const struct command_line *line)
 {
     struct tool_problem problem = {0};
     struct security security = {0};
+    struct admin_client admin;
     struct tool_options options = {.security = &security,
                                    .problem = &problem,
+                                   .admin = &admin,
                                    .shared = line->shared,
                                    .arguments = line->arguments,
                                    .argument_count = line->argument_count};

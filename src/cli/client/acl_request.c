@@ -4,14 +4,10 @@
  */
 #include "cli/client/acl_request.h"
 
-#include "base/memory.h"
-#include "cli/client/kafka_request.h"
 #include "wire/create_acls.h"
 #include "wire/delete_acls.h"
 #include "wire/describe_acls.h"
 #include "wire/error.h"
-
-#define VERSION 3
 
 struct acl acl_request_filter(const char *principal)
 {
@@ -29,7 +25,7 @@ struct acl acl_request_filter(const char *principal)
 static bool judge(int *status, int16_t error, struct wire_string message)
 {
     if (*status == TOOL_DONE) {
-        *status = kafka_request_status("ACLs", error, message);
+        *status = admin_check_error("ACLs", error, message);
     }
     return error == WIRE_ERROR_NONE;
 }
@@ -44,32 +40,12 @@ static void keep(int *status, struct acl_table *table, const struct acl *acl)
     }
 }
 
-/* ---- CreateAcls ---- */
-
-static int read_created(struct wire_cursor *cursor, const struct acl *acls, int32_t count,
-                        struct acl_table *created)
-{
-    struct create_acls_response response;
-    if (!create_acls_response_decode(&response, VERSION, cursor) ||
-        response.results_count != count) {
-        return tool_fail(KAFKA_RESPONSE_UNREADABLE);
-    }
-    int status = TOOL_DONE;
-    for (int32_t i = 0; i < count; i++) {
-        if (judge(&status, response.results[i].error_code, response.results[i].error_message)) {
-            keep(&status, created, &acls[i]);
-        }
-    }
-    return status;
-}
-
-int acl_request_create(const struct tool_options *options, const struct acl *acls, int32_t count,
+int acl_request_create(struct admin_client *admin, const struct acl *acls, int32_t count,
                        struct acl_table *created)
 {
     struct create_acls_request request = {.creations_count = count};
-    struct kafka_response answer;
-    struct wire_writer body;
-    request.creations = memory_allocate((size_t)count * sizeof *request.creations);
+    struct create_acls_response response;
+    request.creations = admin_allocate(admin, (size_t)count, sizeof *request.creations);
     for (int32_t i = 0; i < count; i++) {
         request.creations[i] =
             (struct create_acls_request_acl_creation){.resource_type = acls[i].resource_type,
@@ -80,24 +56,32 @@ int acl_request_create(const struct tool_options *options, const struct acl *acl
                                                       .operation = acls[i].operation,
                                                       .permission_type = acls[i].permission};
     }
-    wire_writer_init(&body, 256);
-    create_acls_request_encode(&request, VERSION, &body);
-    memory_free(request.creations);
-    if (!kafka_request_ask(options, CREATE_ACLS_TYPE, VERSION, &body, &answer)) {
-        return TOOL_FAILED;
+    if (!ADMIN_CALL_ANY(admin, create_acls, &request, &response) ||
+        !admin_expect(admin, response.results_count == count)) {
+        return admin_report(admin);
     }
-    int status = read_created(&answer.cursor, acls, count, created);
-    kafka_response_free(&answer);
+    int status = TOOL_DONE;
+    for (int32_t i = 0; i < count; i++) {
+        if (judge(&status, response.results[i].error_code, response.results[i].error_message)) {
+            keep(&status, created, &acls[i]);
+        }
+    }
     return status;
 }
 
-/* ---- DescribeAcls ---- */
-
-static int read_found(struct wire_cursor *cursor, struct acl_table *found)
+int acl_request_describe(struct admin_client *admin, const struct acl *filter,
+                         struct acl_table *found)
 {
+    const struct describe_acls_request request = {.resource_type_filter = filter->resource_type,
+                                                  .resource_name_filter = filter->resource_name,
+                                                  .pattern_type_filter = filter->pattern_type,
+                                                  .principal_filter = filter->principal,
+                                                  .host_filter = filter->host,
+                                                  .operation = filter->operation,
+                                                  .permission_type = filter->permission};
     struct describe_acls_response response;
-    if (!describe_acls_response_decode(&response, VERSION, cursor)) {
-        return tool_fail(KAFKA_RESPONSE_UNREADABLE);
+    if (!ADMIN_CALL_ANY(admin, describe_acls, &request, &response)) {
+        return admin_report(admin);
     }
     int status = TOOL_DONE;
     judge(&status, response.error_code, response.error_message);
@@ -118,35 +102,24 @@ static int read_found(struct wire_cursor *cursor, struct acl_table *found)
     return status;
 }
 
-int acl_request_describe(const struct tool_options *options, const struct acl *filter,
-                         struct acl_table *found)
+int acl_request_delete(struct admin_client *admin, const struct acl *filters, int32_t count,
+                       struct acl_table *deleted)
 {
-    const struct describe_acls_request request = {.resource_type_filter = filter->resource_type,
-                                                  .resource_name_filter = filter->resource_name,
-                                                  .pattern_type_filter = filter->pattern_type,
-                                                  .principal_filter = filter->principal,
-                                                  .host_filter = filter->host,
-                                                  .operation = filter->operation,
-                                                  .permission_type = filter->permission};
-    struct kafka_response answer;
-    struct wire_writer body;
-    wire_writer_init(&body, 256);
-    describe_acls_request_encode(&request, VERSION, &body);
-    if (!kafka_request_ask(options, DESCRIBE_ACLS_TYPE, VERSION, &body, &answer)) {
-        return TOOL_FAILED;
-    }
-    int status = read_found(&answer.cursor, found);
-    kafka_response_free(&answer);
-    return status;
-}
-
-/* ---- DeleteAcls ---- */
-
-static int read_deleted(struct wire_cursor *cursor, struct acl_table *deleted)
-{
+    struct delete_acls_request request = {.filters_count = count};
     struct delete_acls_response response;
-    if (!delete_acls_response_decode(&response, VERSION, cursor)) {
-        return tool_fail(KAFKA_RESPONSE_UNREADABLE);
+    request.filters = admin_allocate(admin, (size_t)count, sizeof *request.filters);
+    for (int32_t i = 0; i < count; i++) {
+        request.filters[i] = (struct delete_acls_request_delete_acls_filter){
+            .resource_type_filter = filters[i].resource_type,
+            .resource_name_filter = filters[i].resource_name,
+            .pattern_type_filter = filters[i].pattern_type,
+            .principal_filter = filters[i].principal,
+            .host_filter = filters[i].host,
+            .operation = filters[i].operation,
+            .permission_type = filters[i].permission};
+    }
+    if (!ADMIN_CALL_ANY(admin, delete_acls, &request, &response)) {
+        return admin_report(admin);
     }
     int status = TOOL_DONE;
     for (int32_t i = 0; i < response.filter_results_count; i++) {
@@ -168,33 +141,5 @@ static int read_deleted(struct wire_cursor *cursor, struct acl_table *deleted)
             }
         }
     }
-    return status;
-}
-
-int acl_request_delete(const struct tool_options *options, const struct acl *filters, int32_t count,
-                       struct acl_table *deleted)
-{
-    struct delete_acls_request request = {.filters_count = count};
-    struct kafka_response answer;
-    struct wire_writer body;
-    request.filters = memory_allocate((size_t)count * sizeof *request.filters);
-    for (int32_t i = 0; i < count; i++) {
-        request.filters[i] = (struct delete_acls_request_delete_acls_filter){
-            .resource_type_filter = filters[i].resource_type,
-            .resource_name_filter = filters[i].resource_name,
-            .pattern_type_filter = filters[i].pattern_type,
-            .principal_filter = filters[i].principal,
-            .host_filter = filters[i].host,
-            .operation = filters[i].operation,
-            .permission_type = filters[i].permission};
-    }
-    wire_writer_init(&body, 256);
-    delete_acls_request_encode(&request, VERSION, &body);
-    memory_free(request.filters);
-    if (!kafka_request_ask(options, DELETE_ACLS_TYPE, VERSION, &body, &answer)) {
-        return TOOL_FAILED;
-    }
-    int status = read_deleted(&answer.cursor, deleted);
-    kafka_response_free(&answer);
     return status;
 }

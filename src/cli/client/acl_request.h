@@ -10,14 +10,14 @@
 #ifndef CLI_CLIENT_ACL_REQUEST_H
 #define CLI_CLIENT_ACL_REQUEST_H
 
-#include "cli/tool/tool.h"
+#include "cli/client/admin_client.h"
 #include "cluster/acl.h"
 
-int acl_request_create(const struct tool_options *options, const struct acl *acls, int32_t count,
+int acl_request_create(struct admin_client *admin, const struct acl *acls, int32_t count,
                        struct acl_table *created);
-int acl_request_describe(const struct tool_options *options, const struct acl *filter,
+int acl_request_describe(struct admin_client *admin, const struct acl *filter,
                          struct acl_table *found);
-int acl_request_delete(const struct tool_options *options, const struct acl *filters, int32_t count,
+int acl_request_delete(struct admin_client *admin, const struct acl *filters, int32_t count,
                        struct acl_table *deleted);
 
 /* Returns the filter for all ACLs of a principal; NULL: of all principals. */

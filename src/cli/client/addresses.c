@@ -99,7 +99,8 @@ static char *ask_brokers(const struct tool_options *options, struct admin_http_e
     char *list = NULL;
     impatient.timeout_ms = impatient.reach_ms = MIN(options->reach_ms, LOOK_MS);
     impatient.tries_once = true;
-    if (!admin_open(&admin, &impatient)) {
+    admin_init(&admin, &impatient);
+    if (!admin_load_metadata(&admin)) {
         snprintf(error->text, sizeof error->text, "%.290s%s", admin.error,
                  admin.is_refused
                      ? ""
@@ -117,7 +118,7 @@ static char *ask_brokers(const struct tool_options *options, struct admin_http_e
         }
     }
     error->is_refusal = admin.is_refused;
-    admin_close(&admin);
+    admin_free(&admin);
     return list;
 }
 

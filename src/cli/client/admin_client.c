@@ -1,29 +1,40 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * admin_client.c -- see admin_client.h.
+ * admin_client.c -- the requests and errors of the admin client; see admin_client.h.
  */
 #include "cli/client/admin_client.h"
 
 #include "base/assert.h"
 #include "cli/client/addresses.h"
-#include "cli/tool/names.h"
-#include "cli/tool/progress.h"
-#include "cli/tool/units.h"
-#include "wire/metadata.h"
+#include "cli/client/broker_connection.h"
 
 #include <stdarg.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
 
-#define METADATA_VERSION 9
-#define PAUSE_MS 100
-#define TRY_MS_MAX 5000 /* longest wait for a broker that hangs, while another may answer */
+void admin_init(struct admin_client *admin, const struct tool_options *options)
+{
+    *admin = (struct admin_client){.options = options, .bootstrap.channel.descriptor = -1};
+    arena_init(&admin->arena, SIZE_MAX / 2);
+    map_init(&admin->topics_by_name);
+}
 
-typedef struct metadata_response_metadata_response_broker listed_broker;
-typedef struct metadata_response_metadata_response_topic listed_topic;
-typedef struct metadata_response_metadata_response_partition listed_partition;
+void admin_disconnect(struct admin_client *admin)
+{
+    channel_close(&admin->bootstrap.channel);
+    for (int32_t i = 0; i < admin->broker_count; i++) {
+        channel_close(&admin->brokers[i].channel);
+    }
+}
+
+void admin_free(struct admin_client *admin)
+{
+    admin_disconnect(admin);
+    kafka_response_free(&admin->response);
+    map_free(&admin->topics_by_name);
+    arena_free(&admin->arena);
+}
 
 void *admin_allocate(struct admin_client *admin, size_t count, size_t size)
 {
@@ -38,31 +49,7 @@ const char *admin_copy_string(struct admin_client *admin, struct wire_string tex
     return length > 0 ? memcpy(admin_allocate(admin, length + 1, 1), text.data, length) : "";
 }
 
-struct admin_broker *admin_find_broker(const struct admin_client *admin, int32_t id)
-{
-    for (int32_t i = 0; i < admin->broker_count; i++) {
-        if (admin->brokers[i].id == id) {
-            return &admin->brokers[i];
-        }
-    }
-    return NULL;
-}
-
-struct admin_topic *admin_find_topic(const struct admin_client *admin, struct wire_string name)
-{
-    return name.length > 0 ? map_get_bytes(&admin->topics_by_name, name.data, (size_t)name.length)
-                           : NULL;
-}
-
-struct admin_partition *admin_find_partition(const struct admin_client *admin,
-                                             struct wire_string topic, int32_t index)
-{
-    struct admin_topic *found = admin_find_topic(admin, topic);
-    return found != NULL && index >= 0 && index < found->partition_count ? &found->partitions[index]
-                                                                         : NULL;
-}
-
-/* ---- Requests ---- */
+/* ---- Errors ---- */
 
 bool admin_fail(struct admin_client *admin, const char *format, ...)
 {
@@ -80,245 +67,93 @@ bool admin_expect(struct admin_client *admin, bool is_readable)
     return is_readable || admin_fail(admin, KAFKA_RESPONSE_UNREADABLE);
 }
 
+int admin_report(const struct admin_client *admin)
+{
+    return tool_fail("%s", admin->error);
+}
+
+const char *admin_error_text(int16_t error)
+{
+    switch (error) {
+    case WIRE_ERROR_UNKNOWN_TOPIC_OR_PARTITION:
+        return "there is no such topic or partition";
+    case WIRE_ERROR_LEADER_NOT_AVAILABLE:
+        return "the partition has no leader; flotilla cluster health says why";
+    case WIRE_ERROR_MESSAGE_TOO_LARGE:
+        return "the message is too large for the topic's max.message.bytes";
+    case WIRE_ERROR_NON_EMPTY_GROUP:
+        return "the group is not empty: stop its members first";
+    default:
+        return wire_error_text((enum wire_error)error);
+    }
+}
+
+int admin_check_error(const char *subject, int16_t error, struct wire_string message)
+{
+    if (error == WIRE_ERROR_NONE) {
+        return TOOL_DONE;
+    }
+    if (message.length > 0) {
+        return tool_fail("%s: %.*s", subject, (int)message.length, message.data);
+    }
+    return tool_fail("%s: %s", subject, admin_error_text(error));
+}
+
+/* ---- Requests ---- */
+
 struct wire_writer *admin_begin_request(struct admin_client *admin)
 {
-    wire_writer_init(&admin->body, 256);
+    /* A writer that grows would leave a copy of a credential behind. */
+    wire_writer_init(&admin->body, 1024);
     return &admin->body;
 }
 
-static void forget_answer(struct admin_client *admin)
+/* Sends the body unless the channel has failed to open. */
+static bool exchange(struct admin_client *admin, struct channel *channel, int16_t type,
+                     int16_t version)
 {
-    if (admin->answer.frame != NULL) {
-        kafka_response_free(&admin->answer);
-        admin->answer.frame = NULL;
+    kafka_response_free(&admin->response);
+    if (channel->descriptor < 0) {
+        kafka_body_free(&admin->body);
+    } else {
+        channel_limit_waiting(channel, admin->options->timeout_ms);
+        if (kafka_exchange(channel, type, version, &admin->body, &admin->response)) {
+            return true;
+        }
+        broker_connection_fail(admin->options, channel);
     }
+    if (admin->is_refused) {
+        return false; /* the first refusal says more than later errors */
+    }
+    admin->is_refused = channel->failure == CHANNEL_REFUSED;
+    return admin_fail(admin, "%s", channel->error);
 }
 
 bool admin_exchange(struct admin_client *admin, struct admin_broker *broker, int16_t type,
                     int16_t version)
 {
-    forget_answer(admin);
     if (broker == NULL) {
-        wire_writer_free(&admin->body);
+        kafka_body_free(&admin->body);
         return admin_fail(admin, "the broker does not run");
     }
-    if (kafka_request_ask_at(admin->options, broker->address, &broker->channel, type, version,
-                             &admin->body, &admin->answer)) {
-        return true;
+    if (broker->channel.descriptor < 0) {
+        broker_connection_open(admin->options, broker->address, &broker->channel);
     }
-    admin->answer.frame = NULL;
-    if (admin->is_refused) {
-        return false; /* the first refusal says more than later errors */
-    }
-    admin->is_refused = broker->channel.failure == CHANNEL_REFUSED;
-    return admin_fail(admin, "%s", broker->channel.error);
+    return exchange(admin, &broker->channel, type, version);
 }
 
-/* ---- Metadata ---- */
-
-static bool ask_metadata(struct admin_client *admin, struct admin_broker *broker, int wait_ms,
-                         struct metadata_response *response)
+bool admin_exchange_any(struct admin_client *admin, int16_t type, int16_t version)
 {
-    const struct metadata_request request = {.topics_count = -1};
-    const struct tool_options *usual = admin->options;
-    struct tool_options impatient = *usual;
-    impatient.reach_ms = impatient.timeout_ms = MAX(wait_ms, 1);
-    admin->options = &impatient;
-    bool is_answered =
-        ADMIN_CALL(admin, broker, metadata, METADATA_TYPE, METADATA_VERSION, &request, response);
-    admin->options = usual;
-    return is_answered &&
-           (response->brokers_count > 0 ||
-            admin_fail(admin, "%s has not joined its cluster yet; its log says what it waits for",
-                       broker->address));
-}
-
-static int compare_brokers(const void *left, const void *right)
-{
-    int32_t left_id = ((const listed_broker *)left)->node_id;
-    int32_t right_id = ((const listed_broker *)right)->node_id;
-    return (left_id > right_id) - (left_id < right_id);
-}
-
-static void close_brokers(struct admin_client *admin)
-{
-    for (int32_t i = 0; i < admin->broker_count; i++) {
-        channel_close(&admin->brokers[i].channel);
-    }
-}
-
-static void take_brokers(struct admin_client *admin, struct metadata_response *response)
-{
-    size_t count = (size_t)response->brokers_count;
-    struct admin_broker *brokers = admin_allocate(admin, count, sizeof *brokers);
-    qsort(response->brokers, count, sizeof *response->brokers, compare_brokers);
-    for (size_t i = 0; i < count; i++) {
-        const listed_broker *listed = &response->brokers[i];
-        struct admin_broker *known = admin_find_broker(admin, listed->node_id);
-        const struct channel closed = {.descriptor = -1};
-        brokers[i] = (struct admin_broker){.id = listed->node_id, .channel = closed};
-        channel_write_address(brokers[i].address, sizeof brokers[i].address,
-                              admin_copy_string(admin, listed->host), listed->port);
-        if (known != NULL) {
-            brokers[i].channel = known->channel;
-            known->channel = closed;
-        }
-    }
-    close_brokers(admin);
-    admin->brokers = brokers;
-    admin->broker_count = response->brokers_count;
-}
-
-static int compare_topics(const void *left, const void *right)
-{
-    return strcmp(((const struct admin_topic *)left)->name,
-                  ((const struct admin_topic *)right)->name);
-}
-
-static void take_topics(struct admin_client *admin, const struct metadata_response *response)
-{
-    admin->topic_count = response->topics_count;
-    admin->topics = admin_allocate(admin, (size_t)admin->topic_count, sizeof *admin->topics);
-    for (int32_t i = 0; i < admin->topic_count; i++) {
-        const listed_topic *listed = &response->topics[i];
-        admin->topics[i] = (struct admin_topic){.name = admin_copy_string(admin, listed->name),
-                                                .is_internal = listed->is_internal,
-                                                .partition_count = listed->partitions_count};
-        admin->partition_count += listed->partitions_count;
-    }
-    qsort(admin->topics, (size_t)admin->topic_count, sizeof *admin->topics, compare_topics);
-    struct admin_partition *next =
-        admin_allocate(admin, (size_t)admin->partition_count, sizeof *next);
-    admin->partitions = next;
-    for (int32_t i = 0; i < admin->topic_count; i++) {
-        struct admin_topic *topic = &admin->topics[i];
-        map_put_bytes(&admin->topics_by_name, topic->name, strlen(topic->name), topic);
-        topic->partitions = next;
-        for (int32_t index = 0; index < topic->partition_count; index++) {
-            *next++ = (struct admin_partition){.topic = topic,
-                                               .index = index,
-                                               .leader = -1,
-                                               .offsets = {-1, -1, -1, -1},
-                                               .bytes = -1,
-                                               .disk_bytes = -1};
-        }
-    }
-}
-
-static void take_ids(struct admin_client *admin, struct admin_ids *kept, const int32_t *ids,
-                     int32_t count)
-{
-    if (count > kept->count) {
-        kept->ids = admin_allocate(admin, (size_t)count, sizeof *ids);
-    }
-    for (kept->count = 0; kept->count < count; kept->count++) {
-        kept->ids[kept->count] = ids[kept->count];
-    }
-}
-
-static void take_leaders(struct admin_client *admin, const struct metadata_response *response)
-{
-    for (int32_t i = 0; i < response->topics_count; i++) {
-        const listed_topic *topic = &response->topics[i];
-        for (int32_t j = 0; j < topic->partitions_count; j++) {
-            const listed_partition *listed = &topic->partitions[j];
-            struct admin_partition *partition =
-                admin_find_partition(admin, topic->name, listed->partition_index);
-            if (partition != NULL) {
-                partition->leader = listed->leader_id;
-                take_ids(admin, &partition->replicas, listed->replica_nodes,
-                         listed->replica_nodes_count);
-                take_ids(admin, &partition->in_sync, listed->isr_nodes, listed->isr_nodes_count);
-            }
-        }
-    }
-}
-
-/* Tries the addresses in turn, again and again, as a broker may be starting. */
-static bool reach(struct admin_client *admin, const struct names *addresses,
-                  struct metadata_response *response)
-{
-    int64_t deadline_ms = units_monotonic_ms() + admin->options->reach_ms;
-    admin_fail(admin, "--brokers names no broker");
-    do {
-        for (size_t i = 0; i < addresses->count; i++) {
-            int64_t share_ms =
-                (deadline_ms - units_monotonic_ms()) / (int64_t)(addresses->count - i);
-            channel_close(&admin->bootstrap.channel);
-            snprintf(admin->bootstrap.address, sizeof admin->bootstrap.address, "%s",
-                     addresses->items[i]);
-            if (ask_metadata(admin, &admin->bootstrap,
-                             (int)(addresses->count > 1 ? MIN(share_ms, TRY_MS_MAX) : share_ms),
-                             response)) {
-                admin->is_refused = false;
-                return true;
-            }
-        }
-        if (admin->is_refused) {
-            return false;
-        }
-    } while (!admin->options->tries_once && progress_pause(PAUSE_MS) &&
-             units_monotonic_ms() + PAUSE_MS < deadline_ms);
-    return admin_fail(admin, "no broker answered within %d ms; is --brokers right? (%s)",
-                      admin->options->reach_ms, admin->error);
-}
-
-bool admin_open(struct admin_client *admin, const struct tool_options *options)
-{
-    struct metadata_response response;
     struct admin_http_error error;
-    struct names addresses = {0};
-    *admin = (struct admin_client){.options = options, .bootstrap.channel.descriptor = -1};
-    arena_init(&admin->arena, SIZE_MAX / 2);
-    map_init(&admin->topics_by_name);
-    const char *list = addresses_of_kafka(options, &error);
+    struct channel channel;
+    const char *list = addresses_of_kafka(admin->options, &error);
+    admin->is_refused = false;
     if (list == NULL) {
+        kafka_body_free(&admin->body);
         return admin_fail(admin, "%s", error.text);
     }
-    names_add_list(&addresses, list);
-    bool is_reached = reach(admin, &addresses, &response);
-    names_free(&addresses);
-    if (is_reached) {
-        admin->cluster_id = admin_copy_string(admin, response.cluster_id);
-        take_brokers(admin, &response);
-        take_topics(admin, &response);
-        take_leaders(admin, &response);
-    }
-    return is_reached;
-}
-
-bool admin_refresh(struct admin_client *admin, int64_t deadline_ms)
-{
-    struct metadata_response response;
-    int wait_ms = MIN(admin->options->reach_ms, TRY_MS_MAX);
-    if (admin->is_refused || units_monotonic_ms() >= deadline_ms || !progress_pause(PAUSE_MS)) {
-        return false;
-    }
-    bool is_answered = ask_metadata(admin, &admin->bootstrap, wait_ms, &response);
-    for (int32_t i = 0; !is_answered && i < admin->broker_count; i++) {
-        is_answered = ask_metadata(admin, &admin->brokers[i], wait_ms, &response);
-    }
-    if (is_answered) {
-        take_brokers(admin, &response);
-        take_leaders(admin, &response);
-    }
-    return true;
-}
-
-void admin_close(struct admin_client *admin)
-{
-    forget_answer(admin);
-    close_brokers(admin);
-    channel_close(&admin->bootstrap.channel);
-    map_free(&admin->topics_by_name);
-    arena_free(&admin->arena);
-}
-
-int admin_run(const struct tool_options *options,
-              int (*work)(struct admin_client *admin, void *context), void *context)
-{
-    struct admin_client admin;
-    int status = admin_open(&admin, options) ? work(&admin, context) : tool_fail("%s", admin.error);
-    admin_close(&admin);
-    return status;
+    broker_connection_open_any(admin->options, list, &channel);
+    bool has_response = exchange(admin, &channel, type, version);
+    channel_close(&channel);
+    return has_response;
 }

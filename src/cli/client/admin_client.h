@@ -1,10 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * admin_client.h -- the brokers, topics and partitions of a cluster, with one connection to each
- * broker.
+ * admin_client.h -- the tool's client for every Kafka request but producing and consuming.
  *
- * librdkafka asks for one partition at a time and lacks some requests.  An admin client asks each
- * broker once for all of its partitions.
+ * The client holds the brokers, topics and partitions of the cluster, and one connection to each
+ * broker.  It never sends a request twice by itself, because the first may have had an effect.
+ * librdkafka cannot take its place: that library lacks many requests, and asks for the offsets of
+ * one partition at a time.
  *
  * Locality: main thread; blocks.
  */
@@ -12,7 +13,9 @@
 #define CLI_CLIENT_ADMIN_CLIENT_H
 
 #include "base/map.h"
-#include "cli/client/kafka_request.h"
+#include "cli/client/admin_apis.h"
+#include "cli/client/kafka_exchange.h"
+#include "cli/tool/tool.h"
 #include "wire/error.h"
 
 struct admin_broker {
@@ -51,7 +54,9 @@ struct admin_topic {
 
 struct admin_client {
     const struct tool_options *options;
+    bool skips_topics; /* the client loads the brokers alone */
     const char *cluster_id;
+    int32_t controller_id;
     struct admin_broker *brokers; /* the running ones, by id */
     int32_t broker_count;
     struct admin_topic *topics; /* by name */
@@ -65,16 +70,29 @@ struct admin_client {
     struct map topics_by_name;
     struct arena arena;
     struct wire_writer body;
-    struct kafka_response answer;
+    struct kafka_response response;
 };
 
-/* Reaches the cluster and reads its metadata.  Returns false with the admin client's error.  The
- * caller closes the admin client in both cases. */
-bool admin_open(struct admin_client *admin, const struct tool_options *options);
-void admin_close(struct admin_client *admin);
-/* Opens an admin client for the time of one call.  Returns the tool status. */
-int admin_run(const struct tool_options *options,
-              int (*work)(struct admin_client *admin, void *context), void *context);
+/* Opens no connection.  The options must outlive the client. */
+void admin_init(struct admin_client *admin, const struct tool_options *options);
+void admin_free(struct admin_client *admin);
+/* Closes the connections; later requests open them again. */
+void admin_disconnect(struct admin_client *admin);
+
+/* Both return memory that lasts as long as the client. */
+void *admin_allocate(struct admin_client *admin, size_t count, size_t size);
+const char *admin_copy_string(struct admin_client *admin, struct wire_string text);
+
+/* ---- Metadata ---- */
+
+/* Waits for a bootstrap broker, and loads the metadata.  Topics and partitions of an earlier load
+ * stay in memory.  Returns false with the client's error. */
+bool admin_load_metadata(struct admin_client *admin);
+/* Does the same, but returns false after a message. */
+bool admin_connect(struct admin_client *admin);
+/* Loads the brokers alone, and waits until the controller responds.  A terminal shows the wait for
+ * later responses of the controller.  Returns NULL with the client's error. */
+struct admin_broker *admin_reach_controller(struct admin_client *admin);
 /* Pauses, and learns the present brokers and leaders; pointers to brokers become invalid.  Returns
  * false after a refusal, or after the deadline in units_monotonic_ms(). */
 bool admin_refresh(struct admin_client *admin, int64_t deadline_ms);
@@ -85,26 +103,50 @@ struct admin_topic *admin_find_topic(const struct admin_client *admin, struct wi
 struct admin_partition *admin_find_partition(const struct admin_client *admin,
                                              struct wire_string topic, int32_t index);
 
-/* Both return memory that lasts as long as the admin client. */
-void *admin_allocate(struct admin_client *admin, size_t count, size_t size);
-const char *admin_copy_string(struct admin_client *admin, struct wire_string text);
+/* ---- Requests ---- */
 
-/* Sends a request of a flexible version, and decodes the response, which is valid until the next
- * request.  message is the prefix of the codec, such as list_offsets.  Gives false with the
- * admin client's error, also for the broker NULL. */
-#define ADMIN_CALL(admin, broker, message, type, version, request, response)                       \
-    (message##_request_encode(request, version, admin_begin_request(admin)),                       \
-     admin_exchange(admin, broker, type, version) &&                                               \
-         admin_expect(admin,                                                                       \
-                      message##_response_decode(response, version, &(admin)->answer.cursor)))
+/* Sends a request to a broker, and decodes the response, which is valid until the next request.
+ * api is a row of admin_apis.h, such as list_offsets.  Gives false with the client's error, also
+ * for the broker NULL. */
+#define ADMIN_CALL(admin, broker, api, request, response)                                          \
+    ADMIN_CODEC(admin, api, admin_version_of_##api, request, response,                             \
+                admin_exchange(admin, broker, admin_type_of_##api, admin_version_of_##api))
+/* Does the same at the first bootstrap broker that lets the tool in, and needs no metadata.  Every
+ * call has a connection of its own, so a command that polls outlasts the end of a broker. */
+#define ADMIN_CALL_ANY(admin, api, request, response)                                              \
+    ADMIN_CALL_ANY_VERSION(admin, api, admin_version_of_##api, request, response)
+#define ADMIN_CALL_ANY_VERSION(admin, api, version, request, response)                             \
+    ADMIN_CODEC(admin, api, version, request, response,                                            \
+                admin_exchange_any(admin, admin_type_of_##api, version))
 
+/* The parts of these macros. */
+#define ADMIN_CODEC(admin, api, version, request, decoded, exchange)                               \
+    (api##_request_encode(request, version, admin_begin_request(admin)),                           \
+     (exchange) &&                                                                                 \
+         admin_expect(admin, api##_response_decode(decoded, version, &(admin)->response.cursor)))
 struct wire_writer *admin_begin_request(struct admin_client *admin);
 bool admin_exchange(struct admin_client *admin, struct admin_broker *broker, int16_t type,
                     int16_t version);
-/* Returns is_readable, and sets the admin client's error for an answer that is not. */
+bool admin_exchange_any(struct admin_client *admin, int16_t type, int16_t version);
+
+/* ---- Errors ---- */
+
+/* Returns is_readable, and sets the client's error for a response that is not. */
 bool admin_expect(struct admin_client *admin, bool is_readable);
-/* Sets the admin client's error.  Returns false. */
+/* Sets the client's error.  Returns false. */
 bool admin_fail(struct admin_client *admin, const char *format, ...)
     __attribute__((format(printf, 2, 3)));
+/* Prints the client's error.  Returns TOOL_FAILED. */
+int admin_report(const struct admin_client *admin);
+
+/* Returns what an error code of the protocol means to a user of the tool. */
+const char *admin_error_text(int16_t error);
+/* Returns TOOL_DONE for the error code 0.  Otherwise prints the broker's message about the subject,
+ * or the text of the code, and returns TOOL_FAILED. */
+int admin_check_error(const char *subject, int16_t error, struct wire_string message);
+
+/* Tries the settings for TLS and authentication.  Returns true, after a message, when they are the
+ * reason why no broker responds. */
+bool admin_is_refused(const struct tool_options *options);
 
 #endif

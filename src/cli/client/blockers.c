@@ -16,9 +16,6 @@
 #include <stdlib.h>
 #include <sys/param.h>
 
-#define DESCRIBE_VERSION 0
-#define MARKERS_VERSION 1
-
 void blockers_free(struct blockers *blockers)
 {
     memory_free(blockers->items);
@@ -69,8 +66,7 @@ static bool ask_producers(struct admin_client *admin, struct admin_broker *leade
         topics[request.topics_count - 1].partition_indexes_count++;
         indexes[i] = partitions[i]->index;
     }
-    if (!ADMIN_CALL(admin, leader, describe_producers, DESCRIBE_PRODUCERS_TYPE, DESCRIBE_VERSION,
-                    &request, &response)) {
+    if (!ADMIN_CALL(admin, leader, describe_producers, &request, &response)) {
         return false;
     }
     for (int32_t i = 0; i < response.topics_count; i++) {
@@ -201,15 +197,15 @@ bool blockers_abort(struct admin_client *admin, const struct blocker *blocker)
     const struct write_txn_markers_request request = {.markers = &marker, .markers_count = 1};
     struct write_txn_markers_response response;
     const char *reason = admin->error;
-    if (ADMIN_CALL(admin, admin_find_broker(admin, partition->leader), write_txn_markers,
-                   WRITE_TXN_MARKERS_TYPE, MARKERS_VERSION, &request, &response) &&
+    if (ADMIN_CALL(admin, admin_find_broker(admin, partition->leader), write_txn_markers, &request,
+                   &response) &&
         admin_expect(admin, response.markers_count == 1 && response.markers->topics_count == 1 &&
                                 response.markers->topics->partitions_count == 1)) {
         int16_t error = response.markers->topics->partitions->error_code;
         if (error == WIRE_ERROR_NONE) {
             return true;
         }
-        reason = kafka_request_error_text(error);
+        reason = admin_error_text(error);
     }
     tool_fail("%s-%d: %s", partition->topic->name, partition->index, reason);
     return false;

@@ -5,6 +5,7 @@
 #include "cli/client/channel.h"
 
 #include "cli/client/client_tls.h"
+#include "cli/tool/progress.h"
 
 #include <arpa/inet.h>
 #include <errno.h>
@@ -13,13 +14,17 @@
 #include <netinet/tcp.h>
 #include <openssl/err.h>
 #include <openssl/ssl.h>
+#include <poll.h>
 #include <signal.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/param.h>
 #include <sys/socket.h>
 #include <sys/time.h>
 #include <unistd.h>
+
+#define PROGRESS_MS 500
 
 bool channel_fail(struct channel *channel, enum channel_failure failure, const char *format, ...)
 {
@@ -85,6 +90,7 @@ bool channel_find_peer(const struct channel *channel, char host[CHANNEL_HOST_BYT
 void channel_limit_waiting(struct channel *channel, int timeout_ms)
 {
     struct timeval limit = {.tv_sec = timeout_ms / 1000, .tv_usec = timeout_ms % 1000 * 1000L};
+    channel->timeout_ms = timeout_ms;
     (void)setsockopt(channel->descriptor, SOL_SOCKET, SO_SNDTIMEO, &limit, sizeof limit);
     (void)setsockopt(channel->descriptor, SOL_SOCKET, SO_RCVTIMEO, &limit, sizeof limit);
 }
@@ -236,6 +242,20 @@ static bool transfer(struct channel *channel, enum step step, uint8_t *data, siz
         length -= moved;
     }
     return true;
+}
+
+bool channel_await(struct channel *channel)
+{
+    struct pollfd socket = {.fd = channel->descriptor, .events = POLLIN};
+    for (int waited_ms = 0; channel->shows_wait && waited_ms < channel->timeout_ms;) {
+        if (poll(&socket, 1, MIN(PROGRESS_MS, channel->timeout_ms - waited_ms)) > 0) {
+            progress_end();
+            return true;
+        }
+        waited_ms += PROGRESS_MS;
+        progress_show("waiting for the cluster, %d s", waited_ms / 1000);
+    }
+    return !channel->shows_wait || channel_fail(channel, CHANNEL_SILENT, "no answer in time");
 }
 
 bool channel_receive(struct channel *channel, uint8_t *data, size_t length)

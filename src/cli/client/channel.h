@@ -28,6 +28,8 @@ struct channel {
     char host[CHANNEL_HOST_BYTES];
     int descriptor;
     struct ssl_st *tls; /* NULL: plain */
+    int timeout_ms;
+    bool shows_wait; /* a terminal shows how long channel_await() has waited */
     enum channel_failure failure;
     char error[512];
 };
@@ -41,6 +43,8 @@ void channel_close(struct channel *channel);
 
 void channel_limit_waiting(struct channel *channel, int timeout_ms);
 bool channel_send(struct channel *channel, const uint8_t *data, size_t length);
+/* Waits for the first byte of a response, if the channel shows its waits. */
+bool channel_await(struct channel *channel);
 bool channel_receive(struct channel *channel, uint8_t *data, size_t length);
 
 /* Writes "<address>: ..." as the channel's error.  Returns false. */

@@ -9,8 +9,6 @@
 
 #include <stdio.h>
 
-#define VERSION 4
-
 static const char *source_text(int8_t source)
 {
     static const char *const texts[] = {"unknown",     "topic",       "broker",
@@ -29,8 +27,7 @@ static json_t *describe(struct admin_client *admin, struct admin_broker *broker,
         .configuration_keys_count = key != NULL ? 1 : -1};
     const struct describe_configs_request request = {.resources = &resource, .resources_count = 1};
     struct describe_configs_response response;
-    if (!ADMIN_CALL(admin, broker, describe_configs, DESCRIBE_CONFIGS_TYPE, VERSION, &request,
-                    &response) ||
+    if (!ADMIN_CALL(admin, broker, describe_configs, &request, &response) ||
         !admin_expect(admin, response.results_count == 1)) {
         return NULL;
     }
@@ -41,7 +38,7 @@ static json_t *describe(struct admin_client *admin, struct admin_broker *broker,
         return json_null();
     }
     if (error != WIRE_ERROR_NONE) {
-        admin_fail(admin, "%s", kafka_request_error_text(error));
+        admin_fail(admin, "%s", admin_error_text(error));
         return NULL;
     }
     json_t *configs = json_object();

@@ -7,11 +7,9 @@
 #include "cli/tool/units.h"
 #include "wire/find_coordinator.h"
 
-#define FIND_VERSION 3
-
 static const char *error_text(const struct admin_client *admin, int16_t error)
 {
-    return error == WIRE_ERROR_NETWORK_EXCEPTION ? admin->error : kafka_request_error_text(error);
+    return error == WIRE_ERROR_NETWORK_EXCEPTION ? admin->error : admin_error_text(error);
 }
 
 static int16_t find(struct admin_client *admin, enum coordinators_kind kind, struct wire_string key,
@@ -21,7 +19,7 @@ static int16_t find(struct admin_client *admin, enum coordinators_kind kind, str
     struct find_coordinator_response response;
     for (int32_t i = -1; i < admin->broker_count; i++) {
         if (ADMIN_CALL(admin, i < 0 ? &admin->bootstrap : &admin->brokers[i], find_coordinator,
-                       FIND_COORDINATOR_TYPE, FIND_VERSION, &request, &response)) {
+                       &request, &response)) {
             *coordinator = response.node_id;
             return response.error_code;
         }

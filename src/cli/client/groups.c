@@ -5,7 +5,6 @@
 #include "cli/client/groups.h"
 
 #include "base/array.h"
-#include "cli/client/coordinators.h"
 #include "cli/client/partitions.h"
 #include "cli/tool/assignment.h"
 #include "cli/tool/output.h"
@@ -19,12 +18,6 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
-
-#define LIST_VERSION 4
-#define DESCRIBE_VERSION 5
-#define MODERN_DESCRIBE_VERSION 1
-#define API_VERSIONS_VERSION 3
-#define FETCH_VERSION 7
 
 struct group *groups_add(struct groups *groups, struct wire_string name)
 {
@@ -43,24 +36,10 @@ void groups_free(struct groups *groups)
     *groups = (struct groups){0};
 }
 
-/* ---- Coordinators ---- */
-
-struct question {
-    struct group *group;
-    group_request *ask;
-};
-
-static int16_t put_question(struct admin_client *admin, struct admin_broker *coordinator,
-                            void *context)
-{
-    const struct question *question = context;
-    return question->ask(admin, coordinator, question->group);
-}
-
-bool groups_call(struct admin_client *admin, struct group *group, group_request *ask)
+bool groups_call(struct admin_client *admin, struct group *group, coordinators_request *request)
 {
     return coordinators_call(admin, COORDINATORS_OF_GROUPS, group->name, &group->coordinator,
-                             put_question, &(struct question){group, ask});
+                             request, group);
 }
 
 /* ---- The list ---- */
@@ -70,8 +49,7 @@ static int16_t list_at(struct admin_client *admin, struct admin_broker *broker, 
     struct groups *groups = context;
     const struct list_groups_request request = {0};
     struct list_groups_response response;
-    if (!ADMIN_CALL(admin, broker, list_groups, LIST_GROUPS_TYPE, LIST_VERSION, &request,
-                    &response)) {
+    if (!ADMIN_CALL(admin, broker, list_groups, &request, &response)) {
         return WIRE_ERROR_NETWORK_EXCEPTION;
     }
     for (int32_t i = 0; i < response.groups_count; i++) {
@@ -185,13 +163,12 @@ static int16_t check_serves_modern(struct admin_client *admin, struct admin_brok
                                                      wire_string_from("flotilla"),
                                                  .client_software_version = wire_string_from("0")};
     struct api_versions_response response;
-    if (!ADMIN_CALL(admin, broker, api_versions, API_VERSIONS_TYPE, API_VERSIONS_VERSION, &request,
-                    &response)) {
+    if (!ADMIN_CALL(admin, broker, api_versions, &request, &response)) {
         return WIRE_ERROR_NETWORK_EXCEPTION;
     }
     for (int32_t i = 0; i < response.api_keys_count; i++) {
         if (response.api_keys[i].api_key == CONSUMER_GROUP_DESCRIBE_TYPE &&
-            response.api_keys[i].max_version >= MODERN_DESCRIBE_VERSION) {
+            response.api_keys[i].max_version >= admin_version_of_consumer_group_describe) {
             return WIRE_ERROR_NONE;
         }
     }
@@ -207,8 +184,7 @@ static int16_t ask_modern_members(struct admin_client *admin, struct admin_broke
     struct consumer_group_describe_response response;
     int16_t error = check_serves_modern(admin, coordinator);
     if (error == WIRE_ERROR_NONE) {
-        if (!ADMIN_CALL(admin, coordinator, consumer_group_describe, CONSUMER_GROUP_DESCRIBE_TYPE,
-                        MODERN_DESCRIBE_VERSION, &request, &response) ||
+        if (!ADMIN_CALL(admin, coordinator, consumer_group_describe, &request, &response) ||
             !admin_expect(admin, response.groups_count == 1)) {
             return WIRE_ERROR_NETWORK_EXCEPTION;
         }
@@ -227,8 +203,7 @@ static int16_t ask_members(struct admin_client *admin, struct admin_broker *coor
 {
     const struct describe_groups_request request = {.groups = &group->name, .groups_count = 1};
     struct describe_groups_response response;
-    if (!ADMIN_CALL(admin, coordinator, describe_groups, DESCRIBE_GROUPS_TYPE, DESCRIBE_VERSION,
-                    &request, &response) ||
+    if (!ADMIN_CALL(admin, coordinator, describe_groups, &request, &response) ||
         !admin_expect(admin, response.groups_count == 1)) {
         return WIRE_ERROR_NETWORK_EXCEPTION;
     }
@@ -258,8 +233,7 @@ static int16_t ask_offsets(struct admin_client *admin, struct admin_broker *coor
 {
     const struct offset_fetch_request request = {.group_id = group->name, .topics_count = -1};
     struct offset_fetch_response response;
-    if (!ADMIN_CALL(admin, coordinator, offset_fetch, OFFSET_FETCH_TYPE, FETCH_VERSION, &request,
-                    &response)) {
+    if (!ADMIN_CALL(admin, coordinator, offset_fetch, &request, &response)) {
         return WIRE_ERROR_NETWORK_EXCEPTION;
     }
     for (int32_t i = 0; i < response.topics_count; i++) {
@@ -274,9 +248,9 @@ static int16_t ask_offsets(struct admin_client *admin, struct admin_broker *coor
     return response.error_code;
 }
 
-static int16_t describe(struct admin_client *admin, struct admin_broker *coordinator,
-                        struct group *group)
+static int16_t describe(struct admin_client *admin, struct admin_broker *coordinator, void *context)
 {
+    struct group *group = context;
     json_t *rows = json_object();
     int16_t error = ask_members(admin, coordinator, group, rows);
     if (error == WIRE_ERROR_NONE) {
@@ -291,8 +265,9 @@ static int16_t describe(struct admin_client *admin, struct admin_broker *coordin
 
 /* The right to describe the cluster lists groups that the user may not look into. */
 static int16_t describe_listed(struct admin_client *admin, struct admin_broker *coordinator,
-                               struct group *group)
+                               void *context)
 {
+    struct group *group = context;
     json_t *listed = json_copy(group->document);
     int16_t error = describe(admin, coordinator, group);
     if (error != WIRE_ERROR_NONE) {

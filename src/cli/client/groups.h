@@ -7,7 +7,7 @@
 #ifndef CLI_CLIENT_GROUPS_H
 #define CLI_CLIENT_GROUPS_H
 
-#include "cli/client/admin_client.h"
+#include "cli/client/coordinators.h"
 
 struct group {
     struct wire_string name;
@@ -40,12 +40,7 @@ void groups_free(struct groups *groups);
 /* Returns the partition of a row of offsets, or NULL when its topic is gone. */
 struct admin_partition *groups_partition(const struct admin_client *admin, const json_t *row);
 
-/* Sends requests about a group.  Returns their error, or NETWORK_EXCEPTION with the admin client's.
- */
-typedef int16_t group_request(struct admin_client *admin, struct admin_broker *coordinator,
-                              struct group *group);
-/* Finds the coordinator and asks it, again after errors that pass.  Returns false after a message.
- */
-bool groups_call(struct admin_client *admin, struct group *group, group_request *ask);
+/* Does what coordinators_call() does, with the group as the context. */
+bool groups_call(struct admin_client *admin, struct group *group, coordinators_request *request);
 
 #endif

@@ -4,8 +4,8 @@
  */
 #include "cli/client/kafka_client.h"
 #include "cli/client/addresses.h"
+#include "cli/client/admin_client.h"
 #include "cli/client/client_tls.h"
-#include "cli/client/kafka_request.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -160,7 +160,7 @@ static bool reach(const struct tool_options *options, rd_kafka_t *client)
         }
         if (!has_looked && *problem->text != 0) {
             has_looked = true;
-            if (kafka_request_is_refused(options)) {
+            if (admin_is_refused(options)) {
                 return false;
             }
         }
@@ -214,5 +214,5 @@ const char *tool_error_text(rd_kafka_resp_err_t error)
     if (error == RD_KAFKA_RESP_ERR__MSG_TIMED_OUT || error == RD_KAFKA_RESP_ERR__TIMED_OUT) {
         return "the request timed out; flotilla cluster health may say why";
     }
-    return error > 0 ? kafka_request_error_text((int16_t)error) : rd_kafka_err2str(error);
+    return error > 0 ? admin_error_text((int16_t)error) : rd_kafka_err2str(error);
 }

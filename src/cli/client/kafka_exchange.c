@@ -18,8 +18,7 @@ static bool is_flexible(int16_t type)
     return type != SASL_HANDSHAKE_TYPE;
 }
 
-/* A request may hold a password. */
-static void wipe_and_free(struct wire_writer *writer)
+void kafka_body_free(struct wire_writer *writer)
 {
     explicit_bzero(writer->buf->data, wire_writer_length(writer));
     wire_writer_free(writer);
@@ -43,8 +42,8 @@ static bool send_frame(struct channel *channel, int16_t type, int16_t version,
     wire_write_raw(&writer, body->buf->data, wire_writer_length(body));
     wire_patch_int32(&writer, 0, (int32_t)(wire_writer_length(&writer) - 4));
     bool is_sent = channel_send(channel, writer.buf->data, wire_writer_length(&writer));
-    wipe_and_free(body);
-    wipe_and_free(&writer);
+    kafka_body_free(body);
+    kafka_body_free(&writer);
     return is_sent;
 }
 
@@ -52,7 +51,7 @@ static bool send_frame(struct channel *channel, int16_t type, int16_t version,
 static struct buf *receive_frame(struct channel *channel)
 {
     uint8_t size[4];
-    if (!channel_receive(channel, size, sizeof size)) {
+    if (!channel_await(channel) || !channel_receive(channel, size, sizeof size)) {
         return NULL;
     }
     uint32_t length =
@@ -98,6 +97,9 @@ bool kafka_exchange(struct channel *channel, int16_t type, int16_t version,
 
 void kafka_response_free(struct kafka_response *answer)
 {
-    arena_free(&answer->arena);
-    buf_release(answer->frame);
+    if (answer->frame != NULL) {
+        arena_free(&answer->arena);
+        buf_release(answer->frame);
+        answer->frame = NULL;
+    }
 }

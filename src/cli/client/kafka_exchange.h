@@ -28,6 +28,9 @@ struct kafka_response {
  * Returns false with the channel's error. */
 bool kafka_exchange(struct channel *channel, int16_t type, int16_t version,
                     struct wire_writer *body, struct kafka_response *answer);
+/* A second call does nothing. */
 void kafka_response_free(struct kafka_response *answer);
+/* Wipes and frees the body of a request, which may hold a password. */
+void kafka_body_free(struct wire_writer *writer);
 
 #endif

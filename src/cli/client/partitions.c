@@ -10,8 +10,6 @@
 
 #include <sys/param.h>
 
-#define LIST_OFFSETS_VERSION 6
-#define LOG_DIRS_VERSION 4
 #define TIME_OF_END (-1)
 #define TIME_OF_START (-2)
 
@@ -69,7 +67,7 @@ bool partitions_call_leaders(struct admin_client *admin, partitions_request *ask
             tool_fail("%s-%d: %s", partition->topic->name, partition->index,
                       partition->error == WIRE_ERROR_NETWORK_EXCEPTION
                           ? admin->error
-                          : kafka_request_error_text(partition->error));
+                          : admin_error_text(partition->error));
             return false;
         }
     }
@@ -104,8 +102,7 @@ static bool ask_offsets(struct admin_client *admin, struct admin_broker *leader,
         asked[i].partition_index = partitions[i]->index;
         asked[i].timestamp = search->time_ms;
     }
-    if (!ADMIN_CALL(admin, leader, list_offsets, LIST_OFFSETS_TYPE, LIST_OFFSETS_VERSION, &request,
-                    &response)) {
+    if (!ADMIN_CALL(admin, leader, list_offsets, &request, &response)) {
         return false;
     }
     for (int32_t i = 0; i < response.topics_count; i++) {
@@ -192,8 +189,7 @@ void partitions_describe_sizes(struct admin_client *admin)
     const struct describe_log_dirs_request request = {.topics_count = -1};
     struct describe_log_dirs_response response;
     for (int32_t i = 0; i < admin->broker_count; i++) {
-        if (!ADMIN_CALL(admin, &admin->brokers[i], describe_log_dirs, DESCRIBE_LOG_DIRS_TYPE,
-                        LOG_DIRS_VERSION, &request, &response)) {
+        if (!ADMIN_CALL(admin, &admin->brokers[i], describe_log_dirs, &request, &response)) {
             tool_fail("the sizes leave out broker %d: %s", admin->brokers[i].id, admin->error);
             continue;
         }

@@ -4,16 +4,8 @@
  */
 #include "cli/client/reassignment.h"
 
-#include "cli/client/kafka_request.h"
-#include "wire/error.h"
 #include "wire/list_partition_reassignments.h"
 
-#include <string.h>
-
-#define ALTER_VERSION 0
-#define LIST_VERSION 0
-
-typedef struct alter_partition_reassignments_request_reassignable_topic asked_topic;
 typedef struct list_partition_reassignments_response_ongoing_topic_reassignment listed_topic;
 typedef struct list_partition_reassignments_response_ongoing_partition_reassignment
     listed_partition;
@@ -27,33 +19,23 @@ static json_t *ids_of(const int32_t *ids, int32_t count)
     return list;
 }
 
-json_t *reassignment_list(const struct tool_options *options, const char *topic)
+json_t *reassignment_list(struct admin_client *admin, const char *topic)
 {
-    struct list_partition_reassignments_request request;
+    const struct list_partition_reassignments_request request = {
+        .timeout_ms = admin->options->timeout_ms, .topics_count = -1};
     struct list_partition_reassignments_response response;
-    struct wire_writer body;
-    struct kafka_response answer;
-    list_partition_reassignments_request_init(&request);
-    request.timeout_ms = options->timeout_ms;
-    request.topics_count = -1;
-    wire_writer_init(&body, 64);
-    list_partition_reassignments_request_encode(&request, LIST_VERSION, &body);
-    if (!kafka_request_ask(options, LIST_PARTITION_REASSIGNMENTS_TYPE, LIST_VERSION, &body,
-                           &answer)) {
+    if (!ADMIN_CALL_ANY(admin, list_partition_reassignments, &request, &response)) {
+        admin_report(admin);
         return NULL;
     }
-    json_t *rows = NULL;
-    if (!list_partition_reassignments_response_decode(&response, LIST_VERSION, &answer.cursor)) {
-        tool_fail(KAFKA_RESPONSE_UNREADABLE);
-    } else if (response.error_code != WIRE_ERROR_NONE) {
-        kafka_request_status("the cluster", response.error_code, response.error_message);
-    } else {
-        rows = json_array();
+    if (admin_check_error("the cluster", response.error_code, response.error_message) !=
+        TOOL_DONE) {
+        return NULL;
     }
-    for (int32_t i = 0; rows != NULL && i < response.topics_count; i++) {
+    json_t *rows = json_array();
+    for (int32_t i = 0; i < response.topics_count; i++) {
         const listed_topic *listed = &response.topics[i];
-        if (topic != NULL && (strlen(topic) != (size_t)listed->name.length ||
-                              memcmp(topic, listed->name.data, strlen(topic)) != 0)) {
+        if (topic != NULL && !wire_string_equal(listed->name, topic)) {
             continue;
         }
         for (int32_t j = 0; j < listed->partitions_count; j++) {
@@ -68,37 +50,23 @@ json_t *reassignment_list(const struct tool_options *options, const char *topic)
                           ids_of(row->removing_replicas, row->removing_replicas_count)));
         }
     }
-    kafka_response_free(&answer);
     return rows;
 }
 
-int reassignment_ask(const struct tool_options *options, const char *topic,
-                     struct reassignment_partition *partitions, int32_t count,
-                     reassignment_judge judge, void *context)
+bool reassignment_alter(struct admin_client *admin, const char *topic,
+                        struct reassignment_partition *partitions, int32_t count,
+                        struct alter_partition_reassignments_response *response)
 {
+    struct alter_partition_reassignments_request_reassignable_topic moves = {
+        .name = wire_string_from(topic), .partitions = partitions, .partitions_count = count};
     struct alter_partition_reassignments_request request;
-    struct alter_partition_reassignments_response response;
-    struct kafka_response answer;
-    struct wire_writer body;
-    asked_topic asked = {.name = {topic, (int32_t)strlen(topic)},
-                         .partitions = partitions,
-                         .partitions_count = count};
     alter_partition_reassignments_request_init(&request);
-    request.timeout_ms = options->timeout_ms;
-    request.topics = &asked;
+    request.timeout_ms = admin->options->timeout_ms;
+    request.topics = &moves;
     request.topics_count = 1;
-    wire_writer_init(&body, 256);
-    alter_partition_reassignments_request_encode(&request, ALTER_VERSION, &body);
-    if (!kafka_request_ask(options, ALTER_PARTITION_REASSIGNMENTS_TYPE, ALTER_VERSION, &body,
-                           &answer)) {
-        return TOOL_FAILED;
+    if (!ADMIN_CALL_ANY(admin, alter_partition_reassignments, &request, response)) {
+        admin_report(admin);
+        return false;
     }
-    int status = TOOL_FAILED;
-    if (alter_partition_reassignments_response_decode(&response, ALTER_VERSION, &answer.cursor)) {
-        status = judge(&response, context);
-    } else {
-        tool_fail(KAFKA_RESPONSE_UNREADABLE);
-    }
-    kafka_response_free(&answer);
-    return status;
+    return true;
 }

@@ -13,10 +13,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define LIST_VERSION 0
-#define DESCRIBE_VERSION 0
-#define INIT_VERSION 4
-
 typedef struct describe_transactions_response_transaction_state described_state;
 
 bool transactions_is_open(const struct transaction *transaction)
@@ -50,8 +46,7 @@ static int16_t list_at(struct admin_client *admin, struct admin_broker *broker, 
     struct transactions *transactions = context;
     const struct list_transactions_request request = {.duration_filter = -1};
     struct list_transactions_response response;
-    if (!ADMIN_CALL(admin, broker, list_transactions, LIST_TRANSACTIONS_TYPE, LIST_VERSION,
-                    &request, &response)) {
+    if (!ADMIN_CALL(admin, broker, list_transactions, &request, &response)) {
         return WIRE_ERROR_NETWORK_EXCEPTION;
     }
     for (int32_t i = 0; i < response.transaction_states_count; i++) {
@@ -122,8 +117,7 @@ static int16_t ask_state(struct admin_client *admin, struct admin_broker *coordi
     const struct describe_transactions_request request = {.transactional_ids = &transaction->id,
                                                           .transactional_ids_count = 1};
     struct describe_transactions_response response;
-    if (!ADMIN_CALL(admin, coordinator, describe_transactions, DESCRIBE_TRANSACTIONS_TYPE,
-                    DESCRIBE_VERSION, &request, &response) ||
+    if (!ADMIN_CALL(admin, coordinator, describe_transactions, &request, &response) ||
         !admin_expect(admin, response.transaction_states_count == 1)) {
         return WIRE_ERROR_NETWORK_EXCEPTION;
     }
@@ -161,8 +155,7 @@ static int16_t ask_epoch(struct admin_client *admin, struct admin_broker *coordi
                                                      .producer_id = -1,
                                                      .producer_epoch = -1};
     struct init_producer_id_response response;
-    if (!ADMIN_CALL(admin, coordinator, init_producer_id, INIT_PRODUCER_ID_TYPE, INIT_VERSION,
-                    &request, &response)) {
+    if (!ADMIN_CALL(admin, coordinator, init_producer_id, &request, &response)) {
         return WIRE_ERROR_NETWORK_EXCEPTION;
     }
     return response.error_code;

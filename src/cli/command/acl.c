@@ -93,8 +93,9 @@ static int add(const struct tool_options *options, struct acl_words *words, stru
     for (int32_t i = 0; i < words->count && status == TOOL_DONE; i++) {
         status = check_can_apply(&words->acls[i]);
     }
-    return status == TOOL_DONE ? acl_request_create(options, words->acls, words->count, added)
-                               : status;
+    return status == TOOL_DONE
+               ? acl_request_create(options->admin, words->acls, words->count, added)
+               : status;
 }
 
 static void print_added(const json_t *row)
@@ -114,14 +115,15 @@ static int list(const struct tool_options *options, struct acl_words *words,
                 struct acl_table *found)
 {
     struct acl filter = acl_request_filter(*words->principal != 0 ? words->principal : NULL);
-    int status = words->count == 0 ? acl_request_describe(options, &filter, found) : TOOL_DONE;
+    int status =
+        words->count == 0 ? acl_request_describe(options->admin, &filter, found) : TOOL_DONE;
     for (int32_t i = 0; i < words->count && status == TOOL_DONE; i++) {
         const struct acl *resource = &words->acls[i];
         filter.resource_type = resource->resource_type;
         filter.resource_name = resource->resource_name;
         filter.pattern_type = resource->pattern_type == ACL_PATTERN_LITERAL ? ACL_PATTERN_MATCH
                                                                             : ACL_PATTERN_PREFIXED;
-        status = acl_request_describe(options, &filter, found);
+        status = acl_request_describe(options->admin, &filter, found);
     }
     return status;
 }
@@ -139,7 +141,7 @@ static int remove_named(const struct tool_options *options, struct acl_words *wo
     if (!read_rule(options, words)) {
         return TOOL_USAGE;
     }
-    int status = acl_request_delete(options, words->acls, words->count, removed);
+    int status = acl_request_delete(options->admin, words->acls, words->count, removed);
     if (status == TOOL_DONE && acl_table_count(removed) == 0) {
         return tool_fail(
             "%s has no such ACL; name it as flotilla acl list shows it, with its --host",
@@ -155,7 +157,7 @@ static int remove_all(const struct tool_options *options, struct acl_words *word
         return tool_usage("--all removes every ACL of one user, and takes nothing but the user");
     }
     const struct acl filter = acl_request_filter(words->principal);
-    return acl_request_delete(options, &filter, 1, removed);
+    return acl_request_delete(options->admin, &filter, 1, removed);
 }
 
 static void print_removed(const json_t *row)

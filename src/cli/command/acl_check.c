@@ -105,23 +105,21 @@ static int answer(const struct tool_options *options, const struct acl_words *wo
 }
 
 /* Asks one broker after another.  Returns false too when the user may not read configs. */
-static bool brokers_allow_everyone(const struct tool_options *options)
+static bool brokers_allow_everyone(struct admin_client *admin)
 {
-    struct admin_client admin;
     json_t *configs = NULL;
-    bool is_open = admin_open(&admin, options);
-    for (int32_t i = 0; is_open && configs == NULL && i < admin.broker_count; i++) {
-        configs = configs_of_broker(&admin, &admin.brokers[i], ALLOW_EVERYONE);
+    bool is_open = admin_load_metadata(admin);
+    for (int32_t i = 0; is_open && configs == NULL && i < admin->broker_count; i++) {
+        configs = configs_of_broker(admin, &admin->brokers[i], ALLOW_EVERYONE);
     }
     if (!json_is_object(configs)) {
         (void)tool_fail("the answer assumes that allow_everyone_if_no_acl_found is not set, "
                         "because the brokers' config cannot be read: %s",
-                        admin.error);
+                        admin->error);
     }
     const json_t *config = json_object_get(configs, ALLOW_EVERYONE);
     bool allows = strcmp(tool_shown_member(config, "value"), "true") == 0;
     json_decref(configs);
-    admin_close(&admin);
     return allows;
 }
 
@@ -146,12 +144,12 @@ static int check(const struct tool_options *options, const struct acl_words *wor
     const struct acl of_everybody = acl_request_filter(ACL_WILDCARD_PRINCIPAL);
     struct acl_table *table = acl_table_new();
     int status = TOOL_FAILED;
-    if (acl_request_describe(options, &of_user, table) == TOOL_DONE &&
-        acl_request_describe(options, &of_everybody, table) == TOOL_DONE) {
+    if (acl_request_describe(options->admin, &of_user, table) == TOOL_DONE &&
+        acl_request_describe(options->admin, &of_everybody, table) == TOOL_DONE) {
         const struct acl of_all = acl_request_filter(NULL);
-        if (!leaves_open(table, words, address) || !brokers_allow_everyone(options)) {
+        if (!leaves_open(table, words, address) || !brokers_allow_everyone(options->admin)) {
             status = answer(options, words, acl_decide, table, address);
-        } else if (acl_request_describe(options, &of_all, table) == TOOL_DONE) {
+        } else if (acl_request_describe(options->admin, &of_all, table) == TOOL_DONE) {
             status = answer(options, words, acl_decide_or_allow, table, address);
         }
     }

@@ -268,7 +268,8 @@ static int run_bench(const struct tool_options *options)
     prng_init(&prng, (uint64_t)units_now_ms() ^ (uint64_t)getpid() << 42);
     snprintf(bench.topic, sizeof bench.topic, "flotilla-bench-%08x", (unsigned)prng_next(&prng));
     progress_catch_interrupts();
-    if (!topic_create_quietly(options, bench.topic, (int)bench.partitions, (int)bench.replicas)) {
+    if (!topic_create_quietly(options->admin, bench.topic, (int)bench.partitions,
+                              (int)bench.replicas)) {
         return TOOL_FAILED;
     }
     bench.payload = memory_allocate((size_t)bench.size);
@@ -280,7 +281,8 @@ static int run_bench(const struct tool_options *options)
     if (is_measured) {
         print_result(&bench);
     }
-    bool is_tidy = tool_has_flag(options, "--keep") || topic_delete_quietly(options, bench.topic);
+    bool is_tidy =
+        tool_has_flag(options, "--keep") || topic_delete_quietly(options->admin, bench.topic);
     return is_measured && is_tidy ? TOOL_DONE : TOOL_FAILED;
 }
 

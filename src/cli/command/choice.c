@@ -31,18 +31,10 @@ struct admin_topic *choice_find_topic(const struct admin_client *admin, const ch
     return topic;
 }
 
-int choice_count_partitions(const struct tool_options *options, const char *topic)
+int choice_count_partitions(struct admin_client *admin, const char *topic)
 {
-    struct admin_client admin;
-    const struct admin_topic *found = NULL;
-    if (admin_open(&admin, options)) {
-        found = choice_find_topic(&admin, topic);
-    } else {
-        tool_fail("%s", admin.error);
-    }
-    int count = found != NULL ? found->partition_count : -1;
-    admin_close(&admin);
-    return count;
+    const struct admin_topic *found = admin_connect(admin) ? choice_find_topic(admin, topic) : NULL;
+    return found != NULL ? found->partition_count : -1;
 }
 
 static bool compile(regex_t *expression, const char *pattern)

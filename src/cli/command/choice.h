@@ -28,8 +28,8 @@ struct admin_partition *choice_next(const struct admin_client *admin,
 
 /* Returns NULL after a message. */
 struct admin_topic *choice_find_topic(const struct admin_client *admin, const char *name);
-/* Returns the number of partitions of a topic, or -1 after a message. */
-int choice_count_partitions(const struct tool_options *options, const char *topic);
+/* Loads the metadata.  Returns the number of partitions of a topic, or -1 after a message. */
+int choice_count_partitions(struct admin_client *admin, const char *topic);
 
 /* A place in each partition. */
 struct position {

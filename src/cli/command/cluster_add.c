@@ -6,19 +6,16 @@
  * The command keeps no state.  When it is interrupted, the cluster completes the moves that began;
  * the next run makes a new plan from the present state.
  */
-#include "base/memory.h"
 #include "cli/client/cluster_view.h"
-#include "cli/client/kafka_client.h"
-#include "cli/client/kafka_request.h"
 #include "cli/client/reassignment.h"
 #include "cli/command/command_table.h"
 #include "cli/command/fair_share.h"
 #include "cli/tool/output.h"
-#include "wire/error.h"
+#include "cli/tool/progress.h"
+#include "cli/tool/units.h"
 
 #include <stdio.h>
 #include <string.h>
-#include <time.h>
 
 #define LOOK_MS 500
 #define SILENT_MS 5000   /* a longer wait is reported, even where no progress is shown */
@@ -30,8 +27,8 @@ struct addition {
     int32_t broker_id;
     struct fair_share_broker *brokers;
     size_t broker_count;
-    const rd_kafka_metadata_t *metadata;
-    struct fair_share_partition *partitions; /* all of them, in the metadata's order */
+    const struct admin_partition *listed;    /* all partitions at the time of the plan */
+    struct fair_share_partition *partitions; /* the plan for each of them */
     size_t partition_count;
     size_t planned;
     size_t asked;
@@ -44,19 +41,6 @@ struct addition {
     size_t moved;
     size_t cancelled; /* moves that somebody cancelled */
 };
-
-static int64_t now_ms(void)
-{
-    struct timespec now;
-    clock_gettime(CLOCK_MONOTONIC, &now);
-    return (int64_t)now.tv_sec * 1000 + now.tv_nsec / 1000000;
-}
-
-static void pause_look(void)
-{
-    const struct timespec pause = {.tv_nsec = LOOK_MS * 1000000L};
-    nanosleep(&pause, NULL);
-}
 
 /* ---- Until it is there ---- */
 
@@ -77,9 +61,9 @@ static json_t *wait_until_live(const struct tool_options *options, long long bro
     bool is_told = false;
     bool is_reached = false;
     struct admin_http_error reason;
-    int64_t begin_ms = now_ms();
+    int64_t begin_ms = units_monotonic_ms();
     for (bool is_over = false; !is_over;) {
-        is_over = now_ms() - begin_ms > options->timeout_ms;
+        is_over = units_monotonic_ms() - begin_ms > options->timeout_ms;
         json_t *view = cluster_view(options, &reason);
         if (view == NULL && reason.is_refusal) {
             tool_fail("%s", reason.text);
@@ -97,12 +81,13 @@ static json_t *wait_until_live(const struct tool_options *options, long long bro
             return view;
         }
         is_reached = is_reached || view != NULL;
-        if (!is_told && (tool_shows_progress(options) || now_ms() - begin_ms >= SILENT_MS)) {
+        if (!is_told &&
+            (tool_shows_progress(options) || units_monotonic_ms() - begin_ms >= SILENT_MS)) {
             tell_wait(broker_id, view, reason.text);
             is_told = true;
         }
         json_decref(view);
-        pause_look();
+        progress_pause(LOOK_MS);
     }
     if (!is_reached) {
         tool_fail("%s", reason.text);
@@ -123,7 +108,8 @@ static void gather_brokers(struct addition *addition, const json_t *view)
     const json_t *rows = json_object_get(view, "brokers");
     size_t position;
     json_t *row;
-    addition->brokers = memory_allocate(json_array_size(rows) * sizeof *addition->brokers);
+    addition->brokers =
+        admin_allocate(addition->options->admin, json_array_size(rows), sizeof *addition->brokers);
     json_array_foreach(rows, position, row)
     {
         addition->brokers[addition->broker_count++] = (struct fair_share_broker){
@@ -135,14 +121,14 @@ static void gather_brokers(struct addition *addition, const json_t *view)
 }
 
 /* Returns the row of a partition that is being moved, or NULL. */
-static json_t *find_moving(const json_t *moving, const char *topic, int32_t partition)
+static json_t *find_moving(const json_t *moving, const struct admin_partition *partition)
 {
     size_t position;
     json_t *row;
     json_array_foreach(moving, position, row)
     {
-        if (json_integer_value(json_object_get(row, "partition")) == partition &&
-            strcmp(json_string_value(json_object_get(row, "topic")), topic) == 0) {
+        if (json_integer_value(json_object_get(row, "partition")) == partition->index &&
+            strcmp(json_string_value(json_object_get(row, "topic")), partition->topic->name) == 0) {
             return row;
         }
     }
@@ -163,71 +149,65 @@ static bool is_removed(const json_t *row, int32_t broker_id)
 }
 
 /* Copies the replicas without those that are being removed, which the metadata lists as well. */
-static void gather_partition(struct fair_share_partition *to,
-                             const rd_kafka_metadata_partition_t *from, const json_t *row)
-{
-    to->is_moving = row != NULL || from->replica_cnt > FAIR_SHARE_REPLICAS_MAX;
-    for (int i = 0; i < from->replica_cnt && to->replica_count < FAIR_SHARE_REPLICAS_MAX; i++) {
-        if (!is_removed(row, from->replicas[i])) {
-            to->replicas[to->replica_count++] = from->replicas[i];
-        }
-    }
-}
-
 static void gather_partitions(struct addition *addition, const json_t *moving)
 {
-    const rd_kafka_metadata_t *metadata = addition->metadata;
-    size_t count = 0;
-    for (int i = 0; i < metadata->topic_cnt; i++) {
-        count += (size_t)metadata->topics[i].partition_cnt;
-    }
-    addition->partitions = memory_allocate((count + 1) * sizeof *addition->partitions);
-    for (int i = 0; i < metadata->topic_cnt; i++) {
-        const rd_kafka_metadata_topic_t *topic = &metadata->topics[i];
-        for (int j = 0; j < topic->partition_cnt; j++) {
-            const rd_kafka_metadata_partition_t *from = &topic->partitions[j];
-            struct fair_share_partition *to = &addition->partitions[addition->partition_count++];
-            *to = (struct fair_share_partition){.topic = (uint32_t)i};
-            gather_partition(to, from, find_moving(moving, topic->topic, from->id));
+    struct admin_client *admin = addition->options->admin;
+    addition->listed = admin->partitions;
+    addition->partition_count = (size_t)admin->partition_count;
+    addition->partitions =
+        admin_allocate(admin, addition->partition_count, sizeof *addition->partitions);
+    for (size_t i = 0; i < addition->partition_count; i++) {
+        const struct admin_ids *replicas = &addition->listed[i].replicas;
+        const json_t *row = find_moving(moving, &addition->listed[i]);
+        struct fair_share_partition *to = &addition->partitions[i];
+        to->topic = (uint32_t)(addition->listed[i].topic - admin->topics);
+        to->is_moving = row != NULL || replicas->count > FAIR_SHARE_REPLICAS_MAX;
+        for (int32_t j = 0; j < replicas->count && to->replica_count < FAIR_SHARE_REPLICAS_MAX;
+             j++) {
+            if (!is_removed(row, replicas->ids[j])) {
+                to->replicas[to->replica_count++] = replicas->ids[j];
+            }
         }
     }
 }
 
 /* ---- The moves ---- */
 
-static int judge(const struct alter_partition_reassignments_response *response, void *context)
+static int judge(const struct alter_partition_reassignments_response *response, const char *place)
 {
-    const char *place = context;
     if (response->error_code != WIRE_ERROR_NONE) {
-        return kafka_request_status(place, response->error_code, response->error_message);
+        return admin_check_error(place, response->error_code, response->error_message);
     }
     for (int32_t i = 0; i < response->responses_count; i++) {
         for (int32_t j = 0; j < response->responses[i].partitions_count; j++) {
             const struct alter_partition_reassignments_response_reassignable_partition_response
                 *row = &response->responses[i].partitions[j];
             if (row->error_code != WIRE_ERROR_NONE) {
-                return kafka_request_status(place, row->error_code, row->error_message);
+                return admin_check_error(place, row->error_code, row->error_message);
             }
         }
     }
     return TOOL_DONE;
 }
 
-static int ask_for(const struct addition *addition, const char *topic, int32_t number,
-                   struct fair_share_partition *planned)
+static int request_move(struct admin_client *admin, const struct admin_partition *listed,
+                        struct fair_share_partition *planned)
 {
     char place[300];
-    struct reassignment_partition partition = {.partition_index = number,
+    struct reassignment_partition partition = {.partition_index = listed->index,
                                                .replicas = planned->replicas,
                                                .replicas_count = planned->replica_count};
-    snprintf(place, sizeof place, "%s-%d", topic, number);
-    return reassignment_ask(addition->options, topic, &partition, 1, judge, place);
+    struct alter_partition_reassignments_response response;
+    snprintf(place, sizeof place, "%s-%d", listed->topic->name, listed->index);
+    return reassignment_alter(admin, listed->topic->name, &partition, 1, &response)
+               ? judge(&response, place)
+               : TOOL_FAILED;
 }
 
 /* Returns how many partitions are being moved to the broker, or -1 after a message. */
 static int64_t count_under_way(const struct addition *addition)
 {
-    json_t *moving = reassignment_list(addition->options, NULL);
+    json_t *moving = reassignment_list(addition->options->admin, NULL);
     if (moving == NULL) {
         return -1;
     }
@@ -261,7 +241,7 @@ static void show_progress(const struct addition *addition)
 /* Reports a long wait, also to a log file. */
 static void tell_delay(struct addition *addition)
 {
-    if (!addition->is_delay_told && now_ms() - addition->change_ms >= SILENT_MS) {
+    if (!addition->is_delay_told && units_monotonic_ms() - addition->change_ms >= SILENT_MS) {
         addition->is_delay_told = true;
         fprintf(stderr,
                 "%sbroker %d: waiting for %lld replica%s to be filled; flotilla topic reassign "
@@ -287,7 +267,7 @@ static int give_up(struct addition *addition)
 /* Waits until fewer than bound partitions are being moved. */
 static int wait_for_room(struct addition *addition, int64_t bound)
 {
-    addition->change_ms = now_ms(); /* a move was requested a moment ago, or none yet */
+    addition->change_ms = units_monotonic_ms(); /* a move was requested a moment ago, or none yet */
     for (;;) {
         int64_t count = count_under_way(addition);
         if (count < 0) {
@@ -295,7 +275,7 @@ static int wait_for_room(struct addition *addition, int64_t bound)
         }
         if (count != addition->under_way) {
             addition->under_way = count;
-            addition->change_ms = now_ms();
+            addition->change_ms = units_monotonic_ms();
         }
         show_progress(addition);
         if (count < bound) {
@@ -303,32 +283,28 @@ static int wait_for_room(struct addition *addition, int64_t bound)
             return TOOL_DONE;
         }
         tell_delay(addition);
-        if (now_ms() - addition->change_ms > addition->patience_ms) {
+        if (units_monotonic_ms() - addition->change_ms > addition->patience_ms) {
             return give_up(addition);
         }
-        pause_look();
+        progress_pause(LOOK_MS);
     }
 }
 
 static int carry_out(struct addition *addition)
 {
     int status = TOOL_DONE;
-    size_t position = 0;
-    for (int i = 0; i < addition->metadata->topic_cnt; i++) {
-        const rd_kafka_metadata_topic_t *topic = &addition->metadata->topics[i];
-        for (int j = 0; j < topic->partition_cnt; j++) {
-            struct fair_share_partition *planned = &addition->partitions[position++];
-            if (!planned->is_planned || status != TOOL_DONE) {
-                continue;
-            }
-            if (addition->room == 0) { /* moves of an earlier run may still be under way */
-                status = wait_for_room(addition, UNDER_WAY_MAX);
-            }
-            if (status == TOOL_DONE) {
-                status = ask_for(addition, topic->topic, topic->partitions[j].id, planned);
-                addition->asked += status == TOOL_DONE;
-                addition->room--;
-            }
+    for (size_t i = 0; i < addition->partition_count && status == TOOL_DONE; i++) {
+        if (!addition->partitions[i].is_planned) {
+            continue;
+        }
+        if (addition->room == 0) { /* moves of an earlier run may still be under way */
+            status = wait_for_room(addition, UNDER_WAY_MAX);
+        }
+        if (status == TOOL_DONE) {
+            status = request_move(addition->options->admin, &addition->listed[i],
+                                  &addition->partitions[i]);
+            addition->asked += status == TOOL_DONE;
+            addition->room--;
         }
     }
     if (addition->is_stalled) {
@@ -344,112 +320,67 @@ static int carry_out(struct addition *addition)
 
 /* ---- What has come of it ---- */
 
-static const rd_kafka_metadata_partition_t *find_partition(const rd_kafka_metadata_t *metadata,
-                                                           const char *topic, int32_t number)
-{
-    for (int i = 0; i < metadata->topic_cnt; i++) {
-        const rd_kafka_metadata_topic_t *row = &metadata->topics[i];
-        if (strcmp(row->topic, topic) != 0) {
-            continue;
-        }
-        for (int j = 0; j < row->partition_cnt; j++) {
-            if (row->partitions[j].id == number) {
-                return &row->partitions[j];
-            }
-        }
-    }
-    return NULL;
-}
-
 /* Returns whether the broker holds a replica that is not being removed. */
-static bool is_held(const struct addition *addition, const rd_kafka_metadata_partition_t *partition,
-                    const json_t *row)
+static bool is_held(int32_t broker_id, const struct admin_partition *partition,
+                    const json_t *moving)
 {
     bool is_listed = false;
-    for (int i = 0; i < partition->replica_cnt; i++) {
-        is_listed = is_listed || partition->replicas[i] == addition->broker_id;
+    for (int32_t i = 0; i < partition->replicas.count; i++) {
+        is_listed = is_listed || partition->replicas.ids[i] == broker_id;
     }
-    return is_listed && !is_removed(row, addition->broker_id);
+    return is_listed && !is_removed(find_moving(moving, partition), broker_id);
 }
 
-/* Counts completed and cancelled moves.  The moves of a deleted topic count as neither. */
-static void count_ends(struct addition *addition, const rd_kafka_metadata_t *now,
-                       const json_t *moving)
+/* Loads the metadata anew.  Returns the moves under way, or NULL after a message. */
+static json_t *load_state(struct admin_client *admin)
 {
-    size_t position = 0;
-    for (int i = 0; i < addition->metadata->topic_cnt; i++) {
-        const rd_kafka_metadata_topic_t *topic = &addition->metadata->topics[i];
-        for (int j = 0; j < topic->partition_cnt; j++) {
-            int32_t number = topic->partitions[j].id;
-            const rd_kafka_metadata_partition_t *partition =
-                find_partition(now, topic->topic, number);
-            if (!addition->partitions[position++].is_planned || partition == NULL) {
-                continue;
-            }
-            if (is_held(addition, partition, find_moving(moving, topic->topic, number))) {
-                addition->moved++;
-            } else {
-                addition->cancelled++;
-            }
-        }
+    json_t *moving = reassignment_list(admin, NULL);
+    if (moving != NULL && !admin_connect(admin)) {
+        json_decref(moving);
+        return NULL;
     }
+    return moving;
 }
 
-/* Counts the results after all planned moves have ended. */
-static int take_stock(struct addition *addition, rd_kafka_t *client)
+/* Counts completed and cancelled moves, after all planned moves have ended.  The moves of a deleted
+ * topic count as neither. */
+static int count_results(struct addition *addition)
 {
-    const struct tool_options *options = addition->options;
-    const rd_kafka_metadata_t *now = NULL;
-    if (addition->planned == 0) {
-        return TOOL_DONE;
-    }
-    pause_look(); /* the broker that answers may learn of the last move a moment later */
-    json_t *moving = reassignment_list(options, NULL);
+    struct admin_client *admin = addition->options->admin;
+    progress_pause(
+        LOOK_MS); /* the broker that responds may learn of the last move a moment later */
+    json_t *moving = load_state(admin);
     if (moving == NULL) {
         return TOOL_FAILED;
     }
-    int status = TOOL_DONE;
-    rd_kafka_resp_err_t error = rd_kafka_metadata(client, 1, NULL, &now, options->timeout_ms);
-    if (error != RD_KAFKA_RESP_ERR_NO_ERROR) {
-        status = tool_fail("no metadata from %s: %s", options->brokers, rd_kafka_err2str(error));
-    } else {
-        count_ends(addition, now, moving);
-        rd_kafka_metadata_destroy(now);
+    for (size_t i = 0; i < addition->partition_count; i++) {
+        const struct admin_partition *before = &addition->listed[i];
+        const struct admin_partition *now =
+            admin_find_partition(admin, wire_string_from(before->topic->name), before->index);
+        if (addition->partitions[i].is_planned && now != NULL) {
+            bool is_moved = is_held(addition->broker_id, now, moving);
+            addition->moved += is_moved;
+            addition->cancelled += !is_moved;
+        }
     }
     json_decref(moving);
-    return status;
+    return TOOL_DONE;
 }
 
-static int move_share(struct addition *addition, const json_t *view)
+static int move_replicas(struct addition *addition, const json_t *view)
 {
-    const struct tool_options *options = addition->options;
-    json_t *moving = reassignment_list(options, NULL);
-    rd_kafka_t *client =
-        moving == NULL ? NULL : tool_client(options, RD_KAFKA_PRODUCER, NULL, NULL);
-    int status = TOOL_FAILED;
-    if (client != NULL) {
-        rd_kafka_resp_err_t error =
-            rd_kafka_metadata(client, 1, NULL, &addition->metadata, options->timeout_ms);
-        if (error != RD_KAFKA_RESP_ERR_NO_ERROR) {
-            tool_fail("no metadata from %s: %s", options->brokers, rd_kafka_err2str(error));
-        } else {
-            gather_brokers(addition, view);
-            gather_partitions(addition, moving);
-            addition->planned =
-                fair_share_plan(addition->partitions, addition->partition_count, addition->brokers,
-                                addition->broker_count, addition->broker_id);
-            status = carry_out(addition);
-            if (status == TOOL_DONE) {
-                status = take_stock(addition, client);
-            }
-            rd_kafka_metadata_destroy(addition->metadata);
-        }
-        rd_kafka_destroy(client);
+    json_t *moving = load_state(addition->options->admin);
+    if (moving == NULL) {
+        return TOOL_FAILED;
     }
+    gather_brokers(addition, view);
+    gather_partitions(addition, moving);
     json_decref(moving);
-    memory_free(addition->brokers);
-    memory_free(addition->partitions);
-    return status;
+    addition->planned =
+        fair_share_plan(addition->partitions, addition->partition_count, addition->brokers,
+                        addition->broker_count, addition->broker_id);
+    int status = carry_out(addition);
+    return status == TOOL_DONE && addition->planned > 0 ? count_results(addition) : status;
 }
 
 static void print_outcome(const struct addition *addition)
@@ -486,7 +417,7 @@ static int run_cluster_add(const struct tool_options *options)
         return TOOL_FAILED;
     }
     addition.broker_id = (int32_t)broker_id;
-    int status = tool_has_flag(options, "--no-move") ? TOOL_DONE : move_share(&addition, view);
+    int status = tool_has_flag(options, "--no-move") ? TOOL_DONE : move_replicas(&addition, view);
     json_decref(view);
     if (status == TOOL_DONE) {
         print_outcome(&addition);

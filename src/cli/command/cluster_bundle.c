@@ -163,7 +163,8 @@ static bool gather(struct bundle *bundle)
 {
     struct admin_client admin;
     struct admin_http_error error;
-    bool is_reached = admin_open(&admin, &bundle->options);
+    admin_init(&admin, &bundle->options);
+    bool is_reached = admin_load_metadata(&admin);
     if (is_reached) {
         json_object_set_new(bundle->document, "configs", gather_configs(bundle, &admin));
         json_object_set_new(bundle->document, "topics", gather_topics(bundle, &admin));
@@ -171,7 +172,7 @@ static bool gather(struct bundle *bundle)
     } else {
         note_missing(bundle, "configs, topics and groups", admin.error);
     }
-    admin_close(&admin);
+    admin_free(&admin);
     if (addresses_of_admin(&bundle->options, &error) != NULL) {
         admin_http_each(&bundle->options, gather_pages, bundle);
     }

@@ -59,9 +59,8 @@ static void print_table(const json_t *rows)
     table_print(table);
 }
 
-static int show(struct admin_client *admin, void *context)
+static int show(struct admin_client *admin, int32_t only)
 {
-    int32_t only = (int32_t) * (const int64_t *)context;
     int status = TOOL_DONE;
     if (only != 0 && admin_find_broker(admin, only) == NULL) {
         return tool_fail("broker %d does not run, or is not in the cluster", only);
@@ -98,8 +97,10 @@ static int show(struct admin_client *admin, void *context)
 static int run_cluster_config(const struct tool_options *options)
 {
     int64_t only = 0;
-    return tool_take_number(options, "--id", 1, INT32_MAX, &only) ? admin_run(options, show, &only)
-                                                                  : TOOL_USAGE;
+    if (!tool_take_number(options, "--id", 1, INT32_MAX, &only)) {
+        return TOOL_USAGE;
+    }
+    return admin_connect(options->admin) ? show(options->admin, (int32_t)only) : TOOL_FAILED;
 }
 
 const struct tool_command command_cluster_config = {

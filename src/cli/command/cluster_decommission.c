@@ -3,22 +3,19 @@
  * cluster_decommission.c -- flotilla cluster decommission: removes a broker from the cluster and
  * shows the progress, or cancels the removal.
  */
+#include "cli/client/admin_client.h"
 #include "cli/client/cluster_view.h"
-#include "cli/client/kafka_request.h"
 #include "cli/command/command_table.h"
 #include "cli/tool/output.h"
-#include "wire/error.h"
+#include "cli/tool/progress.h"
 #include "wire/recommission_broker.h"
 #include "wire/unregister_broker.h"
 
 #include <stdio.h>
-#include <string.h>
-#include <time.h>
 
-#define LOOK_NS 500000000L
+#define POLL_MS 500
 #define MISSED_LOOKS_TOLD 10 /* longer than an election takes */
-#define VERSION 0
-#define ASK_AGAIN (-1) /* not in enum tool_status */
+#define ASK_AGAIN (-1)       /* not in enum tool_status */
 
 /* Reports the outcome, or returns ASK_AGAIN while the outcome is unknown. */
 static int judge(long long broker_id, int16_t error, struct wire_string message)
@@ -28,60 +25,37 @@ static int judge(long long broker_id, int16_t error, struct wire_string message)
     }
     char subject[32];
     snprintf(subject, sizeof subject, "broker %lld", broker_id);
-    return kafka_request_status(subject, error, message);
+    return admin_check_error(subject, error, message);
 }
 
-static int ask_to_leave(const struct tool_options *options, long long broker_id)
+static int unregister(struct admin_client *admin, int32_t broker_id)
 {
-    struct unregister_broker_request request;
+    const struct unregister_broker_request request = {.broker_id = broker_id};
     struct unregister_broker_response response;
-    struct kafka_response answer;
-    struct wire_writer body;
-    unregister_broker_request_init(&request);
-    request.broker_id = (int32_t)broker_id;
-    wire_writer_init(&body, 64);
-    unregister_broker_request_encode(&request, VERSION, &body);
-    if (!kafka_request_ask(options, UNREGISTER_BROKER_TYPE, VERSION, &body, &answer)) {
-        return TOOL_FAILED;
-    }
-    int status = unregister_broker_response_decode(&response, VERSION, &answer.cursor)
-                     ? judge(broker_id, response.error_code, response.error_message)
-                     : tool_fail(KAFKA_RESPONSE_UNREADABLE);
-    kafka_response_free(&answer);
-    return status;
+    return ADMIN_CALL_ANY(admin, unregister_broker, &request, &response)
+               ? judge(broker_id, response.error_code, response.error_message)
+               : admin_report(admin);
 }
 
-static int ask_to_stay(const struct tool_options *options, long long broker_id)
+static int recommission(struct admin_client *admin, int32_t broker_id)
 {
-    struct recommission_broker_request request;
+    const struct recommission_broker_request request = {.broker_id = broker_id};
     struct recommission_broker_response response;
-    struct kafka_response answer;
-    struct wire_writer body;
-    recommission_broker_request_init(&request);
-    request.broker_id = (int32_t)broker_id;
-    wire_writer_init(&body, 64);
-    recommission_broker_request_encode(&request, VERSION, &body);
-    if (!kafka_request_ask(options, RECOMMISSION_BROKER_TYPE, VERSION, &body, &answer)) {
-        return TOOL_FAILED;
-    }
-    int status = recommission_broker_response_decode(&response, VERSION, &answer.cursor)
-                     ? judge(broker_id, response.error_code, response.error_message)
-                     : tool_fail(KAFKA_RESPONSE_UNREADABLE);
-    kafka_response_free(&answer);
-    return status;
+    return ADMIN_CALL_ANY(admin, recommission_broker, &request, &response)
+               ? judge(broker_id, response.error_code, response.error_message)
+               : admin_report(admin);
 }
 
 /* Repeats a request whose leader was lost.  Both requests name the wanted state, so a second one
  * does no harm. */
-static int ask_until_known(const struct tool_options *options, long long broker_id,
-                           int (*ask)(const struct tool_options *options, long long broker_id))
+static int call_until_known(struct admin_client *admin, int32_t broker_id,
+                            int (*call)(struct admin_client *admin, int32_t broker_id))
 {
-    const struct timespec pause = {.tv_nsec = LOOK_NS};
-    long tries = 1 + options->timeout_ms / (LOOK_NS / 1000000);
-    int status = ask(options, broker_id);
+    int tries = 1 + admin->options->timeout_ms / POLL_MS;
+    int status = call(admin, broker_id);
     while (status == ASK_AGAIN && --tries > 0) {
-        nanosleep(&pause, NULL);
-        status = ask(options, broker_id);
+        progress_pause(POLL_MS);
+        status = call(admin, broker_id);
     }
     return status == ASK_AGAIN
                ? tool_fail("no controller leader took the request in time: run the command again")
@@ -92,10 +66,9 @@ static int ask_until_known(const struct tool_options *options, long long broker_
 
 static int follow(const struct tool_options *options, long long broker_id)
 {
-    const struct timespec pause = {.tv_nsec = LOOK_NS};
     long long shown = -1;
     struct admin_http_error reason;
-    for (int missed = 0;; nanosleep(&pause, NULL)) {
+    for (int missed = 0;; progress_pause(POLL_MS)) {
         json_t *view = cluster_view(options, &reason);
         if (view == NULL && reason.is_refusal) {
             return tool_fail("broker %lld is leaving, but its progress cannot be shown: %s",
@@ -135,7 +108,8 @@ static int run_cluster_decommission(const struct tool_options *options)
         return TOOL_USAGE;
     }
     bool is_cancel = tool_has_flag(options, "--cancel");
-    int status = ask_until_known(options, broker_id, is_cancel ? ask_to_stay : ask_to_leave);
+    int status =
+        call_until_known(options->admin, (int32_t)broker_id, is_cancel ? recommission : unregister);
     bool waits = !is_cancel && !tool_has_flag(options, "--no-wait");
     if (status == TOOL_DONE && waits) {
         status = follow(options, broker_id);

@@ -6,7 +6,7 @@
  *
  * Locality: main thread.
  */
-#include "cli/client/kafka_request.h"
+#include "cli/client/admin_client.h"
 #include "cli/command/command_table.h"
 #include "cli/tool/units.h"
 #include "cluster/feature.h"
@@ -17,7 +17,6 @@
 #include <unistd.h>
 
 #define API_VERSIONS_VERSION 4 /* the first with the features that can be off */
-#define UPDATE_FEATURES_VERSION 1
 #define FEATURE_NAMES "flotilla.version, group.version or transaction.version"
 #define RETRY_MS 200
 #define ASK_AGAIN (-1) /* in place of an exit status */
@@ -72,28 +71,19 @@ static int take_levels(struct upgrade *upgrade, const struct api_versions_respon
     return response->finalized_features_epoch < 0 ? ASK_AGAIN : TOOL_DONE;
 }
 
-static int ask_levels(const struct tool_options *options, struct upgrade *upgrade)
+static int ask_levels(struct admin_client *admin, struct upgrade *upgrade)
 {
     const struct api_versions_request request = {
         .client_software_name = wire_string_from("flotilla"),
         .client_software_version = wire_string_from("tool"),
     };
     struct api_versions_response response;
-    struct kafka_response answer;
-    struct wire_writer body;
-    wire_writer_init(&body, 64);
-    api_versions_request_encode(&request, API_VERSIONS_VERSION, &body);
-    if (!kafka_request_ask(options, API_VERSIONS_TYPE, API_VERSIONS_VERSION, &body, &answer)) {
-        return TOOL_FAILED;
-    }
-    int status = api_versions_response_decode(&response, API_VERSIONS_VERSION, &answer.cursor)
-                     ? take_levels(upgrade, &response)
-                     : tool_fail(KAFKA_RESPONSE_UNREADABLE);
-    kafka_response_free(&answer);
-    return status;
+    return ADMIN_CALL_ANY_VERSION(admin, api_versions, API_VERSIONS_VERSION, &request, &response)
+               ? take_levels(upgrade, &response)
+               : admin_report(admin);
 }
 
-static int ask_to_raise(const struct tool_options *options, struct upgrade *upgrade)
+static int ask_to_raise(struct admin_client *admin, struct upgrade *upgrade)
 {
     struct update_features_request_feature_update_key updates[CLUSTER_FEATURES];
     for (int32_t i = 0; i < upgrade->step_count; i++) {
@@ -104,41 +94,31 @@ static int ask_to_raise(const struct tool_options *options, struct upgrade *upgr
         };
     }
     const struct update_features_request request = {
-        .timeout_ms = options->timeout_ms,
+        .timeout_ms = admin->options->timeout_ms,
         .feature_updates = updates,
         .feature_updates_count = upgrade->step_count,
         .validate_only = upgrade->is_trial,
     };
     struct update_features_response response;
-    struct kafka_response answer;
-    struct wire_writer body;
-    wire_writer_init(&body, 64);
-    update_features_request_encode(&request, UPDATE_FEATURES_VERSION, &body);
-    if (!kafka_request_ask(options, UPDATE_FEATURES_TYPE, UPDATE_FEATURES_VERSION, &body,
-                           &answer)) {
-        return TOOL_FAILED;
+    if (!ADMIN_CALL_ANY(admin, update_features, &request, &response)) {
+        return admin_report(admin);
     }
-    int status = ASK_AGAIN;
-    if (!update_features_response_decode(&response, UPDATE_FEATURES_VERSION, &answer.cursor)) {
-        status = tool_fail(KAFKA_RESPONSE_UNREADABLE);
-    } else if (response.error_code != WIRE_ERROR_NOT_CONTROLLER &&
-               response.error_code != WIRE_ERROR_REQUEST_TIMED_OUT) {
-        status =
-            kafka_request_status("cannot upgrade", response.error_code, response.error_message);
+    if (response.error_code == WIRE_ERROR_NOT_CONTROLLER ||
+        response.error_code == WIRE_ERROR_REQUEST_TIMED_OUT) {
+        return ASK_AGAIN;
     }
-    kafka_response_free(&answer);
-    return status;
+    return admin_check_error("cannot upgrade", response.error_code, response.error_message);
 }
 
 /* Outlasts the election of a controller.  Both requests may be repeated without harm. */
-static int ask_until_known(const struct tool_options *options, struct upgrade *upgrade,
-                           int (*ask)(const struct tool_options *options, struct upgrade *upgrade))
+static int ask_until_known(struct admin_client *admin, struct upgrade *upgrade,
+                           int (*ask)(struct admin_client *admin, struct upgrade *upgrade))
 {
-    int64_t deadline_ms = units_now_ms() + options->timeout_ms;
-    int status = ask(options, upgrade);
+    int64_t deadline_ms = units_now_ms() + admin->options->timeout_ms;
+    int status = ask(admin, upgrade);
     while (status == ASK_AGAIN && units_now_ms() < deadline_ms) {
         usleep(RETRY_MS * 1000);
-        status = ask(options, upgrade);
+        status = ask(admin, upgrade);
     }
     if (status == ASK_AGAIN) {
         return tool_fail(
@@ -200,9 +180,9 @@ static int run_cluster_upgrade(const struct tool_options *options)
                 .name = cluster_feature_table[feature].name, .wanted = (int16_t)level};
         }
     }
-    int status = ask_until_known(options, &upgrade, ask_levels);
+    int status = ask_until_known(options->admin, &upgrade, ask_levels);
     if (status == TOOL_DONE) {
-        status = ask_until_known(options, &upgrade, ask_to_raise);
+        status = ask_until_known(options->admin, &upgrade, ask_to_raise);
     }
     if (status == TOOL_DONE && options->json) {
         print_json(&upgrade);

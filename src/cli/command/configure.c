@@ -5,19 +5,16 @@
  */
 #include "base/memory.h"
 #include "cli/client/configs.h"
-#include "cli/client/kafka_request.h"
 #include "cli/command/command_table.h"
 #include "cli/tool/names.h"
 #include "cli/tool/output.h"
 #include "cli/tool/units.h"
-#include "wire/error.h"
 #include "wire/incremental_alter_configs.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#define VERSION 1
 #define OPERATION_SET 0
 #define OPERATION_DELETE 1
 
@@ -91,8 +88,8 @@ static int report(const struct tool_options *options, const struct configuration
 {
     const char *done = configuration->is_dry_run ? "would configure" : "configured";
     if (answered->error_code != WIRE_ERROR_NONE) {
-        return kafka_request_status(configuration->subject, answered->error_code,
-                                    answered->error_message);
+        return admin_check_error(configuration->subject, answered->error_code,
+                                 answered->error_message);
     }
     if (options->json) {
         tool_print_json(
@@ -104,33 +101,21 @@ static int report(const struct tool_options *options, const struct configuration
     return TOOL_DONE;
 }
 
-static int ask(const struct tool_options *options, const struct configuration *configuration)
+static int alter(struct admin_client *admin, const struct configuration *configuration)
 {
-    struct incremental_alter_configs_request request;
-    struct incremental_alter_configs_request_alter_configs_resource resource;
+    struct incremental_alter_configs_request_alter_configs_resource resource = {
+        .resource_type = (int8_t)configuration->type,
+        .resource_name = wire_string_from(configuration->name),
+        .configs = configuration->configs,
+        .configs_count = configuration->count};
+    const struct incremental_alter_configs_request request = {
+        .resources = &resource, .resources_count = 1, .validate_only = configuration->is_dry_run};
     struct incremental_alter_configs_response response;
-    struct kafka_response answer;
-    struct wire_writer body;
-    incremental_alter_configs_request_init(&request);
-    incremental_alter_configs_request_alter_configs_resource_init(&resource);
-    request.resources = &resource;
-    request.resources_count = 1;
-    request.validate_only = configuration->is_dry_run;
-    resource.resource_type = (int8_t)configuration->type;
-    resource.resource_name = wire_string_from(configuration->name);
-    resource.configs = configuration->configs;
-    resource.configs_count = configuration->count;
-    wire_writer_init(&body, 256);
-    incremental_alter_configs_request_encode(&request, VERSION, &body);
-    if (!kafka_request_ask(options, INCREMENTAL_ALTER_CONFIGS_TYPE, VERSION, &body, &answer)) {
-        return TOOL_FAILED;
+    if (!ADMIN_CALL_ANY(admin, incremental_alter_configs, &request, &response) ||
+        !admin_expect(admin, response.responses_count == 1)) {
+        return admin_report(admin);
     }
-    bool is_good = incremental_alter_configs_response_decode(&response, VERSION, &answer.cursor) &&
-                   response.responses_count == 1;
-    int status = is_good ? report(options, configuration, &response.responses[0])
-                         : tool_fail(KAFKA_RESPONSE_UNREADABLE);
-    kafka_response_free(&answer);
-    return status;
+    return report(admin->options, configuration, response.responses);
 }
 
 static int configure(const struct tool_options *options, enum config_resource type,
@@ -141,8 +126,8 @@ static int configure(const struct tool_options *options, enum config_resource ty
         .name = name,
         .subject = subject,
         .numbers = memory_allocate((size_t)options->argument_count * sizeof(struct units_text))};
-    int status =
-        read_arguments(options, &configuration) ? ask(options, &configuration) : TOOL_USAGE;
+    int status = read_arguments(options, &configuration) ? alter(options->admin, &configuration)
+                                                         : TOOL_USAGE;
     names_free(&configuration.deletions);
     memory_free(configuration.numbers);
     free(configuration.configs);

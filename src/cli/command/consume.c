@@ -136,9 +136,8 @@ static int check_group(const struct tool_options *options, struct position start
     return *group != 0 ? TOOL_DONE : tool_usage("--group needs the name of a group");
 }
 
-static int consume(struct admin_client *admin, void *context)
+static int consume(struct admin_client *admin, struct consumption *consumption)
 {
-    struct consumption *consumption = context;
     const char *group = tool_take_option(admin->options, "--group");
     if (!choice_take(admin, NULL)) {
         return TOOL_FAILED;
@@ -166,7 +165,10 @@ static int run_consume(const struct tool_options *options)
         choice_check(options, NULL) && tool_check_exclusive(options, "--format --verbose") &&
         read_format(options, &consumption.format) == TOOL_DONE &&
         read_range(options, &consumption) && check_group(options, consumption.start) == TOOL_DONE;
-    return is_good ? admin_run(options, consume, &consumption) : TOOL_USAGE;
+    if (!is_good) {
+        return TOOL_USAGE;
+    }
+    return admin_connect(options->admin) ? consume(options->admin, &consumption) : TOOL_FAILED;
 }
 
 const struct tool_command command_consume = {

@@ -12,8 +12,6 @@
 #include <stdio.h>
 #include <string.h>
 
-#define DELETE_VERSION 2
-
 static void add_named(struct groups *groups, const struct tool_options *options)
 {
     const char *name;
@@ -65,9 +63,8 @@ static void print_list_json(const struct groups *groups)
     tool_print_json(rows);
 }
 
-static int list(struct admin_client *admin, void *unused)
+static int list(struct admin_client *admin)
 {
-    (void)unused;
     const struct tool_options *options = admin->options;
     struct groups groups = {0};
     bool is_quiet = tool_has_flag(options, "--quiet");
@@ -90,7 +87,7 @@ static int list(struct admin_client *admin, void *unused)
 
 static int run_group_list(const struct tool_options *options)
 {
-    return admin_run(options, list, NULL);
+    return admin_connect(options->admin) ? list(options->admin) : TOOL_FAILED;
 }
 
 /* ---- describe ---- */
@@ -211,9 +208,8 @@ static bool print_group(const struct tool_options *options, json_t *group)
     return exists;
 }
 
-static int describe(struct admin_client *admin, void *unused)
+static int describe(struct admin_client *admin)
 {
-    (void)unused;
     struct groups groups = {0};
     int status = TOOL_FAILED;
     add_named(&groups, admin->options);
@@ -235,20 +231,22 @@ static int run_group_describe(const struct tool_options *options)
     if (tool_has_flag(options, "--csv") && tool_positional(options, 1) != NULL) {
         return tool_usage("--csv takes one group, because its lines do not name the group");
     }
-    return tool_positional(options, 0) != NULL ? admin_run(options, describe, NULL)
-                                               : tool_usage("group describe needs a group");
+    if (tool_positional(options, 0) == NULL) {
+        return tool_usage("group describe needs a group");
+    }
+    return admin_connect(options->admin) ? describe(options->admin) : TOOL_FAILED;
 }
 
 /* ---- delete ---- */
 
 static int16_t ask_deletion(struct admin_client *admin, struct admin_broker *coordinator,
-                            struct group *group)
+                            void *context)
 {
+    struct group *group = context;
     const struct delete_groups_request request = {.groups_names = &group->name,
                                                   .groups_names_count = 1};
     struct delete_groups_response response;
-    if (!ADMIN_CALL(admin, coordinator, delete_groups, DELETE_GROUPS_TYPE, DELETE_VERSION, &request,
-                    &response) ||
+    if (!ADMIN_CALL(admin, coordinator, delete_groups, &request, &response) ||
         !admin_expect(admin, response.results_count == 1)) {
         return WIRE_ERROR_NETWORK_EXCEPTION;
     }
@@ -271,9 +269,8 @@ static bool check_all_exist(struct admin_client *admin, struct groups *groups)
     return true;
 }
 
-static int delete_named(struct admin_client *admin, void *unused)
+static int delete_named(struct admin_client *admin)
 {
-    (void)unused;
     struct groups groups = {0};
     int status = TOOL_DONE;
     add_named(&groups, admin->options);
@@ -298,8 +295,10 @@ static int delete_named(struct admin_client *admin, void *unused)
 
 static int run_group_delete(const struct tool_options *options)
 {
-    return tool_positional(options, 0) != NULL ? admin_run(options, delete_named, NULL)
-                                               : tool_usage("group delete needs a group");
+    if (tool_positional(options, 0) == NULL) {
+        return tool_usage("group delete needs a group");
+    }
+    return admin_connect(options->admin) ? delete_named(options->admin) : TOOL_FAILED;
 }
 
 const struct tool_command command_group_list = {

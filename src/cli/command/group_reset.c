@@ -15,7 +15,6 @@
 #include <stdio.h>
 #include <sys/param.h>
 
-#define COMMIT_VERSION 8
 #define SHIFT_MAX (INT64_MAX / 4)
 
 struct reset {
@@ -149,8 +148,9 @@ static int16_t take_results(struct admin_client *admin,
 }
 
 static int16_t ask_commit(struct admin_client *admin, struct admin_broker *coordinator,
-                          struct group *group)
+                          void *context)
 {
+    struct group *group = context;
     struct offset_commit_request_offset_commit_request_partition *next =
         admin_allocate(admin, (size_t)admin->partition_count, sizeof *next);
     const struct admin_topic *topic = NULL;
@@ -171,8 +171,7 @@ static int16_t ask_commit(struct admin_client *admin, struct admin_broker *coord
         next->committed_offset = at->offsets[OFFSET_TARGET];
         at->error = WIRE_ERROR_UNKNOWN_SERVER_ERROR;
     }
-    if (!ADMIN_CALL(admin, coordinator, offset_commit, OFFSET_COMMIT_TYPE, COMMIT_VERSION, &request,
-                    &response)) {
+    if (!ADMIN_CALL(admin, coordinator, offset_commit, &request, &response)) {
         return WIRE_ERROR_NETWORK_EXCEPTION;
     }
     return take_results(admin, &response);
@@ -190,8 +189,8 @@ static int report(const struct admin_client *admin, const char *name, const stru
         int64_t before = reset->committed[at - admin->partitions];
         long long offset = at->offsets[OFFSET_TARGET];
         if (at->error != WIRE_ERROR_NONE) {
-            status = tool_fail("%s-%d: %s", at->topic->name, at->index,
-                               kafka_request_error_text(at->error));
+            status =
+                tool_fail("%s-%d: %s", at->topic->name, at->index, admin_error_text(at->error));
         } else if (table != NULL) {
             table_add(table, "%s", at->topic->name);
             table_add_number(table, at->index);
@@ -237,11 +236,11 @@ static int reset_group(struct admin_client *admin, struct group *group, struct r
                                                                       : TOOL_FAILED;
 }
 
-static int find_and_reset(struct admin_client *admin, void *context)
+static int find_and_reset(struct admin_client *admin, struct reset *reset)
 {
     struct groups groups = {0};
     struct group *group = groups_add(&groups, wire_string_from(tool_positional(admin->options, 0)));
-    int status = groups_describe(admin, &groups) ? reset_group(admin, group, context) : TOOL_FAILED;
+    int status = groups_describe(admin, &groups) ? reset_group(admin, group, reset) : TOOL_FAILED;
     groups_free(&groups);
     return status;
 }
@@ -263,7 +262,10 @@ static int run_group_reset_offsets(const struct tool_options *options)
                    choice_check(options, "--topic") &&
                    choice_read_position(options, "--to", &reset.position) &&
                    tool_take_number(options, "--shift", -SHIFT_MAX, SHIFT_MAX, &reset.shift);
-    return is_good ? admin_run(options, find_and_reset, &reset) : TOOL_USAGE;
+    if (!is_good) {
+        return TOOL_USAGE;
+    }
+    return admin_connect(options->admin) ? find_and_reset(options->admin, &reset) : TOOL_FAILED;
 }
 
 const struct tool_command command_group_reset_offsets = {

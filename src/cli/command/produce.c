@@ -171,9 +171,8 @@ static int check_records(struct production *production, const struct admin_clien
     return status;
 }
 
-static int send_records(struct admin_client *admin, void *context)
+static int send_records(struct admin_client *admin, struct production *production)
 {
-    struct production *production = context;
     struct message message;
     struct line line;
     int status = production->reader.origin >= 0 ? check_records(production, admin) : TOOL_DONE;
@@ -360,7 +359,8 @@ static int send_input(struct production *production)
                               for_texts[i]);
         }
     }
-    return admin_run(production->options, send_records, production);
+    struct admin_client *admin = production->options->admin;
+    return admin_connect(admin) ? send_records(admin, production) : TOOL_FAILED;
 }
 
 static int produce(struct production *production)

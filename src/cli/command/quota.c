@@ -4,7 +4,7 @@
  * addresses.  JSON has Kafka's names for entities and quotas.
  */
 #include "cluster/quota.h"
-#include "cli/client/kafka_request.h"
+#include "cli/client/admin_client.h"
 #include "cli/command/command_table.h"
 #include "cli/tool/output.h"
 #include "wire/alter_client_quotas.h"
@@ -14,7 +14,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define VERSION 1
 #define ENTITY_OPTIONS "--for-user --for-client-id --for-address"
 #define QUOTA_OPTIONS "--produce --fetch --request-time --connections --mutations"
 #define DEFAULT_NAME "*"
@@ -171,11 +170,30 @@ static void put(json_t *row, const char *part, struct wire_string key, json_t *v
 
 /* ---- Requests ---- */
 
-static int read_rows(struct wire_cursor *cursor, json_t *rows)
+/* An entity, and what to do with its quotas. */
+struct change {
+    struct alter_client_quotas_request_entity_data parts[CLUSTER_ENTITY_TYPES];
+    int32_t part_count;
+    struct alter_client_quotas_request_op_data steps[CLUSTER_QUOTA_KEYS];
+    int32_t step_count;
+};
+
+/* Appends the rows of all entities that have the change's parts; is_strict: and no other part. */
+static int describe(struct admin_client *admin, const struct change *change, bool is_strict,
+                    json_t *rows)
 {
+    struct describe_client_quotas_request_component_data components[CLUSTER_ENTITY_TYPES];
+    const struct describe_client_quotas_request request = {
+        .components = components, .components_count = change->part_count, .strict = is_strict};
     struct describe_client_quotas_response response;
-    if (!describe_client_quotas_response_decode(&response, VERSION, cursor)) {
-        return tool_fail(KAFKA_RESPONSE_UNREADABLE);
+    for (int32_t i = 0; i < change->part_count; i++) {
+        components[i].entity_type = change->parts[i].entity_type;
+        components[i].match = change->parts[i].entity_name;
+        components[i].match_type =
+            (int8_t)(components[i].match.length < 0 ? MATCH_DEFAULT : MATCH_NAME);
+    }
+    if (!ADMIN_CALL_ANY(admin, describe_client_quotas, &request, &response)) {
+        return admin_report(admin);
     }
     for (int32_t i = 0; i < response.entries_count; i++) {
         const struct describe_client_quotas_response_entry_data *entry = &response.entries[i];
@@ -188,40 +206,7 @@ static int read_rows(struct wire_cursor *cursor, json_t *rows)
             put(row, "quotas", entry->values[j].key, json_real(entry->values[j].value));
         }
     }
-    return kafka_request_status("quotas", response.error_code, response.error_message);
-}
-
-/* An entity, and what to do with its quotas. */
-struct change {
-    struct alter_client_quotas_request_entity_data parts[CLUSTER_ENTITY_TYPES];
-    int32_t part_count;
-    struct alter_client_quotas_request_op_data steps[CLUSTER_QUOTA_KEYS];
-    int32_t step_count;
-};
-
-/* Appends the rows of all entities that have the change's parts; is_strict: and no other part. */
-static int describe(const struct tool_options *options, const struct change *change, bool is_strict,
-                    json_t *rows)
-{
-    struct describe_client_quotas_request_component_data components[CLUSTER_ENTITY_TYPES];
-    const struct describe_client_quotas_request request = {
-        .components = components, .components_count = change->part_count, .strict = is_strict};
-    struct kafka_response answer;
-    struct wire_writer body;
-    for (int32_t i = 0; i < change->part_count; i++) {
-        components[i].entity_type = change->parts[i].entity_type;
-        components[i].match = change->parts[i].entity_name;
-        components[i].match_type =
-            (int8_t)(components[i].match.length < 0 ? MATCH_DEFAULT : MATCH_NAME);
-    }
-    wire_writer_init(&body, 128);
-    describe_client_quotas_request_encode(&request, VERSION, &body);
-    if (!kafka_request_ask(options, DESCRIBE_CLIENT_QUOTAS_TYPE, VERSION, &body, &answer)) {
-        return TOOL_FAILED;
-    }
-    int status = read_rows(&answer.cursor, rows);
-    kafka_response_free(&answer);
-    return status;
+    return admin_check_error("quotas", response.error_code, response.error_message);
 }
 
 static void print_change(const struct tool_options *options, const struct change *change)
@@ -240,7 +225,7 @@ static void print_change(const struct tool_options *options, const struct change
     json_decref(rows);
 }
 
-static int alter(const struct tool_options *options, struct change *change)
+static int alter(struct admin_client *admin, struct change *change)
 {
     struct alter_client_quotas_request_entry_data entry = {.entity = change->parts,
                                                            .entity_count = change->part_count,
@@ -248,21 +233,14 @@ static int alter(const struct tool_options *options, struct change *change)
                                                            .ops_count = change->step_count};
     const struct alter_client_quotas_request request = {.entries = &entry, .entries_count = 1};
     struct alter_client_quotas_response response;
-    struct kafka_response answer;
-    struct wire_writer body;
-    wire_writer_init(&body, 256);
-    alter_client_quotas_request_encode(&request, VERSION, &body);
-    if (!kafka_request_ask(options, ALTER_CLIENT_QUOTAS_TYPE, VERSION, &body, &answer)) {
-        return TOOL_FAILED;
+    if (!ADMIN_CALL_ANY(admin, alter_client_quotas, &request, &response) ||
+        !admin_expect(admin, response.entries_count == 1)) {
+        return admin_report(admin);
     }
-    bool is_read = alter_client_quotas_response_decode(&response, VERSION, &answer.cursor) &&
-                   response.entries_count == 1;
-    int status = is_read ? kafka_request_status("quotas", response.entries->error_code,
-                                                response.entries->error_message)
-                         : tool_fail(KAFKA_RESPONSE_UNREADABLE);
-    kafka_response_free(&answer);
+    int status =
+        admin_check_error("quotas", response.entries->error_code, response.entries->error_message);
     if (status == TOOL_DONE) {
-        print_change(options, change);
+        print_change(admin->options, change);
     }
     return status;
 }
@@ -298,7 +276,7 @@ static int run_quota_set(const struct tool_options *options)
             return TOOL_USAGE;
         }
     }
-    return change.step_count > 0 ? alter(options, &change)
+    return change.step_count > 0 ? alter(options->admin, &change)
                                  : tool_usage("quota set needs one of " QUOTA_OPTIONS);
 }
 
@@ -310,7 +288,7 @@ static int run_quota_remove(const struct tool_options *options)
     }
     bool names_no_quota = options->argument_count == change.part_count;
     json_t *rows = json_array();
-    int status = describe(options, &change, true, rows);
+    int status = describe(options->admin, &change, true, rows);
     const json_t *present = json_object_get(json_array_get(rows, 0), "quotas");
     for (int key = 0; key < CLUSTER_QUOTA_KEYS; key++) {
         if ((names_no_quota || tool_has_flag(options, quotas[key].option)) &&
@@ -323,7 +301,7 @@ static int run_quota_remove(const struct tool_options *options)
         return status;
     }
     return change.step_count > 0
-               ? alter(options, &change)
+               ? alter(options->admin, &change)
                : tool_fail("there is no such quota; flotilla quota list shows all");
 }
 
@@ -332,7 +310,8 @@ static int run_quota_list(const struct tool_options *options)
     struct change filter = {0};
     filter.part_count = read_entity(options, filter.parts);
     json_t *rows = json_array();
-    int status = filter.part_count >= 0 ? describe(options, &filter, false, rows) : TOOL_USAGE;
+    int status =
+        filter.part_count >= 0 ? describe(options->admin, &filter, false, rows) : TOOL_USAGE;
     if (status == TOOL_DONE) {
         tool_print_rows(options, rows, print_row, "no quotas");
     }

@@ -3,17 +3,18 @@
  * topic.c -- flotilla topic create and delete.
  */
 #include "cli/command/topic.h"
-#include "base/memory.h"
-#include "cli/client/kafka_client.h"
 #include "cli/command/choice.h"
 #include "cli/command/command_table.h"
 #include "cli/tool/names.h"
 #include "cli/tool/output.h"
 #include "cli/tool/units.h"
+#include "wire/create_topics.h"
+#include "wire/delete_topics.h"
 
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
+
+typedef struct create_topics_request_creatable_topic new_topic;
 
 static void report(const struct tool_options *options, const char *name, const char *done)
 {
@@ -24,197 +25,190 @@ static void report(const struct tool_options *options, const char *name, const c
     }
 }
 
-/* Waits for the results of an operation, and prints one for each topic.  done NULL: only errors. */
-static int finish_topic_operation(rd_kafka_t *client, rd_kafka_queue_t *queue,
-                                  const struct tool_options *options, bool is_creation,
-                                  const char *done)
+/* The controller's result for one topic. */
+struct result {
+    struct wire_string name;
+    int16_t error;
+    struct wire_string message;
+};
+
+/* Prints the results in the order of the names, which Kafka's responses do not keep.  done NULL:
+ * only errors. */
+static int report_results(struct admin_client *admin, const struct names *names,
+                          struct result *results, int32_t count, const char *done)
 {
-    rd_kafka_event_t *event = tool_wait_for_result(client, queue, options);
-    if (event == NULL) {
-        return tool_fail("no answer from the cluster (%s)", options->brokers);
-    }
     int status = TOOL_DONE;
-    size_t count = 0;
-    if (rd_kafka_event_error(event) != RD_KAFKA_RESP_ERR_NO_ERROR) {
-        status = tool_fail("%s", rd_kafka_event_error_string(event));
-    } else {
-        const rd_kafka_topic_result_t **results =
-            is_creation
-                ? rd_kafka_CreateTopics_result_topics(rd_kafka_event_CreateTopics_result(event),
-                                                      &count)
-                : rd_kafka_DeleteTopics_result_topics(rd_kafka_event_DeleteTopics_result(event),
-                                                      &count);
-        for (size_t i = 0; i < count; i++) {
-            const char *name = rd_kafka_topic_result_name(results[i]);
-            rd_kafka_resp_err_t error = rd_kafka_topic_result_error(results[i]);
-            if (error != RD_KAFKA_RESP_ERR_NO_ERROR) {
-                const char *text = rd_kafka_topic_result_error_string(results[i]);
-                bool is_brokers = text != NULL && strcmp(text, rd_kafka_err2str(error)) != 0;
-                status = tool_fail("%s: %s", name, is_brokers ? text : tool_error_text(error));
-            } else if (done != NULL) {
-                report(options, name, done);
-            }
+    struct map by_name;
+    map_init(&by_name);
+    for (int32_t i = 0; i < count; i++) {
+        const char *name = admin_copy_string(admin, results[i].name);
+        map_put_bytes(&by_name, name, strlen(name) + 1, &results[i]);
+    }
+    for (size_t i = 0; i < names->count; i++) {
+        const char *name = names->items[i];
+        const struct result *result = map_get_bytes(&by_name, name, strlen(name) + 1);
+        if (result == NULL) {
+            status = tool_fail("%s: " KAFKA_RESPONSE_UNREADABLE, name);
+        } else if (result->error != WIRE_ERROR_NONE) {
+            status = admin_check_error(name, result->error, result->message);
+        } else if (done != NULL) {
+            report(admin->options, name, done);
         }
     }
-    rd_kafka_event_destroy(event);
+    map_free(&by_name);
     return status;
 }
 
-/* "key=value,key=value"; a value may hold commas, so what has no '=' belongs to the value before.
- * False after a message. */
-static bool set_configs(rd_kafka_NewTopic_t *topic, const char *text)
+/* ---- create ---- */
+
+/* Adds the configs of "key=value,key=value".  A value may hold commas, so a part without '='
+ * belongs to the value before.  Returns false after a message. */
+static bool add_configs(struct admin_client *admin, new_topic *topic, const char *text)
 {
-    char *copy = strdup(text);
-    char *pair = copy;
-    bool good = true;
-    while (pair != NULL && good) {
+    for (const char *pair = text; pair != NULL;) {
         pair += strspn(pair, TOOL_LIST_SEPARATORS);
-        char *equals = strchr(pair, '=');
-        char *next = equals != NULL ? strchr(equals + 1, '=') : NULL;
+        const char *equals = strchr(pair, '=');
+        const char *next = equals != NULL ? strchr(equals + 1, '=') : NULL;
         while (next != NULL && next > equals && *next != ',') {
             next--; /* to the comma before the next key */
         }
         if (equals == NULL || equals == pair ||
             memchr(pair, ',', (size_t)(equals - pair)) != NULL || next == equals) {
             tool_usage("--config: '%s' is not KEY=VALUE", pair);
-            good = false;
-        } else {
-            *equals = 0;
-            if (next != NULL) {
-                *next++ = 0;
-            }
-            struct units_text number;
-            rd_kafka_NewTopic_set_config(
-                topic, pair, units_config_value(pair, strlen(pair), equals + 1, &number));
-            pair = next;
+            return false;
         }
+        const char *end = next != NULL ? next : pair + strlen(pair);
+        const char *value =
+            admin_copy_string(admin, (struct wire_string){equals + 1, (int32_t)(end - equals - 1)});
+        struct units_text *number = admin_allocate(admin, 1, sizeof *number);
+        topic->configs[topic->configs_count++] =
+            (struct create_topics_request_creatable_topic_config){
+                .name = {pair, (int32_t)(equals - pair)},
+                .value = wire_string_from(
+                    units_config_value(pair, (size_t)(equals - pair), value, number))};
+        pair = next;
     }
-    free(copy);
-    return good;
+    return true;
 }
 
-/* Describes a new topic, which the caller destroys unless it is NULL.  Returns a tool status. */
-static int plan_topic(const struct tool_options *options, const char *name,
-                      rd_kafka_NewTopic_t **topic)
+/* Reads all but the name of a new topic.  Returns false after a message. */
+static bool read_new_topic(const struct tool_options *options, new_topic *topic)
 {
     int64_t partitions = -1;
     int64_t factor = -1;
-    const char *config;
-    char error[512];
+    size_t configs_max = 0;
+    const char *text;
     if (!tool_take_number(options, "--partitions", 1, 100000, &partitions) ||
         !tool_take_number(options, "--replication-factor", 1, 15, &factor)) {
-        return TOOL_USAGE;
-    }
-    *topic = rd_kafka_NewTopic_new(name, (int)partitions, (int)factor, error, sizeof error);
-    if (*topic == NULL) {
-        return tool_fail("%s", error);
-    }
-    for (int cursor = 0; (config = tool_next_value(options, "--config", &cursor)) != NULL;) {
-        if (!set_configs(*topic, config)) {
-            return TOOL_USAGE;
-        }
-    }
-    return TOOL_DONE;
-}
-
-static int create(const struct tool_options *options, rd_kafka_NewTopic_t **topics, size_t count,
-                  const char *done)
-{
-    bool is_dry_run = tool_has_flag(options, "--dry-run");
-    char error[256];
-    rd_kafka_t *client = tool_client(options, RD_KAFKA_PRODUCER, NULL, NULL);
-    if (client == NULL) {
-        return TOOL_FAILED;
-    }
-    rd_kafka_queue_t *queue = rd_kafka_queue_new(client);
-    rd_kafka_AdminOptions_t *admin =
-        tool_admin_options(client, RD_KAFKA_ADMIN_OP_CREATETOPICS, options);
-    rd_kafka_AdminOptions_set_validate_only(admin, is_dry_run, error, sizeof error);
-    rd_kafka_CreateTopics(client, topics, count, admin, queue);
-    int status = finish_topic_operation(client, queue, options, true, done);
-    rd_kafka_AdminOptions_destroy(admin);
-    rd_kafka_queue_destroy(queue);
-    rd_kafka_destroy(client);
-    return status;
-}
-
-bool topic_create_quietly(const struct tool_options *options, const char *name, int partitions,
-                          int replicas)
-{
-    char error[512];
-    rd_kafka_NewTopic_t *topic =
-        rd_kafka_NewTopic_new(name, partitions, replicas, error, sizeof error);
-    if (topic == NULL) {
-        tool_fail("%s", error);
         return false;
     }
-    int status = create(options, &topic, 1, NULL);
-    rd_kafka_NewTopic_destroy(topic);
-    return status == TOOL_DONE;
+    for (int cursor = 0; (text = tool_next_value(options, "--config", &cursor)) != NULL;) {
+        configs_max += strlen(text);
+    }
+    *topic =
+        (new_topic){.num_partitions = (int32_t)partitions,
+                    .replication_factor = (int16_t)factor,
+                    .configs = admin_allocate(options->admin, configs_max, sizeof *topic->configs)};
+    for (int cursor = 0; (text = tool_next_value(options, "--config", &cursor)) != NULL;) {
+        if (!add_configs(options->admin, topic, text)) {
+            return false;
+        }
+    }
+    return true;
+}
+
+/* Creates a topic like the model for each name. */
+static int create(struct admin_client *admin, const struct names *names, new_topic model,
+                  const char *done)
+{
+    const struct create_topics_request request = {
+        .topics = admin_allocate(admin, names->count, sizeof model),
+        .topics_count = (int32_t)names->count,
+        .timeout_ms = admin->options->timeout_ms,
+        .validate_only = tool_has_flag(admin->options, "--dry-run")};
+    struct create_topics_response response;
+    for (size_t i = 0; i < names->count; i++) {
+        request.topics[i] = model;
+        request.topics[i].name = wire_string_from(names->items[i]);
+    }
+    struct admin_broker *controller = admin_reach_controller(admin);
+    if (controller == NULL || !ADMIN_CALL(admin, controller, create_topics, &request, &response)) {
+        return admin_report(admin);
+    }
+    struct result *results = admin_allocate(admin, (size_t)response.topics_count, sizeof *results);
+    for (int32_t i = 0; i < response.topics_count; i++) {
+        results[i] = (struct result){response.topics[i].name, response.topics[i].error_code,
+                                     response.topics[i].error_message};
+    }
+    return report_results(admin, names, results, response.topics_count, done);
+}
+
+bool topic_create_quietly(struct admin_client *admin, char *name, int partitions, int replicas)
+{
+    const new_topic model = {.num_partitions = partitions, .replication_factor = (int16_t)replicas};
+    return create(admin, &(struct names){.items = &name, .count = 1}, model, NULL) == TOOL_DONE;
 }
 
 static int run_topic_create(const struct tool_options *options)
 {
     struct names names = {0};
+    new_topic model;
+    if (tool_positional(options, 0) == NULL) {
+        return tool_usage("topic create needs a name");
+    }
+    if (!read_new_topic(options, &model)) {
+        return TOOL_USAGE;
+    }
+    int status = TOOL_DONE;
     names_add_arguments(&names, options, NULL);
     names_drop_repeated(&names);
-    rd_kafka_NewTopic_t **topics =
-        memory_allocate_zeroed(names.count * sizeof(rd_kafka_NewTopic_t *));
-    int status = names.count > 0 ? TOOL_DONE : tool_usage("topic create needs a name");
-    for (size_t i = 0; i < names.count && status == TOOL_DONE; i++) {
-        bool is_config = i > 0 && strchr(names.items[i], '=') != NULL;
-        status = is_config ? tool_usage("write --config before '%s'", names.items[i])
-                           : plan_topic(options, names.items[i], &topics[i]);
+    for (size_t i = 1; i < names.count && status == TOOL_DONE; i++) {
+        if (strchr(names.items[i], '=') != NULL) {
+            status = tool_usage("write --config before '%s'", names.items[i]);
+        }
     }
     if (status == TOOL_DONE) {
-        status = create(options, topics, names.count,
+        status = create(options->admin, &names, model,
                         tool_has_flag(options, "--dry-run") ? "would create" : "created");
     }
-    for (size_t i = 0; i < names.count && topics[i] != NULL; i++) {
-        rd_kafka_NewTopic_destroy(topics[i]);
-    }
-    memory_free(topics);
     names_free(&names);
     return status;
 }
 
-static int delete_named(const struct tool_options *options, const struct names *names,
-                        const char *done)
+/* ---- delete ---- */
+
+static int delete_named(struct admin_client *admin, const struct names *names, const char *done)
 {
-    rd_kafka_t *client = tool_client(options, RD_KAFKA_PRODUCER, NULL, NULL);
-    if (client == NULL) {
-        return TOOL_FAILED;
-    }
-    rd_kafka_DeleteTopic_t **topics =
-        memory_allocate(names->count * sizeof(rd_kafka_DeleteTopic_t *));
+    const struct delete_topics_request request = {
+        .topic_names = admin_allocate(admin, names->count, sizeof *request.topic_names),
+        .topic_names_count = (int32_t)names->count,
+        .timeout_ms = admin->options->timeout_ms};
+    struct delete_topics_response response;
     for (size_t i = 0; i < names->count; i++) {
-        topics[i] = rd_kafka_DeleteTopic_new(names->items[i]);
+        request.topic_names[i] = wire_string_from(names->items[i]);
     }
-    rd_kafka_queue_t *queue = rd_kafka_queue_new(client);
-    rd_kafka_AdminOptions_t *admin =
-        tool_admin_options(client, RD_KAFKA_ADMIN_OP_DELETETOPICS, options);
-    rd_kafka_DeleteTopics(client, topics, names->count, admin, queue);
-    int status = finish_topic_operation(client, queue, options, false, done);
-    rd_kafka_AdminOptions_destroy(admin);
-    rd_kafka_queue_destroy(queue);
-    rd_kafka_DeleteTopic_destroy_array(topics, names->count);
-    memory_free(topics);
-    rd_kafka_destroy(client);
-    return status;
+    struct admin_broker *controller = admin_reach_controller(admin);
+    if (controller == NULL || !ADMIN_CALL(admin, controller, delete_topics, &request, &response)) {
+        return admin_report(admin);
+    }
+    struct result *results =
+        admin_allocate(admin, (size_t)response.responses_count, sizeof *results);
+    for (int32_t i = 0; i < response.responses_count; i++) {
+        results[i] = (struct result){response.responses[i].name, response.responses[i].error_code,
+                                     response.responses[i].error_message};
+    }
+    return report_results(admin, names, results, response.responses_count, done);
 }
 
-bool topic_delete_quietly(const struct tool_options *options, const char *name)
+bool topic_delete_quietly(struct admin_client *admin, char *name)
 {
-    struct names names = {0};
-    names_add_list(&names, name);
-    int status = delete_named(options, &names, NULL);
-    names_free(&names);
-    return status == TOOL_DONE;
+    return delete_named(admin, &(struct names){.items = &name, .count = 1}, NULL) == TOOL_DONE;
 }
 
-static int find_names(struct admin_client *admin, void *names)
+/* Adds the existing topics that the command line names or matches. */
+static int find_names(struct admin_client *admin, struct names *names)
 {
-    if (!choice_take(admin, NULL)) {
+    if (!admin_connect(admin) || !choice_take(admin, NULL)) {
         return TOOL_FAILED;
     }
     for (int32_t i = 0; i < admin->topic_count; i++) {
@@ -237,7 +231,7 @@ static int run_topic_delete(const struct tool_options *options)
     /* All of several names must exist, since one of them may be a mistyped --dry-run. */
     if (has_patterns || is_dry_run || tool_positional(options, 1) != NULL ||
         strchr(tool_positional(options, 0), ',') != NULL) {
-        status = choice_check(options, NULL) ? admin_run(options, find_names, &names) : TOOL_USAGE;
+        status = choice_check(options, NULL) ? find_names(options->admin, &names) : TOOL_USAGE;
     } else {
         names_add_arguments(&names, options, NULL);
     }
@@ -248,7 +242,7 @@ static int run_topic_delete(const struct tool_options *options)
         status = is_dry_run ? TOOL_DONE
                             : tool_usage("nothing was deleted: add --yes to delete by a pattern");
     } else if (status == TOOL_DONE) {
-        status = delete_named(options, &names, "deleted");
+        status = delete_named(options->admin, &names, "deleted");
     }
     names_free(&names);
     return status;

@@ -9,11 +9,10 @@
 #ifndef CLI_COMMAND_TOPIC_H
 #define CLI_COMMAND_TOPIC_H
 
-#include "cli/tool/tool.h"
+#include "cli/client/admin_client.h"
 
 /* replicas -1: the broker's default. */
-bool topic_create_quietly(const struct tool_options *options, const char *name, int partitions,
-                          int replicas);
-bool topic_delete_quietly(const struct tool_options *options, const char *name);
+bool topic_create_quietly(struct admin_client *admin, char *name, int partitions, int replicas);
+bool topic_delete_quietly(struct admin_client *admin, char *name);
 
 #endif

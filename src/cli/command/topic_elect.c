@@ -3,17 +3,12 @@
  * topic_elect.c -- flotilla topic elect: gives the leadership of partitions back to their
  * preferred leaders.
  */
-#include "cli/client/kafka_request.h"
 #include "cli/command/choice.h"
 #include "cli/command/command_table.h"
 #include "wire/elect_leaders.h"
-#include "wire/error.h"
 
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
-
-#define ELECT_VERSION 2
 
 typedef struct elect_leaders_response_replica_election_result elected_topic;
 typedef struct elect_leaders_response_partition_result elected_partition;
@@ -80,62 +75,34 @@ static int show(const struct tool_options *options, const struct elect_leaders_r
     return status;
 }
 
-static int ask(const struct tool_options *options, const struct elect_leaders_request *request)
-{
-    struct elect_leaders_response response;
-    struct kafka_response answer;
-    struct wire_writer body;
-    wire_writer_init(&body, 256);
-    elect_leaders_request_encode(request, ELECT_VERSION, &body);
-    if (!kafka_request_ask(options, ELECT_LEADERS_TYPE, ELECT_VERSION, &body, &answer)) {
-        return TOOL_FAILED;
-    }
-    int status = TOOL_FAILED;
-    if (elect_leaders_response_decode(&response, ELECT_VERSION, &answer.cursor)) {
-        status = show(options, &response);
-    } else {
-        tool_fail(KAFKA_RESPONSE_UNREADABLE);
-    }
-    kafka_response_free(&answer);
-    return status;
-}
-
 static int run_topic_elect(const struct tool_options *options)
 {
     const char *name = tool_positional(options, 0);
-    const char *text = tool_take_option(options, "--partition");
     int64_t number = -1;
-    if (text != NULL && name == NULL) {
+    if (tool_has_flag(options, "--partition") && name == NULL) {
         return tool_usage("--partition needs the name of a topic");
     }
-    if (text != NULL && !tool_parse_number("--partition", text, 0, 99999, &number)) {
+    if (!tool_take_number(options, "--partition", 0, 99999, &number)) {
         return TOOL_USAGE;
     }
-    int total = 1;
-    if (name != NULL && number < 0) {
-        total = choice_count_partitions(options, name);
-    }
+    struct admin_client *admin = options->admin;
+    int total = name != NULL && number < 0 ? choice_count_partitions(admin, name) : 1;
     if (total < 1) {
         return TOOL_FAILED;
     }
-    int32_t *numbers = calloc((size_t)total, sizeof *numbers);
+    struct elect_leaders_request_topic_partitions topic = {
+        .topic = wire_string_from(name),
+        .partitions = admin_allocate(admin, (size_t)total, sizeof *topic.partitions),
+        .partitions_count = total};
     for (int32_t i = 0; i < total; i++) {
-        numbers[i] = number >= 0 ? (int32_t)number : i;
+        topic.partitions[i] = number >= 0 ? (int32_t)number : i;
     }
-    struct elect_leaders_request request;
-    struct elect_leaders_request_topic_partitions topic = {.partitions = numbers,
-                                                           .partitions_count = total};
-    elect_leaders_request_init(&request);
-    request.timeout_ms = options->timeout_ms;
-    request.topic_partitions_count = -1;
-    if (name != NULL) {
-        topic.topic = (struct wire_string){name, (int32_t)strlen(name)};
-        request.topic_partitions = &topic;
-        request.topic_partitions_count = 1;
-    }
-    int status = ask(options, &request);
-    free(numbers);
-    return status;
+    const struct elect_leaders_request request = {.topic_partitions = &topic,
+                                                  .topic_partitions_count = name != NULL ? 1 : -1,
+                                                  .timeout_ms = options->timeout_ms};
+    struct elect_leaders_response response;
+    return ADMIN_CALL_ANY(admin, elect_leaders, &request, &response) ? show(options, &response)
+                                                                     : admin_report(admin);
 }
 
 const struct tool_command command_topic_elect = {

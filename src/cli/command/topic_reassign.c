@@ -3,12 +3,10 @@
  * topic_reassign.c -- flotilla topic reassign: moves the replicas of a topic's partitions, lists
  * the moves, and cancels them.
  */
-#include "cli/client/kafka_request.h"
 #include "cli/client/reassignment.h"
 #include "cli/command/choice.h"
 #include "cli/command/command_table.h"
 #include "cli/tool/output.h"
-#include "wire/error.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -43,7 +41,7 @@ static void print_ids(const char *label, const json_t *ids)
 
 static int list_moving(const struct tool_options *options, const char *topic)
 {
-    json_t *rows = reassignment_list(options, topic);
+    json_t *rows = reassignment_list(options->admin, topic);
     if (rows == NULL) {
         return TOOL_FAILED;
     }
@@ -75,7 +73,7 @@ static int wait_until_moved(const struct tool_options *options, const char *topi
     bool shows_progress = tool_shows_progress(options);
     for (int64_t waited_us = 0; waited_us <= (int64_t)options->timeout_ms * 1000;
          waited_us += WAIT_POLL_US) {
-        json_t *rows = reassignment_list(options, topic);
+        json_t *rows = reassignment_list(options->admin, topic);
         if (rows == NULL) {
             return TOOL_FAILED;
         }
@@ -130,14 +128,14 @@ static void choose_replicas(const struct reassign_request *request, int32_t numb
 
 /* Judges the answer of every partition.  A partition that was not being moved fails a cancellation
  * only if no other partition was. */
-static int judge(const struct alter_partition_reassignments_response *response, void *context)
+static int judge(const struct alter_partition_reassignments_response *response,
+                 const struct reassign_request *request)
 {
-    const struct reassign_request *request = context;
     int status = TOOL_DONE;
     int32_t idle = 0;
     int32_t count = 0;
     if (response->error_code != WIRE_ERROR_NONE) {
-        return kafka_request_status("the cluster", response->error_code, response->error_message);
+        return admin_check_error("the cluster", response->error_code, response->error_message);
     }
     for (int32_t i = 0; i < response->responses_count; i++) {
         for (int32_t j = 0; j < response->responses[i].partitions_count; j++) {
@@ -150,7 +148,7 @@ static int judge(const struct alter_partition_reassignments_response *response, 
                 idle++;
             } else if (row->error_code != WIRE_ERROR_NONE) {
                 snprintf(place, sizeof place, "%s-%d", request->topic, row->partition_index);
-                status = kafka_request_status(place, row->error_code, row->error_message);
+                status = admin_check_error(place, row->error_code, row->error_message);
             }
         }
     }
@@ -160,14 +158,16 @@ static int judge(const struct alter_partition_reassignments_response *response, 
     return status;
 }
 
-static int carry_out(const struct tool_options *options, struct reassign_request *request)
+static int carry_out(struct admin_client *admin, const struct reassign_request *request)
 {
-    int total = request->partition >= 0 ? 1 : choice_count_partitions(options, request->topic);
+    struct alter_partition_reassignments_response response;
+    int total = request->partition >= 0 ? 1 : choice_count_partitions(admin, request->topic);
     if (total < 1) {
         return TOOL_FAILED;
     }
-    struct reassignment_partition *partitions = calloc((size_t)total, sizeof *partitions);
-    int32_t *replicas = calloc((size_t)total * REPLICAS_MAX, sizeof *replicas);
+    struct reassignment_partition *partitions =
+        admin_allocate(admin, (size_t)total, sizeof *partitions);
+    int32_t *replicas = admin_allocate(admin, (size_t)total * REPLICAS_MAX, sizeof *replicas);
     for (int32_t i = 0; i < total; i++) {
         int32_t number = request->partition >= 0 ? (int32_t)request->partition : i;
         partitions[i].partition_index = number;
@@ -178,10 +178,9 @@ static int carry_out(const struct tool_options *options, struct reassign_request
             choose_replicas(request, number, partitions[i].replicas);
         }
     }
-    int status = reassignment_ask(options, request->topic, partitions, total, judge, request);
-    free(partitions);
-    free(replicas);
-    return status;
+    return reassignment_alter(admin, request->topic, partitions, total, &response)
+               ? judge(&response, request)
+               : TOOL_FAILED;
 }
 
 /* ---- The command ---- */
@@ -217,7 +216,7 @@ static int run_topic_reassign(const struct tool_options *options)
     if (!read_request(options, &request)) {
         return TOOL_USAGE;
     }
-    int status = carry_out(options, &request);
+    int status = carry_out(options->admin, &request);
     if (status == TOOL_DONE && tool_has_flag(options, "--wait")) {
         status = wait_until_moved(options, request.topic);
     }

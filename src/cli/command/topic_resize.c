@@ -13,24 +13,20 @@
 #include <stdio.h>
 #include <sys/param.h>
 
-#define CREATE_PARTITIONS_VERSION 3
-#define DELETE_RECORDS_VERSION 2
 #define PARTITIONS_MAX 100000
 
 /* ---- add-partitions ---- */
 
-static int grow(struct admin_client *admin, void *context)
+static int grow(struct admin_client *admin, int32_t number)
 {
     const struct tool_options *options = admin->options;
-    const int64_t *number = context;
     const struct admin_topic *topic = choice_find_topic(admin, tool_positional(options, 0));
     if (topic == NULL) {
         return TOOL_FAILED;
     }
     struct create_partitions_request_create_partitions_topic asked = {
         .name = wire_string_from(topic->name),
-        .count =
-            (int32_t)*number + (tool_has_flag(options, "--total") ? 0 : topic->partition_count),
+        .count = number + (tool_has_flag(options, "--total") ? 0 : topic->partition_count),
         .assignments_count = -1};
     const struct create_partitions_request request = {.topics = &asked,
                                                       .topics_count = 1,
@@ -38,13 +34,12 @@ static int grow(struct admin_client *admin, void *context)
                                                       .validate_only =
                                                           tool_has_flag(options, "--dry-run")};
     struct create_partitions_response response;
-    if (!ADMIN_CALL(admin, &admin->bootstrap, create_partitions, CREATE_PARTITIONS_TYPE,
-                    CREATE_PARTITIONS_VERSION, &request, &response) ||
+    if (!ADMIN_CALL(admin, &admin->bootstrap, create_partitions, &request, &response) ||
         !admin_expect(admin, response.results_count == 1)) {
-        return tool_fail("%s", admin->error);
+        return admin_report(admin);
     }
-    int status = kafka_request_status(topic->name, response.results->error_code,
-                                      response.results->error_message);
+    int status = admin_check_error(topic->name, response.results->error_code,
+                                   response.results->error_message);
     if (status == TOOL_DONE && options->json) {
         tool_print_json(json_pack("{so si sb}", "topic", tool_json_text(topic->name), "partitions",
                                   asked.count, "dry_run", request.validate_only));
@@ -66,7 +61,7 @@ static int run_topic_add_partitions(const struct tool_options *options)
     if (tool_positional(options, 0) == NULL || number == 0) {
         return tool_usage("topic add-partitions needs a name, and --count or --total");
     }
-    return admin_run(options, grow, &number);
+    return admin_connect(options->admin) ? grow(options->admin, (int32_t)number) : TOOL_FAILED;
 }
 
 /* ---- trim ---- */
@@ -89,8 +84,7 @@ static bool ask_deletion(struct admin_client *admin, struct admin_broker *leader
             .partition_index = partitions[i]->index,
             .offset = partitions[i]->offsets[OFFSET_TARGET]};
     }
-    if (!ADMIN_CALL(admin, leader, delete_records, DELETE_RECORDS_TYPE, DELETE_RECORDS_VERSION,
-                    &request, &response) ||
+    if (!ADMIN_CALL(admin, leader, delete_records, &request, &response) ||
         !admin_expect(admin, response.topics_count == 1)) {
         return false;
     }
@@ -132,13 +126,12 @@ static void report_trim(const struct admin_client *admin, bool is_dry_run)
     json_decref(rows);
 }
 
-static int trim(struct admin_client *admin, void *context)
+static int trim(struct admin_client *admin, struct position position)
 {
-    const struct position *position = context;
     bool is_dry_run = tool_has_flag(admin->options, "--dry-run");
     /* The first check refuses a list of topics. */
     if (choice_find_topic(admin, tool_positional(admin->options, 0)) == NULL ||
-        !choice_take(admin, NULL) || !choice_locate(admin, *position)) {
+        !choice_take(admin, NULL) || !choice_locate(admin, position)) {
         return TOOL_FAILED;
     }
     for (struct admin_partition *at = NULL; (at = choice_next(admin, at)) != NULL;) {
@@ -167,7 +160,7 @@ static int run_topic_trim(const struct tool_options *options)
         return tool_usage("--before: %s lies in the future; --before end deletes all records",
                           units_time(position.number).text);
     }
-    return admin_run(options, trim, &position);
+    return admin_connect(options->admin) ? trim(options->admin, position) : TOOL_FAILED;
 }
 
 const struct tool_command command_topic_add_partitions = {

@@ -124,9 +124,8 @@ static void print_list_lines(const struct summary *sums, size_t count, bool is_q
     }
 }
 
-static int list(struct admin_client *admin, void *unused)
+static int list(struct admin_client *admin)
 {
-    (void)unused;
     const struct tool_options *options = admin->options;
     bool is_by_size = tool_has_flag(options, "--by-size");
     bool is_quiet = tool_has_flag(options, "--quiet");
@@ -160,7 +159,10 @@ static int list(struct admin_client *admin, void *unused)
 
 static int run_topic_list(const struct tool_options *options)
 {
-    return choice_check(options, NULL) ? admin_run(options, list, NULL) : TOOL_USAGE;
+    if (!choice_check(options, NULL)) {
+        return TOOL_USAGE;
+    }
+    return admin_connect(options->admin) ? list(options->admin) : TOOL_FAILED;
 }
 
 /* ---- describe ---- */
@@ -285,9 +287,8 @@ static int describe_topic(struct admin_client *admin, const struct admin_topic *
     return TOOL_DONE;
 }
 
-static int describe(struct admin_client *admin, void *unused)
+static int describe(struct admin_client *admin)
 {
-    (void)unused;
     const struct tool_options *options = admin->options;
     bool wants_short = tool_has_flag(options, "--under-replicated");
     bool wants_leaderless = tool_has_flag(options, "--leaderless");
@@ -324,7 +325,10 @@ static int run_topic_describe(const struct tool_options *options)
         !tool_has_flag(options, "--leaderless")) {
         return tool_usage("topic describe needs a name");
     }
-    return choice_check(options, NULL) ? admin_run(options, describe, NULL) : TOOL_USAGE;
+    if (!choice_check(options, NULL)) {
+        return TOOL_USAGE;
+    }
+    return admin_connect(options->admin) ? describe(options->admin) : TOOL_FAILED;
 }
 
 const struct tool_command command_topic_list = {

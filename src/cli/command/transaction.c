@@ -85,9 +85,8 @@ static void print_ids(const json_t *rows)
     table_print(table);
 }
 
-static int list_ids(struct admin_client *admin, void *unused)
+static int list_ids(struct admin_client *admin)
 {
-    (void)unused;
     struct transactions transactions = {0};
     bool takes_all = !tool_has_flag(admin->options, "--open");
     bool is_listed = transactions_list(admin, &transactions);
@@ -127,9 +126,8 @@ static void print_blockers(const json_t *rows)
     table_print(table);
 }
 
-static int list_blockers(struct admin_client *admin, void *unused)
+static int list_blockers(struct admin_client *admin)
 {
-    (void)unused;
     struct blockers blockers = {0};
     if (!choice_take(admin, "--topic")) {
         return TOOL_FAILED;
@@ -155,7 +153,10 @@ static int run_transaction_list(const struct tool_options *options)
 {
     bool is_by_partition =
         tool_has_flag(options, "--blocking") || tool_has_flag(options, "--topic");
-    return admin_run(options, is_by_partition ? list_blockers : list_ids, NULL);
+    if (!admin_connect(options->admin)) {
+        return TOOL_FAILED;
+    }
+    return is_by_partition ? list_blockers(options->admin) : list_ids(options->admin);
 }
 
 /* ---- describe ---- */
@@ -207,9 +208,8 @@ static bool locate(struct admin_client *admin, const struct transaction *transac
     return is_complete;
 }
 
-static int describe(struct admin_client *admin, void *unused)
+static int describe(struct admin_client *admin)
 {
-    (void)unused;
     int status = TOOL_DONE;
     const char *id;
     for (int cursor = 0; (id = tool_next_value(admin->options, NULL, &cursor)) != NULL;) {
@@ -232,9 +232,10 @@ static int describe(struct admin_client *admin, void *unused)
 
 static int run_transaction_describe(const struct tool_options *options)
 {
-    return tool_positional(options, 0) != NULL
-               ? admin_run(options, describe, NULL)
-               : tool_usage("transaction describe needs a transactional id");
+    if (tool_positional(options, 0) == NULL) {
+        return tool_usage("transaction describe needs a transactional id");
+    }
+    return admin_connect(options->admin) ? describe(options->admin) : TOOL_FAILED;
 }
 
 const struct tool_command command_transaction_list = {

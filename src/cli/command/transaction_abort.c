@@ -21,9 +21,8 @@ struct place {
     int64_t start_offset;
 };
 
-static int abort_by_id(struct admin_client *admin, void *unused)
+static int abort_by_id(struct admin_client *admin)
 {
-    (void)unused;
     const char *id = tool_positional(admin->options, 0);
     struct transaction transaction = {.id = wire_string_from(id), .coordinator = -1};
     if (!transactions_describe(admin, &transaction)) {
@@ -93,9 +92,8 @@ static int abort_at(struct admin_client *admin, const struct blockers *blockers,
                      place->topic, (long long)place->partition, (long long)place->start_offset);
 }
 
-static int abort_by_place(struct admin_client *admin, void *context)
+static int abort_by_place(struct admin_client *admin, const struct place *place)
 {
-    const struct place *place = context;
     struct blockers blockers = {0};
     /* The first check refuses a list of topics. */
     bool is_judged = choice_find_topic(admin, place->topic) != NULL &&
@@ -111,7 +109,7 @@ static int run_transaction_abort(const struct tool_options *options)
     struct place place = {tool_take_option(options, "--topic"), -1, -1};
     bool has_id = tool_positional(options, 0) != NULL;
     if (has_id && options->argument_count == 1) {
-        return admin_run(options, abort_by_id, NULL);
+        return admin_connect(options->admin) ? abort_by_id(options->admin) : TOOL_FAILED;
     }
     if (!tool_check_once(options, "--topic --partition --start-offset") ||
         !tool_take_number(options, "--partition", 0, INT32_MAX, &place.partition) ||
@@ -122,7 +120,7 @@ static int run_transaction_abort(const struct tool_options *options)
         return tool_usage(
             "transaction abort needs an id alone, or else --topic, --partition and --start-offset");
     }
-    return admin_run(options, abort_by_place, &place);
+    return admin_connect(options->admin) ? abort_by_place(options->admin, &place) : TOOL_FAILED;
 }
 
 const struct tool_command command_transaction_abort = {

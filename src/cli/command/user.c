@@ -6,19 +6,17 @@
  * survives a change.  Kafka's protocol alters one credential of a user in each request.
  */
 #include "auth/scram.h"
-#include "cli/client/kafka_request.h"
+#include "cli/client/admin_client.h"
 #include "cli/command/command_table.h"
 #include "cli/tool/output.h"
 #include "cluster/credential.h"
 #include "wire/alter_user_scram_credentials.h"
 #include "wire/describe_user_scram_credentials.h"
-#include "wire/error.h"
 
 #include <openssl/rand.h>
 #include <stdio.h>
 #include <string.h>
 
-#define VERSION 0
 #define HASH_COUNT 2
 
 typedef struct describe_user_scram_credentials_response_describe_user_scram_credentials_result
@@ -49,40 +47,25 @@ static json_t *row_of(const described_user *user)
     return json_pack("{so so}", "user", tool_json_view(user->user), "mechanisms", mechanisms);
 }
 
-static int read_users(struct wire_cursor *cursor, json_t *rows)
+/* Appends {user, mechanisms} of one user, if it exists.  name NULL: of all users. */
+static int describe(struct admin_client *admin, const char *name, json_t *rows)
 {
+    struct describe_user_scram_credentials_request_user_name only = {.name =
+                                                                         wire_string_from(name)};
+    const struct describe_user_scram_credentials_request request = {
+        .users = &only, .users_count = name != NULL ? 1 : -1};
     struct describe_user_scram_credentials_response response;
-    if (!describe_user_scram_credentials_response_decode(&response, VERSION, cursor)) {
-        return tool_fail(KAFKA_RESPONSE_UNREADABLE);
+    if (!ADMIN_CALL_ANY(admin, describe_user_scram_credentials, &request, &response)) {
+        return admin_report(admin);
     }
-    int status = kafka_request_status("users", response.error_code, response.error_message);
+    int status = admin_check_error("users", response.error_code, response.error_message);
     for (int32_t i = 0; i < response.results_count && status == TOOL_DONE; i++) {
         const described_user *user = &response.results[i];
         if (user->error_code != WIRE_ERROR_RESOURCE_NOT_FOUND) {
-            status = kafka_request_status("users", user->error_code, user->error_message);
+            status = admin_check_error("users", user->error_code, user->error_message);
             json_array_append_new(rows, row_of(user));
         }
     }
-    return status;
-}
-
-/* Appends {user, mechanisms} of one user, if it exists.  name NULL: of all users. */
-static int describe(const struct tool_options *options, const char *name, json_t *rows)
-{
-    struct describe_user_scram_credentials_request_user_name user = {.name =
-                                                                         wire_string_from(name)};
-    const struct describe_user_scram_credentials_request request = {
-        .users = &user, .users_count = name != NULL ? 1 : -1};
-    struct kafka_response answer;
-    struct wire_writer body;
-    wire_writer_init(&body, 64);
-    describe_user_scram_credentials_request_encode(&request, VERSION, &body);
-    if (!kafka_request_ask(options, DESCRIBE_USER_SCRAM_CREDENTIALS_TYPE, VERSION, &body,
-                           &answer)) {
-        return TOOL_FAILED;
-    }
-    int status = read_users(&answer.cursor, rows);
-    kafka_response_free(&answer);
     return status;
 }
 
@@ -101,7 +84,7 @@ static void print_user(const json_t *row)
 static int run_user_list(const struct tool_options *options)
 {
     json_t *rows = json_array();
-    int status = describe(options, NULL, rows);
+    int status = describe(options->admin, NULL, rows);
     if (status == TOOL_DONE) {
         tool_print_rows(options, rows, print_user, "no users");
     }
@@ -112,29 +95,20 @@ static int run_user_list(const struct tool_options *options)
 /* ---- Changing ---- */
 
 /* Sends one change, and counts it unless the credential to delete was missing. */
-static int alter(const struct tool_options *options, const char *name,
+static int alter(struct admin_client *admin, const char *name,
                  const struct alter_user_scram_credentials_request *request, int *change_count)
 {
     struct alter_user_scram_credentials_response response;
-    struct kafka_response answer;
-    struct wire_writer body;
-    wire_writer_init(&body, 1024);
-    alter_user_scram_credentials_request_encode(request, VERSION, &body);
-    if (!kafka_request_ask(options, ALTER_USER_SCRAM_CREDENTIALS_TYPE, VERSION, &body, &answer)) {
-        return TOOL_FAILED;
+    if (!ADMIN_CALL_ANY(admin, alter_user_scram_credentials, request, &response) ||
+        !admin_expect(admin, response.results_count == 1)) {
+        return admin_report(admin);
     }
-    int status = TOOL_DONE;
-    if (!alter_user_scram_credentials_response_decode(&response, VERSION, &answer.cursor) ||
-        response.results_count != 1) {
-        status = tool_fail(KAFKA_RESPONSE_UNREADABLE);
-    } else if (request->deletions_count == 0 ||
-               response.results->error_code != WIRE_ERROR_RESOURCE_NOT_FOUND) {
-        status = kafka_request_status(name, response.results->error_code,
-                                      response.results->error_message);
-        *change_count += status == TOOL_DONE;
+    int16_t error = response.results->error_code;
+    if (request->deletions_count > 0 && error == WIRE_ERROR_RESOURCE_NOT_FOUND) {
+        return TOOL_DONE;
     }
-    kafka_response_free(&answer);
-    return status;
+    *change_count += error == WIRE_ERROR_NONE;
+    return admin_check_error(name, error, response.results->error_message);
 }
 
 static int set_credentials(const struct tool_options *options, const char *name,
@@ -159,7 +133,7 @@ static int set_credentials(const struct tool_options *options, const char *name,
             .salted_password = {salted_password, (int32_t)scram_key_bytes(credential.hash)}};
         const struct alter_user_scram_credentials_request request = {.upsertions = &upsertion,
                                                                      .upsertions_count = 1};
-        status = alter(options, name, &request, &change_count);
+        status = alter(options->admin, name, &request, &change_count);
         explicit_bzero(salted_password, sizeof salted_password);
     }
     if (status != TOOL_DONE && change_count > 0) {
@@ -192,7 +166,7 @@ static int take_new_password(const struct tool_options *options, const char *nam
 static int check_existence(const struct tool_options *options, const char *name, bool is_new)
 {
     json_t *rows = json_array();
-    int status = describe(options, name, rows);
+    int status = describe(options->admin, name, rows);
     bool exists = json_array_size(rows) > 0;
     json_decref(rows);
     if (status != TOOL_DONE || exists != is_new) {
@@ -268,7 +242,7 @@ static int run_user_delete(const struct tool_options *options)
             .name = wire_string_from(name), .mechanism = (int8_t)hash_at(options, i)};
         const struct alter_user_scram_credentials_request request = {.deletions = &deletion,
                                                                      .deletions_count = 1};
-        status = alter(options, name, &request, &change_count);
+        status = alter(options->admin, name, &request, &change_count);
     }
     if (status != TOOL_DONE) {
         return status;

@@ -2,7 +2,7 @@
  *
  * security.h -- the tool's settings for TLS and authentication, and the secrets that they name.
  *
- * All three ways to a broker follow them: librdkafka, kafka_request.h and the admin port.
+ * All three ways to a broker follow them: librdkafka, the admin client and the admin port.
  *
  * Locality: main thread.
  */

@@ -52,6 +52,7 @@ struct tool_options {
     json_t *profiles;    /* the file of profiles, which owns some of these texts; or NULL */
     struct security *security;
     struct tool_problem *problem;
+    struct admin_client *admin; /* for one run of the command, without connections at first */
     /* The shared options of the command line, by their row in shared_options[]; NULL: not given. */
     const char *const *shared;
     /* The arguments after the words of the command, without the shared options. */
