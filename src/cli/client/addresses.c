@@ -72,8 +72,8 @@ static bool verify(struct admin_client *admin, const struct admin_broker *broker
         admin->is_refused = admin->is_refused || error.is_refusal;
         return admin_fail(admin, "%s", error.text);
     }
-    bool is_same = tool_number_member(view, "broker") == broker->id &&
-                   strcmp(tool_shown_member(view, "cluster_id"), admin->cluster_id) == 0;
+    bool is_same = member_number(view, "broker") == broker->id &&
+                   member_is(view, "cluster_id", admin->cluster_id);
     json_decref(view);
     return is_same || admin_fail(admin, "another broker answers at its admin address %s", address);
 }
@@ -174,7 +174,7 @@ const char *addresses_of_kafka(const struct tool_options *options, struct admin_
         known == NULL && !is_weaker ? admin_http_get_any(options, "/v1/cluster", &cause) : NULL;
     const json_t *brokers = json_object_get(view, "brokers");
     for (size_t i = 0; i < json_array_size(brokers); i++) {
-        append(&known, tool_shown_member(json_array_get(brokers, i), "kafka"));
+        append(&known, member_text(json_array_get(brokers, i), "kafka"));
     }
     snprintf(error->text, sizeof error->text,
              "--admin tells no Kafka address (%.300s): add --brokers",

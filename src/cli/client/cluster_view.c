@@ -4,6 +4,7 @@
  */
 #include "cli/client/cluster_view.h"
 #include "cli/client/addresses.h"
+#include "cli/tool/document.h"
 
 #include <stdio.h>
 
@@ -28,9 +29,9 @@ static void look_at(const char *address, void *context)
     if (!look->error.is_refusal) {
         look->error = error;
     }
-    json_int_t controller = json_integer_value(json_object_get(view, "controller"));
+    json_int_t controller = member_or_zero(view, "controller");
     look->is_answered = look->is_answered || view != NULL;
-    if (controller == 0 || controller != json_integer_value(json_object_get(view, "broker"))) {
+    if (controller == 0 || controller != member_or_zero(view, "broker")) {
         look->leader = controller != 0 ? controller : look->leader;
         json_decref(view);
         return;
@@ -75,11 +76,8 @@ json_t *cluster_view(const struct tool_options *options, struct admin_http_error
 
 json_t *cluster_view_broker(const json_t *view, long long broker_id)
 {
-    size_t position;
-    json_t *broker;
-    json_array_foreach(json_object_get(view, "brokers"), position, broker)
-    {
-        if (json_integer_value(json_object_get(broker, "id")) == broker_id) {
+    FOR_EACH_ITEM (broker, json_object_get(view, "brokers")) {
+        if (member_or_zero(broker, "id") == broker_id) {
             return broker;
         }
     }

@@ -111,10 +111,9 @@ static json_t *make_member(struct wire_string id, struct wire_string client,
     json_t *member =
         json_pack("{so so so so}", "member", tool_json_view(id), "client", tool_json_view(client),
                   "host", tool_json_view(host), "assigned", assigned);
-    for (size_t i = 0; i < json_array_size(assigned); i++) {
-        const json_t *each = json_array_get(assigned, i);
+    FOR_EACH_ITEM (each, assigned) {
         json_t *row =
-            row_of(rows, json_object_get(each, "topic"), tool_number_member(each, "partition"));
+            row_of(rows, json_object_get(each, "topic"), member_number(each, "partition"));
         json_object_update_existing(row, member);
     }
     return member;
@@ -257,7 +256,7 @@ static int16_t describe(struct admin_client *admin, struct admin_broker *coordin
         error = ask_offsets(admin, coordinator, group, rows);
     }
     if (error == WIRE_ERROR_NONE) {
-        json_object_set_new(group->document, "offsets", tool_json_sorted_values(rows));
+        json_object_set_new(group->document, "offsets", document_sort_values(rows));
     }
     json_decref(rows);
     return error;
@@ -301,7 +300,7 @@ struct admin_partition *groups_partition(const struct admin_client *admin, const
 {
     return admin_find_partition(admin,
                                 wire_string_from(json_string_value(json_object_get(row, "topic"))),
-                                (int32_t)tool_number_member(row, "partition"));
+                                (int32_t)member_number(row, "partition"));
 }
 
 static void add_lag(const struct admin_client *admin, json_t *document)
@@ -310,14 +309,13 @@ static void add_lag(const struct admin_client *admin, json_t *document)
     bool is_known = rows != NULL;
     int64_t lag = 0;
     int64_t uncommitted = 0;
-    for (size_t i = 0; i < json_array_size(rows); i++) {
-        json_t *row = json_array_get(rows, i);
+    FOR_EACH_ITEM (row, rows) {
         const struct admin_partition *partition = groups_partition(admin, row);
         if (partition == NULL || partition->offsets[OFFSET_END] < 0) {
             is_known = is_known && partition == NULL;
             continue;
         }
-        int64_t offset = tool_number_member(row, "offset");
+        int64_t offset = member_number(row, "offset");
         int64_t next =
             MAX(offset, partition->offsets[OFFSET_START]); /* deleted records are no lag */
         int64_t unread = MAX(partition->offsets[OFFSET_END] - next, 0);

@@ -4,20 +4,12 @@
  */
 #include "cli/client/reassignment.h"
 
+#include "cli/tool/output.h"
 #include "wire/list_partition_reassignments.h"
 
 typedef struct list_partition_reassignments_response_ongoing_topic_reassignment listed_topic;
 typedef struct list_partition_reassignments_response_ongoing_partition_reassignment
     listed_partition;
-
-static json_t *ids_of(const int32_t *ids, int32_t count)
-{
-    json_t *list = json_array();
-    for (int32_t i = 0; i < count; i++) {
-        json_array_append_new(list, json_integer(ids[i]));
-    }
-    return list;
-}
 
 json_t *reassignment_list(struct admin_client *admin, const char *topic)
 {
@@ -45,9 +37,10 @@ json_t *reassignment_list(struct admin_client *admin, const char *topic)
                 json_pack("{so si so so so}", "topic",
                           json_stringn(listed->name.data, (size_t)listed->name.length), "partition",
                           row->partition_index, "replicas",
-                          ids_of(row->replicas, row->replicas_count), "adding",
-                          ids_of(row->adding_replicas, row->adding_replicas_count), "removing",
-                          ids_of(row->removing_replicas, row->removing_replicas_count)));
+                          tool_json_ids(row->replicas, row->replicas_count), "adding",
+                          tool_json_ids(row->adding_replicas, row->adding_replicas_count),
+                          "removing",
+                          tool_json_ids(row->removing_replicas, row->removing_replicas_count)));
         }
     }
     return rows;

@@ -72,10 +72,10 @@ static json_t *row_of(const struct acl *asked, struct acl_decision decision)
 static void print_decision(const json_t *row)
 {
     const json_t *acl = json_object_get(row, "acl");
-    printf("%s %s ", tool_shown_member(row, "principal"),
-           json_is_true(json_object_get(row, "allowed")) ? "may" : "may NOT");
+    printf("%s %s ", member_text(row, "principal"),
+           member_is_true(row, "allowed") ? "may" : "may NOT");
     acl_words_print_action(row);
-    if (json_is_null(acl) && json_is_true(json_object_get(row, "allowed"))) {
+    if (json_is_null(acl) && member_is_true(row, "allowed")) {
         printf("\n  because no ACL guards it, and allow_everyone_if_no_acl_found is set\n");
     } else if (json_is_null(acl)) {
         printf("\n  because no ACL allows it (only super users need none)\n");
@@ -118,7 +118,7 @@ static bool brokers_allow_everyone(struct admin_client *admin)
                         admin->error);
     }
     const json_t *config = json_object_get(configs, ALLOW_EVERYONE);
-    bool allows = strcmp(tool_shown_member(config, "value"), "true") == 0;
+    bool allows = member_is(config, "value", "true");
     json_decref(configs);
     return allows;
 }

@@ -261,31 +261,31 @@ json_t *acl_words_row(const struct acl *acl)
 
 static bool says(const json_t *row, const char *key, const char *text)
 {
-    return strcmp(tool_shown_member(row, key), text) == 0;
+    return strcmp(member_text(row, key), text) == 0;
 }
 
 void acl_words_print_action(const json_t *row)
 {
-    const char *type = tool_shown_member(row, "resource_type");
-    printf("%s ", says(row, "operation", "all") ? "do anything with"
-                                                : tool_shown_member(row, "operation"));
+    const char *type = member_text(row, "resource_type");
+    printf("%s ",
+           says(row, "operation", "all") ? "do anything with" : member_text(row, "operation"));
     if (says(row, "pattern", "prefixed")) {
-        printf("every %s that begins with %s", type, tool_shown_member(row, "name"));
+        printf("every %s that begins with %s", type, member_text(row, "name"));
     } else if (says(row, "resource_type", "cluster")) {
         printf("the cluster");
     } else if (says(row, "name", ACL_WILDCARD)) {
         printf("every %s", type);
     } else {
-        printf("%s %s", type, tool_shown_member(row, "name"));
+        printf("%s %s", type, member_text(row, "name"));
     }
     if (!says(row, "host", ACL_WILDCARD)) {
-        printf(" from %s", tool_shown_member(row, "host"));
+        printf(" from %s", member_text(row, "host"));
     }
 }
 
 void acl_words_print(const json_t *row)
 {
-    printf("%s %s to ", tool_shown_member(row, "permission"), tool_shown_member(row, "principal"));
+    printf("%s %s to ", member_text(row, "permission"), member_text(row, "principal"));
     acl_words_print_action(row);
     printf("\n");
 }

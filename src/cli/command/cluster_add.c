@@ -70,14 +70,14 @@ static json_t *wait_until_live(const struct tool_options *options, long long bro
             return NULL;
         }
         json_t *broker = cluster_view_broker(view, broker_id);
-        if (json_is_true(json_object_get(broker, "leaving"))) {
+        if (member_is_true(broker, "leaving")) {
             json_decref(view);
             tool_fail("broker %lld is leaving the cluster; to keep it, run flotilla cluster "
                       "decommission %lld --cancel",
                       broker_id, broker_id);
             return NULL;
         }
-        if (json_is_true(json_object_get(broker, "live"))) {
+        if (member_is_true(broker, "live")) {
             return view;
         }
         is_reached = is_reached || view != NULL;
@@ -106,46 +106,26 @@ static json_t *wait_until_live(const struct tool_options *options, long long bro
 static void gather_brokers(struct addition *addition, const json_t *view)
 {
     const json_t *rows = json_object_get(view, "brokers");
-    size_t position;
-    json_t *row;
     addition->brokers =
         admin_allocate(addition->options->admin, json_array_size(rows), sizeof *addition->brokers);
-    json_array_foreach(rows, position, row)
-    {
+    FOR_EACH_ITEM (row, rows) {
         addition->brokers[addition->broker_count++] = (struct fair_share_broker){
-            .id = (int32_t)json_integer_value(json_object_get(row, "id")),
+            .id = (int32_t)member_or_zero(row, "id"),
             .rack = json_string_value(json_object_get(row, "rack")),
-            .takes_part = json_is_true(json_object_get(row, "live")) &&
-                          !json_is_true(json_object_get(row, "leaving"))};
+            .takes_part = member_is_true(row, "live") && !member_is_true(row, "leaving")};
     }
 }
 
 /* Returns the row of a partition that is being moved, or NULL. */
 static json_t *find_moving(const json_t *moving, const struct admin_partition *partition)
 {
-    size_t position;
-    json_t *row;
-    json_array_foreach(moving, position, row)
-    {
-        if (json_integer_value(json_object_get(row, "partition")) == partition->index &&
+    FOR_EACH_ITEM (row, moving) {
+        if (member_or_zero(row, "partition") == partition->index &&
             strcmp(json_string_value(json_object_get(row, "topic")), partition->topic->name) == 0) {
             return row;
         }
     }
     return NULL;
-}
-
-static bool is_removed(const json_t *row, int32_t broker_id)
-{
-    size_t position;
-    json_t *id;
-    json_array_foreach(json_object_get(row, "removing"), position, id)
-    {
-        if (json_integer_value(id) == broker_id) {
-            return true;
-        }
-    }
-    return false;
 }
 
 /* Copies the replicas without those that are being removed, which the metadata lists as well. */
@@ -164,7 +144,7 @@ static void gather_partitions(struct addition *addition, const json_t *moving)
         to->is_moving = row != NULL || replicas->count > FAIR_SHARE_REPLICAS_MAX;
         for (int32_t j = 0; j < replicas->count && to->replica_count < FAIR_SHARE_REPLICAS_MAX;
              j++) {
-            if (!is_removed(row, replicas->ids[j])) {
+            if (!member_contains(row, "removing", replicas->ids[j])) {
                 to->replicas[to->replica_count++] = replicas->ids[j];
             }
         }
@@ -212,16 +192,8 @@ static int64_t count_under_way(const struct addition *addition)
         return -1;
     }
     int64_t count = 0;
-    size_t position;
-    json_t *row;
-    json_array_foreach(moving, position, row)
-    {
-        size_t place;
-        json_t *id;
-        json_array_foreach(json_object_get(row, "adding"), place, id)
-        {
-            count += json_integer_value(id) == addition->broker_id;
-        }
+    FOR_EACH_ITEM (row, moving) {
+        count += member_contains(row, "adding", addition->broker_id);
     }
     json_decref(moving);
     return count;
@@ -328,7 +300,7 @@ static bool is_held(int32_t broker_id, const struct admin_partition *partition,
     for (int32_t i = 0; i < partition->replicas.count; i++) {
         is_listed = is_listed || partition->replicas.ids[i] == broker_id;
     }
-    return is_listed && !is_removed(find_moving(moving, partition), broker_id);
+    return is_listed && !member_contains(find_moving(moving, partition), "removing", broker_id);
 }
 
 /* Loads the metadata anew.  Returns the moves under way, or NULL after a message. */
@@ -402,14 +374,12 @@ static int run_cluster_add(const struct tool_options *options)
 {
     int64_t broker_id;
     struct addition addition = {.options = options, .patience_ms = PATIENCE_MS};
-    const char *patience = tool_take_option(options, "--patience-ms");
     const char *text = tool_positional(options, 0);
     if (text == NULL) {
         return tool_usage("cluster add needs the id of a broker");
     }
     if (!tool_parse_number("the broker's id", text, 1, INT32_MAX, &broker_id) ||
-        (patience != NULL &&
-         !tool_parse_number("--patience-ms", patience, 1, INT32_MAX, &addition.patience_ms))) {
+        !tool_take_number(options, "--patience-ms", 1, INT32_MAX, &addition.patience_ms)) {
         return TOOL_USAGE;
     }
     json_t *view = wait_until_live(options, broker_id);

@@ -54,7 +54,7 @@ static bool is_harmless(const char *name, const json_t *config)
                                         "sandbox",
                                         "log.cleanup.policy",
                                         "compression.type"};
-    const char *value = tool_shown_member(config, "value");
+    const char *value = member_text(config, "value");
     for (size_t i = 0; i < sizeof names / sizeof names[0]; i++) {
         if (strcmp(name, names[i]) == 0) {
             return true;
@@ -72,7 +72,7 @@ static json_t *changed_configs(json_t *configs, bool hides_texts)
     json_t *config;
     json_object_foreach(configs, name, config)
     {
-        if (strcmp(tool_shown_member(config, "source"), "default") != 0) {
+        if (!member_is(config, "source", "default")) {
             json_object_set_new(changed, name,
                                 hides_texts && !is_harmless(name, config)
                                     ? json_string("(left out)")
@@ -180,7 +180,7 @@ static bool gather(struct bundle *bundle)
         note_missing(bundle, "pages of an admin port", error.text);
     }
     progress_end();
-    return is_reached || json_array_size(json_object_get(bundle->document, "brokers")) > 0;
+    return is_reached || member_length(bundle->document, "brokers") > 0;
 }
 
 static int run_cluster_bundle(const struct tool_options *options)
@@ -202,11 +202,12 @@ static int run_cluster_bundle(const struct tool_options *options)
         tool_print_json(json_incref(bundle.document));
     } else if (!tool_save_json(bundle.document, path)) {
         status = TOOL_FAILED;
-    } else if (options->json) {
-        tool_print_json(json_pack("{so sO}", "file", tool_json_text(path), "missing",
-                                  json_object_get(bundle.document, "missing")));
     } else {
-        printf("wrote %s, with names and addresses but no records or secrets\n", tool_shown(path));
+        tool_report(options,
+                    json_pack("{so sO}", "file", tool_json_text(path), "missing",
+                              json_object_get(bundle.document, "missing")),
+                    "wrote %s, with names and addresses but no records or secrets\n",
+                    tool_shown(path));
     }
     json_decref(bundle.document);
     return status;

@@ -7,7 +7,6 @@
 #include "cli/tool/output.h"
 #include "cli/tool/table.h"
 
-#include <stdio.h>
 #include <string.h>
 
 static bool is_wanted(const struct tool_options *options, const char *name, const json_t *config)
@@ -16,8 +15,7 @@ static bool is_wanted(const struct tool_options *options, const char *name, cons
     if (part != NULL) {
         return strstr(name, part) != NULL;
     }
-    return tool_has_flag(options, "--all") ||
-           strcmp(tool_shown_member(config, "source"), "default") != 0;
+    return tool_has_flag(options, "--all") || !member_is(config, "source", "default");
 }
 
 /* Brokers with the same value from the same source share a row. */
@@ -31,8 +29,8 @@ static void add_rows(const struct tool_options *options, json_t *rows, int32_t b
         if (!is_wanted(options, name, config)) {
             continue;
         }
-        json_t *key = json_sprintf("%s\n%s\n%s", name, tool_shown_member(config, "value"),
-                                   tool_shown_member(config, "source"));
+        json_t *key = json_sprintf("%s\n%s\n%s", name, member_text(config, "value"),
+                                   member_text(config, "source"));
         json_t *row = json_object_get(rows, json_string_value(key));
         if (row == NULL) {
             row = json_pack("{ss s[]}", "name", name, "brokers");
@@ -46,17 +44,12 @@ static void add_rows(const struct tool_options *options, json_t *rows, int32_t b
 
 static void print_table(const json_t *rows)
 {
-    struct table *table = table_new("CONFIG|BROKERS|SOURCE|VALUE");
-    for (size_t i = 0; i < json_array_size(rows); i++) {
-        const json_t *row = json_array_get(rows, i);
-        char *brokers = json_dumps(json_object_get(row, "brokers"), JSON_COMPACT | JSON_EMBED);
-        table_add(table, "%s", tool_shown_member(row, "name"));
-        table_add(table, "%s", brokers);
-        table_add(table, "%s", tool_shown_member(row, "source"));
-        table_add(table, "%s", tool_shown_member(row, "value"));
-        free(brokers);
-    }
-    table_print(table);
+    static const struct table_column columns[] = {{"CONFIG", .text = "name"},
+                                                  {"BROKERS", .list = "brokers"},
+                                                  {"SOURCE", .text = "source"},
+                                                  {"VALUE", .text = "value"},
+                                                  {0}};
+    table_print(rows, columns);
 }
 
 static int show(struct admin_client *admin, int32_t only)
@@ -77,19 +70,12 @@ static int show(struct admin_client *admin, int32_t only)
             json_decref(configs);
         }
     }
-    json_t *sorted = tool_json_sorted_values(rows);
-    if (json_array_size(sorted) == 0) {
+    if (json_object_size(rows) > 0) {
+        tool_print(admin->options, document_sort_values(rows), print_table);
+    } else if (status == TOOL_DONE) {
         status =
-            status != TOOL_DONE
-                ? status
-                : tool_fail(
-                      "no config matches; --all lists them, by Kafka's names where Kafka has one");
-    } else if (admin->options->json) {
-        tool_print_json(json_incref(sorted));
-    } else {
-        print_table(sorted);
+            tool_fail("no config matches; --all lists them, by Kafka's names where Kafka has one");
     }
-    json_decref(sorted);
     json_decref(rows);
     return status;
 }

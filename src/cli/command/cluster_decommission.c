@@ -80,8 +80,8 @@ static int follow(const struct tool_options *options, long long broker_id)
         }
         json_t *broker = cluster_view_broker(view, broker_id);
         bool is_gone = view != NULL && broker == NULL;
-        bool stays = broker != NULL && !json_is_true(json_object_get(broker, "leaving"));
-        long long replicas = (long long)json_integer_value(json_object_get(broker, "replicas"));
+        bool stays = broker != NULL && !member_is_true(broker, "leaving");
+        long long replicas = member_or_zero(broker, "replicas");
         if (broker != NULL && !stays && replicas != shown && tool_shows_progress(options)) {
             fprintf(stderr, "broker %lld: %lld replicas to move\n", broker_id, replicas);
             shown = replicas;
@@ -118,12 +118,9 @@ static int run_cluster_decommission(const struct tool_options *options)
         return status;
     }
     const char *outcome = is_cancel ? "staying" : waits ? "left" : "leaving";
-    if (options->json) {
-        tool_print_json(json_pack("{sI ss}", "broker", (json_int_t)broker_id, "outcome", outcome));
-    } else {
-        printf("broker %lld: %s\n", (long long)broker_id, outcome);
-    }
-    return TOOL_DONE;
+    return tool_report(options,
+                       json_pack("{sI ss}", "broker", (json_int_t)broker_id, "outcome", outcome),
+                       "broker %lld: %s\n", (long long)broker_id, outcome);
 }
 
 const struct tool_command command_cluster_decommission = {

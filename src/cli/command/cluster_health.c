@@ -38,30 +38,28 @@ static void print_level(const char *level, FILE *out)
 void cluster_health_print_problems(const json_t *health, FILE *out)
 {
     const json_t *problems = json_object_get(health, "problems");
-    for (size_t i = 0; i < json_array_size(problems); i++) {
-        const json_t *problem = json_array_get(problems, i);
-        print_level(tool_shown_member(problem, "severity"), out);
-        fprintf(out, "%s\n  %s\n", tool_shown_member(problem, "text"),
-                tool_shown_member(problem, "remedy"));
+    FOR_EACH_ITEM (problem, problems) {
+        print_level(member_text(problem, "severity"), out);
+        fprintf(out, "%s\n  %s\n", member_text(problem, "text"), member_text(problem, "remedy"));
     }
 }
 
 static bool is_well(const json_t *health)
 {
-    return strcmp(tool_shown_member(health, "status"), "ok") == 0;
+    return member_is(health, "status", "ok");
 }
 
 /* A broker repeats its verdict for refresh_ms.  In a rolling restart, an early "ok" may thus date
  * from before the last stop. */
 static bool ends_wait(const json_t *health, int64_t waited_ms)
 {
-    return is_well(health) && waited_ms >= tool_number_member(health, "refresh_ms");
+    return is_well(health) && waited_ms >= member_number(health, "refresh_ms");
 }
 
 static const char *first_problem(const json_t *health)
 {
     const json_t *problem = json_array_get(json_object_get(health, "problems"), 0);
-    return problem != NULL ? tool_shown_member(problem, "text") : "the broker looks again";
+    return problem != NULL ? member_text(problem, "text") : "the broker looks again";
 }
 
 static int run_cluster_health(const struct tool_options *options)
@@ -90,13 +88,12 @@ static int run_cluster_health(const struct tool_options *options)
         tool_print_json(health);
         return status;
     }
-    print_level(tool_shown_member(health, "status"), stdout);
+    print_level(member_text(health, "status"), stdout);
     printf(
         "%lld of %lld brokers live; partitions %lld, without leader %lld, under-replicated %lld\n",
-        tool_number_member(health, "brokers_live"), tool_number_member(health, "brokers_expected"),
-        tool_number_member(health, "partitions"),
-        tool_number_member(health, "leaderless_partitions"),
-        tool_number_member(health, "under_replicated_partitions"));
+        member_number(health, "brokers_live"), member_number(health, "brokers_expected"),
+        member_number(health, "partitions"), member_number(health, "leaderless_partitions"),
+        member_number(health, "under_replicated_partitions"));
     cluster_health_print_problems(health, stdout);
     json_decref(health);
     return status;

@@ -91,14 +91,11 @@ static int report(const struct tool_options *options, const struct configuration
         return admin_check_error(configuration->subject, answered->error_code,
                                  answered->error_message);
     }
-    if (options->json) {
-        tool_print_json(
-            json_pack("{so ss}", configuration->type == CONFIG_RESOURCE_TOPIC ? "topic" : "subject",
-                      tool_json_text(configuration->subject), "result", done));
-    } else {
-        printf("%s %s\n", done, tool_shown(configuration->subject));
-    }
-    return TOOL_DONE;
+    return tool_report(options,
+                       json_pack("{so ss}",
+                                 configuration->type == CONFIG_RESOURCE_TOPIC ? "topic" : "subject",
+                                 tool_json_text(configuration->subject), "result", done),
+                       "%s %s\n", done, tool_shown(configuration->subject));
 }
 
 static int alter(struct admin_client *admin, const struct configuration *configuration)

@@ -10,7 +10,6 @@
 #include "wire/delete_groups.h"
 
 #include <stdio.h>
-#include <string.h>
 
 static void add_named(struct groups *groups, const struct tool_options *options)
 {
@@ -20,47 +19,43 @@ static void add_named(struct groups *groups, const struct tool_options *options)
     }
 }
 
-static bool is_dead(const json_t *group)
+static enum colour lag_colour(const json_t *row)
 {
-    return strcmp(tool_shown_member(group, "state"), "Dead") == 0;
+    return member_number(row, "lag") > 0 ? COLOUR_YELLOW : COLOUR_NONE;
 }
 
-static void add_lag(struct table *table, long long lag)
+static enum colour uncommitted_colour(const json_t *row)
 {
-    table_add(table, "%s", units_count(lag).text);
-    table_colour(table, lag > 0 ? COLOUR_YELLOW : COLOUR_NONE);
+    return member_number(row, "uncommitted") > 0 ? COLOUR_YELLOW : COLOUR_NONE;
 }
 
 /* ---- list ---- */
 
-static void print_list_table(const struct groups *groups)
+static void print_list_table(const json_t *rows)
 {
-    struct table *table = table_new("GROUP|STATE|>MEMBERS|>PARTITIONS|>LAG|>UNCOMMITTED");
-    for (size_t i = 0; i < groups->count; i++) {
-        const json_t *group = groups->items[i].document;
-        const json_t *offsets = json_object_get(group, "offsets");
-        table_add(table, "%s", tool_shown_member(group, "group"));
-        table_add(table, "%s", tool_shown_member(group, "state"));
-        table_add_number(table, offsets != NULL
-                                    ? (int64_t)json_array_size(json_object_get(group, "members"))
-                                    : -1);
-        table_add_number(table, offsets != NULL ? (int64_t)json_array_size(offsets) : -1);
-        add_lag(table, tool_number_member(group, "lag"));
-        add_lag(table, tool_number_member(group, "uncommitted"));
-    }
-    table_print(table);
+    static const struct table_column columns[] = {
+        {"GROUP", .text = "group"},
+        {"STATE", .text = "state"},
+        {">MEMBERS", .length = "members"},
+        {">PARTITIONS", .length = "offsets"},
+        {">LAG", .count = "lag", .colour = lag_colour},
+        {">UNCOMMITTED", .count = "uncommitted", .colour = uncommitted_colour},
+        {0}};
+    table_print(rows, columns);
 }
 
-static void print_list_json(const struct groups *groups)
+/* JSON leaves members and offsets to group describe. */
+static json_t *list_rows(const struct groups *groups, bool is_json)
 {
     json_t *rows = json_array();
     for (size_t i = 0; i < groups->count; i++) {
         json_t *row =
             json_pack("{sn sn sn sn sn}", "group", "state", "protocol", "lag", "uncommitted");
         json_object_update_existing(row, groups->items[i].document);
-        json_array_append_new(rows, row);
+        json_array_append(rows, is_json ? row : groups->items[i].document);
+        json_decref(row);
     }
-    tool_print_json(rows);
+    return rows;
 }
 
 static int list(struct admin_client *admin)
@@ -72,13 +67,13 @@ static int list(struct admin_client *admin)
     if (options->json || (options->prefers_tables && !is_quiet)) {
         is_complete = groups_describe(admin, &groups) && is_complete;
         groups_add_lag(admin, &groups);
-        (options->json ? print_list_json : print_list_table)(&groups);
+        tool_print(options, list_rows(&groups, options->json), print_list_table);
     } else {
         for (size_t i = 0; i < groups.count; i++) {
             if (!is_quiet) {
-                printf("%-20s ", tool_shown_member(groups.items[i].document, "state"));
+                printf("%-20s ", member_text(groups.items[i].document, "state"));
             }
-            puts(tool_shown_member(groups.items[i].document, "group"));
+            puts(member_text(groups.items[i].document, "group"));
         }
     }
     groups_free(&groups);
@@ -94,17 +89,17 @@ static int run_group_list(const struct tool_options *options)
 
 static void print_state(const json_t *group)
 {
-    printf("%s: %s, coordinated by broker %lld", tool_shown_member(group, "group"),
-           tool_shown_member(group, "state"), tool_number_member(group, "coordinator"));
+    printf("%s: %s, coordinated by broker %lld", member_text(group, "group"),
+           member_text(group, "state"), member_number(group, "coordinator"));
     if (json_object_get(group, "assignor") != NULL) {
-        printf(", consumer protocol with assignor %s", tool_shown_member(group, "assignor"));
+        printf(", consumer protocol with assignor %s", member_text(group, "assignor"));
     }
     putchar('\n');
 }
 
 static void print_number(const json_t *row, const char *name)
 {
-    long long number = tool_number_member(row, name);
+    long long number = member_number(row, name);
     if (number >= 0) {
         printf(" %12lld", number);
     } else {
@@ -114,27 +109,18 @@ static void print_number(const json_t *row, const char *name)
 
 static void print_lines(const json_t *group)
 {
-    size_t position;
-    size_t inner;
-    const json_t *row;
-    const json_t *assigned;
     print_state(group);
-    json_array_foreach(json_object_get(group, "members"), position, row)
-    {
-        printf("  member %s at %s:", tool_shown_member(row, "member"),
-               tool_shown_member(row, "host"));
-        json_array_foreach(json_object_get(row, "assigned"), inner, assigned)
-        {
-            printf(" %s-%lld", tool_shown_member(assigned, "topic"),
-                   tool_number_member(assigned, "partition"));
+    FOR_EACH_ITEM (row, json_object_get(group, "members")) {
+        printf("  member %s at %s:", member_text(row, "member"), member_text(row, "host"));
+        FOR_EACH_ITEM (assigned, json_object_get(row, "assigned")) {
+            printf(" %s-%lld", member_text(assigned, "topic"),
+                   member_number(assigned, "partition"));
         }
         printf("\n");
     }
     printf("  %-30s %9s %12s %12s %12s\n", "topic", "partition", "offset", "end", "lag");
-    json_array_foreach(json_object_get(group, "offsets"), position, row)
-    {
-        printf("  %-30s %9lld", tool_shown_member(row, "topic"),
-               tool_number_member(row, "partition"));
+    FOR_EACH_ITEM (row, json_object_get(group, "offsets")) {
+        printf("  %-30s %9lld", member_text(row, "topic"), member_number(row, "partition"));
         print_number(row, "offset");
         print_number(row, "end");
         print_number(row, "lag");
@@ -144,34 +130,28 @@ static void print_lines(const json_t *group)
 
 static void print_table(const json_t *group)
 {
-    struct table *table = table_new("TOPIC|>PARTITION|>OFFSET|>END|>LAG|HOST|MEMBER");
-    long long uncommitted = tool_number_member(group, "uncommitted");
-    size_t position;
-    const json_t *row;
+    static const struct table_column columns[] = {{"TOPIC", .text = "topic"},
+                                                  {">PARTITION", .number = "partition"},
+                                                  {">OFFSET", .number = "offset"},
+                                                  {">END", .number = "end"},
+                                                  {">LAG", .count = "lag", .colour = lag_colour},
+                                                  {"HOST", .text = "host"},
+                                                  {"MEMBER", .text = "member"},
+                                                  {0}};
+    long long uncommitted = member_number(group, "uncommitted");
     print_state(group);
-    json_array_foreach(json_object_get(group, "offsets"), position, row)
-    {
-        table_add(table, "%s", tool_shown_member(row, "topic"));
-        table_add_number(table, tool_number_member(row, "partition"));
-        table_add_number(table, tool_number_member(row, "offset"));
-        table_add_number(table, tool_number_member(row, "end"));
-        add_lag(table, tool_number_member(row, "lag"));
-        table_add(table, "%s", tool_shown_member(row, "host"));
-        table_add(table, "%s", tool_shown_member(row, "member"));
-    }
-    table_print(table);
-    json_array_foreach(json_object_get(group, "members"), position, row)
-    {
-        if (json_array_size(json_object_get(row, "assigned")) == 0) {
-            printf("member %s at %s has no partitions\n", tool_shown_member(row, "member"),
-                   tool_shown_member(row, "host"));
+    table_print(json_object_get(group, "offsets"), columns);
+    FOR_EACH_ITEM (row, json_object_get(group, "members")) {
+        if (member_length(row, "assigned") == 0) {
+            printf("member %s at %s has no partitions\n", member_text(row, "member"),
+                   member_text(row, "host"));
         }
-        if (tool_number_member(row, "epoch") < tool_number_member(group, "epoch")) {
+        if (member_number(row, "epoch") < member_number(group, "epoch")) {
             printf("member %s at %s has not taken up its new assignment yet\n",
-                   tool_shown_member(row, "member"), tool_shown_member(row, "host"));
+                   member_text(row, "member"), member_text(row, "host"));
         }
     }
-    printf("total lag %s", units_count(tool_number_member(group, "lag")).text);
+    printf("total lag %s", units_count(member_number(group, "lag")).text);
     if (uncommitted > 0) {
         printf(", and %s more in partitions without a committed offset",
                units_count(uncommitted).text);
@@ -181,13 +161,10 @@ static void print_table(const json_t *group)
 
 static void print_csv(const json_t *group)
 {
-    size_t position;
-    const json_t *row;
-    json_array_foreach(json_object_get(group, "offsets"), position, row)
-    {
-        if (tool_number_member(row, "offset") >= 0) {
-            printf("%s,%lld,%lld\n", tool_shown_member(row, "topic"),
-                   tool_number_member(row, "partition"), tool_number_member(row, "offset"));
+    FOR_EACH_ITEM (row, json_object_get(group, "offsets")) {
+        if (member_number(row, "offset") >= 0) {
+            printf("%s,%lld,%lld\n", member_text(row, "topic"), member_number(row, "partition"),
+                   member_number(row, "offset"));
         }
     }
 }
@@ -195,7 +172,7 @@ static void print_csv(const json_t *group)
 /* Returns false for a group that does not exist, whose state scripts still get as Dead. */
 static bool print_group(const struct tool_options *options, json_t *group)
 {
-    bool exists = !is_dead(group);
+    bool exists = !member_is(group, "state", "Dead");
     if (tool_has_flag(options, "--csv")) {
         print_csv(group);
     } else if (options->json) {
@@ -260,7 +237,7 @@ static bool check_all_exist(struct admin_client *admin, struct groups *groups)
         return false;
     }
     for (size_t i = 0; i < groups->count; i++) {
-        if (is_dead(groups->items[i].document)) {
+        if (member_is(groups->items[i].document, "state", "Dead")) {
             tool_fail("%s: there is no such group; nothing was deleted",
                       groups->items[i].name.data);
             return false;
@@ -282,11 +259,11 @@ static int delete_named(struct admin_client *admin)
         struct group *group = &groups.items[i];
         if (!groups_call(admin, group, ask_deletion)) {
             status = TOOL_FAILED;
-        } else if (admin->options->json) {
-            tool_print_json(
-                json_pack("{so ss}", "group", tool_json_view(group->name), "result", "deleted"));
         } else {
-            printf("deleted %s\n", tool_shown(group->name.data));
+            tool_report(
+                admin->options,
+                json_pack("{so ss}", "group", tool_json_view(group->name), "result", "deleted"),
+                "deleted %s\n", tool_shown(group->name.data));
         }
     }
     groups_free(&groups);

@@ -70,17 +70,15 @@ static bool take_file(struct admin_client *admin, const char *path)
 static void take_committed(struct admin_client *admin, const struct group *group,
                            struct reset *reset)
 {
-    const json_t *rows = json_object_get(group->document, "offsets");
     reset->committed =
         admin_allocate(admin, (size_t)admin->partition_count, sizeof *reset->committed);
     for (int32_t i = 0; i < admin->partition_count; i++) {
         reset->committed[i] = -1;
     }
-    for (size_t i = 0; i < json_array_size(rows); i++) {
-        const json_t *row = json_array_get(rows, i);
+    FOR_EACH_ITEM (row, json_object_get(group->document, "offsets")) {
         struct admin_partition *partition = groups_partition(admin, row);
         if (partition != NULL) {
-            reset->committed[partition - admin->partitions] = tool_number_member(row, "offset");
+            reset->committed[partition - admin->partitions] = member_number(row, "offset");
             partition->topic->is_chosen = tool_has_flag(admin->options, "--all-topics");
         }
     }
@@ -179,45 +177,47 @@ static int16_t ask_commit(struct admin_client *admin, struct admin_broker *coord
 
 static int report(const struct admin_client *admin, const char *name, const struct reset *reset)
 {
-    struct table *table = NULL;
+    const struct table_column columns[] = {
+        {"TOPIC", .text = "topic"},
+        {">PARTITION", .number = "partition"},
+        {reset->is_dry_run ? ">IS" : ">WAS", .number = "previous"},
+        {reset->is_dry_run ? ">WOULD BE" : ">IS", .number = "offset"},
+        {">LAG", .number = "lag"},
+        {0}};
+    json_t *rows = json_array();
     int status = TOOL_DONE;
-    if (admin->options->prefers_tables) {
-        table = table_new(reset->is_dry_run ? "TOPIC|>PARTITION|>IS|>WOULD BE|>LAG"
-                                            : "TOPIC|>PARTITION|>WAS|>IS|>LAG");
-    }
     for (struct admin_partition *at = NULL; (at = choice_next(admin, at)) != NULL;) {
-        int64_t before = reset->committed[at - admin->partitions];
-        long long offset = at->offsets[OFFSET_TARGET];
         if (at->error != WIRE_ERROR_NONE) {
             status =
                 tool_fail("%s-%d: %s", at->topic->name, at->index, admin_error_text(at->error));
-        } else if (table != NULL) {
-            table_add(table, "%s", at->topic->name);
-            table_add_number(table, at->index);
-            table_add_number(table, before);
-            table_add_number(table, offset);
-            table_add_number(table, at->offsets[OFFSET_END] - offset);
-        } else if (admin->options->json) {
-            tool_print_json(json_pack("{so so si sI so sb}", "group", tool_json_text(name), "topic",
-                                      tool_json_text(at->topic->name), "partition", at->index,
-                                      "offset", offset, "previous", tool_json_number(before),
-                                      "dry_run", reset->is_dry_run));
+            continue;
+        }
+        long long offset = at->offsets[OFFSET_TARGET];
+        json_t *row =
+            json_pack("{so so si sI so sb}", "group", tool_json_text(name), "topic",
+                      tool_json_text(at->topic->name), "partition", at->index, "offset", offset,
+                      "previous", tool_json_number(reset->committed[at - admin->partitions]),
+                      "dry_run", reset->is_dry_run);
+        if (admin->options->prefers_tables) {
+            json_object_set_new(row, "lag", json_integer(at->offsets[OFFSET_END] - offset));
+            json_array_append_new(rows, row);
         } else {
-            printf("%s %s %s-%d from %lld\n", tool_shown(name),
-                   reset->is_dry_run ? "would read" : "reads", tool_shown(at->topic->name),
-                   at->index, offset);
+            tool_report(admin->options, row, "%s %s %s-%d from %lld\n", tool_shown(name),
+                        reset->is_dry_run ? "would read" : "reads", tool_shown(at->topic->name),
+                        at->index, offset);
         }
     }
-    if (table != NULL) {
-        table_print(table);
+    if (admin->options->prefers_tables) {
+        table_print(rows, columns);
     }
+    json_decref(rows);
     return status;
 }
 
 static int reset_group(struct admin_client *admin, struct group *group, struct reset *reset)
 {
     const char *name = group->name.data;
-    if (json_array_size(json_object_get(group->document, "members")) > 0) {
+    if (member_length(group->document, "members") > 0) {
         tool_fail("%s: the group has members, which would not notice new offsets: stop them first",
                   name);
         if (!reset->is_dry_run) {

@@ -156,7 +156,7 @@ static int check_records(struct production *production, const struct admin_clien
     int status = TOOL_DONE;
     while (status == TOOL_DONE && line_reader_next_text(&production->reader, &line)) {
         status = read_record(production, line, &message);
-        if (status == TOOL_DONE && message.partition >= tool_number_member(needs, message.topic)) {
+        if (status == TOOL_DONE && message.partition >= member_number(needs, message.topic)) {
             json_object_set_new(needs, message.topic, json_integer(message.partition + 1LL));
         }
         progress_show("checking line %llu", production->reader.number);

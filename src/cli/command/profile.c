@@ -34,10 +34,9 @@ static int edit(const struct tool_options *options, const char *done,
     if (status == TOOL_DONE && !profile_save(document)) {
         status = TOOL_FAILED;
     }
-    if (status == TOOL_DONE && options->json) {
-        tool_print_json(json_pack("{ss? ss}", "profile", name, "result", done));
-    } else if (status == TOOL_DONE) {
-        printf("%s %s%s\n", done, name != NULL ? "profile " : "no profile", tool_shown(name));
+    if (status == TOOL_DONE) {
+        tool_report(options, json_pack("{ss? ss}", "profile", name, "result", done), "%s %s%s\n",
+                    done, name != NULL ? "profile " : "no profile", tool_shown(name));
     }
     json_decref(document);
     return status;
@@ -124,24 +123,34 @@ static int run_profile_delete(const struct tool_options *options)
     return edit(options, "deleted", delete_named);
 }
 
-static void print_profiles(const json_t *document, bool is_quiet)
+static void print_table(const json_t *document)
 {
-    struct table *table = is_quiet ? NULL : table_new("PROFILE|CURRENT|BROKERS|USER");
+    static const struct table_column columns[] = {{"PROFILE", .text = "name"},
+                                                  {"CURRENT", .text = "current"},
+                                                  {"BROKERS", .text = "brokers"},
+                                                  {"USER", .text = "user"},
+                                                  {0}};
+    json_t *rows = json_array();
     const char *name;
     json_t *profile;
     json_object_foreach(json_object_get(document, "profiles"), name, profile)
     {
-        if (is_quiet) {
-            puts(tool_shown(name));
-            continue;
-        }
-        table_add(table, "%s", name);
-        table_add(table, "%s", is_current(document, name) ? "*" : "");
-        table_add(table, "%s", tool_shown_member(profile, "brokers"));
-        table_add(table, "%s", tool_shown_member(profile, "user"));
+        json_array_append_new(rows, json_pack("{ss ss ss ss}", "name", name, "current",
+                                              is_current(document, name) ? "*" : "", "brokers",
+                                              member_text(profile, "brokers"), "user",
+                                              member_text(profile, "user")));
     }
-    if (!is_quiet) {
-        table_print(table);
+    table_print(rows, columns);
+    json_decref(rows);
+}
+
+static void print_names(const json_t *document)
+{
+    const char *name;
+    json_t *profile;
+    json_object_foreach(json_object_get(document, "profiles"), name, profile)
+    {
+        puts(tool_shown(name));
     }
 }
 
@@ -151,12 +160,7 @@ static int run_profile_list(const struct tool_options *options)
     if (document == NULL) {
         return TOOL_USAGE;
     }
-    if (options->json) {
-        tool_print_json(json_incref(document));
-    } else {
-        print_profiles(document, tool_has_flag(options, "--quiet"));
-    }
-    json_decref(document);
+    tool_print(options, document, tool_has_flag(options, "--quiet") ? print_names : print_table);
     return TOOL_DONE;
 }
 

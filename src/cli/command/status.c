@@ -65,22 +65,9 @@ static void release(struct gathering *gathering)
     json_decref(gathering->unreachable);
 }
 
-static long long number(const json_t *object, const char *key)
-{
-    return (long long)json_integer_value(json_object_get(object, key));
-}
-
-static const char *text(const json_t *object, const char *key)
-{
-    return tool_shown_member(object, key);
-}
-
 static int report_unreachable(const struct gathering *gathering)
 {
-    size_t position;
-    json_t *sentence;
-    json_array_foreach(gathering->unreachable, position, sentence)
-    {
+    FOR_EACH_ITEM (sentence, gathering->unreachable) {
         fprintf(stderr, "no answer from %s\n", tool_shown(json_string_value(sentence)));
     }
     if (json_array_size(gathering->answers) > 0) {
@@ -95,20 +82,20 @@ static int report_unreachable(const struct gathering *gathering)
 static bool lacks_votes(const json_t *broker)
 {
     const json_t *without = json_object_get(broker, "replicas_without_vote");
-    return json_is_true(json_object_get(broker, "live")) && without != NULL &&
+    return member_is_true(broker, "live") && without != NULL &&
            (json_is_null(without) || json_integer_value(without) > 0);
 }
 
 static void print_broker(const json_t *broker)
 {
     printf("  broker %lld  kafka %s  peers %s  %s%s  %s  replicas %lld  leaders %lld",
-           number(broker, "id"), text(broker, "kafka"), text(broker, "peer"),
-           json_is_true(json_object_get(broker, "live")) ? "live" : "DOWN",
-           json_is_true(json_object_get(broker, "leaving")) ? " LEAVING" : "",
-           json_is_true(json_object_get(broker, "controller_voter")) ? "controller" : "observer",
-           number(broker, "replicas"), number(broker, "leaders"));
-    if (lacks_votes(broker) && number(broker, "replicas_without_vote") > 0) {
-        printf("  WITHOUT VOTE %lld", number(broker, "replicas_without_vote"));
+           member_or_zero(broker, "id"), member_text(broker, "kafka"), member_text(broker, "peer"),
+           member_is_true(broker, "live") ? "live" : "DOWN",
+           member_is_true(broker, "leaving") ? " LEAVING" : "",
+           member_is_true(broker, "controller_voter") ? "controller" : "observer",
+           member_or_zero(broker, "replicas"), member_or_zero(broker, "leaders"));
+    if (lacks_votes(broker) && member_or_zero(broker, "replicas_without_vote") > 0) {
+        printf("  WITHOUT VOTE %lld", member_or_zero(broker, "replicas_without_vote"));
     } else if (lacks_votes(broker)) {
         printf("  WITHOUT VOTES");
     }
@@ -119,13 +106,11 @@ static void print_broker(const json_t *broker)
 static void print_advice(const json_t *cluster)
 {
     bool is_one_without = false;
-    size_t position;
-    json_t *broker;
-    json_array_foreach(json_object_get(cluster, "brokers"), position, broker)
-    {
+    FOR_EACH_ITEM (broker, json_object_get(cluster, "brokers")) {
         is_one_without = is_one_without || lacks_votes(broker);
     }
-    if (number(cluster, "controller") == 0 || number(cluster, "leaderless_partitions") > 0) {
+    if (member_or_zero(cluster, "controller") == 0 ||
+        member_or_zero(cluster, "leaderless_partitions") > 0) {
         printf("A partition has a leader when a majority of its replicas runs and has votes.  "
                "Start every broker that\n"
                "still has its data.  If most copies are lost for good, flotilla cluster recover "
@@ -137,48 +122,44 @@ static void print_advice(const json_t *cluster)
     }
 }
 
-static void print_broker_table(const json_t *brokers)
+static struct table_cell state_cell(const json_t *broker)
 {
-    struct table *table = table_new(">BROKER|STATE|KAFKA|PEERS|ROLE|>REPLICAS|>LEADERS|VERSION");
-    size_t position;
-    json_t *broker;
-    json_array_foreach(brokers, position, broker)
-    {
-        bool is_live = json_is_true(json_object_get(broker, "live"));
-        bool is_leaving = json_is_true(json_object_get(broker, "leaving"));
-        enum colour colour = is_leaving || lacks_votes(broker) ? COLOUR_YELLOW : COLOUR_GREEN;
-        table_add_number(table, number(broker, "id"));
-        table_add(table, "%s%s%s", is_live ? "live" : "DOWN", is_leaving ? " LEAVING" : "",
-                  lacks_votes(broker) ? " WITHOUT VOTES" : "");
-        table_colour(table, is_live ? colour : COLOUR_RED);
-        table_add(table, "%s", text(broker, "kafka"));
-        table_add(table, "%s", text(broker, "peer"));
-        table_add(table, "%s",
-                  json_is_true(json_object_get(broker, "controller_voter")) ? "controller"
-                                                                            : "observer");
-        table_add_number(table, number(broker, "replicas"));
-        table_add_number(table, number(broker, "leaders"));
-        table_add(table, "%s", text(broker, "version"));
-    }
-    table_print(table);
+    bool is_live = member_is_true(broker, "live");
+    bool is_leaving = member_is_true(broker, "leaving");
+    enum colour colour = is_leaving || lacks_votes(broker) ? COLOUR_YELLOW : COLOUR_GREEN;
+    return table_cell(is_live ? colour : COLOUR_RED, "%s%s%s", is_live ? "live" : "DOWN",
+                      is_leaving ? " LEAVING" : "", lacks_votes(broker) ? " WITHOUT VOTES" : "");
 }
+
+static struct table_cell role_cell(const json_t *broker)
+{
+    return table_cell(COLOUR_NONE, "%s",
+                      member_is_true(broker, "controller_voter") ? "controller" : "observer");
+}
+
+static const struct table_column broker_columns[] = {{">BROKER", .number = "id"},
+                                                     {"STATE", .cell = state_cell},
+                                                     {"KAFKA", .text = "kafka"},
+                                                     {"PEERS", .text = "peer"},
+                                                     {"ROLE", .cell = role_cell},
+                                                     {">REPLICAS", .number = "replicas"},
+                                                     {">LEADERS", .number = "leaders"},
+                                                     {"VERSION", .text = "version"},
+                                                     {0}};
 
 /* A cluster can stay at a lower level unnoticed: after new builds, or when a founder was away. */
 static void print_upgrade_advice(const struct tool_options *options, const json_t *cluster)
 {
-    long long supported = 0;
-    size_t position;
-    json_t *broker;
-    json_array_foreach(json_object_get(cluster, "brokers"), position, broker)
-    {
-        long long level_max = number(broker, "level_max");
-        supported = position == 0 || level_max < supported ? level_max : supported;
+    long long supported = -1;
+    FOR_EACH_ITEM (broker, json_object_get(cluster, "brokers")) {
+        long long level_max = member_or_zero(broker, "level_max");
+        supported = supported < 0 || level_max < supported ? level_max : supported;
     }
-    if (supported > number(cluster, "feature_level")) {
+    if (supported > member_or_zero(cluster, "feature_level")) {
         fprintf(options->prefers_tables ? stdout : stderr,
                 "The cluster is at feature level %lld, and these brokers support level %lld.\n"
                 "flotilla cluster upgrade raises the level; older builds cannot run afterwards.\n",
-                number(cluster, "feature_level"), supported);
+                member_or_zero(cluster, "feature_level"), supported);
     }
 }
 
@@ -193,24 +174,24 @@ static void print_problems(const struct tool_options *options)
 
 static void print_cluster(const struct tool_options *options, const json_t *cluster)
 {
-    printf("cluster %s (%s)\ncontroller leader: ", text(cluster, "cluster"),
-           text(cluster, "cluster_id"));
-    if (number(cluster, "controller") == 0) {
+    printf("cluster %s (%s)\ncontroller leader: ", member_text(cluster, "cluster"),
+           member_text(cluster, "cluster_id"));
+    if (member_or_zero(cluster, "controller") == 0) {
         printf("none\n");
     } else {
-        printf("broker %lld\n", number(cluster, "controller"));
+        printf("broker %lld\n", member_or_zero(cluster, "controller"));
     }
-    printf("topics %lld, partitions %lld, without leader %lld\n", number(cluster, "topics"),
-           number(cluster, "partitions"), number(cluster, "leaderless_partitions"));
+    printf("topics %lld, partitions %lld, without leader %lld\n", member_or_zero(cluster, "topics"),
+           member_or_zero(cluster, "partitions"), member_or_zero(cluster, "leaderless_partitions"));
     const json_t *brokers = json_object_get(cluster, "brokers");
     if (options->prefers_tables) {
-        if (number(cluster, "feature_level") != 0) {
-            printf("feature level %lld\n", number(cluster, "feature_level"));
+        if (member_or_zero(cluster, "feature_level") != 0) {
+            printf("feature level %lld\n", member_or_zero(cluster, "feature_level"));
         }
-        print_broker_table(brokers);
+        table_print(brokers, broker_columns);
     } else {
-        for (size_t i = 0; i < json_array_size(brokers); i++) {
-            print_broker(json_array_get(brokers, i));
+        FOR_EACH_ITEM (broker, brokers) {
+            print_broker(broker);
         }
     }
     print_advice(cluster);
@@ -224,16 +205,13 @@ static void print_cluster(const struct tool_options *options, const json_t *clus
 static const json_t *best_view(const json_t *answers)
 {
     const json_t *best = NULL;
-    size_t position;
-    json_t *answer;
-    json_array_foreach(answers, position, answer)
-    {
-        if (number(answer, "controller") != 0 &&
-            number(answer, "controller") == number(answer, "broker")) {
+    FOR_EACH_ITEM (answer, answers) {
+        if (member_or_zero(answer, "controller") != 0 &&
+            member_or_zero(answer, "controller") == member_or_zero(answer, "broker")) {
             return answer;
         }
-        if (best == NULL ||
-            (number(best, "controller") == 0 && number(answer, "controller") != 0)) {
+        if (best == NULL || (member_or_zero(best, "controller") == 0 &&
+                             member_or_zero(answer, "controller") != 0)) {
             best = answer;
         }
     }
@@ -260,22 +238,16 @@ static int run_cluster_status(const struct tool_options *options)
 static json_t *by_group(const json_t *answers)
 {
     json_t *groups = json_object();
-    size_t i;
-    json_t *answer;
-    json_array_foreach(answers, i, answer)
-    {
-        size_t j;
-        json_t *report;
-        json_array_foreach(json_object_get(answer, "groups"), j, report)
-        {
+    FOR_EACH_ITEM (answer, answers) {
+        FOR_EACH_ITEM (report, json_object_get(answer, "groups")) {
             char key[24];
-            snprintf(key, sizeof key, "%020lld", number(report, "group"));
+            snprintf(key, sizeof key, "%020lld", member_or_zero(report, "group"));
             json_t *replicas = json_object_get(groups, key);
             if (replicas == NULL) {
                 replicas = json_array();
                 json_object_set_new(groups, key, replicas);
             }
-            json_object_set_new(report, "broker", json_integer(number(answer, "broker")));
+            json_object_set_new(report, "broker", json_integer(member_or_zero(answer, "broker")));
             json_array_append(replicas, report);
         }
     }
@@ -286,12 +258,9 @@ static json_t *by_group(const json_t *answers)
 static const json_t *leader_report(const json_t *replicas)
 {
     const json_t *leader = NULL;
-    size_t position;
-    json_t *report;
-    json_array_foreach(replicas, position, report)
-    {
-        if (strcmp(text(report, "role"), "leader") == 0 &&
-            (leader == NULL || number(report, "term") > number(leader, "term"))) {
+    FOR_EACH_ITEM (report, replicas) {
+        if (member_is(report, "role", "leader") &&
+            (leader == NULL || member_or_zero(report, "term") > member_or_zero(leader, "term"))) {
             leader = report;
         }
     }
@@ -302,18 +271,16 @@ static const json_t *leader_report(const json_t *replicas)
  * A learner that has less than the leader believes has lost its disk a moment ago. */
 static long long lag_of(const json_t *leader, const json_t *replica)
 {
-    bool is_learner = strcmp(text(replica, "role"), "learner") == 0;
-    size_t position;
-    json_t *member;
-    json_array_foreach(json_object_get(leader, "members"), position, member)
-    {
-        if (number(member, "broker") != number(replica, "broker")) {
+    bool is_learner = member_is(replica, "role", "learner");
+    FOR_EACH_ITEM (member, json_object_get(leader, "members")) {
+        if (member_or_zero(member, "broker") != member_or_zero(replica, "broker")) {
             continue;
         }
-        if (is_learner && number(member, "match_index") > number(replica, "last_index")) {
-            return number(leader, "last_index") - number(replica, "last_index");
+        if (is_learner &&
+            member_or_zero(member, "match_index") > member_or_zero(replica, "last_index")) {
+            return member_or_zero(leader, "last_index") - member_or_zero(replica, "last_index");
         }
-        return number(member, "lag");
+        return member_or_zero(member, "lag");
     }
     return -1;
 }
@@ -322,28 +289,26 @@ static json_t *describe_group(const json_t *replicas)
 {
     const json_t *leader = leader_report(replicas);
     const json_t *any = leader != NULL ? leader : json_array_get(replicas, 0);
-    json_t *group = json_pack(
-        "{sI ss sI sI sI sI}", "group", (json_int_t)number(any, "group"), "kind", text(any, "kind"),
-        "leader", (json_int_t)(leader != NULL ? number(leader, "broker") : 0), "term",
-        (json_int_t)number(any, "term"), "commit_index", (json_int_t)number(any, "commit_index"),
-        "last_index", (json_int_t)number(any, "last_index"));
-    if (*text(any, "topic") != 0) {
-        json_object_set_new(group, "topic", json_string(text(any, "topic")));
-        json_object_set_new(group, "partition", json_integer(number(any, "partition")));
+    json_t *group =
+        json_pack("{sI ss sI sI sI sI}", "group", member_or_zero(any, "group"), "kind",
+                  member_text(any, "kind"), "leader",
+                  (json_int_t)(leader != NULL ? member_or_zero(leader, "broker") : 0), "term",
+                  member_or_zero(any, "term"), "commit_index", member_or_zero(any, "commit_index"),
+                  "last_index", member_or_zero(any, "last_index"));
+    if (*member_text(any, "topic") != 0) {
+        json_object_set_new(group, "topic", json_string(member_text(any, "topic")));
+        json_object_set_new(group, "partition", json_integer(member_or_zero(any, "partition")));
     }
     json_t *rows = json_array();
-    size_t position;
-    json_t *report;
-    json_array_foreach(replicas, position, report)
-    {
+    FOR_EACH_ITEM (report, replicas) {
         long long lag = leader == NULL ? -1 : lag_of(leader, report);
         json_t *row =
-            json_pack("{sI ss sI sI sI sI}", "broker", (json_int_t)number(report, "broker"), "role",
-                      text(report, "role"), "term", (json_int_t)number(report, "term"),
-                      "commit_index", (json_int_t)number(report, "commit_index"), "last_index",
-                      (json_int_t)number(report, "last_index"), "saved_index",
-                      (json_int_t)number(report, "saved_index"));
-        json_object_set_new(row, "lag", lag < 0 ? json_null() : json_integer(lag));
+            json_pack("{sI ss sI sI sI sI}", "broker", member_or_zero(report, "broker"), "role",
+                      member_text(report, "role"), "term", member_or_zero(report, "term"),
+                      "commit_index", member_or_zero(report, "commit_index"), "last_index",
+                      member_or_zero(report, "last_index"), "saved_index",
+                      member_or_zero(report, "saved_index"));
+        json_object_set_new(row, "lag", tool_json_number(lag));
         json_array_append_new(rows, row);
     }
     json_object_set_new(group, "replicas", rows);
@@ -352,73 +317,78 @@ static json_t *describe_group(const json_t *replicas)
 
 static void print_group(const json_t *group)
 {
-    printf("group %lld", number(group, "group"));
-    if (*text(group, "topic") != 0) {
-        printf("  %s-%lld", text(group, "topic"), number(group, "partition"));
+    printf("group %lld", member_or_zero(group, "group"));
+    if (*member_text(group, "topic") != 0) {
+        printf("  %s-%lld", member_text(group, "topic"), member_or_zero(group, "partition"));
     } else {
-        printf("  %s", text(group, "kind"));
+        printf("  %s", member_text(group, "kind"));
     }
-    if (number(group, "leader") == 0) {
-        printf("  NO LEADER  term %lld\n", number(group, "term"));
+    if (member_or_zero(group, "leader") == 0) {
+        printf("  NO LEADER  term %lld\n", member_or_zero(group, "term"));
     } else {
-        printf("  leader %lld  term %lld  commit %lld  last %lld\n", number(group, "leader"),
-               number(group, "term"), number(group, "commit_index"), number(group, "last_index"));
+        printf("  leader %lld  term %lld  commit %lld  last %lld\n",
+               member_or_zero(group, "leader"), member_or_zero(group, "term"),
+               member_or_zero(group, "commit_index"), member_or_zero(group, "last_index"));
     }
-    size_t position;
-    json_t *row;
-    json_array_foreach(json_object_get(group, "replicas"), position, row)
-    {
+    FOR_EACH_ITEM (row, json_object_get(group, "replicas")) {
         printf("    broker %lld  %-13s  last %lld  flushed %lld  commit %lld",
-               number(row, "broker"), text(row, "role"), number(row, "last_index"),
-               number(row, "saved_index"), number(row, "commit_index"));
+               member_or_zero(row, "broker"), member_text(row, "role"),
+               member_or_zero(row, "last_index"), member_or_zero(row, "saved_index"),
+               member_or_zero(row, "commit_index"));
         if (json_is_null(json_object_get(row, "lag"))) {
             printf("\n");
         } else {
-            printf("  lag %lld\n", number(row, "lag"));
+            printf("  lag %lld\n", member_or_zero(row, "lag"));
         }
     }
 }
 
-static void add_replica(struct table *table, const json_t *group, const json_t *row)
+static struct table_cell owner_cell(const json_t *row)
 {
-    bool is_led = number(group, "leader") != 0;
-    table_add_number(table, number(group, "group"));
-    if (*text(group, "topic") != 0) {
-        table_add(table, "%s-%lld", text(group, "topic"), number(group, "partition"));
-    } else {
-        table_add(table, "%s", text(group, "kind"));
-    }
-    table_add_number(table, number(row, "broker"));
-    table_add(table, "%s%s", text(row, "role"), is_led ? "" : ", NO LEADER");
-    table_colour(table, is_led ? COLOUR_NONE : COLOUR_RED);
-    table_add_number(table, number(row, "term"));
-    table_add_number(table, number(row, "last_index"));
-    table_add_number(table, number(row, "saved_index"));
-    table_add_number(table, number(row, "commit_index"));
-    table_add_number(table, tool_number_member(row, "lag"));
+    const char *topic = member_text(row, "topic");
+    return *topic != 0 ? table_cell(COLOUR_NONE, "%s-%lld", topic, member_number(row, "partition"))
+                       : table_cell(COLOUR_NONE, "%s", member_text(row, "kind"));
 }
 
+static struct table_cell replica_role_cell(const json_t *row)
+{
+    bool is_led = member_number(row, "leader") != 0;
+    return table_cell(is_led ? COLOUR_NONE : COLOUR_RED, "%s%s", member_text(row, "role"),
+                      is_led ? "" : ", NO LEADER");
+}
+
+/* Each replica has a row, which also holds the members of its group. */
 static void print_group_table(const json_t *groups)
 {
-    struct table *table = table_new(">GROUP|OF|>BROKER|ROLE|>TERM|>LAST|>FLUSHED|>COMMIT|>LAG");
-    for (size_t i = 0; i < json_array_size(groups); i++) {
-        const json_t *group = json_array_get(groups, i);
-        const json_t *replicas = json_object_get(group, "replicas");
-        for (size_t j = 0; j < json_array_size(replicas); j++) {
-            add_replica(table, group, json_array_get(replicas, j));
+    static const struct table_column columns[] = {{">GROUP", .number = "group"},
+                                                  {"OF", .cell = owner_cell},
+                                                  {">BROKER", .number = "broker"},
+                                                  {"ROLE", .cell = replica_role_cell},
+                                                  {">TERM", .number = "term"},
+                                                  {">LAST", .number = "last_index"},
+                                                  {">FLUSHED", .number = "saved_index"},
+                                                  {">COMMIT", .number = "commit_index"},
+                                                  {">LAG", .number = "lag"},
+                                                  {0}};
+    json_t *rows = json_array();
+    FOR_EACH_ITEM (group, groups) {
+        FOR_EACH_ITEM (replica, json_object_get(group, "replicas")) {
+            json_t *row = json_copy(replica);
+            json_object_update_missing(row, group);
+            json_array_append_new(rows, row);
         }
     }
-    table_print(table);
+    table_print(rows, columns);
+    json_decref(rows);
 }
 
 /* Describes all groups in ascending order, or only one. */
 static json_t *describe_groups(json_t *groups, int64_t only)
 {
     json_t *rows = json_array();
-    json_t *sorted = tool_json_sorted_values(groups);
-    for (size_t i = 0; i < json_array_size(sorted); i++) {
-        const json_t *replicas = json_array_get(sorted, i);
-        if (only == 0 || number(json_array_get(replicas, 0), "group") == only) {
+    json_t *sorted = document_sort_values(groups);
+    FOR_EACH_ITEM (replicas, sorted) {
+        if (only == 0 || member_or_zero(json_array_get(replicas, 0), "group") == only) {
             json_array_append_new(rows, describe_group(replicas));
         }
     }
@@ -428,9 +398,8 @@ static json_t *describe_groups(json_t *groups, int64_t only)
 
 static int run_raft_status(const struct tool_options *options)
 {
-    const char *only_text = tool_take_option(options, "--group");
     int64_t only = 0;
-    if (only_text != NULL && !tool_parse_number("--group", only_text, 1, INT64_MAX, &only)) {
+    if (!tool_take_number(options, "--group", 1, INT64_MAX, &only)) {
         return TOOL_USAGE;
     }
     struct gathering gathering = gather(options, "/v1/raft");
@@ -438,10 +407,7 @@ static int run_raft_status(const struct tool_options *options)
     if (status == TOOL_DONE) {
         json_t *groups = by_group(gathering.answers);
         json_t *rows = describe_groups(groups, only);
-        size_t position;
-        json_t *group;
-        json_array_foreach(rows, position, group)
-        {
+        FOR_EACH_ITEM (group, rows) {
             if (!options->json && !options->prefers_tables) {
                 print_group(group);
             }

@@ -2,7 +2,6 @@
  *
  * top.c -- `flotilla top`: the cluster, its busiest topics and its slowest consumer groups, live.
  */
-#include "base/memory.h"
 #include "cli/client/admin_http.h"
 #include "cli/command/command_table.h"
 #include "cli/tool/output.h"
@@ -50,12 +49,7 @@ static int64_t rounded(double value)
 
 static struct units_text count_of(const json_t *row, const char *key)
 {
-    return units_count(rounded(value_of(row, key)));
-}
-
-static struct units_text size_of(const json_t *row, const char *key)
-{
-    return units_size(rounded(value_of(row, key)));
+    return units_count(member_number(row, key));
 }
 
 static const char *text_of(const json_t *row, const char *key)
@@ -83,54 +77,55 @@ static enum colour colour_of(const char *state)
 
 /* ---- Tables ---- */
 
-static void add_rates(struct table *table, const json_t *row)
+static struct table_cell state_cell(const json_t *row)
 {
-    table_add(table, "%s", count_of(row, "records_in_per_second").text);
-    table_add(table, "%s", size_of(row, "bytes_in_per_second").text);
-    table_add(table, "%s", size_of(row, "bytes_out_per_second").text);
+    const char *state = member_is_true(row, "leaving") ? "leaving" : "up";
+    state = member_is_true(row, "live") ? state : "DOWN";
+    return table_cell(colour_of(state), "%s", state);
 }
 
-static void add_broker(struct table *table, const json_t *row)
+static enum colour leaderless_colour(const json_t *row)
 {
-    const char *state = json_is_true(json_object_get(row, "leaving")) ? "leaving" : "up";
-    state = json_is_true(json_object_get(row, "live")) ? state : "DOWN";
-    table_add(table, "%.0f", value_of(row, "id"));
-    table_add(table, "%s", state);
-    table_colour(table, colour_of(state));
-    table_add(table, "%s", count_of(row, "leaders").text);
-    add_rates(table, row);
-    table_add(table, "%s", size_of(row, "bytes").text);
-    table_add(table, "%s", size_of(row, "disk_free_bytes").text);
+    return member_number(row, "leaderless_partitions") > 0 ? COLOUR_RED : COLOUR_NONE;
 }
 
-static void add_topic(struct table *table, const json_t *row)
+static struct table_cell behind_cell(const json_t *row)
 {
-    table_add(table, "%s", text_of(row, "name"));
-    table_colour(table, value_of(row, "leaderless_partitions") > 0 ? COLOUR_RED : COLOUR_NONE);
-    table_add(table, "%s", count_of(row, "partitions").text);
-    add_rates(table, row);
-    table_add(table, "%s", size_of(row, "bytes").text);
+    return table_cell(COLOUR_NONE, "%s",
+                      units_duration(rounded(value_of(row, "lag_seconds") * 1e3)).text);
 }
 
-static void add_group(struct table *table, const json_t *row)
+static struct table_cell progress_cell(const json_t *row)
 {
     const char *progress = text_of(row, "progress");
-    table_add(table, "%s", text_of(row, "name"));
-    table_add(table, "%s", count_of(row, "members").text);
-    table_add(table, "%s", count_of(row, "lag").text);
-    table_add(table, "%s", units_duration(rounded(value_of(row, "lag_seconds") * 1e3)).text);
-    table_add(table, "%s", strcmp(progress, "caught_up") == 0 ? "caught up" : progress);
-    table_colour(table, colour_of(progress));
+    return table_cell(colour_of(progress), "%s",
+                      strcmp(progress, "caught_up") == 0 ? "caught up" : progress);
 }
+
+/* clang-format off */
+#define RATE_COLUMNS \
+    {">RECORDS/S", .count = "records_in_per_second"}, {">IN/S", .size = "bytes_in_per_second"}, \
+    {">OUT/S", .size = "bytes_out_per_second"}
+
+static const struct table_column broker_columns[] = {
+    {"BROKER", .number = "id"}, {"STATE", .cell = state_cell}, {">LEADS", .count = "leaders"},
+    RATE_COLUMNS, {">DATA", .size = "bytes"}, {">FREE", .size = "disk_free_bytes"}, {0}};
+static const struct table_column topic_columns[] = {
+    {"TOPIC", .text = "name", .colour = leaderless_colour}, {">PARTITIONS", .count = "partitions"},
+    RATE_COLUMNS, {">SIZE", .size = "bytes"}, {0}};
+static const struct table_column group_columns[] = {
+    {"GROUP", .text = "name"}, {">MEMBERS", .count = "members"}, {">LAG", .count = "lag"},
+    {">BEHIND", .cell = behind_cell}, {"PROGRESS", .cell = progress_cell}, {0}};
+/* clang-format on */
 
 static double weigh_broker(const json_t *row)
 {
-    return json_is_true(json_object_get(row, "live")) ? 0 : 1;
+    return member_is_true(row, "live") ? 0 : 1;
 }
 
 static double weigh_topic(const json_t *row)
 {
-    if (json_is_true(json_object_get(row, "internal"))) {
+    if (member_is_true(row, "internal")) {
         return -3; /* below two unknown rates */
     }
     return value_of(row, "bytes_in_per_second") + value_of(row, "bytes_out_per_second");
@@ -144,48 +139,26 @@ static double weigh_group(const json_t *row)
 static const struct section {
     const char *key;
     const char *path;
-    const char *headings;
-    void (*add)(struct table *table, const json_t *row);
+    const struct table_column *columns;
     double (*weigh)(const json_t *row); /* the heaviest row comes first */
 } sections[] = {
-    {"brokers", "/v1/brokers", "BROKER|STATE|>LEADS|>RECORDS/S|>IN/S|>OUT/S|>DATA|>FREE",
-     add_broker, weigh_broker},
-    {"topics", "/v1/topics", "TOPIC|>PARTITIONS|>RECORDS/S|>IN/S|>OUT/S|>SIZE", add_topic,
-     weigh_topic},
-    {"groups", "/v1/groups", "GROUP|>MEMBERS|>LAG|>BEHIND|PROGRESS", add_group, weigh_group},
+    {"brokers", "/v1/brokers", broker_columns, weigh_broker},
+    {"topics", "/v1/topics", topic_columns, weigh_topic},
+    {"groups", "/v1/groups", group_columns, weigh_group},
 };
 #define SECTIONS (sizeof sections / sizeof sections[0])
 
-struct weighed {
-    size_t index;
-    double weight;
-};
-
-static int compare_rows(const void *left, const void *right)
-{
-    const struct weighed *a = left;
-    const struct weighed *b = right;
-    int order = (a->weight < b->weight) - (a->weight > b->weight);
-    return order != 0 ? order : (a->index > b->index) - (a->index < b->index);
-}
-
 static void print_section(const struct section *section, const json_t *rows, size_t shown)
 {
-    size_t count = json_array_size(rows);
-    struct weighed *order = memory_allocate(count * sizeof *order);
-    for (size_t i = 0; i < count; i++) {
-        order[i] = (struct weighed){i, section->weigh(json_array_get(rows, i))};
+    json_t *sorted = document_sort_rows(rows, section->weigh);
+    while (json_array_size(sorted) > shown) {
+        json_array_remove(sorted, json_array_size(sorted) - 1);
     }
-    qsort(order, count, sizeof *order, compare_rows);
-    struct table *table = table_new(section->headings);
-    for (size_t i = 0; i < shown && i < count; i++) {
-        section->add(table, json_array_get(rows, order[i].index));
-    }
-    memory_free(order);
     putchar('\n');
-    table_print(table);
-    if (shown < count) {
-        printf("and %zu more\n", count - shown);
+    table_print(sorted, section->columns);
+    json_decref(sorted);
+    if (shown < json_array_size(rows)) {
+        printf("and %zu more\n", json_array_size(rows) - shown);
     }
 }
 
@@ -195,20 +168,19 @@ static void print_section(const struct section *section, const json_t *rows, siz
 static size_t print_health(const json_t *health)
 {
     const json_t *problems = json_object_get(health, "problems");
-    printf("%s: %s%s%s, %s of %s brokers, %s partitions, %s\n",
-           tool_shown_member(health, "cluster"), colour_code(colour_of(text_of(health, "status"))),
-           tool_shown_member(health, "status"), colour_code(COLOUR_NONE),
-           count_of(health, "brokers_live").text, count_of(health, "brokers_expected").text,
-           count_of(health, "partitions").text,
-           units_time(rounded(value_of(health, "time_ms"))).text);
+    printf("%s: %s%s%s, %s of %s brokers, %s partitions, %s\n", member_text(health, "cluster"),
+           colour_code(colour_of(text_of(health, "status"))), member_text(health, "status"),
+           colour_code(COLOUR_NONE), count_of(health, "brokers_live").text,
+           count_of(health, "brokers_expected").text, count_of(health, "partitions").text,
+           units_time(member_number(health, "time_ms")).text);
     size_t lines = 1;
     for (size_t i = 0; i < json_array_size(problems) && i < PROBLEMS_SHOWN; i++, lines++) {
-        printf("%s\n", tool_shown_member(json_array_get(problems, i), "text"));
+        printf("%s\n", member_text(json_array_get(problems, i), "text"));
     }
     const json_t *missing = json_array_get(json_object_get(health, "missing"), 0);
     if (missing != NULL) {
         printf("Numbers may be incomplete: broker %.0f %s.\n", value_of(missing, "broker"),
-               tool_shown_member(missing, "reason"));
+               member_text(missing, "reason"));
         lines++;
     }
     return lines;
@@ -305,7 +277,7 @@ static int show_frames(struct top *top)
         if (frame == NULL && (is_first || error.is_refusal || !top->fills_screen)) {
             return tool_fail("%s", error.text);
         }
-        int64_t wait_ms = rounded(value_of(json_object_get(frame, "health"), "refresh_ms"));
+        int64_t wait_ms = member_number(json_object_get(frame, "health"), "refresh_ms");
         /* Rates need two looks, so a script never gets the first one. */
         if (top->fills_screen || !is_first) {
             print_frame(top, frame, error.text);

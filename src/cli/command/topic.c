@@ -18,11 +18,8 @@ typedef struct create_topics_request_creatable_topic new_topic;
 
 static void report(const struct tool_options *options, const char *name, const char *done)
 {
-    if (options->json) {
-        tool_print_json(json_pack("{so ss}", "topic", tool_json_text(name), "result", done));
-    } else {
-        printf("%s %s\n", done, tool_shown(name));
-    }
+    tool_report(options, json_pack("{so ss}", "topic", tool_json_text(name), "result", done),
+                "%s %s\n", done, tool_shown(name));
 }
 
 /* The controller's result for one topic. */

@@ -25,18 +25,16 @@ struct reassign_request {
     int64_t replication_factor;
 };
 
-static void print_ids(const char *label, const json_t *ids)
+static const char *ids_text(const json_t *row, const char *key)
 {
-    size_t position;
-    json_t *id;
-    printf("  %s ", label);
-    json_array_foreach(ids, position, id)
-    {
-        printf("%s%lld", position == 0 ? "" : ",", (long long)json_integer_value(id));
-    }
-    if (json_array_size(ids) == 0) {
-        printf("-");
-    }
+    return member_length(row, key) > 0 ? member_list(row, key) : "-";
+}
+
+static void print_move(const json_t *row)
+{
+    printf("%s-%lld  replicas %s  adding %s  removing %s\n", member_text(row, "topic"),
+           member_number(row, "partition"), ids_text(row, "replicas"), ids_text(row, "adding"),
+           ids_text(row, "removing"));
 }
 
 static int list_moving(const struct tool_options *options, const char *topic)
@@ -45,24 +43,7 @@ static int list_moving(const struct tool_options *options, const char *topic)
     if (rows == NULL) {
         return TOOL_FAILED;
     }
-    if (options->json) {
-        tool_print_json(rows);
-        return TOOL_DONE;
-    }
-    size_t position;
-    json_t *row;
-    json_array_foreach(rows, position, row)
-    {
-        printf("%s-%lld", tool_shown_member(row, "topic"),
-               (long long)json_integer_value(json_object_get(row, "partition")));
-        print_ids("replicas", json_object_get(row, "replicas"));
-        print_ids("adding", json_object_get(row, "adding"));
-        print_ids("removing", json_object_get(row, "removing"));
-        printf("\n");
-    }
-    if (json_array_size(rows) == 0) {
-        printf("nothing is being moved\n");
-    }
+    tool_print_rows(options, rows, print_move, "nothing is being moved");
     json_decref(rows);
     return TOOL_DONE;
 }
@@ -188,23 +169,20 @@ static int carry_out(struct admin_client *admin, const struct reassign_request *
 /* Reads the command line.  Returns false after a message. */
 static bool read_request(const struct tool_options *options, struct reassign_request *request)
 {
-    const char *partition = tool_take_option(options, "--partition");
     const char *replicas = tool_take_option(options, "--replicas");
-    const char *factor = tool_take_option(options, "--replication-factor");
     request->partition = -1;
     request->is_cancel = tool_has_flag(options, "--cancel");
     if (request->topic == NULL || request->is_cancel == (replicas != NULL)) {
         tool_usage("topic reassign needs a topic, and --replicas, --cancel or --list");
         return false;
     }
-    if ((partition != NULL &&
-         !tool_parse_number("--partition", partition, 0, 99999, &request->partition)) ||
+    if (!tool_take_number(options, "--partition", 0, 99999, &request->partition) ||
         (replicas != NULL && !read_brokers(request, replicas))) {
         return false;
     }
     request->replication_factor = request->broker_count;
-    return factor == NULL || tool_parse_number("--replication-factor", factor, 1,
-                                               request->broker_count, &request->replication_factor);
+    return tool_take_number(options, "--replication-factor", 1, request->broker_count,
+                            &request->replication_factor);
 }
 
 static int run_topic_reassign(const struct tool_options *options)
@@ -220,12 +198,12 @@ static int run_topic_reassign(const struct tool_options *options)
     if (status == TOOL_DONE && tool_has_flag(options, "--wait")) {
         status = wait_until_moved(options, request.topic);
     }
-    if (status == TOOL_DONE && options->json) {
-        tool_print_json(json_pack("{ss ss}", "topic", request.topic, "result",
-                                  request.is_cancel ? "cancelled" : "reassigned"));
-    } else if (status == TOOL_DONE) {
-        printf("%s %s\n", request.is_cancel ? "cancelled the move of" : "reassigned",
-               request.topic);
+    if (status == TOOL_DONE) {
+        tool_report(options,
+                    json_pack("{ss ss}", "topic", request.topic, "result",
+                              request.is_cancel ? "cancelled" : "reassigned"),
+                    "%s %s\n", request.is_cancel ? "cancelled the move of" : "reassigned",
+                    request.topic);
     }
     return status;
 }

@@ -40,12 +40,12 @@ static int grow(struct admin_client *admin, int32_t number)
     }
     int status = admin_check_error(topic->name, response.results->error_code,
                                    response.results->error_message);
-    if (status == TOOL_DONE && options->json) {
-        tool_print_json(json_pack("{so si sb}", "topic", tool_json_text(topic->name), "partitions",
-                                  asked.count, "dry_run", request.validate_only));
-    } else if (status == TOOL_DONE) {
-        printf("%s %s %d partitions\n", tool_shown(topic->name),
-               request.validate_only ? "would have" : "has", asked.count);
+    if (status == TOOL_DONE) {
+        tool_report(options,
+                    json_pack("{so si sb}", "topic", tool_json_text(topic->name), "partitions",
+                              asked.count, "dry_run", request.validate_only),
+                    "%s %s %d partitions\n", tool_shown(topic->name),
+                    request.validate_only ? "would have" : "has", asked.count);
     }
     return status;
 }

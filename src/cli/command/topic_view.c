@@ -13,7 +13,6 @@
 #include "cli/tool/units.h"
 
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
 
@@ -30,95 +29,75 @@ static int64_t count_records(const struct admin_partition *partition)
 
 /* ---- list ---- */
 
-struct summary {
-    const struct admin_topic *topic;
-    int32_t replicas;
-    int32_t leaderless;
-    int32_t under_replicated;
-    int64_t records;
-    int64_t bytes;
-    int64_t disk_bytes;
-};
-
 /* A sum is unknown when one of its parts is. */
 static void add_known(int64_t *sum, int64_t part)
 {
     *sum = *sum >= 0 && part >= 0 ? *sum + part : -1;
 }
 
-static struct summary sum_up(const struct admin_topic *topic)
+static json_t *summarize(const struct admin_topic *topic)
 {
-    struct summary sum = {.topic = topic};
+    int32_t replicas = topic->partition_count > 0 ? INT32_MAX : 0;
+    int32_t leaderless = 0;
+    int32_t under_replicated = 0;
+    int64_t records = 0;
+    int64_t bytes = 0;
+    int64_t disk_bytes = 0;
     for (int32_t i = 0; i < topic->partition_count; i++) {
         const struct admin_partition *partition = &topic->partitions[i];
-        sum.replicas =
-            i == 0 ? partition->replicas.count : MIN(sum.replicas, partition->replicas.count);
-        sum.leaderless += partition->leader < 0;
-        sum.under_replicated += is_under_replicated(partition);
-        add_known(&sum.records, count_records(partition));
-        add_known(&sum.bytes, partition->bytes);
-        add_known(&sum.disk_bytes, partition->disk_bytes);
+        replicas = MIN(replicas, partition->replicas.count);
+        leaderless += partition->leader < 0;
+        under_replicated += is_under_replicated(partition);
+        add_known(&records, count_records(partition));
+        add_known(&bytes, partition->bytes);
+        add_known(&disk_bytes, partition->disk_bytes);
     }
-    return sum;
+    return json_pack("{so si si si si so so so}", "name", tool_json_text(topic->name), "partitions",
+                     topic->partition_count, "replication_factor", replicas,
+                     "leaderless_partitions", leaderless, "under_replicated_partitions",
+                     under_replicated, "records", tool_json_number(records), "bytes",
+                     tool_json_number(bytes), "disk_bytes", tool_json_number(disk_bytes));
 }
 
-static int compare_sizes(const void *left, const void *right)
+static double weigh_topic(const json_t *row)
 {
-    const struct summary *first = left;
-    const struct summary *second = right;
-    if (first->disk_bytes == second->disk_bytes) {
-        return strcmp(first->topic->name, second->topic->name);
-    }
-    return first->disk_bytes > second->disk_bytes ? -1 : 1;
+    return (double)member_number(row, "disk_bytes");
 }
 
-static void print_list_json(const struct summary *sums, size_t count)
+static enum colour internal_colour(const json_t *row)
 {
-    json_t *rows = json_array();
-    for (const struct summary *sum = sums; sum < sums + count; sum++) {
-        json_array_append_new(
-            rows, json_pack("{so si si si si so so so}", "name", tool_json_text(sum->topic->name),
-                            "partitions", sum->topic->partition_count, "replication_factor",
-                            sum->replicas, "leaderless_partitions", sum->leaderless,
-                            "under_replicated_partitions", sum->under_replicated, "records",
-                            tool_json_number(sum->records), "bytes", tool_json_number(sum->bytes),
-                            "disk_bytes", tool_json_number(sum->disk_bytes)));
-    }
-    tool_print_json(json_pack("{so}", "topics", rows));
+    return member_is_true(row, "internal") ? COLOUR_DIM : COLOUR_NONE;
 }
 
-static void print_list_table(const struct summary *sums, size_t count)
+static struct table_cell state_cell(const json_t *row)
 {
-    struct table *table = table_new("TOPIC|>PARTITIONS|>REPLICAS|>RECORDS|>SIZE|>ON DISK|STATE");
-    for (const struct summary *sum = sums; sum < sums + count; sum++) {
-        table_add(table, "%s", sum->topic->name);
-        table_colour(table, sum->topic->is_internal ? COLOUR_DIM : COLOUR_NONE);
-        table_add(table, "%d", sum->topic->partition_count);
-        table_add(table, "%d", sum->replicas);
-        table_add(table, "%s", units_count(sum->records).text);
-        table_add(table, "%s", units_size(sum->bytes).text);
-        table_add(table, "%s", units_size(sum->disk_bytes).text);
-        if (sum->leaderless > 0) {
-            table_add(table, "%d WITHOUT LEADER", sum->leaderless);
-            table_colour(table, COLOUR_RED);
-        } else if (sum->under_replicated > 0) {
-            table_add(table, "%d under-replicated", sum->under_replicated);
-            table_colour(table, COLOUR_YELLOW);
-        } else {
-            table_add(table, "ok");
-            table_colour(table, COLOUR_GREEN);
-        }
+    long long leaderless = member_number(row, "leaderless_partitions");
+    long long under_replicated = member_number(row, "under_replicated_partitions");
+    if (leaderless > 0) {
+        return table_cell(COLOUR_RED, "%lld WITHOUT LEADER", leaderless);
     }
-    table_print(table);
+    return under_replicated > 0
+               ? table_cell(COLOUR_YELLOW, "%lld under-replicated", under_replicated)
+               : table_cell(COLOUR_GREEN, "ok");
 }
 
-static void print_list_lines(const struct summary *sums, size_t count, bool is_quiet)
+static const struct table_column topic_columns[] = {
+    {"TOPIC", .text = "name", .colour = internal_colour},
+    {">PARTITIONS", .number = "partitions"},
+    {">REPLICAS", .number = "replication_factor"},
+    {">RECORDS", .count = "records"},
+    {">SIZE", .size = "bytes"},
+    {">ON DISK", .size = "disk_bytes"},
+    {"STATE", .cell = state_cell},
+    {0}};
+
+static void print_list_lines(const json_t *rows, bool is_quiet)
 {
-    for (const struct summary *sum = sums; sum < sums + count; sum++) {
-        int32_t partitions = sum->topic->partition_count;
-        fputs(tool_shown(sum->topic->name), stdout);
+    FOR_EACH_ITEM (row, rows) {
+        long long partitions = member_number(row, "partitions");
+        fputs(member_text(row, "name"), stdout);
         if (!is_quiet) {
-            printf("  (%d partition%s)", partitions, partitions == 1 ? "" : "s");
+            printf("  (%lld partition%s)", partitions, partitions == 1 ? "" : "s");
         }
         putchar('\n');
     }
@@ -130,8 +109,6 @@ static int list(struct admin_client *admin)
     bool is_by_size = tool_has_flag(options, "--by-size");
     bool is_quiet = tool_has_flag(options, "--quiet");
     bool is_table = !is_quiet && (options->prefers_tables || is_by_size);
-    struct summary *sums = admin_allocate(admin, (size_t)admin->topic_count, sizeof *sums);
-    size_t count = 0;
     if (!choice_take(admin, NULL)) {
         return TOOL_FAILED;
     }
@@ -139,21 +116,26 @@ static int list(struct admin_client *admin)
         partitions_try_offsets(admin);
         partitions_describe_sizes(admin);
     }
+    json_t *by_name = json_array();
     for (int32_t i = 0; i < admin->topic_count; i++) {
         if (admin->topics[i].is_chosen) {
-            sums[count++] = sum_up(&admin->topics[i]);
+            json_t *row = summarize(&admin->topics[i]);
+            if (!options->json) {
+                json_object_set_new(row, "internal", json_boolean(admin->topics[i].is_internal));
+            }
+            json_array_append_new(by_name, row);
         }
     }
-    if (is_by_size) {
-        qsort(sums, count, sizeof *sums, compare_sizes);
-    }
+    json_t *rows = is_by_size ? document_sort_rows(by_name, weigh_topic) : json_incref(by_name);
     if (options->json) {
-        print_list_json(sums, count);
+        tool_print_json(json_pack("{sO}", "topics", rows));
     } else if (is_table) {
-        print_list_table(sums, count);
+        table_print(rows, topic_columns);
     } else {
-        print_list_lines(sums, count, is_quiet);
+        print_list_lines(rows, is_quiet);
     }
+    json_decref(rows);
+    json_decref(by_name);
     return TOOL_DONE;
 }
 
@@ -167,15 +149,6 @@ static int run_topic_list(const struct tool_options *options)
 
 /* ---- describe ---- */
 
-static json_t *ids_json(struct admin_ids brokers)
-{
-    json_t *array = json_array();
-    for (int32_t i = 0; i < brokers.count; i++) {
-        json_array_append_new(array, json_integer(brokers.ids[i]));
-    }
-    return array;
-}
-
 json_t *topic_view_partitions(const struct admin_topic *topic)
 {
     json_t *rows = json_array();
@@ -185,7 +158,8 @@ json_t *topic_view_partitions(const struct admin_topic *topic)
             json_array_append_new(
                 rows,
                 json_pack("{si si so so so so so so}", "partition", at->index, "leader", at->leader,
-                          "replicas", ids_json(at->replicas), "in_sync", ids_json(at->in_sync),
+                          "replicas", tool_json_ids(at->replicas.ids, at->replicas.count),
+                          "in_sync", tool_json_ids(at->in_sync.ids, at->in_sync.count),
                           "start_offset", tool_json_number(at->offsets[OFFSET_START]), "end_offset",
                           tool_json_number(at->offsets[OFFSET_END]), "bytes",
                           tool_json_number(at->bytes), "disk_bytes",
@@ -195,74 +169,62 @@ json_t *topic_view_partitions(const struct admin_topic *topic)
     return rows;
 }
 
-struct ids_text {
-    char text[400];
-};
-
-static struct ids_text ids_text(struct admin_ids brokers)
+static void print_partition(const json_t *row)
 {
-    struct ids_text result = {""};
-    for (int32_t i = 0; i < brokers.count; i++) {
-        size_t used = strlen(result.text);
-        snprintf(result.text + used, sizeof result.text - used, "%s%d", i > 0 ? "," : "",
-                 brokers.ids[i]);
-    }
-    return result;
-}
-
-static void print_partition(const struct admin_partition *partition)
-{
-    printf("  partition %d  leader %d  replicas %s  in sync %s  offsets ", partition->index,
-           partition->leader, ids_text(partition->replicas).text,
-           ids_text(partition->in_sync).text);
-    if (partition->offsets[OFFSET_END] < 0) {
+    printf("  partition %lld  leader %lld  replicas %s  in sync %s  offsets ",
+           member_number(row, "partition"), member_number(row, "leader"),
+           member_list(row, "replicas"), member_list(row, "in_sync"));
+    if (member_number(row, "end_offset") < 0) {
         puts("unknown");
     } else {
-        printf("%lld..%lld\n", (long long)partition->offsets[OFFSET_START],
-               (long long)partition->offsets[OFFSET_END]);
+        printf("%lld..%lld\n", member_number(row, "start_offset"),
+               member_number(row, "end_offset"));
     }
 }
 
-static void add_partition(struct table *table, const struct admin_partition *partition)
+static struct table_cell leader_cell(const json_t *row)
 {
-    table_add(table, "%d", partition->index);
-    if (partition->leader >= 0) {
-        table_add(table, "%d", partition->leader);
-    } else {
-        table_add(table, "NONE");
-        table_colour(table, COLOUR_RED);
-    }
-    table_add(table, "%s", ids_text(partition->replicas).text);
-    table_add(table, "%s", ids_text(partition->in_sync).text);
-    table_colour(table, is_under_replicated(partition) ? COLOUR_YELLOW : COLOUR_NONE);
-    table_add_number(table, partition->offsets[OFFSET_START]);
-    table_add_number(table, partition->offsets[OFFSET_END]);
-    table_add(table, "%s", units_size(partition->bytes).text);
+    long long leader = member_number(row, "leader");
+    return leader >= 0 ? table_cell(COLOUR_NONE, "%lld", leader) : table_cell(COLOUR_RED, "NONE");
 }
+
+static enum colour in_sync_colour(const json_t *row)
+{
+    bool is_whole = member_number(row, "leader") >= 0 &&
+                    member_length(row, "in_sync") >= member_length(row, "replicas");
+    return is_whole ? COLOUR_NONE : COLOUR_YELLOW;
+}
+
+static const struct table_column partition_columns[] = {
+    {">PARTITION", .number = "partition"},
+    {">LEADER", .cell = leader_cell},
+    {"REPLICAS", .list = "replicas"},
+    {"IN SYNC", .list = "in_sync", .colour = in_sync_colour},
+    {">START", .number = "start_offset"},
+    {">END", .number = "end_offset"},
+    {">SIZE", .size = "bytes"},
+    {0}};
 
 static void print_topic(const struct admin_topic *topic, json_t *configs, bool is_table)
 {
-    struct table *table =
-        is_table ? table_new(">PARTITION|>LEADER|REPLICAS|IN SYNC|>START|>END|>SIZE") : NULL;
+    json_t *rows = topic_view_partitions(topic);
     const char *name;
     json_t *config;
     printf("%s: %d partition%s\n", tool_shown(topic->name), topic->partition_count,
            topic->partition_count == 1 ? "" : "s");
-    for (int32_t i = 0; i < topic->partition_count; i++) {
-        if (topic->partitions[i].is_chosen && is_table) {
-            add_partition(table, &topic->partitions[i]);
-        } else if (topic->partitions[i].is_chosen) {
-            print_partition(&topic->partitions[i]);
+    if (is_table) {
+        table_print(rows, partition_columns);
+    } else {
+        FOR_EACH_ITEM (row, rows) {
+            print_partition(row);
         }
     }
-    if (is_table) {
-        table_print(table);
-    }
+    json_decref(rows);
     json_object_foreach(configs, name, config)
     {
-        const char *source = tool_shown_member(config, "source");
+        const char *source = member_text(config, "source");
         if (strcmp(source, "default") != 0) {
-            printf("  %s=%s  (%s)\n", tool_shown(name), tool_shown_member(config, "value"), source);
+            printf("  %s=%s  (%s)\n", tool_shown(name), member_text(config, "value"), source);
         }
     }
 }

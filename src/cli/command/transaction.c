@@ -11,7 +11,6 @@
 #include "cli/tool/units.h"
 
 #include <stdio.h>
-#include <string.h>
 #include <sys/param.h>
 
 static json_t *document_of(const struct transaction *transaction)
@@ -32,21 +31,13 @@ static json_t *document_of(const struct transaction *transaction)
                      tool_json_number(open_ms), "partitions", partitions);
 }
 
-/* Prints and releases a document. */
-static void print(const struct tool_options *options, json_t *document,
-                  void (*print_text)(const json_t *document))
-{
-    if (options->json) {
-        tool_print_json(document);
-    } else {
-        print_text(document);
-        json_decref(document);
-    }
-}
-
 /* ---- Partitions ---- */
 
-#define PLACE_HEADINGS "TOPIC|>PARTITION|>START-OFFSET|>HELD-BACK"
+/* clang-format off */
+#define PLACE_COLUMNS \
+    {"TOPIC", .text = "topic"}, {">PARTITION", .number = "partition"}, \
+    {">START-OFFSET", .number = "start_offset"}, {">HELD-BACK", .number = "held_back"}
+/* clang-format on */
 
 /* blocker NULL: the transaction has no record in the partition, or its leader has not answered. */
 static void set_offsets(json_t *row, const struct blocker *blocker)
@@ -57,32 +48,25 @@ static void set_offsets(json_t *row, const struct blocker *blocker)
                         tool_json_number(blocker != NULL ? blockers_held_back(blocker) : -1));
 }
 
-static void add_place(struct table *table, const json_t *row)
-{
-    table_add(table, "%s", tool_shown_member(row, "topic"));
-    table_add_number(table, tool_number_member(row, "partition"));
-    table_add_number(table, tool_number_member(row, "start_offset"));
-    table_add_number(table, tool_number_member(row, "held_back"));
-}
-
 /* ---- list ---- */
+
+static enum colour overdue_colour(const json_t *row)
+{
+    return member_number(row, "open_ms") > member_number(row, "timeout_ms") ? COLOUR_RED
+                                                                            : COLOUR_NONE;
+}
 
 static void print_ids(const json_t *rows)
 {
-    struct table *table = table_new("ID|STATE|>OPEN-FOR|>TIMEOUT|>PARTITIONS|>PRODUCER");
-    for (size_t i = 0; i < json_array_size(rows); i++) {
-        const json_t *row = json_array_get(rows, i);
-        long long open_ms = tool_number_member(row, "open_ms");
-        long long timeout_ms = tool_number_member(row, "timeout_ms");
-        table_add(table, "%s", tool_shown_member(row, "transactional_id"));
-        table_add(table, "%s", tool_shown_member(row, "state"));
-        table_add(table, "%s", units_duration(open_ms).text);
-        table_colour(table, open_ms > timeout_ms ? COLOUR_RED : COLOUR_NONE);
-        table_add(table, "%s", units_duration(timeout_ms).text);
-        table_add_number(table, (long long)json_array_size(json_object_get(row, "partitions")));
-        table_add_number(table, tool_number_member(row, "producer_id"));
-    }
-    table_print(table);
+    static const struct table_column columns[] = {
+        {"ID", .text = "transactional_id"},
+        {"STATE", .text = "state"},
+        {">OPEN-FOR", .duration = "open_ms", .colour = overdue_colour},
+        {">TIMEOUT", .duration = "timeout_ms"},
+        {">PARTITIONS", .length = "partitions"},
+        {">PRODUCER", .number = "producer_id"},
+        {0}};
+    table_print(rows, columns);
 }
 
 static int list_ids(struct admin_client *admin)
@@ -102,7 +86,7 @@ static int list_ids(struct admin_client *admin)
             json_array_append_new(rows, document_of(each));
         }
     }
-    print(admin->options, rows, print_ids);
+    tool_print(admin->options, rows, print_ids);
     transactions_free(&transactions);
     return is_listed && is_described ? TOOL_DONE : TOOL_FAILED;
 }
@@ -110,20 +94,20 @@ static int list_ids(struct admin_client *admin)
 static const char *const verdicts[] = {
     [BLOCKER_UNKNOWN] = "unknown", [BLOCKER_OPEN] = "open", [BLOCKER_HANGING] = "hanging"};
 
+static enum colour verdict_colour(const json_t *row)
+{
+    return member_is(row, "verdict", verdicts[BLOCKER_OPEN]) ? COLOUR_NONE : COLOUR_RED;
+}
+
 static void print_blockers(const json_t *rows)
 {
-    struct table *table = table_new(PLACE_HEADINGS "|>PRODUCER|VERDICT|ID");
-    for (size_t i = 0; i < json_array_size(rows); i++) {
-        const json_t *row = json_array_get(rows, i);
-        add_place(table, row);
-        table_add_number(table, tool_number_member(row, "producer_id"));
-        const char *verdict = tool_shown_member(row, "verdict");
-        table_add(table, "%s", verdict);
-        table_colour(table,
-                     strcmp(verdict, verdicts[BLOCKER_OPEN]) == 0 ? COLOUR_NONE : COLOUR_RED);
-        table_add(table, "%s", tool_shown_member(row, "transactional_id"));
-    }
-    table_print(table);
+    static const struct table_column columns[] = {
+        PLACE_COLUMNS,
+        {">PRODUCER", .number = "producer_id"},
+        {"VERDICT", .text = "verdict", .colour = verdict_colour},
+        {"ID", .text = "transactional_id"},
+        {0}};
+    table_print(rows, columns);
 }
 
 static int list_blockers(struct admin_client *admin)
@@ -144,7 +128,7 @@ static int list_blockers(struct admin_client *admin)
         set_offsets(row, each);
         json_array_append_new(rows, row);
     }
-    print(admin->options, rows, print_blockers);
+    tool_print(admin->options, rows, print_blockers);
     blockers_free(&blockers);
     return is_complete ? TOOL_DONE : TOOL_FAILED;
 }
@@ -165,20 +149,16 @@ static void print_description(const json_t *document)
 {
     const json_t *rows = json_object_get(document, "partitions");
     printf("%s: %s, coordinated by broker %lld\nproducer %lld, epoch %lld, timeout %s",
-           tool_shown_member(document, "transactional_id"), tool_shown_member(document, "state"),
-           tool_number_member(document, "coordinator"), tool_number_member(document, "producer_id"),
-           tool_number_member(document, "producer_epoch"),
-           units_duration(tool_number_member(document, "timeout_ms")).text);
-    if (tool_number_member(document, "open_ms") >= 0) {
-        printf(", open for %s", units_duration(tool_number_member(document, "open_ms")).text);
+           member_text(document, "transactional_id"), member_text(document, "state"),
+           member_number(document, "coordinator"), member_number(document, "producer_id"),
+           member_number(document, "producer_epoch"),
+           units_duration(member_number(document, "timeout_ms")).text);
+    if (member_number(document, "open_ms") >= 0) {
+        printf(", open for %s", units_duration(member_number(document, "open_ms")).text);
     }
     putchar('\n');
     if (json_array_size(rows) > 0) {
-        struct table *table = table_new(PLACE_HEADINGS);
-        for (size_t i = 0; i < json_array_size(rows); i++) {
-            add_place(table, json_array_get(rows, i));
-        }
-        table_print(table);
+        table_print(rows, (const struct table_column[]){PLACE_COLUMNS, {0}});
     }
 }
 
@@ -225,7 +205,7 @@ static int describe(struct admin_client *admin)
         if (!locate(admin, &transaction, json_object_get(document, "partitions"))) {
             status = TOOL_FAILED;
         }
-        print(admin->options, document, print_description);
+        tool_print(admin->options, document, print_description);
     }
     return status;
 }

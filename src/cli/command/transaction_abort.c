@@ -42,14 +42,10 @@ static int abort_by_id(struct admin_client *admin)
     if (!transactions_fence(admin, &transaction)) {
         return TOOL_FAILED;
     }
-    if (admin->options->json) {
-        tool_print_json(
-            json_pack("{so ss}", "transactional_id", tool_json_text(id), "result", "aborted"));
-    } else {
-        printf("fenced the producer of %s, and aborted what it had not committed\n",
-               tool_shown(id));
-    }
-    return TOOL_DONE;
+    return tool_report(
+        admin->options,
+        json_pack("{so ss}", "transactional_id", tool_json_text(id), "result", "aborted"),
+        "fenced the producer of %s, and aborted what it had not committed\n", tool_shown(id));
 }
 
 static int abort_blocker(struct admin_client *admin, const struct blocker *blocker)
@@ -67,16 +63,13 @@ static int abort_blocker(struct admin_client *admin, const struct blocker *block
     if (!blockers_abort(admin, blocker)) {
         return TOOL_FAILED;
     }
-    if (admin->options->json) {
-        tool_print_json(json_pack("{so si sI ss}", "topic", tool_json_text(partition->topic->name),
-                                  "partition", partition->index, "start_offset",
-                                  (json_int_t)blocker->start_offset, "result", "aborted"));
-    } else {
-        printf("aborted the transaction at offset %lld of %s-%d\n",
-               (long long)blocker->start_offset, tool_shown(partition->topic->name),
-               partition->index);
-    }
-    return TOOL_DONE;
+    return tool_report(admin->options,
+                       json_pack("{so si sI ss}", "topic", tool_json_text(partition->topic->name),
+                                 "partition", partition->index, "start_offset",
+                                 (json_int_t)blocker->start_offset, "result", "aborted"),
+                       "aborted the transaction at offset %lld of %s-%d\n",
+                       (long long)blocker->start_offset, tool_shown(partition->topic->name),
+                       partition->index);
 }
 
 static int abort_at(struct admin_client *admin, const struct blockers *blockers,

@@ -73,7 +73,7 @@ static void print_user(const json_t *row)
 {
     const char *mechanism;
     json_t *credential;
-    printf("%s", tool_shown_member(row, "user"));
+    printf("%s", member_text(row, "user"));
     json_object_foreach(json_object_get(row, "mechanisms"), mechanism, credential)
     {
         printf("  %s", mechanism);
@@ -180,12 +180,9 @@ static int check_existence(const struct tool_options *options, const char *name,
 
 static int report(const struct tool_options *options, const char *name, const char *outcome)
 {
-    if (options->json) {
-        tool_print_json(json_pack("{so ss}", "user", tool_json_text(name), "outcome", outcome));
-    } else {
-        printf("user %s: %s\n", tool_shown(name), outcome);
-    }
-    return TOOL_DONE;
+    return tool_report(options,
+                       json_pack("{so ss}", "user", tool_json_text(name), "outcome", outcome),
+                       "user %s: %s\n", tool_shown(name), outcome);
 }
 
 /* Returns the user's name, or NULL after a message. */
@@ -203,11 +200,9 @@ static const char *take_name(const struct tool_options *options)
 static int set_password(const struct tool_options *options, bool is_new)
 {
     const char *name = take_name(options);
-    const char *text = tool_take_option(options, "--iterations");
     int64_t iterations = SCRAM_ITERATIONS_MIN;
-    if (name == NULL ||
-        (text != NULL && !tool_parse_number("--iterations", text, SCRAM_ITERATIONS_MIN,
-                                            SCRAM_ITERATIONS_MAX, &iterations))) {
+    if (name == NULL || !tool_take_number(options, "--iterations", SCRAM_ITERATIONS_MIN,
+                                          SCRAM_ITERATIONS_MAX, &iterations)) {
         return TOOL_USAGE;
     }
     struct secret password;

@@ -1,6 +1,7 @@
 cli_tool_sources = files(
   'assignment.c',
   'command_line.c',
+  'document.c',
   'help.c',
   'line_reader.c',
   'message.c',

@@ -5,7 +5,6 @@
 #include "cli/tool/output.h"
 
 #include "base/escape.h"
-#include "base/memory.h"
 #include "cli/tool/tool.h"
 
 #include <errno.h>
@@ -72,11 +71,6 @@ const char *tool_shown(const char *text)
     return kept[next];
 }
 
-const char *tool_shown_member(const json_t *object, const char *key)
-{
-    return tool_shown(json_string_value(json_object_get(object, key)));
-}
-
 json_t *tool_json_text(const char *text)
 {
     json_t *string = json_string(text);
@@ -103,31 +97,13 @@ json_t *tool_json_number(int64_t number)
     return number >= 0 ? json_integer(number) : json_null();
 }
 
-long long tool_number_member(const json_t *object, const char *key)
+json_t *tool_json_ids(const int32_t *ids, int32_t count)
 {
-    const json_t *number = json_object_get(object, key);
-    return json_is_integer(number) ? json_integer_value(number) : -1;
-}
-
-static int compare_keys(const void *left, const void *right)
-{
-    return strcmp(*(const char *const *)left, *(const char *const *)right);
-}
-
-json_t *tool_json_sorted_values(json_t *object)
-{
-    json_t *values = json_array();
-    size_t count = 0;
-    const char **keys = memory_allocate(json_object_size(object) * sizeof *keys);
-    for (void *at = json_object_iter(object); at != NULL; at = json_object_iter_next(object, at)) {
-        keys[count++] = json_object_iter_key(at);
+    json_t *list = json_array();
+    for (int32_t i = 0; i < count; i++) {
+        json_array_append_new(list, json_integer(ids[i]));
     }
-    qsort(keys, count, sizeof *keys, compare_keys);
-    for (size_t i = 0; i < count; i++) {
-        json_array_append(values, json_object_get(object, keys[i]));
-    }
-    memory_free(keys);
-    return values;
+    return list;
 }
 
 bool tool_output_is_terminal(void)

@@ -11,6 +11,7 @@
 #ifndef CLI_TOOL_OUTPUT_H
 #define CLI_TOOL_OUTPUT_H
 
+#include "cli/tool/document.h"
 #include "wire/cursor.h"
 
 #include <jansson.h>
@@ -21,8 +22,6 @@
  * escapes has its backslashes doubled.  The result is valid until the sixteenth call after this
  * one.  NULL gives "". */
 const char *tool_shown(const char *text);
-/* Does the same for a member of a JSON object; "" when the member is missing. */
-const char *tool_shown_member(const json_t *object, const char *key);
 /* Returns a JSON string, escaped when the text is not valid UTF-8. */
 json_t *tool_json_text(const char *text);
 /* Does the same for a string of the protocol, and also escapes one that holds a 0.  The null string
@@ -31,9 +30,7 @@ json_t *tool_json_view(struct wire_string text);
 
 /* An unknown number is negative in C and null in JSON. */
 json_t *tool_json_number(int64_t number);
-long long tool_number_member(const json_t *object, const char *key);
-/* Returns the values of an object as an array, sorted by their keys. */
-json_t *tool_json_sorted_values(json_t *object);
+json_t *tool_json_ids(const int32_t *ids, int32_t count);
 
 bool tool_output_is_terminal(void);
 /* Writes the value of a message to standard output, byte for byte.  On a terminal, control

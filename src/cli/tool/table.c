@@ -4,38 +4,21 @@
  */
 #include "cli/tool/table.h"
 
-#include "base/array.h"
+#include "base/assert.h"
+#include "base/memory.h"
 #include "cli/tool/output.h"
 #include "cli/tool/progress.h"
+#include "cli/tool/units.h"
 
 #include <locale.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 #include <wchar.h>
 
-#define COLUMNS_MAX 16
 #define WIDTH_MAX 80 /* a longer cell shifts its own row, and widens no other */
 #define GAP 2
-
-struct cell {
-    char *text;
-    int width;
-    enum colour colour;
-};
-
-struct table {
-    struct {
-        int width;
-        bool is_right;
-    } columns[COLUMNS_MAX];
-    size_t column_count;
-    struct cell *cells;
-    size_t count;
-    size_t capacity;
-};
 
 const char *colour_code(enum colour colour)
 {
@@ -71,22 +54,7 @@ static int width_of(const char *text)
     return width;
 }
 
-struct table *table_new(const char *headings)
-{
-    struct table *table = memory_allocate_zeroed(sizeof *table);
-    do {
-        bool is_right = *headings == '>';
-        int length = (int)strcspn(headings, "|");
-        require(table->column_count < COLUMNS_MAX);
-        table->columns[table->column_count++].is_right = is_right;
-        table_add(table, "%.*s", length - is_right, headings + is_right);
-        table_colour(table, COLOUR_BOLD);
-        headings += length;
-    } while (*headings++ != 0);
-    return table;
-}
-
-void table_add(struct table *table, const char *format, ...)
+struct table_cell table_cell(enum colour colour, const char *format, ...)
 {
     char *text = NULL;
     va_list arguments;
@@ -94,60 +62,83 @@ void table_add(struct table *table, const char *format, ...)
     int length = vasprintf(&text, format, arguments);
     va_end(arguments);
     ensure(length >= 0);
-    struct cell cell = {.text = memory_duplicate_string(tool_shown(text))};
+    char *shown = memory_duplicate_string(tool_shown(text));
     free(text);
-    cell.width = width_of(cell.text);
-    int *width = &table->columns[table->count % table->column_count].width;
-    if (cell.width > *width && cell.width <= WIDTH_MAX) {
-        *width = cell.width;
-    }
-    array_reserve(table->cells, table->capacity, table->count + 1);
-    table->cells[table->count++] = cell;
+    return (struct table_cell){shown, width_of(shown), colour};
 }
 
-void table_add_number(struct table *table, long long number)
+static struct table_cell make_cell(const struct table_column *column, const json_t *row)
 {
-    if (number >= 0) {
-        table_add(table, "%lld", number);
-    } else {
-        table_add(table, "-");
+    if (column->cell != NULL) {
+        return column->cell(row);
     }
+    enum colour colour = column->colour != NULL ? column->colour(row) : COLOUR_NONE;
+    if (column->text != NULL) {
+        return table_cell(colour, "%s", member_text(row, column->text));
+    }
+    if (column->list != NULL) {
+        return table_cell(colour, "%s", member_list(row, column->list));
+    }
+    if (column->count != NULL) {
+        return table_cell(colour, "%s", units_count(member_number(row, column->count)).text);
+    }
+    if (column->size != NULL) {
+        return table_cell(colour, "%s", units_size(member_number(row, column->size)).text);
+    }
+    if (column->duration != NULL) {
+        return table_cell(colour, "%s", units_duration(member_number(row, column->duration)).text);
+    }
+    if (column->length != NULL && json_object_get(row, column->length) != NULL) {
+        return table_cell(colour, "%zu", member_length(row, column->length));
+    }
+    long long number = column->number != NULL ? member_number(row, column->number) : -1;
+    return number >= 0 ? table_cell(colour, "%lld", number) : table_cell(colour, "-");
 }
 
-void table_colour(struct table *table, enum colour colour)
-{
-    table->cells[table->count - 1].colour = colour;
-}
-
-static void print_row(const struct table *table, const struct cell *cells)
+/* Prints and frees the cells of a row. */
+static void print_row(const struct table_column *columns, const int *widths,
+                      struct table_cell *cells)
 {
     int blanks = 0; /* owed to the next text, so that no line ends with blanks */
-    for (size_t i = 0; i < table->column_count; i++) {
-        const struct cell *cell = &cells[i];
-        int room =
-            table->columns[i].width > cell->width ? table->columns[i].width - cell->width : 0;
+    for (size_t i = 0; columns[i].heading != NULL; i++) {
+        const struct table_cell *cell = &cells[i];
+        int padding = widths[i] > cell->width ? widths[i] - cell->width : 0;
+        bool is_right = *columns[i].heading == '>';
         bool is_plain = cell->colour == COLOUR_NONE;
-        blanks += table->columns[i].is_right ? room : 0;
+        blanks += is_right ? padding : 0;
         if (*cell->text != 0) {
             printf("%*s%s%s%s", blanks, "", is_plain ? "" : colour_code(cell->colour), cell->text,
                    is_plain ? "" : colour_code(COLOUR_NONE));
             blanks = 0;
         }
-        blanks += GAP + (table->columns[i].is_right ? 0 : room);
+        blanks += GAP + (is_right ? 0 : padding);
+        memory_free(cell->text);
     }
     putchar('\n');
 }
 
-void table_print(struct table *table)
+void table_print(const json_t *rows, const struct table_column *columns)
 {
-    require(table->count % table->column_count == 0);
+    size_t column_count = 1;
+    while (columns[column_count].heading != NULL) {
+        column_count++;
+    }
+    size_t count = (1 + json_array_size(rows)) * column_count;
+    struct table_cell *cells = memory_allocate(count * sizeof *cells);
+    int *widths = memory_allocate_zeroed(column_count * sizeof *widths);
+    for (size_t i = 0; i < count; i++) {
+        const struct table_column *column = &columns[i % column_count];
+        cells[i] = i < column_count
+                       ? table_cell(COLOUR_BOLD, "%s", column->heading + (*column->heading == '>'))
+                       : make_cell(column, json_array_get(rows, i / column_count - 1));
+        if (cells[i].width > widths[i % column_count] && cells[i].width <= WIDTH_MAX) {
+            widths[i % column_count] = cells[i].width;
+        }
+    }
     progress_end();
-    for (size_t i = 0; i < table->count; i += table->column_count) {
-        print_row(table, &table->cells[i]);
+    for (size_t i = 0; i < count; i += column_count) {
+        print_row(columns, widths, &cells[i]);
     }
-    for (size_t i = 0; i < table->count; i++) {
-        memory_free(table->cells[i].text);
-    }
-    memory_free(table->cells);
-    memory_free(table);
+    memory_free(widths);
+    memory_free(cells);
 }

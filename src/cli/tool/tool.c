@@ -187,6 +187,31 @@ void tool_print_json(json_t *document)
     json_decref(document);
 }
 
+void tool_print(const struct tool_options *options, json_t *document,
+                void (*print)(const json_t *document))
+{
+    if (options->json) {
+        tool_print_json(document);
+    } else {
+        print(document);
+        json_decref(document);
+    }
+}
+
+int tool_report(const struct tool_options *options, json_t *document, const char *format, ...)
+{
+    va_list arguments;
+    if (options->json) {
+        tool_print_json(document);
+        return TOOL_DONE;
+    }
+    va_start(arguments, format);
+    vprintf(format, arguments);
+    va_end(arguments);
+    json_decref(document);
+    return TOOL_DONE;
+}
+
 void tool_print_rows(const struct tool_options *options, json_t *rows,
                      void (*print)(const json_t *row), const char *none)
 {

@@ -124,6 +124,12 @@ int tool_usage(const char *format, ...) __attribute__((format(printf, 1, 2)));
 
 /* Prints and releases the document. */
 void tool_print_json(json_t *document);
+/* Prints the document as JSON, or else through print.  Releases the document. */
+void tool_print(const struct tool_options *options, json_t *document,
+                void (*print)(const json_t *document));
+/* Prints the document as JSON, or else the text.  Releases the document, and returns TOOL_DONE. */
+int tool_report(const struct tool_options *options, json_t *document, const char *format, ...)
+    __attribute__((format(printf, 3, 4)));
 /* Replaces a file in one step; only the user may read it.  Returns false after a message. */
 bool tool_save_json(const json_t *document, const char *path);
 /* Prints an array as JSON, or else row by row; `none` stands for an array without rows. */
