@@ -13,8 +13,9 @@ from cluster import BUILD, PATIENCE_SECONDS, Cluster, wait_for
 from secured import ADMIN, ADMIN_PASSWORD, PASSWORD_MECHANISMS, secure
 from tokens import SigningKey, oauth_config, write_jwks
 
-BY_LIBRDKAFKA, BY_OWN_REQUEST, BY_ADMIN_PORT = "topic create tried --dry-run", "topic reassign --list", "cluster status"
-BY_SURVEY = "topic list"
+BY_LIBRDKAFKA, BY_ADMIN_PORT = "produce tried", "cluster status"
+# The admin client sends a request to any bootstrap broker, after Metadata, or to the controller.
+BY_ANY_BROKER, BY_METADATA, BY_CONTROLLER = "topic reassign --list", "topic list", "topic create never --dry-run"
 TRUST = "--tls-ca certs/ca.pem"
 PASSWORD = f"--user {ADMIN} --password-file admin.password"
 AS_ADMIN = f"{TRUST} {PASSWORD}"
@@ -116,7 +117,7 @@ def test_the_commands_work_with_every_identity(site, listener, identity, topic_n
     run("topic delete NAME")
 
 
-@pytest.mark.parametrize("command", [BY_LIBRDKAFKA, BY_OWN_REQUEST, BY_SURVEY])
+@pytest.mark.parametrize("command", [BY_LIBRDKAFKA, BY_ANY_BROKER, BY_METADATA, BY_CONTROLLER])
 @pytest.mark.parametrize(("where", "identity", "message"), [
     ({}, f"{AS_ADMIN} --password-file wrong", "check name and password"),
     ({}, f"{AS_ADMIN} --password-file wrong --mechanism PLAIN", "check name and password"),
@@ -178,6 +179,7 @@ def test_the_admin_port_takes_a_client_certificate(site, make_cluster):
 
 def test_an_advertised_name_that_the_certificate_lacks_is_reported(site, topic_name):
     site.run(f"topic create {topic_name}")
+    assert "certificate is not for localhost" in site.refusal(BY_CONTROLLER, listener="misnamed")
     with subprocess.Popen(site.words(f"consume {topic_name}", AS_ADMIN, "misnamed"), cwd=site.directory,
                           stderr=subprocess.PIPE, text=True) as reader:
         select.select([reader.stderr], [], [], PATIENCE_SECONDS)
@@ -187,7 +189,8 @@ def test_an_advertised_name_that_the_certificate_lacks_is_reported(site, topic_n
 
 def test_no_secret_travels_without_tls_unless_allowed(site, make_cluster):
     site.run(BY_LIBRDKAFKA, PASSWORD, listener="bare")
-    site.run(BY_OWN_REQUEST, PASSWORD, listener="bare")
+    site.run(BY_ANY_BROKER, PASSWORD, listener="bare")
+    site.run(BY_CONTROLLER, PASSWORD, listener="bare")
     for identity in (f"{PASSWORD} --mechanism PLAIN", "--token-file good.token"):
         assert "--allow-plain-without-tls" in site.run(BY_LIBRDKAFKA, identity, status=2, listener="bare").stderr
     other = make_cluster(size=1, admin_tokens_file=site.directory / "admin.token").brokers[1]
@@ -200,10 +203,10 @@ def test_no_secret_travels_without_tls_unless_allowed(site, make_cluster):
 
 def test_an_identity_in_the_arguments_replaces_that_of_the_environment(site):
     usual = {"FLOTILLA_TLS_CA": "certs/ca.pem", "FLOTILLA_USER": ADMIN, "FLOTILLA_PASSWORD_FILE": "admin.password"}
-    site.run(BY_OWN_REQUEST, "", environment=usual)
-    site.run(BY_OWN_REQUEST, "--token-file good.token", environment=usual)
+    site.run(BY_ANY_BROKER, "", environment=usual)
+    site.run(BY_ANY_BROKER, "--token-file good.token", environment=usual)
     assert "no terminal" in site.run("produce any", "--user other", status=2, environment=usual).stderr
-    assert "true or false" in site.run(BY_OWN_REQUEST, status=2, environment={"FLOTILLA_TLS": "yes"}).stderr
+    assert "true or false" in site.run(BY_ANY_BROKER, status=2, environment={"FLOTILLA_TLS": "yes"}).stderr
 
 
 def type_passwords(site, command, *passwords):
@@ -236,7 +239,7 @@ def test_passwords_are_asked_for_without_echo(site):
     shown = type_passwords(site, "user create typist", ADMIN_PASSWORD, "typed secret", "typed secret")
     assert "created" in shown
     assert "secret" not in shown
-    site.run(BY_SURVEY, f"{TRUST} --user typist --password-file {site.write('typed', 'typed secret')}")
+    site.run(BY_METADATA, f"{TRUST} --user typist --password-file {site.write('typed', 'typed secret')}")
 
 
 @pytest.mark.parametrize(("command", "message"), [
