@@ -7,7 +7,7 @@
  *     RUNNING -> REQUESTS running requests for the controller leader end; new ones wait
  *             -> GROUPS   leadership is handed over, groups stop
  *             -> FAREWELL clients that ask are told who leads now
- *             -> ANSWERS  no new request; forwarded requests get their responses
+ *             -> RESPONSES  no new request; forwarded requests get their responses
  *             -> CLOSING  no new connection; connections and links are closed, partitions let go
  *             -> ENDED    the loop stops
  *
@@ -31,13 +31,13 @@
 
 #define REQUESTS_LOOK_NS 5000000ull
 #define REQUESTS_LOOKS_MAX 400 /* two seconds */
-/* How long clients may still come after others lead.  A client that finds the door closed before
+/* How long clients may still come after others lead.  A client that finds the port closed before
  * another broker answers for its group or partition takes a planned stop for a crash. */
 #define FAREWELL_NS 500000000ull
 #define FAREWELL_LOOK_NS 50000000ull
 #define FAREWELL_LOOKS_MAX 40 /* two seconds: some groups may find no other leader */
-#define ANSWERS_LOOK_NS 5000000ull
-#define ANSWERS_LOOKS_MAX 200 /* one second */
+#define RESPONSES_LOOK_NS 5000000ull
+#define RESPONSES_LOOKS_MAX 200 /* one second */
 #define CLOSING_LOOK_NS 5000000ull
 #define CLOSING_LOOKS_MAX                                                                          \
     600 /* three seconds of running: a process that was stopped has not had them */
@@ -47,7 +47,7 @@ struct shard_end {
     struct io_timer timer; /* looks whether the present step is over */
     uint32_t requests_looks;
     uint32_t farewell_looks;
-    uint32_t answers_looks;
+    uint32_t responses_looks;
     uint32_t closing_looks;
     bool led_controller; /* when the groups began to stop */
     bool is_clean;       /* everything was gone when the loop stopped */
@@ -129,7 +129,7 @@ static void close_shard(struct broker_shard *state, const void *nothing)
     io_timer_start(state->loop, &state->end->timer, io_now_ns(state->loop));
 }
 
-/* ---- The last answers ---- */
+/* ---- The last responses ---- */
 
 static bool another_broker_is_live(const struct broker_shard *state)
 {
@@ -145,7 +145,7 @@ static bool another_broker_is_live(const struct broker_shard *state)
 
 /* A client that loses the response to a change repeats it, and hears that its topic exists already.
  * Other brokers forward to this one until they know of its successor. */
-static bool owes_answers(const struct broker_shard *state)
+static bool owes_responses(const struct broker_shard *state)
 {
     uint32_t leader = controller_leader(state);
     bool lacks_successor =
@@ -155,7 +155,7 @@ static bool owes_answers(const struct broker_shard *state)
             connection_table_awaits_controller(state->connections));
 }
 
-static void shard_answered(struct broker_shard *state, const void *nothing)
+static void shard_responded(struct broker_shard *state, const void *nothing)
 {
     (void)nothing;
     if (is_last(state)) {
@@ -163,23 +163,23 @@ static void shard_answered(struct broker_shard *state, const void *nothing)
     }
 }
 
-static void look_whether_answered(struct io_timer *timer)
+static void look_whether_responded(struct io_timer *timer)
 {
     struct shard_end *end = container_of(timer, struct shard_end, timer);
     struct broker_shard *state = end->state;
-    if (end->answers_looks++ < ANSWERS_LOOKS_MAX && owes_answers(state)) {
-        io_timer_start(state->loop, timer, io_now_ns(state->loop) + ANSWERS_LOOK_NS);
+    if (end->responses_looks++ < RESPONSES_LOOKS_MAX && owes_responses(state)) {
+        io_timer_start(state->loop, timer, io_now_ns(state->loop) + RESPONSES_LOOK_NS);
     } else {
-        shard_notify(state, 0, shard_answered, NULL, 0);
+        shard_notify(state, 0, shard_responded, NULL, 0);
     }
 }
 
-static void give_last_answers(struct broker_shard *state, const void *nothing)
+static void send_last_responses(struct broker_shard *state, const void *nothing)
 {
     (void)nothing;
     connection_table_stop_reading(state->connections);
-    io_timer_init(&state->end->timer, look_whether_answered);
-    look_whether_answered(&state->end->timer);
+    io_timer_init(&state->end->timer, look_whether_responded);
+    look_whether_responded(&state->end->timer);
 }
 
 /* ---- The farewell ---- */
@@ -211,7 +211,7 @@ static bool others_lead_all(const struct broker_shard *state)
 
 static void farewell_over(struct io_timer *timer)
 {
-    post_step_to_all(container_of(timer, struct shard_end, timer)->state, give_last_answers);
+    post_step_to_all(container_of(timer, struct shard_end, timer)->state, send_last_responses);
 }
 
 static void look_whether_others_lead(struct io_timer *timer)
@@ -236,7 +236,7 @@ static void shard_groups_stopped(struct broker_shard *state, const void *nothing
     forwarder_pause(state->forwarder, false);
     bool has_clients = atomic_load(&state->broker->admission->total) > 0;
     if (!has_clients || !another_broker_is_live(state)) {
-        post_step_to_all(state, give_last_answers);
+        post_step_to_all(state, send_last_responses);
         return;
     }
     io_timer_init(&state->end->timer, look_whether_others_lead);

@@ -48,7 +48,7 @@ static void follow_format(struct broker_shard *state, const void *format)
     broker_shard_follow_format(state, *(const uint32_t *)format);
 }
 
-static void tell_shards(struct broker_shard *state, uint32_t format)
+static void notify_shards(struct broker_shard *state, uint32_t format)
 {
     broker_shard_follow_format(state, format);
     for (uint32_t to = 1; to < state->broker->shard_count; to++) {
@@ -67,7 +67,7 @@ static void retry_due(struct io_timer *timer)
 {
     struct format_work *raising = container_of(timer, struct format_work, retry);
     struct broker_shard *state = raising->state;
-    if (state->is_short_of_room && !state->broker->is_stopping) {
+    if (state->is_short_of_space && !state->broker->is_stopping) {
         io_timer_start(state->loop, timer, io_now_ns(state->loop) + RETRY_NS);
     } else {
         io_work_submit(state->loop, &raising->work);
@@ -103,7 +103,7 @@ static void raise_done(struct io_work *work)
         broker_abandon("cannot write the data directory's meta file");
     } else if (!state->broker->is_stopping) {
         trace_info("The data directory has format %" PRIu32 " from now on", raising->format);
-        tell_shards(state, raising->format);
+        notify_shards(state, raising->format);
         broker_shard_follow_level(state); /* the level may have risen again */
     }
     memory_free(raising);

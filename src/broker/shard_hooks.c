@@ -12,7 +12,7 @@
 
 void broker_shard_peer_connected(struct broker_shard *state, struct io_stream *stream)
 {
-    leader_feed_tell(state->leader_feed, stream);
+    leader_feed_announce(state->leader_feed, stream);
 }
 
 void broker_shard_leader_changed(struct broker_shard *state, uint64_t group_id, uint32_t leader)

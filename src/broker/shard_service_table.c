@@ -16,8 +16,8 @@
 #include "broker/controller/start_wait.h"
 #include "broker/coordinator/group_host.h"
 #include "broker/disk/alive_mark.h"
-#include "broker/disk/disk_pulse.h"
-#include "broker/disk/disk_room.h"
+#include "broker/disk/disk_probe.h"
+#include "broker/disk/disk_space.h"
 #include "broker/partition/partition_compaction.h"
 #include "broker/partition/partition_retention.h"
 #include "broker/partition/partition_scatter.h"
@@ -62,7 +62,7 @@ static const struct shard_service connection_service = {
 const struct shard_service *const shard_service_table[] = {
     &data_age_service,
     &start_wait_service, /* before any other delayed operation */
-    &disk_room_service,  /* before the first write */
+    &disk_space_service, /* before the first write */
     &leader_feed_service,
     &leader_call_service,
     &controller_service, /* before the partitions: Raft groups open one after the other */
@@ -80,7 +80,7 @@ const struct shard_service *const shard_service_table[] = {
     &repair_service,
     &leader_balance_service,
     &vote_watch_service,
-    &disk_pulse_service,
+    &disk_probe_service,
     &alive_mark_service,
     &peer_presence_service,
     &generation_keeper_service,

@@ -36,24 +36,24 @@ static void disk_failed(void *owner, int result)
 
 /* ---- Putting together: main thread ---- */
 
-/* This shard's share of a bound of the broker; a bound is never none. */
-static uint64_t share_of(const struct broker_shard *state, uint64_t rate)
+/* This shard's fraction of a bound of the broker; a bound is never none. */
+static uint64_t fraction_of(const struct broker_shard *state, uint64_t rate)
 {
-    uint64_t share = rate / state->broker->shard_count;
-    return rate > 0 && share == 0 ? 1 : share;
+    uint64_t fraction = rate / state->broker->shard_count;
+    return rate > 0 && fraction == 0 ? 1 : fraction;
 }
 
 void broker_shard_limits_changed(struct broker_shard *state)
 {
     state->limits = effective_broker_limits(state);
     replica_set_learner_rate(state->replicas,
-                             share_of(state, state->limits.catch_up_bytes_per_second));
+                             fraction_of(state, state->limits.catch_up_bytes_per_second));
 }
 
 static struct fetch_session_table *make_fetch_sessions(struct broker_shard *state)
 {
     const struct fetch_session_limits limits = {
-        .sessions_max = (uint32_t)share_of(state, state->config->fetch_sessions_max),
+        .sessions_max = (uint32_t)fraction_of(state, state->config->fetch_sessions_max),
         .bytes_max = FETCH_SESSION_TABLE_BYTES_MAX,
         .shard_id = broker_shard_id(state),
         .seed = io_random(state->loop),
@@ -75,8 +75,8 @@ static bool prepare_replicas(struct broker_shard *state, char *error, size_t err
         .cluster_id = state->cluster_id,
         .heartbeat_ms = state->config->heartbeat_ms,
         .election_ms = state->config->election_ms,
-        .learner_bytes_per_second = share_of(state, state->limits.catch_up_bytes_per_second),
-        .scrub_bytes_per_second = share_of(state, state->config->scrub_bytes_per_second),
+        .learner_bytes_per_second = fraction_of(state, state->limits.catch_up_bytes_per_second),
+        .scrub_bytes_per_second = fraction_of(state, state->config->scrub_bytes_per_second),
         .scrub_interval_ms = state->config->scrub_interval_ms,
         .open_files_max = descriptor_room_of_logs(state->broker->shard_count),
         .commit_notice_ms = state->config->enable_follower_read ? 0 : COMMIT_NOTICE_MS,

@@ -270,7 +270,7 @@ static const struct metric_row rows[] = {
            partitions_with_late_transactions,
            "Partitions led here in which a transaction is open a third longer than "
            "transaction_max_timeout_ms."),
-    BROKER("flotilla_shards_short_of_disk", "", "gauge", shards_short_of_room,
+    BROKER("flotilla_shards_short_of_disk", "", "gauge", shards_short_of_space,
            "Shards that take no new data, because the disk is nearly full."),
     BROKER("flotilla_shards_with_hung_disk", "", "gauge", shards_with_hung_disk,
            "Shards whose flush makes no progress; other brokers count this broker as down."),

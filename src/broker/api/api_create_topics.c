@@ -196,7 +196,7 @@ static void create_topics_plan(struct topic_growth *growth, uint32_t position, s
     struct broker_shard *shard = growth->request->shard;
     struct cluster_assignment *assignments = NULL;
     uint32_t live[CLUSTER_BROKERS_MAX];
-    if (shard->is_short_of_room) {
+    if (shard->is_short_of_space) {
         topic_growth_refuse(
             item, WIRE_ERROR_KAFKA_STORAGE_ERROR,
             "The controller's disk is nearly full: free disk space, then try again.");

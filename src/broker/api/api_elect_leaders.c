@@ -125,7 +125,8 @@ static bool ask(struct broker_shard *shard, const struct election *election)
     }
     struct topic_place_leader leader = topic_place_leader(shard, election->group_id);
     if (leader.id > 0 && leader.id != (int32_t)election->preferred) {
-        leader_transfer_ask(shard, election->group_id, (uint32_t)leader.id, election->preferred);
+        leader_transfer_request(shard, election->group_id, (uint32_t)leader.id,
+                                election->preferred);
     }
     return true;
 }

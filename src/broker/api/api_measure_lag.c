@@ -6,7 +6,7 @@
  * Locality: shard 0.
  */
 #include "broker/api/api.h"
-#include "broker/report/survey.h"
+#include "broker/report/broker_report.h"
 
 static void gathered(struct scatter *scatter)
 {
@@ -28,8 +28,8 @@ void api_measure_lag(struct request *request, struct measure_lag_request *body)
     struct lag_item *items = scatter->items;
     for (int32_t i = 0; i < body->places_count; i++) {
         items[i].head.raft_group_id = (uint64_t)body->places[i].group_id;
-        items[i].asked = &body->places[i];
-        items[i].answer = &response->places[i];
+        items[i].requested = &body->places[i];
+        items[i].response = &response->places[i];
     }
     scatter_send(scatter, &lag_scatter_type, gathered);
 }

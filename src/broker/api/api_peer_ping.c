@@ -18,6 +18,6 @@ void api_peer_ping(struct request *request, struct peer_ping_request *body)
     peer_ping_response_init(&response);
     response.disk_answers = atomic_load(&request->shard->broker->shards_with_hung_disk) == 0;
     response.replicas_without_vote = vote_watch_without(request->shard);
-    response.generation = (int64_t)generation_to_tell(request->shard->broker);
+    response.generation = (int64_t)generation_to_announce(request->shard->broker);
     peer_ping_respond(request, &response);
 }

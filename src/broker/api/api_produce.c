@@ -261,8 +261,8 @@ static bool is_transactional(const struct wire_records *records)
            wire_batch_is_transactional(&batch);
 }
 
-/* Checks the right on the transactional id.  The flags of the batches decide whether the request
- * needs this right, because a client could leave the id out. */
+/* Checks the permission on the transactional id.  The flags of the batches decide whether the
+ * request needs this permission, because a client could leave the id out. */
 static enum wire_error check_transactional_id(const struct produce_work *work)
 {
     const struct produce_request *body = work->body;

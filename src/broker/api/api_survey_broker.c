@@ -6,9 +6,9 @@
  * Locality: shard 0.
  */
 #include "broker/api/api.h"
-#include "broker/disk/disk_room.h"
+#include "broker/disk/disk_space.h"
 #include "broker/peer/certificate_watch.h"
-#include "broker/report/survey.h"
+#include "broker/report/broker_report.h"
 #include "broker/state/broker_process.h"
 #include "broker/state/jwks_keeper.h"
 
@@ -26,10 +26,11 @@ static int32_t fewest_certificate_days(const struct broker_shard *shard)
 static void gathered(struct scatter *scatter)
 {
     struct request *request = scatter->request;
-    struct io_free_space space = disk_room_known(request->shard);
+    struct io_free_space space = disk_space_known(request->shard);
     struct survey_broker_response_shard shards[SHARDS_MAX];
     for (uint32_t i = 0; i < scatter->part_count; i++) {
-        shards[i] = container_of(scatter_part_at(scatter, i), struct survey_part, part)->answer;
+        shards[i] =
+            container_of(scatter_part_at(scatter, i), struct broker_report_part, part)->response;
     }
     const struct survey_broker_response response = {
         .started_ms = request->shard->started_ms,
@@ -48,6 +49,6 @@ void api_survey_broker(struct request *request, struct survey_broker_request *bo
     (void)body;
     struct scatter *scatter = request_allocate(request, 1, sizeof *scatter);
     if (scatter != NULL) {
-        scatter_send_to_all(scatter, request, &survey_scatter_type, gathered);
+        scatter_send_to_all(scatter, request, &broker_report_scatter_type, gathered);
     }
 }

@@ -10,16 +10,16 @@
 #include "broker/state/broker_process.h"
 
 /* Returns false for a negative count or id: the protocol has only signed numbers. */
-static bool is_sound(const struct tell_compacted_request *told)
+static bool is_sound(const struct tell_compacted_request *body)
 {
-    bool is_sound = told->round > 0;
-    for (int32_t i = 0; i < told->asks_count; i++) {
-        is_sound = is_sound && told->asks[i].group_id > 0 && told->asks[i].floor >= 0;
+    bool is_sound = body->round > 0;
+    for (int32_t i = 0; i < body->asks_count; i++) {
+        is_sound = is_sound && body->asks[i].group_id > 0 && body->asks[i].floor >= 0;
     }
-    for (int32_t i = 0; i < told->answers_count; i++) {
-        const struct tell_compacted_request_answer *answer = &told->answers[i];
-        is_sound = is_sound && answer->group_id > 0 && answer->term >= 0 && answer->copy_id > 0 &&
-                   answer->offset >= 0;
+    for (int32_t i = 0; i < body->answers_count; i++) {
+        const struct tell_compacted_request_answer *copy = &body->answers[i];
+        is_sound = is_sound && copy->group_id > 0 && copy->term >= 0 && copy->copy_id > 0 &&
+                   copy->offset >= 0;
     }
     return is_sound;
 }

@@ -15,7 +15,7 @@
 #include "broker/coordinator/coordinator_kind.h"
 #include "broker/coordinator/offsets_topic.h"
 #include "broker/partition/partition.h"
-#include "broker/partition/partition_entrance.h"
+#include "broker/partition/verification_queue.h"
 #include "broker/route/topic_place.h"
 #include "broker/state/broker_shard.h"
 #include "cluster/feature.h"
@@ -35,7 +35,7 @@ struct txn_commit_work {
     struct request *request;
     struct txn_offset_commit_request body;
     struct txn_offset_commit_response response;
-    struct partition_entrant entrant;
+    struct pending_write entrant;
     struct consumer_commit commit; /* an offset for each partition of response without an error */
     enum wire_error error;         /* of all those partitions; NONE: each offset has its own */
 };
@@ -112,7 +112,7 @@ static void txn_commit_done(struct consumer_commit *commit)
     }
 }
 
-static void entered(struct partition_entrant *entrant, enum wire_error error)
+static void entered(struct pending_write *entrant, enum wire_error error)
 {
     struct txn_commit_work *work = container_of(entrant, struct txn_commit_work, entrant);
     if (error == WIRE_ERROR_NONE) {
@@ -179,7 +179,7 @@ static bool txn_commit_prepare(struct txn_commit_work *work)
     request->arena.limit_bytes +=
         count * (sizeof(struct consumer_offset) + sizeof(*work->response.topics->partitions)) +
         (size_t)body->topics_count * (sizeof(answer_topic) + 32);
-    work->entrant = (struct partition_entrant){
+    work->entrant = (struct pending_write){
         .transactional_id = body->transactional_id,
         .producer_id = body->producer_id,
         .producer_epoch = body->producer_epoch,

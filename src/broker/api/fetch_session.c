@@ -127,15 +127,15 @@ static void remove_session(struct fetch_session_table *table, struct fetch_sessi
     memory_free(session);
 }
 
-static bool has_room(const struct fetch_session_table *table, size_t bytes)
+static bool has_space(const struct fetch_session_table *table, size_t bytes)
 {
     return table->sessions.count < table->limits.sessions_max &&
            table->bytes + bytes <= table->limits.bytes_max;
 }
 
-static bool make_room(struct fetch_session_table *table, size_t bytes, uint64_t now_ns)
+static bool make_space(struct fetch_session_table *table, size_t bytes, uint64_t now_ns)
 {
-    while (!has_room(table, bytes)) {
+    while (!has_space(table, bytes)) {
         struct list_node *node = list_first(&table->used);
         if (node == NULL) {
             return false;
@@ -170,7 +170,7 @@ struct fetch_session *fetch_session_create(struct fetch_session_table *table, co
     size_t bytes =
         sizeof(struct fetch_session) + principal_bytes + partition_count * partition_bytes;
     bool fits = partition_count <= FETCH_SESSION_PARTITIONS_MAX;
-    if (!fits || !make_room(table, bytes, now_ns)) {
+    if (!fits || !make_space(table, bytes, now_ns)) {
         table->refused++;
         return NULL;
     }
@@ -254,7 +254,7 @@ struct fetch_session_partition *fetch_session_put(struct fetch_session_table *ta
                                                   struct fetch_session *session,
                                                   const struct uuid *topic_id,
                                                   struct wire_string name, int32_t number,
-                                                  const struct fetch_session_wish *wish)
+                                                  const struct fetch_session_request *requested)
 {
     struct fetch_session_topic *topic = find_topic(session, topic_id, name);
     struct fetch_session_partition *partition = NULL;
@@ -262,7 +262,7 @@ struct fetch_session_partition *fetch_session_put(struct fetch_session_table *ta
         partition = map_get(&session->places, place_of(topic, number));
     }
     if (partition != NULL) {
-        partition->wish = *wish;
+        partition->requested = *requested;
         return partition;
     }
     bool has_space = table->bytes + partition_bytes <= table->limits.bytes_max;
@@ -276,7 +276,7 @@ struct fetch_session_partition *fetch_session_put(struct fetch_session_table *ta
     *partition = (struct fetch_session_partition){
         .topic = topic,
         .partition = number,
-        .wish = *wish,
+        .requested = *requested,
         .high_watermark = -1,
         .log_start_offset = -1,
     };

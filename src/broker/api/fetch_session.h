@@ -12,7 +12,7 @@
  * unused for two minutes.  If there is none, the client continues with full fetches, which cost
  * more but are correct.
  *
- * Not here: reading partitions, and the messages (api_fetch.c, fetch_answer.c).
+ * Not here: reading partitions, and the messages (api_fetch.c, fetch_result.c).
  *
  * Invariants: a session's id is above 0 and contains its shard, so that no other shard mistakes it
  * for one of its own; its epoch is above 0; each partition has a topic, and each topic a
@@ -51,7 +51,7 @@ struct fetch_session_topic {
 };
 
 /* The position and limits with which the client reads a partition. */
-struct fetch_session_wish {
+struct fetch_session_request {
     int64_t offset;
     int32_t bytes_max;
     int32_t current_leader_epoch; /* -1: unknown */
@@ -62,7 +62,7 @@ struct fetch_session_partition {
     struct list_node node;
     struct fetch_session_topic *topic;
     int32_t partition;
-    struct fetch_session_wish wish;
+    struct fetch_session_request requested;
     int64_t high_watermark; /* last value sent to the client; -1: none that is still valid */
     int64_t log_start_offset;
 };
@@ -136,7 +136,7 @@ struct fetch_session_partition *fetch_session_put(struct fetch_session_table *ta
                                                   struct fetch_session *session,
                                                   const struct uuid *topic_id,
                                                   struct wire_string name, int32_t partition,
-                                                  const struct fetch_session_wish *wish);
+                                                  const struct fetch_session_request *requested);
 /* Removes the partition, if it is there. */
 void fetch_session_forget(struct fetch_session_table *table, struct fetch_session *session,
                           const struct uuid *topic_id, struct wire_string name, int32_t partition);

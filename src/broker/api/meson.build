@@ -82,7 +82,7 @@ broker_sources += files(
   'audit.c',
   'config_alteration.c',
   'coordinator_fan.c',
-  'fetch_answer.c',
+  'fetch_result.c',
   'fetch_session.c',
   'leader_endpoints.c',
   'producer_ids.c',

@@ -202,8 +202,8 @@ static void ask_for_vote(struct broker_shard *shard)
     readmit_replica_request_init(&request);
     request.group_id = CLUSTER_CONTROLLER_GROUP_ID;
     /* The next pass asks again if this request gets lost. */
-    (void)peer_link_tell(shard->links, leader, READMIT_REPLICA_TYPE, readmit_replica_request_encode,
-                         &request);
+    (void)peer_link_notify(shard->links, leader, READMIT_REPLICA_TYPE,
+                           readmit_replica_request_encode, &request);
 }
 
 void controller_upkeep_note_lost(struct controller_upkeep *upkeep, uint32_t broker_id)

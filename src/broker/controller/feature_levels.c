@@ -67,7 +67,7 @@ static void append_support(const struct broker_shard *shard, uint32_t broker_id,
     const struct peer_profile *profile = &own;
     if (broker_id == shard->broker_id) {
         peer_profile_own(shard, &own);
-    } else if (peer_link_answers(shard->links, broker_id)) {
+    } else if (peer_link_responds(shard->links, broker_id)) {
         profile = peer_link_profile(shard->links, broker_id);
     } else {
         return;

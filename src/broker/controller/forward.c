@@ -390,7 +390,7 @@ static uint32_t choose_leader(struct forwarder *forwarder)
     /* A new leader denies until it is ready, and no news follows that would call a request back
      * from a dead broker. */
     uint32_t guess = next_to_ask(forwarder);
-    bool is_silent = guess != shard->broker_id && !peer_link_answers(shard->links, guess);
+    bool is_silent = guess != shard->broker_id && !peer_link_responds(shard->links, guess);
     return leader != 0 && is_silent ? leader : guess;
 }
 
@@ -411,7 +411,7 @@ static bool link_to(struct forwarder *forwarder, uint32_t leader)
         .broker_id = leader,
         .host = host,
         .port = port,
-        .ask_ms = ASK_MS,
+        .timeout_ms = ASK_MS,
         .on_closed = link_closed,
         .context = link,
     };
@@ -450,7 +450,7 @@ static void ask_leader(struct forwarder *forwarder, struct forward *forward)
     } else {
         forwarder->client_asks++;
     }
-    peer_client_ask(forwarder->link->client, &writer, leader_answered, ask);
+    peer_client_send(forwarder->link->client, &writer, leader_answered, ask);
 }
 
 static void forward_try(struct forwarder *forwarder, struct forward *forward)

@@ -264,7 +264,7 @@ static void ask(struct founding_peer *peer)
     find_founders_request_init(&request);
     peer_client_begin(&writer, FIND_FOUNDERS_TYPE);
     find_founders_request_encode(&request, 0, &writer);
-    peer_client_ask(peer->client, &writer, answered, peer);
+    peer_client_send(peer->client, &writer, answered, peer);
     peer_client_close_when_idle(peer->client);
 }
 

@@ -55,8 +55,8 @@ static bool send(struct broker_shard *shard, uint32_t to, int64_t ask, uint64_t 
     request.ask = ask;
     request.index = (int64_t)index;
     request.is_applied = is_applied;
-    return peer_link_tell(shard->links, to, AWAIT_METADATA_TYPE, await_metadata_request_encode,
-                          &request);
+    return peer_link_notify(shard->links, to, AWAIT_METADATA_TYPE, await_metadata_request_encode,
+                            &request);
 }
 
 /* ---- Answering ---- */

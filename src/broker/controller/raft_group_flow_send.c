@@ -202,7 +202,7 @@ static void send(struct flow_target *target, struct flow_group *group)
     struct wire_writer request;
     peer_client_begin(&request, flow->kind->type);
     encode(flow, group, &request);
-    peer_client_ask(target->client, &request, remote_answered, group);
+    peer_client_send(target->client, &request, remote_answered, group);
 }
 
 static void target_connected(void *context)

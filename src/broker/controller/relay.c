@@ -125,7 +125,7 @@ static bool is_outdated(const struct relay_link *link)
 {
     const struct broker_shard *shard = link->relay->shard;
     uint64_t age_ns = io_now_ns(shard->loop) - link->opened_ns;
-    return peer_link_answers(shard->links, link->broker_id) &&
+    return peer_link_responds(shard->links, link->broker_id) &&
            !peer_link_has_held(shard->links, link->broker_id, age_ns);
 }
 
@@ -153,7 +153,7 @@ static struct relay_link *link_to(struct relay *relay, uint32_t broker_id, bool 
         .broker_id = broker_id,
         .host = host,
         .port = port,
-        .ask_ms = ASK_MS,
+        .timeout_ms = ASK_MS,
         .on_closed = link_closed,
         .context = link,
     };
@@ -232,5 +232,5 @@ void relay_run(struct relay *relay, struct relayed *relayed)
     peer_client_begin(&writer, FORWARD_TYPE);
     forward_request_encode(&request, 0, &writer);
     io_timer_start(shard->loop, &link->idle, io_now_ns(shard->loop) + IDLE_NS);
-    peer_client_ask(link->client, &writer, broker_answered, relayed);
+    peer_client_send(link->client, &writer, broker_answered, relayed);
 }

@@ -217,8 +217,8 @@ void txn_message_send(struct broker_shard *shard, const struct leader_call_batch
         batch->calls[i]->type->write(batch->calls[i], &message);
     }
     if (batch->broker_id != shard->broker_id) {
-        (void)peer_link_tell(shard->links, batch->broker_id, TELL_TRANSACTIONS_TYPE,
-                             tell_transactions_request_encode, &message);
+        (void)peer_link_notify(shard->links, batch->broker_id, TELL_TRANSACTIONS_TYPE,
+                               tell_transactions_request_encode, &message);
         return;
     }
     struct wire_writer writer;

@@ -7,7 +7,6 @@ broker_sources += files(
   'partition_compaction.c',
   'partition_compression.c',
   'partition_delete.c',
-  'partition_entrance.c',
   'partition_markers.c',
   'partition_offsets.c',
   'partition_producers.c',
@@ -21,4 +20,5 @@ broker_sources += files(
   'tombstone_floor.c',
   'tombstone_rounds.c',
   'txn_verify.c',
+  'verification_queue.c',
 )

@@ -24,7 +24,7 @@
 /* The applier writes a snapshot (the producer table) each time the log has grown by this many
  * bytes, so that a restart applies little again. */
 #define SNAPSHOT_BYTES (64u * 1024 * 1024)
-#define ROOM_BYTES_MAX (UINT64_C(64) << 20)
+#define HELD_BYTES_MAX (UINT64_C(64) << 20)
 
 static struct partition *of(struct applier *applier)
 {
@@ -51,7 +51,7 @@ static void partition_committed(struct applier *applier, uint64_t high_watermark
 {
     struct partition *partition = of(applier);
     partition_hide_forgotten(partition);
-    partition_answer_committed(partition, high_watermark);
+    partition_complete_committed(partition, high_watermark);
     partition_wake_fetches(partition);
     if (partition->hosted != NULL) {
         partition->hosted->type->committed(partition->hosted, high_watermark);
@@ -61,7 +61,7 @@ static void partition_committed(struct applier *applier, uint64_t high_watermark
 static void partition_start_moved(struct applier *applier)
 {
     struct partition *partition = of(applier);
-    partition_answer_deletes(partition);
+    partition_complete_deletes(partition);
     partition_wake_fetches(partition); /* some of them ask for deleted records */
 }
 
@@ -74,7 +74,7 @@ static void partition_saved(struct applier *applier, uint64_t saved_offset)
 {
     struct partition *partition = of(applier);
     partition->saved_offset = saved_offset;
-    partition_answer_saved(partition);
+    partition_complete_saved(partition);
 }
 
 static void partition_leadership_changed(struct applier *applier,
@@ -334,8 +334,8 @@ static struct partition *partition_new(struct broker_shard *shard,
     partition->applier.is_essential = partition->hosted != NULL && partition->hosted->is_essential;
     list_init(&partition->commits);
     list_init(&partition->saves);
-    list_init(&partition->room);
-    partition->room_bytes_max = ROOM_BYTES_MAX;
+    list_init(&partition->held);
+    partition->held_bytes_max = HELD_BYTES_MAX;
     list_init(&partition->fetches);
     list_init(&partition->offsets);
     list_init(&partition->deletes);
@@ -351,7 +351,7 @@ static struct partition *partition_new(struct broker_shard *shard,
 static void partition_free(struct partition *partition)
 {
     ensure(list_is_empty(&partition->commits) && list_is_empty(&partition->saves));
-    ensure(list_is_empty(&partition->room) && list_is_empty(&partition->fetches));
+    ensure(list_is_empty(&partition->held) && list_is_empty(&partition->fetches));
     ensure(list_is_empty(&partition->offsets));
     partition_transactions_free(&partition->transactions);
     producer_table_free(partition->producers);
@@ -378,7 +378,8 @@ static void started(void *context, enum replica_result result, struct replica_gr
         map_take(&partition->shard->partitions, partition->spec.group_id);
         partition_free(partition);
     }
-    /* Frees the partition before the answer, because the caller may then start the group again. */
+    /* Frees the partition before the response, because the caller may then start the group again.
+     */
     if (stopping != NULL) {
         stop_group(stopping);
     }
@@ -478,27 +479,27 @@ static void stop_group(struct partition_stopping *stopping)
 
 /* The controller's request and this broker's reconciler often ask for the same deletion: the second
  * joins the first.  Any other request must be repeated later. */
-static void join_stop(struct partition_stopping *stopping, const struct partition_stopping *wish)
+static void join_stop(struct partition_stopping *stopping, const struct partition_stopping *order)
 {
-    if (wish->kind != PARTITION_DELETE_GROUP || stopping->kind != PARTITION_DELETE_GROUP) {
-        wish->done(wish->context, REPLICA_BUSY);
+    if (order->kind != PARTITION_DELETE_GROUP || stopping->kind != PARTITION_DELETE_GROUP) {
+        order->done(order->context, REPLICA_BUSY);
         return;
     }
     struct stop_joined *joined = memory_allocate(sizeof(*joined));
-    *joined = (struct stop_joined){.done = wish->done, .context = wish->context};
+    *joined = (struct stop_joined){.done = order->done, .context = order->context};
     list_node_init(&joined->node);
     list_append(&stopping->joined, &joined->node);
 }
 
-static void stop_partition(const struct partition_stopping *wish)
+static void stop_partition(const struct partition_stopping *order)
 {
-    struct partition *partition = partition_find(wish->shard, wish->group_id);
+    struct partition *partition = partition_find(order->shard, order->group_id);
     if (partition != NULL && partition->stopping != NULL) {
-        join_stop(partition->stopping, wish);
+        join_stop(partition->stopping, order);
         return;
     }
     struct partition_stopping *stopping = memory_allocate(sizeof(*stopping));
-    *stopping = *wish;
+    *stopping = *order;
     list_init(&stopping->joined);
     if (partition != NULL && partition->state == PARTITION_STARTING) {
         partition->stopping = stopping;
@@ -510,20 +511,20 @@ static void stop_partition(const struct partition_stopping *wish)
 void partition_stop(struct broker_shard *shard, uint64_t group_id, bool delete_data,
                     void (*done)(void *context, enum replica_result result), void *context)
 {
-    const struct partition_stopping wish = {
+    const struct partition_stopping order = {
         .shard = shard,
         .group_id = group_id,
         .kind = delete_data ? PARTITION_DELETE_GROUP : PARTITION_KEEP_DATA,
         .done = done,
         .context = context,
     };
-    stop_partition(&wish);
+    stop_partition(&order);
 }
 
 void partition_remove(struct broker_shard *shard, uint64_t group_id, uint32_t placement,
                       void (*done)(void *context, enum replica_result result), void *context)
 {
-    const struct partition_stopping wish = {
+    const struct partition_stopping order = {
         .shard = shard,
         .group_id = group_id,
         .kind = PARTITION_REMOVE_REPLICA,
@@ -531,13 +532,13 @@ void partition_remove(struct broker_shard *shard, uint64_t group_id, uint32_t pl
         .done = done,
         .context = context,
     };
-    stop_partition(&wish);
+    stop_partition(&order);
 }
 
 void partition_quarantine(struct broker_shard *shard, const struct partition_spec *spec,
                           void (*done)(void *context, enum replica_result result), void *context)
 {
-    const struct partition_stopping wish = {
+    const struct partition_stopping order = {
         .shard = shard,
         .group_id = spec->group_id,
         .kind = PARTITION_QUARANTINE,
@@ -545,7 +546,7 @@ void partition_quarantine(struct broker_shard *shard, const struct partition_spe
         .done = done,
         .context = context,
     };
-    stop_partition(&wish);
+    stop_partition(&order);
 }
 
 struct partition *partition_find(struct broker_shard *shard, uint64_t group_id)

@@ -10,7 +10,7 @@
  *
  * Order: when the log is full, a batch waits in line, and so do all batches after it.  So the
  * batches of a connection are appended in the order in which they came.
- * Transactional batches pass partition_entrance.c before, which keeps the order of each producer.
+ * Transactional batches pass verification_queue.c before, which keeps the order of each producer.
  *
  * Gaps: clients send several batches ahead.  Suppose that a leader refused the first batch for the
  * moment, and judged the second a moment later.  The second would take the place of the first, or
@@ -21,7 +21,7 @@
  *   - batches wait in line while the leader is elected but not ready;
  *   - the batches behind a refused one get NOT_LEADER_OR_FOLLOWER (producer/refusals.c), and the
  *     client sends everything again, in order;
- *   - for a while after an election or a start, every gap gets this answer;
+ *   - for a while after an election or a start, every gap gets this response;
  *   - a leader asks a majority whether it still leads before it reports a gap: a replaced leader
  *     sees gaps where its successor has appended.
  *
@@ -62,21 +62,21 @@ static void hold(struct partition *partition, struct produce_item *item)
 {
     require(item->holder == NULL && !list_is_linked(&item->node));
     item->holder = partition;
-    partition->room_bytes += item->batch.total_bytes;
-    list_append(&partition->room, &item->node);
+    partition->held_bytes += item->batch.total_bytes;
+    list_append(&partition->held, &item->node);
 }
 
 static void leave_list(struct produce_item *item)
 {
     list_remove(&item->node);
     if (item->holder != NULL) {
-        ensure(item->holder->room_bytes >= item->batch.total_bytes);
-        item->holder->room_bytes -= item->batch.total_bytes;
+        ensure(item->holder->held_bytes >= item->batch.total_bytes);
+        item->holder->held_bytes -= item->batch.total_bytes;
         item->holder = NULL;
     }
 }
 
-/* ---- Answers ---- */
+/* ---- Completion ---- */
 
 static void note_refusal(const struct produce_item *item)
 {
@@ -86,10 +86,10 @@ static void note_refusal(const struct produce_item *item)
     }
 }
 
-static void answer(struct produce_item *item, enum wire_error error, const char *message)
+static void complete(struct produce_item *item, enum wire_error error, const char *message)
 {
     leave_list(item);
-    partition_withdraw_entrant(&item->entrant);
+    pending_write_withdraw(&item->pending);
     buf_release(item->recompressed);
     item->recompressed = NULL;
     item->head.error = error;
@@ -103,17 +103,17 @@ static void answer(struct produce_item *item, enum wire_error error, const char 
     scatter_item_done(&item->head);
 }
 
-static void answer_not_leader(const struct partition *partition, struct produce_item *item)
+static void complete_not_leader(const struct partition *partition, struct produce_item *item)
 {
     item->head.leader = partition->leadership.leader;
     item->head.term = partition->leadership.term;
-    answer(item, WIRE_ERROR_NOT_LEADER_OR_FOLLOWER, NULL);
+    complete(item, WIRE_ERROR_NOT_LEADER_OR_FOLLOWER, NULL);
 }
 
-static void answer_appended(const struct partition *partition, struct produce_item *item)
+static void complete_appended(const struct partition *partition, struct produce_item *item)
 {
     item->log_start_offset = (int64_t)log_start_offset(replica_group_log(partition->group));
-    answer(item, WIRE_ERROR_NONE, NULL);
+    complete(item, WIRE_ERROR_NONE, NULL);
 }
 
 /* ---- Checks before the append ---- */
@@ -140,8 +140,8 @@ static bool timestamps_are_in_bounds(const struct partition_rules *rules,
            is_in_bounds(rules, batch->max_timestamp, now_ms);
 }
 
-/* A majority always flushes before the answer.  So min.insync.replicas adds a condition only above
- * the majority: then this many replicas must be in sync when the batch is appended. */
+/* A majority always flushes before the response.  So min.insync.replicas adds a condition only
+ * above the majority: then this many replicas must be in sync when the batch is appended. */
 static bool has_insync_replicas(const struct partition *partition)
 {
     uint32_t min = partition->rules.insync_replicas_min;
@@ -166,7 +166,7 @@ static enum wire_error check(const struct partition *partition, struct produce_i
     if (error != WIRE_ERROR_NONE) {
         return error;
     }
-    if (partition->shard->is_short_of_room) {
+    if (partition->shard->is_short_of_space) {
         *message = "The leader's disk is nearly full.";
         return WIRE_ERROR_KAFKA_STORAGE_ERROR;
     }
@@ -190,9 +190,9 @@ static enum wire_error check(const struct partition *partition, struct produce_i
 /* ---- The append ---- */
 
 enum append_outcome {
-    APPEND_DONE,   /* appended or refused: the item has left the line */
-    APPEND_ASKING, /* first in line until a majority has confirmed this leader */
-    APPEND_LATER,  /* the log is full, or the leader is not ready: the item stays where it is */
+    APPEND_DONE,     /* appended or refused: the item has left the line */
+    APPEND_CHECKING, /* first in line until a majority has confirmed this leader */
+    APPEND_LATER,    /* the log is full, or the leader is not ready: the item stays where it is */
 };
 
 /* Keeps the list ascending: a duplicate may belong before items that already wait. */
@@ -221,7 +221,7 @@ static void wait_until_safe(struct partition *partition, struct produce_item *it
     bool is_safe = request_of(item)->acks == 0 || last < high_watermark ||
                    (request_of(item)->acks == 1 && last < partition->saved_offset);
     if (is_safe) {
-        answer_appended(partition, item);
+        complete_appended(partition, item);
     } else {
         insert_by_offset(request_of(item)->acks == 1 ? &partition->saves : &partition->commits,
                          item);
@@ -256,7 +256,7 @@ static enum append_outcome propose(struct partition *partition, struct produce_i
     case REPLICA_BUSY:      /* this broker stops and is handing the leadership over */
         return APPEND_LATER;
     case REPLICA_NOT_LEADER:
-        answer_not_leader(partition, item);
+        complete_not_leader(partition, item);
         return APPEND_DONE;
     case REPLICA_INVALID_GROUP_ID:
     case REPLICA_ALREADY_RUNNING:
@@ -268,7 +268,7 @@ static enum append_outcome propose(struct partition *partition, struct produce_i
     case REPLICA_DISK_FAILED:
     case REPLICA_NO_FILES:
     case REPLICA_BAD_REQUEST:
-        answer(item, replica_error(result), replica_result_text(result));
+        complete(item, replica_error(result), replica_result_text(result));
         return APPEND_DONE;
     }
     producer_appended(partition->producers, batch, (int64_t)base_offset);
@@ -307,7 +307,7 @@ static bool has_just_begun_to_serve(const struct partition *partition)
 
 static const char does_not_follow[] = "The batch does not follow the producer's last one.";
 
-static void answer_refused(struct produce_item *item, enum wire_error error)
+static void complete_refused(struct produce_item *item, enum wire_error error)
 {
     const char *message = does_not_follow;
     if (error == WIRE_ERROR_INVALID_TXN_STATE) {
@@ -315,10 +315,10 @@ static void answer_refused(struct produce_item *item, enum wire_error error)
     } else if (error == WIRE_ERROR_UNKNOWN_PRODUCER_ID) {
         message = "The batch has a sequence number of a transaction that has ended.";
     }
-    answer(item, error, message);
+    complete(item, error, message);
 }
 
-struct gap_question {
+struct leader_check {
     struct broker_shard *shard;
     uint64_t group_id;
     uint64_t number;
@@ -327,16 +327,16 @@ struct gap_question {
 
 static void lead_judged(void *context, bool is_leader)
 {
-    struct gap_question *question = context;
-    struct partition *partition = partition_find(question->shard, question->group_id);
-    struct produce_item *item = partition == NULL ? NULL : first_item(&partition->room);
-    bool is_asked_for = item != NULL && item->question_number == question->number;
-    enum wire_error error = question->error;
-    memory_free(question);
-    if (is_asked_for && is_leader) {
-        answer_refused(item, error);
-    } else if (is_asked_for) {
-        answer_not_leader(partition, item);
+    struct leader_check *check = context;
+    struct partition *partition = partition_find(check->shard, check->group_id);
+    struct produce_item *item = partition == NULL ? NULL : first_item(&partition->held);
+    bool is_checked = item != NULL && item->leader_check_number == check->number;
+    enum wire_error error = check->error;
+    memory_free(check);
+    if (is_checked && is_leader) {
+        complete_refused(item, error);
+    } else if (is_checked) {
+        complete_not_leader(partition, item);
     }
     if (partition != NULL) {
         partition_append_held(partition);
@@ -344,21 +344,21 @@ static void lead_judged(void *context, bool is_leader)
 }
 
 /* Keeps the item first in line until a majority has confirmed this leader. */
-static enum append_outcome question_gap(struct partition *partition, struct produce_item *item,
-                                        enum wire_error error)
+static enum append_outcome check_gap(struct partition *partition, struct produce_item *item,
+                                     enum wire_error error)
 {
-    if (item->question_number != 0) {
-        return APPEND_ASKING;
+    if (item->leader_check_number != 0) {
+        return APPEND_CHECKING;
     }
     if (item->holder == NULL) {
         hold(partition, item);
     }
-    struct gap_question *question = memory_allocate(sizeof *question);
-    *question = (struct gap_question){partition->shard, partition->spec.group_id,
-                                      ++partition->questions, error};
-    item->question_number = question->number;
-    replica_read_barrier(partition->group, lead_judged, question);
-    return APPEND_ASKING;
+    struct leader_check *check = memory_allocate(sizeof *check);
+    *check = (struct leader_check){partition->shard, partition->spec.group_id,
+                                   ++partition->leader_checks, error};
+    item->leader_check_number = check->number;
+    replica_read_barrier(partition->group, lead_judged, check);
+    return APPEND_CHECKING;
 }
 
 /* Returns true when the client may still send an earlier batch of the item's producer. */
@@ -369,7 +369,7 @@ static bool is_early(const struct partition *partition, const struct produce_ite
             producer_misses_batches(partition->producers, &item->batch));
 }
 
-/* In the second protocol each transaction has a new epoch, and so begins with sequence 0. */
+/* In transactions v2 each transaction has a new epoch, and so begins with sequence 0. */
 static bool lacks_begin_of_transaction(const struct partition *partition,
                                        const struct produce_item *item)
 {
@@ -387,7 +387,7 @@ static enum append_outcome try_append(struct partition *partition, struct produc
     }
     enum wire_error error = check(partition, item, &message);
     if (error != WIRE_ERROR_NONE) {
-        answer(item, error, message);
+        complete(item, error, message);
         return APPEND_DONE;
     }
     if (partition->rules.compacts ||
@@ -395,11 +395,11 @@ static enum append_outcome try_append(struct partition *partition, struct produc
         producer_assume_fillers(partition->producers);
     }
     if (is_early(partition, item)) {
-        answer_not_leader(partition, item);
+        complete_not_leader(partition, item);
         return APPEND_DONE;
     }
     if (lacks_begin_of_transaction(partition, item)) {
-        return question_gap(partition, item, WIRE_ERROR_OUT_OF_ORDER_SEQUENCE_NUMBER);
+        return check_gap(partition, item, WIRE_ERROR_OUT_OF_ORDER_SEQUENCE_NUMBER);
     }
     item->append_time_ms = -1;
     switch (producer_check(partition->producers, &item->batch, &known_offset, &item->append_time_ms,
@@ -407,13 +407,13 @@ static enum append_outcome try_append(struct partition *partition, struct produc
     case PRODUCER_REFUSED:
         if (error == WIRE_ERROR_OUT_OF_ORDER_SEQUENCE_NUMBER ||
             error == WIRE_ERROR_INVALID_TXN_STATE) {
-            return question_gap(partition, item, error);
+            return check_gap(partition, item, error);
         }
         if (error ==
             WIRE_ERROR_UNKNOWN_PRODUCER_ID) { /* Java's client repeats it without a start */
             item->log_start_offset = (int64_t)log_start_offset(replica_group_log(partition->group));
         }
-        answer_refused(item, error);
+        complete_refused(item, error);
         return APPEND_DONE;
     case PRODUCER_DUPLICATE:
         set_place(item, known_offset);
@@ -422,7 +422,7 @@ static enum append_outcome try_append(struct partition *partition, struct produc
     case PRODUCER_APPEND:
         if (wire_batch_is_transactional(&item->batch) && !item->is_verified) {
             /* The batch gets a new verification when the client sends it again. */
-            answer(item, WIRE_ERROR_NOT_ENOUGH_REPLICAS, "A marker has overtaken the batch.");
+            complete(item, WIRE_ERROR_NOT_ENOUGH_REPLICAS, "A marker has overtaken the batch.");
             return APPEND_DONE;
         }
         return propose(partition, item);
@@ -432,12 +432,12 @@ static enum append_outcome try_append(struct partition *partition, struct produc
 
 static void append_or_hold(struct partition *partition, struct produce_item *item)
 {
-    if (list_is_empty(&partition->room) && try_append(partition, item) != APPEND_LATER) {
+    if (list_is_empty(&partition->held) && try_append(partition, item) != APPEND_LATER) {
         return;
     }
-    if (partition->room_bytes > partition->room_bytes_max) {
-        answer(item, WIRE_ERROR_NOT_ENOUGH_REPLICAS,
-               "Too many writes already wait for the replicas.");
+    if (partition->held_bytes > partition->held_bytes_max) {
+        complete(item, WIRE_ERROR_NOT_ENOUGH_REPLICAS,
+                 "Too many writes already wait for the replicas.");
     } else {
         hold(partition, item);
     }
@@ -445,7 +445,7 @@ static void append_or_hold(struct partition *partition, struct produce_item *ite
 
 /* ---- Transactions ---- */
 
-static const char *entrance_message(enum wire_error error)
+static const char *verification_message(enum wire_error error)
 {
     static const struct {
         enum wire_error error;
@@ -469,31 +469,31 @@ static const char *entrance_message(enum wire_error error)
     return NULL;
 }
 
-static void entered(struct partition_entrant *entrant, enum wire_error error)
+static void verified(struct pending_write *pending, enum wire_error error)
 {
-    struct produce_item *item = container_of(entrant, struct produce_item, entrant);
+    struct produce_item *item = container_of(pending, struct produce_item, pending);
     struct partition *partition = partition_of_item(&item->head);
     if (error == WIRE_ERROR_NONE) {
         item->is_verified = true;
         append_or_hold(partition, item);
     } else if (error == WIRE_ERROR_NOT_LEADER_OR_FOLLOWER) {
-        answer_not_leader(partition, item);
+        complete_not_leader(partition, item);
     } else {
-        answer(item, error, entrance_message(error));
+        complete(item, error, verification_message(error));
     }
 }
 
 static void enter_transaction(struct partition *partition, struct produce_item *item)
 {
     const struct wire_batch *batch = &item->batch;
-    item->entrant = (struct partition_entrant){
+    item->pending = (struct pending_write){
         .transactional_id = request_of(item)->transactional_id,
         .producer_id = batch->producer_id,
         .producer_epoch = batch->producer_epoch,
         .adds_partition = request_of(item)->adds_partitions,
-        .done = entered,
+        .done = verified,
     };
-    partition_enter_transaction(partition, &item->entrant);
+    partition_enter_transaction(partition, &item->pending);
 }
 
 /* ---- An item ---- */
@@ -503,15 +503,15 @@ static void append(struct scatter_item *head)
     struct produce_item *item = container_of(head, struct produce_item, head);
     struct partition *partition = partition_of_item(head);
     list_node_init(&item->node);
-    list_node_init(&item->entrant.node);
+    list_node_init(&item->pending.node);
     if (partition == NULL) {
-        answer(item, WIRE_ERROR_NOT_LEADER_OR_FOLLOWER, NULL);
+        complete(item, WIRE_ERROR_NOT_LEADER_OR_FOLLOWER, NULL);
         return;
     }
     producer_arrived(partition->producers, &item->batch);
     const char *problem = partition_judge_compressed(partition, item);
     if (problem != NULL) {
-        answer(item, WIRE_ERROR_INVALID_RECORD, problem);
+        complete(item, WIRE_ERROR_INVALID_RECORD, problem);
     } else if (wire_batch_is_transactional(&item->batch)) {
         enter_transaction(partition, item);
     } else {
@@ -523,12 +523,12 @@ static void expire(struct scatter_item *head)
 {
     struct produce_item *item = container_of(head, struct produce_item, head);
     if (item->holder != NULL) {
-        answer(item, WIRE_ERROR_NOT_ENOUGH_REPLICAS, "The replicas did not catch up in time.");
-    } else if (list_is_linked(&item->entrant.node)) {
-        entered(&item->entrant, WIRE_ERROR_COORDINATOR_NOT_AVAILABLE);
+        complete(item, WIRE_ERROR_NOT_ENOUGH_REPLICAS, "The replicas did not catch up in time.");
+    } else if (list_is_linked(&item->pending.node)) {
+        verified(&item->pending, WIRE_ERROR_COORDINATOR_NOT_AVAILABLE);
     } else {
-        answer(item, WIRE_ERROR_REQUEST_TIMED_OUT,
-               "The batch was not committed in time, but may still be committed later.");
+        complete(item, WIRE_ERROR_REQUEST_TIMED_OUT,
+                 "The batch was not committed in time, but may still be committed later.");
     }
 }
 
@@ -541,21 +541,21 @@ const struct scatter_type produce_scatter_type = {
 
 /* ---- What the group tells ---- */
 
-static void answer_below(struct partition *partition, struct list *list, uint64_t end_offset)
+static void complete_below(struct partition *partition, struct list *list, uint64_t end_offset)
 {
-    /* An answer can start the connection's next request, which may change the list: start over each
-     * time. */
+    /* A response can start the connection's next request, which may change the list: start over
+     * each time. */
     struct produce_item *item;
     while ((item = first_item(list)) != NULL && (uint64_t)item->last_offset < end_offset) {
-        answer_appended(partition, item);
+        complete_appended(partition, item);
     }
 }
 
-void partition_answer_committed(struct partition *partition, uint64_t high_watermark)
+void partition_complete_committed(struct partition *partition, uint64_t high_watermark)
 {
-    partition_answer_markers(partition, high_watermark);
-    answer_below(partition, &partition->commits, high_watermark);
-    answer_below(partition, &partition->saves, high_watermark);
+    partition_complete_markers(partition, high_watermark);
+    complete_below(partition, &partition->commits, high_watermark);
+    complete_below(partition, &partition->saves, high_watermark);
     partition_append_held(partition);
 }
 
@@ -563,14 +563,14 @@ void partition_append_held(struct partition *partition)
 {
     partition_append_held_markers(partition);
     struct produce_item *item;
-    while ((item = first_item(&partition->room)) != NULL &&
+    while ((item = first_item(&partition->held)) != NULL &&
            try_append(partition, item) == APPEND_DONE) {
     }
 }
 
-void partition_answer_saved(struct partition *partition)
+void partition_complete_saved(struct partition *partition)
 {
-    answer_below(partition, &partition->saves, partition->saved_offset);
+    complete_below(partition, &partition->saves, partition->saved_offset);
 }
 
 void partition_fail_produces(struct partition *partition)
@@ -578,14 +578,14 @@ void partition_fail_produces(struct partition *partition)
     static const char fate_is_open[] = "Leadership was lost while the batch was being committed.";
     struct produce_item *item;
     while ((item = first_item(&partition->commits)) != NULL) {
-        answer(item, WIRE_ERROR_REQUEST_TIMED_OUT, fate_is_open);
+        complete(item, WIRE_ERROR_REQUEST_TIMED_OUT, fate_is_open);
     }
     while ((item = first_item(&partition->saves)) != NULL) {
-        answer(item, WIRE_ERROR_REQUEST_TIMED_OUT, fate_is_open);
+        complete(item, WIRE_ERROR_REQUEST_TIMED_OUT, fate_is_open);
     }
-    while ((item = first_item(&partition->room)) != NULL) {
-        answer_not_leader(partition, item);
+    while ((item = first_item(&partition->held)) != NULL) {
+        complete_not_leader(partition, item);
     }
-    partition_fail_entrants(partition);
+    partition_fail_pending_writes(partition);
     partition_fail_markers(partition);
 }

@@ -50,8 +50,8 @@ static uint64_t applied_index(const struct partition *partition)
                             partition_decided_offset(partition));
 }
 
-/* Returns the partition with the largest uncompacted share among those that are due, or NULL.  Also
- * counts the compacted and uncompacted bytes. */
+/* Returns the partition with the largest uncompacted fraction among those that are due, or NULL.
+ * Also counts the compacted and uncompacted bytes. */
 static struct partition *choose(struct broker_shard *shard)
 {
     struct partition *chosen = NULL;

@@ -4,7 +4,7 @@
  * topic, and limits which records its compaction may remove.
  *
  * The compactor works on one partition at a time: the one whose uncompacted part is the largest
- * share of its log.  Each replica compacts its own log, whether or not it leads.
+ * fraction of its log.  Each replica compacts its own log, whether or not it leads.
  *
  * Locality: one for each shard, used on that shard only.
  */

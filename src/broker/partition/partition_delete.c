@@ -17,7 +17,7 @@
 
 #include <string.h>
 
-static void answer(struct delete_item *item, enum wire_error error, int64_t low_watermark)
+static void complete(struct delete_item *item, enum wire_error error, int64_t low_watermark)
 {
     list_remove(&item->node);
     item->head.error = error;
@@ -27,7 +27,7 @@ static void answer(struct delete_item *item, enum wire_error error, int64_t low_
 
 static void refuse(struct delete_item *item, enum wire_error error)
 {
-    answer(item, error, -1);
+    complete(item, error, -1);
 }
 
 /* Returns the error that forbids the deletion, or NONE.  Replaces an offset of -1 by the high
@@ -74,7 +74,7 @@ static void begin(struct scatter_item *head)
     }
     int64_t start_offset = (int64_t)log_start_offset(replica_group_log(partition->group));
     if (item->offset <= start_offset) {
-        answer(item, WIRE_ERROR_NONE, start_offset);
+        complete(item, WIRE_ERROR_NONE, start_offset);
         return;
     }
     if (!is_proposed(partition, item->offset)) {
@@ -100,7 +100,7 @@ const struct scatter_type delete_scatter_type = {
 };
 
 /* Answers the items that wait for a start up to this offset; error NONE: the start has moved. */
-static void answer_waiting(struct partition *partition, int64_t offset, enum wire_error error)
+static void complete_waiting(struct partition *partition, int64_t offset, enum wire_error error)
 {
     struct list waiting;
     struct list_node *node = NULL;
@@ -113,7 +113,7 @@ static void answer_waiting(struct partition *partition, int64_t offset, enum wir
         if (item->offset > offset) {
             list_append(&partition->deletes, node);
         } else if (error == WIRE_ERROR_NONE) {
-            answer(item, error, offset);
+            complete(item, error, offset);
         } else {
             (void)partition_leads(partition, &item->head); /* the leader */
             refuse(item, error);
@@ -121,13 +121,13 @@ static void answer_waiting(struct partition *partition, int64_t offset, enum wir
     }
 }
 
-void partition_answer_deletes(struct partition *partition)
+void partition_complete_deletes(struct partition *partition)
 {
-    answer_waiting(partition, (int64_t)log_start_offset(replica_group_log(partition->group)),
-                   WIRE_ERROR_NONE);
+    complete_waiting(partition, (int64_t)log_start_offset(replica_group_log(partition->group)),
+                     WIRE_ERROR_NONE);
 }
 
 void partition_fail_deletes(struct partition *partition)
 {
-    answer_waiting(partition, INT64_MAX, WIRE_ERROR_NOT_LEADER_OR_FOLLOWER);
+    complete_waiting(partition, INT64_MAX, WIRE_ERROR_NOT_LEADER_OR_FOLLOWER);
 }

@@ -22,7 +22,7 @@ static struct marker_item *first_item(const struct list *list)
     return node == NULL ? NULL : container_of(node, struct marker_item, node);
 }
 
-static void answer(struct marker_item *item, enum wire_error error)
+static void complete(struct marker_item *item, enum wire_error error)
 {
     list_remove(&item->node);
     item->head.error = error;
@@ -51,7 +51,7 @@ static enum replica_result propose(struct partition *partition, struct marker_it
         struct wire_batch batch;
         (void)wire_batch_read(&batch, buf->data, buf->length_bytes);
         producer_appended(partition->producers, &batch, (int64_t)offset);
-        /* A marker of the second protocol often arrives while the next transaction is verified. */
+        /* A marker of transactions v2 often arrives while the next transaction is verified. */
         partition_void_verifications(partition, marker.producer_id,
                                      bumps_epoch(item) ? marker.producer_epoch - 1 : INT16_MAX);
         item->end_offset = offset + 1;
@@ -61,11 +61,11 @@ static enum replica_result propose(struct partition *partition, struct marker_it
 }
 
 /* A verdict that rests on uncommitted batches would be wrong if they were lost. */
-static void answer_when_committed(struct partition *partition, struct marker_item *item,
-                                  enum wire_error error)
+static void complete_when_committed(struct partition *partition, struct marker_item *item,
+                                    enum wire_error error)
 {
     if (item->end_offset <= replica_high_watermark(partition->group)) {
-        answer(item, error);
+        complete(item, error);
         return;
     }
     item->head.error = error;
@@ -81,7 +81,7 @@ static bool try_append(struct partition *partition, struct marker_item *item)
     }
     enum wire_error error = partition_leads(partition, &item->head);
     if (error != WIRE_ERROR_NONE) {
-        answer(item, error);
+        complete(item, error);
         return true;
     }
     enum producer_verdict verdict = producer_check_marker(
@@ -91,9 +91,9 @@ static bool try_append(struct partition *partition, struct marker_item *item)
         return false;
     }
     if (result == REPLICA_OK) {
-        answer_when_committed(partition, item, error);
+        complete_when_committed(partition, item, error);
     } else {
-        answer(item, replica_error(result));
+        complete(item, replica_error(result));
     }
     return true;
 }
@@ -106,9 +106,9 @@ static void begin(struct scatter_item *head)
     struct partition *partition = partition_of_item(head);
     list_node_init(&item->node);
     if (item->marker.producer_id < 0 || item->marker.producer_epoch < 0) {
-        answer(item, WIRE_ERROR_INVALID_PRODUCER_EPOCH);
+        complete(item, WIRE_ERROR_INVALID_PRODUCER_EPOCH);
     } else if (partition == NULL) {
-        answer(item, WIRE_ERROR_NOT_LEADER_OR_FOLLOWER);
+        complete(item, WIRE_ERROR_NOT_LEADER_OR_FOLLOWER);
     } else if (!try_append(partition, item)) {
         list_append(&partition->transactions.markers_held, &item->node);
     }
@@ -116,7 +116,7 @@ static void begin(struct scatter_item *head)
 
 static void expire(struct scatter_item *head)
 {
-    answer(container_of(head, struct marker_item, head), WIRE_ERROR_REQUEST_TIMED_OUT);
+    complete(container_of(head, struct marker_item, head), WIRE_ERROR_REQUEST_TIMED_OUT);
 }
 
 const struct scatter_type marker_scatter_type = {
@@ -135,12 +135,12 @@ void partition_append_held_markers(struct partition *partition)
     }
 }
 
-void partition_answer_markers(struct partition *partition, uint64_t high_watermark)
+void partition_complete_markers(struct partition *partition, uint64_t high_watermark)
 {
     struct marker_item *item;
     while ((item = first_item(&partition->transactions.markers_appended)) != NULL &&
            item->end_offset <= high_watermark) {
-        answer(item, item->head.error);
+        complete(item, item->head.error);
     }
 }
 
@@ -150,6 +150,6 @@ void partition_fail_markers(struct partition *partition)
     while ((item = first_item(&partition->transactions.markers_appended)) != NULL ||
            (item = first_item(&partition->transactions.markers_held)) != NULL) {
         (void)partition_leads(partition, &item->head); /* names the leader */
-        answer(item, WIRE_ERROR_NOT_LEADER_OR_FOLLOWER);
+        complete(item, WIRE_ERROR_NOT_LEADER_OR_FOLLOWER);
     }
 }

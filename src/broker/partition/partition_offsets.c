@@ -44,7 +44,7 @@ static void find_nothing(struct offset_item *item)
     item->found_epoch = -1;
 }
 
-static void answer(struct offset_item *item, enum wire_error error)
+static void complete(struct offset_item *item, enum wire_error error)
 {
     item->head.error = error;
     if (error != WIRE_ERROR_NONE) {
@@ -102,8 +102,8 @@ bool partition_epoch_end(const struct partition *partition, int32_t epoch, int32
 /* ---- Inside a batch ---- */
 
 /* Finds the first record at or after the time, not before the log's start.  If the batch's header
- * promises a later timestamp than its records have, the answer is the batch's first offset: reading
- * a little more is better than missing a record. */
+ * promises a later timestamp than its records have, the result is the batch's first offset:
+ * reading a little more is better than missing a record. */
 static void search_batch(struct offset_item *item, const struct wire_batch *batch)
 {
     int64_t start = (int64_t)item->log_start_offset;
@@ -144,7 +144,7 @@ static void end_search(struct offset_item *item, enum wire_error error)
         }
         part->is_beginning_searches = false;
     }
-    answer(item, error);
+    complete(item, error);
 }
 
 static void search_run(struct io_work *work)
@@ -254,13 +254,13 @@ static void find(const struct partition *partition, struct offset_item *item)
         break;
     default:
         if (item->timestamp_ms < 0) {
-            answer(item, WIRE_ERROR_UNSUPPORTED_VERSION);
+            complete(item, WIRE_ERROR_UNSUPPORTED_VERSION);
         } else {
             find_time(partition, item, item->timestamp_ms);
         }
         return;
     }
-    answer(item, WIRE_ERROR_NONE);
+    complete(item, WIRE_ERROR_NONE);
 }
 
 /* Answers with the end of the log only if this broker was still the leader after the request came.
@@ -277,18 +277,18 @@ static void lead_confirmed(void *context, bool confirmed)
     if (error == WIRE_ERROR_NONE) {
         find(partition, item);
     } else {
-        answer(item, error);
+        complete(item, error);
     }
 }
 
 /* A request waits while the leader is taking over, as a produce or a fetch does.  Clients ask for
- * the ends of a log once, and some of them treat a refusal as the answer.  The wait ends with the
+ * the ends of a log once, and some of them treat a refusal as the response.  The wait ends with the
  * election, whatever its result. */
 static void begin(struct offset_item *item)
 {
     struct partition *partition = partition_of_item(&item->head);
     if (partition == NULL) {
-        answer(item, WIRE_ERROR_NOT_LEADER_OR_FOLLOWER);
+        complete(item, WIRE_ERROR_NOT_LEADER_OR_FOLLOWER);
         return;
     }
     enum wire_error error = partition_leads(partition, &item->head);
@@ -300,7 +300,7 @@ static void begin(struct offset_item *item)
         error = partition_check_epoch(partition, item->current_leader_epoch, &item->head);
     }
     if (error != WIRE_ERROR_NONE) {
-        answer(item, error);
+        complete(item, error);
     } else if (item->timestamp_ms == OFFSET_LATEST || item->timestamp_ms == OFFSET_OF_EPOCH_END) {
         replica_read_barrier(partition->group, lead_confirmed, item);
     } else {
@@ -337,7 +337,7 @@ static void drop_searches(struct scatter_part *part)
     struct list *searches = &container_of(part, struct offset_part, part)->searches;
     struct list_node *node = NULL;
     while ((node = list_take_first(searches)) != NULL) {
-        answer(container_of(node, struct offset_item, node), WIRE_ERROR_REQUEST_TIMED_OUT);
+        complete(container_of(node, struct offset_item, node), WIRE_ERROR_REQUEST_TIMED_OUT);
     }
 }
 

@@ -322,7 +322,7 @@ static void wait_for_data(struct fetch_part *part)
     arena_reset(&part->part.arena);
 }
 
-static void answer(struct scatter_part *part, uint64_t bytes)
+static void complete(struct scatter_part *part, uint64_t bytes)
 {
     scatter_for_each_item(part, head)
     {
@@ -357,7 +357,7 @@ static void read_part(struct fetch_part *part)
     bool is_enough = is_due(&part->part) || found.is_final ||
                      found.bytes * request->scatter.part_count >= request->bytes_min;
     if (is_enough && part->loading == 0) {
-        answer(&part->part, found.bytes);
+        complete(&part->part, found.bytes);
     } else {
         wait_for_data(part);
     }

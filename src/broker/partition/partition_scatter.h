@@ -12,7 +12,7 @@
 
 #include "base/buf.h"
 #include "base/list.h"
-#include "broker/partition/partition_entrance.h"
+#include "broker/partition/verification_queue.h"
 #include "broker/route/scatter.h"
 #include "broker/state/shard_service.h"
 #include "io/loop.h"
@@ -44,11 +44,11 @@ struct produce_item {
     int64_t log_start_offset;
     struct buf *recompressed; /* holds data when the topic uses another compression; a reference */
     struct partition *holder; /* the partition in which the item waits for space, else NULL */
-    /* Number of the question to a majority whether this broker still leads (partition_append.c),
-     * asked because the batch does not follow the producer's last one. 0: not asked. */
-    uint64_t question_number;
-    struct partition_entrant entrant; /* of a transactional batch */
-    bool is_verified;                 /* a marker for its transaction is still to come */
+    /* Number of the check with a majority whether this broker still leads (partition_append.c),
+     * made because the batch does not follow the producer's last one. 0: not checked. */
+    uint64_t leader_check_number;
+    struct pending_write pending; /* of a transactional batch */
+    bool is_verified;             /* a marker for its transaction is still to come */
 };
 
 /* The request, as all its parts see it.  A batch that is not safe at the deadline fails. */

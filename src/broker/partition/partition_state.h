@@ -73,11 +73,11 @@ struct partition {
     uint64_t saved_offset; /* offsets below are flushed here */
     struct list commits;   /* produce items that wait for the majority (acks=-1) */
     struct list saves;     /* produce items that wait for this broker's flush (acks=1) */
-    struct list room; /* produce items that are not appended yet: they wait for space in the log, or
+    struct list held; /* produce items that are not appended yet: they wait for space in the log, or
                          for the leader to be ready */
-    uint64_t room_bytes;       /* Invariant: the sum of their batches */
-    uint64_t room_bytes_max;   /* beyond this limit, batches are refused for the moment */
-    uint64_t questions;        /* numbers the questions who leads (partition_append.c) */
+    uint64_t held_bytes;       /* Invariant: the sum of their batches */
+    uint64_t held_bytes_max;   /* beyond this limit, batches are refused for the moment */
+    uint64_t leader_checks;    /* numbers the checks of the leadership (partition_append.c) */
     struct list fetches;       /* fetch items that wait for data */
     uint64_t fetch_pass;       /* the shard's last one that has read here */
     uint32_t fetch_pass_items; /* items of that pass that name this partition */
@@ -111,9 +111,9 @@ enum wire_error partition_check_epoch(const struct partition *partition, int32_t
 bool partition_epoch_end(const struct partition *partition, int32_t epoch, int32_t *epoch_found,
                          int64_t *end_offset);
 
-/* Answer the items that waited for the committed or the flushed offset to move, or for space. */
-void partition_answer_committed(struct partition *partition, uint64_t high_watermark);
-void partition_answer_saved(struct partition *partition);
+/* Complete the items that waited for the committed or the flushed offset to move, or for space. */
+void partition_complete_committed(struct partition *partition, uint64_t high_watermark);
+void partition_complete_saved(struct partition *partition);
 /* Appends or refuses waiting batches, as far as possible now. */
 void partition_append_held(struct partition *partition);
 /* Forgets silent producers.  wall_ms: the time for deletions by age; 0: unknown. */
@@ -122,7 +122,7 @@ void partition_expire_producers(struct partition *partition, int64_t wall_ms);
 void partition_fail_produces(struct partition *partition);
 void partition_fail_deletes(struct partition *partition);
 /* Call this when the log's start has moved. */
-void partition_answer_deletes(struct partition *partition);
+void partition_complete_deletes(struct partition *partition);
 /* Call this when the high watermark or the leadership has changed. */
 void partition_wake_fetches(struct partition *partition);
 /* Call this when the leadership has changed.  Finds the offsets for waiting requests, or answers

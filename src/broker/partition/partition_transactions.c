@@ -17,17 +17,18 @@
 void partition_transactions_init(struct partition_transactions *transactions)
 {
     *transactions = (struct partition_transactions){.oldest_offset = -1};
-    list_init(&transactions->entrances);
-    map_init(&transactions->entrance_by_id);
+    list_init(&transactions->verification_queues);
+    map_init(&transactions->queue_by_producer_id);
     list_init(&transactions->markers_held);
     list_init(&transactions->markers_appended);
 }
 
 void partition_transactions_free(struct partition_transactions *transactions)
 {
-    ensure(list_is_empty(&transactions->entrances) && list_is_empty(&transactions->markers_held));
+    ensure(list_is_empty(&transactions->verification_queues) &&
+           list_is_empty(&transactions->markers_held));
     ensure(list_is_empty(&transactions->markers_appended));
-    map_free(&transactions->entrance_by_id);
+    map_free(&transactions->queue_by_producer_id);
 }
 
 /* ---- Offsets ---- */

@@ -5,7 +5,7 @@
  *
  * Locality: the shard of the partition.
  *
- * Private: other folders use partition_entrance.h and partition_markers.h.
+ * Private: other folders use verification_queue.h and partition_markers.h.
  */
 #ifndef BROKER_PARTITION_PARTITION_TRANSACTIONS_H
 #define BROKER_PARTITION_PARTITION_TRANSACTIONS_H
@@ -20,11 +20,11 @@ struct broker_shard;
 struct partition;
 
 struct partition_transactions {
-    struct list entrances;        /* of producers that wait for their coordinators */
-    struct map entrance_by_id;    /* the same by producer id */
-    struct list markers_held;     /* wait for space in the log, or for the leader to be ready */
-    struct list markers_appended; /* wait for the majority */
-    int64_t oldest_offset;        /* of the oldest open transaction at the last count; -1: none */
+    struct list verification_queues; /* of producers that wait for their coordinators */
+    struct map queue_by_producer_id; /* the same by producer id */
+    struct list markers_held;        /* wait for space in the log, or for the leader to be ready */
+    struct list markers_appended;    /* wait for the majority */
+    int64_t oldest_offset;    /* of the oldest open transaction at the last count; -1: none */
     uint64_t oldest_since_ns; /* time of the first count that found this transaction the oldest */
     bool is_late;             /* at the last count */
 };
@@ -45,9 +45,9 @@ void partition_count_transactions(struct broker_shard *shard);
 /* Voids the verifications of a producer's epochs up to this one, because a marker was appended. */
 void partition_void_verifications(struct partition *partition, int64_t producer_id, int32_t epoch);
 void partition_append_held_markers(struct partition *partition);
-void partition_answer_markers(struct partition *partition, uint64_t high_watermark);
+void partition_complete_markers(struct partition *partition, uint64_t high_watermark);
 /* Call these when the leadership or the election is lost. */
-void partition_fail_entrants(struct partition *partition);
+void partition_fail_pending_writes(struct partition *partition);
 void partition_fail_markers(struct partition *partition);
 
 #endif

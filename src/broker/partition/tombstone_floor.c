@@ -42,7 +42,7 @@ void tombstone_proof_begin(struct tombstone_proof *proof, uint64_t number,
     if (!are_same(&proof->holders, holders)) {
         memset(proof, 0, sizeof *proof);
         proof->holders = *holders;
-    } else if (proof->latest.answered == holders->count) {
+    } else if (proof->latest.reported == holders->count) {
         proof->earlier = proof->latest;
         proof->has_earlier = true;
     }
@@ -66,8 +66,8 @@ static uint64_t proven(const struct tombstone_proof *proof)
 {
     uint64_t floor = UINT64_MAX;
     for (uint32_t i = 0; i < proof->holders.count; i++) {
-        const struct tombstone_answer *earlier = &proof->earlier.answers[i];
-        const struct tombstone_answer *latest = &proof->latest.answers[i];
+        const struct tombstone_copy *earlier = &proof->earlier.copies[i];
+        const struct tombstone_copy *latest = &proof->latest.copies[i];
         ensure(earlier->copy_id != 0 && latest->copy_id != 0);
         if (earlier->copy_id != latest->copy_id) {
             return 0;
@@ -78,19 +78,18 @@ static uint64_t proven(const struct tombstone_proof *proof)
 }
 
 uint64_t tombstone_proof_take(struct tombstone_proof *proof, uint64_t number, uint32_t broker_id,
-                              const struct tombstone_answer *answer)
+                              const struct tombstone_copy *copy)
 {
     const struct tombstone_holders *holders = &proof->holders;
     uint32_t place = place_of(holders, broker_id);
     if (number == 0 || number != proof->number || place == holders->count ||
-        answer->term != holders->term ||
-        answer->assignment_version != holders->assignment_version || answer->copy_id == 0 ||
-        proof->latest.answers[place].copy_id != 0) {
+        copy->term != holders->term || copy->assignment_version != holders->assignment_version ||
+        copy->copy_id == 0 || proof->latest.copies[place].copy_id != 0) {
         return 0;
     }
-    proof->latest.answers[place] = *answer;
-    proof->latest.answered++;
-    ensure(proof->latest.answered <= holders->count);
-    bool is_complete = proof->latest.answered == holders->count;
+    proof->latest.copies[place] = *copy;
+    proof->latest.reported++;
+    ensure(proof->latest.reported <= holders->count);
+    bool is_complete = proof->latest.reported == holders->count;
     return is_complete && proof->has_earlier ? proven(proof) : 0;
 }

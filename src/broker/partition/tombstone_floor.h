@@ -14,7 +14,7 @@
  * The leader must prove this moment, because a copy may be lost and filled again.  In a round, the
  * leader asks all holders how far their copy is compacted, and which copy that is.  Offsets from a
  * round that all have answered, confirmed for the same copies in a later round, held at the moment
- * when the later round began.  An answer proves nothing if it is missing, comes from another copy,
+ * when the later round began.  A response proves nothing if it is missing, comes from another copy,
  * or names another term or another version of the partition's replicas than the leader's
  * (docs/design/compaction.md).
  *
@@ -45,7 +45,7 @@ struct tombstone_holders {
 };
 
 /* A holder's description of its copy. */
-struct tombstone_answer {
+struct tombstone_copy {
     uint64_t term;
     uint32_t assignment_version;
     uint64_t copy_id; /* identifies the copy; > 0 */
@@ -53,9 +53,9 @@ struct tombstone_answer {
 };
 
 struct tombstone_round {
-    uint32_t answered;
-    struct tombstone_answer
-        answers[TOMBSTONE_HOLDERS_MAX]; /* in the order of the holders; copy_id 0: no answer */
+    uint32_t reported;
+    /* in the order of the holders; copy_id 0: no response */
+    struct tombstone_copy copies[TOMBSTONE_HOLDERS_MAX];
 };
 
 /* The state of one partition's proof, at its leader.  Zeroed: nothing is known. */
@@ -78,6 +78,6 @@ void tombstone_proof_begin(struct tombstone_proof *proof, uint64_t number,
 /* Takes a holder's answer to a round.  Ignores answers to another round, from other brokers, or
  * that do not match.  Returns the floor that is proven now, or 0. */
 uint64_t tombstone_proof_take(struct tombstone_proof *proof, uint64_t number, uint32_t broker_id,
-                              const struct tombstone_answer *answer);
+                              const struct tombstone_copy *copy);
 
 #endif

@@ -22,20 +22,20 @@
 #include <string.h>
 
 #define NS_A_MS 1000000ull
-/* Shortest time between two rounds, so that answers can arrive, even if compaction_check_ms is
+/* Shortest time between two rounds, so that responses can arrive, even if compaction_check_ms is
  * shorter. */
 #define ROUND_MS_MIN 1000u
 #define GROUPS_AT_ONCE_MAX 4096 /* of one message */
 
 /* An ask on its way to a broker. */
-struct addressed_ask {
+struct addressed_query {
     uint32_t to;
-    struct tell_compacted_request_ask ask;
+    struct tell_compacted_request_ask query;
 };
 
 struct tombstone_rounds {
     struct broker_shard *shard;
-    struct addressed_ask *asks; /* of the new round */
+    struct addressed_query *queries; /* of the new round */
     uint32_t count;
     uint32_t capacity;
 };
@@ -63,7 +63,7 @@ static const struct cluster_partition *assignment_of(const struct partition *par
 }
 
 /* Describes this broker's copy.  Returns false when there is nothing to report. */
-static bool answer_of(const struct partition *partition, struct tombstone_answer *answer)
+static bool copy_of(const struct partition *partition, struct tombstone_copy *copy)
 {
     const struct cluster_partition *assignment = assignment_of(partition);
     if (!is_running(partition) || assignment == NULL ||
@@ -72,7 +72,7 @@ static bool answer_of(const struct partition *partition, struct tombstone_answer
     }
     struct replica_group_view view;
     replica_group_view(partition->group, &view);
-    *answer = (struct tombstone_answer){
+    *copy = (struct tombstone_copy){
         .term = view.term,
         .assignment_version = assignment->assignment_version,
         .copy_id = partition->copy_id,
@@ -95,14 +95,14 @@ static bool find_holders(const struct partition *partition, struct tombstone_hol
     }
     *holders = (struct tombstone_holders){.term = view.term,
                                           .assignment_version = assignment->assignment_version};
-    bool has_room = tombstone_holders_add(holders, partition->shard->broker_id);
+    bool fits = tombstone_holders_add(holders, partition->shard->broker_id);
     for (uint32_t i = 0; i < view.member_count; i++) {
-        has_room = tombstone_holders_add(holders, view.members[i].node_id) && has_room;
+        fits = tombstone_holders_add(holders, view.members[i].node_id) && fits;
     }
     for (uint32_t i = 0; i < assignment->replica_count; i++) {
-        has_room = tombstone_holders_add(holders, assignment->replicas[i]) && has_room;
+        fits = tombstone_holders_add(holders, assignment->replicas[i]) && fits;
     }
-    return has_room;
+    return fits;
 }
 
 static void take_floor(struct partition *partition, uint64_t floor)
@@ -116,23 +116,24 @@ static void take_floor(struct partition *partition, uint64_t floor)
 
 /* ---- The leader begins a round ---- */
 
-static void put_ask(struct tombstone_rounds *rounds, uint32_t to, const struct partition *partition)
+static void put_query(struct tombstone_rounds *rounds, uint32_t to,
+                      const struct partition *partition)
 {
-    array_reserve(rounds->asks, rounds->capacity, rounds->count + 1);
-    rounds->asks[rounds->count++] = (struct addressed_ask){
+    array_reserve(rounds->queries, rounds->capacity, rounds->count + 1);
+    rounds->queries[rounds->count++] = (struct addressed_query){
         .to = to,
-        .ask = {.group_id = (int64_t)partition->spec.group_id,
-                .floor = (int64_t)partition->tombstone_floor},
+        .query = {.group_id = (int64_t)partition->spec.group_id,
+                  .floor = (int64_t)partition->tombstone_floor},
     };
 }
 
-static void ask_holders(struct tombstone_rounds *rounds, struct partition *partition,
-                        uint64_t number)
+static void query_holders(struct tombstone_rounds *rounds, struct partition *partition,
+                          uint64_t number)
 {
     struct broker_shard *shard = rounds->shard;
     struct tombstone_holders holders;
-    struct tombstone_answer own;
-    if (!find_holders(partition, &holders) || !answer_of(partition, &own) || own.offset == 0) {
+    struct tombstone_copy own;
+    if (!find_holders(partition, &holders) || !copy_of(partition, &own) || own.offset == 0) {
         return;
     }
     if (partition->tombstone_proof == NULL) {
@@ -143,15 +144,15 @@ static void ask_holders(struct tombstone_rounds *rounds, struct partition *parti
                tombstone_proof_take(partition->tombstone_proof, number, shard->broker_id, &own));
     for (uint32_t i = 0; i < holders.count; i++) {
         if (holders.brokers[i] != shard->broker_id) {
-            put_ask(rounds, holders.brokers[i], partition);
+            put_query(rounds, holders.brokers[i], partition);
         }
     }
 }
 
 static int compare_addressees(const void *left, const void *right)
 {
-    uint32_t left_to = ((const struct addressed_ask *)left)->to;
-    uint32_t right_to = ((const struct addressed_ask *)right)->to;
+    uint32_t left_to = ((const struct addressed_query *)left)->to;
+    uint32_t right_to = ((const struct addressed_query *)right)->to;
     return left_to < right_to ? -1 : left_to > right_to;
 }
 
@@ -159,11 +160,11 @@ static void send(struct broker_shard *shard, uint32_t to,
                  const struct tell_compacted_request *message)
 {
     /* The next round asks again if this request gets lost. */
-    (void)peer_link_tell(shard->links, to, TELL_COMPACTED_TYPE, tell_compacted_request_encode,
-                         message);
+    (void)peer_link_notify(shard->links, to, TELL_COMPACTED_TYPE, tell_compacted_request_encode,
+                           message);
 }
 
-static void send_asks(struct tombstone_rounds *rounds, uint64_t number)
+static void send_queries(struct tombstone_rounds *rounds, uint64_t number)
 {
     if (rounds->count == 0) {
         return;
@@ -172,12 +173,12 @@ static void send_asks(struct tombstone_rounds *rounds, uint64_t number)
     tell_compacted_request_init(&message);
     message.round = (int64_t)number;
     message.asks = memory_allocate(GROUPS_AT_ONCE_MAX * sizeof message.asks[0]);
-    qsort(rounds->asks, rounds->count, sizeof rounds->asks[0], compare_addressees);
+    qsort(rounds->queries, rounds->count, sizeof rounds->queries[0], compare_addressees);
     for (uint32_t i = 0; i < rounds->count; i++) {
-        message.asks[message.asks_count++] = rounds->asks[i].ask;
-        bool is_last = i + 1 == rounds->count || rounds->asks[i + 1].to != rounds->asks[i].to;
+        message.asks[message.asks_count++] = rounds->queries[i].query;
+        bool is_last = i + 1 == rounds->count || rounds->queries[i + 1].to != rounds->queries[i].to;
         if (is_last || message.asks_count == GROUPS_AT_ONCE_MAX) {
-            send(rounds->shard, rounds->asks[i].to, &message);
+            send(rounds->shard, rounds->queries[i].to, &message);
             message.asks_count = 0;
         }
     }
@@ -206,43 +207,43 @@ static void round_due(struct broker_shard *shard)
     while ((partition = map_next(&shard->partitions, &position)) != NULL) {
         if (is_running(partition) && partition->rules.compacts &&
             replica_leadership(partition->group).is_leader) {
-            ask_holders(rounds, partition, number);
+            query_holders(rounds, partition, number);
         } else {
             drop_proof(partition);
         }
     }
-    send_asks(rounds, number);
+    send_queries(rounds, number);
 }
 
 /* ---- A message ---- */
 
-struct told_message {
+struct received_part {
     uint32_t from;
-    struct tell_compacted_request told; /* the message owns its arrays */
+    struct tell_compacted_request body; /* the message owns its arrays */
 };
 
-static void answer_asks(struct broker_shard *shard, uint32_t from,
-                        const struct tell_compacted_request *told)
+static void respond_to_queries(struct broker_shard *shard, uint32_t from,
+                               const struct tell_compacted_request *body)
 {
     struct tell_compacted_request message;
     tell_compacted_request_init(&message);
-    message.round = told->round;
-    message.answers = memory_allocate((size_t)told->asks_count * sizeof message.answers[0]);
-    for (int32_t i = 0; i < told->asks_count; i++) {
-        const struct tell_compacted_request_ask *ask = &told->asks[i];
-        struct partition *partition = partition_find(shard, (uint64_t)ask->group_id);
-        struct tombstone_answer answer;
+    message.round = body->round;
+    message.answers = memory_allocate((size_t)body->asks_count * sizeof message.answers[0]);
+    for (int32_t i = 0; i < body->asks_count; i++) {
+        const struct tell_compacted_request_ask *query = &body->asks[i];
+        struct partition *partition = partition_find(shard, (uint64_t)query->group_id);
+        struct tombstone_copy copy;
         if (partition == NULL) {
             continue;
         }
-        take_floor(partition, (uint64_t)ask->floor);
-        if (answer_of(partition, &answer)) {
+        take_floor(partition, (uint64_t)query->floor);
+        if (copy_of(partition, &copy)) {
             message.answers[message.answers_count++] = (struct tell_compacted_request_answer){
-                .group_id = ask->group_id,
-                .term = (int64_t)answer.term,
-                .assignment_version = answer.assignment_version,
-                .copy_id = (int64_t)answer.copy_id,
-                .offset = (int64_t)answer.offset,
+                .group_id = query->group_id,
+                .term = (int64_t)copy.term,
+                .assignment_version = copy.assignment_version,
+                .copy_id = (int64_t)copy.copy_id,
+                .offset = (int64_t)copy.offset,
             };
         }
     }
@@ -252,65 +253,65 @@ static void answer_asks(struct broker_shard *shard, uint32_t from,
     memory_free(message.answers);
 }
 
-static void take_answers(struct broker_shard *shard, uint32_t from,
-                         const struct tell_compacted_request *told)
+static void take_copies(struct broker_shard *shard, uint32_t from,
+                        const struct tell_compacted_request *body)
 {
-    for (int32_t i = 0; i < told->answers_count; i++) {
-        const struct tell_compacted_request_answer *told_answer = &told->answers[i];
-        struct partition *partition = partition_find(shard, (uint64_t)told_answer->group_id);
+    for (int32_t i = 0; i < body->answers_count; i++) {
+        const struct tell_compacted_request_answer *received = &body->answers[i];
+        struct partition *partition = partition_find(shard, (uint64_t)received->group_id);
         if (partition == NULL || partition->tombstone_proof == NULL) {
             continue; /* this broker no longer leads */
         }
-        struct tombstone_answer answer = {
-            .term = (uint64_t)told_answer->term,
-            .assignment_version = told_answer->assignment_version,
-            .copy_id = (uint64_t)told_answer->copy_id,
-            .offset = (uint64_t)told_answer->offset,
+        struct tombstone_copy copy = {
+            .term = (uint64_t)received->term,
+            .assignment_version = received->assignment_version,
+            .copy_id = (uint64_t)received->copy_id,
+            .offset = (uint64_t)received->offset,
         };
         take_floor(partition, tombstone_proof_take(partition->tombstone_proof,
-                                                   (uint64_t)told->round, from, &answer));
+                                                   (uint64_t)body->round, from, &copy));
     }
 }
 
 static void take_part(struct broker_shard *shard, const void *data)
 {
-    const struct told_message *part = data;
-    if (part->told.asks_count > 0) {
-        answer_asks(shard, part->from, &part->told);
+    const struct received_part *part = data;
+    if (part->body.asks_count > 0) {
+        respond_to_queries(shard, part->from, &part->body);
     }
-    take_answers(shard, part->from, &part->told);
-    memory_free(part->told.asks);
-    memory_free(part->told.answers);
+    take_copies(shard, part->from, &part->body);
+    memory_free(part->body.asks);
+    memory_free(part->body.answers);
 }
 
 /* Returns the part of the message about the Raft groups of one shard.  The caller frees its arrays.
  */
 static struct tell_compacted_request part_for(const struct broker_shard *shard, uint32_t to,
-                                              const struct tell_compacted_request *told)
+                                              const struct tell_compacted_request *body)
 {
     struct tell_compacted_request part = {
-        .round = told->round,
-        .asks = memory_allocate((size_t)told->asks_count * sizeof part.asks[0]),
-        .answers = memory_allocate((size_t)told->answers_count * sizeof part.answers[0]),
+        .round = body->round,
+        .asks = memory_allocate((size_t)body->asks_count * sizeof part.asks[0]),
+        .answers = memory_allocate((size_t)body->answers_count * sizeof part.answers[0]),
     };
-    for (int32_t i = 0; i < told->asks_count; i++) {
-        if (shard_of_raft_group(shard, (uint64_t)told->asks[i].group_id) == to) {
-            part.asks[part.asks_count++] = told->asks[i];
+    for (int32_t i = 0; i < body->asks_count; i++) {
+        if (shard_of_raft_group(shard, (uint64_t)body->asks[i].group_id) == to) {
+            part.asks[part.asks_count++] = body->asks[i];
         }
     }
-    for (int32_t i = 0; i < told->answers_count; i++) {
-        if (shard_of_raft_group(shard, (uint64_t)told->answers[i].group_id) == to) {
-            part.answers[part.answers_count++] = told->answers[i];
+    for (int32_t i = 0; i < body->answers_count; i++) {
+        if (shard_of_raft_group(shard, (uint64_t)body->answers[i].group_id) == to) {
+            part.answers[part.answers_count++] = body->answers[i];
         }
     }
     return part;
 }
 
 void tombstone_rounds_spread(struct broker_shard *shard, uint32_t from,
-                             const struct tell_compacted_request *told)
+                             const struct tell_compacted_request *body)
 {
     for (uint32_t to = 0; to < shard->broker->shard_count; to++) {
-        const struct told_message part = {from, part_for(shard, to, told)};
+        const struct received_part part = {from, part_for(shard, to, body)};
         shard_notify(shard, to, take_part, &part, sizeof part);
     }
 }
@@ -326,7 +327,7 @@ static void tombstone_rounds_new(struct broker_shard *shard)
 
 static void tombstone_rounds_free(struct broker_shard *shard)
 {
-    memory_free(shard->tombstone_rounds->asks);
+    memory_free(shard->tombstone_rounds->queries);
     memory_free(shard->tombstone_rounds);
 }
 

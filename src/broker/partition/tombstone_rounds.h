@@ -27,6 +27,6 @@ extern const struct shard_service tombstone_rounds_service;
 /* Takes a TellCompacted from a broker, on shard 0: each shard of this broker gets the part about
  * its groups.  told is borrowed for the call. */
 void tombstone_rounds_spread(struct broker_shard *shard, uint32_t from,
-                             const struct tell_compacted_request *told);
+                             const struct tell_compacted_request *body);
 
 #endif

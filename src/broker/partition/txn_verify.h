@@ -3,9 +3,9 @@
  * txn_verify.h -- asks a transaction's coordinator whether a partition belongs to the transaction,
  * or lets it add the partition.  A leader does so before it appends the transaction's first batch.
  *
- * The answer NONE means: at some moment after the start, the transaction was open with this
- * partition, durably.  A marker will therefore come.  The marker may overtake the answer, so the
- * caller must discard the answer if a marker of this producer was appended meanwhile.
+ * The response NONE means: at some moment after the start, the transaction was open with this
+ * partition, durably.  A marker will therefore come.  The marker may overtake the response, so the
+ * caller must discard the response if a marker of this producer was appended meanwhile.
  *
  * Locality: any shard; done runs on the shard that has started the verification.
  */
@@ -28,7 +28,7 @@ struct txn_verify {
     struct wire_string topic;
     int32_t partition;
     uint64_t group_id; /* the partition's Raft group: a topic of this name may be made anew */
-    bool adds; /* the second protocol: the coordinator adds the partition if it is missing */
+    bool adds;         /* transactions v2: the coordinator adds the partition if it is missing */
     /* Called once, within five seconds, and never from inside txn_verify_start().  The errors:
      *   NONE
      *   INVALID_PRODUCER_ID_MAPPING  the transactional id is unknown or has another producer id

@@ -94,7 +94,7 @@ int generations_load(struct broker *broker, struct generations *others)
     return result;
 }
 
-uint64_t generation_to_tell(const struct broker *broker)
+uint64_t generation_to_announce(const struct broker *broker)
 {
     uint64_t generation = atomic_load(&broker->generation);
     return generation > 0 ? generation - 1 : 0;
@@ -145,7 +145,7 @@ static bool has_company(const struct broker_shard *shard)
 static void raise_due(struct broker_shard *shard)
 {
     struct generation_keeper *keeper = shard->generation_keeper;
-    if (keeper->record == NULL && shard->broker->has_joined && !shard->is_short_of_room &&
+    if (keeper->record == NULL && shard->broker->has_joined && !shard->is_short_of_space &&
         has_company(shard)) {
         keeper->generation = atomic_load(&shard->broker->generation) + 1;
         keeper->record = encode(keeper->generation, &shard->generations);

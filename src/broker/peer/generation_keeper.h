@@ -25,7 +25,7 @@ struct generations;
 int generations_load(struct broker *broker, struct generations *others);
 /* Returns the generation that the other brokers may remember.  It lags one step, so that copies of
  * all brokers from about the same moment fit together. */
-uint64_t generation_to_tell(const struct broker *broker);
+uint64_t generation_to_announce(const struct broker *broker);
 
 extern const struct shard_service generation_keeper_service;
 

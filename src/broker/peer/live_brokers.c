@@ -17,7 +17,7 @@ bool broker_is_live(const struct broker_shard *shard, uint32_t broker_id)
         return true;
     }
     if (peer_link_is_attached(shard->links, broker_id)) {
-        return peer_link_answers(shard->links, broker_id);
+        return peer_link_responds(shard->links, broker_id);
     }
     return shard->presence != NULL &&
            peer_presence_is_live(shard->presence, broker_id, io_now_ns(shard->loop));

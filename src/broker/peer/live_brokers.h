@@ -12,7 +12,9 @@
 
 struct broker_shard;
 
-/* Returns true for a registered broker that is this one, or that answers this one (peer_link.h). */
+/* Returns true for a registered broker that is this one, or that responds to this one
+ * (peer_link.h).
+ */
 bool broker_is_live(const struct broker_shard *shard, uint32_t broker_id);
 
 #endif

@@ -23,8 +23,8 @@
 #include <string.h>
 
 #define HELLO_CORRELATION_ID 0
-#define ANSWER_BYTES_MAX (64u << 20)
-#define HELLO_ANSWER_BYTES_MAX 8192u /* with the profile of a later build */
+#define RESPONSE_BYTES_MAX (64u << 20)
+#define HELLO_RESPONSE_BYTES_MAX 8192u /* with the profile of a later build */
 #define HELLO_ARENA_BYTES 32768
 
 static void fail(struct peer_dial *dial, const char *reason)
@@ -97,17 +97,17 @@ static void on_open(struct io_stream *stream)
 }
 
 /* STALE_BROKER_EPOCH ends this process; every other error ends only the connection. */
-static bool check_error(struct peer_dial *dial, const struct peer_hello_response *answer)
+static bool check_error(struct peer_dial *dial, const struct peer_hello_response *response)
 {
-    enum wire_error error = (enum wire_error)answer->error_code;
+    enum wire_error error = (enum wire_error)response->error_code;
     if (error == WIRE_ERROR_STALE_BROKER_EPOCH) {
-        broker_abandon_outdated(answer->message);
+        broker_abandon_outdated(response->message);
     }
     if (error != WIRE_ERROR_NONE) {
         char reason[256];
         snprintf(reason, sizeof reason, "it refused PeerHello with error %d (%s): %.*s",
-                 (int)answer->error_code, wire_error_name(error), (int)answer->message.length,
-                 answer->message.data);
+                 (int)response->error_code, wire_error_name(error), (int)response->message.length,
+                 response->message.data);
         fail(dial, reason);
         return false;
     }
@@ -115,11 +115,11 @@ static bool check_error(struct peer_dial *dial, const struct peer_hello_response
 }
 
 /* Returns true when the data directories of the two brokers allow them to exchange messages. */
-static bool check_directories(struct peer_dial *dial, const struct peer_hello_response *answer)
+static bool check_directories(struct peer_dial *dial, const struct peer_hello_response *response)
 {
     struct cluster_directory directory;
-    if (!cluster_directory_take(&directory, &answer->directory_id, answer->first_start,
-                                answer->directory_starts, answer->directory_starts_count)) {
+    if (!cluster_directory_take(&directory, &response->directory_id, response->first_start,
+                                response->directory_starts, response->directory_starts_count)) {
         fail(dial, "its answer to PeerHello is invalid");
         return false;
     }
@@ -169,40 +169,40 @@ static bool take_profile(struct peer_dial *dial, const struct peer_profile *prof
     return true;
 }
 
-static bool check_hello_answer(struct peer_dial *dial, struct wire_cursor *cursor)
+static bool check_hello_response(struct peer_dial *dial, struct wire_cursor *cursor)
 {
-    struct peer_hello_response answer;
+    struct peer_hello_response response;
     struct peer_profile profile;
     peer_profile_assume(&profile);
     int32_t correlation_id = wire_read_int32(cursor);
-    if (!peer_hello_response_decode(&answer, 0, cursor) ||
+    if (!peer_hello_response_decode(&response, 0, cursor) ||
         (wire_remaining(cursor) > 0 && !peer_profile_read(&profile, cursor)) ||
         !wire_expect_end(cursor) || correlation_id != HELLO_CORRELATION_ID) {
         fail(dial, "its answer to PeerHello is invalid");
         return false;
     }
     struct peer_guard_claim claim = claim_of(dial);
-    claim.cluster_id = answer.cluster_id;
-    claim.broker_id = answer.broker_id;
+    claim.cluster_id = response.cluster_id;
+    claim.broker_id = response.broker_id;
     enum peer_guard_verdict verdict = peer_guard_decide(dial->shard->broker->guard, &claim);
     if (verdict != PEER_GUARD_PASSED) {
         fail(dial, peer_guard_text(verdict));
         return false;
     }
-    dial->incarnation = answer.incarnation;
-    dial->directory_id = answer.directory_id;
-    dial->shard_count = answer.shard_count;
-    return check_error(dial, &answer) && check_directories(dial, &answer) &&
+    dial->incarnation = response.incarnation;
+    dial->directory_id = response.directory_id;
+    dial->shard_count = response.shard_count;
+    return check_error(dial, &response) && check_directories(dial, &response) &&
            check_generations(dial, &profile) && take_profile(dial, &profile);
 }
 
-static bool take_hello_answer(struct peer_dial *dial, const uint8_t *frame, size_t length)
+static bool take_hello_response(struct peer_dial *dial, const uint8_t *frame, size_t length)
 {
     struct wire_cursor cursor;
     struct arena arena;
     arena_init(&arena, HELLO_ARENA_BYTES);
     wire_cursor_init(&cursor, frame, length, &arena);
-    bool is_good = check_hello_answer(dial, &cursor);
+    bool is_good = check_hello_response(dial, &cursor);
     arena_free(&arena);
     peer_request_count(dial->shard, PEER_HELLO_TYPE, is_good, dial->greeted_ns);
     if (is_good) {
@@ -216,7 +216,7 @@ static bool take_hello_answer(struct peer_dial *dial, const uint8_t *frame, size
 static bool take_frame(struct peer_dial *dial, const uint8_t *frame, size_t length)
 {
     if (dial->state == PEER_DIAL_GREETING) {
-        return take_hello_answer(dial, frame, length);
+        return take_hello_response(dial, frame, length);
     }
     if (dial->handler->on_frame == NULL || !dial->handler->on_frame(dial, frame, length)) {
         fail(dial, "an answer without a request");
@@ -237,7 +237,7 @@ static void on_data(struct io_stream *stream)
         }
         size_t size = (size_t)input[0] << 24 | (size_t)input[1] << 16 | (size_t)input[2] << 8 |
                       (size_t)input[3];
-        size_t max = dial->state == PEER_DIAL_READY ? ANSWER_BYTES_MAX : HELLO_ANSWER_BYTES_MAX;
+        size_t max = dial->state == PEER_DIAL_READY ? RESPONSE_BYTES_MAX : HELLO_RESPONSE_BYTES_MAX;
         if (size < 4 || size > max) {
             fail(dial, "an answer of an invalid size");
             return;

@@ -27,7 +27,7 @@ struct peer_dial_handler {
     /* The other broker is verified, and the stream is ready for requests. */
     void (*on_ready)(struct peer_dial *dial);
     /* A complete answer, without its size field; borrowed for the call.  Returning false closes the
-     * connection.  NULL: the owner expects no answers. */
+     * connection.  NULL: the owner expects no responses. */
     bool (*on_frame)(struct peer_dial *dial, const uint8_t *frame, size_t length);
     /* Called once for each open, whether or not READY was reached.  process_gone: the process at
      * that address has ended (connection refused, reset or closed by the other side). */

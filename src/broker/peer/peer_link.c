@@ -42,12 +42,12 @@ struct peer_link {
     uint32_t backoff_ms;
     uint64_t attached_ns;
     bool is_attached;
-    uint64_t asked_ns;        /* time at which the unanswered ping was sent; 0: none */
+    uint64_t ping_sent_ns;    /* time at which the unanswered ping was sent; 0: none */
     struct io_stream_way way; /* arrived: last known value; end: position behind the ping */
     bool disk_answers;
-    bool has_told_votes;
+    bool has_reported_votes;
     int32_t replicas_without_vote;
-    uint64_t answered_ns;
+    uint64_t responded_ns;
     char introduced_host[CLUSTER_HOST_BYTES_MAX + 1]; /* "": nobody said */
     uint16_t introduced_port;
 };
@@ -78,10 +78,10 @@ static void link_ready(struct peer_dial *dial)
     struct broker_shard *shard = link->links->shard;
     link->is_attached = true;
     link->attached_ns = io_now_ns(shard->loop);
-    link->answered_ns = link->attached_ns; /* the hello */
-    link->asked_ns = 0;
+    link->responded_ns = link->attached_ns; /* the hello */
+    link->ping_sent_ns = 0;
     link->disk_answers = true;
-    link->has_told_votes = false;
+    link->has_reported_votes = false;
     trace_info("Connected to broker %" PRIu32 " at %s:%u", link->broker_id, dial->host, dial->port);
     replica_peer_attach(shard->replicas, link->broker_id, dial->stream);
     shard->hooks->peer_connected(shard, dial->stream);
@@ -93,8 +93,8 @@ static void link_closed(struct peer_dial *dial, const char *reason, bool process
     struct broker_shard *shard = link->links->shard;
     if (link->is_attached) {
         link->is_attached = false;
-        if (link->asked_ns != 0) {
-            peer_request_count(shard, PEER_PING_TYPE, false, link->asked_ns);
+        if (link->ping_sent_ns != 0) {
+            peer_request_count(shard, PEER_PING_TYPE, false, link->ping_sent_ns);
         }
         if (io_now_ns(shard->loop) - link->attached_ns >= HELD_NS) {
             link->backoff_ms = BACKOFF_MIN_MS;
@@ -121,31 +121,32 @@ static int16_t ping_version(const struct peer_link *link)
     return peer_profile_serves(&link->dial.profile, PEER_PING_TYPE, 1) ? 1 : 0;
 }
 
-static bool link_answered(struct peer_dial *dial, const uint8_t *frame, size_t length)
+static bool link_responded(struct peer_dial *dial, const uint8_t *frame, size_t length)
 {
     struct peer_link *link = link_of(dial);
-    struct peer_ping_response answer;
+    struct peer_ping_response response;
     struct wire_cursor cursor;
     wire_cursor_init(&cursor, frame, length, NULL);
     (void)wire_read_int32(&cursor); /* the correlation id, as there is one ping at a time */
-    if (link->asked_ns == 0 || !peer_ping_response_decode(&answer, ping_version(link), &cursor) ||
+    if (link->ping_sent_ns == 0 ||
+        !peer_ping_response_decode(&response, ping_version(link), &cursor) ||
         !wire_expect_end(&cursor)) {
         return false;
     }
-    peer_request_count(link->links->shard, PEER_PING_TYPE, true, link->asked_ns);
-    link->asked_ns = 0;
-    link->answered_ns = io_now_ns(link->links->shard->loop);
-    link->disk_answers = answer.disk_answers;
-    link->has_told_votes = true;
-    link->replicas_without_vote = answer.replicas_without_vote;
-    if (answer.generation > 0) {
+    peer_request_count(link->links->shard, PEER_PING_TYPE, true, link->ping_sent_ns);
+    link->ping_sent_ns = 0;
+    link->responded_ns = io_now_ns(link->links->shard->loop);
+    link->disk_answers = response.disk_answers;
+    link->has_reported_votes = true;
+    link->replicas_without_vote = response.replicas_without_vote;
+    if (response.generation > 0) {
         generations_note(&link->links->shard->generations, link->broker_id, &dial->directory_id,
-                         (uint64_t)answer.generation);
+                         (uint64_t)response.generation);
     }
     return true;
 }
 
-static void ask(struct peer_link *link)
+static void send_ping(struct peer_link *link)
 {
     struct peer_ping_request ping;
     struct wire_writer writer;
@@ -154,7 +155,7 @@ static void ask(struct peer_link *link)
     peer_request_frame_set_version(&writer, ping_version(link));
     peer_ping_request_encode(&ping, ping_version(link), &writer);
     peer_request_frame_send(&writer, link->dial.stream);
-    link->asked_ns = io_clock_ns(link->links->shard->loop);
+    link->ping_sent_ns = io_clock_ns(link->links->shard->loop);
     link->way = io_stream_way(link->dial.stream);
 }
 
@@ -165,7 +166,7 @@ static void look_at_way(struct peer_link *link)
 {
     uint64_t arrived = io_stream_way(link->dial.stream).arrived;
     if (arrived > link->way.arrived && arrived < link->way.end) {
-        link->answered_ns = io_now_ns(link->links->shard->loop);
+        link->responded_ns = io_now_ns(link->links->shard->loop);
     }
     link->way.arrived = arrived;
 }
@@ -179,12 +180,12 @@ static void ping_due(struct io_timer *timer)
         if (!link->is_attached) {
             continue;
         }
-        if (link->asked_ns == 0) {
-            ask(link);
+        if (link->ping_sent_ns == 0) {
+            send_ping(link);
             continue;
         }
         look_at_way(link);
-        if (io_now_ns(links->shard->loop) - link->answered_ns >= SILENT_NS) {
+        if (io_now_ns(links->shard->loop) - link->responded_ns >= SILENT_NS) {
             peer_dial_give_up(&link->dial, "no answer", false);
         }
     }
@@ -193,7 +194,7 @@ static void ping_due(struct io_timer *timer)
 
 static const struct peer_dial_handler link_handler = {
     .on_ready = link_ready,
-    .on_frame = link_answered,
+    .on_frame = link_responded,
     .on_close = link_closed,
 };
 
@@ -320,7 +321,7 @@ struct redial {
 };
 
 /* An open connection may lead to an earlier process: a broker that lost power did not close it, and
- * only an answer would show that. */
+ * only a response would show that. */
 static void redial_link(struct peer_link *link, const struct uuid *incarnation)
 {
     struct io_loop *loop = link->links->shard->loop;
@@ -402,26 +403,26 @@ static void peer_links_free(struct broker_shard *shard)
     memory_free(links);
 }
 
-bool peer_link_answers(const struct peer_links *links, uint32_t broker_id)
+bool peer_link_responds(const struct peer_links *links, uint32_t broker_id)
 {
     const struct peer_link *link = map_get(&links->links, broker_id);
     return link != NULL && link->is_attached && link->disk_answers &&
-           io_now_ns(links->shard->loop) - link->answered_ns < PEER_LINK_ANSWER_NS;
+           io_now_ns(links->shard->loop) - link->responded_ns < PEER_LINK_RESPONSE_NS;
 }
 
 bool peer_link_has_held(const struct peer_links *links, uint32_t broker_id, uint64_t time_ns)
 {
     const struct peer_link *link = map_get(&links->links, broker_id);
-    return link != NULL && peer_link_answers(links, broker_id) &&
+    return link != NULL && peer_link_responds(links, broker_id) &&
            io_now_ns(links->shard->loop) - link->attached_ns >= time_ns;
 }
 
 bool peer_link_votes(const struct peer_links *links, uint32_t broker_id, int32_t *without)
 {
     const struct peer_link *link = map_get(&links->links, broker_id);
-    bool is_told = link != NULL && link->is_attached && link->has_told_votes;
-    *without = is_told ? link->replicas_without_vote : 0;
-    return is_told;
+    bool is_reported = link != NULL && link->is_attached && link->has_reported_votes;
+    *without = is_reported ? link->replicas_without_vote : 0;
+    return is_reported;
 }
 
 bool peer_link_is_attached(const struct peer_links *links, uint32_t broker_id)

@@ -13,10 +13,10 @@
  *
  * An open connection proves only that the kernel at its other end runs.  So every link sends
  * PeerPing twice a second.  A broker counts as down while it has not answered for
- * PEER_LINK_ANSWER_NS, or reports that its disk hangs.  After ten seconds without an answer the
+ * PEER_LINK_RESPONSE_NS, or reports that its disk hangs.  After ten seconds without a response the
  * link closes the connection and dials again: TCP may take a minute to resume after a network
  * failure, and two minutes to notice that a host has lost power.  While a ping waits behind earlier
- * bytes, and these arrive, that counts as an answer.
+ * bytes, and these arrive, that counts as a response.
  *
  * Locality: one set for each shard.
  */
@@ -58,10 +58,10 @@ enum io_host_verdict peer_links_compare(struct peer_links *links, const struct i
 void peer_links_redial(struct broker_shard *shard, uint32_t broker_id,
                        const struct uuid *incarnation);
 
-#define PEER_LINK_ANSWER_NS 3000000000ull
+#define PEER_LINK_RESPONSE_NS 3000000000ull
 
 /* Returns true when the broker is connected, and has lately answered that it and its disk work. */
-bool peer_link_answers(const struct peer_links *links, uint32_t broker_id);
+bool peer_link_responds(const struct peer_links *links, uint32_t broker_id);
 /* Returns true when the broker answers and its connection has been open for this long. */
 bool peer_link_has_held(const struct peer_links *links, uint32_t broker_id, uint64_t time_ns);
 /* Gets the number of the broker's replicas that are meant to vote and cannot yet, from its last
@@ -82,9 +82,9 @@ bool peer_link_send_written(struct peer_links *links, uint32_t broker_id,
                             struct wire_writer *writer);
 void peer_links_send_written(struct peer_links *links, struct wire_writer *writer);
 
-/* Sends a request without an answer to one broker.  Returns false when the link is not attached.
+/* Sends a request without a response to one broker.  Returns false when the link is not attached.
  * type and encode are those of the request's schema: PASS_LEAD_TYPE, pass_lead_request_encode. */
-#define peer_link_tell(links, broker_id, type, encode, message)                                    \
+#define peer_link_notify(links, broker_id, type, encode, message)                                  \
     ({                                                                                             \
         struct wire_writer peer_link_writer;                                                       \
         peer_request_frame_begin(&peer_link_writer, (type), 0);                                    \
@@ -93,7 +93,7 @@ void peer_links_send_written(struct peer_links *links, struct wire_writer *write
     })
 
 /* The same, to every broker whose link is attached. */
-#define peer_links_tell(links, type, encode, message)                                              \
+#define peer_links_notify(links, type, encode, message)                                            \
     do {                                                                                           \
         struct wire_writer peer_link_writer;                                                       \
         peer_request_frame_begin(&peer_link_writer, (type), 0);                                    \

@@ -18,13 +18,13 @@
 #define CONNECT_MS 5000
 #define CORRELATION_POSITION 8
 
-struct peer_ask {
+struct peer_request {
     struct list_node node;
     struct buf *frame; /* until it is sent */
     int16_t type;
     int32_t correlation_id;
-    uint64_t asked_ns;
-    peer_answer answer;
+    uint64_t sent_ns;
+    peer_response_handler handle;
     void *context;
 };
 
@@ -33,11 +33,11 @@ struct peer_client {
     struct peer_dial dial;
     struct io_timer timer;
     uint64_t deadline_ns;
-    uint32_t ask_ms;
+    uint32_t timeout_ms;
     void (*on_connected)(void *context);
     void (*on_closed)(void *context);
     void *context;
-    struct list asks; /* unanswered, in order */
+    struct list requests; /* unanswered, in order */
     uint32_t pending;
     int32_t last_correlation_id;
     bool closes_when_idle;
@@ -49,30 +49,30 @@ static struct peer_client *client_of(struct peer_dial *dial)
     return container_of(dial, struct peer_client, dial);
 }
 
-static void finish_ask(struct peer_client *client, struct peer_ask *ask, struct wire_cursor *cursor,
-                       const char *reason)
+static void finish_request(struct peer_client *client, struct peer_request *pending,
+                           struct wire_cursor *cursor, const char *reason)
 {
-    bool was_sent = ask->frame == NULL;
-    list_remove(&ask->node);
+    bool was_sent = pending->frame == NULL;
+    list_remove(&pending->node);
     client->pending--;
-    peer_request_count(client->shard, ask->type, cursor != NULL, ask->asked_ns);
-    ask->answer(ask->context, cursor, was_sent, reason);
-    buf_release(ask->frame);
-    memory_free(ask);
+    peer_request_count(client->shard, pending->type, cursor != NULL, pending->sent_ns);
+    pending->handle(pending->context, cursor, was_sent, reason);
+    buf_release(pending->frame);
+    memory_free(pending);
 }
 
-static void send_ask(struct peer_client *client, struct peer_ask *ask)
+static void send_request(struct peer_client *client, struct peer_request *pending)
 {
-    if (!peer_dial_may_send(&client->dial, ask->frame)) {
+    if (!peer_dial_may_send(&client->dial, pending->frame)) {
         peer_dial_give_up(&client->dial, "its build does not serve this request", false);
     }
     if (client->dial.is_closed_by_us) {
         return;
     }
-    io_stream_send(client->dial.stream,
-                   (struct buf_slice){ask->frame, ask->frame->data, ask->frame->length_bytes});
-    buf_release(ask->frame);
-    ask->frame = NULL;
+    io_stream_send(client->dial.stream, (struct buf_slice){pending->frame, pending->frame->data,
+                                                           pending->frame->length_bytes});
+    buf_release(pending->frame);
+    pending->frame = NULL;
 }
 
 static void close_if_idle(struct peer_client *client)
@@ -88,9 +88,9 @@ static void client_ready(struct peer_dial *dial)
     if (client->on_connected != NULL) {
         client->on_connected(client->context);
     }
-    list_for_each(&client->asks, node)
+    list_for_each(&client->requests, node)
     {
-        send_ask(client, container_of(node, struct peer_ask, node));
+        send_request(client, container_of(node, struct peer_request, node));
     }
     close_if_idle(client);
 }
@@ -98,15 +98,15 @@ static void client_ready(struct peer_dial *dial)
 static bool client_frame(struct peer_dial *dial, const uint8_t *frame, size_t length)
 {
     struct peer_client *client = client_of(dial);
-    struct list_node *node = list_first(&client->asks);
+    struct list_node *node = list_first(&client->requests);
     struct wire_cursor cursor;
     wire_cursor_init(&cursor, frame, length, NULL);
     int32_t correlation_id = wire_read_int32(&cursor);
     if (node == NULL ||
-        container_of(node, struct peer_ask, node)->correlation_id != correlation_id) {
+        container_of(node, struct peer_request, node)->correlation_id != correlation_id) {
         return false;
     }
-    finish_ask(client, container_of(node, struct peer_ask, node), &cursor, "");
+    finish_request(client, container_of(node, struct peer_request, node), &cursor, "");
     close_if_idle(client);
     return true;
 }
@@ -117,9 +117,9 @@ static void client_closed(struct peer_dial *dial, const char *reason, bool proce
     (void)process_gone;
     io_timer_stop(client->shard->loop, &client->timer);
     struct list_node *node = NULL;
-    while ((node = list_first(&client->asks)) != NULL) {
-        finish_ask(client, container_of(node, struct peer_ask, node), NULL,
-                   client->reason != NULL ? client->reason : reason);
+    while ((node = list_first(&client->requests)) != NULL) {
+        finish_request(client, container_of(node, struct peer_request, node), NULL,
+                       client->reason != NULL ? client->reason : reason);
     }
     client->on_closed(client->context);
     memory_free(client);
@@ -136,10 +136,10 @@ static void deadline_passed(struct io_timer *timer)
     struct peer_client *client = container_of(timer, struct peer_client, timer);
     uint64_t now_ns = io_now_ns(client->shard->loop);
     if (client->deadline_ns == 0) {
-        struct list_node *node = list_first(&client->asks);
+        struct list_node *node = list_first(&client->requests);
         uint64_t oldest_ns =
-            node != NULL ? container_of(node, struct peer_ask, node)->asked_ns : now_ns;
-        uint64_t due_ns = oldest_ns + client->ask_ms * 1000000ull;
+            node != NULL ? container_of(node, struct peer_request, node)->sent_ns : now_ns;
+        uint64_t due_ns = oldest_ns + client->timeout_ms * 1000000ull;
         if (now_ns < due_ns) {
             io_timer_start(client->shard->loop, timer, due_ns);
             return;
@@ -152,20 +152,20 @@ static void deadline_passed(struct io_timer *timer)
 struct peer_client *peer_client_open(struct broker_shard *shard,
                                      const struct peer_client_options *options)
 {
-    require(options->on_closed != NULL && (options->deadline_ns != 0 || options->ask_ms != 0));
+    require(options->on_closed != NULL && (options->deadline_ns != 0 || options->timeout_ms != 0));
     struct peer_client *client = memory_allocate_zeroed(sizeof *client);
     client->shard = shard;
     client->deadline_ns = options->deadline_ns;
-    client->ask_ms = options->ask_ms;
+    client->timeout_ms = options->timeout_ms;
     client->on_connected = options->on_connected;
     client->on_closed = options->on_closed;
     client->context = options->context;
-    list_init(&client->asks);
+    list_init(&client->requests);
     io_timer_init(&client->timer, deadline_passed);
     io_timer_start(shard->loop, &client->timer,
                    options->deadline_ns != 0
                        ? options->deadline_ns
-                       : io_now_ns(shard->loop) + options->ask_ms * 1000000ull);
+                       : io_now_ns(shard->loop) + options->timeout_ms * 1000000ull);
     peer_dial_init(&client->dial, shard, &client_handler);
     peer_dial_open(&client->dial, options->broker_id, options->host, options->port, CONNECT_MS);
     return client;
@@ -176,23 +176,23 @@ void peer_client_begin(struct wire_writer *writer, int16_t type)
     peer_request_frame_begin(writer, type, 0);
 }
 
-void peer_client_ask(struct peer_client *client, struct wire_writer *request, peer_answer answer,
-                     void *context)
+void peer_client_send(struct peer_client *client, struct wire_writer *request,
+                      peer_response_handler handle, void *context)
 {
-    struct peer_ask *ask = memory_allocate_zeroed(sizeof *ask);
-    ask->correlation_id = client->last_correlation_id =
+    struct peer_request *pending = memory_allocate_zeroed(sizeof *pending);
+    pending->correlation_id = client->last_correlation_id =
         client->last_correlation_id == INT32_MAX ? 1 : client->last_correlation_id + 1;
-    wire_patch_int32(request, CORRELATION_POSITION, ask->correlation_id);
-    ask->frame = peer_request_frame_take(request);
-    ask->type = peer_request_frame_type(ask->frame);
-    ask->asked_ns = io_clock_ns(client->shard->loop);
-    ask->answer = answer;
-    ask->context = context;
-    list_node_init(&ask->node);
-    list_append(&client->asks, &ask->node);
+    wire_patch_int32(request, CORRELATION_POSITION, pending->correlation_id);
+    pending->frame = peer_request_frame_take(request);
+    pending->type = peer_request_frame_type(pending->frame);
+    pending->sent_ns = io_clock_ns(client->shard->loop);
+    pending->handle = handle;
+    pending->context = context;
+    list_node_init(&pending->node);
+    list_append(&client->requests, &pending->node);
     client->pending++;
     if (client->dial.state == PEER_DIAL_READY) {
-        send_ask(client, ask);
+        send_request(client, pending);
     }
 }
 

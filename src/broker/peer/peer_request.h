@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * peer_request.h -- requests to another broker that need an answer.  They use a connection of their
- * own, do not wait for each other, and each gets its answer or an error.
+ * peer_request.h -- requests to another broker that need a response.  They use a connection of
+ * their own, do not wait for each other, and each gets its response or an error.
  *
  * Every connection has a deadline, by which each of its requests is answered or has failed.
  *
@@ -19,31 +19,31 @@
 struct broker_shard;
 struct peer_client;
 
-/* cursor: at the answer's body, without an arena; NULL: the request has failed, and reason says why
- * (borrowed).  was_sent: the broker may have received the request. */
-typedef void (*peer_answer)(void *context, struct wire_cursor *cursor, bool was_sent,
-                            const char *reason);
+/* cursor: at the response's body, without an arena; NULL: the request has failed, and reason says
+ * why (borrowed).  was_sent: the broker may have received the request. */
+typedef void (*peer_response_handler)(void *context, struct wire_cursor *cursor, bool was_sent,
+                                      const char *reason);
 
 struct peer_client_options {
     uint32_t broker_id;
     const char *host; /* borrowed for the call */
     uint16_t port;
-    uint64_t deadline_ns; /* all requests fail then; 0: each request has ask_ms */
-    uint32_t ask_ms;
+    uint64_t deadline_ns; /* all requests fail then; 0: each request has timeout_ms */
+    uint32_t timeout_ms;
     void (*on_connected)(void *context); /* may be NULL */
-    void (*on_closed)(void *context);    /* the last call, after the answers of all requests; the
+    void (*on_closed)(void *context);    /* the last call, after the responses of all requests; the
                                             client is freed then */
     void *context;
 };
 
-/* Opens a connection.  A failure is reported later, by the answers and on_closed. */
+/* Opens a connection.  A failure is reported later, by the responses and on_closed. */
 struct peer_client *peer_client_open(struct broker_shard *shard,
                                      const struct peer_client_options *options);
-/* Starts a request, whose body the caller writes; peer_client_ask() sends the request and takes
+/* Starts a request, whose body the caller writes; peer_client_send() sends the request and takes
  * over the writer.  A request that the broker does not serve is not sent, and closes the client. */
 void peer_client_begin(struct wire_writer *writer, int16_t type);
-void peer_client_ask(struct peer_client *client, struct wire_writer *request, peer_answer answer,
-                     void *context);
+void peer_client_send(struct peer_client *client, struct wire_writer *request,
+                      peer_response_handler handle, void *context);
 /* Returns true when the hello has shown that the broker does not serve this request. */
 bool peer_client_lacks(const struct peer_client *client, int16_t type, int16_t version);
 /* Fails all unanswered requests and closes; on_closed follows. */

@@ -60,13 +60,13 @@ int16_t peer_request_frame_version(const struct buf *frame)
     return (int16_t)(frame->data[VERSION_POSITION] << 8 | frame->data[VERSION_POSITION + 1]);
 }
 
-void peer_request_count(struct broker_shard *shard, int16_t type, bool succeeded, uint64_t asked_ns)
+void peer_request_count(struct broker_shard *shard, int16_t type, bool succeeded, uint64_t sent_ns)
 {
     require(type >= REQUEST_FIRST_PEER_TYPE && type < REQUEST_TYPES_END);
     struct broker_peer_request_stats *stats =
         &shard->stats.inter_broker_requests[type - REQUEST_FIRST_PEER_TYPE];
     counter_add(succeeded ? &stats->succeeded : &stats->failed, 1);
-    if (asked_ns != 0) {
-        histogram_record(&stats->duration_us, (io_clock_ns(shard->loop) - asked_ns) / 1000);
+    if (sent_ns != 0) {
+        histogram_record(&stats->duration_us, (io_clock_ns(shard->loop) - sent_ns) / 1000);
     }
 }

@@ -31,9 +31,8 @@ void peer_request_frame_send(struct wire_writer *writer, struct io_stream *strea
 int16_t peer_request_frame_type(const struct buf *frame);
 int16_t peer_request_frame_version(const struct buf *frame);
 
-/* Counts a request that was answered or has failed.  asked_ns: the time of sending (io_clock_ns());
- * 0: the request has no answer. */
-void peer_request_count(struct broker_shard *shard, int16_t type, bool succeeded,
-                        uint64_t asked_ns);
+/* Counts a request that was answered or has failed.  sent_ns: the time of sending (io_clock_ns());
+ * 0: the request has no response. */
+void peer_request_count(struct broker_shard *shard, int16_t type, bool succeeded, uint64_t sent_ns);
 
 #endif

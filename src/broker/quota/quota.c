@@ -222,11 +222,12 @@ uint32_t quota_request_end(struct broker_shard *shard, const struct quota_use *u
 
 /* ---- Fetches ---- */
 
-uint64_t quota_fetch_bytes_max(const struct quota_use *use, uint64_t asked_bytes)
+uint64_t quota_fetch_bytes_max(const struct quota_use *use, uint64_t requested_bytes)
 {
     double window_bytes = use->bytes.per_second * WINDOW_SECONDS;
-    return use->bytes.account != 0 && window_bytes < (double)asked_bytes ? (uint64_t)window_bytes
-                                                                         : asked_bytes;
+    return use->bytes.account != 0 && window_bytes < (double)requested_bytes
+               ? (uint64_t)window_bytes
+               : requested_bytes;
 }
 
 bool quota_withholds_fetch(const struct broker_shard *shard, struct quota_use *use)

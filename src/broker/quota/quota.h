@@ -49,7 +49,7 @@ void quota_work_begin(struct broker_shard *shard, struct quota_meter time);
 void quota_work_end(struct broker_shard *shard);
 
 /* Lowers the size that a Fetch asks for to the bytes that its quota can save up. */
-uint64_t quota_fetch_bytes_max(const struct quota_use *use, uint64_t asked_bytes);
+uint64_t quota_fetch_bytes_max(const struct quota_use *use, uint64_t requested_bytes);
 /* Returns true when the response to a Fetch must be empty, because the client is above its quota.
  */
 bool quota_withholds_fetch(const struct broker_shard *shard, struct quota_use *use);

@@ -10,7 +10,7 @@
 
 struct group_order {
     struct shard_message message;
-    struct broker_shard *home;
+    struct broker_shard *origin;
     struct broker_shard *where;
     bool starts;
     bool is_objectionable;
@@ -20,7 +20,7 @@ struct group_order {
     void *context;
 };
 
-static void deliver_home(struct shard *shard, struct shard_message *message)
+static void deliver_to_origin(struct shard *shard, struct shard_message *message)
 {
     (void)shard;
     struct group_order *order = container_of(message, struct group_order, message);
@@ -46,8 +46,8 @@ static void worked(void *context, enum replica_result result)
     order->result.result = result;
     order->result.runs_the_same = result == REPLICA_ALREADY_RUNNING && runs_the_same(order);
     list_node_init(&order->message.node);
-    order->message.deliver = deliver_home;
-    shard_post(order->where->shard, broker_shard_id(order->home), &order->message);
+    order->message.deliver = deliver_to_origin;
+    shard_post(order->where->shard, broker_shard_id(order->origin), &order->message);
 }
 
 static void deliver_out(struct shard *shard, struct shard_message *message)
@@ -67,7 +67,7 @@ static void deliver_out(struct shard *shard, struct shard_message *message)
 static void order_post(struct broker_shard *shard, struct group_order *order)
 {
     require(order->spec.group_id != 0);
-    order->home = shard;
+    order->origin = shard;
     list_node_init(&order->message.node);
     order->message.deliver = deliver_out;
     shard_post(shard->shard,

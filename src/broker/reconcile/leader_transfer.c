@@ -55,8 +55,8 @@ void leader_transfer_begin(struct broker_shard *shard, uint64_t group_id, uint32
     shard_notify(shard, shard_of_raft_group(shard, group_id), transfer, &order, sizeof order);
 }
 
-void leader_transfer_ask(struct broker_shard *shard, uint64_t group_id, uint32_t leader,
-                         uint32_t to_broker_id)
+void leader_transfer_request(struct broker_shard *shard, uint64_t group_id, uint32_t leader,
+                             uint32_t to_broker_id)
 {
     require(leader != 0 && to_broker_id != 0);
     if (leader == shard->broker_id) {
@@ -68,5 +68,6 @@ void leader_transfer_ask(struct broker_shard *shard, uint64_t group_id, uint32_t
     request.group_id = (int64_t)group_id;
     request.broker_id = to_broker_id;
     /* The request may get lost, as the header says. */
-    (void)peer_link_tell(shard->links, leader, PASS_LEAD_TYPE, pass_lead_request_encode, &request);
+    (void)peer_link_notify(shard->links, leader, PASS_LEAD_TYPE, pass_lead_request_encode,
+                           &request);
 }

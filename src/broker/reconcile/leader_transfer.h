@@ -26,7 +26,7 @@ void leader_transfer_begin(struct broker_shard *shard, uint64_t group_id, uint32
 
 /* Asks the leader, which may be this broker, for the transfer (PassLead, 1014).  The request is
  * lost when there is no connection to the leader.  Any shard. */
-void leader_transfer_ask(struct broker_shard *shard, uint64_t group_id, uint32_t leader,
-                         uint32_t to_broker_id);
+void leader_transfer_request(struct broker_shard *shard, uint64_t group_id, uint32_t leader,
+                             uint32_t to_broker_id);
 
 #endif

@@ -47,8 +47,8 @@ static void ask(struct broker_shard *shard, const struct replica_group *group)
         for (uint32_t i = 0; i < partition->replica_count; i++) {
             if (partition->replicas[i] != shard->broker_id) {
                 /* The next pass asks again if this request gets lost. */
-                (void)peer_link_tell(shard->links, partition->replicas[i], READMIT_REPLICA_TYPE,
-                                     readmit_replica_request_encode, &request);
+                (void)peer_link_notify(shard->links, partition->replicas[i], READMIT_REPLICA_TYPE,
+                                       readmit_replica_request_encode, &request);
             }
         }
     }

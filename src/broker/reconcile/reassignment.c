@@ -73,8 +73,8 @@ static void report_completion(struct broker_shard *shard, uint64_t group_id,
     request.group_id = (int64_t)group_id;
     request.assignment_version = assignment_version;
     /* The next pass reports again if this request gets lost. */
-    (void)peer_link_tell(shard->links, leader, COMPLETE_REASSIGNMENT_TYPE,
-                         complete_reassignment_request_encode, &request);
+    (void)peer_link_notify(shard->links, leader, COMPLETE_REASSIGNMENT_TYPE,
+                           complete_reassignment_request_encode, &request);
 }
 
 /* ---- One step of one group ---- */

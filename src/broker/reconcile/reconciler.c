@@ -330,11 +330,11 @@ static void log_unserved(struct reconciler *reconciler)
 
 static uint32_t start_what_fits(struct reconciler *reconciler)
 {
-    bool shares_files = descriptor_room_replicas(reconciler->shard->broker->shard_count) == 0;
-    uint32_t room = descriptor_room_left();
-    room = shares_files && room > 0 ? UINT32_MAX : room;
-    uint32_t actions = start_missing(reconciler, room < ACTIONS_MAX ? room : ACTIONS_MAX);
-    reconciler->unserved = actions == room ? count_missing(reconciler->shard) : 0;
+    bool pools_files = descriptor_room_replicas(reconciler->shard->broker->shard_count) == 0;
+    uint32_t capacity = descriptor_room_left();
+    capacity = pools_files && capacity > 0 ? UINT32_MAX : capacity;
+    uint32_t actions = start_missing(reconciler, capacity < ACTIONS_MAX ? capacity : ACTIONS_MAX);
+    reconciler->unserved = actions == capacity ? count_missing(reconciler->shard) : 0;
     return actions;
 }
 

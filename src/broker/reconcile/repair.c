@@ -31,7 +31,7 @@ struct repair {
     struct repairs *repairs;
     uint64_t group_id;
     struct partition_spec spec; /* zero for the controller group */
-    int64_t ask;                /* number of this repair in its requests */
+    int64_t number;             /* number of this repair in its requests */
     bool is_moving;             /* the quarantine has begun */
     bool is_logged;
 };
@@ -86,7 +86,7 @@ static struct repair *find_repair(struct repairs *repairs, uint64_t group_id)
         repair = memory_allocate_zeroed(sizeof *repair);
         repair->repairs = repairs;
         repair->group_id = group_id;
-        repair->ask = (int64_t)(io_random(repairs->shard->loop) >> 1);
+        repair->number = (int64_t)(io_random(repairs->shard->loop) >> 1);
         map_put(&repairs->by_group, group_id, repair);
     }
     return repair;
@@ -123,11 +123,11 @@ static bool give_up_leadership(const struct repair *repair)
 /* Asks all other replicas, because a removed one does not know the leader.  Replicas that do not
  * lead ignore the request.  A controller replica that cannot be opened knows no members, so its
  * broker asks all brokers. */
-static void ask_for_removal(struct repair *repair)
+static void request_removal(struct repair *repair)
 {
     const struct broker_shard *shard = repair->repairs->shard;
     const struct raft_membership *replicas = &repair->spec.members;
-    struct buf *frame = withdrawal(repair->group_id, repair->ask, false);
+    struct buf *frame = withdrawal(repair->group_id, repair->number, false);
     if (is_controller(repair)) {
         peer_links_send(shard->links, frame);
     }
@@ -148,7 +148,7 @@ static bool attend(struct repair *repair)
     }
     bool gave_up_leadership = give_up_leadership(repair);
     if (replica_group_may_be_quarantined(repair->repairs->shard->replicas, repair->group_id)) {
-        ask_for_removal(repair);
+        request_removal(repair);
     }
     return gave_up_leadership;
 }
@@ -232,7 +232,7 @@ static void controller_moved(void *context, enum replica_result result)
 static void replace(struct repairs *repairs, const struct repair_message *message)
 {
     struct repair *repair = map_get(&repairs->by_group, message->group_id);
-    if (repair == NULL || repair->ask != message->ask || repair->is_moving ||
+    if (repair == NULL || repair->number != message->number || repair->is_moving ||
         repairs->is_stopping ||
         !replica_group_may_be_quarantined(repairs->shard->replicas, message->group_id)) {
         return;
@@ -325,7 +325,7 @@ static void withdraw(struct repairs *repairs, const struct repair_message *messa
                       ? controller_upkeep_withdraw(shard->controller_upkeep, message->from)
                       : withdraw_from_partition(shard, message);
     if (is_out) {
-        struct buf *frame = withdrawal(message->group_id, message->ask, true);
+        struct buf *frame = withdrawal(message->group_id, message->number, true);
         (void)peer_link_send(shard->links, message->from,
                              frame); /* if lost, the broker asks again */
         buf_release(frame);

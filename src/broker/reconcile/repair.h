@@ -11,8 +11,8 @@
  *
  * The leader of a partition agrees only while all other replicas are voters, answer, have caught up
  * and are a majority of the assigned ones.  The controller leader agrees while the other voters
- * have a majority that answers.  So a group replaces one replica at a time, and never its only one.
- * Otherwise the damaged replica stays as it is, and its broker asks again.
+ * have a majority that responds.  So a group replaces one replica at a time, and never its only
+ * one. Otherwise the damaged replica stays as it is, and its broker asks again.
  *
  * Locality: the shard of the group.
  */
@@ -30,9 +30,9 @@ struct repairs;
 /* A WithdrawReplica request, as another broker sent it. */
 struct repair_message {
     uint64_t group_id;
-    int64_t ask;   /* the number that the damaged replica's broker chose; the leader repeats it */
-    uint32_t from; /* broker id */
-    bool is_out;   /* from the leader: the damaged replica is no member any more */
+    int64_t number; /* the number that the damaged replica's broker chose; the leader repeats it */
+    uint32_t from;  /* broker id */
+    bool is_out;    /* from the leader: the damaged replica is no member any more */
 };
 
 /* Also looks after the controller group's replica.  Is idle when no replica is being moved aside.

@@ -10,7 +10,7 @@
  * Locality: the shard of the partitions.
  */
 #include "broker/partition/partition.h"
-#include "broker/report/survey.h"
+#include "broker/report/broker_report.h"
 #include "broker/state/broker_shard.h"
 #include "log/log.h"
 #include "producer/transactions.h"
@@ -79,10 +79,10 @@ static void entries_read(struct log_read *read, int result, const struct log_ent
                          size_t count)
 {
     struct lag_part *part = container_of(read, struct lag_part, read);
-    struct measure_lag_response_place *answer = lag_item_of(part->current)->answer;
+    struct measure_lag_response_place *response = lag_item_of(part->current)->response;
     /* Another read of damaged data, or of a rest without records, would find no more. */
-    answer->was_read = result == 0 ? count == 0 : replica_read_met_damage(result);
-    for (size_t i = 0; i < count && !answer->was_read; i++) {
+    response->was_read = result == 0 ? count == 0 : replica_read_met_damage(result);
+    for (size_t i = 0; i < count && !response->was_read; i++) {
         const struct buf_slice *payload = &entries[i].payload;
         struct wire_batch batch;
         part->after_index = entries[i].last_index;
@@ -90,11 +90,11 @@ static void entries_read(struct log_read *read, int result, const struct log_ent
         if (entries[i].kind == LOG_ENTRY_BATCH &&
             wire_batch_read(&batch, payload->data, payload->length_bytes) &&
             is_for_consumers(part, &batch)) {
-            answer->was_read = true;
-            answer->record_ms = batch.max_timestamp;
+            response->was_read = true;
+            response->record_ms = batch.max_timestamp;
         }
     }
-    if (answer->was_read || result != 0) {
+    if (response->was_read || result != 0) {
         pass_item(part);
     }
     part->is_reading = false;
@@ -107,11 +107,11 @@ static void entries_read(struct log_read *read, int result, const struct log_ent
 /* Returns false when the item needs no read. */
 static bool begin_read(struct lag_part *part, const struct lag_item *item)
 {
-    const struct measure_lag_response_place *ends = item->answer;
+    const struct measure_lag_response_place *ends = item->response;
     int64_t offset =
-        item->asked->offset > ends->start_offset ? item->asked->offset : ends->start_offset;
+        item->requested->offset > ends->start_offset ? item->requested->offset : ends->start_offset;
     struct replica_group *group =
-        item->asked->wants_time && offset < ends->end_offset ? group_of(item) : NULL;
+        item->requested->wants_time && offset < ends->end_offset ? group_of(item) : NULL;
     if (group == NULL || (uint64_t)ends->end_offset > log_next_offset(replica_group_log(group))) {
         return false;
     }
@@ -154,8 +154,8 @@ static void perform(struct scatter_part *base)
         const struct lag_item *item = lag_item_of(head);
         struct replica_group *group = group_of(item);
         if (group != NULL) {
-            item->answer->start_offset = (int64_t)log_start_offset(replica_group_log(group));
-            item->answer->end_offset = (int64_t)replica_high_watermark(group);
+            item->response->start_offset = (int64_t)log_start_offset(replica_group_log(group));
+            item->response->end_offset = (int64_t)replica_high_watermark(group);
         }
     }
     bool disk_hangs = counter_read(&shard->stats.shards_with_hung_disk) > 0;

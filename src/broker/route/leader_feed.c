@@ -72,12 +72,12 @@ static void receive(struct broker_shard *shard, const struct leader_news *news)
 
 static void deliver_news(struct shard *shard, struct shard_message *message)
 {
-    struct leader_news_message *letter = container_of(message, struct leader_news_message, message);
+    struct leader_news_message *posted = container_of(message, struct leader_news_message, message);
     struct broker_shard *state = shard_owner(shard);
-    for (uint32_t i = 0; i < letter->count; i++) {
-        receive(state, &letter->news[i]);
+    for (uint32_t i = 0; i < posted->count; i++) {
+        receive(state, &posted->news[i]);
     }
-    memory_free(letter);
+    memory_free(posted);
 }
 
 static void post_news(struct broker_shard *shard, const struct leader_news *news, uint32_t count)
@@ -87,12 +87,12 @@ static void post_news(struct broker_shard *shard, const struct leader_news *news
             continue;
         }
         size_t bytes = count * sizeof news[0];
-        struct leader_news_message *letter = memory_allocate_zeroed(sizeof *letter + bytes);
-        list_node_init(&letter->message.node);
-        letter->message.deliver = deliver_news;
-        letter->count = count;
-        memcpy(letter->news, news, bytes);
-        shard_post(shard->shard, to, &letter->message);
+        struct leader_news_message *posted = memory_allocate_zeroed(sizeof *posted + bytes);
+        list_node_init(&posted->message.node);
+        posted->message.deliver = deliver_news;
+        posted->count = count;
+        memcpy(posted->news, news, bytes);
+        shard_post(shard->shard, to, &posted->message);
     }
 }
 
@@ -159,8 +159,8 @@ static struct leader_in_sync in_sync_now(const struct broker_shard *shard,
     struct leader_in_sync now = {0};
     if (group != NULL) {
         uint64_t group_id = replica_group_id(group);
-        struct leader_in_sync told = leader_table_in_sync(shard->leaders, group_id);
-        now.count = replica_in_sync(group, told.broker_ids, told.count, now.broker_ids);
+        struct leader_in_sync announced = leader_table_in_sync(shard->leaders, group_id);
+        now.count = replica_in_sync(group, announced.broker_ids, announced.count, now.broker_ids);
     }
     return now;
 }
@@ -173,11 +173,12 @@ static void look_later(struct leader_feed *feed)
     }
 }
 
-static bool is_told(const struct leader_table *table, const struct leader_news *news)
+static bool is_announced(const struct leader_table *table, const struct leader_news *news)
 {
-    struct leader_in_sync told = leader_table_in_sync(table, news->group_id);
-    return told.count == news->in_sync.count && memcmp(told.broker_ids, news->in_sync.broker_ids,
-                                                       told.count * sizeof told.broker_ids[0]) == 0;
+    struct leader_in_sync announced = leader_table_in_sync(table, news->group_id);
+    return announced.count == news->in_sync.count &&
+           memcmp(announced.broker_ids, news->in_sync.broker_ids,
+                  announced.count * sizeof announced.broker_ids[0]) == 0;
 }
 
 static void look_due(struct io_timer *timer)
@@ -192,7 +193,7 @@ static void look_due(struct io_timer *timer)
                                    .leader = leadership.leader,
                                    .in_sync = in_sync_now(shard, group)};
         if (leadership.leader == shard->broker_id && news.in_sync.count > 0 &&
-            !is_told(shard->leaders, &news)) {
+            !is_announced(shard->leaders, &news)) {
             add(feed, &news);
         }
     }
@@ -225,7 +226,7 @@ void leader_table_withdraw(struct broker_shard *shard, uint64_t group_id)
     }
 }
 
-void leader_feed_tell(struct leader_feed *feed, struct io_stream *stream)
+void leader_feed_announce(struct leader_feed *feed, struct io_stream *stream)
 {
     struct leader_news *news = memory_allocate(ANNOUNCED_AT_ONCE_MAX * sizeof *news);
     struct replica_group *group = NULL;

@@ -11,7 +11,7 @@
  *     ... gives each of scatter->items its Raft group or its error ...
  *     scatter_send(scatter, &offset_scatter_type, gathered);
  *
- * A part and its items belong to the performing shard until the part returns.  That shard may also
+ * A part and its items belong to the performing shard until the part returns.  The shard may also
  * read what the handler does not change meanwhile, such as the struct that embeds the scatter.
  *
  * Locality: the functions of a scatter_type and scatter_item_done() on the performing shard, all

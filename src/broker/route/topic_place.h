@@ -25,8 +25,8 @@ const struct cluster_topic *topic_place_by_name(const struct broker_shard *shard
                                                 struct wire_string name, enum wire_error *error);
 const struct cluster_topic *topic_place_by_id(const struct broker_shard *shard,
                                               const struct uuid *id, enum wire_error *error);
-/* Do the same for a request that needs a right on its topics.  Without the right the error is
- * TOPIC_AUTHORIZATION_FAILED, whether or not a topic has the name. */
+/* Do the same for a request that needs a permission on its topics.  Without the permission the
+ * error is TOPIC_AUTHORIZATION_FAILED, whether or not a topic has the name. */
 const struct cluster_topic *topic_place_allowed(const struct request *request,
                                                 struct wire_string name, enum wire_error *error);
 const struct cluster_topic *topic_place_allowed_by_id(const struct request *request,

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * access_stats.h -- counts the rights that a shard has denied, by the type of the resource.
+ * access_stats.h -- counts the permissions that a shard has denied, by the type of the resource.
  *
  * Locality: the shard writes them; src/admin reads them from any thread.
  */

@@ -53,7 +53,7 @@ struct broker {
      * writes this. */
     _Atomic uint64_t first_founded_group_id;
     _Atomic uint64_t generation; /* of the data directory, durable; shard 0 writes this */
-    _Atomic uint32_t shards_with_hung_disk; /* disk_pulse.h */
+    _Atomic uint32_t shards_with_hung_disk; /* disk_probe.h */
 
     struct shard_message stop; /* from broker_request_stop() to shard 0 */
     bool has_joined;           /* shard 0's: the metadata contains this start, or did once */

@@ -48,7 +48,7 @@ struct broker_shard {
     struct replica_manager *replicas;
     struct cluster_metadata *metadata; /* this shard's copy */
     uint32_t data_format;              /* of the data directory, durable (data_directory.h) */
-    bool is_short_of_room;             /* free disk space is below the reserve (disk_room.h) */
+    bool is_short_of_space;            /* free disk space is below the reserve (disk_space.h) */
     bool metadata_is_loaded; /* caught up with the controller's commit index once since the start */
     uint64_t metadata_loaded_ns;  /* time at which metadata_is_loaded became true */
     uint64_t topic_deletions;     /* deletions seen in the metadata; a snapshot counts as one */
@@ -72,7 +72,7 @@ struct broker_shard {
     /* The state of the services (shard_service.h): */
     struct service_slot *services;
     struct age_clock age_clock;
-    struct disk_room *disk_room;
+    struct disk_space *disk_space;
     struct peer_links *links;        /* connections to the other brokers */
     struct leader_feed *leader_feed; /* leader changes to announce */
     struct leader_calls *leader_calls;

@@ -18,7 +18,7 @@
 struct broker_peer_request_stats {
     struct counter succeeded;
     struct counter failed;
-    struct histogram duration_us; /* from sending to the answer, or the failure */
+    struct histogram duration_us; /* from sending to the response, or the failure */
 };
 
 /* Above the highest of Kafka's API keys. */
@@ -43,7 +43,7 @@ struct broker_stats {
     struct counter leaders_transferred; /* to the replicas that are preferred to lead */
     struct counter inter_broker_unauthorized;
     struct counter inter_broker_handled;
-    struct counter shards_short_of_room;
+    struct counter shards_short_of_space;
     struct counter shards_with_hung_disk;
     struct counter partition_open_transactions; /* as last counted, like the next two */
     struct counter partition_aborted_transactions;

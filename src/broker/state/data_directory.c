@@ -16,7 +16,7 @@
 #include "base/crc32c.h"
 #include "base/prng.h"
 #include "base/trace.h"
-#include "broker/state/held_room.h"
+#include "broker/state/ballast.h"
 #include "cluster/cluster.h"
 #include "io/file.h"
 #include "replica/commit_checkpoint_file.h"
@@ -71,7 +71,7 @@ static int replace_if_other(const char *path, const struct buf *wanted, size_t l
     return is_equal ? 0 : io_path_replace(path, wanted->data, length);
 }
 
-static bool is_for_want_of_room(int result)
+static bool is_for_lack_of_space(int result)
 {
     return result == -ENOSPC || result == -EDQUOT;
 }
@@ -305,12 +305,12 @@ void data_directory_set_alive(const struct data_directory *directory, int64_t al
 }
 
 /* A start must write before it can delete anything. */
-static void make_room(const char *data_directory)
+static void make_space(const char *data_directory)
 {
-    struct io_free_space room;
-    if (io_path_free_space(data_directory, &room) == 0 &&
-        (room.free_bytes < HELD_ROOM_BYTES || room.free_files < HELD_ROOM_FILES)) {
-        held_room_give_back(data_directory);
+    struct io_free_space space;
+    if (io_path_free_space(data_directory, &space) == 0 &&
+        (space.free_bytes < BALLAST_BYTES || space.free_files < BALLAST_FILES)) {
+        ballast_give_back(data_directory);
     }
 }
 
@@ -339,7 +339,7 @@ static bool prepare(struct data_directory *directory, const struct broker_config
                  strerror(-result));
         return false;
     }
-    make_room(config->data_directory);
+    make_space(config->data_directory);
     return true;
 }
 
@@ -370,7 +370,7 @@ static int note_start(struct data_directory *directory, const struct uuid *start
         directory->starts[directory->start_count++] = *start_id;
     }
     int result = meta_write(directory, directory->format);
-    if (is_for_want_of_room(result) && known > 0) {
+    if (is_for_lack_of_space(result) && known > 0) {
         trace_warn(
             "the disk under %s is full, so the broker cannot record its start: %s; free disk space",
             directory->path, strerror(-result));
@@ -488,7 +488,7 @@ int data_directory_set_joined(struct data_directory *directory, uint64_t group_i
     int result = meta_write(directory, directory->format);
     /* If this write fails, the next start only reports some starts that the cluster already knows.
      */
-    return is_known && is_for_want_of_room(result) ? 0 : result;
+    return is_known && is_for_lack_of_space(result) ? 0 : result;
 }
 
 int data_directory_raise_format(struct data_directory *directory, uint32_t format)

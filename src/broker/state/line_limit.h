@@ -24,7 +24,7 @@ struct line_limit {
     uint64_t suppressed;
     struct line_limit_source {
         uint64_t source; /* 0: free */
-        uint64_t told_ns;
+        uint64_t logged_ns;
     } sources[LINE_LIMIT_SOURCES];
 };
 
@@ -67,12 +67,12 @@ static inline bool line_limit_allows_source(struct line_limit *limit, uint64_t n
     struct line_limit_source *place = &limit->sources[0];
     for (uint32_t i = 0; i < LINE_LIMIT_SOURCES; i++) {
         struct line_limit_source *each = &limit->sources[i];
-        if (each->source == source && now_ns - each->told_ns < LINE_LIMIT_SOURCE_NS) {
+        if (each->source == source && now_ns - each->logged_ns < LINE_LIMIT_SOURCE_NS) {
             limit->suppressed++;
             *missed = 0;
             return false;
         }
-        place = each->told_ns < place->told_ns ? each : place;
+        place = each->logged_ns < place->logged_ns ? each : place;
     }
     if (!line_limit_allows(limit, now_ns, missed)) {
         return false;

@@ -6,7 +6,7 @@ broker_sources += files(
   'data_directory.c',
   'effective_config.c',
   'generations.c',
-  'held_room.c',
+  'ballast.c',
   'jwks_keeper.c',
   'sasl_facts.c',
   'shard_service.c',

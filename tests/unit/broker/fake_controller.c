@@ -117,8 +117,8 @@ uint32_t fake_controller_transfers(uint64_t *group_id, uint32_t *leader, uint32_
     return count;
 }
 
-void leader_transfer_ask(struct broker_shard *shard, uint64_t group_id, uint32_t leader,
-                         uint32_t to_broker_id)
+void leader_transfer_request(struct broker_shard *shard, uint64_t group_id, uint32_t leader,
+                             uint32_t to_broker_id)
 {
     (void)shard;
     handover.group_id = group_id;

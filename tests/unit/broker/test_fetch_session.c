@@ -34,7 +34,7 @@ static struct fetch_session_partition *put(struct fetch_session_table *table,
                                            struct fetch_session *session, const char *topic,
                                            int32_t partition, int64_t offset)
 {
-    const struct fetch_session_wish wish = {offset, 1000, -1, -1};
+    const struct fetch_session_request wish = {offset, 1000, -1, -1};
     return fetch_session_put(table, session, &no_id, text(topic), partition, &wish);
 }
 
@@ -86,7 +86,7 @@ static void names_and_ids_do_not_mix(void **state)
     struct fetch_session *found = NULL;
     const struct uuid first = {{1}};
     const struct uuid second = {{2}};
-    const struct fetch_session_wish wish = {0, 1000, -1, -1};
+    const struct fetch_session_request wish = {0, 1000, -1, -1};
     assert_int_equal(fetch_session_advance(table, session->id, 1, false, 0, &found),
                      WIRE_ERROR_FETCH_SESSION_TOPIC_ID_ERROR);
     assert_null(found);
@@ -214,7 +214,7 @@ static void a_partition_is_told_when_something_differs(void **state)
     /* A partition that is read from another offset keeps its place and its last values. */
     news.has_records = false;
     assert_ptr_equal(put(table, session, "t", 0, 9), first);
-    assert_int_equal(first->wish.offset, 9);
+    assert_int_equal(first->requested.offset, 9);
     assert_false(fetch_session_note(session, first, &news));
     fetch_session_table_free(table);
 }
@@ -352,8 +352,8 @@ static void fetch_news(struct world *world)
             container_of(node, struct fetch_session_partition, node);
         int topic = kept->topic->name.data[1] - '0';
         int64_t records = 0;
-        struct fetch_session_news news =
-            read_partition(&world->standings[topic][kept->partition], kept->wish.offset, &records);
+        struct fetch_session_news news = read_partition(&world->standings[topic][kept->partition],
+                                                        kept->requested.offset, &records);
         if (fetch_session_note(session, kept, &news)) {
             hear(&world->beliefs[topic][kept->partition], &news, records);
             world->told++;

@@ -40,7 +40,7 @@ struct peer_client {
     uint32_t broker_id;
     void (*on_closed)(void *context);
     void *context;
-    peer_answer answer; /* NULL: no request waits */
+    peer_response_handler answer; /* NULL: no request waits */
     void *answer_context;
     bool is_closing;
     bool has_a_while; /* has a deadline for closing */
@@ -68,8 +68,8 @@ void peer_client_begin(struct wire_writer *writer, int16_t type)
     peer_request_frame_begin(writer, type, 0);
 }
 
-void peer_client_ask(struct peer_client *client, struct wire_writer *request, peer_answer answer,
-                     void *context)
+void peer_client_send(struct peer_client *client, struct wire_writer *request,
+                      peer_response_handler answer, void *context)
 {
     wire_writer_free(request);
     assert_null(client->answer);
@@ -156,7 +156,7 @@ static void deny(uint32_t broker_id, uint32_t leader)
     wire_writer_init(&writer, 64);
     forward_response_encode(&response, 0, &writer);
     wire_cursor_init(&cursor, writer.buf->data, wire_writer_length(&writer), NULL);
-    peer_answer answer = client->answer;
+    peer_response_handler answer = client->answer;
     client->answer = NULL;
     answer(client->answer_context, &cursor, true, "");
     wire_writer_free(&writer);
@@ -206,7 +206,7 @@ bool peer_address_find(const struct broker_shard *shard, uint32_t broker_id,
     return true;
 }
 
-bool peer_link_answers(const struct peer_links *links, uint32_t broker_id)
+bool peer_link_responds(const struct peer_links *links, uint32_t broker_id)
 {
     (void)links;
     return broker_id != SILENT_BROKER;
@@ -215,7 +215,7 @@ bool peer_link_answers(const struct peer_links *links, uint32_t broker_id)
 bool peer_link_has_held(const struct peer_links *links, uint32_t broker_id, uint64_t time_ns)
 {
     (void)time_ns;
-    return peer_link_answers(links, broker_id);
+    return peer_link_responds(links, broker_id);
 }
 
 void peer_links_introduce(struct peer_links *links, uint32_t broker_id, struct wire_string host,

@@ -360,7 +360,7 @@ static void a_repeated_marker_shares_the_fate_of_its_first_copy(void **state)
 {
     (void)state;
     struct marking copies[2];
-    fixture.shard.is_short_of_room = true;
+    fixture.shard.is_short_of_space = true;
     mark(&copies[0], 1);
     mark(&copies[1], 1);
     assert_int_equal(fake_group_end(group), 1);

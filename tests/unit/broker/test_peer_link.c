@@ -267,7 +267,7 @@ static void test_a_backlog_that_moves_is_an_answer(void **state)
     for (size_t i = 0; i < 20; i++) {
         pass_second(fixture, BACKLOG_BYTES / 24);
         assert_true(is_attached(fixture));
-        assert_true(peer_link_answers(fixture->shard.links, 2));
+        assert_true(peer_link_responds(fixture->shard.links, 2));
     }
 }
 
@@ -288,7 +288,7 @@ static void test_what_is_sent_behind_the_ping_is_none(void **state)
     for (int i = 0; i < 12 && is_attached(fixture); i++) {
         send_bytes(fixture, 100);
         pass_second(fixture, 0);
-        assert_true(i < 4 || !peer_link_answers(fixture->shard.links, 2));
+        assert_true(i < 4 || !peer_link_responds(fixture->shard.links, 2));
     }
     assert_false(is_attached(fixture));
 }

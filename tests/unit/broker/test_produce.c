@@ -427,9 +427,9 @@ static enum wire_error obstruct(struct fixture *fixture, struct partition *parti
     struct exchange other;
     struct sent sent = {obstacle == UNKNOWN_TOPIC ? "unknown" : "t", 0, batch_make(spec)};
     uint64_t term = partition->leadership.term;
-    partition->room_bytes_max = 0;
+    partition->held_bytes_max = 0;
     fake_group_set_full(partition->group, obstacle == FULL_LINE || obstacle == LATE_IN_LINE);
-    fixture->shard.is_short_of_room = obstacle == FULL_DISK;
+    fixture->shard.is_short_of_space = obstacle == FULL_DISK;
     fake_leaders_say_in_sync(obstacle == FEW_IN_SYNC ? 2 : 3);
     sent.batch->data[sent.batch->length_bytes - 1] ^= obstacle == BAD_CHECKSUM;
     if (obstacle == FULL_LINE) {
@@ -445,7 +445,7 @@ static enum wire_error obstruct(struct fixture *fixture, struct partition *parti
     enum wire_error error = (enum wire_error)take(&exchange, 0).error_code;
     exchange_free(&exchange);
 
-    fixture->shard.is_short_of_room = false;
+    fixture->shard.is_short_of_space = false;
     fake_leaders_say_in_sync(3);
     fake_group_set_full(partition->group, false);
     fake_group_lead(partition->group, partition->leadership.is_leader ? term : term + 2);

@@ -42,13 +42,13 @@ static void begin(uint64_t number)
 /* Uses the broker's id as the id of its replica. */
 static uint64_t take(uint64_t number, uint32_t broker_id, uint64_t offset)
 {
-    struct tombstone_answer answer = {TERM, VERSION, broker_id, offset};
+    struct tombstone_copy answer = {TERM, VERSION, broker_id, offset};
     return tombstone_proof_take(&proof, number, broker_id, &answer);
 }
 
 static uint64_t take_of_copy(uint64_t number, uint32_t broker_id, uint64_t copy_id, uint64_t offset)
 {
-    struct tombstone_answer answer = {TERM, VERSION, copy_id, offset};
+    struct tombstone_copy answer = {TERM, VERSION, copy_id, offset};
     return tombstone_proof_take(&proof, number, broker_id, &answer);
 }
 
@@ -178,10 +178,10 @@ static void test_strangers_do_not_count(void **state)
 static void test_who_sees_another_term_or_epoch_does_not_count(void **state)
 {
     (void)state;
-    struct tombstone_answer later_term = {TERM + 1, VERSION, 2, 100};
-    struct tombstone_answer earlier_term = {TERM - 1, VERSION, 2, 100};
-    struct tombstone_answer other_version = {TERM, VERSION + 1, 2, 100};
-    struct tombstone_answer no_copy = {TERM, VERSION, 0, 100};
+    struct tombstone_copy later_term = {TERM + 1, VERSION, 2, 100};
+    struct tombstone_copy earlier_term = {TERM - 1, VERSION, 2, 100};
+    struct tombstone_copy other_version = {TERM, VERSION + 1, 2, 100};
+    struct tombstone_copy no_copy = {TERM, VERSION, 0, 100};
     run_round(11, 100, 100, 100);
     begin(12);
     take(12, 1, 100);
@@ -210,8 +210,8 @@ static void test_other_holders_begin_anew(void **state)
             uint64_t floor = 0;
             tombstone_proof_begin(&proof, number, &others[i]);
             for (uint32_t id = 1; id <= others[i].count; id++) {
-                struct tombstone_answer answer = {others[i].term, others[i].assignment_version, id,
-                                                  50 + number};
+                struct tombstone_copy answer = {others[i].term, others[i].assignment_version, id,
+                                                50 + number};
                 floor = tombstone_proof_take(&proof, number, id, &answer);
             }
             assert_int_equal(floor, number == 12 ? 0 : 50 + number - 1);

@@ -1,30 +1,30 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * survey.h -- the work of a shard for SurveyBroker and MeasureLag.
+ * broker_report.h -- the work of a shard for SurveyBroker and MeasureLag.
  *
  * Both only look: they send no Raft message, so a group at rest stays at rest.
  *
  * Locality: see broker/route/scatter.h.
  */
-#ifndef BROKER_REPORT_SURVEY_H
-#define BROKER_REPORT_SURVEY_H
+#ifndef BROKER_REPORT_BROKER_REPORT_H
+#define BROKER_REPORT_BROKER_REPORT_H
 
 #include "broker/route/scatter.h"
 #include "wire/measure_lag.h"
 #include "wire/survey_broker.h"
 
-struct survey_part {
+struct broker_report_part {
     struct scatter_part part; /* first */
-    struct survey_broker_response_shard answer;
+    struct survey_broker_response_shard response;
 };
 /* Lists all replicas of each shard, and as many of its consumer groups as the part's arena holds.
  */
-extern const struct scatter_type survey_scatter_type;
+extern const struct scatter_type broker_report_scatter_type;
 
 struct lag_item {
     struct scatter_item head;
-    const struct measure_lag_request_place *asked;
-    struct measure_lag_response_place *answer;
+    const struct measure_lag_request_place *requested;
+    struct measure_lag_response_place *response;
 };
 
 /* Gives all items their offsets.  Reads times in the order of the items, within a small budget. */

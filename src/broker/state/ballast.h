@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * held_room.h -- disk space that the broker keeps occupied, to have it when the disk is full.
+ * ballast.h -- disk space that the broker keeps occupied, to have it when the disk is full.
  *
  * The broker must write before it can start, vote, delete, or make the snapshot that retention
  * needs.  Other programs may fill the disk up to the last byte or file.  So some files in the data
@@ -8,19 +8,19 @@
  *
  * Locality: may block; the main thread before the shards run, then shard 0's worker.
  */
-#ifndef BROKER_STATE_HELD_ROOM_H
-#define BROKER_STATE_HELD_ROOM_H
+#ifndef BROKER_STATE_BALLAST_H
+#define BROKER_STATE_BALLAST_H
 
 #include <stdbool.h>
 
-#define HELD_ROOM_BYTES (8ull << 20)
-#define HELD_ROOM_FILES 32u
+#define BALLAST_BYTES (8ull << 20)
+#define BALLAST_FILES 32u
 
 /* Returns true when all files are there. */
-bool held_room_is_there(const char *data_directory);
+bool ballast_is_there(const char *data_directory);
 /* Makes the files.  Returns 0, -EOPNOTSUPP when the file system cannot hold space, or another
  * negative errno; after an error no file is left. */
-int held_room_take(const char *data_directory);
-void held_room_give_back(const char *data_directory);
+int ballast_take(const char *data_directory);
+void ballast_give_back(const char *data_directory);
 
 #endif

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * disk_room.h -- keeps a reserve of disk space, so that a full disk stops only the intake of new
+ * disk_space.h -- keeps a reserve of disk space, so that a full disk stops only the intake of new
  * data.
  *
  * Each shard checks the free space every second, including quotas.  The shard is short of space
@@ -9,7 +9,7 @@
  * creates no topics; the shard transfers its leaderships once, to brokers with space; and its
  * followers take no more data and lag.  Reads, retention and deletions continue.  Votes, term
  * starts, members, tombstones, snapshots and the controller's log are still written, into the
- * reserve, and then into the space of held_room.h.  All this ends when a little more than the
+ * reserve, and then into the space of ballast.h.  All this ends when a little more than the
  * reserve is free again.
  *
  * A failed write still ends the broker, as every failed write does (log.md).  The next start finds
@@ -17,16 +17,16 @@
  *
  * Locality: one for each shard.
  */
-#ifndef BROKER_DISK_DISK_ROOM_H
-#define BROKER_DISK_DISK_ROOM_H
+#ifndef BROKER_DISK_DISK_SPACE_H
+#define BROKER_DISK_DISK_SPACE_H
 
 #include "broker/state/shard_service.h"
 #include "io/file.h"
 
 /* Checks at the start, which may block, and then every second. */
-extern const struct shard_service disk_room_service;
+extern const struct shard_service disk_space_service;
 
 /* Returns the result of the last check. */
-struct io_free_space disk_room_known(const struct broker_shard *shard);
+struct io_free_space disk_space_known(const struct broker_shard *shard);
 
 #endif

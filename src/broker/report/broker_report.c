@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * survey.c -- copies the numbers of a shard's replicas and consumer groups.
+ * broker_report.c -- copies the numbers of a shard's replicas and consumer groups.
  *
- * A long survey pauses between two coordinators, so that the shard serves its clients meanwhile.
+ * A long report pauses between two coordinators, so that the shard serves its clients meanwhile.
  *
- * Locality: the surveyed shard.
+ * Locality: the reporting shard.
  */
-#include "broker/report/survey.h"
+#include "broker/report/broker_report.h"
 
 #include "base/array.h"
 #include "broker/coordinator/coordinator.h"
@@ -27,10 +27,10 @@
 
 typedef struct survey_broker_response_position position_row;
 
-struct survey {
+struct report {
     struct shard_message resume;
     struct broker_shard *shard;
-    struct survey_part *part;
+    struct broker_report_part *part;
     uint64_t *coordinators; /* Raft groups that are left to visit */
     size_t coordinator_count, coordinator_capacity;
     struct survey_broker_response_group *groups;
@@ -44,10 +44,10 @@ struct survey {
     struct map places; /* Raft group id -> its index in positions, plus 1 */
 };
 
-static bool keep_text(struct survey *survey, struct wire_string text, struct wire_string *kept)
+static bool keep_text(struct report *report, struct wire_string text, struct wire_string *kept)
 {
     size_t length = text.length > 0 ? (size_t)text.length : 0;
-    char *copy = arena_allocate(&survey->part->part.arena, length);
+    char *copy = arena_allocate(&report->part->part.arena, length);
     if (copy != NULL && length > 0) {
         memcpy(copy, text.data, length);
     }
@@ -56,10 +56,10 @@ static bool keep_text(struct survey *survey, struct wire_string text, struct wir
 }
 
 /* Allocates beyond the arena's limit, for rows whose number has another bound. */
-static void *allocate_rows(struct survey *survey, size_t bytes)
+static void *allocate_rows(struct report *report, size_t bytes)
 {
-    survey->part->part.arena.limit_bytes += bytes + 64;
-    void *rows = arena_allocate(&survey->part->part.arena, bytes);
+    report->part->part.arena.limit_bytes += bytes + 64;
+    void *rows = arena_allocate(&report->part->part.arena, bytes);
     ensure(rows != NULL);
     return rows;
 }
@@ -67,31 +67,31 @@ static void *allocate_rows(struct survey *survey, size_t bytes)
 /* ---- One consumer group ---- */
 
 /* Returns NULL when the partition does not exist. */
-static position_row *position_of(struct survey *survey, struct wire_string name, int32_t partition)
+static position_row *position_of(struct report *report, struct wire_string name, int32_t partition)
 {
     enum wire_error error = WIRE_ERROR_NONE;
-    const struct cluster_topic *topic = topic_place_by_name(survey->shard, name, &error);
+    const struct cluster_topic *topic = topic_place_by_name(report->shard, name, &error);
     uint64_t group_id = topic != NULL ? topic_place_group(topic, partition) : 0;
     if (group_id == 0) {
         return NULL;
     }
-    uintptr_t place = (uintptr_t)map_get(&survey->places, group_id);
+    uintptr_t place = (uintptr_t)map_get(&report->places, group_id);
     if (place == 0) {
-        place = (uintptr_t)++survey->group.positions_count;
-        array_reserve(survey->positions, survey->position_capacity, place);
-        survey->positions[place - 1] = (position_row){.group_id = (int64_t)group_id,
+        place = (uintptr_t)++report->group.positions_count;
+        array_reserve(report->positions, report->position_capacity, place);
+        report->positions[place - 1] = (position_row){.group_id = (int64_t)group_id,
                                                       .member = -1,
                                                       .offset = -1,
                                                       .committed_ms = -1,
                                                       .moved_ms = -1};
-        map_put(&survey->places, group_id, (void *)place);
+        map_put(&report->places, group_id, (void *)place);
     }
-    return &survey->positions[place - 1];
+    return &report->positions[place - 1];
 }
 
-static bool take_step(struct survey *survey)
+static bool take_step(struct report *report)
 {
-    return ++survey->steps <= survey->steps_max;
+    return ++report->steps <= report->steps_max;
 }
 
 static struct wire_string shortened(struct wire_string text)
@@ -103,23 +103,23 @@ static struct wire_string shortened(struct wire_string text)
 
 static bool visit_member(void *context, const struct consumer_reader *reader)
 {
-    struct survey *survey = context;
+    struct report *report = context;
     struct survey_broker_response_member *row =
-        &survey->group.members[survey->group.members_count++];
+        &report->group.members[report->group.members_count++];
     row->heard_ms = reader->heard_ms;
-    return take_step(survey) && keep_text(survey, shortened(reader->id), &row->id) &&
-           keep_text(survey, shortened(reader->client_id), &row->client_id) &&
-           keep_text(survey, reader->client_host, &row->host);
+    return take_step(report) && keep_text(report, shortened(reader->id), &row->id) &&
+           keep_text(report, shortened(reader->client_id), &row->client_id) &&
+           keep_text(report, reader->client_host, &row->host);
 }
 
 static bool visit_assigned(void *context, struct wire_string topic, int32_t partition)
 {
-    struct survey *survey = context;
-    position_row *row = position_of(survey, topic, partition);
+    struct report *report = context;
+    position_row *row = position_of(report, topic, partition);
     if (row != NULL) {
-        row->member = survey->group.members_count - 1;
+        row->member = report->group.members_count - 1;
     }
-    return take_step(survey);
+    return take_step(report);
 }
 
 static bool visit_committed(void *context, const struct consumer_position *position)
@@ -134,37 +134,37 @@ static bool visit_committed(void *context, const struct consumer_position *posit
 }
 
 /* Returns false when the group does not fit. */
-static bool copy_group(struct survey *survey, const struct consumer_table *table,
+static bool copy_group(struct report *report, const struct consumer_table *table,
                        const struct consumer_group_view *view)
 {
     static const struct consumer_progress_visitor visitor = {visit_member, visit_assigned,
                                                              visit_committed};
-    struct arena *arena = &survey->part->part.arena;
-    struct survey_broker_response_group *group = &survey->group;
+    struct arena *arena = &report->part->part.arena;
+    struct survey_broker_response_group *group = &report->group;
     *group = (struct survey_broker_response_group){
         .state = wire_string_from(view->state),
         .has_had_members = view->protocol_type.length > 0,
         .members = arena_allocate_array(arena, (size_t)view->member_count, sizeof *group->members),
     };
-    survey->steps_max = survey->steps + GROUP_STEPS_MAX;
-    map_init(&survey->places);
-    bool fits = group->members != NULL && keep_text(survey, view->id, &group->name) &&
-                consumer_progress_walk(table, view->id, &visitor, survey);
-    map_free(&survey->places);
+    report->steps_max = report->steps + GROUP_STEPS_MAX;
+    map_init(&report->places);
+    bool fits = group->members != NULL && keep_text(report, view->id, &group->name) &&
+                consumer_progress_walk(table, view->id, &visitor, report);
+    map_free(&report->places);
     size_t bytes = (size_t)group->positions_count * sizeof *group->positions;
     group->positions = fits ? arena_allocate(arena, bytes) : NULL;
     if (group->positions != NULL && bytes > 0) {
-        memcpy(group->positions, survey->positions, bytes);
+        memcpy(group->positions, report->positions, bytes);
     }
     return group->positions != NULL;
 }
 
 /* ---- The shard ---- */
 
-static void copy_groups(struct survey *survey, uint64_t group_id)
+static void copy_groups(struct report *report, uint64_t group_id)
 {
     struct coordinator *coordinator =
-        coordinator_find(survey->shard, INTERNAL_TOPIC_OFFSETS, group_id);
+        coordinator_find(report->shard, INTERNAL_TOPIC_OFFSETS, group_id);
     if (coordinator == NULL) {
         return;
     }
@@ -172,44 +172,44 @@ static void copy_groups(struct survey *survey, uint64_t group_id)
     struct consumer_group_view view;
     size_t position = 0;
     while (consumer_table_leads(table) && consumer_group_next(table, &position, &view)) {
-        if (++survey->steps <= SHARD_STEPS_MAX && copy_group(survey, table, &view)) {
-            array_reserve(survey->groups, survey->group_capacity, survey->group_count + 1);
-            survey->groups[survey->group_count++] = survey->group;
+        if (++report->steps <= SHARD_STEPS_MAX && copy_group(report, table, &view)) {
+            array_reserve(report->groups, report->group_capacity, report->group_count + 1);
+            report->groups[report->group_count++] = report->group;
         } else {
-            survey->part->answer.omitted_groups++;
+            report->part->response.omitted_groups++;
         }
     }
 }
 
-static void survey_continue(struct shard *shard, struct shard_message *message)
+static void report_continue(struct shard *shard, struct shard_message *message)
 {
-    struct survey *survey = container_of(message, struct survey, resume);
-    uint32_t pause_at = survey->steps + TURN_STEPS;
-    while (survey->coordinator_count > 0) {
-        if (survey->steps >= pause_at) {
+    struct report *report = container_of(message, struct report, resume);
+    uint32_t pause_at = report->steps + TURN_STEPS;
+    while (report->coordinator_count > 0) {
+        if (report->steps >= pause_at) {
             list_node_init(&message->node);
             shard_post(shard, shard_id(shard), message);
             return;
         }
-        copy_groups(survey, survey->coordinators[--survey->coordinator_count]);
+        copy_groups(report, report->coordinators[--report->coordinator_count]);
     }
-    struct survey_broker_response_shard *answer = &survey->part->answer;
-    answer->groups = allocate_rows(survey, survey->group_count * sizeof *answer->groups);
-    for (size_t i = 0; i < survey->group_count; i++) {
-        answer->groups[answer->groups_count++] = survey->groups[i];
+    struct survey_broker_response_shard *response = &report->part->response;
+    response->groups = allocate_rows(report, report->group_count * sizeof *response->groups);
+    for (size_t i = 0; i < report->group_count; i++) {
+        response->groups[response->groups_count++] = report->groups[i];
     }
-    scatter_part_done(&survey->part->part);
-    memory_free(survey->coordinators);
-    memory_free(survey->groups);
-    memory_free(survey->positions);
-    memory_free(survey);
+    scatter_part_done(&report->part->part);
+    memory_free(report->coordinators);
+    memory_free(report->groups);
+    memory_free(report->positions);
+    memory_free(report);
 }
 
-static void copy_replica(struct survey *survey, const struct partition_view *replica)
+static void copy_replica(struct report *report, const struct partition_view *replica)
 {
-    struct survey_broker_response_shard *answer = &survey->part->answer;
+    struct survey_broker_response_shard *response = &report->part->response;
     const struct log *log = replica_group_log(replica->group);
-    answer->replicas[answer->replicas_count++] = (struct survey_broker_response_replica){
+    response->replicas[response->replicas_count++] = (struct survey_broker_response_replica){
         .group_id = (int64_t)replica_group_id(replica->group),
         .start_offset = (int64_t)log_start_offset(log),
         .end_offset = (int64_t)replica_high_watermark(replica->group),
@@ -219,9 +219,9 @@ static void copy_replica(struct survey *survey, const struct partition_view *rep
         .bytes_out = (int64_t)replica->traffic.bytes_out,
     };
     if (replica->is_internal) {
-        array_reserve(survey->coordinators, survey->coordinator_capacity,
-                      survey->coordinator_count + 1);
-        survey->coordinators[survey->coordinator_count++] = replica_group_id(replica->group);
+        array_reserve(report->coordinators, report->coordinator_capacity,
+                      report->coordinator_count + 1);
+        report->coordinators[report->coordinator_count++] = replica_group_id(replica->group);
     }
 }
 
@@ -230,29 +230,29 @@ static void perform(struct scatter_part *part)
     struct broker_shard *shard = part->call.shard;
     /* Outside the request's budget: a broker that is short of memory must still report. */
     arena_init(&part->arena, GROUPS_BYTES_MAX / shard_count(shard->shard));
-    struct survey *survey = memory_allocate_zeroed(sizeof *survey);
-    survey->resume.deliver = survey_continue;
-    survey->shard = shard;
-    survey->part = container_of(part, struct survey_part, part);
-    struct survey_broker_response_shard *answer = &survey->part->answer;
-    *answer = (struct survey_broker_response_shard){
-        .is_short_of_room = shard->is_short_of_room,
+    struct report *report = memory_allocate_zeroed(sizeof *report);
+    report->resume.deliver = report_continue;
+    report->shard = shard;
+    report->part = container_of(part, struct broker_report_part, part);
+    struct survey_broker_response_shard *response = &report->part->response;
+    *response = (struct survey_broker_response_shard){
+        .is_short_of_room = shard->is_short_of_space,
         .connections = (int32_t)counter_read(&shard->stats.connections_open),
         .failed_replicas = (int32_t)counter_read(&replica_stats(shard->replicas)->groups_failed),
-        .replicas = allocate_rows(survey, shard->partitions.count * sizeof *answer->replicas),
+        .replicas = allocate_rows(report, shard->partitions.count * sizeof *response->replicas),
     };
     size_t position = 0;
     const struct partition *partition = NULL;
     while ((partition = map_next(&shard->partitions, &position)) != NULL) {
         struct partition_view replica;
         if (partition_view(partition, &replica)) {
-            copy_replica(survey, &replica);
+            copy_replica(report, &replica);
         }
     }
-    survey_continue(shard->shard, &survey->resume);
+    report_continue(shard->shard, &report->resume);
 }
 
-const struct scatter_type survey_scatter_type = {
+const struct scatter_type broker_report_scatter_type = {
     .perform_part = perform,
-    .part_bytes = sizeof(struct survey_part),
+    .part_bytes = sizeof(struct broker_report_part),
 };

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * fetch_answer.c -- see fetch_answer.h.
+ * fetch_result.c -- see fetch_result.h.
  */
-#include "broker/api/fetch_answer.h"
+#include "broker/api/fetch_result.h"
 
 #include "broker/api/api.h"
 #include "broker/api/leader_endpoints.h"
@@ -17,15 +17,15 @@
 
 /* Drops partitions, in the order of the rows, when the shards together return more than max_bytes.
  * Never drops the first data. */
-static void trim(struct fetch_answer *answer)
+static void trim(struct fetch_result *result)
 {
     uint64_t bytes = 0;
-    for (uint32_t i = 0; i < answer->row_count; i++) {
-        struct fetch_item *item = &answer->rows[i].item;
+    for (uint32_t i = 0; i < result->row_count; i++) {
+        struct fetch_item *item = &result->rows[i].item;
         if (item->fetched == NULL) {
             continue;
         }
-        if (bytes > 0 && bytes + item->fetched->length_bytes > answer->bytes_max) {
+        if (bytes > 0 && bytes + item->fetched->length_bytes > result->bytes_max) {
             log_fetched_release(item->fetched);
             item->fetched = NULL;
             continue;
@@ -34,7 +34,7 @@ static void trim(struct fetch_answer *answer)
     }
 }
 
-void fetch_answer_withhold(struct fetch_item *item, enum wire_error error)
+void fetch_result_withhold(struct fetch_item *item, enum wire_error error)
 {
     if (item->fetched != NULL) {
         log_fetched_release(item->fetched);
@@ -62,36 +62,36 @@ static bool note(struct fetch_session *session, struct fetch_session_partition *
 }
 
 /* Marks the rows that have something new. */
-static void choose_news(struct fetch_answer *answer, struct fetch_session *session)
+static void choose_news(struct fetch_result *result, struct fetch_session *session)
 {
-    for (uint32_t i = 0; i < answer->row_count; i++) {
-        struct fetch_row *row = &answer->rows[i];
-        row->is_told = note(session, row->kept, &row->item);
+    for (uint32_t i = 0; i < result->row_count; i++) {
+        struct fetch_row *row = &result->rows[i];
+        row->is_included = note(session, row->kept, &row->item);
     }
 }
 
 /* Returns the id of a new session with the partitions of this response, or 0 when there is no space
  * for one. */
-static int32_t begin_session(const struct fetch_answer *answer)
+static int32_t begin_session(const struct fetch_result *result)
 {
-    struct broker_shard *shard = answer->request->shard;
+    struct broker_shard *shard = result->request->shard;
     struct fetch_session_table *table = shard->fetch_sessions;
-    if (answer->row_count == 0) {
+    if (result->row_count == 0) {
         return 0;
     }
-    struct fetch_session *session = fetch_session_create(table, answer->request->client->principal,
-                                                         answer->request->version >= 13,
-                                                         answer->row_count, io_now_ns(shard->loop));
-    for (uint32_t i = 0; session != NULL && i < answer->row_count; i++) {
-        const struct fetch_row *row = &answer->rows[i];
-        const struct fetch_session_wish wish = {
+    struct fetch_session *session = fetch_session_create(table, result->request->client->principal,
+                                                         result->request->version >= 13,
+                                                         result->row_count, io_now_ns(shard->loop));
+    for (uint32_t i = 0; session != NULL && i < result->row_count; i++) {
+        const struct fetch_row *row = &result->rows[i];
+        const struct fetch_session_request requested = {
             .offset = row->item.offset,
             .bytes_max = row->item.bytes_max,
             .current_leader_epoch = row->item.current_leader_epoch,
             .last_fetched_epoch = row->item.last_fetched_epoch,
         };
-        struct fetch_session_partition *partition =
-            fetch_session_put(table, session, &row->topic_id, row->topic, row->partition, &wish);
+        struct fetch_session_partition *partition = fetch_session_put(
+            table, session, &row->topic_id, row->topic, row->partition, &requested);
         if (partition == NULL) {
             fetch_session_close(table, session->id);
             return 0;
@@ -127,7 +127,7 @@ static void describe_records(struct request *request, struct fetch_item *item,
     records->payload = moved;
 }
 
-static void describe_partition(const struct fetch_answer *answer, struct fetch_row *row,
+static void describe_partition(const struct fetch_result *result, struct fetch_row *row,
                                struct leader_endpoints *endpoints,
                                struct fetch_response_partition_data *data)
 {
@@ -139,8 +139,8 @@ static void describe_partition(const struct fetch_answer *answer, struct fetch_r
     data->high_watermark = item->high_watermark;
     data->last_stable_offset = item->last_stable_offset;
     data->log_start_offset = item->log_start_offset;
-    data->aborted_transactions_count = answer->is_read_committed ? 0 : -1;
-    if (answer->is_read_committed && item->fetched != NULL) {
+    data->aborted_transactions_count = result->is_read_committed ? 0 : -1;
+    if (result->is_read_committed && item->fetched != NULL) {
         data->aborted_transactions = item->aborted;
         data->aborted_transactions_count = item->aborted_count;
     }
@@ -153,40 +153,41 @@ static void describe_partition(const struct fetch_answer *answer, struct fetch_r
     }
     if (error == WIRE_ERROR_NOT_LEADER_OR_FOLLOWER || error == WIRE_ERROR_FENCED_LEADER_EPOCH) {
         struct topic_place_leader leader =
-            leader_endpoints_add(endpoints, answer->request, &item->head);
+            leader_endpoints_add(endpoints, result->request, &item->head);
         data->current_leader.leader_id = leader.id;
         data->current_leader.leader_epoch = leader.epoch;
     }
-    describe_records(answer->request, item, &data->records);
+    describe_records(result->request, item, &data->records);
 }
 
-static uint32_t count_told(const struct fetch_answer *answer)
+static uint32_t count_included(const struct fetch_result *result)
 {
-    uint32_t told = 0;
-    for (uint32_t i = 0; i < answer->row_count; i++) {
-        told += answer->rows[i].is_told;
+    uint32_t included = 0;
+    for (uint32_t i = 0; i < result->row_count; i++) {
+        included += result->rows[i].is_included;
     }
-    return told;
+    return included;
 }
 
 /* Puts neighbouring rows of one topic under it.  Returns false when the arena is exhausted. */
-static bool fetch_answer_describe(const struct fetch_answer *answer,
+static bool fetch_result_describe(const struct fetch_result *result,
                                   struct fetch_response *response,
                                   struct leader_endpoints *endpoints)
 {
-    struct arena *arena = &answer->request->arena;
-    uint32_t told = count_told(answer);
+    struct arena *arena = &result->request->arena;
+    uint32_t included = count_included(result);
     struct fetch_response_fetchable_topic_response *topic =
-        arena_allocate_array(arena, told, sizeof *topic);
-    struct fetch_response_partition_data *data = arena_allocate_array(arena, told, sizeof *data);
+        arena_allocate_array(arena, included, sizeof *topic);
+    struct fetch_response_partition_data *data =
+        arena_allocate_array(arena, included, sizeof *data);
     if (topic == NULL || data == NULL) {
         return false;
     }
     response->responses = topic;
     uint32_t topic_number = 0;
-    for (uint32_t i = 0; i < answer->row_count; i++) {
-        struct fetch_row *row = &answer->rows[i];
-        if (!row->is_told) {
+    for (uint32_t i = 0; i < result->row_count; i++) {
+        struct fetch_row *row = &result->rows[i];
+        if (!row->is_included) {
             continue;
         }
         if (response->responses_count == 0 || row->topic_number != topic_number) {
@@ -197,7 +198,7 @@ static bool fetch_answer_describe(const struct fetch_answer *answer,
             topic->partitions = data;
             topic_number = row->topic_number;
         }
-        describe_partition(answer, row, endpoints, data++);
+        describe_partition(result, row, endpoints, data++);
         topic->partitions_count++;
     }
     return true;
@@ -219,7 +220,7 @@ static void respond_with_endpoints(struct request *request, struct fetch_respons
     fetch_respond(request, response);
 }
 
-void fetch_answer_error(struct request *request, enum wire_error error)
+void fetch_result_refuse(struct request *request, enum wire_error error)
 {
     struct fetch_response response;
     struct leader_endpoints endpoints;
@@ -230,52 +231,52 @@ void fetch_answer_error(struct request *request, enum wire_error error)
     respond_with_endpoints(request, &response, &endpoints);
 }
 
-static void release_rows(struct fetch_answer *answer)
+static void release_rows(struct fetch_result *result)
 {
-    for (uint32_t i = 0; i < answer->row_count; i++) {
-        if (answer->rows[i].item.fetched != NULL) {
-            log_fetched_release(answer->rows[i].item.fetched);
-            answer->rows[i].item.fetched = NULL;
+    for (uint32_t i = 0; i < result->row_count; i++) {
+        if (result->rows[i].item.fetched != NULL) {
+            log_fetched_release(result->rows[i].item.fetched);
+            result->rows[i].item.fetched = NULL;
         }
     }
 }
 
-static void tell_all(struct fetch_answer *answer)
+static void include_all(struct fetch_result *result)
 {
-    for (uint32_t i = 0; i < answer->row_count; i++) {
-        answer->rows[i].is_told = true;
+    for (uint32_t i = 0; i < result->row_count; i++) {
+        result->rows[i].is_included = true;
     }
 }
 
-void fetch_answer(struct fetch_answer *answer)
+void fetch_result_respond(struct fetch_result *result)
 {
-    struct request *request = answer->request;
+    struct request *request = result->request;
     struct fetch_response response;
     struct leader_endpoints endpoints;
     fetch_response_init(&response);
     leader_endpoints_init(&endpoints, &request->arena);
-    trim(answer);
+    trim(result);
     /* A throttled response names no partition, and a session keeps its news for the next one. */
     bool is_throttled = quota_withholds_fetch(request->shard, &request->quota);
-    if (answer->kind == FETCH_WITHIN_SESSION) {
+    if (result->kind == FETCH_WITHIN_SESSION) {
         enum wire_error error = WIRE_ERROR_NONE;
         struct fetch_session *session = fetch_session_find(
-            request->shard->fetch_sessions, answer->session_id, answer->session_epoch, &error);
+            request->shard->fetch_sessions, result->session_id, result->session_epoch, &error);
         if (session == NULL) { /* the session ended or advanced while this fetch waited */
-            release_rows(answer);
-            fetch_answer_error(request, error);
+            release_rows(result);
+            fetch_result_refuse(request, error);
             return;
         }
         if (!is_throttled) {
-            choose_news(answer, session);
+            choose_news(result, session);
         }
         response.session_id = session->id;
     } else if (!is_throttled) {
-        tell_all(answer);
-        response.session_id = answer->kind == FETCH_BEGINS_SESSION ? begin_session(answer) : 0;
+        include_all(result);
+        response.session_id = result->kind == FETCH_BEGINS_SESSION ? begin_session(result) : 0;
     }
-    bool is_complete = fetch_answer_describe(answer, &response, &endpoints);
-    release_rows(answer); /* the rows that the response omits */
+    bool is_complete = fetch_result_describe(result, &response, &endpoints);
+    release_rows(result); /* the rows that the response omits */
     if (!is_complete) {
         request_drop_over_budget(request);
         return;

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * disk_pulse.c -- see disk_pulse.h.
+ * disk_probe.c -- see disk_probe.h.
  */
-#include "broker/disk/disk_pulse.h"
+#include "broker/disk/disk_probe.h"
 
 #include "base/trace.h"
 #include "broker/state/broker_process.h"
@@ -37,7 +37,7 @@ static void set_hung(struct broker_shard *shard, bool is_hung, uint64_t waits_ns
 static void check_flush(struct broker_shard *shard)
 {
     uint64_t waits_ns = replica_flush_waits_ns(shard->replicas);
-    bool is_hung = waits_ns > DISK_PULSE_HUNG_NS;
+    bool is_hung = waits_ns > DISK_PROBE_HUNG_NS;
     bool was_hung = counter_read(&shard->stats.shards_with_hung_disk) > 0;
     if (is_hung != was_hung) {
         set_hung(shard, is_hung, waits_ns);
@@ -47,4 +47,4 @@ static void check_flush(struct broker_shard *shard)
     }
 }
 
-const struct shard_service disk_pulse_service = {.tick = check_flush, .tick_ns = LOOK_NS};
+const struct shard_service disk_probe_service = {.tick = check_flush, .tick_ns = LOOK_NS};

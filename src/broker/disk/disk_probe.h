@@ -1,22 +1,22 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * disk_pulse.h -- notices a disk that hangs: its writes neither fail nor end.
+ * disk_probe.h -- notices a disk that hangs: its writes neither fail nor end.
  *
  * Each shard checks its flush every second.  The disk hangs when the flush has not finished a
- * single file for DISK_PULSE_HUNG_NS.  The broker then tells the others (PeerPing), which count it
+ * single file for DISK_PROBE_HUNG_NS.  The broker then tells the others (PeerPing), which count it
  * as down, and the shard transfers its leaderships.  When the disk answers again, both end.  A
  * flush of thousands of files may take far longer than this limit: such a disk is only slow, and
  * elections would make it slower.
  *
  * Locality: one for each shard.
  */
-#ifndef BROKER_DISK_DISK_PULSE_H
-#define BROKER_DISK_DISK_PULSE_H
+#ifndef BROKER_DISK_DISK_PROBE_H
+#define BROKER_DISK_DISK_PROBE_H
 
 #include "broker/state/shard_service.h"
 
-#define DISK_PULSE_HUNG_NS 5000000000ull
+#define DISK_PROBE_HUNG_NS 5000000000ull
 
-extern const struct shard_service disk_pulse_service;
+extern const struct shard_service disk_probe_service;
 
 #endif

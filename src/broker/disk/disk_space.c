@@ -1,16 +1,16 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * disk_room.c -- see disk_room.h.
+ * disk_space.c -- see disk_space.h.
  *
  * Locality: one a shard.
  */
-#include "broker/disk/disk_room.h"
+#include "broker/disk/disk_space.h"
 
 #include "base/list.h"
 #include "base/memory.h"
 #include "base/trace.h"
+#include "broker/state/ballast.h"
 #include "broker/state/broker_shard.h"
-#include "broker/state/held_room.h"
 
 #include <errno.h>
 #include <inttypes.h>
@@ -21,14 +21,13 @@
 #define AGAIN_BYTES                                                                                \
     (1ull << 20) /* bytes free beyond the reserve at which the shard takes data again */
 
-struct disk_room {
+struct disk_space {
     struct broker_shard *shard;
     struct io_work work;
     bool is_looking;
-    bool adjusts_held_room; /* shard 0 */
-    struct io_free_space
-        room; /* as last measured, without the space that is held or was given back */
-    struct io_free_space known; /* the shard's copy, which no running check writes */
+    bool adjusts_ballast;          /* shard 0 */
+    struct io_free_space measured; /* without the ballast, held or given back */
+    struct io_free_space known;    /* the shard's copy, which no running check writes */
     int result;
 };
 
@@ -44,25 +43,26 @@ static void transfer_leaderships(struct broker_shard *shard)
     }
 }
 
-static void set_short(struct broker_shard *shard, bool is_short, const struct io_free_space *room)
+static void set_short(struct broker_shard *shard, bool is_short,
+                      const struct io_free_space *measured)
 {
-    shard->is_short_of_room = is_short;
-    counter_set(&shard->stats.shards_short_of_room, is_short);
+    shard->is_short_of_space = is_short;
+    counter_set(&shard->stats.shards_short_of_space, is_short);
     replica_manager_refuse_data(shard->replicas, is_short);
     if (!is_short) {
         trace_info("the disk under %s has space again: %" PRIu64 " bytes are free",
-                   shard->config->data_directory, room->free_bytes);
+                   shard->config->data_directory, measured->free_bytes);
         return;
     }
-    if (room->free_files <= FILES_MIN) {
+    if (measured->free_files <= FILES_MIN) {
         trace_error("the disk under %s is nearly full: the file system has space for only %" PRIu64
                     " more files (inodes); the broker takes no new data until there is space",
-                    shard->config->data_directory, room->free_files);
+                    shard->config->data_directory, measured->free_files);
     } else {
         trace_error("the disk under %s is nearly full: %" PRIu64
                     " bytes are free, and disk_reserve_bytes is %" PRIu64
                     "; the broker takes no new data until there is space",
-                    shard->config->data_directory, room->free_bytes,
+                    shard->config->data_directory, measured->free_bytes,
                     shard->config->disk_reserve_bytes);
     }
     transfer_leaderships(shard);
@@ -79,52 +79,52 @@ static uint64_t less(uint64_t left, uint64_t taken)
     return left > taken ? left - taken : 0;
 }
 
-static bool is_plenty(const struct disk_room *looked)
+static bool is_plenty(const struct disk_space *looked)
 {
     uint64_t reserve = looked->shard->config->disk_reserve_bytes;
-    return looked->room.free_bytes > reserve + reserve / 8 + HELD_ROOM_BYTES &&
-           looked->room.free_files > 2 * FILES_MIN;
+    return looked->measured.free_bytes > reserve + reserve / 8 + BALLAST_BYTES &&
+           looked->measured.free_files > 2 * FILES_MIN;
 }
 
 static void look(struct io_work *work)
 {
-    struct disk_room *looked = container_of(work, struct disk_room, work);
+    struct disk_space *looked = container_of(work, struct disk_space, work);
     const char *directory = looked->shard->config->data_directory;
-    struct io_free_space *room = &looked->room;
-    looked->result = io_path_free_space(directory, room);
+    struct io_free_space *measured = &looked->measured;
+    looked->result = io_path_free_space(directory, measured);
     if (looked->result != 0) {
         return;
     }
-    bool is_held = held_room_is_there(directory);
+    bool is_held = ballast_is_there(directory);
     if (!is_held) {
-        room->free_bytes = less(room->free_bytes, HELD_ROOM_BYTES);
-        room->free_files = less(room->free_files, HELD_ROOM_FILES);
+        measured->free_bytes = less(measured->free_bytes, BALLAST_BYTES);
+        measured->free_files = less(measured->free_files, BALLAST_FILES);
     }
-    if (!looked->adjusts_held_room) {
+    if (!looked->adjusts_ballast) {
         return;
     }
-    if (is_held && (room->free_bytes < HELD_ROOM_BYTES || room->free_files < HELD_ROOM_FILES)) {
-        held_room_give_back(directory);
+    if (is_held && (measured->free_bytes < BALLAST_BYTES || measured->free_files < BALLAST_FILES)) {
+        ballast_give_back(directory);
     } else if (!is_held && is_plenty(looked)) {
-        looked->adjusts_held_room = held_room_take(directory) != -EOPNOTSUPP;
+        looked->adjusts_ballast = ballast_take(directory) != -EOPNOTSUPP;
     }
 }
 
 /* ---- On the shard ---- */
 
-static bool is_short(const struct disk_room *looked)
+static bool is_short(const struct disk_space *looked)
 {
     uint64_t reserve = looked->shard->config->disk_reserve_bytes;
-    if (looked->shard->is_short_of_room) {
-        return looked->room.free_bytes <= reserve + reserve / 8 + AGAIN_BYTES ||
-               looked->room.free_files <= FILES_MIN + FILES_MIN / 8;
+    if (looked->shard->is_short_of_space) {
+        return looked->measured.free_bytes <= reserve + reserve / 8 + AGAIN_BYTES ||
+               looked->measured.free_files <= FILES_MIN + FILES_MIN / 8;
     }
-    return looked->room.free_bytes <= reserve || looked->room.free_files <= FILES_MIN;
+    return looked->measured.free_bytes <= reserve || looked->measured.free_files <= FILES_MIN;
 }
 
 static void looked_at(struct io_work *work)
 {
-    struct disk_room *looked = container_of(work, struct disk_room, work);
+    struct disk_space *looked = container_of(work, struct disk_space, work);
     struct broker_shard *shard = looked->shard;
     looked->is_looking = false;
     if (looked->result < 0) {
@@ -132,53 +132,53 @@ static void looked_at(struct io_work *work)
                     strerror(-looked->result)); /* the last known values stay */
         return;
     }
-    looked->known = looked->room;
-    if (is_short(looked) != shard->is_short_of_room) {
-        set_short(shard, !shard->is_short_of_room, &looked->room);
+    looked->known = looked->measured;
+    if (is_short(looked) != shard->is_short_of_space) {
+        set_short(shard, !shard->is_short_of_space, &looked->measured);
     }
 }
 
 /* A disk that hangs blocks the worker, and nothing else. */
 static void look_due(struct broker_shard *shard)
 {
-    struct disk_room *room = shard->disk_room;
-    if (!room->is_looking) {
-        room->is_looking = true;
-        list_node_init(&room->work.node);
-        io_work_submit(shard->loop, &room->work);
+    struct disk_space *state = shard->disk_space;
+    if (!state->is_looking) {
+        state->is_looking = true;
+        list_node_init(&state->work.node);
+        io_work_submit(shard->loop, &state->work);
     }
 }
 
-struct io_free_space disk_room_known(const struct broker_shard *shard)
+struct io_free_space disk_space_known(const struct broker_shard *shard)
 {
-    return shard->disk_room->known;
+    return shard->disk_space->known;
 }
 
 static void make(struct broker_shard *shard)
 {
-    shard->disk_room = memory_allocate(sizeof *shard->disk_room);
-    *shard->disk_room = (struct disk_room){.shard = shard,
-                                           .work = {.run = look, .done = looked_at},
-                                           .adjusts_held_room = broker_shard_id(shard) == 0};
+    shard->disk_space = memory_allocate(sizeof *shard->disk_space);
+    *shard->disk_space = (struct disk_space){.shard = shard,
+                                             .work = {.run = look, .done = looked_at},
+                                             .adjusts_ballast = broker_shard_id(shard) == 0};
 }
 
 static void start(struct broker_shard *shard)
 {
-    look(&shard->disk_room->work);
-    looked_at(&shard->disk_room->work);
+    look(&shard->disk_space->work);
+    looked_at(&shard->disk_space->work);
 }
 
 static bool is_idle(const struct broker_shard *shard)
 {
-    return !shard->disk_room->is_looking;
+    return !shard->disk_space->is_looking;
 }
 
 static void free_state(struct broker_shard *shard)
 {
-    memory_free(shard->disk_room);
+    memory_free(shard->disk_space);
 }
 
-const struct shard_service disk_room_service = {
+const struct shard_service disk_space_service = {
     .make = make,
     .start = start,
     .tick = look_due,

@@ -1,14 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * fetch_answer.h -- makes the response to a Fetch from the partitions that were read.
+ * fetch_result.h -- makes the response to a Fetch from the partitions that were read.
  *
  * The response to a full fetch has all its partitions, and begins a session if there is space for
  * one.  Within a session, the response has only the partitions with something new.
  *
  * Locality: the shard of the request.
  */
-#ifndef BROKER_API_FETCH_ANSWER_H
-#define BROKER_API_FETCH_ANSWER_H
+#ifndef BROKER_API_FETCH_RESULT_H
+#define BROKER_API_FETCH_RESULT_H
 
 #include "base/uuid.h"
 #include "broker/api/fetch_session.h"
@@ -28,7 +28,7 @@ struct fetch_row {
     uint32_t topic_number;    /* the same for neighbours of one topic */
     int32_t partition;
     struct fetch_session_partition *kept; /* valid while the session keeps its epoch */
-    bool is_told;                         /* the response contains it */
+    bool is_included;                     /* the response contains it */
 };
 
 enum fetch_kind {
@@ -37,7 +37,7 @@ enum fetch_kind {
     FETCH_WITHIN_SESSION, /* the response has only changes */
 };
 
-struct fetch_answer {
+struct fetch_result {
     struct request *request;
     enum fetch_kind kind;
     int32_t session_id;    /* with FETCH_WITHIN_SESSION */
@@ -49,10 +49,10 @@ struct fetch_answer {
 };
 
 /* Replaces all that was read of a partition by an error. */
-void fetch_answer_withhold(struct fetch_item *item, enum wire_error error);
+void fetch_result_withhold(struct fetch_item *item, enum wire_error error);
 /* Sends the response.  Passes on or releases the log references of the rows. */
-void fetch_answer(struct fetch_answer *answer);
+void fetch_result_respond(struct fetch_result *result);
 /* Refuses the whole request. */
-void fetch_answer_error(struct request *request, enum wire_error error);
+void fetch_result_refuse(struct request *request, enum wire_error error);
 
 #endif
