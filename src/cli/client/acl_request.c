@@ -22,7 +22,7 @@ struct acl acl_request_filter(const char *principal)
 
 /* Returns whether a result is good.  Reports only the first bad one, as a refusal repeats itself.
  */
-static bool judge(int *status, int16_t error, struct wire_string message)
+static bool check_result(int *status, int16_t error, struct wire_string message)
 {
     if (*status == TOOL_DONE) {
         *status = admin_check_error("ACLs", error, message);
@@ -62,7 +62,8 @@ int acl_request_create(struct admin_client *admin, const struct acl *acls, int32
     }
     int status = TOOL_DONE;
     for (int32_t i = 0; i < count; i++) {
-        if (judge(&status, response.results[i].error_code, response.results[i].error_message)) {
+        if (check_result(&status, response.results[i].error_code,
+                         response.results[i].error_message)) {
             keep(&status, created, &acls[i]);
         }
     }
@@ -84,7 +85,7 @@ int acl_request_describe(struct admin_client *admin, const struct acl *filter,
         return admin_report(admin);
     }
     int status = TOOL_DONE;
-    judge(&status, response.error_code, response.error_message);
+    check_result(&status, response.error_code, response.error_message);
     for (int32_t i = 0; i < response.resources_count; i++) {
         const struct describe_acls_response_describe_acls_resource *resource =
             &response.resources[i];
@@ -125,7 +126,7 @@ int acl_request_delete(struct admin_client *admin, const struct acl *filters, in
     for (int32_t i = 0; i < response.filter_results_count; i++) {
         const struct delete_acls_response_delete_acls_filter_result *result =
             &response.filter_results[i];
-        judge(&status, result->error_code, result->error_message);
+        check_result(&status, result->error_code, result->error_message);
         for (int32_t j = 0; j < result->matching_acls_count; j++) {
             const struct delete_acls_response_delete_acls_matching_acl *row =
                 &result->matching_acls[j];
@@ -136,7 +137,7 @@ int acl_request_delete(struct admin_client *admin, const struct acl *filters, in
                                     .host = row->host,
                                     .operation = row->operation,
                                     .permission = row->permission_type};
-            if (judge(&status, row->error_code, row->error_message)) {
+            if (check_result(&status, row->error_code, row->error_message)) {
                 keep(&status, deleted, &acl);
             }
         }

@@ -22,8 +22,8 @@
 #define DEFAULT_ADMIN "127.0.0.1:9644,127.0.0.1:9645,127.0.0.1:9646"
 #define DEFAULT_ADMIN_PORT_FIRST 9644
 #define DEFAULT_ADMIN_PORT_LAST 9646
-#define LOOK_MS 5000   /* longest wait for a broker that hangs */
-#define FRESH_MS 30000 /* a long command then looks for new brokers */
+#define TRY_MS_MAX 5000 /* longest wait for a broker that hangs */
+#define FRESH_MS 30000  /* a long command then looks for new brokers */
 #define ADDRESS_BYTES 300
 
 static void append(char **list, const char *address)
@@ -78,8 +78,8 @@ static bool verify(struct admin_client *admin, const struct admin_broker *broker
     return is_same || admin_fail(admin, "another broker answers at its admin address %s", address);
 }
 
-static bool ask_broker(struct admin_client *admin, struct admin_broker *broker,
-                       char address[ADDRESS_BYTES])
+static bool find_admin_address(struct admin_client *admin, struct admin_broker *broker,
+                               char address[ADDRESS_BYTES])
 {
     json_t *configs = configs_of_broker(admin, broker, "admin_listener");
     const char *listener =
@@ -92,12 +92,13 @@ static bool ask_broker(struct admin_client *admin, struct admin_broker *broker,
     return is_found;
 }
 
-static char *ask_brokers(const struct tool_options *options, struct admin_http_error *error)
+static char *find_admin_addresses(const struct tool_options *options,
+                                  struct admin_http_error *error)
 {
     struct tool_options impatient = *options;
     struct admin_client admin;
     char *list = NULL;
-    impatient.timeout_ms = impatient.reach_ms = MIN(options->reach_ms, LOOK_MS);
+    impatient.timeout_ms = impatient.reach_ms = MIN(options->reach_ms, TRY_MS_MAX);
     impatient.tries_once = true;
     admin_init(&admin, &impatient);
     if (!admin_load_metadata(&admin)) {
@@ -108,7 +109,7 @@ static char *ask_brokers(const struct tool_options *options, struct admin_http_e
     }
     for (int32_t i = 0; i < admin.broker_count; i++) {
         char address[ADDRESS_BYTES];
-        if (ask_broker(&admin, &admin.brokers[i], address)) {
+        if (find_admin_address(&admin, &admin.brokers[i], address)) {
             append(&list, address);
         } else if (!error->is_refusal) {
             error->is_refusal = admin.is_refused;
@@ -132,7 +133,7 @@ const char *addresses_of_admin(const struct tool_options *options, struct admin_
         return options->admin_addresses;
     }
     if (units_monotonic_ms() >= stale_ms) {
-        char *list = ask_brokers(options, error);
+        char *list = find_admin_addresses(options, error);
         if (list != NULL) {
             free(known);
             known = list;

@@ -19,7 +19,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define ANSWER_BYTES_MAX (256u << 20)
+#define RESPONSE_BYTES_MAX (256u << 20)
 
 struct call {
     const struct tool_options *options;
@@ -30,26 +30,26 @@ struct call {
     char detail[CURL_ERROR_SIZE + 128]; /* also for a path with its fault */
 };
 
-struct answer {
+struct body {
     char *data;
     size_t length;
 };
 
 static size_t take_bytes(char *data, size_t size, size_t count, void *context)
 {
-    struct answer *answer = context;
+    struct body *body = context;
     size_t length = size * count;
-    if (length > ANSWER_BYTES_MAX - answer->length) {
+    if (length > RESPONSE_BYTES_MAX - body->length) {
         return 0;
     }
-    char *grown = realloc(answer->data, answer->length + length + 1);
+    char *grown = realloc(body->data, body->length + length + 1);
     if (grown == NULL) {
         return 0;
     }
-    memcpy(grown + answer->length, data, length);
-    answer->data = grown;
-    answer->length += length;
-    grown[answer->length] = 0;
+    memcpy(grown + body->length, data, length);
+    body->data = grown;
+    body->length += length;
+    grown[body->length] = 0;
     return length;
 }
 
@@ -100,14 +100,14 @@ static CURLcode set_tls(CURL *curl, struct call *call)
     curl_easy_setopt(curl, CURLOPT_SSLVERSION, (long)CURL_SSLVERSION_TLSv1_2);
     curl_easy_setopt(curl, CURLOPT_SSLCERT, security->tls_certificate);
     curl_easy_setopt(curl, CURLOPT_SSLKEY, security->tls_key);
-    /* libcurl needs authorities only to complete the client's chain. */
+    /* libcurl needs CA certificates only to complete the client's chain. */
     curl_easy_setopt(curl, CURLOPT_CAINFO, security->tls_ca);
     curl_easy_setopt(curl, CURLOPT_CAPATH, NULL);
     curl_easy_setopt(curl, CURLOPT_SSL_CTX_DATA, trust);
     return curl_easy_setopt(curl, CURLOPT_SSL_CTX_FUNCTION, lend_trust);
 }
 
-static void perform(struct call *call, const char *path, struct answer *answer)
+static void perform(struct call *call, const char *path, struct body *body)
 {
     char url[512];
     CURL *curl = curl_easy_init();
@@ -122,7 +122,7 @@ static void perform(struct call *call, const char *path, struct answer *answer)
     curl_easy_setopt(curl, CURLOPT_TIMEOUT_MS, (long)call->options->timeout_ms);
     curl_easy_setopt(curl, CURLOPT_ERRORBUFFER, call->detail);
     curl_easy_setopt(curl, CURLOPT_WRITEFUNCTION, take_bytes);
-    curl_easy_setopt(curl, CURLOPT_WRITEDATA, answer);
+    curl_easy_setopt(curl, CURLOPT_WRITEDATA, body);
     call->result = call->uses_tls ? set_tls(curl, call) : CURLE_OK;
     if (may_send_secret(call)) {
         set_credentials(curl, call->options->security);
@@ -204,16 +204,16 @@ static void explain(const struct call *call, struct admin_http_error *error)
     }
 }
 
-/* Returns false with an error.  The caller frees the answer's data in both cases. */
+/* Returns false with an error.  The caller frees the response's data in both cases. */
 static bool get(const struct tool_options *options, const char *address, const char *path,
-                struct answer *answer, struct admin_http_error *error)
+                struct body *body, struct admin_http_error *error)
 {
     struct call call = {
         .options = options, .address = address, .uses_tls = options->security->uses_tls};
     *error = (struct admin_http_error){0};
     take_scheme(&call, "http://", false);
     take_scheme(&call, "https://", true);
-    perform(&call, path, answer);
+    perform(&call, path, body);
     if (call.result != CURLE_OK || call.status != 200) {
         explain(&call, error);
         return false;
@@ -224,26 +224,26 @@ static bool get(const struct tool_options *options, const char *address, const c
 json_t *admin_http_get(const struct tool_options *options, const char *address, const char *path,
                        struct admin_http_error *error)
 {
-    struct answer answer = {NULL, 0};
+    struct body body = {NULL, 0};
     json_t *document = NULL;
     json_error_t problem;
-    if (get(options, address, path, &answer, error)) {
-        document = json_loadb(answer.data != NULL ? answer.data : "", answer.length, JSON_ALLOW_NUL,
-                              &problem);
+    if (get(options, address, path, &body, error)) {
+        document =
+            json_loadb(body.data != NULL ? body.data : "", body.length, JSON_ALLOW_NUL, &problem);
         if (document == NULL) {
             snprintf(error->text, sizeof error->text, "%s: not JSON: %s", address, problem.text);
         }
     }
-    free(answer.data);
+    free(body.data);
     return document;
 }
 
 json_t *admin_http_get_text(const struct tool_options *options, const char *address,
                             const char *path, struct admin_http_error *error)
 {
-    struct answer answer = {NULL, 0};
-    json_t *text = get(options, address, path, &answer, error) ? tool_json_text(answer.data) : NULL;
-    free(answer.data);
+    struct body body = {NULL, 0};
+    json_t *text = get(options, address, path, &body, error) ? tool_json_text(body.data) : NULL;
+    free(body.data);
     return text;
 }
 
@@ -252,9 +252,9 @@ bool admin_http_is_plain(const struct tool_options *options, const char *address
     struct security none = {0};
     const struct tool_options anonymous = {.timeout_ms = options->timeout_ms, .security = &none};
     struct call call = {.options = &anonymous, .address = address};
-    struct answer answer = {NULL, 0};
-    perform(&call, "/healthz", &answer);
-    free(answer.data);
+    struct body body = {NULL, 0};
+    perform(&call, "/healthz", &body);
+    free(body.data);
     return call.result == CURLE_OK;
 }
 
@@ -274,7 +274,7 @@ void admin_http_each(const struct tool_options *options,
 json_t *admin_http_get_any(const struct tool_options *options, const char *path,
                            struct admin_http_error *error)
 {
-    static size_t first; /* the address that answered last, so that a broker that hangs delays only
+    static size_t first; /* the address that responded last, so that a broker that hangs delays only
                             one call */
     struct names addresses = {0};
     json_t *document = NULL;

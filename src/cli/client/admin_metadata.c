@@ -149,17 +149,17 @@ static void take_leaders(struct admin_client *admin, const struct metadata_respo
 
 /* ---- The request ---- */
 
-static bool ask_metadata(struct admin_client *admin, struct admin_broker *broker, int wait_ms,
-                         struct metadata_response *response)
+static bool request_metadata(struct admin_client *admin, struct admin_broker *broker, int wait_ms,
+                             struct metadata_response *response)
 {
     const struct metadata_request request = {.topics_count = admin->skips_topics ? 0 : -1};
     const struct tool_options *usual = admin->options;
     struct tool_options impatient = *usual;
     impatient.reach_ms = impatient.timeout_ms = MAX(wait_ms, 1);
     admin->options = &impatient;
-    bool is_answered = ADMIN_CALL(admin, broker, metadata, &request, response);
+    bool has_response = ADMIN_CALL(admin, broker, metadata, &request, response);
     admin->options = usual;
-    return is_answered &&
+    return has_response &&
            (response->brokers_count > 0 ||
             admin_fail(admin, "%s has not joined its cluster yet; its log says what it waits for",
                        broker->address));
@@ -173,14 +173,14 @@ static bool reach(struct admin_client *admin, const struct names *addresses,
     admin_fail(admin, "--brokers names no broker");
     do {
         for (size_t i = 0; i < addresses->count; i++) {
-            int64_t share_ms =
+            int64_t part_ms =
                 (deadline_ms - units_monotonic_ms()) / (int64_t)(addresses->count - i);
             channel_close(&admin->bootstrap.channel);
             snprintf(admin->bootstrap.address, sizeof admin->bootstrap.address, "%s",
                      addresses->items[i]);
-            if (ask_metadata(admin, &admin->bootstrap,
-                             (int)(addresses->count > 1 ? MIN(share_ms, TRY_MS_MAX) : share_ms),
-                             response)) {
+            if (request_metadata(admin, &admin->bootstrap,
+                                 (int)(addresses->count > 1 ? MIN(part_ms, TRY_MS_MAX) : part_ms),
+                                 response)) {
                 admin->is_refused = false;
                 return true;
             }
@@ -232,11 +232,11 @@ bool admin_refresh(struct admin_client *admin, int64_t deadline_ms)
     if (admin->is_refused || units_monotonic_ms() >= deadline_ms || !progress_pause(PAUSE_MS)) {
         return false;
     }
-    bool is_answered = ask_metadata(admin, &admin->bootstrap, wait_ms, &response);
-    for (int32_t i = 0; !is_answered && i < admin->broker_count; i++) {
-        is_answered = ask_metadata(admin, &admin->brokers[i], wait_ms, &response);
+    bool has_response = request_metadata(admin, &admin->bootstrap, wait_ms, &response);
+    for (int32_t i = 0; !has_response && i < admin->broker_count; i++) {
+        has_response = request_metadata(admin, &admin->brokers[i], wait_ms, &response);
     }
-    if (is_answered) {
+    if (has_response) {
         take_brokers(admin, &response);
         take_leaders(admin, &response);
     }
@@ -255,7 +255,7 @@ struct admin_broker *admin_reach_controller(struct admin_client *admin)
     int64_t deadline_ms = units_monotonic_ms() + options->timeout_ms;
     do {
         struct admin_broker *controller = admin_find_broker(admin, admin->controller_id);
-        if (ask_metadata(admin, controller, MIN(options->reach_ms, TRY_MS_MAX), &response)) {
+        if (request_metadata(admin, controller, MIN(options->reach_ms, TRY_MS_MAX), &response)) {
             controller->channel.shows_wait = tool_shows_progress(options);
             return controller;
         }

@@ -2,7 +2,7 @@
  *
  * blockers.c -- see blockers.h.
  *
- * A transaction may end between the answers of leader and coordinator.  So it counts as hanging
+ * A transaction may end between the responses of leader and coordinator.  So it counts as hanging
  * only when the leader shows it both before and after the coordinator has denied it.
  */
 #include "cli/client/blockers.h"
@@ -30,12 +30,12 @@ int64_t blockers_held_back(const struct blocker *blocker)
 /* ---- The leaders ---- */
 
 static void take_producers(struct blockers *blockers, struct admin_partition *partition,
-                           const struct describe_producers_response_partition_response *answer)
+                           const struct describe_producers_response_partition_response *response)
 {
-    partition->error = answer->error_code;
-    for (int32_t i = 0; i < answer->active_producers_count; i++) {
+    partition->error = response->error_code;
+    for (int32_t i = 0; i < response->active_producers_count; i++) {
         const struct describe_producers_response_producer_state *producer =
-            &answer->active_producers[i];
+            &response->active_producers[i];
         int64_t start = producer->current_txn_start_offset;
         if (start >= 0 && start < partition->offsets[OFFSET_END]) {
             array_reserve(blockers->items, blockers->capacity, blockers->count + 1);
@@ -50,8 +50,8 @@ static void take_producers(struct blockers *blockers, struct admin_partition *pa
     }
 }
 
-static bool ask_producers(struct admin_client *admin, struct admin_broker *leader,
-                          struct admin_partition **partitions, int32_t count, void *context)
+static bool request_producers(struct admin_client *admin, struct admin_broker *leader,
+                              struct admin_partition **partitions, int32_t count, void *context)
 {
     struct describe_producers_request_topic_request topics[PARTITIONS_PER_REQUEST_MAX];
     int32_t indexes[PARTITIONS_PER_REQUEST_MAX];
@@ -93,9 +93,9 @@ static int compare_blockers(const void *left, const void *right)
            (first->start_offset < second->start_offset);
 }
 
-static bool ask_leaders(struct admin_client *admin, struct blockers *blockers)
+static bool call_leaders(struct admin_client *admin, struct blockers *blockers)
 {
-    bool is_complete = partitions_call_leaders(admin, ask_producers, blockers);
+    bool is_complete = partitions_call_leaders(admin, request_producers, blockers);
     if (blockers->count > 0) {
         qsort(blockers->items, blockers->count, sizeof *blockers->items, compare_blockers);
     }
@@ -103,7 +103,7 @@ static bool ask_leaders(struct admin_client *admin, struct blockers *blockers)
 }
 
 /* A partition without a leader keeps transactions open elsewhere, so nothing waits for it. */
-static bool choose_answering(struct admin_client *admin)
+static bool choose_reachable(struct admin_client *admin)
 {
     bool is_complete = true;
     partitions_try_offsets(admin);
@@ -122,18 +122,18 @@ static bool choose_answering(struct admin_client *admin)
 
 bool blockers_find(struct admin_client *admin, struct blockers *blockers)
 {
-    bool is_complete = choose_answering(admin);
+    bool is_complete = choose_reachable(admin);
     is_complete = partitions_list_stable(admin) && is_complete;
     for (int32_t i = 0; i < admin->partition_count; i++) {
         struct admin_partition *partition = &admin->partitions[i];
         partition->is_chosen = partition->is_chosen && partition_is_blocked(partition);
     }
-    return ask_leaders(admin, blockers) && is_complete;
+    return call_leaders(admin, blockers) && is_complete;
 }
 
 /* ---- The coordinators ---- */
 
-static bool ask_coordinators(struct admin_client *admin, struct blockers *blockers)
+static bool call_coordinators(struct admin_client *admin, struct blockers *blockers)
 {
     struct transactions transactions = {0};
     struct map by_producer;
@@ -161,12 +161,12 @@ static bool ask_coordinators(struct admin_client *admin, struct blockers *blocke
     return is_listed && is_described;
 }
 
-bool blockers_judge(struct admin_client *admin, struct blockers *blockers)
+bool blockers_classify(struct admin_client *admin, struct blockers *blockers)
 {
     struct blockers later = {0};
     size_t kept = 0;
-    bool is_complete = blockers->count == 0 || ask_coordinators(admin, blockers);
-    is_complete = (blockers->count == 0 || ask_leaders(admin, &later)) && is_complete;
+    bool is_complete = blockers->count == 0 || call_coordinators(admin, blockers);
+    is_complete = (blockers->count == 0 || call_leaders(admin, &later)) && is_complete;
     for (size_t i = 0; i < blockers->count && later.count > 0; i++) {
         if (bsearch(&blockers->items[i], later.items, later.count, sizeof *later.items,
                     compare_blockers) != NULL) {

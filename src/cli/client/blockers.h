@@ -25,7 +25,7 @@ struct blocker {
     int32_t producer_epoch;
     int32_t coordinator_epoch; /* of the producer's last marker; -1: none */
 
-    /* Set by blockers_judge(). */
+    /* Set by blockers_classify(). */
     enum blocker_verdict verdict;
     struct wire_string transactional_id; /* null when unknown */
 };
@@ -41,7 +41,7 @@ struct blockers {
  * transactions stay chosen.  Keeps what it has found after a failure. */
 bool blockers_find(struct admin_client *admin, struct blockers *blockers);
 /* Asks the coordinators for the verdicts, and drops blockers that have ended meanwhile. */
-bool blockers_judge(struct admin_client *admin, struct blockers *blockers);
+bool blockers_classify(struct admin_client *admin, struct blockers *blockers);
 /* Writes a marker that aborts the transaction in this partition alone. */
 bool blockers_abort(struct admin_client *admin, const struct blocker *blocker);
 void blockers_free(struct blockers *blockers);

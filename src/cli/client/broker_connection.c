@@ -10,16 +10,16 @@
 #include "cli/client/sasl_client.h"
 #include "cli/tool/names.h"
 
-/* Returns whether a Kafka listener answers at the address.  tls NULL: over a plain connection. */
+/* Returns whether a Kafka listener responds at the address.  tls NULL: over a plain connection. */
 static bool probe_mechanisms(const char *address, const struct security *tls, int timeout_ms,
                              struct sasl_offer *offer)
 {
     struct channel probe;
-    bool is_answered = channel_open(&probe, address, timeout_ms) &&
-                       (tls == NULL || channel_start_tls(&probe, tls)) &&
-                       sasl_client_ask_offer(&probe, offer);
+    bool has_response = channel_open(&probe, address, timeout_ms) &&
+                        (tls == NULL || channel_start_tls(&probe, tls)) &&
+                        sasl_client_request_offer(&probe, offer);
     channel_close(&probe);
-    return is_answered;
+    return has_response;
 }
 
 void broker_connection_fail(const struct tool_options *options, struct channel *channel)

@@ -310,7 +310,7 @@ bool channel_start_tls(struct channel *channel, const struct security *security)
 bool channel_finds_tls(const char *address, int timeout_ms)
 {
     struct channel probe;
-    /* The probe trusts no authority, so the handshake ends at the server's certificate. */
+    /* The probe trusts no CA, so the handshake ends at the server's certificate. */
     bool is_found = channel_open(&probe, address, timeout_ms) &&
                     !shake_hands(&probe, SSL_CTX_new(TLS_client_method())) && probe.tls != NULL &&
                     SSL_get_verify_result(probe.tls) != X509_V_OK;

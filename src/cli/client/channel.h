@@ -18,7 +18,7 @@
 #define CHANNEL_HOST_BYTES 256
 
 enum channel_failure {
-    CHANNEL_SILENT,  /* no connection, or no answer in time */
+    CHANNEL_SILENT,  /* no connection, or no response in time */
     CHANNEL_BROKEN,  /* the broker closed the connection, or sent another protocol */
     CHANNEL_REFUSED, /* the settings do not fit the broker, so another try is useless */
 };
@@ -59,7 +59,7 @@ const char *channel_split_address(const char *address, char host[CHANNEL_HOST_BY
 void channel_write_address(char *address, size_t size, const char *host, int port);
 bool channel_host_is_loopback(const char *host);
 
-/* Returns whether a TLS server answers at the address, with any certificate. */
+/* Returns whether a TLS server responds at the address, with any certificate. */
 bool channel_finds_tls(const char *address, int timeout_ms);
 
 #endif

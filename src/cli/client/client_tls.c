@@ -76,7 +76,7 @@ static bool keep_seen(X509 *certificate)
 /* librdkafka shows one certificate at a time, and no handshake succeeds without a step at depth 0
  * after all others.  So the steps above only collect the chain.  A wrong host name is the only
  * finding of librdkafka that counts. */
-int client_tls_judge(const char *der, size_t length, int depth, int found)
+int client_tls_verify(const char *der, size_t length, int depth, int found)
 {
     const unsigned char *bytes = (const unsigned char *)der;
     X509 *certificate = d2i_X509(NULL, &bytes, (long)length);

@@ -8,70 +8,70 @@
 
 #include <stdio.h>
 
-#define LOOK_TIMEOUT_MS 5000 /* longest wait for a broker that hangs */
+#define TRY_MS_MAX 5000 /* longest wait for a broker that hangs */
 
-struct look {
+struct search {
     struct tool_options options;
     json_t *view;
-    bool is_answered;
+    bool has_response;
     struct admin_http_error error; /* the first refusal, or else the last error */
     json_int_t leader; /* as a broker says that does not lead itself; 0: no broker knows a leader */
 };
 
-static void look_at(const char *address, void *context)
+static void try_address(const char *address, void *context)
 {
-    struct look *look = context;
+    struct search *search = context;
     struct admin_http_error error;
-    if (look->view != NULL) {
+    if (search->view != NULL) {
         return;
     }
-    json_t *view = admin_http_get(&look->options, address, "/v1/cluster", &error);
-    if (!look->error.is_refusal) {
-        look->error = error;
+    json_t *view = admin_http_get(&search->options, address, "/v1/cluster", &error);
+    if (!search->error.is_refusal) {
+        search->error = error;
     }
     json_int_t controller = member_or_zero(view, "controller");
-    look->is_answered = look->is_answered || view != NULL;
+    search->has_response = search->has_response || view != NULL;
     if (controller == 0 || controller != member_or_zero(view, "broker")) {
-        look->leader = controller != 0 ? controller : look->leader;
+        search->leader = controller != 0 ? controller : search->leader;
         json_decref(view);
         return;
     }
-    look->view = view;
+    search->view = view;
 }
 
-static void explain(const struct look *look, struct admin_http_error *reason)
+static void explain(const struct search *search, struct admin_http_error *reason)
 {
     reason->is_refusal = false;
-    if (!look->is_answered && look->error.is_refusal) {
-        *reason = look->error;
-    } else if (!look->is_answered) {
+    if (!search->has_response && search->error.is_refusal) {
+        *reason = search->error;
+    } else if (!search->has_response) {
         snprintf(reason->text, sizeof reason->text,
                  "no broker answers at %s; is --admin right? (%.200s)",
-                 look->options.admin_addresses, look->error.text);
-    } else if (look->leader == 0) {
+                 search->options.admin_addresses, search->error.text);
+    } else if (search->leader == 0) {
         snprintf(reason->text, sizeof reason->text, "the controllers have no leader");
     } else {
         snprintf(reason->text, sizeof reason->text,
                  "broker %lld leads the controllers, and its admin address is not among --admin %s",
-                 (long long)look->leader, look->options.admin_addresses);
+                 (long long)search->leader, search->options.admin_addresses);
     }
 }
 
 json_t *cluster_view(const struct tool_options *options, struct admin_http_error *reason)
 {
-    struct look look = {.options = *options};
-    if (look.options.timeout_ms > LOOK_TIMEOUT_MS) {
-        look.options.timeout_ms = LOOK_TIMEOUT_MS;
+    struct search search = {.options = *options};
+    if (search.options.timeout_ms > TRY_MS_MAX) {
+        search.options.timeout_ms = TRY_MS_MAX;
     }
-    look.options.admin_addresses = addresses_of_admin(options, reason);
-    if (look.options.admin_addresses == NULL) {
+    search.options.admin_addresses = addresses_of_admin(options, reason);
+    if (search.options.admin_addresses == NULL) {
         return NULL;
     }
-    admin_http_each(&look.options, look_at, &look);
-    if (look.view == NULL) {
-        explain(&look, reason);
+    admin_http_each(&search.options, try_address, &search);
+    if (search.view == NULL) {
+        explain(&search, reason);
     }
-    return look.view;
+    return search.view;
 }
 
 json_t *cluster_view_broker(const json_t *view, long long broker_id)

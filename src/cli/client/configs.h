@@ -3,7 +3,7 @@
  * configs.h -- reads the configs of topics and brokers.
  *
  * Both functions return {name: {value, source}}, which the caller releases.  They return
- * JSON's null to a user without the right describe-configs, and NULL with the admin client's error.
+ * JSON's null to a user without the permission describe-configs, and NULL with the client's error.
  *
  * Locality: main thread; blocks.
  */

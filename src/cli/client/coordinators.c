@@ -28,7 +28,7 @@ static int16_t find(struct admin_client *admin, enum coordinators_kind kind, str
 }
 
 bool coordinators_call(struct admin_client *admin, enum coordinators_kind kind,
-                       struct wire_string key, int32_t *coordinator, coordinators_request *ask,
+                       struct wire_string key, int32_t *coordinator, coordinators_request *call,
                        void *context)
 {
     int64_t deadline_ms = units_monotonic_ms() + admin->options->timeout_ms;
@@ -39,7 +39,7 @@ bool coordinators_call(struct admin_client *admin, enum coordinators_kind kind,
             error = find(admin, kind, key, coordinator);
         }
         if (error == WIRE_ERROR_NONE) {
-            error = ask(admin, admin_find_broker(admin, *coordinator), context);
+            error = call(admin, admin_find_broker(admin, *coordinator), context);
         }
         if (error == WIRE_ERROR_NONE) {
             return true;
@@ -52,7 +52,7 @@ bool coordinators_call(struct admin_client *admin, enum coordinators_kind kind,
 
 /* No broker speaks for the keys of a partition without a leader. */
 static int16_t list_once(struct admin_client *admin, const struct admin_topic *topic,
-                         coordinators_request *ask, void *context)
+                         coordinators_request *call, void *context)
 {
     int16_t error = WIRE_ERROR_NONE;
     for (int32_t i = 0; topic != NULL && i < topic->partition_count; i++) {
@@ -61,7 +61,7 @@ static int16_t list_once(struct admin_client *admin, const struct admin_topic *t
         }
     }
     for (int32_t i = 0; i < admin->broker_count; i++) {
-        int16_t result = ask(admin, &admin->brokers[i], context);
+        int16_t result = call(admin, &admin->brokers[i], context);
         if (result != WIRE_ERROR_NONE) {
             error = result;
         }
@@ -70,7 +70,7 @@ static int16_t list_once(struct admin_client *admin, const struct admin_topic *t
 }
 
 bool coordinators_list(struct admin_client *admin, enum coordinators_kind kind,
-                       coordinators_request *ask, void (*clear)(void *context), void *context)
+                       coordinators_request *call, void (*clear)(void *context), void *context)
 {
     const char *name =
         kind == COORDINATORS_OF_GROUPS ? "__consumer_offsets" : "__transaction_state";
@@ -78,7 +78,7 @@ bool coordinators_list(struct admin_client *admin, enum coordinators_kind kind,
     int16_t error;
     do {
         clear(context);
-        error = list_once(admin, admin_find_topic(admin, wire_string_from(name)), ask, context);
+        error = list_once(admin, admin_find_topic(admin, wire_string_from(name)), call, context);
     } while (error != WIRE_ERROR_NONE && admin_refresh(admin, deadline_ms));
     if (error != WIRE_ERROR_NONE) {
         tool_fail("the list is not complete, because a broker did not answer: %s",

@@ -20,11 +20,11 @@ typedef int16_t coordinators_request(struct admin_client *admin, struct admin_br
 /* Asks the coordinator of a key, again after errors that pass.  *coordinator holds its id, or -1
  * while it is unknown.  Returns false after a message. */
 bool coordinators_call(struct admin_client *admin, enum coordinators_kind kind,
-                       struct wire_string key, int32_t *coordinator, coordinators_request *ask,
+                       struct wire_string key, int32_t *coordinator, coordinators_request *call,
                        void *context);
 /* Asks all brokers for their parts of a list, and calls clear before each new try.  Returns false
  * after a message when a part may be missing. */
 bool coordinators_list(struct admin_client *admin, enum coordinators_kind kind,
-                       coordinators_request *ask, void (*clear)(void *context), void *context);
+                       coordinators_request *call, void (*clear)(void *context), void *context);
 
 #endif

@@ -175,8 +175,8 @@ static int16_t check_serves_modern(struct admin_client *admin, struct admin_brok
 }
 
 /* Leaves the document as it is when no group of the consumer protocol has this name. */
-static int16_t ask_modern_members(struct admin_client *admin, struct admin_broker *coordinator,
-                                  struct group *group, json_t *rows)
+static int16_t request_modern_members(struct admin_client *admin, struct admin_broker *coordinator,
+                                      struct group *group, json_t *rows)
 {
     const struct consumer_group_describe_request request = {.group_ids = &group->name,
                                                             .group_ids_count = 1};
@@ -197,8 +197,8 @@ static int16_t ask_modern_members(struct admin_client *admin, struct admin_broke
     return (int16_t)(is_absent ? WIRE_ERROR_NONE : error);
 }
 
-static int16_t ask_members(struct admin_client *admin, struct admin_broker *coordinator,
-                           struct group *group, json_t *rows)
+static int16_t request_members(struct admin_client *admin, struct admin_broker *coordinator,
+                               struct group *group, json_t *rows)
 {
     const struct describe_groups_request request = {.groups = &group->name, .groups_count = 1};
     struct describe_groups_response response;
@@ -224,11 +224,11 @@ static int16_t ask_members(struct admin_client *admin, struct admin_broker *coor
     if (is_classic || response.groups->error_code != WIRE_ERROR_NONE) {
         return response.groups->error_code;
     }
-    return ask_modern_members(admin, coordinator, group, rows);
+    return request_modern_members(admin, coordinator, group, rows);
 }
 
-static int16_t ask_offsets(struct admin_client *admin, struct admin_broker *coordinator,
-                           const struct group *group, json_t *rows)
+static int16_t request_offsets(struct admin_client *admin, struct admin_broker *coordinator,
+                               const struct group *group, json_t *rows)
 {
     const struct offset_fetch_request request = {.group_id = group->name, .topics_count = -1};
     struct offset_fetch_response response;
@@ -251,9 +251,9 @@ static int16_t describe(struct admin_client *admin, struct admin_broker *coordin
 {
     struct group *group = context;
     json_t *rows = json_object();
-    int16_t error = ask_members(admin, coordinator, group, rows);
+    int16_t error = request_members(admin, coordinator, group, rows);
     if (error == WIRE_ERROR_NONE) {
-        error = ask_offsets(admin, coordinator, group, rows);
+        error = request_offsets(admin, coordinator, group, rows);
     }
     if (error == WIRE_ERROR_NONE) {
         json_object_set_new(group->document, "offsets", document_sort_values(rows));
@@ -262,7 +262,7 @@ static int16_t describe(struct admin_client *admin, struct admin_broker *coordin
     return error;
 }
 
-/* The right to describe the cluster lists groups that the user may not look into. */
+/* The permission to describe the cluster lists groups that the user may not look into. */
 static int16_t describe_listed(struct admin_client *admin, struct admin_broker *coordinator,
                                void *context)
 {

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * groups.h -- asks the coordinators about consumer groups.
+ * groups.h -- lists and describes consumer groups, and measures their lag.
  *
  * Locality: main thread; blocks.
  */

@@ -12,7 +12,7 @@
 #include <time.h>
 
 #define ERROR_BYTES 512
-#define FIRST_LOOK_MS 250
+#define FIRST_TRY_MS 250
 /* The lifetime that librdkafka is told; it asks for the token again before the end. */
 #define TOKEN_LIFETIME_S 5
 
@@ -35,9 +35,9 @@ static void keep_problem(rd_kafka_t *client, int error, const char *reason, void
     if (error != RD_KAFKA_RESP_ERR__ALL_BROKERS_DOWN) {
         snprintf(problem->text, sizeof problem->text, "%s", reason);
     }
-    if (problem->tells_refusal &&
+    if (problem->reports_refusal &&
         (error == RD_KAFKA_RESP_ERR__AUTHENTICATION || error == RD_KAFKA_RESP_ERR__SSL)) {
-        problem->tells_refusal = false;
+        problem->reports_refusal = false;
         tool_fail("%s", reason);
     }
 }
@@ -59,15 +59,15 @@ static void give_token(rd_kafka_t *client, const char *unused, void *context)
 }
 
 /* Runs on a thread of librdkafka, for each certificate of a broker's chain. */
-static int judge_certificate(rd_kafka_t *client, const char *broker, int32_t broker_id, int *fault,
-                             int depth, const char *der, size_t length, char *error,
-                             size_t error_size, void *context)
+static int verify_certificate(rd_kafka_t *client, const char *broker, int32_t broker_id, int *fault,
+                              int depth, const char *der, size_t length, char *error,
+                              size_t error_size, void *context)
 {
     (void)client;
     (void)broker;
     (void)broker_id;
     (void)context;
-    *fault = client_tls_judge(der, length, depth, *fault);
+    *fault = client_tls_verify(der, length, depth, *fault);
     snprintf(error, error_size, "%s", X509_verify_cert_error_string(*fault));
     return *fault == X509_V_OK;
 }
@@ -106,7 +106,7 @@ static bool set_connection(rd_kafka_conf_t *config, const struct tool_options *o
         if (client_tls_trust(security, error, ERROR_BYTES) == NULL) {
             return false;
         }
-        rd_kafka_conf_set_ssl_cert_verify_cb(config, judge_certificate);
+        rd_kafka_conf_set_ssl_cert_verify_cb(config, verify_certificate);
     }
     /* clang-format off */
     const char *const set[] = {
@@ -140,26 +140,26 @@ static rd_kafka_resp_err_t wait_for_broker(rd_kafka_t *client, int timeout_ms)
     return error;
 }
 
-/* Checks that a broker answers, so that a missing cluster is reported soon and as such.
+/* Checks that a broker responds, so that a missing cluster is reported soon and as such.
  * librdkafka tries a wrong password or certificate for ever, and only guesses why a connection has
  * ended.  So the tool's own connection looks for a refusal when librdkafka fails. */
 static bool reach(const struct tool_options *options, rd_kafka_t *client)
 {
     struct tool_problem *problem = options->problem;
     rd_kafka_resp_err_t error = RD_KAFKA_RESP_ERR__TIMED_OUT;
-    bool has_looked = false;
+    bool has_probed = false;
     *problem = (struct tool_problem){0};
-    for (int left_ms = options->reach_ms, look_ms = FIRST_LOOK_MS; left_ms > 0; look_ms *= 2) {
-        /* The last look is the longest, so that a slow broker has time to answer. */
-        int wait_ms = left_ms < 3 * look_ms ? left_ms : look_ms;
+    for (int left_ms = options->reach_ms, try_ms = FIRST_TRY_MS; left_ms > 0; try_ms *= 2) {
+        /* The last try is the longest, so that a slow broker has time to respond. */
+        int wait_ms = left_ms < 3 * try_ms ? left_ms : try_ms;
         left_ms -= wait_ms;
         error = wait_for_broker(client, wait_ms);
         if (error == RD_KAFKA_RESP_ERR_NO_ERROR) {
-            problem->tells_refusal = true;
+            problem->reports_refusal = true;
             return true;
         }
-        if (!has_looked && *problem->text != 0) {
-            has_looked = true;
+        if (!has_probed && *problem->text != 0) {
+            has_probed = true;
             if (admin_is_refused(options)) {
                 return false;
             }

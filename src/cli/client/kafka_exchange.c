@@ -10,7 +10,7 @@
 #include <string.h>
 
 #define CORRELATION_ID 1
-#define ANSWER_BYTES_MAX (64U << 20)
+#define RESPONSE_BYTES_MAX (64U << 20)
 #define DECODED_BYTES_MAX (256U << 20)
 
 static bool is_flexible(int16_t type)
@@ -56,7 +56,7 @@ static struct buf *receive_frame(struct channel *channel)
     }
     uint32_t length =
         (uint32_t)size[0] << 24 | (uint32_t)size[1] << 16 | (uint32_t)size[2] << 8 | size[3];
-    if (length > ANSWER_BYTES_MAX) {
+    if (length > RESPONSE_BYTES_MAX) {
         channel_fail(channel, CHANNEL_BROKEN,
                      "the answer is larger than 64 MiB, or not Kafka's protocol");
         return NULL;
@@ -70,36 +70,36 @@ static struct buf *receive_frame(struct channel *channel)
     return frame;
 }
 
-static bool read_head(struct kafka_response *answer, int16_t type)
+static bool read_head(struct kafka_response *response, int16_t type)
 {
-    arena_init(&answer->arena, DECODED_BYTES_MAX);
-    wire_cursor_init(&answer->cursor, answer->frame->data, answer->frame->length_bytes,
-                     &answer->arena);
-    int32_t correlation_id = wire_read_int32(&answer->cursor);
+    arena_init(&response->arena, DECODED_BYTES_MAX);
+    wire_cursor_init(&response->cursor, response->frame->data, response->frame->length_bytes,
+                     &response->arena);
+    int32_t correlation_id = wire_read_int32(&response->cursor);
     bool has_tags = is_flexible(type) && type != API_VERSIONS_TYPE;
-    uint32_t tagged_fields = has_tags ? wire_read_unsigned_varint(&answer->cursor) : 0;
-    return answer->cursor.error == NULL && correlation_id == CORRELATION_ID && tagged_fields == 0;
+    uint32_t tagged_fields = has_tags ? wire_read_unsigned_varint(&response->cursor) : 0;
+    return response->cursor.error == NULL && correlation_id == CORRELATION_ID && tagged_fields == 0;
 }
 
 bool kafka_exchange(struct channel *channel, int16_t type, int16_t version,
-                    struct wire_writer *body, struct kafka_response *answer)
+                    struct wire_writer *body, struct kafka_response *response)
 {
-    answer->frame = send_frame(channel, type, version, body) ? receive_frame(channel) : NULL;
-    if (answer->frame == NULL) {
+    response->frame = send_frame(channel, type, version, body) ? receive_frame(channel) : NULL;
+    if (response->frame == NULL) {
         return false;
     }
-    if (!read_head(answer, type)) {
-        kafka_response_free(answer);
+    if (!read_head(response, type)) {
+        kafka_response_free(response);
         return channel_fail(channel, CHANNEL_BROKEN, KAFKA_RESPONSE_UNREADABLE);
     }
     return true;
 }
 
-void kafka_response_free(struct kafka_response *answer)
+void kafka_response_free(struct kafka_response *response)
 {
-    if (answer->frame != NULL) {
-        arena_free(&answer->arena);
-        buf_release(answer->frame);
-        answer->frame = NULL;
+    if (response->frame != NULL) {
+        arena_free(&response->arena);
+        buf_release(response->frame);
+        response->frame = NULL;
     }
 }

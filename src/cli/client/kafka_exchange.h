@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * kafka_exchange.h -- one Kafka request and its answer on an open channel.
+ * kafka_exchange.h -- one Kafka request and its response on an open channel.
  *
  * Locality: main thread; blocks.
  */
@@ -13,23 +13,23 @@
 #include "wire/cursor.h"
 #include "wire/writer.h"
 
-/* The message for an answer that breaks the protocol. */
+/* The message for a response that breaks the protocol. */
 #define KAFKA_RESPONSE_UNREADABLE                                                                  \
     "the broker sent an answer that this tool cannot read: use the tool of the broker's build"
 
 struct kafka_response {
     struct buf *frame;
-    struct arena arena;        /* memory of the decoded answer */
+    struct arena arena;        /* memory of the decoded response */
     struct wire_cursor cursor; /* at the beginning of the body */
 };
 
-/* Sends the request and waits for the answer, which the caller frees.  The version must be a
+/* Sends the request and waits for the response, which the caller frees.  The version must be a
  * flexible one, except for SaslHandshake, which has none.  Takes over the contents of the body.
  * Returns false with the channel's error. */
 bool kafka_exchange(struct channel *channel, int16_t type, int16_t version,
-                    struct wire_writer *body, struct kafka_response *answer);
+                    struct wire_writer *body, struct kafka_response *response);
 /* A second call does nothing. */
-void kafka_response_free(struct kafka_response *answer);
+void kafka_response_free(struct kafka_response *response);
 /* Wipes and frees the body of a request, which may hold a password. */
 void kafka_body_free(struct wire_writer *writer);
 

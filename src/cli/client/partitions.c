@@ -21,8 +21,8 @@ static bool is_pending(const struct admin_partition *partition)
            wire_error_is_retriable((enum wire_error)partition->error);
 }
 
-static void ask_leader(struct admin_client *admin, struct admin_broker *leader,
-                       partitions_request *ask, void *context)
+static void call_leader(struct admin_client *admin, struct admin_broker *leader,
+                        partitions_request *call, void *context)
 {
     struct admin_partition *led[PARTITIONS_PER_REQUEST_MAX];
     int32_t count;
@@ -36,11 +36,11 @@ static void ask_leader(struct admin_client *admin, struct admin_broker *leader,
                 led[count++] = partition;
             }
         }
-    } while (count > 0 && ask(admin, leader, led, count, context));
+    } while (count > 0 && call(admin, leader, led, count, context));
 }
 
-static void ask_leaders(struct admin_client *admin, bool awaits_leaders, int64_t deadline_ms,
-                        partitions_request *ask, void *context)
+static void call_leaders(struct admin_client *admin, bool awaits_leaders, int64_t deadline_ms,
+                         partitions_request *call, void *context)
 {
     bool is_any_pending;
     for (int32_t i = 0; i < admin->partition_count; i++) {
@@ -48,7 +48,7 @@ static void ask_leaders(struct admin_client *admin, bool awaits_leaders, int64_t
     }
     do {
         for (int32_t i = 0; i < admin->broker_count; i++) {
-            ask_leader(admin, &admin->brokers[i], ask, context);
+            call_leader(admin, &admin->brokers[i], call, context);
         }
         is_any_pending = false;
         for (int32_t i = 0; i < admin->partition_count && !is_any_pending; i++) {
@@ -58,9 +58,9 @@ static void ask_leaders(struct admin_client *admin, bool awaits_leaders, int64_t
     } while (is_any_pending && admin_refresh(admin, deadline_ms));
 }
 
-bool partitions_call_leaders(struct admin_client *admin, partitions_request *ask, void *context)
+bool partitions_call_leaders(struct admin_client *admin, partitions_request *call, void *context)
 {
-    ask_leaders(admin, true, units_monotonic_ms() + admin->options->timeout_ms, ask, context);
+    call_leaders(admin, true, units_monotonic_ms() + admin->options->timeout_ms, call, context);
     for (int32_t i = 0; i < admin->partition_count; i++) {
         const struct admin_partition *partition = &admin->partitions[i];
         if (partition->is_chosen && partition->error != WIRE_ERROR_NONE) {
@@ -81,12 +81,12 @@ struct search {
     int64_t time_ms;
 };
 
-static bool ask_offsets(struct admin_client *admin, struct admin_broker *leader,
-                        struct admin_partition **partitions, int32_t count, void *context)
+static bool request_offsets(struct admin_client *admin, struct admin_broker *leader,
+                            struct admin_partition **partitions, int32_t count, void *context)
 {
     const struct search *search = context;
     struct list_offsets_request_list_offsets_topic topics[PARTITIONS_PER_REQUEST_MAX];
-    struct list_offsets_request_list_offsets_partition asked[PARTITIONS_PER_REQUEST_MAX];
+    struct list_offsets_request_list_offsets_partition requested[PARTITIONS_PER_REQUEST_MAX];
     struct list_offsets_request request = {.replica_id = -1,
                                            .isolation_level =
                                                (int8_t)(search->kind == OFFSET_STABLE),
@@ -95,12 +95,12 @@ static bool ask_offsets(struct admin_client *admin, struct admin_broker *leader,
     for (int32_t i = 0; i < count; i++) {
         if (i == 0 || partitions[i]->topic != partitions[i - 1]->topic) {
             topics[request.topics_count++] = (struct list_offsets_request_list_offsets_topic){
-                .name = wire_string_from(partitions[i]->topic->name), .partitions = &asked[i]};
+                .name = wire_string_from(partitions[i]->topic->name), .partitions = &requested[i]};
         }
         topics[request.topics_count - 1].partitions_count++;
-        list_offsets_request_list_offsets_partition_init(&asked[i]);
-        asked[i].partition_index = partitions[i]->index;
-        asked[i].timestamp = search->time_ms;
+        list_offsets_request_list_offsets_partition_init(&requested[i]);
+        requested[i].partition_index = partitions[i]->index;
+        requested[i].timestamp = search->time_ms;
     }
     if (!ADMIN_CALL(admin, leader, list_offsets, &request, &response)) {
         return false;
@@ -123,9 +123,10 @@ static bool ask_offsets(struct admin_client *admin, struct admin_broker *leader,
 void partitions_try_offsets(struct admin_client *admin)
 {
     int64_t deadline_ms = units_monotonic_ms() + admin->options->reach_ms;
-    ask_leaders(admin, false, deadline_ms, ask_offsets,
-                &(struct search){OFFSET_START, TIME_OF_START});
-    ask_leaders(admin, false, deadline_ms, ask_offsets, &(struct search){OFFSET_END, TIME_OF_END});
+    call_leaders(admin, false, deadline_ms, request_offsets,
+                 &(struct search){OFFSET_START, TIME_OF_START});
+    call_leaders(admin, false, deadline_ms, request_offsets,
+                 &(struct search){OFFSET_END, TIME_OF_END});
     for (int32_t i = 0; i < admin->partition_count; i++) {
         int64_t *offsets = admin->partitions[i].offsets;
         if (offsets[OFFSET_START] < 0 || offsets[OFFSET_END] < 0) {
@@ -136,14 +137,15 @@ void partitions_try_offsets(struct admin_client *admin)
 
 bool partitions_list_offsets(struct admin_client *admin)
 {
-    return partitions_call_leaders(admin, ask_offsets,
+    return partitions_call_leaders(admin, request_offsets,
                                    &(struct search){OFFSET_START, TIME_OF_START}) &&
-           partitions_call_leaders(admin, ask_offsets, &(struct search){OFFSET_END, TIME_OF_END});
+           partitions_call_leaders(admin, request_offsets,
+                                   &(struct search){OFFSET_END, TIME_OF_END});
 }
 
 bool partitions_list_stable(struct admin_client *admin)
 {
-    return partitions_call_leaders(admin, ask_offsets,
+    return partitions_call_leaders(admin, request_offsets,
                                    &(struct search){OFFSET_STABLE, TIME_OF_END});
 }
 
@@ -156,7 +158,8 @@ bool partition_is_blocked(const struct admin_partition *partition)
 /* The end was measured first, so no record that arrives meanwhile counts as older than the time. */
 bool partitions_search_time(struct admin_client *admin, int64_t time_ms)
 {
-    if (!partitions_call_leaders(admin, ask_offsets, &(struct search){OFFSET_TARGET, time_ms})) {
+    if (!partitions_call_leaders(admin, request_offsets,
+                                 &(struct search){OFFSET_TARGET, time_ms})) {
         return false;
     }
     for (int32_t i = 0; i < admin->partition_count; i++) {

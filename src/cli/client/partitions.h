@@ -10,7 +10,7 @@
 
 #include "cli/client/admin_client.h"
 
-/* Fills OFFSET_START and OFFSET_END where a leader answers soon. */
+/* Fills OFFSET_START and OFFSET_END where a leader responds soon. */
 void partitions_try_offsets(struct admin_client *admin);
 /* Fills both for every chosen partition, and waits for leaders.  Returns false after a message. */
 bool partitions_list_offsets(struct admin_client *admin);
@@ -22,7 +22,7 @@ bool partition_is_blocked(const struct admin_partition *partition);
 /* Sets OFFSET_TARGET to the first record at or after a time, or else to the end.  Follows
  * partitions_list_offsets().  Returns false after a message. */
 bool partitions_search_time(struct admin_client *admin, int64_t time_ms);
-/* Fills the sizes, which stay unknown to a user without the right to describe the cluster. */
+/* Fills the sizes, which stay unknown to a user without the permission to describe the cluster. */
 void partitions_describe_sizes(struct admin_client *admin);
 
 /* Sends one request about partitions, which are sorted by topic, and sets the error of each.
@@ -31,7 +31,7 @@ typedef bool partitions_request(struct admin_client *admin, struct admin_broker 
                                 struct admin_partition **partitions, int32_t count, void *context);
 /* Asks the leaders about all chosen partitions, and again after errors that pass.  Returns false
  * after a message. */
-bool partitions_call_leaders(struct admin_client *admin, partitions_request *ask, void *context);
+bool partitions_call_leaders(struct admin_client *admin, partitions_request *call, void *context);
 
 #define PARTITIONS_PER_REQUEST_MAX 2000 /* of one request */
 

@@ -2,7 +2,7 @@
  *
  * reassignment.h -- Kafka's requests to list and to change the moves of replicas (KIP-455).
  *
- * Locality: main thread; blocks until the answer, at most the options' timeout.
+ * Locality: main thread; blocks until the response, at most the options' timeout.
  */
 #ifndef CLI_CLIENT_REASSIGNMENT_H
 #define CLI_CLIENT_REASSIGNMENT_H

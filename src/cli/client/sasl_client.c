@@ -24,21 +24,21 @@ struct conversation {
     const struct security *security;
     struct wire_writer message; /* the client's next message */
     struct wire_bytes reply;    /* the broker's last message, in reply_room */
-    uint8_t reply_room[REPLY_BYTES_MAX];
+    uint8_t reply_buffer[REPLY_BYTES_MAX];
 };
 
 static bool shake_hands(struct channel *channel, const char *mechanism, struct sasl_offer *offer)
 {
     const struct sasl_handshake_request request = {.mechanism = wire_string_from(mechanism)};
     struct sasl_handshake_response response;
-    struct kafka_response answer;
+    struct kafka_response received;
     struct wire_writer body;
     wire_writer_init(&body, 32);
     sasl_handshake_request_encode(&request, HANDSHAKE_VERSION, &body);
-    if (!kafka_exchange(channel, SASL_HANDSHAKE_TYPE, HANDSHAKE_VERSION, &body, &answer)) {
+    if (!kafka_exchange(channel, SASL_HANDSHAKE_TYPE, HANDSHAKE_VERSION, &body, &received)) {
         return false;
     }
-    bool is_read = sasl_handshake_response_decode(&response, HANDSHAKE_VERSION, &answer.cursor);
+    bool is_read = sasl_handshake_response_decode(&response, HANDSHAKE_VERSION, &received.cursor);
     *offer = (struct sasl_offer){.is_accepted = is_read && response.error_code == WIRE_ERROR_NONE};
     for (int32_t i = 0; is_read && i < response.mechanisms_count; i++) {
         size_t used = strlen(offer->mechanisms);
@@ -46,11 +46,11 @@ static bool shake_hands(struct channel *channel, const char *mechanism, struct s
                  i > 0 ? ", " : "", (int)response.mechanisms[i].length,
                  response.mechanisms[i].data);
     }
-    kafka_response_free(&answer);
+    kafka_response_free(&received);
     return is_read || channel_fail(channel, CHANNEL_BROKEN, KAFKA_RESPONSE_UNREADABLE);
 }
 
-bool sasl_client_ask_offer(struct channel *channel, struct sasl_offer *offer)
+bool sasl_client_request_offer(struct channel *channel, struct sasl_offer *offer)
 {
     return shake_hands(channel, "SCRAM-SHA-512", offer);
 }
@@ -80,9 +80,10 @@ static bool take_reply(struct conversation *conversation, struct wire_cursor *cu
         return refuse(conversation, response.error_message.length > 0 ? response.error_message
                                                                       : wire_string_from(text));
     }
-    conversation->reply = (struct wire_bytes){conversation->reply_room, response.auth_bytes.length};
+    conversation->reply =
+        (struct wire_bytes){conversation->reply_buffer, response.auth_bytes.length};
     if (response.auth_bytes.length > 0) {
-        memcpy(conversation->reply_room, response.auth_bytes.data,
+        memcpy(conversation->reply_buffer, response.auth_bytes.data,
                (size_t)response.auth_bytes.length);
     }
     return true;
@@ -94,18 +95,18 @@ static bool take_turn(struct conversation *conversation)
     struct buf *message = conversation->message.buf;
     const struct sasl_authenticate_request request = {
         .auth_bytes = {message->data, (int32_t)message->length_bytes}};
-    struct kafka_response answer;
+    struct kafka_response received;
     struct wire_writer body;
     wire_writer_init(&body, message->length_bytes + 16);
     sasl_authenticate_request_encode(&request, AUTHENTICATE_VERSION, &body);
     explicit_bzero(message->data, message->length_bytes);
     message->length_bytes = 0;
     if (!kafka_exchange(conversation->channel, SASL_AUTHENTICATE_TYPE, AUTHENTICATE_VERSION, &body,
-                        &answer)) {
+                        &received)) {
         return false;
     }
-    bool good = take_reply(conversation, &answer.cursor);
-    kafka_response_free(&answer);
+    bool good = take_reply(conversation, &received.cursor);
+    kafka_response_free(&received);
     return good;
 }
 

@@ -19,6 +19,6 @@ struct sasl_offer {
 /* The settings must have a mechanism. */
 bool sasl_client_authenticate(struct channel *channel, const struct security *security);
 /* Asks for the listener's mechanisms.  The channel is of no use afterwards. */
-bool sasl_client_ask_offer(struct channel *channel, struct sasl_offer *offer);
+bool sasl_client_request_offer(struct channel *channel, struct sasl_offer *offer);
 
 #endif

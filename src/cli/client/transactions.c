@@ -110,8 +110,8 @@ static void take_partitions(struct admin_client *admin, struct transaction *tran
     qsort(transaction->partitions, count, sizeof *transaction->partitions, compare_partitions);
 }
 
-static int16_t ask_state(struct admin_client *admin, struct admin_broker *coordinator,
-                         void *context)
+static int16_t request_state(struct admin_client *admin, struct admin_broker *coordinator,
+                             void *context)
 {
     struct transaction *transaction = context;
     const struct describe_transactions_request request = {.transactional_ids = &transaction->id,
@@ -142,11 +142,11 @@ static int16_t ask_state(struct admin_client *admin, struct admin_broker *coordi
 bool transactions_describe(struct admin_client *admin, struct transaction *transaction)
 {
     return coordinators_call(admin, COORDINATORS_OF_TRANSACTIONS, transaction->id,
-                             &transaction->coordinator, ask_state, transaction);
+                             &transaction->coordinator, request_state, transaction);
 }
 
-static int16_t ask_epoch(struct admin_client *admin, struct admin_broker *coordinator,
-                         void *context)
+static int16_t request_epoch(struct admin_client *admin, struct admin_broker *coordinator,
+                             void *context)
 {
     const struct transaction *transaction = context;
     const struct init_producer_id_request request = {.transactional_id = transaction->id,
@@ -164,5 +164,5 @@ static int16_t ask_epoch(struct admin_client *admin, struct admin_broker *coordi
 bool transactions_fence(struct admin_client *admin, struct transaction *transaction)
 {
     return coordinators_call(admin, COORDINATORS_OF_TRANSACTIONS, transaction->id,
-                             &transaction->coordinator, ask_epoch, transaction);
+                             &transaction->coordinator, request_epoch, transaction);
 }

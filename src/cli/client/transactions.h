@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * transactions.h -- asks the coordinators about transactional ids.
+ * transactions.h -- lists, describes and fences transactional ids.
  *
  * Functions that ask return false after a message.
  *

@@ -17,30 +17,32 @@
 
 #define ALLOW_EVERYONE "allow.everyone.if.no.acl.found"
 
-typedef struct acl_decision (*acl_judge)(const struct acl_table *table,
-                                         const struct acl_question *question);
+typedef struct acl_decision (*acl_authorizer)(const struct acl_table *table,
+                                              const struct acl_question *question);
 
-static struct acl_decision decide(acl_judge judge, const struct acl_table *table,
-                                  const struct acl *asked, struct cluster_address address)
+static struct acl_decision decide(acl_authorizer authorize, const struct acl_table *table,
+                                  const struct acl *requested, struct cluster_address address)
 {
-    struct acl_question question = {.principal = asked->principal,
+    struct acl_question question = {.principal = requested->principal,
                                     .address = address,
-                                    .operation = (enum acl_operation)asked->operation,
-                                    .resource_type = (enum acl_resource_type)asked->resource_type,
-                                    .resource_name = asked->resource_name};
-    struct acl_decision decision = judge(table, &question);
-    if (decision.is_allowed || asked->operation != ACL_OPERATION_CREATE) {
+                                    .operation = (enum acl_operation)requested->operation,
+                                    .resource_type =
+                                        (enum acl_resource_type)requested->resource_type,
+                                    .resource_name = requested->resource_name};
+    struct acl_decision decision = authorize(table, &question);
+    if (decision.is_allowed || requested->operation != ACL_OPERATION_CREATE) {
         return decision;
     }
     /* Create on the cluster allows every topic, as in Kafka. */
     question.resource_type = ACL_RESOURCE_CLUSTER;
     question.resource_name = wire_string_from(ACL_CLUSTER_NAME);
-    struct acl_decision of_cluster = judge(table, &question);
+    struct acl_decision of_cluster = authorize(table, &question);
     return of_cluster.is_allowed ? of_cluster : decision;
 }
 
-/* Returns whether an ACL for certain hosts says the opposite of the answer for all others. */
-static bool depends_on_host(const struct acl_table *table, const struct acl *asked, bool is_allowed)
+/* Returns whether an ACL for certain hosts says the opposite of the decision for all others. */
+static bool depends_on_host(const struct acl_table *table, const struct acl *requested,
+                            bool is_allowed)
 {
     struct acl_table *alone = acl_table_new();
     bool depends = false;
@@ -50,7 +52,7 @@ static bool depends_on_host(const struct acl_table *table, const struct acl *ask
         if (cluster_block_parse(&block, acl->host) &&
             (acl->permission == ACL_PERMISSION_ALLOW) != is_allowed) {
             acl_table_add(alone, acl);
-            depends = decide(acl_decide, alone, asked, block.address).reason != NULL;
+            depends = decide(acl_decide, alone, requested, block.address).reason != NULL;
             acl_table_remove(alone, acl);
         }
     }
@@ -58,9 +60,9 @@ static bool depends_on_host(const struct acl_table *table, const struct acl *ask
     return depends;
 }
 
-static json_t *row_of(const struct acl *asked, struct acl_decision decision)
+static json_t *row_of(const struct acl *requested, struct acl_decision decision)
 {
-    json_t *row = acl_words_row(asked);
+    json_t *row = acl_words_row(requested);
     json_object_del(row, "permission");
     json_object_del(row, "pattern");
     json_object_set_new(row, "allowed", json_boolean(decision.is_allowed));
@@ -85,13 +87,14 @@ static void print_decision(const json_t *row)
     }
 }
 
-static int answer(const struct tool_options *options, const struct acl_words *words,
-                  acl_judge judge, const struct acl_table *table, struct cluster_address address)
+static int report_decisions(const struct tool_options *options, const struct acl_words *words,
+                            acl_authorizer authorize, const struct acl_table *table,
+                            struct cluster_address address)
 {
     json_t *rows = json_array();
     int status = TOOL_DONE;
     for (int32_t i = 0; i < words->count; i++) {
-        struct acl_decision decision = decide(judge, table, &words->acls[i], address);
+        struct acl_decision decision = decide(authorize, table, &words->acls[i], address);
         if (address.family == 0 && depends_on_host(table, &words->acls[i], decision.is_allowed)) {
             json_decref(rows);
             return tool_usage("the answer depends on the client's address: add --host ADDRESS");
@@ -123,14 +126,15 @@ static bool brokers_allow_everyone(struct admin_client *admin)
     return allows;
 }
 
-/* Returns true when allow_everyone_if_no_acl_found could change an answer. */
+/* Returns true when allow_everyone_if_no_acl_found could change a decision. */
 static bool leaves_open(const struct acl_table *table, const struct acl_words *words,
                         struct cluster_address address)
 {
     for (int32_t i = 0; i < words->count; i++) {
-        const struct acl *asked = &words->acls[i];
-        struct acl_decision decision = decide(acl_decide, table, asked, address);
-        if (decision.is_allowed != decide(acl_decide_or_allow, table, asked, address).is_allowed) {
+        const struct acl *requested = &words->acls[i];
+        struct acl_decision decision = decide(acl_decide, table, requested, address);
+        if (decision.is_allowed !=
+            decide(acl_decide_or_allow, table, requested, address).is_allowed) {
             return true;
         }
     }
@@ -148,9 +152,9 @@ static int check(const struct tool_options *options, const struct acl_words *wor
         acl_request_describe(options->admin, &of_everybody, table) == TOOL_DONE) {
         const struct acl of_all = acl_request_filter(NULL);
         if (!leaves_open(table, words, address) || !brokers_allow_everyone(options->admin)) {
-            status = answer(options, words, acl_decide, table, address);
+            status = report_decisions(options, words, acl_decide, table, address);
         } else if (acl_request_describe(options->admin, &of_all, table) == TOOL_DONE) {
-            status = answer(options, words, acl_decide_or_allow, table, address);
+            status = report_decisions(options, words, acl_decide_or_allow, table, address);
         }
     }
     acl_table_free(table);
@@ -159,10 +163,10 @@ static int check(const struct tool_options *options, const struct acl_words *wor
 
 static int run_acl_check(const struct tool_options *options)
 {
-    const char *rights = tool_positional(options, 1);
+    const char *operation_list = tool_positional(options, 1);
     const char *host = tool_take_option(options, "--host");
     struct cluster_address address = {0};
-    if (rights == NULL) {
+    if (operation_list == NULL) {
         return tool_usage("acl check needs a user and rights, as in: alice read --topic orders");
     }
     if (host != NULL && !cluster_address_parse(&address, wire_string_from(host))) {
@@ -170,7 +174,7 @@ static int run_acl_check(const struct tool_options *options)
     }
     struct acl_words words;
     bool is_read = acl_words_read(&words, options, tool_positional(options, 0)) &&
-                   acl_words_spread(&words, rights, ACL_PERMISSION_ANY);
+                   acl_words_spread(&words, operation_list, ACL_PERMISSION_ANY);
     int status = is_read ? check(options, &words, address) : TOOL_USAGE;
     acl_words_free(&words);
     return status;

@@ -121,31 +121,33 @@ void acl_words_free(struct acl_words *words)
     memory_free(words->acls);
 }
 
-/* ---- Rights ---- */
+/* ---- Operations ---- */
 
-/* Returns the operations that a right means for a kind of resource; none for an unknown right. */
-static unsigned operations_of(const char *right, const struct kind *kind, bool is_question)
+/* Returns the operations that a name means for a kind of resource; none for an unknown name. */
+static unsigned operations_of(const char *operation_name, const struct kind *kind, bool is_question)
 {
     char word[WORD_BYTES];
-    if (strcasecmp(right, "producer") == 0) { /* works without Create, once the topic exists */
+    if (strcasecmp(operation_name, "producer") ==
+        0) { /* works without Create, once the topic exists */
         return is_question ? kind->producer & ~MAY(CREATE) : kind->producer;
     }
-    if (strcasecmp(right, "consumer") == 0) {
+    if (strcasecmp(operation_name, "consumer") == 0) {
         return kind->consumer;
     }
-    if (strcasecmp(right, "all") == 0) {
+    if (strcasecmp(operation_name, "all") == 0) {
         return is_question ? kind->meaningful : MAY(ALL);
     }
     for (int operation = ACL_OPERATION_READ; operation < ACL_OPERATION_END; operation++) {
         const char *name = acl_operation_name(operation);
-        if (strcasecmp(right, name) == 0 || strcasecmp(right, word_of(name, word)) == 0) {
+        if (strcasecmp(operation_name, name) == 0 ||
+            strcasecmp(operation_name, word_of(name, word)) == 0) {
             return kind->meaningful & 1U << operation;
         }
     }
     return 0;
 }
 
-static bool refuse_rights(const char *rights, const struct kind *kind)
+static bool refuse_operations(const char *operation_list, const struct kind *kind)
 {
     char list[256] = "all";
     char word[WORD_BYTES];
@@ -156,7 +158,7 @@ static bool refuse_rights(const char *rights, const struct kind *kind)
                      word_of(acl_operation_name(operation), word));
         }
     }
-    tool_usage("'%s' is no right for %s, which takes: %s%s%s", rights, kind->option,
+    tool_usage("'%s' is no right for %s, which takes: %s%s%s", operation_list, kind->option,
                kind->producer != 0 ? "producer, " : "", kind->consumer != 0 ? "consumer, " : "",
                list);
     return false;
@@ -172,13 +174,14 @@ static bool names_type(const struct acl_words *words, enum acl_resource_type typ
     return false;
 }
 
-/* Adds the operations of one right to the set of each type of resource. */
-static bool take_right(const struct acl_words *words, const char *right,
-                       enum acl_permission permission, unsigned operations[ACL_RESOURCE_END])
+/* Adds the operations of one name to the set of each type of resource. */
+static bool take_operation(const struct acl_words *words, const char *operation_name,
+                           enum acl_permission permission, unsigned operations[ACL_RESOURCE_END])
 {
-    bool is_consumer = strcasecmp(right, "consumer") == 0;
-    if (permission == ACL_PERMISSION_DENY && (is_consumer || strcasecmp(right, "producer") == 0)) {
-        tool_usage("--deny %s would hide the topic as well: deny %s", right,
+    bool is_consumer = strcasecmp(operation_name, "consumer") == 0;
+    if (permission == ACL_PERMISSION_DENY &&
+        (is_consumer || strcasecmp(operation_name, "producer") == 0)) {
+        tool_usage("--deny %s would hide the topic as well: deny %s", operation_name,
                    is_consumer ? "read" : "write");
         return false;
     }
@@ -190,40 +193,43 @@ static bool take_right(const struct acl_words *words, const char *right,
     unsigned found = 0;
     for (int32_t i = 0; i < words->count; i++) {
         int8_t type = words->acls[i].resource_type;
-        unsigned meant = operations_of(right, &kinds[type], permission == ACL_PERMISSION_ANY);
+        unsigned meant =
+            operations_of(operation_name, &kinds[type], permission == ACL_PERMISSION_ANY);
         operations[type] |= meant;
         found |= meant;
     }
-    return found != 0 || refuse_rights(right, &kinds[words->acls->resource_type]);
+    return found != 0 || refuse_operations(operation_name, &kinds[words->acls->resource_type]);
 }
 
-/* Demands that every right fits some resource, and that every resource gets some right. */
-static bool take_rights(const struct acl_words *words, const char *rights,
-                        enum acl_permission permission, unsigned operations[ACL_RESOURCE_END])
+/* Demands that every name fits some resource, and that every resource gets some operation. */
+static bool take_operations(const struct acl_words *words, const char *operation_list,
+                            enum acl_permission permission, unsigned operations[ACL_RESOURCE_END])
 {
-    char *copy = memory_duplicate_string(rights);
+    char *copy = memory_duplicate_string(operation_list);
     char *rest = copy;
     bool good = true;
-    for (char *right = strtok_r(copy, TOOL_LIST_SEPARATORS, &rest); right != NULL && good;
-         right = strtok_r(NULL, TOOL_LIST_SEPARATORS, &rest)) {
-        good = take_right(words, right, permission, operations);
+    for (char *operation_name = strtok_r(copy, TOOL_LIST_SEPARATORS, &rest);
+         operation_name != NULL && good;
+         operation_name = strtok_r(NULL, TOOL_LIST_SEPARATORS, &rest)) {
+        good = take_operation(words, operation_name, permission, operations);
     }
     memory_free(copy);
     for (int32_t i = 0; i < words->count && good; i++) {
         int8_t type = words->acls[i].resource_type;
-        good = operations[type] != 0 || refuse_rights(rights, &kinds[type]);
+        good = operations[type] != 0 || refuse_operations(operation_list, &kinds[type]);
     }
     return good;
 }
 
-bool acl_words_spread(struct acl_words *words, const char *rights, enum acl_permission permission)
+bool acl_words_spread(struct acl_words *words, const char *operation_list,
+                      enum acl_permission permission)
 {
     unsigned operations[ACL_RESOURCE_END] = {0};
     if (words->count == 0) {
         tool_usage("the command needs a resource, such as --topic NAME, --group NAME or --cluster");
         return false;
     }
-    if (!take_rights(words, rights, permission, operations)) {
+    if (!take_operations(words, operation_list, permission, operations)) {
         return false;
     }
     struct acl *acls = memory_allocate((size_t)words->count * ACL_OPERATION_END * sizeof *acls);

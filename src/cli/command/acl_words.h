@@ -32,7 +32,8 @@ bool acl_words_read(struct acl_words *words, const struct tool_options *options,
 /* Replaces each of these ACLs by one for each right in a list such as "read,describe" or
  * "producer".  The permission ANY makes questions: "all" then gives each single operation.  Returns
  * false after a message. */
-bool acl_words_spread(struct acl_words *words, const char *rights, enum acl_permission permission);
+bool acl_words_spread(struct acl_words *words, const char *operation_list,
+                      enum acl_permission permission);
 void acl_words_free(struct acl_words *words);
 
 /* Returns {permission, principal, operation, resource_type, pattern, name, host}. */

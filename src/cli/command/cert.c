@@ -2,7 +2,7 @@
  *
  * cert.c -- flotilla cert: makes and renews the brokers' certificates.
  *
- * The first call makes the authority as well; later ones sign with it, so a cluster can grow.
+ * The first call makes the CA as well; later ones sign with it, so a cluster can grow.
  */
 #include "broker/config/identity.h"
 #include "cli/command/certificate.h"
@@ -22,11 +22,11 @@
 
 struct plan {
     const char *directory;
-    const char *cluster; /* NULL: the cluster of the authority */
+    const char *cluster; /* NULL: the cluster of the CA */
     struct certificate_request request;
     int64_t brokers[BROKERS_MAX];
     int broker_count;
-    bool renews_authority;
+    bool renews_ca;
     char cluster_text[256];
 };
 
@@ -105,10 +105,9 @@ static bool check_free(const struct plan *plan)
 
 /* Settles the name of the cluster, which is part of every certificate and must be the same in all.
  */
-static bool settle_cluster(struct plan *plan, const struct certificate_authority *authority)
+static bool settle_cluster(struct plan *plan, const struct certificate_authority *ca)
 {
-    bool is_said =
-        certificate_authority_cluster(authority, plan->cluster_text, sizeof plan->cluster_text);
+    bool is_said = certificate_authority_cluster(ca, plan->cluster_text, sizeof plan->cluster_text);
     if (plan->cluster == NULL && !is_said) {
         tool_usage("the authority in %s does not name its cluster: add --cluster", plan->directory);
         return false;
@@ -122,26 +121,26 @@ static bool settle_cluster(struct plan *plan, const struct certificate_authority
     return true;
 }
 
-static bool take_authority(struct plan *plan, struct certificate_authority *authority)
+static bool take_ca(struct plan *plan, struct certificate_authority *ca)
 {
-    if (!plan->request.is_renewal && !certificate_authority_exists(authority)) {
+    if (!plan->request.is_renewal && !certificate_authority_exists(ca)) {
         plan->request.cluster = plan->cluster != NULL ? plan->cluster : DEFAULT_CLUSTER;
-        return certificate_authority_make(authority, &plan->request);
+        return certificate_authority_make(ca, &plan->request);
     }
-    return certificate_authority_load(authority) && settle_cluster(plan, authority) &&
-           certificate_authority_outlive(authority, &plan->request, &plan->renews_authority);
+    return certificate_authority_load(ca) && settle_cluster(plan, ca) &&
+           certificate_authority_outlive(ca, &plan->request, &plan->renews_ca);
 }
 
 static bool make_all(struct plan *plan)
 {
-    struct certificate_authority authority =
+    struct certificate_authority ca =
         certificate_authority_for(plan->directory, CERTIFICATE_BROKER);
-    bool good = take_authority(plan, &authority);
+    bool good = take_ca(plan, &ca);
     for (int i = 0; i < plan->broker_count && good; i++) {
         plan->request.broker = plan->brokers[i];
-        good = certificate_make(&authority, &plan->request);
+        good = certificate_make(&ca, &plan->request);
     }
-    certificate_authority_free(&authority);
+    certificate_authority_free(&ca);
     return good;
 }
 
@@ -160,7 +159,7 @@ static void print_result(const struct tool_options *options, const struct plan *
     printf("%s the certificates of brokers %.*s of cluster %s in %s\n",
            plan->request.is_renewal ? "renewed" : "made", (int)strlen(text) - 2, text + 1,
            plan->request.cluster, plan->directory);
-    if (plan->renews_authority) {
+    if (plan->renews_ca) {
         printf("renewed %s/ca.pem as well: copy it to every broker\n", plan->directory);
     }
     free(text);

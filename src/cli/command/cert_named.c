@@ -42,40 +42,39 @@ static int read_request(const struct tool_options *options, struct certificate_r
                : TOOL_USAGE;
 }
 
-/* Loads the authority.  The first client's certificate makes the clients' authority. */
-static bool take_authority(struct certificate_authority *authority,
-                           const struct certificate_request *request, bool *is_renewed)
+/* Loads the CA.  The first client's certificate makes the clients' CA. */
+static bool take_ca(struct certificate_authority *ca, const struct certificate_request *request,
+                    bool *is_renewed)
 {
-    if (request->is_renewal || certificate_authority_exists(authority)) {
-        return certificate_authority_load(authority) &&
-               certificate_authority_outlive(authority, request, is_renewed);
+    if (request->is_renewal || certificate_authority_exists(ca)) {
+        return certificate_authority_load(ca) &&
+               certificate_authority_outlive(ca, request, is_renewed);
     }
     if (request->use == CERTIFICATE_LISTENER) {
         tool_fail("%s has no authority yet: run flotilla cert --directory %s --cluster NAME first",
-                  authority->directory, authority->directory);
+                  ca->directory, ca->directory);
         return false;
     }
-    if (mkdir(authority->directory, 0700) != 0 && errno != EEXIST) {
-        tool_fail("%s: %s", authority->directory, strerror(errno));
+    if (mkdir(ca->directory, 0700) != 0 && errno != EEXIST) {
+        tool_fail("%s: %s", ca->directory, strerror(errno));
         return false;
     }
-    return certificate_authority_make(authority, request);
+    return certificate_authority_make(ca, request);
 }
 
-static void print_result(const struct tool_options *options,
-                         const struct certificate_authority *authority,
-                         const struct certificate_request *request, bool is_authority_renewed)
+static void print_result(const struct tool_options *options, const struct certificate_authority *ca,
+                         const struct certificate_request *request, bool is_ca_renewed)
 {
     char certificate[CERTIFICATE_PATH_BYTES_MAX];
     char key[CERTIFICATE_PATH_BYTES_MAX];
     char signer[CERTIFICATE_PATH_BYTES_MAX];
-    certificate_path(certificate, authority->directory, request, ".pem");
-    certificate_path(key, authority->directory, request, ".key");
-    certificate_authority_path(signer, authority, ".pem");
+    certificate_path(certificate, ca->directory, request, ".pem");
+    certificate_path(key, ca->directory, request, ".key");
+    certificate_authority_path(signer, ca, ".pem");
     if (options->json) {
         tool_print_json(json_pack("{so so so sb}", "certificate", tool_json_text(certificate),
                                   "key", tool_json_text(key), "authority", tool_json_text(signer),
-                                  "authority_renewed", is_authority_renewed));
+                                  "authority_renewed", is_ca_renewed));
         return;
     }
     printf("%s %s with the key %s, signed by %s\n", request->is_renewal ? "renewed" : "made",
@@ -84,7 +83,7 @@ static void print_result(const struct tool_options *options,
         printf("the principal is User:CN=%s, unless the listener has principal_rules\n",
                request->name);
     }
-    if (is_authority_renewed) {
+    if (is_ca_renewed) {
         printf("renewed %s as well: replace every copy of it\n", signer);
     }
 }
@@ -99,15 +98,14 @@ static int make(const struct tool_options *options, enum certificate_use use)
     if (directory == NULL) {
         return tool_usage("cert needs --directory");
     }
-    struct certificate_authority authority = certificate_authority_for(directory, use);
-    bool is_authority_renewed = false;
+    struct certificate_authority ca = certificate_authority_for(directory, use);
+    bool is_ca_renewed = false;
     bool good = (request.is_renewal || certificate_check_free(directory, &request)) &&
-                take_authority(&authority, &request, &is_authority_renewed) &&
-                certificate_make(&authority, &request);
+                take_ca(&ca, &request, &is_ca_renewed) && certificate_make(&ca, &request);
     if (good) {
-        print_result(options, &authority, &request, is_authority_renewed);
+        print_result(options, &ca, &request, is_ca_renewed);
     }
-    certificate_authority_free(&authority);
+    certificate_authority_free(&ca);
     return good ? TOOL_DONE : TOOL_FAILED;
 }
 

@@ -21,8 +21,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#define AUTHORITY_DAYS 3650         /* outlives the certificates that it signs */
-#define AUTHORITY_SUFFIX " brokers" /* follows the cluster in the authority's name */
+#define CA_DAYS 3650         /* outlives the certificates that it signs */
+#define CA_SUFFIX " brokers" /* follows the cluster in the CA's name */
 
 /* ---- Files ---- */
 
@@ -40,11 +40,9 @@ const char *certificate_path(char path[CERTIFICATE_PATH_BYTES_MAX], const char *
 }
 
 const char *certificate_authority_path(char path[CERTIFICATE_PATH_BYTES_MAX],
-                                       const struct certificate_authority *authority,
-                                       const char *suffix)
+                                       const struct certificate_authority *ca, const char *suffix)
 {
-    snprintf(path, CERTIFICATE_PATH_BYTES_MAX, "%s/%s%s", authority->directory, authority->stem,
-             suffix);
+    snprintf(path, CERTIFICATE_PATH_BYTES_MAX, "%s/%s%s", ca->directory, ca->stem, suffix);
     return path;
 }
 
@@ -153,9 +151,9 @@ static X509 *new_certificate(const char *name, int64_t days, EVP_PKEY *key)
     return certificate;
 }
 
-/* ---- The authority ---- */
+/* ---- The CA ---- */
 
-static X509 *sign_authority(EVP_PKEY *key, const char *name, int64_t days)
+static X509 *sign_ca(EVP_PKEY *key, const char *name, int64_t days)
 {
     X509 *certificate = new_certificate(name, days, key);
     if (certificate == NULL) {
@@ -175,9 +173,9 @@ static X509 *sign_authority(EVP_PKEY *key, const char *name, int64_t days)
     return certificate;
 }
 
-static int64_t authority_days(const struct certificate_request *request)
+static int64_t ca_days(const struct certificate_request *request)
 {
-    return request->days > AUTHORITY_DAYS ? request->days : AUTHORITY_DAYS;
+    return request->days > CA_DAYS ? request->days : CA_DAYS;
 }
 
 struct certificate_authority certificate_authority_for(const char *directory,
@@ -187,101 +185,96 @@ struct certificate_authority certificate_authority_for(const char *directory,
                                           .stem = use == CERTIFICATE_CLIENT ? "clients-ca" : "ca"};
 }
 
-bool certificate_authority_exists(const struct certificate_authority *authority)
+bool certificate_authority_exists(const struct certificate_authority *ca)
 {
     char path[CERTIFICATE_PATH_BYTES_MAX];
-    return access(certificate_authority_path(path, authority, ".pem"), F_OK) == 0;
+    return access(certificate_authority_path(path, ca, ".pem"), F_OK) == 0;
 }
 
-bool certificate_authority_make(struct certificate_authority *authority,
+bool certificate_authority_make(struct certificate_authority *ca,
                                 const struct certificate_request *request)
 {
     char name[256] = "Flotilla clients";
     char path[CERTIFICATE_PATH_BYTES_MAX];
     if (request->use != CERTIFICATE_CLIENT) {
-        snprintf(name, sizeof name, "%s" AUTHORITY_SUFFIX, request->cluster);
+        snprintf(name, sizeof name, "%s" CA_SUFFIX, request->cluster);
     }
-    authority->key = EVP_EC_gen("P-256");
-    authority->certificate = sign_authority(authority->key, name, authority_days(request));
-    return authority->certificate != NULL &&
-           write_new(certificate_authority_path(path, authority, ".pem"), authority->certificate,
-                     NULL) &&
-           write_new(certificate_authority_path(path, authority, ".key"), NULL, authority->key);
+    ca->key = EVP_EC_gen("P-256");
+    ca->certificate = sign_ca(ca->key, name, ca_days(request));
+    return ca->certificate != NULL &&
+           write_new(certificate_authority_path(path, ca, ".pem"), ca->certificate, NULL) &&
+           write_new(certificate_authority_path(path, ca, ".key"), NULL, ca->key);
 }
 
-bool certificate_authority_load(struct certificate_authority *authority)
+bool certificate_authority_load(struct certificate_authority *ca)
 {
     char path[CERTIFICATE_PATH_BYTES_MAX];
-    authority->certificate =
-        read_pem(certificate_authority_path(path, authority, ".pem"), false, false);
-    if (authority->certificate == NULL) {
+    ca->certificate = read_pem(certificate_authority_path(path, ca, ".pem"), false, false);
+    if (ca->certificate == NULL) {
         return false;
     }
-    authority->key = read_pem(certificate_authority_path(path, authority, ".key"), true, false);
-    if (authority->key != NULL &&
-        X509_check_private_key(authority->certificate, authority->key) != 1) {
-        tool_fail("%s: the key does not belong to %s.pem in the same directory", path,
-                  authority->stem);
+    ca->key = read_pem(certificate_authority_path(path, ca, ".key"), true, false);
+    if (ca->key != NULL && X509_check_private_key(ca->certificate, ca->key) != 1) {
+        tool_fail("%s: the key does not belong to %s.pem in the same directory", path, ca->stem);
         return false;
     }
-    return authority->key != NULL;
+    return ca->key != NULL;
 }
 
-static void authority_name(const struct certificate_authority *authority, char *name, size_t size)
+static void ca_name(const struct certificate_authority *ca, char *name, size_t size)
 {
     name[0] = 0;
-    X509_NAME_get_text_by_NID(X509_get_subject_name(authority->certificate), NID_commonName, name,
+    X509_NAME_get_text_by_NID(X509_get_subject_name(ca->certificate), NID_commonName, name,
                               (int)size);
 }
 
-static bool renew_authority(struct certificate_authority *authority, int64_t days)
+static bool renew_ca(struct certificate_authority *ca, int64_t days)
 {
     char name[256];
     char path[CERTIFICATE_PATH_BYTES_MAX];
-    authority_name(authority, name, sizeof name);
-    X509 *renewed = sign_authority(authority->key, name, days);
+    ca_name(ca, name, sizeof name);
+    X509 *renewed = sign_ca(ca->key, name, days);
     if (renewed == NULL) {
         return false;
     }
-    if (X509_NAME_cmp(X509_get_subject_name(renewed),
-                      X509_get_subject_name(authority->certificate)) != 0) {
+    if (X509_NAME_cmp(X509_get_subject_name(renewed), X509_get_subject_name(ca->certificate)) !=
+        0) {
         X509_free(renewed);
         tool_fail("%s was not made by this tool: renew it with the one that made it",
-                  certificate_authority_path(path, authority, ".pem"));
+                  certificate_authority_path(path, ca, ".pem"));
         return false;
     }
-    X509_free(authority->certificate);
-    authority->certificate = renewed;
-    return write_certificate_over(certificate_authority_path(path, authority, ".pem"), renewed);
+    X509_free(ca->certificate);
+    ca->certificate = renewed;
+    return write_certificate_over(certificate_authority_path(path, ca, ".pem"), renewed);
 }
 
-void certificate_authority_free(struct certificate_authority *authority)
+void certificate_authority_free(struct certificate_authority *ca)
 {
-    X509_free(authority->certificate);
-    EVP_PKEY_free(authority->key);
+    X509_free(ca->certificate);
+    EVP_PKEY_free(ca->key);
 }
 
-bool certificate_authority_cluster(const struct certificate_authority *authority, char *cluster,
+bool certificate_authority_cluster(const struct certificate_authority *ca, char *cluster,
                                    size_t size)
 {
-    authority_name(authority, cluster, size);
+    ca_name(ca, cluster, size);
     size_t length = strlen(cluster);
-    size_t suffix_length = strlen(AUTHORITY_SUFFIX);
-    if (length <= suffix_length ||
-        strcmp(cluster + length - suffix_length, AUTHORITY_SUFFIX) != 0) {
+    size_t suffix_length = strlen(CA_SUFFIX);
+    if (length <= suffix_length || strcmp(cluster + length - suffix_length, CA_SUFFIX) != 0) {
         return false;
     }
     cluster[length - suffix_length] = 0;
     return true;
 }
 
-bool certificate_authority_outlive(struct certificate_authority *authority,
+bool certificate_authority_outlive(struct certificate_authority *ca,
                                    const struct certificate_request *request, bool *is_renewed)
 {
     int days = 0;
     int seconds = 0;
-    ASN1_TIME_diff(&days, &seconds, NULL, X509_get0_notAfter(authority->certificate));
-    /* Days are rounded down, so an authority that was made a moment ago has one day less. */
+    ASN1_TIME_diff(&days, &seconds, NULL, X509_get0_notAfter(ca->certificate));
+    /* Days are rounded down, so a CA that was made a moment ago has one day less. */
     bool expires_first = days < request->days - 1;
     *is_renewed = expires_first && request->is_renewal;
     if (expires_first && !request->is_renewal) {
@@ -290,7 +283,7 @@ bool certificate_authority_outlive(struct certificate_authority *authority,
                 "--renew\n",
                 days);
     }
-    return !*is_renewed || renew_authority(authority, authority_days(request));
+    return !*is_renewed || renew_ca(ca, ca_days(request));
 }
 
 /* ---- Brokers, listeners and clients ---- */
@@ -325,20 +318,20 @@ static bool copy_names(X509 *certificate, X509 *from)
     return position >= 0 && X509_add_ext(certificate, X509_get_ext(from, position), -1) == 1;
 }
 
-static bool sign(const struct certificate_authority *authority, X509 *certificate,
+static bool sign(const struct certificate_authority *ca, X509 *certificate,
                  enum certificate_use use)
 {
     static const char *const purposes[] = {[CERTIFICATE_BROKER] = "serverAuth,clientAuth",
                                            [CERTIFICATE_LISTENER] = "serverAuth",
                                            [CERTIFICATE_CLIENT] = "clientAuth"};
-    X509 *issuer = authority->certificate;
+    X509 *issuer = ca->certificate;
     X509_set_issuer_name(certificate, X509_get_subject_name(issuer));
     return add_extension(certificate, issuer, NID_basic_constraints, "critical,CA:FALSE") &&
            add_extension(certificate, issuer, NID_key_usage, "critical,digitalSignature") &&
            add_extension(certificate, issuer, NID_ext_key_usage, purposes[use]) &&
            add_extension(certificate, issuer, NID_subject_key_identifier, "hash") &&
            add_extension(certificate, issuer, NID_authority_key_identifier, "keyid") &&
-           X509_sign(certificate, authority->key, EVP_sha256()) != 0;
+           X509_sign(certificate, ca->key, EVP_sha256()) != 0;
 }
 
 static bool write_files(const char *certificate_file, const char *key_file, X509 *certificate,
@@ -352,7 +345,7 @@ static bool write_files(const char *certificate_file, const char *key_file, X509
 }
 
 /* Returns the signed certificate, or NULL.  before: the certificate that is renewed, or NULL. */
-static X509 *issue(const struct certificate_authority *authority,
+static X509 *issue(const struct certificate_authority *ca,
                    const struct certificate_request *request, EVP_PKEY *key, X509 *before)
 {
     char name[256];
@@ -367,23 +360,23 @@ static X509 *issue(const struct certificate_authority *authority,
     X509 *certificate = new_certificate(name, request->days, key);
     bool good = certificate != NULL;
     if (good && request->use != CERTIFICATE_CLIENT) {
-        good = request->hosts != NULL ? add_names(certificate, authority->certificate, request)
+        good = request->hosts != NULL ? add_names(certificate, ca->certificate, request)
                                       : copy_names(certificate, before);
     }
-    if (!good || !sign(authority, certificate, request->use)) {
+    if (!good || !sign(ca, certificate, request->use)) {
         X509_free(certificate);
         return NULL;
     }
     return certificate;
 }
 
-bool certificate_make(const struct certificate_authority *authority,
+bool certificate_make(const struct certificate_authority *ca,
                       const struct certificate_request *request)
 {
     char certificate_file[CERTIFICATE_PATH_BYTES_MAX];
     char key_file[CERTIFICATE_PATH_BYTES_MAX];
-    certificate_path(certificate_file, authority->directory, request, ".pem");
-    certificate_path(key_file, authority->directory, request, ".key");
+    certificate_path(certificate_file, ca->directory, request, ".pem");
+    certificate_path(key_file, ca->directory, request, ".key");
     X509 *before = request->is_renewal ? read_pem(certificate_file, false, false) : NULL;
     EVP_PKEY *kept = request->is_renewal ? read_pem(key_file, true, true) : NULL;
     if (request->is_renewal && before == NULL) {
@@ -391,7 +384,7 @@ bool certificate_make(const struct certificate_authority *authority,
         return false;
     }
     EVP_PKEY *key = kept != NULL ? kept : EVP_EC_gen("P-256");
-    X509 *certificate = issue(authority, request, key, before);
+    X509 *certificate = issue(ca, request, key, before);
     if (certificate == NULL) {
         tool_fail("OpenSSL cannot make %s; are the --hosts valid?", certificate_file);
     }

@@ -8,7 +8,7 @@
  *   listener-<name>  ca           server             hosts
  *   client-<name>    clients-ca   client             CN=<name> alone
  *
- * Brokers check the authority and the URI of each other.  A client's certificate has neither, and
+ * Brokers check the CA and the URI of each other.  A client's certificate has neither, and
  * a listener's lacks the URI.
  *
  * Every function says what went wrong (tool_fail) before it returns false.
@@ -52,33 +52,32 @@ const char *certificate_path(char path[CERTIFICATE_PATH_BYTES_MAX], const char *
 /* Checks that neither file of the request exists. */
 bool certificate_check_free(const char *directory, const struct certificate_request *request);
 
-/* Returns the authority that signs for a use, neither made nor loaded yet. */
+/* Returns the CA that signs for a use, neither made nor loaded yet. */
 struct certificate_authority certificate_authority_for(const char *directory,
                                                        enum certificate_use use);
 const char *certificate_authority_path(char path[CERTIFICATE_PATH_BYTES_MAX],
-                                       const struct certificate_authority *authority,
-                                       const char *suffix);
+                                       const struct certificate_authority *ca, const char *suffix);
 /* Prints no message. */
-bool certificate_authority_exists(const struct certificate_authority *authority);
-/* Makes the authority's files, which must not exist. */
-bool certificate_authority_make(struct certificate_authority *authority,
+bool certificate_authority_exists(const struct certificate_authority *ca);
+/* Makes the CA's files, which must not exist. */
+bool certificate_authority_make(struct certificate_authority *ca,
                                 const struct certificate_request *request);
-bool certificate_authority_load(struct certificate_authority *authority);
-/* Deals with an authority that expires before the request's certificate.  A renewal renews the
- * authority with the same key, so old and new certificates stay valid.  Other requests get a
+bool certificate_authority_load(struct certificate_authority *ca);
+/* Deals with a CA that expires before the request's certificate.  A renewal renews the
+ * CA with the same key, so old and new certificates stay valid.  Other requests get a
  * warning. */
-bool certificate_authority_outlive(struct certificate_authority *authority,
+bool certificate_authority_outlive(struct certificate_authority *ca,
                                    const struct certificate_request *request, bool *is_renewed);
-void certificate_authority_free(struct certificate_authority *authority);
+void certificate_authority_free(struct certificate_authority *ca);
 
-/* Finds the cluster that the authority belongs to.  Returns false when the authority's name does
+/* Finds the cluster that the CA belongs to.  Returns false when the CA's name does
  * not say. */
-bool certificate_authority_cluster(const struct certificate_authority *authority, char *cluster,
+bool certificate_authority_cluster(const struct certificate_authority *ca, char *cluster,
                                    size_t size);
 
 /* Makes a certificate and its key, whose files must not exist.  A renewal replaces
  * the certificate and keeps the key, if the directory has it. */
-bool certificate_make(const struct certificate_authority *authority,
+bool certificate_make(const struct certificate_authority *ca,
                       const struct certificate_request *request);
 
 #endif

@@ -1,15 +1,15 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * cluster_add.c -- flotilla cluster add: waits until a new broker has joined the cluster,
- * and moves a fair share of the replicas to it.
+ * and moves replicas to it until it has the average number.
  *
  * The command keeps no state.  When it is interrupted, the cluster completes the moves that began;
  * the next run makes a new plan from the present state.
  */
 #include "cli/client/cluster_view.h"
 #include "cli/client/reassignment.h"
+#include "cli/command/balance.h"
 #include "cli/command/command_table.h"
-#include "cli/command/fair_share.h"
 #include "cli/tool/output.h"
 #include "cli/tool/progress.h"
 #include "cli/tool/units.h"
@@ -17,7 +17,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#define LOOK_MS 500
+#define POLL_MS 500
 #define SILENT_MS 5000   /* a longer wait is reported, even where no progress is shown */
 #define UNDER_WAY_MAX 16 /* the same limit as for a broker that leaves */
 #define PATIENCE_MS 600000
@@ -25,26 +25,26 @@
 struct addition {
     const struct tool_options *options;
     int32_t broker_id;
-    struct fair_share_broker *brokers;
+    struct balance_broker *brokers;
     size_t broker_count;
-    const struct admin_partition *listed;    /* all partitions at the time of the plan */
-    struct fair_share_partition *partitions; /* the plan for each of them */
+    const struct admin_partition *listed; /* all partitions at the time of the plan */
+    struct balance_partition *partitions; /* the plan for each of them */
     size_t partition_count;
     size_t planned;
-    size_t asked;
-    int64_t room;        /* further moves that may begin now */
-    int64_t under_way;   /* at the last look */
+    size_t requested_count;
+    int64_t free_slots;  /* further moves that may begin now */
+    int64_t under_way;   /* at the last poll */
     int64_t patience_ms; /* longest time without a change */
     int64_t change_ms;   /* time of the last change */
     bool is_stalled;     /* nothing has changed for patience_ms */
-    bool is_delay_told;
+    bool is_delay_reported;
     size_t moved;
     size_t cancelled; /* moves that somebody cancelled */
 };
 
 /* ---- Until it is there ---- */
 
-static void tell_wait(long long broker_id, const json_t *view, const char *reason)
+static void report_wait(long long broker_id, const json_t *view, const char *reason)
 {
     if (view == NULL) {
         fprintf(stderr, "waiting for the controller leader: %s\n", tool_shown(reason));
@@ -58,7 +58,7 @@ static void tell_wait(long long broker_id, const json_t *view, const char *reaso
  */
 static json_t *wait_until_live(const struct tool_options *options, long long broker_id)
 {
-    bool is_told = false;
+    bool is_reported = false;
     bool is_reached = false;
     struct admin_http_error reason;
     int64_t begin_ms = units_monotonic_ms();
@@ -81,13 +81,13 @@ static json_t *wait_until_live(const struct tool_options *options, long long bro
             return view;
         }
         is_reached = is_reached || view != NULL;
-        if (!is_told &&
+        if (!is_reported &&
             (tool_shows_progress(options) || units_monotonic_ms() - begin_ms >= SILENT_MS)) {
-            tell_wait(broker_id, view, reason.text);
-            is_told = true;
+            report_wait(broker_id, view, reason.text);
+            is_reported = true;
         }
         json_decref(view);
-        progress_pause(LOOK_MS);
+        progress_pause(POLL_MS);
     }
     if (!is_reached) {
         tool_fail("%s", reason.text);
@@ -109,7 +109,7 @@ static void gather_brokers(struct addition *addition, const json_t *view)
     addition->brokers =
         admin_allocate(addition->options->admin, json_array_size(rows), sizeof *addition->brokers);
     FOR_EACH_ITEM (row, rows) {
-        addition->brokers[addition->broker_count++] = (struct fair_share_broker){
+        addition->brokers[addition->broker_count++] = (struct balance_broker){
             .id = (int32_t)member_or_zero(row, "id"),
             .rack = json_string_value(json_object_get(row, "rack")),
             .takes_part = member_is_true(row, "live") && !member_is_true(row, "leaving")};
@@ -139,11 +139,10 @@ static void gather_partitions(struct addition *addition, const json_t *moving)
     for (size_t i = 0; i < addition->partition_count; i++) {
         const struct admin_ids *replicas = &addition->listed[i].replicas;
         const json_t *row = find_moving(moving, &addition->listed[i]);
-        struct fair_share_partition *to = &addition->partitions[i];
+        struct balance_partition *to = &addition->partitions[i];
         to->topic = (uint32_t)(addition->listed[i].topic - admin->topics);
-        to->is_moving = row != NULL || replicas->count > FAIR_SHARE_REPLICAS_MAX;
-        for (int32_t j = 0; j < replicas->count && to->replica_count < FAIR_SHARE_REPLICAS_MAX;
-             j++) {
+        to->is_moving = row != NULL || replicas->count > BALANCE_REPLICAS_MAX;
+        for (int32_t j = 0; j < replicas->count && to->replica_count < BALANCE_REPLICAS_MAX; j++) {
             if (!member_contains(row, "removing", replicas->ids[j])) {
                 to->replicas[to->replica_count++] = replicas->ids[j];
             }
@@ -153,7 +152,8 @@ static void gather_partitions(struct addition *addition, const json_t *moving)
 
 /* ---- The moves ---- */
 
-static int judge(const struct alter_partition_reassignments_response *response, const char *place)
+static int check_response(const struct alter_partition_reassignments_response *response,
+                          const char *place)
 {
     if (response->error_code != WIRE_ERROR_NONE) {
         return admin_check_error(place, response->error_code, response->error_message);
@@ -171,7 +171,7 @@ static int judge(const struct alter_partition_reassignments_response *response, 
 }
 
 static int request_move(struct admin_client *admin, const struct admin_partition *listed,
-                        struct fair_share_partition *planned)
+                        struct balance_partition *planned)
 {
     char place[300];
     struct reassignment_partition partition = {.partition_index = listed->index,
@@ -180,7 +180,7 @@ static int request_move(struct admin_client *admin, const struct admin_partition
     struct alter_partition_reassignments_response response;
     snprintf(place, sizeof place, "%s-%d", listed->topic->name, listed->index);
     return reassignment_alter(admin, listed->topic->name, &partition, 1, &response)
-               ? judge(&response, place)
+               ? check_response(&response, place)
                : TOOL_FAILED;
 }
 
@@ -201,8 +201,8 @@ static int64_t count_under_way(const struct addition *addition)
 
 static void show_progress(const struct addition *addition)
 {
-    size_t ended = addition->asked > (size_t)addition->under_way
-                       ? addition->asked - (size_t)addition->under_way
+    size_t ended = addition->requested_count > (size_t)addition->under_way
+                       ? addition->requested_count - (size_t)addition->under_way
                        : 0;
     if (tool_shows_progress(addition->options)) {
         fprintf(stderr, "\r\033[Kbroker %d: %zu of %zu replicas to move", addition->broker_id,
@@ -211,10 +211,10 @@ static void show_progress(const struct addition *addition)
 }
 
 /* Reports a long wait, also to a log file. */
-static void tell_delay(struct addition *addition)
+static void report_delay(struct addition *addition)
 {
-    if (!addition->is_delay_told && units_monotonic_ms() - addition->change_ms >= SILENT_MS) {
-        addition->is_delay_told = true;
+    if (!addition->is_delay_reported && units_monotonic_ms() - addition->change_ms >= SILENT_MS) {
+        addition->is_delay_reported = true;
         fprintf(stderr,
                 "%sbroker %d: waiting for %lld replica%s to be filled; flotilla topic reassign "
                 "--list shows them\n",
@@ -237,7 +237,7 @@ static int give_up(struct addition *addition)
 }
 
 /* Waits until fewer than bound partitions are being moved. */
-static int wait_for_room(struct addition *addition, int64_t bound)
+static int wait_for_slot(struct addition *addition, int64_t bound)
 {
     addition->change_ms = units_monotonic_ms(); /* a move was requested a moment ago, or none yet */
     for (;;) {
@@ -251,39 +251,39 @@ static int wait_for_room(struct addition *addition, int64_t bound)
         }
         show_progress(addition);
         if (count < bound) {
-            addition->room = UNDER_WAY_MAX - count;
+            addition->free_slots = UNDER_WAY_MAX - count;
             return TOOL_DONE;
         }
-        tell_delay(addition);
+        report_delay(addition);
         if (units_monotonic_ms() - addition->change_ms > addition->patience_ms) {
             return give_up(addition);
         }
-        progress_pause(LOOK_MS);
+        progress_pause(POLL_MS);
     }
 }
 
-static int carry_out(struct addition *addition)
+static int move_partitions(struct addition *addition)
 {
     int status = TOOL_DONE;
     for (size_t i = 0; i < addition->partition_count && status == TOOL_DONE; i++) {
         if (!addition->partitions[i].is_planned) {
             continue;
         }
-        if (addition->room == 0) { /* moves of an earlier run may still be under way */
-            status = wait_for_room(addition, UNDER_WAY_MAX);
+        if (addition->free_slots == 0) { /* moves of an earlier run may still be under way */
+            status = wait_for_slot(addition, UNDER_WAY_MAX);
         }
         if (status == TOOL_DONE) {
             status = request_move(addition->options->admin, &addition->listed[i],
                                   &addition->partitions[i]);
-            addition->asked += status == TOOL_DONE;
-            addition->room--;
+            addition->requested_count += status == TOOL_DONE;
+            addition->free_slots--;
         }
     }
     if (addition->is_stalled) {
         return status;
     }
-    int ended =
-        wait_for_room(addition, 1); /* wait for the moves that began, also after a refusal */
+    /* The command waits for the moves that began, also after a refusal. */
+    int ended = wait_for_slot(addition, 1);
     if (!addition->is_stalled && tool_shows_progress(addition->options)) {
         fprintf(stderr, "\r\033[K");
     }
@@ -319,8 +319,8 @@ static json_t *load_state(struct admin_client *admin)
 static int count_results(struct addition *addition)
 {
     struct admin_client *admin = addition->options->admin;
-    progress_pause(
-        LOOK_MS); /* the broker that responds may learn of the last move a moment later */
+    /* The broker that responds may learn of the last move a moment later. */
+    progress_pause(POLL_MS);
     json_t *moving = load_state(admin);
     if (moving == NULL) {
         return TOOL_FAILED;
@@ -349,9 +349,9 @@ static int move_replicas(struct addition *addition, const json_t *view)
     gather_partitions(addition, moving);
     json_decref(moving);
     addition->planned =
-        fair_share_plan(addition->partitions, addition->partition_count, addition->brokers,
-                        addition->broker_count, addition->broker_id);
-    int status = carry_out(addition);
+        balance_plan(addition->partitions, addition->partition_count, addition->brokers,
+                     addition->broker_count, addition->broker_id);
+    int status = move_partitions(addition);
     return status == TOOL_DONE && addition->planned > 0 ? count_results(addition) : status;
 }
 

@@ -22,7 +22,7 @@
 #include <sys/param.h>
 #include <sys/stat.h>
 
-#define LOOK_MS 10000 /* longest wait for a broker that hangs */
+#define TRY_MS_MAX 10000 /* longest wait for a broker that hangs */
 
 struct bundle {
     struct tool_options options;
@@ -100,7 +100,7 @@ static json_t *gather_configs(struct bundle *bundle, struct admin_client *admin)
 static json_t *gather_topics(struct bundle *bundle, struct admin_client *admin)
 {
     json_t *rows = json_array();
-    bool asks_configs = true;
+    bool reads_configs = true;
     for (int32_t i = 0; i < admin->partition_count; i++) {
         admin->partitions[i].is_chosen = true;
     }
@@ -108,10 +108,10 @@ static json_t *gather_topics(struct bundle *bundle, struct admin_client *admin)
     partitions_describe_sizes(admin);
     for (int32_t i = 0; i < admin->topic_count; i++) {
         const struct admin_topic *topic = &admin->topics[i];
-        json_t *configs = asks_configs ? configs_of_topic(admin, topic->name) : NULL;
-        if (asks_configs && !json_is_object(configs)) {
+        json_t *configs = reads_configs ? configs_of_topic(admin, topic->name) : NULL;
+        if (reads_configs && !json_is_object(configs)) {
             note_missing(bundle, "configs of topics", admin->error);
-            asks_configs = false;
+            reads_configs = false;
         }
         progress_show("%d of %d topics", i, admin->topic_count);
         json_array_append_new(rows, json_pack("{so so so}", "topic", tool_json_text(topic->name),
@@ -158,7 +158,7 @@ static void gather_pages(const char *address, void *context)
     json_decref(pages);
 }
 
-/* Returns false when nothing has answered.  A broken cluster is the usual reason for a bundle. */
+/* Returns false when nothing has responded.  A broken cluster is the usual reason for a bundle. */
 static bool gather(struct bundle *bundle)
 {
     struct admin_client admin;
@@ -194,7 +194,7 @@ static int run_cluster_bundle(const struct tool_options *options)
     struct bundle bundle = {*options,
                             json_pack("{ss ss s[] s[]}", "tool", version_text(), "time",
                                       units_time(units_now_ms()).text, "missing", "brokers")};
-    bundle.options.timeout_ms = MIN(options->timeout_ms, LOOK_MS);
+    bundle.options.timeout_ms = MIN(options->timeout_ms, TRY_MS_MAX);
     int status = TOOL_DONE;
     if (!gather(&bundle)) {
         status = tool_fail("no broker answered, so no bundle was written");

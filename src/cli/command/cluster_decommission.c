@@ -14,14 +14,14 @@
 #include <stdio.h>
 
 #define POLL_MS 500
-#define MISSED_LOOKS_TOLD 10 /* longer than an election takes */
-#define ASK_AGAIN (-1)       /* not in enum tool_status */
+#define MISSED_POLLS_REPORTED 10 /* longer than an election takes */
+#define TRY_AGAIN (-1)           /* not in enum tool_status */
 
 /* Reports the outcome, or returns ASK_AGAIN while the outcome is unknown. */
-static int judge(long long broker_id, int16_t error, struct wire_string message)
+static int check_result(long long broker_id, int16_t error, struct wire_string message)
 {
     if (error == WIRE_ERROR_REQUEST_TIMED_OUT || error == WIRE_ERROR_NOT_CONTROLLER) {
-        return ASK_AGAIN;
+        return TRY_AGAIN;
     }
     char subject[32];
     snprintf(subject, sizeof subject, "broker %lld", broker_id);
@@ -33,7 +33,7 @@ static int unregister(struct admin_client *admin, int32_t broker_id)
     const struct unregister_broker_request request = {.broker_id = broker_id};
     struct unregister_broker_response response;
     return ADMIN_CALL_ANY(admin, unregister_broker, &request, &response)
-               ? judge(broker_id, response.error_code, response.error_message)
+               ? check_result(broker_id, response.error_code, response.error_message)
                : admin_report(admin);
 }
 
@@ -42,7 +42,7 @@ static int recommission(struct admin_client *admin, int32_t broker_id)
     const struct recommission_broker_request request = {.broker_id = broker_id};
     struct recommission_broker_response response;
     return ADMIN_CALL_ANY(admin, recommission_broker, &request, &response)
-               ? judge(broker_id, response.error_code, response.error_message)
+               ? check_result(broker_id, response.error_code, response.error_message)
                : admin_report(admin);
 }
 
@@ -53,11 +53,11 @@ static int call_until_known(struct admin_client *admin, int32_t broker_id,
 {
     int tries = 1 + admin->options->timeout_ms / POLL_MS;
     int status = call(admin, broker_id);
-    while (status == ASK_AGAIN && --tries > 0) {
+    while (status == TRY_AGAIN && --tries > 0) {
         progress_pause(POLL_MS);
         status = call(admin, broker_id);
     }
-    return status == ASK_AGAIN
+    return status == TRY_AGAIN
                ? tool_fail("no controller leader took the request in time: run the command again")
                : status;
 }
@@ -74,7 +74,7 @@ static int follow(const struct tool_options *options, long long broker_id)
             return tool_fail("broker %lld is leaving, but its progress cannot be shown: %s",
                              broker_id, tool_shown(reason.text));
         }
-        if (view == NULL && ++missed == MISSED_LOOKS_TOLD) {
+        if (view == NULL && ++missed == MISSED_POLLS_REPORTED) {
             fprintf(stderr, "broker %lld is leaving, but its progress cannot be shown: %s\n",
                     broker_id, reason.text);
         }

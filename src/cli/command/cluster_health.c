@@ -14,13 +14,13 @@
 #include <string.h>
 #include <sys/param.h>
 
-#define LOOK_MS 10000 /* longest wait for a broker, which itself waits for the others */
+#define TRY_MS_MAX 10000 /* longest wait for a broker, which itself waits for the others */
 #define PAUSE_MS 500
 
 json_t *cluster_health_get(const struct tool_options *options, struct admin_http_error *error)
 {
     struct tool_options impatient = *options;
-    impatient.timeout_ms = MIN(options->timeout_ms, LOOK_MS);
+    impatient.timeout_ms = MIN(options->timeout_ms, TRY_MS_MAX);
     return admin_http_get_any(&impatient, "/v1/health", error);
 }
 

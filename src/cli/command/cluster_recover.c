@@ -18,20 +18,20 @@
 #include <time.h>
 #include <unistd.h>
 
-#define LOOK_NS 100000000L
-#define LOOKS_A_SECOND 10
+#define POLL_NS 100000000L
+#define POLLS_A_SECOND 10
 #define TRIAL_SECONDS 10
 #define RECOVERY_SECONDS 150
 #define PATH_BYTES_MAX 4096
 #define LIST_BYTES_MAX 1024
 
-struct talk {
+struct recovery {
     const char *directory;
     bool is_from_newest;
     char lost[LIST_BYTES_MAX]; /* "2,3"; may be empty with is_from_newest */
 };
 
-/* The broker's answer. */
+/* The broker's response. */
 struct report {
     unsigned recoverable, controllers, led, whole, voteless, recovering, leaderless, refusable,
         refused, gone;
@@ -39,38 +39,38 @@ struct report {
 
 /* ---- Files ---- */
 
-static char *path_of(const struct talk *talk, const char *name, char path[PATH_BYTES_MAX])
+static char *path_of(const struct recovery *recovery, const char *name, char path[PATH_BYTES_MAX])
 {
-    snprintf(path, PATH_BYTES_MAX, "%s/%s", talk->directory, name);
+    snprintf(path, PATH_BYTES_MAX, "%s/%s", recovery->directory, name);
     return path;
 }
 
 /* Writes a new file and renames it, so that the broker reads all of it or nothing.  The file is
  * readable for others, as the broker may run as another user. */
-static bool write_order(const struct talk *talk, const char *verb)
+static bool write_order(const struct recovery *recovery, const char *verb)
 {
     char path[PATH_BYTES_MAX];
     char new_path[PATH_BYTES_MAX];
-    path_of(talk, LOST_BROKERS_ORDER_FILE, path);
-    path_of(talk, LOST_BROKERS_ORDER_FILE ".new", new_path);
+    path_of(recovery, LOST_BROKERS_ORDER_FILE, path);
+    path_of(recovery, LOST_BROKERS_ORDER_FILE ".new", new_path);
     FILE *file = fopen(new_path, "w");
     if (file == NULL) {
         return false;
     }
-    bool is_written = fprintf(file, "%s%s%s%s\n", verb, talk->is_from_newest ? " newest" : "",
-                              talk->lost[0] != '\0' ? " " : "", talk->lost) > 0 &&
+    bool is_written = fprintf(file, "%s%s%s%s\n", verb, recovery->is_from_newest ? " newest" : "",
+                              recovery->lost[0] != '\0' ? " " : "", recovery->lost) > 0 &&
                       fchmod(fileno(file), 0644) == 0;
     is_written = fclose(file) == 0 && is_written;
     return is_written && rename(new_path, path) == 0;
 }
 
-static bool read_report(const struct talk *talk, struct report *report)
+static bool read_report(const struct recovery *recovery, struct report *report)
 {
     static const char format[] =
         "recoverable %u controllers %u led %u whole %u voteless %u recovering %u "
         "leaderless %u refusable %u refused %u gone %u";
     char path[PATH_BYTES_MAX];
-    FILE *file = fopen(path_of(talk, LOST_BROKERS_ANSWER_FILE, path), "r");
+    FILE *file = fopen(path_of(recovery, LOST_BROKERS_ANSWER_FILE, path), "r");
     if (file == NULL) {
         return false;
     }
@@ -82,21 +82,22 @@ static bool read_report(const struct talk *talk, struct report *report)
     return fields == 10;
 }
 
-/* Writes the order and waits for the answer.  Returns TOOL_FAILED after a message. */
-static int ask(const struct talk *talk, const char *verb, int seconds, struct report *report)
+/* Writes the order and waits for the response.  Returns TOOL_FAILED after a message. */
+static int send_order(const struct recovery *recovery, const char *verb, int seconds,
+                      struct report *report)
 {
-    const struct timespec pause = {.tv_nsec = LOOK_NS};
+    const struct timespec pause = {.tv_nsec = POLL_NS};
     char path[PATH_BYTES_MAX];
-    unlink(path_of(talk, LOST_BROKERS_ANSWER_FILE, path));
-    if (!write_order(talk, verb)) {
-        return tool_fail("cannot write to %s: %s", talk->directory, strerror(errno));
+    unlink(path_of(recovery, LOST_BROKERS_ANSWER_FILE, path));
+    if (!write_order(recovery, verb)) {
+        return tool_fail("cannot write to %s: %s", recovery->directory, strerror(errno));
     }
-    path_of(talk, LOST_BROKERS_ORDER_FILE, path);
-    for (int looks = 0; looks < seconds * LOOKS_A_SECOND; looks++) {
-        if (read_report(talk, report)) {
+    path_of(recovery, LOST_BROKERS_ORDER_FILE, path);
+    for (int polls = 0; polls < seconds * POLLS_A_SECOND; polls++) {
+        if (read_report(recovery, report)) {
             return TOOL_DONE;
         }
-        if (looks == TRIAL_SECONDS * LOOKS_A_SECOND && unlink(path) == 0) {
+        if (polls == TRIAL_SECONDS * POLLS_A_SECOND && unlink(path) == 0) {
             break;
         }
         nanosleep(&pause, NULL);
@@ -104,19 +105,19 @@ static int ask(const struct talk *talk, const char *verb, int seconds, struct re
     bool is_taken = unlink(path) != 0;
     return is_taken ? tool_fail("the broker that uses %s has not finished: read its log, and run "
                                 "this command again",
-                                talk->directory)
+                                recovery->directory)
                     : tool_fail(
                           "no running broker uses %s, or it is still starting: nothing was changed",
-                          talk->directory);
+                          recovery->directory);
 }
 
 /* ---- Words ---- */
 
-static void print_plan(const struct talk *talk, const struct report *report)
+static void print_plan(const struct recovery *recovery, const struct report *report)
 {
     const char *controllers =
         report->controllers > 0 ? " (the controller group is one of them)" : "";
-    if (talk->is_from_newest) {
+    if (recovery->is_from_newest) {
         fprintf(stderr,
                 "%u Raft groups on this broker%s have no leader.\n"
                 "Each group of the cluster in which too few replicas may vote will continue from "
@@ -127,14 +128,14 @@ static void print_plan(const struct talk *talk, const struct report *report)
                 "offsets.\n"
                 "  - Every broker that is not declared lost must run.\n%s",
                 report->recoverable + report->voteless, controllers,
-                talk->lost[0] == '\0' ? "\n" : "");
+                recovery->lost[0] == '\0' ? "\n" : "");
     } else {
         fprintf(stderr,
                 "Without brokers %s, %u Raft groups on this broker%s have no majority.\n"
                 "These groups will continue with the remaining copies.\n\n",
-                talk->lost, report->recoverable, controllers);
+                recovery->lost, report->recoverable, controllers);
     }
-    if (talk->lost[0] == '\0') {
+    if (recovery->lost[0] == '\0') {
         return;
     }
     fputs("  - Data that only the lost brokers had is gone for good.  If a remaining copy was\n"
@@ -148,9 +149,9 @@ static void print_plan(const struct talk *talk, const struct report *report)
 }
 
 /* Returns TOOL_DONE when the operator confirms, another status after a message. */
-static int confirm(const struct tool_options *options, const struct talk *talk)
+static int confirm(const struct tool_options *options, const struct recovery *recovery)
 {
-    char answer[LIST_BYTES_MAX + 8] = "";
+    char typed[LIST_BYTES_MAX + 8] = "";
     if (tool_has_flag(options, "--yes")) {
         return TOOL_DONE;
     }
@@ -158,19 +159,18 @@ static int confirm(const struct tool_options *options, const struct talk *talk)
         return tool_usage("the command cannot ask for a confirmation, as standard input is no "
                           "terminal: add --yes to confirm");
     }
-    const char *wanted = talk->lost[0] != '\0' ? talk->lost : "yes";
-    if (wanted == talk->lost) {
+    const char *wanted = recovery->lost[0] != '\0' ? recovery->lost : "yes";
+    if (wanted == recovery->lost) {
         fprintf(stderr, "To continue, type the ids of the lost brokers (%s): ", wanted);
     } else {
         fprintf(stderr, "To continue, type %s: ", wanted);
     }
-    bool is_answered = fgets(answer, sizeof answer, stdin) != NULL;
-    answer[strcspn(answer, "\n")] = 0;
-    return is_answered && strcmp(answer, wanted) == 0 ? TOOL_DONE
-                                                      : tool_fail("nothing was changed");
+    bool is_typed = fgets(typed, sizeof typed, stdin) != NULL;
+    typed[strcspn(typed, "\n")] = 0;
+    return is_typed && strcmp(typed, wanted) == 0 ? TOOL_DONE : tool_fail("nothing was changed");
 }
 
-static int tell_outcome(const struct tool_options *options, const struct report *report)
+static int report_outcome(const struct tool_options *options, const struct report *report)
 {
     bool is_good = report->recovering == 0 && report->leaderless == 0 && report->refused == 1;
     if (options->json) {
@@ -201,7 +201,7 @@ static int tell_outcome(const struct tool_options *options, const struct report 
 
 /* Writes the ids in ascending order, "2,3", as the broker expects them.  Returns false after a
  * message. */
-static bool take_lost(const char *text, struct talk *talk)
+static bool take_lost(const char *text, struct recovery *recovery)
 {
     int64_t ids[LOST_BROKERS_MAX];
     size_t count = 0;
@@ -230,7 +230,7 @@ static bool take_lost(const char *text, struct talk *talk)
     size_t length = 0;
     for (size_t i = 0; i < count; i++) {
         if (i == 0 || ids[i] != ids[i - 1]) {
-            length += (size_t)snprintf(talk->lost + length, sizeof talk->lost - length,
+            length += (size_t)snprintf(recovery->lost + length, sizeof recovery->lost - length,
                                        "%s%" PRId64, i > 0 ? "," : "", ids[i]);
         }
     }
@@ -238,53 +238,54 @@ static bool take_lost(const char *text, struct talk *talk)
 }
 
 /* Returns TOOL_DONE when the trial has found work, another status after a message. */
-static int judge_trial(const struct talk *talk, const struct report *report)
+static int check_trial(const struct recovery *recovery, const struct report *report)
 {
     if (report->recoverable == 0 && report->voteless > 0) {
         return tool_fail("this broker has lost its own votes in %u Raft groups: run this where a "
                          "broker still has its data%s",
                          report->voteless,
-                         talk->is_from_newest ? ""
-                                              : ".  If brokers without votes have data too, add "
-                                                "--newest-copy");
+                         recovery->is_from_newest
+                             ? ""
+                             : ".  If brokers without votes have data too, add "
+                               "--newest-copy");
     }
     if (report->recoverable > 0 || report->refusable > 0) {
         return TOOL_DONE;
     }
-    return talk->is_from_newest
+    return recovery->is_from_newest
                ? tool_fail("nothing is lost here: every Raft group of this broker has a leader; a "
                            "broker without a majority says \"No majority\" in its log")
                : tool_fail("nothing is lost here: every Raft group of this broker has a leader, or "
                            "a majority without brokers %s; a broker without a majority says \"No "
                            "majority\" in its log",
-                           talk->lost);
+                           recovery->lost);
 }
 
 static int run_cluster_recover(const struct tool_options *options)
 {
-    struct talk talk = {.directory = tool_take_option(options, "--data-directory"),
-                        .is_from_newest = tool_has_flag(options, "--newest-copy")};
+    struct recovery recovery = {.directory = tool_take_option(options, "--data-directory"),
+                                .is_from_newest = tool_has_flag(options, "--newest-copy")};
     const char *lost = tool_take_option(options, "--lost");
     struct report report = {0};
-    if ((lost == NULL && !talk.is_from_newest) || talk.directory == NULL) {
+    if ((lost == NULL && !recovery.is_from_newest) || recovery.directory == NULL) {
         return tool_usage("cluster recover needs --lost with the ids of the lost brokers or "
                           "--newest-copy, and "
                           "--data-directory with the data_directory of the broker on this machine");
     }
-    if (lost != NULL && !take_lost(lost, &talk)) {
+    if (lost != NULL && !take_lost(lost, &recovery)) {
         return TOOL_USAGE;
     }
-    int status = ask(&talk, "try", TRIAL_SECONDS, &report);
-    status = status == TOOL_DONE ? judge_trial(&talk, &report) : status;
+    int status = send_order(&recovery, "try", TRIAL_SECONDS, &report);
+    status = status == TOOL_DONE ? check_trial(&recovery, &report) : status;
     if (status != TOOL_DONE) {
         return status;
     }
-    print_plan(&talk, &report);
-    status = confirm(options, &talk);
+    print_plan(&recovery, &report);
+    status = confirm(options, &recovery);
     if (status == TOOL_DONE) {
-        status = ask(&talk, "recover", RECOVERY_SECONDS, &report);
+        status = send_order(&recovery, "recover", RECOVERY_SECONDS, &report);
     }
-    return status == TOOL_DONE ? tell_outcome(options, &report) : status;
+    return status == TOOL_DONE ? report_outcome(options, &report) : status;
 }
 
 const struct tool_command command_cluster_recover = {

@@ -19,7 +19,7 @@
 #define API_VERSIONS_VERSION 4 /* the first with the features that can be off */
 #define FEATURE_NAMES "flotilla.version, group.version or transaction.version"
 #define RETRY_MS 200
-#define ASK_AGAIN (-1) /* in place of an exit status */
+#define TRY_AGAIN (-1) /* in place of an exit status */
 
 struct feature_step {
     const char *name;
@@ -68,10 +68,10 @@ static int take_levels(struct upgrade *upgrade, const struct api_versions_respon
         }
     }
     upgrade->step_count = known;
-    return response->finalized_features_epoch < 0 ? ASK_AGAIN : TOOL_DONE;
+    return response->finalized_features_epoch < 0 ? TRY_AGAIN : TOOL_DONE;
 }
 
-static int ask_levels(struct admin_client *admin, struct upgrade *upgrade)
+static int request_levels(struct admin_client *admin, struct upgrade *upgrade)
 {
     const struct api_versions_request request = {
         .client_software_name = wire_string_from("flotilla"),
@@ -83,7 +83,7 @@ static int ask_levels(struct admin_client *admin, struct upgrade *upgrade)
                : admin_report(admin);
 }
 
-static int ask_to_raise(struct admin_client *admin, struct upgrade *upgrade)
+static int request_upgrade(struct admin_client *admin, struct upgrade *upgrade)
 {
     struct update_features_request_feature_update_key updates[CLUSTER_FEATURES];
     for (int32_t i = 0; i < upgrade->step_count; i++) {
@@ -105,22 +105,22 @@ static int ask_to_raise(struct admin_client *admin, struct upgrade *upgrade)
     }
     if (response.error_code == WIRE_ERROR_NOT_CONTROLLER ||
         response.error_code == WIRE_ERROR_REQUEST_TIMED_OUT) {
-        return ASK_AGAIN;
+        return TRY_AGAIN;
     }
     return admin_check_error("cannot upgrade", response.error_code, response.error_message);
 }
 
 /* Outlasts the election of a controller.  Both requests may be repeated without harm. */
-static int ask_until_known(struct admin_client *admin, struct upgrade *upgrade,
-                           int (*ask)(struct admin_client *admin, struct upgrade *upgrade))
+static int call_until_known(struct admin_client *admin, struct upgrade *upgrade,
+                            int (*call)(struct admin_client *admin, struct upgrade *upgrade))
 {
     int64_t deadline_ms = units_now_ms() + admin->options->timeout_ms;
-    int status = ask(admin, upgrade);
-    while (status == ASK_AGAIN && units_now_ms() < deadline_ms) {
+    int status = call(admin, upgrade);
+    while (status == TRY_AGAIN && units_now_ms() < deadline_ms) {
         usleep(RETRY_MS * 1000);
-        status = ask(admin, upgrade);
+        status = call(admin, upgrade);
     }
-    if (status == ASK_AGAIN) {
+    if (status == TRY_AGAIN) {
         return tool_fail(
             "no controller has answered: check `flotilla cluster status`, and try again");
     }
@@ -180,9 +180,9 @@ static int run_cluster_upgrade(const struct tool_options *options)
                 .name = cluster_feature_table[feature].name, .wanted = (int16_t)level};
         }
     }
-    int status = ask_until_known(options->admin, &upgrade, ask_levels);
+    int status = call_until_known(options->admin, &upgrade, request_levels);
     if (status == TOOL_DONE) {
-        status = ask_until_known(options->admin, &upgrade, ask_to_raise);
+        status = call_until_known(options->admin, &upgrade, request_upgrade);
     }
     if (status == TOOL_DONE && options->json) {
         print_json(&upgrade);

@@ -86,7 +86,7 @@ static void offer_names(const struct completion *completion, const char *group)
     }
 }
 
-static int answer(void)
+static int response(void)
 {
     struct completion completion;
     struct position position = {0};
@@ -115,7 +115,7 @@ static int run(const struct tool_options *options)
 {
     const char *shell = tool_positional(options, 0);
     if (shell != NULL && strcmp(shell, "words") == 0) {
-        return answer();
+        return response();
     }
     if (shell == NULL || !completion_print_script(shell, "flotilla", "completion")) {
         return tool_usage("completion needs a shell: bash, zsh or fish");

@@ -18,29 +18,29 @@
 #define OPERATION_SET 0
 #define OPERATION_DELETE 1
 
-typedef struct incremental_alter_configs_request_alterable_config asked_config;
-typedef struct incremental_alter_configs_response_alter_configs_resource_response answered_resource;
+typedef struct incremental_alter_configs_request_alterable_config alterable_config;
+typedef struct incremental_alter_configs_response_alter_configs_resource_response resource_result;
 
 struct configuration {
     enum config_resource type;
-    const char *name;      /* of the resource; "" for all brokers */
-    const char *subject;   /* the same for people */
-    asked_config *configs; /* point into texts and the command line */
+    const char *name;          /* of the resource; "" for all brokers */
+    const char *subject;       /* the same for people */
+    alterable_config *configs; /* point into texts and the command line */
     int32_t count;
     struct names deletions;
     struct units_text *numbers; /* for each argument: its value without a unit */
     bool is_dry_run;
 };
 
-static asked_config *add_config(struct configuration *configuration, const char *name,
-                                size_t length, int8_t operation)
+static alterable_config *add_config(struct configuration *configuration, const char *name,
+                                    size_t length, int8_t operation)
 {
     configuration->configs = realloc(configuration->configs, (size_t)(configuration->count + 1) *
                                                                  sizeof(*configuration->configs));
     if (configuration->configs == NULL) {
         abort();
     }
-    asked_config *config = &configuration->configs[configuration->count++];
+    alterable_config *config = &configuration->configs[configuration->count++];
     incremental_alter_configs_request_alterable_config_init(config);
     config->name = (struct wire_string){name, (int32_t)length};
     config->config_operation = operation;
@@ -63,7 +63,7 @@ static bool read_arguments(const struct tool_options *options, struct configurat
             tool_usage("'%s' is not KEY=VALUE", pair);
             return false;
         }
-        asked_config *config =
+        alterable_config *config =
             add_config(configuration, pair, (size_t)(equals - pair), OPERATION_SET);
         config->value = wire_string_from(units_config_value(
             pair, (size_t)(equals - pair), equals + 1, &configuration->numbers[cursor - 1]));
@@ -84,12 +84,11 @@ static bool read_arguments(const struct tool_options *options, struct configurat
 }
 
 static int report(const struct tool_options *options, const struct configuration *configuration,
-                  const answered_resource *answered)
+                  const resource_result *result)
 {
     const char *done = configuration->is_dry_run ? "would configure" : "configured";
-    if (answered->error_code != WIRE_ERROR_NONE) {
-        return admin_check_error(configuration->subject, answered->error_code,
-                                 answered->error_message);
+    if (result->error_code != WIRE_ERROR_NONE) {
+        return admin_check_error(configuration->subject, result->error_code, result->error_message);
     }
     return tool_report(options,
                        json_pack("{so ss}",

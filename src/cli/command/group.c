@@ -216,8 +216,8 @@ static int run_group_describe(const struct tool_options *options)
 
 /* ---- delete ---- */
 
-static int16_t ask_deletion(struct admin_client *admin, struct admin_broker *coordinator,
-                            void *context)
+static int16_t request_deletion(struct admin_client *admin, struct admin_broker *coordinator,
+                                void *context)
 {
     struct group *group = context;
     const struct delete_groups_request request = {.groups_names = &group->name,
@@ -257,7 +257,7 @@ static int delete_named(struct admin_client *admin)
     }
     for (size_t i = 0; i < groups.count; i++) {
         struct group *group = &groups.items[i];
-        if (!groups_call(admin, group, ask_deletion)) {
+        if (!groups_call(admin, group, request_deletion)) {
             status = TOOL_FAILED;
         } else {
             tool_report(

@@ -145,8 +145,8 @@ static int16_t take_results(struct admin_client *admin,
     return WIRE_ERROR_NONE;
 }
 
-static int16_t ask_commit(struct admin_client *admin, struct admin_broker *coordinator,
-                          void *context)
+static int16_t request_commit(struct admin_client *admin, struct admin_broker *coordinator,
+                              void *context)
 {
     struct group *group = context;
     struct offset_commit_request_offset_commit_request_partition *next =
@@ -232,8 +232,9 @@ static int reset_group(struct admin_client *admin, struct group *group, struct r
         return tool_fail("%s has no offsets; nothing was changed",
                          reset->path != NULL ? reset->path : name);
     }
-    return reset->is_dry_run || groups_call(admin, group, ask_commit) ? report(admin, name, reset)
-                                                                      : TOOL_FAILED;
+    return reset->is_dry_run || groups_call(admin, group, request_commit)
+               ? report(admin, name, reset)
+               : TOOL_FAILED;
 }
 
 static int find_and_reset(struct admin_client *admin, struct reset *reset)

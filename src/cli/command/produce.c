@@ -135,7 +135,7 @@ static int read_record(struct production *production, struct line line, struct m
 }
 
 /* A missing topic passes for partition 0, because the cluster may create it. */
-static int check_room(const struct admin_client *admin, const char *name, long long needed)
+static int check_partitions(const struct admin_client *admin, const char *name, long long needed)
 {
     const struct admin_topic *topic = admin_find_topic(admin, wire_string_from(name));
     if (needed <= (topic != NULL ? topic->partition_count : 1)) {
@@ -163,8 +163,8 @@ static int check_records(struct production *production, const struct admin_clien
     }
     for (void *at = json_object_iter(needs); at != NULL && status == TOOL_DONE;
          at = json_object_iter_next(needs, at)) {
-        status = check_room(admin, json_object_iter_key(at),
-                            json_integer_value(json_object_iter_value(at)));
+        status = check_partitions(admin, json_object_iter_key(at),
+                                  json_integer_value(json_object_iter_value(at)));
     }
     json_decref(needs);
     line_reader_rewind(&production->reader);
@@ -183,7 +183,7 @@ static int send_records(struct admin_client *admin, struct production *productio
         }
         status = read_record(production, line, &message);
         if (status == TOOL_DONE) {
-            status = check_room(admin, message.topic, message.partition + 1LL);
+            status = check_partitions(admin, message.topic, message.partition + 1LL);
         }
         if (status == TOOL_DONE) {
             delivery_send(&production->delivery, &message);

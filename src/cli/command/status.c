@@ -3,7 +3,7 @@
  * status.c -- flotilla cluster status and flotilla raft status: join the reports of all
  * brokers.
  *
- * A broker that does not answer is named, and the reports of the others are shown.
+ * A broker that does not respond is named, and the reports of the others are shown.
  */
 #include "cli/client/addresses.h"
 #include "cli/client/admin_http.h"
@@ -16,13 +16,13 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* Short, because a broker answers at once or not at all. */
+/* Short, because a broker responds at once or not at all. */
 #define STATUS_TIMEOUT_MS 5000
 
 struct gathering {
     struct tool_options options;
     const char *path;
-    json_t *answers;     /* array of documents */
+    json_t *responses;   /* array of documents */
     json_t *unreachable; /* array of sentences */
     bool is_explained;   /* a message names the cause, so the address is not in doubt */
 };
@@ -33,7 +33,7 @@ static void gather_one(const char *address, void *context)
     struct admin_http_error error;
     json_t *document = admin_http_get(&gathering->options, address, gathering->path, &error);
     if (document != NULL) {
-        json_array_append_new(gathering->answers, document);
+        json_array_append_new(gathering->responses, document);
     } else {
         json_array_append_new(gathering->unreachable, tool_json_text(error.text));
         gathering->is_explained = gathering->is_explained || error.is_refusal;
@@ -61,7 +61,7 @@ static struct gathering gather(const struct tool_options *options, const char *p
 
 static void release(struct gathering *gathering)
 {
-    json_decref(gathering->answers);
+    json_decref(gathering->responses);
     json_decref(gathering->unreachable);
 }
 
@@ -70,7 +70,7 @@ static int report_unreachable(const struct gathering *gathering)
     FOR_EACH_ITEM (sentence, gathering->unreachable) {
         fprintf(stderr, "no answer from %s\n", tool_shown(json_string_value(sentence)));
     }
-    if (json_array_size(gathering->answers) > 0) {
+    if (json_array_size(gathering->responses) > 0) {
         return TOOL_DONE;
     }
     return gathering->is_explained ? TOOL_FAILED
@@ -201,18 +201,18 @@ static void print_cluster(const struct tool_options *options, const json_t *clus
     }
 }
 
-/* Returns the controller leader's answer, or else the answer of a broker that knows the leader. */
-static const json_t *best_view(const json_t *answers)
+/* Returns the controller leader's response, or else that of a broker that knows the leader. */
+static const json_t *best_view(const json_t *responses)
 {
     const json_t *best = NULL;
-    FOR_EACH_ITEM (answer, answers) {
-        if (member_or_zero(answer, "controller") != 0 &&
-            member_or_zero(answer, "controller") == member_or_zero(answer, "broker")) {
-            return answer;
+    FOR_EACH_ITEM (response, responses) {
+        if (member_or_zero(response, "controller") != 0 &&
+            member_or_zero(response, "controller") == member_or_zero(response, "broker")) {
+            return response;
         }
         if (best == NULL || (member_or_zero(best, "controller") == 0 &&
-                             member_or_zero(answer, "controller") != 0)) {
-            best = answer;
+                             member_or_zero(response, "controller") != 0)) {
+            best = response;
         }
     }
     return best;
@@ -223,7 +223,7 @@ static int run_cluster_status(const struct tool_options *options)
     struct gathering gathering = gather(options, "/v1/cluster");
     int status = report_unreachable(&gathering);
     if (status == TOOL_DONE) {
-        const json_t *view = best_view(gathering.answers);
+        const json_t *view = best_view(gathering.responses);
         if (options->json) {
             tool_print_json(json_deep_copy(view));
         } else {
@@ -235,11 +235,11 @@ static int run_cluster_status(const struct tool_options *options)
 }
 
 /* Returns the reports of the replicas by group id. */
-static json_t *by_group(const json_t *answers)
+static json_t *by_group(const json_t *responses)
 {
     json_t *groups = json_object();
-    FOR_EACH_ITEM (answer, answers) {
-        FOR_EACH_ITEM (report, json_object_get(answer, "groups")) {
+    FOR_EACH_ITEM (response, responses) {
+        FOR_EACH_ITEM (report, json_object_get(response, "groups")) {
             char key[24];
             snprintf(key, sizeof key, "%020lld", member_or_zero(report, "group"));
             json_t *replicas = json_object_get(groups, key);
@@ -247,7 +247,7 @@ static json_t *by_group(const json_t *answers)
                 replicas = json_array();
                 json_object_set_new(groups, key, replicas);
             }
-            json_object_set_new(report, "broker", json_integer(member_or_zero(answer, "broker")));
+            json_object_set_new(report, "broker", json_integer(member_or_zero(response, "broker")));
             json_array_append(replicas, report);
         }
     }
@@ -405,7 +405,7 @@ static int run_raft_status(const struct tool_options *options)
     struct gathering gathering = gather(options, "/v1/raft");
     int status = report_unreachable(&gathering);
     if (status == TOOL_DONE) {
-        json_t *groups = by_group(gathering.answers);
+        json_t *groups = by_group(gathering.responses);
         json_t *rows = describe_groups(groups, only);
         FOR_EACH_ITEM (group, rows) {
             if (!options->json && !options->prefers_tables) {

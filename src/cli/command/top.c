@@ -278,7 +278,7 @@ static int show_frames(struct top *top)
             return tool_fail("%s", error.text);
         }
         int64_t wait_ms = member_number(json_object_get(frame, "health"), "refresh_ms");
-        /* Rates need two looks, so a script never gets the first one. */
+        /* Rates need two samples, so a script never gets the first one. */
         if (top->fills_screen || !is_first) {
             print_frame(top, frame, error.text);
             top->frames_left--;

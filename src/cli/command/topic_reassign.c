@@ -107,10 +107,10 @@ static void choose_replicas(const struct reassign_request *request, int32_t numb
     }
 }
 
-/* Judges the answer of every partition.  A partition that was not being moved fails a cancellation
- * only if no other partition was. */
-static int judge(const struct alter_partition_reassignments_response *response,
-                 const struct reassign_request *request)
+/* Checks the response of every partition.  A partition that was not being moved fails a
+ * cancellation only if no other partition was. */
+static int check_response(const struct alter_partition_reassignments_response *response,
+                          const struct reassign_request *request)
 {
     int status = TOOL_DONE;
     int32_t idle = 0;
@@ -139,7 +139,7 @@ static int judge(const struct alter_partition_reassignments_response *response,
     return status;
 }
 
-static int carry_out(struct admin_client *admin, const struct reassign_request *request)
+static int move_partitions(struct admin_client *admin, const struct reassign_request *request)
 {
     struct alter_partition_reassignments_response response;
     int total = request->partition >= 0 ? 1 : choice_count_partitions(admin, request->topic);
@@ -160,7 +160,7 @@ static int carry_out(struct admin_client *admin, const struct reassign_request *
         }
     }
     return reassignment_alter(admin, request->topic, partitions, total, &response)
-               ? judge(&response, request)
+               ? check_response(&response, request)
                : TOOL_FAILED;
 }
 
@@ -194,7 +194,7 @@ static int run_topic_reassign(const struct tool_options *options)
     if (!read_request(options, &request)) {
         return TOOL_USAGE;
     }
-    int status = carry_out(options->admin, &request);
+    int status = move_partitions(options->admin, &request);
     if (status == TOOL_DONE && tool_has_flag(options, "--wait")) {
         status = wait_until_moved(options, request.topic);
     }

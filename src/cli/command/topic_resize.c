@@ -24,11 +24,11 @@ static int grow(struct admin_client *admin, int32_t number)
     if (topic == NULL) {
         return TOOL_FAILED;
     }
-    struct create_partitions_request_create_partitions_topic asked = {
+    struct create_partitions_request_create_partitions_topic requested = {
         .name = wire_string_from(topic->name),
         .count = number + (tool_has_flag(options, "--total") ? 0 : topic->partition_count),
         .assignments_count = -1};
-    const struct create_partitions_request request = {.topics = &asked,
+    const struct create_partitions_request request = {.topics = &requested,
                                                       .topics_count = 1,
                                                       .timeout_ms = options->timeout_ms,
                                                       .validate_only =
@@ -43,9 +43,9 @@ static int grow(struct admin_client *admin, int32_t number)
     if (status == TOOL_DONE) {
         tool_report(options,
                     json_pack("{so si sb}", "topic", tool_json_text(topic->name), "partitions",
-                              asked.count, "dry_run", request.validate_only),
+                              requested.count, "dry_run", request.validate_only),
                     "%s %s %d partitions\n", tool_shown(topic->name),
-                    request.validate_only ? "would have" : "has", asked.count);
+                    request.validate_only ? "would have" : "has", requested.count);
     }
     return status;
 }
@@ -67,20 +67,20 @@ static int run_topic_add_partitions(const struct tool_options *options)
 /* ---- trim ---- */
 
 /* All partitions are of one topic.  The request names offsets, so a repetition does no harm. */
-static bool ask_deletion(struct admin_client *admin, struct admin_broker *leader,
-                         struct admin_partition **partitions, int32_t count, void *unused)
+static bool request_deletion(struct admin_client *admin, struct admin_broker *leader,
+                             struct admin_partition **partitions, int32_t count, void *unused)
 {
     (void)unused;
-    struct delete_records_request_delete_records_partition asked[PARTITIONS_PER_REQUEST_MAX];
+    struct delete_records_request_delete_records_partition requested[PARTITIONS_PER_REQUEST_MAX];
     struct delete_records_request_delete_records_topic topic = {
         .name = wire_string_from(partitions[0]->topic->name),
-        .partitions = asked,
+        .partitions = requested,
         .partitions_count = count};
     const struct delete_records_request request = {
         .topics = &topic, .topics_count = 1, .timeout_ms = admin->options->timeout_ms};
     struct delete_records_response response;
     for (int32_t i = 0; i < count; i++) {
-        asked[i] = (struct delete_records_request_delete_records_partition){
+        requested[i] = (struct delete_records_request_delete_records_partition){
             .partition_index = partitions[i]->index,
             .offset = partitions[i]->offsets[OFFSET_TARGET]};
     }
@@ -140,7 +140,7 @@ static int trim(struct admin_client *admin, struct position position)
     if (!choice_check_targets(admin)) {
         return TOOL_FAILED;
     }
-    bool is_done = is_dry_run || partitions_call_leaders(admin, ask_deletion, NULL);
+    bool is_done = is_dry_run || partitions_call_leaders(admin, request_deletion, NULL);
     report_trim(admin, is_dry_run);
     return is_done ? TOOL_DONE : TOOL_FAILED;
 }

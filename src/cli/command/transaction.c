@@ -39,7 +39,7 @@ static json_t *document_of(const struct transaction *transaction)
     {">START-OFFSET", .number = "start_offset"}, {">HELD-BACK", .number = "held_back"}
 /* clang-format on */
 
-/* blocker NULL: the transaction has no record in the partition, or its leader has not answered. */
+/* blocker NULL: the transaction has no record in the partition, or its leader has not responded. */
 static void set_offsets(json_t *row, const struct blocker *blocker)
 {
     json_object_set_new(row, "start_offset",
@@ -117,7 +117,7 @@ static int list_blockers(struct admin_client *admin)
         return TOOL_FAILED;
     }
     bool is_complete = blockers_find(admin, &blockers);
-    is_complete = blockers_judge(admin, &blockers) && is_complete;
+    is_complete = blockers_classify(admin, &blockers) && is_complete;
     json_t *rows = json_array();
     for (size_t i = 0; i < blockers.count; i++) {
         const struct blocker *each = &blockers.items[i];

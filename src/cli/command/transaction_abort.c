@@ -89,10 +89,10 @@ static int abort_by_place(struct admin_client *admin, const struct place *place)
 {
     struct blockers blockers = {0};
     /* The first check refuses a list of topics. */
-    bool is_judged = choice_find_topic(admin, place->topic) != NULL &&
-                     choice_take(admin, "--topic") && blockers_find(admin, &blockers) &&
-                     blockers_judge(admin, &blockers);
-    int status = is_judged ? abort_at(admin, &blockers, place) : TOOL_FAILED;
+    bool is_classified = choice_find_topic(admin, place->topic) != NULL &&
+                         choice_take(admin, "--topic") && blockers_find(admin, &blockers) &&
+                         blockers_classify(admin, &blockers);
+    int status = is_classified ? abort_at(admin, &blockers, place) : TOOL_FAILED;
     blockers_free(&blockers);
     return status;
 }

@@ -108,11 +108,11 @@ json_t *tool_json_ids(const int32_t *ids, int32_t count)
 
 bool tool_output_is_terminal(void)
 {
-    static int answer = -1;
-    if (answer < 0) {
-        answer = isatty(STDOUT_FILENO);
+    static int is_terminal = -1;
+    if (is_terminal < 0) {
+        is_terminal = isatty(STDOUT_FILENO);
     }
-    return answer == 1;
+    return is_terminal == 1;
 }
 
 void tool_write_value(const void *value, size_t length)
@@ -154,9 +154,9 @@ void tool_write_json(const json_t *document, size_t flags)
 
 static bool fail_output(int cause)
 {
-    static bool is_told;
-    if (!is_told) {
-        is_told = true;
+    static bool is_reported;
+    if (!is_reported) {
+        is_reported = true;
         tool_fail("standard output cannot be written%s%s", cause != 0 ? ": " : "",
                   cause != 0 ? strerror(cause) : "");
     }

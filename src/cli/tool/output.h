@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * output.h -- safe output of the command-line tool: escapes text of strangers, and notices failed
+ * output.h -- safe output of the command-line tool: escapes untrusted text, and notices failed
  * writes.
  *
  * Clients choose the names of groups, members and hosts, and the contents of messages.  Control

@@ -15,7 +15,7 @@
 
 struct security {
     /* From options and environment; NULL: not given. */
-    const char *tls_ca; /* NULL: the authorities of the system */
+    const char *tls_ca; /* NULL: the CA certificates of the system */
     const char *tls_certificate;
     const char *tls_key;
     const char *user;

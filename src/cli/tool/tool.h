@@ -30,8 +30,8 @@ enum tool_status {
 
 /* Errors of librdkafka's connections. */
 struct tool_problem {
-    char text[256];     /* the last error; "" for none */
-    bool tells_refusal; /* the next failure of TLS or SASL is printed */
+    char text[256];       /* the last error; "" for none */
+    bool reports_refusal; /* the next failure of TLS or SASL is printed */
 };
 
 /* An option with its value, or an argument that is no option. */
@@ -46,8 +46,8 @@ struct tool_options {
     bool has_default_brokers;    /* the user has not named any */
     bool json;
     bool prefers_tables; /* where a command also has plain lines for scripts */
-    int timeout_ms;      /* longest wait for an answer */
-    int reach_ms;        /* longest wait for the first broker that answers */
+    int timeout_ms;      /* longest wait for a response */
+    int reach_ms;        /* longest wait for the first broker that responds */
     bool tries_once;     /* an address without a broker is not tried again */
     json_t *profiles;    /* the file of profiles, which owns some of these texts; or NULL */
     struct security *security;

@@ -1,5 +1,5 @@
-test('cli_fair_share',
-  executable('test_cli_fair_share', 'test_fair_share.c', files('../../../src/cli/command/fair_share.c'),
+test('cli_balance',
+  executable('test_cli_balance', 'test_balance.c', files('../../../src/cli/command/balance.c'),
     dependencies: [base_dependency, cmocka_dependency]),
   suite: 'unit')
 test('cli_scram_client',

@@ -1,41 +1,41 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * fair_share.h -- plans which replicas move to a broker that was added.
+ * balance.h -- plans which replicas move to a broker that was added.
  *
  * The plan never puts two replicas of a partition on one broker, never lets a partition span fewer
- * racks than before, and never takes a broker below the fair share.  So a second plan after the
+ * racks than before, and never takes a broker below the average.  So a second plan after the
  * moves is empty.
  *
  * Locality: plain data.
  */
-#ifndef CLI_COMMAND_FAIR_SHARE_H
-#define CLI_COMMAND_FAIR_SHARE_H
+#ifndef CLI_COMMAND_BALANCE_H
+#define CLI_COMMAND_BALANCE_H
 
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
-#define FAIR_SHARE_REPLICAS_MAX 15
+#define BALANCE_REPLICAS_MAX 15
 
-struct fair_share_broker {
+struct balance_broker {
     int32_t id;
     bool takes_part;        /* live and not leaving: gives and receives replicas */
     const char *rack;       /* "" for none; belongs to the caller */
-    uint32_t replica_count; /* set by fair_share_plan() */
+    uint32_t replica_count; /* set by balance_plan() */
 };
 
-struct fair_share_partition {
-    uint32_t topic;                            /* partitions of one topic have the same number */
-    int32_t replicas[FAIR_SHARE_REPLICAS_MAX]; /* in the order of preference */
+struct balance_partition {
+    uint32_t topic;                         /* partitions of one topic have the same number */
+    int32_t replicas[BALANCE_REPLICAS_MAX]; /* in the order of preference */
     int32_t replica_count;
     bool is_moving;  /* a move is under way, to these replicas: no other one is planned */
-    bool is_planned; /* set by fair_share_plan(): replicas are the wanted ones */
+    bool is_planned; /* set by balance_plan(): replicas are the wanted ones */
 };
 
 /* Plans moves to the newcomer, which is one of the brokers and takes part, until it holds the
  * average number of replicas, rounded down, or no broker can give more.  Takes topics in turn and
  * preferred leaders in proportion.  Returns how many partitions will move. */
-size_t fair_share_plan(struct fair_share_partition *partitions, size_t partition_count,
-                       struct fair_share_broker *brokers, size_t broker_count, int32_t newcomer);
+size_t balance_plan(struct balance_partition *partitions, size_t partition_count,
+                    struct balance_broker *brokers, size_t broker_count, int32_t newcomer);
 
 #endif

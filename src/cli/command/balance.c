@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * fair_share.c -- see fair_share.h.
+ * balance.c -- see balance.h.
  *
  * The plan takes one replica after the other from the broker that holds the most, of the topic of
  * which the newcomer holds the fewest.  Each step looks at all partitions, which costs little
  * compared with the move.
  */
-#include "cli/command/fair_share.h"
+#include "cli/command/balance.h"
 
 #include "base/assert.h"
 #include "base/memory.h"
@@ -14,18 +14,18 @@
 #include <string.h>
 
 struct plan {
-    struct fair_share_partition *partitions;
+    struct balance_partition *partitions;
     size_t partition_count;
-    struct fair_share_broker *brokers;
+    struct balance_broker *brokers;
     size_t broker_count;
     size_t active_count; /* of the brokers that take part */
-    struct fair_share_broker *newcomer;
+    struct balance_broker *newcomer;
     uint32_t fair_count;
     uint32_t *topic_counts; /* the newcomer's replicas of each topic */
     size_t first_count;     /* partitions that prefer the newcomer as leader */
 };
 
-static struct fair_share_broker *find(const struct plan *plan, int32_t id)
+static struct balance_broker *find(const struct plan *plan, int32_t id)
 {
     for (size_t i = 0; i < plan->broker_count; i++) {
         if (plan->brokers[i].id == id) {
@@ -35,7 +35,7 @@ static struct fair_share_broker *find(const struct plan *plan, int32_t id)
     return NULL;
 }
 
-static int32_t position_of(const struct fair_share_partition *partition, int32_t broker_id)
+static int32_t position_of(const struct balance_partition *partition, int32_t broker_id)
 {
     for (int32_t i = 0; i < partition->replica_count; i++) {
         if (partition->replicas[i] == broker_id) {
@@ -49,13 +49,13 @@ static void count_replicas(struct plan *plan)
 {
     size_t total = 0;
     for (size_t i = 0; i < plan->partition_count; i++) {
-        const struct fair_share_partition *partition = &plan->partitions[i];
+        const struct balance_partition *partition = &plan->partitions[i];
         int32_t position = position_of(partition, plan->newcomer->id);
         plan->topic_counts[partition->topic] += position >= 0;
         plan->first_count += position == 0;
-        require(partition->replica_count <= FAIR_SHARE_REPLICAS_MAX);
+        require(partition->replica_count <= BALANCE_REPLICAS_MAX);
         for (int32_t j = 0; j < partition->replica_count; j++) {
-            struct fair_share_broker *broker = find(plan, partition->replicas[j]);
+            struct balance_broker *broker = find(plan, partition->replicas[j]);
             if (broker != NULL && broker->takes_part) {
                 broker->replica_count++;
                 total++;
@@ -69,11 +69,11 @@ static void count_replicas(struct plan *plan)
 }
 
 /* Returns whether the rack holds another replica of the partition than the one at position. */
-static bool has_rack(const struct plan *plan, const struct fair_share_partition *partition,
+static bool has_rack(const struct plan *plan, const struct balance_partition *partition,
                      int32_t position, const char *rack)
 {
     for (int32_t i = 0; i < partition->replica_count; i++) {
-        const struct fair_share_broker *broker = find(plan, partition->replicas[i]);
+        const struct balance_broker *broker = find(plan, partition->replicas[i]);
         if (i != position && broker != NULL && strcmp(broker->rack, rack) == 0) {
             return true;
         }
@@ -81,8 +81,8 @@ static bool has_rack(const struct plan *plan, const struct fair_share_partition 
     return false;
 }
 
-static bool may_take(const struct plan *plan, const struct fair_share_partition *partition,
-                     int32_t position, const struct fair_share_broker *donor)
+static bool may_take(const struct plan *plan, const struct balance_partition *partition,
+                     int32_t position, const struct balance_broker *donor)
 {
     if (position < 0 || partition->is_moving || partition->is_planned ||
         position_of(partition, plan->newcomer->id) >= 0) {
@@ -95,14 +95,13 @@ static bool may_take(const struct plan *plan, const struct fair_share_partition 
 }
 
 /* Returns the best partition to take from the donor, or NULL. */
-static struct fair_share_partition *choose(const struct plan *plan,
-                                           const struct fair_share_broker *donor)
+static struct balance_partition *choose(const struct plan *plan, const struct balance_broker *donor)
 {
-    struct fair_share_partition *best = NULL;
+    struct balance_partition *best = NULL;
     uint32_t best_cost = UINT32_MAX;
     bool is_first_wanted = plan->first_count < plan->partition_count / plan->active_count;
     for (size_t i = 0; i < plan->partition_count; i++) {
-        struct fair_share_partition *partition = &plan->partitions[i];
+        struct balance_partition *partition = &plan->partitions[i];
         int32_t position = position_of(partition, donor->id);
         if (!may_take(plan, partition, position, donor)) {
             continue;
@@ -117,8 +116,8 @@ static struct fair_share_partition *choose(const struct plan *plan,
     return best;
 }
 
-static void take(struct plan *plan, struct fair_share_partition *partition,
-                 struct fair_share_broker *donor)
+static void take(struct plan *plan, struct balance_partition *partition,
+                 struct balance_broker *donor)
 {
     int32_t position = position_of(partition, donor->id);
     require(position >= 0 && donor->replica_count > plan->fair_count);
@@ -135,10 +134,10 @@ static bool take_one(struct plan *plan)
 {
     uint32_t bound = UINT32_MAX; /* brokers with this many replicas or more have none to give */
     for (;;) {
-        struct fair_share_broker *donor = NULL;
-        struct fair_share_partition *partition = NULL;
+        struct balance_broker *donor = NULL;
+        struct balance_partition *partition = NULL;
         for (size_t i = 0; i < plan->broker_count; i++) {
-            struct fair_share_broker *broker = &plan->brokers[i];
+            struct balance_broker *broker = &plan->brokers[i];
             if (broker->replica_count < bound && broker->replica_count > plan->fair_count &&
                 (donor == NULL || broker->replica_count > donor->replica_count)) {
                 donor = broker;
@@ -161,8 +160,8 @@ static bool take_one(struct plan *plan)
     }
 }
 
-size_t fair_share_plan(struct fair_share_partition *partitions, size_t partition_count,
-                       struct fair_share_broker *brokers, size_t broker_count, int32_t newcomer)
+size_t balance_plan(struct balance_partition *partitions, size_t partition_count,
+                    struct balance_broker *brokers, size_t broker_count, int32_t newcomer)
 {
     struct plan plan = {.partitions = partitions,
                         .partition_count = partition_count,

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * test_fair_share.c -- tests which replicas move to a broker that was added.
+ * test_balance.c -- tests which replicas move to a broker that was added.
  */
-#include "cli/command/fair_share.h"
+#include "cli/command/balance.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -14,24 +14,24 @@
 #define PARTITIONS_MAX 64
 
 struct cluster {
-    struct fair_share_broker brokers[6];
+    struct balance_broker brokers[6];
     size_t broker_count;
-    struct fair_share_partition partitions[PARTITIONS_MAX];
+    struct balance_partition partitions[PARTITIONS_MAX];
     size_t partition_count;
 };
 
 static void add_broker(struct cluster *cluster, int32_t id, const char *rack)
 {
     cluster->brokers[cluster->broker_count++] =
-        (struct fair_share_broker){.id = id, .rack = rack, .takes_part = true};
+        (struct balance_broker){.id = id, .rack = rack, .takes_part = true};
 }
 
 /* Makes a partition whose replicas are the digits of the text, each a broker's id. */
-static struct fair_share_partition *add_partition(struct cluster *cluster, uint32_t topic,
-                                                  const char *replicas)
+static struct balance_partition *add_partition(struct cluster *cluster, uint32_t topic,
+                                               const char *replicas)
 {
-    struct fair_share_partition *partition = &cluster->partitions[cluster->partition_count++];
-    *partition = (struct fair_share_partition){.topic = topic};
+    struct balance_partition *partition = &cluster->partitions[cluster->partition_count++];
+    *partition = (struct balance_partition){.topic = topic};
     for (; *replicas != 0; replicas++) {
         partition->replicas[partition->replica_count++] = *replicas - '0';
     }
@@ -40,15 +40,15 @@ static struct fair_share_partition *add_partition(struct cluster *cluster, uint3
 
 static size_t plan(struct cluster *cluster, int32_t newcomer)
 {
-    return fair_share_plan(cluster->partitions, cluster->partition_count, cluster->brokers,
-                           cluster->broker_count, newcomer);
+    return balance_plan(cluster->partitions, cluster->partition_count, cluster->brokers,
+                        cluster->broker_count, newcomer);
 }
 
 static uint32_t count_of(const struct cluster *cluster, int32_t broker, bool as_first)
 {
     uint32_t count = 0;
     for (size_t i = 0; i < cluster->partition_count; i++) {
-        const struct fair_share_partition *partition = &cluster->partitions[i];
+        const struct balance_partition *partition = &cluster->partitions[i];
         for (int32_t j = 0; j < partition->replica_count; j++) {
             count += partition->replicas[j] == broker && (j == 0 || !as_first);
         }
@@ -56,7 +56,7 @@ static uint32_t count_of(const struct cluster *cluster, int32_t broker, bool as_
     return count;
 }
 
-static bool is_twice(const struct fair_share_partition *partition)
+static bool is_twice(const struct balance_partition *partition)
 {
     for (int32_t i = 0; i < partition->replica_count; i++) {
         for (int32_t j = 0; j < i; j++) {
