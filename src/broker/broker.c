@@ -70,6 +70,7 @@ static const struct broker_hooks broker_hooks = {
     .peer_connected = broker_shard_peer_connected,
     .leader_changed = broker_shard_leader_changed,
     .metadata_changed = broker_shard_metadata_changed,
+    .take_producer_id = producer_ids_take,
     .await_producer_ids = producer_ids_await_block,
     .new_hosted_table = coordinator_new,
     .send_leader_calls = txn_message_send,

@@ -108,7 +108,9 @@ struct modern_heartbeat {
     bool brings_member_id; /* from version 1 on, the client makes its own id (KIP-1082) */
     /* Calls found for each topic whose whole name matches and that this client may describe.
      * Returns NULL, or why the pattern is invalid; that text lives as long as the request.  Called
-     * only from inside modern_heartbeat(), for a new pattern or after the metadata has changed. */
+     * only from inside modern_heartbeat(), for a new pattern or after the metadata has changed.
+     * A caller that needs time refuses the pattern, and submits this struct again with the topics.
+     */
     const char *(*match_topics)(struct modern_heartbeat *heartbeat, struct wire_string pattern,
                                 modern_topic_found *found, void *collector);
     struct arena *arena;
@@ -121,6 +123,8 @@ struct modern_heartbeat {
     int32_t answer_epoch;
     int32_t interval_ms;
     struct modern_assignment assignment; /* null: not changed */
+    uint64_t
+        match_version; /* the table's: metadata version at the first match_topics; begins as 0 */
 };
 void modern_heartbeat(struct consumer_table *table, struct modern_heartbeat *heartbeat);
 

@@ -199,11 +199,18 @@ static bool match_if_due(struct beat *beat, struct wire_string text)
         return true;
     }
     const struct consumer_group *group = beat->group;
-    const struct modern_pattern *known =
+    struct modern_pattern *known =
         group->modern != NULL ? modern_pattern_find(group->modern, text) : NULL;
+    bool is_first_try = beat->request->match_version == 0;
     if (known != NULL && (known->metadata_version == modern_metadata_version(group->table) ||
-                          group->table->now_ms < known->next_match_ms)) {
+                          (is_first_try && group->table->now_ms < known->next_match_ms))) {
         return true;
+    }
+    if (is_first_try) {
+        beat->request->match_version = modern_metadata_version(group->table);
+    }
+    if (known != NULL) { /* the other subscribers do not repeat a match that takes time */
+        known->next_match_ms = group->table->now_ms + MATCH_INTERVAL_MS;
     }
     beat->has_matched = true;
     const char *flaw = beat->request->match_topics(beat->request, text, collect, beat);
@@ -241,7 +248,7 @@ static void keep_matches(const struct beat *beat, struct modern_pattern *pattern
     const struct consumer_group *group = beat->group;
     pattern->is_unwritten |= modern_names_set(group->modern, &pattern->topics, beat->matches,
                                               (int32_t)beat->match_count);
-    pattern->metadata_version = modern_metadata_version(group->table);
+    pattern->metadata_version = beat->request->match_version;
     pattern->next_match_ms = group->table->now_ms + MATCH_INTERVAL_MS;
 }
 

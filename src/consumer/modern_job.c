@@ -23,7 +23,7 @@ struct job_rack {
 struct job_topic {
     struct modern_topic topic;     /* only id and partition_count outlive make_job() */
     struct modern_name *name;      /* during make_job() */
-    const struct job_rack **racks; /* those of each partition's replicas */
+    const struct job_rack **racks; /* for each partition, the racks of its replicas */
 };
 
 struct modern_job {

@@ -49,9 +49,9 @@ def array(elements):
     (METADATA, lambda: array([string(name) for name in names(100001)]), "100000 names"),
     (DESCRIBE_GROUPS, lambda: array([string(name) for name in names(100001)]), "100000 names"),
     (DELETE_GROUPS, lambda: array([string(name) for name in names(100001)]), "100000 names"),
-    (OFFSET_FETCH, lambda: string("g") + array([string("t") + array([struct.pack(">i", 0)] * 100001)]), "offsets than"),
+    (OFFSET_FETCH, lambda: string("g") + array([string("t") + array([struct.pack(">i", 0)] * 100001)]), "100000 names"),
     (OFFSET_COMMIT, lambda: string("g") + struct.pack(">i", -1) + string("") + array(
-        [string("t") + array([struct.pack(">iqqh", 0, 5, -1, -1)] * 100001)]), "offsets than"),
+        [string("t") + array([struct.pack(">iqqh", 0, 5, -1, -1)] * 100001)]), "100000 names"),
 ], ids=["create_topics", "delete_topics", "describe_configs", "metadata", "describe_groups", "delete_groups",
         "offset_fetch", "offset_commit"])
 def test_absurd_numbers_of_names_end_the_connection(broker, request_type, body, reason):

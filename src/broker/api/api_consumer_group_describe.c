@@ -3,14 +3,12 @@
  * api_consumer_group_describe.c -- ConsumerGroupDescribe (KIP-848): the members of groups, with
  * their present and their target assignments.
  *
- * Locality: the shard of the request; group_describe_perform and _confirmed on the coordinator's.
+ * Locality: the shard of the request; perform on the coordinator's.
  */
-#include "base/map.h"
 #include "broker/access/access.h"
 #include "broker/api/api.h"
-#include "broker/api/coordinator_fan.h"
+#include "broker/api/group_request.h"
 #include "broker/coordinator/group_host.h"
-#include "broker/route/topic_place.h"
 #include "consumer/modern.h"
 #include "wire/consumer_group_describe.h"
 
@@ -20,17 +18,17 @@ typedef struct consumer_group_describe_response_described_group described_group;
 typedef struct consumer_group_describe_response_member described_member;
 typedef struct consumer_group_describe_response_topic_partitions described_topic;
 
-struct group_share {
-    struct coordinator_share head; /* first */
+struct group_item {
+    struct coordinator_item item; /* first */
     struct modern_group_view view;
 };
 
-struct group_describe_work {
-    struct coordinator_fan fan; /* of struct group_share */
+struct describe_work {
+    struct scatter scatter;
     bool wants_operations;
 };
 
-/* ---- The response; functions that answer return false when the arena is exhausted ---- */
+/* ---- The response; functions that describe return false when the arena is exhausted ---- */
 
 static bool may_see(const struct request *request, const struct modern_assignment *assignment)
 {
@@ -42,20 +40,20 @@ static bool may_see(const struct request *request, const struct modern_assignmen
     return true;
 }
 
-static void check_topics(const struct request *request, struct group_share *share)
+static void check_topics(const struct request *request, struct group_item *from)
 {
-    for (int32_t i = 0; share->head.error == WIRE_ERROR_NONE && i < share->view.member_count; i++) {
-        const struct modern_member_view *member = &share->view.members[i];
+    for (int32_t i = 0; from->item.head.error == WIRE_ERROR_NONE && i < from->view.member_count;
+         i++) {
+        const struct modern_member_view *member = &from->view.members[i];
         if (!may_see(request, &member->assignment) || !may_see(request, &member->target)) {
-            share->head.error = WIRE_ERROR_TOPIC_AUTHORIZATION_FAILED;
-            share->view.error_message =
-                "The group reads a topic that this client may not describe.";
+            from->item.head.error = WIRE_ERROR_TOPIC_AUTHORIZATION_FAILED;
+            from->view.error_message = "The group reads a topic that this client may not describe.";
         }
     }
 }
 
-static bool answer_assignment(struct arena *arena, const struct modern_assignment *assignment,
-                              struct consumer_group_describe_response_assignment *answer)
+static bool describe_assignment(struct arena *arena, const struct modern_assignment *assignment,
+                                struct consumer_group_describe_response_assignment *described)
 {
     described_topic *topics =
         arena_allocate_array(arena, (size_t)assignment->topic_count, sizeof *topics);
@@ -64,15 +62,15 @@ static bool answer_assignment(struct arena *arena, const struct modern_assignmen
         topics[i] =
             (described_topic){from->topic_id, from->topic, from->partitions, from->partition_count};
     }
-    answer->topic_partitions = topics;
-    answer->topic_partitions_count = assignment->topic_count;
+    described->topic_partitions = topics;
+    described->topic_partitions_count = assignment->topic_count;
     return topics != NULL;
 }
 
-static bool answer_member(struct arena *arena, const struct modern_member_view *member,
-                          described_member *answer)
+static bool describe_member(struct arena *arena, const struct modern_member_view *member,
+                            described_member *described)
 {
-    *answer = (described_member){
+    *described = (described_member){
         .member_id = member->id,
         .instance_id = member->instance_id,
         .rack_id = member->rack,
@@ -84,127 +82,95 @@ static bool answer_member(struct arena *arena, const struct modern_member_view *
         .subscribed_topic_regex = member->pattern,
         .member_type = member->is_classic ? MEMBER_TYPE_CLASSIC : MEMBER_TYPE_CONSUMER,
     };
-    return answer_assignment(arena, &member->assignment, &answer->assignment) &&
-           answer_assignment(arena, &member->target, &answer->target_assignment);
+    return describe_assignment(arena, &member->assignment, &described->assignment) &&
+           describe_assignment(arena, &member->target, &described->target_assignment);
 }
 
-static bool answer_group(struct group_share *share, described_group *answer)
+static bool describe_group(struct arena *arena, struct group_item *from, described_group *described)
 {
-    const struct modern_group_view *view = &share->view;
-    struct arena *arena = &share->head.ask.arena;
-    consumer_group_describe_response_described_group_init(answer);
-    answer->group_id = share->head.group_id;
-    answer->error_code = (int16_t)share->head.error;
-    answer->error_message = topic_place_string(view->error_message);
-    if (share->head.error != WIRE_ERROR_NONE) {
+    const struct modern_group_view *view = &from->view;
+    consumer_group_describe_response_described_group_init(described);
+    described->group_id = from->item.key;
+    described->error_code = (int16_t)from->item.head.error;
+    described->error_message = wire_string_from(view->error_message);
+    if (from->item.head.error != WIRE_ERROR_NONE) {
         return true;
     }
-    answer->group_state = wire_string_from(view->state);
-    answer->group_epoch = view->epoch;
-    answer->assignment_epoch = view->assignment_epoch;
-    answer->assignor_name = wire_string_from(view->assignor);
-    answer->members_count = view->member_count;
-    answer->members =
-        arena_allocate_array(arena, (size_t)view->member_count, sizeof *answer->members);
-    bool fits = answer->members != NULL;
+    described->group_state = wire_string_from(view->state);
+    described->group_epoch = view->epoch;
+    described->assignment_epoch = view->assignment_epoch;
+    described->assignor_name = wire_string_from(view->assignor);
+    described->members_count = view->member_count;
+    described->members =
+        arena_allocate_array(arena, (size_t)view->member_count, sizeof *described->members);
+    bool fits = described->members != NULL;
     for (int32_t i = 0; fits && i < view->member_count; i++) {
-        fits = answer_member(arena, &view->members[i], &answer->members[i]);
+        fits = describe_member(arena, &view->members[i], &described->members[i]);
     }
     return fits;
 }
 
-static bool group_describe_encode(struct coordinator_fan *fan, struct wire_writer *writer)
+/* The response describes each group once.  Only the error of the empty id is repeated. */
+static void respond(struct scatter *scatter)
 {
-    const struct group_describe_work *work = container_of(fan, struct group_describe_work, fan);
-    struct group_share *shares = fan->shares;
-    struct request *request = fan->request;
-    struct consumer_group_describe_response response;
-    consumer_group_describe_response_init(&response);
-    request->arena.limit_bytes += fan->count * sizeof *response.groups + 16;
-    response.groups = arena_allocate_array(&request->arena, fan->count, sizeof *response.groups);
+    struct request *request = scatter->request;
+    struct group_item *items = scatter->items;
+    struct consumer_group_describe_response response = {0};
+    response.groups = request_allocate(request, scatter->count, sizeof *response.groups);
     if (response.groups == NULL) {
-        return false;
+        return;
     }
-    for (uint32_t i = 0; i < fan->count; i++) {
-        described_group *group = &response.groups[response.groups_count++];
-        check_topics(request, &shares[i]);
-        if (!answer_group(&shares[i], group)) {
-            return false;
+    for (uint32_t i = 0; i < scatter->count; i++) {
+        if (items[i].item.original != NULL && items[i].item.key.length > 0) {
+            continue;
         }
-        if (work->wants_operations && group->error_code == WIRE_ERROR_NONE) {
+        described_group *group = &response.groups[response.groups_count++];
+        check_topics(request, &items[i]);
+        if (!describe_group(&request->arena, &items[i], group)) {
+            request_drop_over_budget(request);
+            return;
+        }
+        if (container_of(scatter, struct describe_work, scatter)->wants_operations &&
+            group->error_code == WIRE_ERROR_NONE) {
             group->authorized_operations = access_group_operations(request, group->group_id);
         }
     }
-    consumer_group_describe_response_encode(&response, request->version, writer);
-    return true;
-}
-
-/* ---- On the coordinator's shard ---- */
-
-static void group_describe_confirmed(struct coordinator_ask *ask, struct consumer_table *table)
-{
-    struct group_share *share = container_of(ask, struct group_share, head.ask);
-    share->head.error =
-        table != NULL ? modern_describe(table, share->head.group_id, &ask->arena, &share->view)
-                      : WIRE_ERROR_NOT_COORDINATOR;
-    coordinator_ask_return(ask);
-}
-
-static void group_describe_perform(struct coordinator_ask *ask, struct consumer_table *table)
-{
-    (void)table;
-    coordinator_ask_confirm(ask, group_describe_confirmed);
+    consumer_group_describe_respond(request, &response);
 }
 
 /* ---- The request ---- */
 
-/* A small request could otherwise ask for any number of copies of a large group. */
-static void drop_repetitions(struct consumer_group_describe_request *body)
+static void perform(struct coordinator_item *item, void *table)
 {
-    struct map seen;
-    map_init(&seen);
-    int32_t count = 0;
-    for (int32_t i = 0; i < body->group_ids_count; i++) {
-        struct wire_string id = body->group_ids[i];
-        if (id.length == 0 || map_put_bytes(&seen, id.data, (size_t)id.length, body) == NULL) {
-            body->group_ids[count++] = id;
-        }
-    }
-    body->group_ids_count = count;
-    map_free(&seen);
+    struct modern_group_view *view = &container_of(item, struct group_item, item)->view;
+    coordinator_item_done(item,
+                          modern_describe(table, item->key, coordinator_item_arena(item), view));
 }
 
-void api_consumer_group_describe(struct request *request)
+void api_consumer_group_describe(struct request *request,
+                                 struct consumer_group_describe_request *body)
 {
-    struct wire_cursor cursor = request_cursor(request);
-    struct consumer_group_describe_request body;
-    struct group_describe_work *work = arena_allocate(&request->arena, sizeof *work);
-    if (work == NULL || !consumer_group_describe_request_decode(&body, request->version, &cursor) ||
-        !request_body_ends(request, &cursor)) {
-        request_malformed(request, &cursor);
-        return;
-    }
-    if (!request_names_fit(request, body.group_ids_count)) {
-        return;
-    }
-    drop_repetitions(&body);
-    if (!coordinator_fan_make(&work->fan, request, body.group_ids_count,
-                              sizeof(struct group_share))) {
+    static const struct coordinator_operation operation = {GROUP_OPERATION, .perform = perform,
+                                                           .confirms_first = true};
+    struct describe_work *work = request_allocate(request, 1, sizeof *work);
+    struct group_item *items =
+        work != NULL
+            ? scatter_init(&work->scatter, request, (uint64_t)body->group_ids_count, sizeof *items)
+            : NULL;
+    if (items == NULL) {
         return;
     }
     enum wire_error error = group_host_check_feature(request->shard);
-    struct group_share *shares = work->fan.shares;
-    for (int32_t i = 0; i < body.group_ids_count; i++) {
-        shares[i].head.group_id = body.group_ids[i];
-        shares[i].head.error = error;
+    for (int32_t i = 0; i < body->group_ids_count; i++) {
+        items[i].item.key = body->group_ids[i];
+        items[i].item.head.error = error;
         if (error == WIRE_ERROR_UNSUPPORTED_VERSION) {
-            shares[i].view.error_message = GROUP_HOST_FEATURE_IS_OFF;
-        } else if (body.group_ids[i].length == 0) {
-            shares[i].head.error = WIRE_ERROR_INVALID_GROUP_ID;
+            items[i].view.error_message = GROUP_HOST_FEATURE_IS_OFF;
+        } else if (body->group_ids[i].length == 0) {
+            items[i].item.head.error = WIRE_ERROR_INVALID_GROUP_ID;
         }
     }
-    work->wants_operations = body.include_authorized_operations;
-    work->fan.perform = group_describe_perform;
-    work->fan.encode = group_describe_encode;
-    coordinator_fan_send(&work->fan);
+    work->wants_operations = body->include_authorized_operations;
+    coordinator_items_route(&work->scatter, sizeof *items, operation.topic);
+    scatter_send(&work->scatter, &operation.scatter, respond);
 }

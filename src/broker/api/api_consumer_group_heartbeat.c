@@ -8,116 +8,134 @@
 #include "base/trace.h"
 #include "broker/access/access.h"
 #include "broker/api/api.h"
-#include "broker/api/member_host.h"
-#include "broker/api/topic_match.h"
-#include "broker/coordinator/coordinator_ask.h"
-#include "broker/coordinator/coordinator_kind.h"
+#include "broker/api/group_request.h"
 #include "broker/coordinator/group_host.h"
-#include "broker/coordinator/offsets_topic.h"
-#include "broker/route/topic_place.h"
+#include "broker/coordinator/pattern_job.h"
 #include "broker/state/broker_shard.h"
+#include "consumer/modern.h"
 #include "wire/consumer_group_heartbeat.h"
+
+#include <stdio.h>
+#include <string.h>
 
 enum { OWN_MEMBER_ID_MIN_VERSION = 1, MESSAGE_BYTES = 128 };
 
 typedef struct consumer_group_heartbeat_response_topic_partitions assigned_topic;
 
 struct beat_work {
-    struct coordinator_ask ask;
-    struct request *request;
+    struct coordinator_call call; /* first */
     struct modern_heartbeat beat;
+    struct pattern_job match;
+    bool must_match; /* the table has refused the heartbeat only until match is done */
     char client_host[IO_ADDRESS_TEXT_SIZE];
     char message[MESSAGE_BYTES];
 };
 
-/* ---- The answer ---- */
-
-/* Returns false when the arena is exhausted. */
-static bool answer_member(struct beat_work *work,
-                          struct consumer_group_heartbeat_response *response)
+static void respond(struct coordinator_call *call)
 {
-    const struct modern_assignment *assignment = &work->beat.assignment;
-    response->member_id = work->beat.answer_member_id;
-    response->member_epoch = work->beat.answer_epoch;
-    response->heartbeat_interval_ms = work->beat.interval_ms;
-    response->assignment_present = assignment->topic_count >= 0;
-    if (assignment->topic_count <= 0) {
-        return true;
-    }
-    assigned_topic *topics =
-        arena_allocate_array(&work->ask.arena, (size_t)assignment->topic_count, sizeof *topics);
-    for (int32_t i = 0; topics != NULL && i < assignment->topic_count; i++) {
-        const struct modern_topic_partitions *from = &assignment->topics[i];
-        topics[i] = (assigned_topic){from->topic_id, from->partitions, from->partition_count};
-    }
-    response->assignment.topic_partitions = topics;
-    response->assignment.topic_partitions_count = assignment->topic_count;
-    return topics != NULL;
-}
-
-static void beat_respond(struct coordinator_ask *ask)
-{
-    struct beat_work *work = container_of(ask, struct beat_work, ask);
+    const struct modern_heartbeat *beat = &container_of(call, struct beat_work, call)->beat;
     struct consumer_group_heartbeat_response response;
     consumer_group_heartbeat_response_init(&response);
-    response.error_code = (int16_t)work->beat.error;
-    response.error_message = topic_place_string(work->beat.error_message);
-    if (work->beat.error == WIRE_ERROR_NONE && !answer_member(work, &response)) {
-        coordinator_ask_free(ask);
-        request_drop(work->request, "the response needs more memory than it may have");
-        return;
+    response.error_code = (int16_t)call->item.head.error;
+    response.error_message =
+        wire_string_from(beat->error == call->item.head.error ? beat->error_message : NULL);
+    if (response.error_code == WIRE_ERROR_NONE) {
+        int32_t count = beat->assignment.topic_count > 0 ? beat->assignment.topic_count : 0;
+        assigned_topic *topics = request_allocate(call->request, (size_t)count, sizeof *topics);
+        if (topics == NULL) {
+            return;
+        }
+        for (int32_t i = 0; i < count; i++) {
+            const struct modern_topic_partitions *from = &beat->assignment.topics[i];
+            topics[i] = (assigned_topic){from->topic_id, from->partitions, from->partition_count};
+        }
+        response.member_id = beat->answer_member_id;
+        response.member_epoch = beat->answer_epoch;
+        response.heartbeat_interval_ms = beat->interval_ms;
+        response.assignment_present = beat->assignment.topic_count >= 0;
+        response.assignment.topic_partitions = topics;
+        response.assignment.topic_partitions_count = count;
     }
-    struct wire_writer writer;
-    wire_writer_init(&writer, 128);
-    consumer_group_heartbeat_response_encode(&response, work->request->version, &writer);
-    coordinator_ask_free(ask);
-    request_respond(work->request, &writer);
+    consumer_group_heartbeat_respond(call->request, &response);
 }
 
 /* ---- On the coordinator's shard ---- */
 
-static void beat_return(struct coordinator_ask *ask, struct consumer_table *table)
+static void matched(struct pattern_job *job)
 {
-    struct modern_heartbeat *beat = &container_of(ask, struct beat_work, ask)->beat;
-    if (table == NULL) {
-        beat->error = WIRE_ERROR_NOT_COORDINATOR;
-        beat->error_message = NULL;
-    }
-    coordinator_ask_return(ask);
+    coordinator_item_perform(&container_of(job, struct beat_work, match)->call.item.head);
 }
 
-/* After a final error a client ends, or gives up its partitions.  A coordinator that was replaced
- * without noticing judges by an outdated group, so it must not send one. */
-static void beat_done(struct modern_heartbeat *beat)
+/* Returns false when the arena is exhausted. */
+static bool prepare_match(struct beat_work *work, const struct cluster_metadata *metadata,
+                          struct wire_string expression)
 {
-    if (beat->error == WIRE_ERROR_NONE || wire_error_is_retriable(beat->error)) {
-        coordinator_ask_return(beat->context);
-    } else {
-        coordinator_ask_confirm(beat->context, beat_return);
+    struct arena *arena = work->beat.arena;
+    struct wire_string *names =
+        arena_allocate_array(arena, cluster_topic_count(metadata), sizeof *names);
+    work->match = (struct pattern_job){
+        .expression = expression, .items = names, .item_bytes = sizeof *names, .done = matched};
+    bool fits = names != NULL && coordinator_copy_text(arena, &work->match.expression);
+    const struct cluster_topic *topic;
+    for (size_t position = 0; fits && (topic = cluster_topic_next(metadata, &position)) != NULL;) {
+        names[work->match.count] = (struct wire_string){topic->name, (int32_t)topic->name_length};
+        fits = coordinator_copy_text(arena, &names[work->match.count++]);
     }
+    return fits;
 }
 
+/* The first call only prepares the match.  The table gets the heartbeat again after the match. */
 static const char *match_topics(struct modern_heartbeat *beat, struct wire_string pattern,
                                 modern_topic_found *found, void *collector)
 {
     struct beat_work *work = container_of(beat, struct beat_work, beat);
-    const char *problem =
-        topic_match(work->ask.performing, work->request, pattern, found, collector);
-    if (problem == NULL) {
-        return NULL;
+    const struct broker_shard *shard = scatter_item_shard(&work->call.item.head);
+    const struct pattern_job *job = &work->match;
+    if (job->expression.length != pattern.length ||
+        memcmp(job->expression.data, pattern.data, (size_t)pattern.length) != 0) {
+        work->must_match = true;
+        if (!prepare_match(work, shard->metadata, pattern)) {
+            work->match.items = NULL;
+        }
+        return "The match is pending.";
     }
-    snprintf(work->message, sizeof work->message,
-             "The subscription is not a valid regular expression: %s.", problem);
-    return work->message;
+    if (job->problem != NULL) {
+        snprintf(work->message, sizeof work->message,
+                 "The subscription is not a valid regular expression: %s.", job->problem);
+        return work->message;
+    }
+    const struct wire_string *names = job->items;
+    for (size_t i = 0; i < job->count; i++) {
+        if (access_allows_on(shard, work->call.request, ACCESS_TOPIC, names[i])) {
+            found(collector, names[i]);
+        }
+    }
+    return NULL;
 }
 
-static void beat_perform(struct coordinator_ask *ask, struct consumer_table *table)
+/* After a final error a client ends, or gives up its partitions.  So such an error needs a
+ * confirmed coordinator. */
+static void beat_done(struct modern_heartbeat *beat)
 {
-    if (table != NULL) {
-        modern_heartbeat(table, &container_of(ask, struct beat_work, ask)->beat);
+    struct beat_work *work = container_of(beat, struct beat_work, beat);
+    struct coordinator_item *item = &work->call.item;
+    if (work->must_match && work->match.items != NULL) {
+        pattern_job_start(scatter_item_shard(&item->head), &work->match);
+    } else if (work->must_match) { /* memory is short: the client tries again */
+        coordinator_item_done(item, WIRE_ERROR_COORDINATOR_LOAD_IN_PROGRESS);
+    } else if (beat->error == WIRE_ERROR_NONE || wire_error_is_retriable(beat->error)) {
+        coordinator_item_done(item, beat->error);
     } else {
-        beat_return(ask, NULL);
+        coordinator_item_done_if_confirmed(item, beat->error);
     }
+}
+
+static void perform(struct coordinator_item *item, void *table)
+{
+    struct beat_work *work = container_of(item, struct beat_work, call.item);
+    work->must_match = false;
+    work->beat.arena = coordinator_item_arena(item);
+    modern_heartbeat(table, &work->beat);
 }
 
 /* ---- The request ---- */
@@ -125,7 +143,7 @@ static void beat_perform(struct coordinator_ask *ask, struct consumer_table *tab
 static void take_body(struct beat_work *work, const struct consumer_group_heartbeat_request *body,
                       struct modern_topic_partitions *owned)
 {
-    const struct request *request = work->request;
+    const struct request *request = work->call.request;
     for (int32_t i = 0; i < body->topic_partitions_count; i++) {
         owned[i].topic_id = body->topic_partitions[i].topic_id;
         owned[i].partitions = body->topic_partitions[i].partitions;
@@ -143,25 +161,12 @@ static void take_body(struct beat_work *work, const struct consumer_group_heartb
         .pattern = body->subscribed_topic_regex,
         .assignor = body->server_assignor,
         .owned = {owned, body->topic_partitions_count},
-        .client_id = request->client_id.length >= 0 ? request->client_id : wire_string_from(""),
-        .client_host = member_host(request->client, work->client_host),
+        .client_id = null_as_empty(request->client_id),
+        .client_host = group_member_host(request, work->client_host),
         .brings_member_id = request->version >= OWN_MEMBER_ID_MIN_VERSION,
         .match_topics = match_topics,
-        .arena = &work->ask.arena,
         .done = beat_done,
-        .context = &work->ask,
     };
-}
-
-static int64_t count_names(const struct consumer_group_heartbeat_request *body)
-{
-    int64_t partitions = 0;
-    for (int32_t i = 0; i < body->topic_partitions_count; i++) {
-        int32_t count = body->topic_partitions[i].partitions_count;
-        partitions += count > 0 ? count : 1;
-    }
-    int64_t topics = body->subscribed_topic_names_count;
-    return partitions > topics ? partitions : topics;
 }
 
 static bool is_offered(const struct broker_config *config, struct wire_string assignor)
@@ -174,7 +179,7 @@ static bool is_offered(const struct broker_config *config, struct wire_string as
     return assignor.length < 0;
 }
 
-static void tell_feature_is_off(struct broker_shard *shard)
+static void log_feature_is_off(struct broker_shard *shard)
 {
     uint64_t missed = 0;
     if (line_limit_allows_source(&shard->expulsion_lines, io_now_ns(shard->loop), LINE_LIMIT_SOURCE,
@@ -189,7 +194,7 @@ static enum wire_error beat_check(const struct request *request, struct modern_h
     enum wire_error error = group_host_check_feature(request->shard);
     if (error == WIRE_ERROR_UNSUPPORTED_VERSION) {
         beat->error_message = GROUP_HOST_FEATURE_IS_OFF;
-        tell_feature_is_off(request->shard);
+        log_feature_is_off(request->shard);
     } else if (error == WIRE_ERROR_NONE) {
         error = access_check(request, ACCESS_GROUP, beat->group_id);
     }
@@ -210,38 +215,18 @@ static enum wire_error beat_check(const struct request *request, struct modern_h
     return WIRE_ERROR_NONE;
 }
 
-void api_consumer_group_heartbeat(struct request *request)
+void api_consumer_group_heartbeat(struct request *request,
+                                  struct consumer_group_heartbeat_request *body)
 {
-    struct wire_cursor cursor = request_cursor(request);
-    struct consumer_group_heartbeat_request body;
-    if (!consumer_group_heartbeat_request_decode(&body, request->version, &cursor) ||
-        !request_body_ends(request, &cursor)) {
-        request_malformed(request, &cursor);
-        return;
-    }
-    if (!request_names_fit(request, count_names(&body))) {
-        return;
-    }
-    size_t count = body.topic_partitions_count > 0 ? (size_t)body.topic_partitions_count : 0;
-    request->arena.limit_bytes += count * sizeof(struct modern_topic_partitions);
-    struct modern_topic_partitions *owned =
-        arena_allocate_array(&request->arena, count, sizeof *owned);
-    struct beat_work *work = arena_allocate(&request->arena, sizeof *work);
-    if (owned == NULL || work == NULL) {
-        request_drop(request, "the request needs too much memory");
-        return;
-    }
-    work->request = request;
-    coordinator_ask_init(&work->ask, request->shard, NULL, beat_perform, beat_respond);
-    take_body(work, &body, owned);
-    work->beat.error = beat_check(request, &work->beat);
-    uint64_t group = work->beat.error == WIRE_ERROR_NONE
-                         ? coordinator_raft_group(request->shard, INTERNAL_TOPIC_OFFSETS,
-                                                  body.group_id, &work->beat.error)
-                         : 0;
-    if (group != 0) {
-        coordinator_ask_send(&work->ask, group);
-    } else {
-        beat_respond(&work->ask);
+    static const struct coordinator_operation operation = {GROUP_OPERATION, .perform = perform};
+    size_t count = body->topic_partitions_count > 0 ? (size_t)body->topic_partitions_count : 0;
+    struct modern_topic_partitions *owned = request_allocate(request, count, sizeof *owned);
+    struct beat_work *work =
+        owned != NULL ? coordinator_call_new(request, body, sizeof *work) : NULL;
+    if (work != NULL) {
+        take_body(work, body, owned);
+        work->beat.error = beat_check(request, &work->beat);
+        work->call.item.head.error = work->beat.error;
+        coordinator_call_send(&work->call, &operation, body->group_id, respond);
     }
 }

@@ -3,104 +3,70 @@
  * api_delete_groups.c -- DeleteGroups: deletes consumer groups that have no members, with their
  * committed offsets.
  *
- * Locality: the shard of the request; delete_groups_perform and delete_groups_deleted on the
- * coordinator's.
+ * Locality: the shard of the request; perform and deleted on the coordinator's.
  */
-#include "base/map.h"
 #include "broker/api/api.h"
 #include "broker/api/audit.h"
-#include "broker/api/coordinator_fan.h"
-#include "broker/connection/request.h"
+#include "broker/api/group_request.h"
 #include "wire/delete_groups.h"
 
-struct delete_share {
-    struct coordinator_share head; /* first */
+struct delete_item {
+    struct coordinator_item item; /* first */
     struct consumer_group_delete deletion;
 };
 
-static bool delete_groups_encode(struct coordinator_fan *fan, struct wire_writer *writer)
+/* The response names each group once, as Kafka's does. */
+static void respond(struct scatter *scatter)
 {
-    struct request *request = fan->request;
-    struct delete_groups_response response;
-    delete_groups_response_init(&response);
-    request->arena.limit_bytes += fan->count * sizeof(response.results[0]) + 16;
-    response.results =
-        arena_allocate_array(&request->arena, fan->count, sizeof(response.results[0]));
+    const struct delete_item *items = scatter->items;
+    struct delete_groups_response response = {0};
+    response.results = request_allocate(scatter->request, scatter->count, sizeof *response.results);
     if (response.results == NULL) {
-        return false;
+        return;
     }
-    for (uint32_t i = 0; i < fan->count; i++) {
-        const struct coordinator_share *share = coordinator_fan_share(fan, i);
-        struct delete_groups_response_deletable_group_result *result =
-            &response.results[response.results_count++];
-        delete_groups_response_deletable_group_result_init(result);
-        result->group_id = share->group_id;
-        result->error_code = (int16_t)share->error;
-        if (share->error == WIRE_ERROR_NONE) {
-            audit_change(request, "deleted consumer group %.*s", share->group_id.length,
-                         share->group_id.data);
+    for (uint32_t i = 0; i < scatter->count; i++) {
+        const struct coordinator_item *item = &items[i].item;
+        if (item->original != NULL) {
+            continue;
+        }
+        response.results[response.results_count].group_id = item->key;
+        response.results[response.results_count++].error_code = (int16_t)item->head.error;
+        if (item->head.error == WIRE_ERROR_NONE) {
+            audit_change(scatter->request, "deleted consumer group %.*s", item->key.length,
+                         item->key.data);
         }
     }
-    delete_groups_response_encode(&response, request->version, writer);
-    return true;
+    delete_groups_respond(scatter->request, &response);
 }
 
-static void delete_groups_deleted(struct consumer_group_delete *deletion)
+static void deleted(struct consumer_group_delete *deletion)
 {
-    struct delete_share *share = deletion->context;
-    share->head.error = deletion->error;
-    coordinator_ask_return(&share->head.ask);
+    coordinator_item_done(deletion->context, deletion->error);
 }
 
-static void delete_groups_perform(struct coordinator_ask *ask, struct consumer_table *table)
+static void perform(struct coordinator_item *item, void *table)
 {
-    struct delete_share *share = container_of(ask, struct delete_share, head.ask);
-    if (table == NULL) {
-        share->head.error = WIRE_ERROR_NOT_COORDINATOR;
-        coordinator_ask_return(ask);
-        return;
-    }
-    share->deletion = (struct consumer_group_delete){
-        .group_id = share->head.group_id, .done = delete_groups_deleted, .context = share};
-    consumer_group_delete(table, &share->deletion);
+    struct consumer_group_delete *deletion =
+        &container_of(item, struct delete_item, item)->deletion;
+    *deletion =
+        (struct consumer_group_delete){.group_id = item->key, .done = deleted, .context = item};
+    consumer_group_delete(table, deletion);
 }
 
-/* Leaves each group once, however often the request names it.  Returns how many are left. */
-static int32_t drop_repeated(struct wire_string *names, int32_t count)
+void api_delete_groups(struct request *request, struct delete_groups_request *body)
 {
-    struct map seen;
-    int32_t left = 0;
-    map_init(&seen);
-    for (int32_t i = 0; i < count; i++) {
-        if (map_put_bytes(&seen, names[i].data, (size_t)names[i].length, names) == NULL) {
-            names[left++] = names[i];
-        }
-    }
-    map_free(&seen);
-    return left;
-}
-
-void api_delete_groups(struct request *request)
-{
-    struct wire_cursor cursor = request_cursor(request);
-    struct delete_groups_request body;
-    struct coordinator_fan *fan = arena_allocate(&request->arena, sizeof *fan);
-    if (fan == NULL || !delete_groups_request_decode(&body, request->version, &cursor) ||
-        !request_body_ends(request, &cursor)) {
-        request_malformed(request, &cursor);
+    static const struct coordinator_operation operation = {GROUP_OPERATION, .perform = perform};
+    struct scatter *scatter = request_allocate(request, 1, sizeof *scatter);
+    struct delete_item *items =
+        scatter != NULL
+            ? scatter_init(scatter, request, (uint64_t)body->groups_names_count, sizeof *items)
+            : NULL;
+    if (items == NULL) {
         return;
     }
-    if (!request_names_fit(request, body.groups_names_count)) {
-        return;
+    for (uint32_t i = 0; i < scatter->count; i++) {
+        items[i].item.key = body->groups_names[i];
     }
-    int32_t count = drop_repeated(body.groups_names, body.groups_names_count);
-    if (!coordinator_fan_make(fan, request, count, sizeof(struct delete_share))) {
-        return;
-    }
-    for (int32_t i = 0; i < count; i++) {
-        coordinator_fan_share(fan, (uint32_t)i)->group_id = body.groups_names[i];
-    }
-    fan->perform = delete_groups_perform;
-    fan->encode = delete_groups_encode;
-    coordinator_fan_send(fan);
+    coordinator_items_route(scatter, sizeof *items, operation.topic);
+    scatter_send(scatter, &operation.scatter, respond);
 }

@@ -2,13 +2,11 @@
  *
  * api_describe_groups.c -- DescribeGroups: the state and the members of consumer groups.
  *
- * Locality: the shard of the request; describe_groups_perform on the coordinator's.
+ * Locality: the shard of the request; perform on the coordinator's.
  */
 #include "broker/access/access.h"
 #include "broker/api/api.h"
-#include "broker/api/coordinator_fan.h"
-#include "broker/route/topic_place.h"
-#include "broker/state/broker_shard.h"
+#include "broker/api/group_request.h"
 #include "wire/describe_groups.h"
 
 #include <string.h>
@@ -16,130 +14,107 @@
 #define NOT_FOUND_MIN_VERSION 6 /* earlier versions describe an unknown group as dead */
 #define DEAD "Dead"
 
-struct describe_share {
-    struct coordinator_share head; /* first */
+typedef struct describe_groups_response_described_group described_group;
+
+struct describe_item {
+    struct coordinator_item item; /* first */
     struct consumer_group_view view;
 };
 
 struct describe_work {
-    struct coordinator_fan fan; /* of struct describe_share */
+    struct scatter scatter;
     bool wants_operations;
 };
 
-/* ---- The answer ---- */
-
-static struct wire_string never_null(struct wire_string text)
+/* Returns false when the request is dropped. */
+static bool describe(const struct describe_work *work, const struct describe_item *from,
+                     described_group *group)
 {
-    return text.length >= 0 ? text : (struct wire_string){"", 0};
-}
-
-static bool answer_members(struct arena *arena, const struct consumer_group_view *view,
-                           struct describe_groups_response_described_group *answer)
-{
-    size_t count = (size_t)view->member_count;
-    arena->limit_bytes += count * sizeof(answer->members[0]) + 16;
-    answer->members = arena_allocate_array(arena, count, sizeof(answer->members[0]));
-    if (answer->members == NULL) {
-        return false;
-    }
-    for (size_t i = 0; i < count; i++) {
-        const struct consumer_member_view *from = &view->members[i];
-        struct describe_groups_response_described_group_member *member =
-            &answer->members[answer->members_count++];
-        describe_groups_response_described_group_member_init(member);
-        member->member_id = from->id;
-        member->group_instance_id = from->instance_id;
-        member->client_id = never_null(from->client_id);
-        member->client_host = never_null(from->client_host);
-        member->member_metadata = from->metadata;
-        member->member_assignment = from->assignment;
-    }
-    return true;
-}
-
-static bool answer_share(struct request *request, const struct describe_share *share,
-                         struct describe_groups_response_described_group *answer)
-{
-    describe_groups_response_described_group_init(answer);
-    answer->group_id = share->head.group_id;
-    answer->error_code = (int16_t)share->head.error;
-    answer->group_state = topic_place_string("");
-    if (share->head.error != WIRE_ERROR_NONE) {
+    struct request *request = work->scatter.request;
+    const struct consumer_group_view *view = &from->view;
+    describe_groups_response_described_group_init(group);
+    group->group_id = from->item.key;
+    group->error_code = (int16_t)from->item.head.error;
+    if (group->error_code != WIRE_ERROR_NONE) {
         return true;
     }
-    answer->group_state = topic_place_string(share->view.state);
-    answer->protocol_type = never_null(share->view.protocol_type);
-    answer->protocol_data = never_null(share->view.protocol);
-    if (strcmp(share->view.state, DEAD) == 0 && request->version >= NOT_FOUND_MIN_VERSION) {
-        answer->error_code = WIRE_ERROR_GROUP_ID_NOT_FOUND;
-        answer->error_message = topic_place_string(
-            share->view.is_modern ? "The group does not use the classic protocol."
-                                  : "The consumer group does not exist.");
+    group->group_state = wire_string_from(view->state);
+    group->protocol_type = null_as_empty(view->protocol_type);
+    group->protocol_data = null_as_empty(view->protocol);
+    if (strcmp(view->state, DEAD) == 0 && request->version >= NOT_FOUND_MIN_VERSION) {
+        group->error_code = WIRE_ERROR_GROUP_ID_NOT_FOUND;
+        group->error_message =
+            wire_string_from(view->is_modern ? "The group does not use the classic protocol."
+                                             : "The consumer group does not exist.");
+    } else if (work->wants_operations) {
+        group->authorized_operations = access_group_operations(request, group->group_id);
     }
-    return answer_members(&request->arena, &share->view, answer);
+    group->members = request_allocate(request, (size_t)view->member_count, sizeof *group->members);
+    for (int32_t i = 0; group->members != NULL && i < view->member_count; i++) {
+        const struct consumer_member_view *member = &view->members[i];
+        group->members[group->members_count++] =
+            (struct describe_groups_response_described_group_member){
+                .member_id = member->id,
+                .group_instance_id = member->instance_id,
+                .client_id = null_as_empty(member->client_id),
+                .client_host = null_as_empty(member->client_host),
+                .member_metadata = member->metadata,
+                .member_assignment = member->assignment,
+            };
+    }
+    return group->members != NULL;
 }
 
-static bool describe_groups_encode(struct coordinator_fan *fan, struct wire_writer *writer)
+/* A group is described as often as the request names it, as in Kafka. */
+static void respond(struct scatter *scatter)
 {
-    const struct describe_work *work = container_of(fan, struct describe_work, fan);
-    const struct describe_share *shares = fan->shares;
-    struct request *request = fan->request;
-    struct describe_groups_response response;
-    describe_groups_response_init(&response);
-    request->arena.limit_bytes += fan->count * (sizeof(response.groups[0]) + 16);
-    response.groups = arena_allocate_array(&request->arena, fan->count, sizeof(response.groups[0]));
+    const struct describe_item *items = scatter->items;
+    struct describe_groups_response response = {.groups_count = (int32_t)scatter->count};
+    response.groups = request_allocate(scatter->request, scatter->count, sizeof *response.groups);
     if (response.groups == NULL) {
-        return false;
-    }
-    for (uint32_t i = 0; i < fan->count; i++) {
-        struct describe_groups_response_described_group *group =
-            &response.groups[response.groups_count++];
-        if (!answer_share(request, &shares[i], group)) {
-            return false;
-        }
-        if (work->wants_operations && group->error_code == WIRE_ERROR_NONE) {
-            group->authorized_operations = access_group_operations(request, group->group_id);
-        }
-    }
-    describe_groups_response_encode(&response, request->version, writer);
-    return true;
-}
-
-static void describe_groups_perform(struct coordinator_ask *ask, struct consumer_table *table)
-{
-    struct describe_share *share = container_of(ask, struct describe_share, head.ask);
-    struct coordinator_share *head = &share->head;
-    if (table == NULL || !consumer_table_leads(table)) {
-        head->error = WIRE_ERROR_NOT_COORDINATOR;
-    } else if (!consumer_group_describe(table, head->group_id, &ask->arena, &share->view)) {
-        head->error = WIRE_ERROR_UNKNOWN_SERVER_ERROR;
-    } else if (share->view.is_modern) { /* clients then send ConsumerGroupDescribe */
-        share->view = (struct consumer_group_view){.state = DEAD, .is_modern = true};
-    }
-    coordinator_ask_return(ask);
-}
-
-/* ---- The request ---- */
-
-void api_describe_groups(struct request *request)
-{
-    struct wire_cursor cursor = request_cursor(request);
-    struct describe_groups_request body;
-    struct describe_work *work = arena_allocate(&request->arena, sizeof *work);
-    if (work == NULL || !describe_groups_request_decode(&body, request->version, &cursor) ||
-        !request_body_ends(request, &cursor)) {
-        request_malformed(request, &cursor);
         return;
     }
-    if (!coordinator_fan_make(&work->fan, request, body.groups_count,
-                              sizeof(struct describe_share))) {
+    for (uint32_t i = 0; i < scatter->count; i++) {
+        const struct describe_item *original = (const void *)items[i].item.original;
+        if (original != NULL) {
+            response.groups[i] = response.groups[original - items];
+        } else if (!describe(container_of(scatter, struct describe_work, scatter), &items[i],
+                             &response.groups[i])) {
+            return;
+        }
+    }
+    describe_groups_respond(scatter->request, &response);
+}
+
+static void perform(struct coordinator_item *item, void *table)
+{
+    struct consumer_group_view *view = &container_of(item, struct describe_item, item)->view;
+    enum wire_error error = WIRE_ERROR_NONE;
+    if (!consumer_table_leads(table)) {
+        error = WIRE_ERROR_NOT_COORDINATOR;
+    } else if (!consumer_group_describe(table, item->key, coordinator_item_arena(item), view)) {
+        error = WIRE_ERROR_UNKNOWN_SERVER_ERROR;
+    } else if (view->is_modern) { /* clients then send ConsumerGroupDescribe */
+        *view = (struct consumer_group_view){.state = DEAD, .is_modern = true};
+    }
+    coordinator_item_done(item, error);
+}
+
+void api_describe_groups(struct request *request, struct describe_groups_request *body)
+{
+    static const struct coordinator_operation operation = {GROUP_OPERATION, .perform = perform};
+    struct describe_work *work = request_allocate(request, 1, sizeof *work);
+    struct describe_item *items =
+        work != NULL
+            ? scatter_init(&work->scatter, request, (uint64_t)body->groups_count, sizeof *items)
+            : NULL;
+    if (items == NULL) {
         return;
     }
-    for (int32_t i = 0; i < body.groups_count; i++) {
-        coordinator_fan_share(&work->fan, (uint32_t)i)->group_id = body.groups[i];
+    for (int32_t i = 0; i < body->groups_count; i++) {
+        items[i].item.key = body->groups[i];
     }
-    work->wants_operations = body.include_authorized_operations;
-    work->fan.perform = describe_groups_perform;
-    work->fan.encode = describe_groups_encode;
-    coordinator_fan_send(&work->fan);
+    work->wants_operations = body->include_authorized_operations;
+    coordinator_items_route(&work->scatter, sizeof *items, operation.topic);
+    scatter_send(&work->scatter, &operation.scatter, respond);
 }

@@ -9,51 +9,38 @@
  */
 #include "broker/access/access.h"
 #include "broker/api/api.h"
-#include "broker/api/txn_work.h"
+#include "broker/coordinator/txn_coordinator.h"
 #include "wire/end_txn.h"
 
 #define FENCED_MIN_VERSION 2
 #define SECOND_PROTOCOL_MIN_VERSION 5
 
-static void end_txn_respond(struct txn_work *work, enum wire_error error)
+static void respond(struct coordinator_call *call)
 {
-    struct request *request = work->request;
+    struct txn_producer granted = container_of(call, struct txn_item, call)->request.granted;
     struct end_txn_response response;
     end_txn_response_init(&response);
-    response.error_code = txn_error_code(request, error, FENCED_MIN_VERSION);
-    if (error == WIRE_ERROR_NONE) {
-        response.producer_id = work->item.request.granted.id;
-        response.producer_epoch = work->item.request.granted.epoch;
+    response.error_code = txn_error_code(call->request, call->item.head.error, FENCED_MIN_VERSION);
+    if (response.error_code == WIRE_ERROR_NONE) {
+        response.producer_id = granted.id;
+        response.producer_epoch = granted.epoch;
     }
-    struct wire_writer writer;
-    wire_writer_init(&writer, 32);
-    end_txn_response_encode(&response, request->version, &writer);
-    request_respond(request, &writer);
+    end_txn_respond(call->request, &response);
 }
 
-void api_end_txn(struct request *request)
+void api_end_txn(struct request *request, struct end_txn_request *body)
 {
-    struct wire_cursor cursor = request_cursor(request);
-    struct end_txn_request body;
-    if (!end_txn_request_decode(&body, request->version, &cursor) ||
-        !request_body_ends(request, &cursor)) {
-        request_malformed(request, &cursor);
+    struct txn_item *txn = coordinator_call_new(request, body, sizeof *txn);
+    if (txn == NULL) {
         return;
     }
-    struct txn_work *work = txn_work_new(request, end_txn_respond);
-    if (work == NULL) {
-        return;
-    }
-    enum wire_error denial = access_check(request, ACCESS_TRANSACTIONAL_ID, body.transactional_id);
-    if (denial != WIRE_ERROR_NONE) {
-        end_txn_respond(work, denial);
-        return;
-    }
-    work->item.request = (struct txn_request){
-        .kind = body.committed ? TXN_COMMIT : TXN_ABORT,
-        .transactional_id = body.transactional_id,
-        .producer = {body.producer_id, body.producer_epoch},
+    txn->call.item.head.error =
+        access_check(request, ACCESS_TRANSACTIONAL_ID, body->transactional_id);
+    txn->request = (struct txn_request){
+        .kind = body->committed ? TXN_COMMIT : TXN_ABORT,
+        .transactional_id = body->transactional_id,
+        .producer = {body->producer_id, body->producer_epoch},
         .is_second_protocol = request->version >= SECOND_PROTOCOL_MIN_VERSION,
     };
-    txn_work_send(work);
+    txn_item_send(txn, respond);
 }

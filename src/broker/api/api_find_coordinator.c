@@ -30,7 +30,9 @@ typedef struct find_coordinator_response_coordinator found_coordinator;
 
 struct find_work {
     struct request *request;
-    struct find_coordinator_request body;
+    int8_t key_type;
+    const struct wire_string *keys;
+    int32_t key_count;
     const struct internal_topic *topic; /* NULL: the key type has none */
     struct topic_creation creation;
     struct wire_string topic_name;
@@ -44,10 +46,10 @@ struct find_work {
 static void set_unavailable(found_coordinator *found, enum wire_error error, const char *message)
 {
     found->node_id = -1;
-    found->host = topic_place_string("");
+    found->host = wire_string_from("");
     found->port = -1;
     found->error_code = (int16_t)error;
-    found->error_message = topic_place_string(message);
+    found->error_message = wire_string_from(message);
 }
 
 static void find_leader(const struct request *request, uint64_t raft_group,
@@ -69,7 +71,7 @@ static void find_leader(const struct request *request, uint64_t raft_group,
         return;
     }
     found->node_id = leader.id;
-    found->host = topic_place_string(address.host);
+    found->host = wire_string_from(address.host);
     found->port = address.port;
 }
 
@@ -106,7 +108,7 @@ static void find(const struct find_work *work, struct wire_string key, found_coo
     found->key = key;
     if (work->topic != NULL) {
         find_coordinator(work, key, found);
-    } else if (work->body.key_type == KEY_TYPE_SHARE) {
+    } else if (work->key_type == KEY_TYPE_SHARE) {
         set_unavailable(found, WIRE_ERROR_COORDINATOR_NOT_AVAILABLE,
                         "No broker coordinates share groups.");
     } else {
@@ -114,48 +116,30 @@ static void find(const struct find_work *work, struct wire_string key, found_coo
     }
 }
 
-/* ---- The answer ---- */
+/* ---- The response ---- */
 
-static bool find_all(struct find_work *work, struct find_coordinator_response *response)
+static void respond(struct find_work *work)
 {
     struct request *request = work->request;
-    size_t count = (size_t)work->body.coordinator_keys_count;
-    request->arena.limit_bytes += count * sizeof(response->coordinators[0]) + 16;
-    response->coordinators =
-        arena_allocate_array(&request->arena, count, sizeof(response->coordinators[0]));
-    if (response->coordinators == NULL) {
-        return false;
-    }
-    for (size_t i = 0; i < count; i++) {
-        find(work, work->body.coordinator_keys[i],
-             &response->coordinators[response->coordinators_count++]);
-    }
-    return true;
-}
-
-static void find_coordinator_respond(struct find_work *work)
-{
-    struct request *request = work->request;
-    struct find_coordinator_response response;
-    find_coordinator_response_init(&response);
-    if (request->version < BATCH_MIN_VERSION) {
-        found_coordinator found;
-        find(work, work->body.key, &found);
-        response.error_code = found.error_code;
-        response.error_message = found.error_code != WIRE_ERROR_NONE
-                                     ? found.error_message
-                                     : topic_place_string("NONE"); /* Kafka's text for no error */
-        response.node_id = found.node_id;
-        response.host = found.host;
-        response.port = found.port;
-    } else if (!find_all(work, &response)) {
-        request_drop(request, "more keys than a request may name");
+    found_coordinator *found = request_allocate(request, (size_t)work->key_count, sizeof *found);
+    if (found == NULL) {
         return;
     }
-    struct wire_writer writer;
-    wire_writer_init(&writer, 128);
-    find_coordinator_response_encode(&response, request->version, &writer);
-    request_respond(request, &writer);
+    for (int32_t i = 0; i < work->key_count; i++) {
+        find(work, work->keys[i], &found[i]);
+    }
+    struct find_coordinator_response response = {.coordinators = found,
+                                                 .coordinators_count = work->key_count};
+    if (request->version < BATCH_MIN_VERSION) {
+        response.error_code = found->error_code;
+        response.error_message = found->error_code != WIRE_ERROR_NONE
+                                     ? found->error_message
+                                     : wire_string_from("NONE"); /* Kafka's text for no error */
+        response.node_id = found->node_id;
+        response.host = found->host;
+        response.port = found->port;
+    }
+    find_coordinator_respond(request, &response);
 }
 
 /* ---- An election on the way ---- */
@@ -163,12 +147,9 @@ static void find_coordinator_respond(struct find_work *work)
 static bool have_leaders(struct delayed_operation *condition)
 {
     struct find_work *work = container_of(condition, struct find_work, leaders);
-    bool is_batch = work->request->version >= BATCH_MIN_VERSION;
-    const struct wire_string *keys = is_batch ? work->body.coordinator_keys : &work->body.key;
-    int32_t count = is_batch ? work->body.coordinator_keys_count : 1;
-    for (; work->awaited_key < count; work->awaited_key++) {
-        uint64_t raft_group = internal_topic_raft_group(work->request->shard->metadata,
-                                                        work->topic->id, keys[work->awaited_key]);
+    for (; work->awaited_key < work->key_count; work->awaited_key++) {
+        uint64_t raft_group = internal_topic_raft_group(
+            work->request->shard->metadata, work->topic->id, work->keys[work->awaited_key]);
         if (raft_group != 0 && topic_place_leader(work->request->shard, raft_group).id < 0) {
             return false;
         }
@@ -179,7 +160,7 @@ static bool have_leaders(struct delayed_operation *condition)
 static void waited_for_leaders(struct delayed_operation *condition, bool in_time)
 {
     (void)in_time;
-    find_coordinator_respond(container_of(condition, struct find_work, leaders));
+    respond(container_of(condition, struct find_work, leaders));
 }
 
 static void wait_for_leaders(struct find_work *work)
@@ -194,7 +175,7 @@ static void wait_for_leaders(struct find_work *work)
 
 static void find_coordinator_created(struct topic_creation *creation)
 {
-    find_coordinator_respond(creation->context);
+    respond(creation->context);
 }
 
 /* Returns true only when the metadata is loaded and has no such topic. */
@@ -207,11 +188,8 @@ static bool topic_is_missing(const struct broker_shard *shard, struct wire_strin
 
 static bool may_see_a_key(const struct find_work *work, enum access_target target)
 {
-    if (work->request->version < BATCH_MIN_VERSION) {
-        return access_allows(work->request, target, work->body.key);
-    }
-    for (int32_t i = 0; i < work->body.coordinator_keys_count; i++) {
-        if (access_allows(work->request, target, work->body.coordinator_keys[i])) {
+    for (int32_t i = 0; i < work->key_count; i++) {
+        if (access_allows(work->request, target, work->keys[i])) {
             return true;
         }
     }
@@ -231,24 +209,18 @@ static void create_topic(struct find_work *work)
     topic_creation_start(&work->creation);
 }
 
-void api_find_coordinator(struct request *request)
+void api_find_coordinator(struct request *request, struct find_coordinator_request *body)
 {
-    struct wire_cursor cursor = request_cursor(request);
-    struct find_work *work = arena_allocate(&request->arena, sizeof *work);
+    struct find_work *work = request_allocate(request, 1, sizeof *work);
     if (work == NULL) {
-        request_drop(request, "the request needs too much memory");
         return;
     }
-    if (!find_coordinator_request_decode(&work->body, request->version, &cursor) ||
-        !request_body_ends(request, &cursor)) {
-        request_malformed(request, &cursor);
-        return;
-    }
-    if (!request_names_fit(request, work->body.coordinator_keys_count)) {
-        return;
-    }
+    bool is_batch = request->version >= BATCH_MIN_VERSION;
     work->request = request;
-    work->topic = internal_topic_of_coordinator(work->body.key_type);
+    work->key_type = body->key_type;
+    work->keys = is_batch ? body->coordinator_keys : &body->key;
+    work->key_count = is_batch ? body->coordinator_keys_count : 1;
+    work->topic = internal_topic_of_coordinator(work->key_type);
     bool is_served =
         work->topic != NULL && internal_topic_is_enabled(request->shard->metadata, work->topic->id);
     if (is_served && topic_is_missing(request->shard, work->topic->name) &&
@@ -257,6 +229,6 @@ void api_find_coordinator(struct request *request)
     } else if (is_served && !have_leaders(&work->leaders)) {
         wait_for_leaders(work);
     } else {
-        find_coordinator_respond(work);
+        respond(work);
     }
 }

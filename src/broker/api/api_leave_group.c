@@ -2,98 +2,56 @@
  *
  * api_leave_group.c -- LeaveGroup: removes members that leave, or that an administrator takes out.
  *
- * Locality: the shard of the request; leave_group_perform on the coordinator's.
+ * Locality: the shard of the request; perform on the coordinator's.
  */
 #include "broker/api/api.h"
-#include "broker/coordinator/coordinator_ask.h"
-#include "broker/coordinator/offsets_topic.h"
-#include "broker/route/topic_place.h"
-#include "broker/state/broker_shard.h"
+#include "broker/api/group_request.h"
 #include "wire/leave_group.h"
 
-#define MEMBERS_MIN_VERSION 3
+#define MEMBERS_MIN_VERSION                                                                        \
+    3 /* before it, the error of the request is that of its single member                          \
+       */
 
 struct leave_work {
-    struct coordinator_ask ask;
-    struct request *request;
-    struct leave_group_request body;
-    enum wire_error error; /* of the whole request; before version 3, of its single member */
-    enum wire_error *errors;
+    struct coordinator_call call; /* first */
+    struct leave_group_response response;
 };
 
-static void leave_group_respond(struct leave_work *work)
+static void respond(struct coordinator_call *call)
 {
-    struct request *request = work->request;
-    struct leave_group_response response;
-    leave_group_response_init(&response);
-    if (work->error == WIRE_ERROR_NONE) {
-        request->arena.limit_bytes +=
-            (size_t)work->body.members_count * (sizeof(*response.members) + 16);
-        if (!leave_group_response_init_for(&response, &work->body, &request->arena)) {
-            request_drop(request, "the response needs more memory than a request may have");
-            return;
-        }
+    struct leave_group_response *response = &container_of(call, struct leave_work, call)->response;
+    response->error_code = (int16_t)call->item.head.error;
+    if (response->error_code != WIRE_ERROR_NONE) {
+        response->members_count = 0;
     }
-    response.error_code = (int16_t)work->error;
-    for (int32_t i = 0; i < response.members_count; i++) {
-        response.members[i].error_code = (int16_t)work->errors[i];
-    }
-    struct wire_writer writer;
-    wire_writer_init(&writer, 64);
-    leave_group_response_encode(&response, request->version, &writer);
-    request_respond(request, &writer);
+    leave_group_respond(call->request, response);
 }
 
-static void leave_group_answered(struct coordinator_ask *ask)
+static void perform(struct coordinator_item *item, void *table)
 {
-    coordinator_ask_free(ask);
-    leave_group_respond(container_of(ask, struct leave_work, ask));
-}
-
-static void leave_group_perform(struct coordinator_ask *ask, struct consumer_table *table)
-{
-    struct leave_work *work = container_of(ask, struct leave_work, ask);
-    const struct leave_group_request *body = &work->body;
-    const struct wire_string dynamic = {NULL, -1};
-    work->error =
-        table != NULL ? consumer_group_check(table, body->group_id) : WIRE_ERROR_NOT_COORDINATOR;
-    if (work->error == WIRE_ERROR_NONE && work->request->version < MEMBERS_MIN_VERSION) {
-        work->error = consumer_leave(table, body->group_id, body->member_id, dynamic);
-    } else if (work->error == WIRE_ERROR_NONE) {
-        for (int32_t i = 0; i < body->members_count; i++) {
-            work->errors[i] = consumer_leave(table, body->group_id, body->members[i].member_id,
-                                             body->members[i].group_instance_id);
-        }
+    struct leave_work *work = container_of(item, struct leave_work, call.item);
+    const struct leave_group_request *body = work->call.body;
+    enum wire_error error = consumer_group_check(table, body->group_id);
+    if (error == WIRE_ERROR_NONE && work->call.request->version < MEMBERS_MIN_VERSION) {
+        error = consumer_leave(table, body->group_id, body->member_id, wire_string_from(NULL));
     }
-    coordinator_ask_return(ask);
+    for (int32_t i = 0; error == WIRE_ERROR_NONE && i < body->members_count; i++) {
+        work->response.members[i].error_code = (int16_t)consumer_leave(
+            table, body->group_id, body->members[i].member_id, body->members[i].group_instance_id);
+    }
+    coordinator_item_done(item, error);
 }
 
-void api_leave_group(struct request *request)
+void api_leave_group(struct request *request, struct leave_group_request *body)
 {
-    struct wire_cursor cursor = request_cursor(request);
-    struct leave_work *work = arena_allocate(&request->arena, sizeof *work);
+    static const struct coordinator_operation operation = {GROUP_OPERATION, .perform = perform};
+    struct leave_work *work = coordinator_call_new(request, body, sizeof *work);
     if (work == NULL) {
-        request_drop(request, "the request needs too much memory");
         return;
     }
-    if (!leave_group_request_decode(&work->body, request->version, &cursor) ||
-        !request_body_ends(request, &cursor)) {
-        request_malformed(request, &cursor);
-        return;
+    if (leave_group_response_init_for(&work->response, body, &request->arena)) {
+        group_member_send(&work->call, &operation, body->group_id, respond);
+    } else {
+        request_drop_over_budget(request);
     }
-    work->request = request;
-    work->errors = arena_allocate_array(&request->arena, (size_t)work->body.members_count,
-                                        sizeof(work->errors[0]));
-    if (work->errors == NULL) {
-        request_drop(request, "more members than a request may name");
-        return;
-    }
-    coordinator_ask_init(&work->ask, request->shard, NULL, leave_group_perform,
-                         leave_group_answered);
-    uint64_t group = offsets_topic_member_group(request, work->body.group_id, &work->error);
-    if (group == 0) {
-        leave_group_respond(work);
-        return;
-    }
-    coordinator_ask_send(&work->ask, group);
 }

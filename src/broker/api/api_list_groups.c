@@ -2,14 +2,13 @@
  *
  * api_list_groups.c -- ListGroups: the consumer groups that this broker coordinates.
  *
- * Locality: the shard of the request; list_groups_perform on every shard.
+ * Locality: the shard of the request; perform on every shard.
  */
+#include "base/map.h"
 #include "broker/access/access.h"
 #include "broker/api/api.h"
-#include "broker/api/coordinator_fan.h"
+#include "broker/api/group_request.h"
 #include "broker/coordinator/coordinator.h"
-#include "broker/route/topic_place.h"
-#include "broker/state/broker_shard.h"
 #include "wire/list_groups.h"
 
 #include <string.h>
@@ -17,146 +16,127 @@
 
 typedef struct list_groups_response_listed_group listed_group;
 
-/* The response of one shard. */
-struct list_share {
-    struct coordinator_share head; /* first */
-    listed_group *groups;          /* in the ask's arena */
-    int32_t group_count;
-    bool is_complete;
+/* The groups of one shard. */
+struct list_part {
+    struct scatter_part part; /* first */
+    listed_group *groups;     /* NULL: the arena is exhausted */
+    size_t count;
 };
 
 struct list_work {
-    struct coordinator_fan fan; /* of struct list_share */
-    struct list_groups_request body;
+    struct scatter scatter;
+    const struct list_groups_request *body;
 };
 
-/* ---- The response ---- */
-
-static bool list_groups_encode(struct coordinator_fan *fan, struct wire_writer *writer)
+static void respond(struct scatter *scatter)
 {
-    const struct list_share *shares = fan->shares;
-    struct arena *arena = &fan->request->arena;
-    struct list_groups_response response;
-    list_groups_response_init(&response);
+    struct request *request = scatter->request;
     size_t count = 0;
-    for (uint32_t i = 0; i < fan->count; i++) {
-        count += (size_t)shares[i].group_count;
-        if (!shares[i].is_complete) {
-            return false;
+    for (uint32_t i = 0; i < scatter->part_count; i++) {
+        const struct list_part *part = (const void *)scatter_part_at(scatter, i);
+        count += part->count;
+        if (part->groups == NULL) {
+            request_drop_over_budget(request);
+            return;
         }
     }
-    arena->limit_bytes += count * sizeof(response.groups[0]) + 16;
-    response.groups = arena_allocate_array(arena, count, sizeof(response.groups[0]));
+    struct list_groups_response response = {0};
+    response.groups = request_allocate(request, count, sizeof *response.groups);
     if (response.groups == NULL) {
-        return false;
+        return;
     }
-    for (uint32_t i = 0; i < fan->count; i++) {
-        for (int32_t j = 0; j < shares[i].group_count; j++) {
-            if (access_allows(fan->request, ACCESS_GROUP, shares[i].groups[j].group_id)) {
-                response.groups[response.groups_count++] = shares[i].groups[j];
+    for (uint32_t i = 0; i < scatter->part_count; i++) {
+        const struct list_part *part = (const void *)scatter_part_at(scatter, i);
+        for (size_t j = 0; j < part->count; j++) {
+            if (access_allows(request, ACCESS_GROUP, part->groups[j].group_id)) {
+                response.groups[response.groups_count++] = part->groups[j];
             }
         }
     }
-    list_groups_response_encode(&response, fan->request->version, writer);
-    return true;
+    list_groups_respond(request, &response);
 }
 
 /* ---- On every shard ---- */
 
-static bool is_named(const struct wire_string *names, int32_t count, const char *text)
+/* verdicts remembers each of the few static texts, so a long filter is read once for each. */
+static bool passes(const struct wire_string *filter, int32_t count, const char *text,
+                   struct map *verdicts)
 {
-    size_t length = strlen(text);
-    for (int32_t i = 0; i < count; i++) {
-        if ((size_t)names[i].length == length && strncasecmp(names[i].data, text, length) == 0) {
-            return true;
+    enum { UNKNOWN, PASSES, FAILS };
+    uintptr_t verdict = count > 0 ? (uintptr_t)map_get(verdicts, (uintptr_t)text) : PASSES;
+    if (verdict == UNKNOWN) {
+        size_t length = strlen(text);
+        bool is_named = false;
+        for (int32_t i = 0; !is_named && i < count; i++) {
+            is_named = (size_t)filter[i].length == length &&
+                       strncasecmp(filter[i].data, text, length) == 0;
+        }
+        verdict = is_named ? PASSES : FAILS;
+        map_put(verdicts, (uintptr_t)text, (void *)verdict);
+    }
+    return verdict == PASSES;
+}
+
+static void list_table(struct list_part *part, const struct consumer_table *table,
+                       struct map *verdicts)
+{
+    const struct list_groups_request *body =
+        container_of(part->part.scatter, struct list_work, scatter)->body;
+    size_t position = 0;
+    struct consumer_group_view view;
+    while (part->groups != NULL && consumer_group_next(table, &position, &view)) {
+        const char *type = view.is_modern ? "consumer" : "classic";
+        if (!passes(body->states_filter, body->states_filter_count, view.state, verdicts) ||
+            !passes(body->types_filter, body->types_filter_count, type, verdicts)) {
+            continue;
+        }
+        listed_group *listed = &part->groups[part->count++];
+        *listed = (listed_group){.group_id = view.id,
+                                 .protocol_type = null_as_empty(view.protocol_type),
+                                 .group_state = wire_string_from(view.state),
+                                 .group_type = wire_string_from(type)};
+        if (!coordinator_copy_text(&part->part.arena, &listed->group_id) ||
+            !coordinator_copy_text(&part->part.arena, &listed->protocol_type)) {
+            part->groups = NULL;
         }
     }
-    return count <= 0; /* there is no filter */
 }
 
-static bool copy_text(struct arena *arena, struct wire_string from, struct wire_string *to)
+static struct consumer_table *next_table(const struct scatter_part *part, size_t *position)
 {
-    size_t length = from.length > 0 ? (size_t)from.length : 0;
-    char *copy = arena_allocate(arena, length);
-    if (copy != NULL && length > 0) {
-        memcpy(copy, from.data, length);
-    }
-    *to = (struct wire_string){copy, (int32_t)length};
-    return copy != NULL;
-}
-
-static const char *type_of(const struct consumer_group_view *view)
-{
-    return view->is_modern ? "consumer" : "classic";
-}
-
-static bool list_group(struct list_share *share, const struct consumer_group_view *view)
-{
-    listed_group *listed = &share->groups[share->group_count++];
-    list_groups_response_listed_group_init(listed);
-    listed->group_state = topic_place_string(view->state);
-    listed->group_type = topic_place_string(type_of(view));
-    return copy_text(&share->head.ask.arena, view->id, &listed->group_id) &&
-           copy_text(&share->head.ask.arena, view->protocol_type, &listed->protocol_type);
-}
-
-static bool list_all(struct list_share *share)
-{
-    struct broker_shard *shard = share->head.ask.performing;
-    const struct list_groups_request *body =
-        &container_of(share->head.fan, struct list_work, fan)->body;
-    size_t count = 0;
-    size_t position = 0;
     bool is_loading = false;
-    struct coordinator *coordinator;
-    while ((coordinator =
-                coordinator_next(shard, INTERNAL_TOPIC_OFFSETS, &position, &is_loading)) != NULL) {
+    struct coordinator *coordinator =
+        coordinator_next(part->call.shard, INTERNAL_TOPIC_OFFSETS, position, &is_loading);
+    return coordinator != NULL ? coordinator_enter(coordinator) : NULL;
+}
+
+static void perform(struct scatter_part *base)
+{
+    struct list_part *part = container_of(base, struct list_part, part);
+    const struct consumer_table *table;
+    size_t count = 0;
+    for (size_t position = 0; (table = next_table(base, &position)) != NULL;) {
         struct consumer_stats stats;
-        consumer_table_stats(coordinator_enter(coordinator), &stats);
+        consumer_table_stats(table, &stats);
         count += stats.groups;
     }
-    share->groups = arena_allocate_array(&share->head.ask.arena, count, sizeof(share->groups[0]));
-    bool is_good = share->groups != NULL;
-    for (position = 0;
-         is_good && (coordinator = coordinator_next(shard, INTERNAL_TOPIC_OFFSETS, &position,
-                                                    &is_loading)) != NULL;) {
-        const struct consumer_table *table = coordinator_enter(coordinator);
-        size_t at = 0;
-        struct consumer_group_view view;
-        while (is_good && consumer_group_next(table, &at, &view)) {
-            if (is_named(body->states_filter, body->states_filter_count, view.state) &&
-                is_named(body->types_filter, body->types_filter_count, type_of(&view))) {
-                is_good = list_group(share, &view);
-            }
-        }
+    struct map verdicts;
+    map_init(&verdicts);
+    part->groups = arena_allocate_array(&base->arena, count, sizeof *part->groups);
+    for (size_t position = 0; (table = next_table(base, &position)) != NULL;) {
+        list_table(part, table, &verdicts);
     }
-    return is_good;
+    map_free(&verdicts);
+    scatter_part_done(base);
 }
 
-static void list_groups_perform(struct coordinator_ask *ask, struct consumer_table *table)
+void api_list_groups(struct request *request, struct list_groups_request *body)
 {
-    (void)table;
-    struct list_share *share = container_of(ask, struct list_share, head.ask);
-    share->is_complete = list_all(share);
-    coordinator_ask_return(ask);
-}
-
-/* ---- The request ---- */
-
-void api_list_groups(struct request *request)
-{
-    struct wire_cursor cursor = request_cursor(request);
-    struct list_work *work = arena_allocate(&request->arena, sizeof *work);
-    if (work == NULL || !list_groups_request_decode(&work->body, request->version, &cursor) ||
-        !request_body_ends(request, &cursor)) {
-        request_malformed(request, &cursor);
-        return;
+    static const struct scatter_type type = {.perform_part = perform,
+                                             .part_bytes = sizeof(struct list_part)};
+    struct list_work *work = request_allocate(request, 1, sizeof *work);
+    if (work != NULL) {
+        work->body = body;
+        scatter_send_to_all(&work->scatter, request, &type, respond);
     }
-    if (!coordinator_fan_make(&work->fan, request, (int32_t)shard_count(request->shard->shard),
-                              sizeof(struct list_share))) {
-        return;
-    }
-    work->fan.perform = list_groups_perform;
-    work->fan.encode = list_groups_encode;
-    coordinator_fan_send_to_shards(&work->fan);
 }

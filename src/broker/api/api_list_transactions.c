@@ -5,41 +5,36 @@
  *
  * Locality: the shard of the request; collect() on every shard.
  */
-#include "base/array.h"
 #include "broker/access/access.h"
 #include "broker/api/api.h"
-#include "broker/api/coordinator_fan.h"
 #include "broker/coordinator/coordinator.h"
-#include "broker/coordinator/txn_coordinator.h"
+#include "broker/coordinator/coordinator_item.h"
+#include "broker/coordinator/pattern_job.h"
 #include "broker/state/broker_shard.h"
-#include "pattern/pattern.h"
+#include "txn/txn.h"
 #include "wire/list_transactions.h"
 
 #include <stdlib.h>
-#include <string.h>
 
-/* A pattern is refused when one id could take this many steps.  It is also refused when all ids so
- * far could, and matching has in fact held the shard for MATCH_NS_MAX. */
-#define MATCH_STEPS_MAX (1u << 24)
-#define MATCH_NS_MAX (200 * 1000000ull)
+typedef struct list_transactions_response_transaction_state listed_id; /* begins with the id */
 
-typedef struct list_transactions_response_transaction_state listed_id;
-
-struct listing_share {
-    struct coordinator_share share; /* first */
-    listed_id *ids;                 /* on the heap; their names are in the ask's arena */
+/* The ids of one shard. */
+struct listing_part {
+    struct scatter_part part; /* first */
+    listed_id *ids;           /* NULL: the arena is exhausted */
     size_t count;
-    size_t capacity;
     bool is_loading;
-    bool is_cut;
 };
 
 struct listing {
-    struct coordinator_fan fan;
-    struct list_transactions_request body; /* producer ids sorted */
+    struct scatter scatter;
+    const struct list_transactions_request *body; /* producer ids sorted */
     struct list_transactions_response response;
     uint32_t statuses; /* a bit for each wanted one */
+    struct pattern_job match;
 };
+
+/* ---- On every shard ---- */
 
 static int compare_producer_ids(const void *left, const void *right)
 {
@@ -51,7 +46,7 @@ static int compare_producer_ids(const void *left, const void *right)
 static bool passes_filters(const struct listing *listing, const struct txn_summary *summary,
                            int64_t wall_ms)
 {
-    const struct list_transactions_request *body = &listing->body;
+    const struct list_transactions_request *body = listing->body;
     return (listing->statuses >> summary->status & 1) != 0 &&
            (body->duration_filter < 0 || wall_ms - summary->start_ms > body->duration_filter) &&
            (body->producer_id_filters_count == 0 ||
@@ -60,121 +55,117 @@ static bool passes_filters(const struct listing *listing, const struct txn_summa
                     compare_producer_ids) != NULL);
 }
 
-static void list_id(struct listing_share *share, const struct txn_summary *summary)
+/* Returns the number of ids that pass the filters, and lists them if the part has room. */
+static size_t walk_ids(struct listing_part *part)
 {
-    char *name = arena_allocate(&share->share.ask.arena, (size_t)summary->id.length);
-    if (name == NULL) {
-        share->is_cut = true;
-        return;
-    }
-    memcpy(name, summary->id.data, (size_t)summary->id.length);
-    array_reserve(share->ids, share->capacity, share->count + 1);
-    share->ids[share->count++] = (listed_id){{name, summary->id.length},
-                                             summary->producer_id,
-                                             wire_string_from(txn_status_name(summary->status))};
-}
-
-static void collect(struct coordinator_ask *ask, struct consumer_table *no_table)
-{
-    (void)no_table;
-    struct listing_share *share = container_of(ask, struct listing_share, share.ask);
-    const struct listing *listing = container_of(share->share.fan, struct listing, fan);
+    const struct listing *listing = container_of(part->part.scatter, struct listing, scatter);
+    struct broker_shard *shard = part->part.call.shard;
     struct coordinator *coordinator;
-    size_t table_position = 0;
-    while ((coordinator = coordinator_next(ask->performing, INTERNAL_TOPIC_TRANSACTIONS,
-                                           &table_position, &share->is_loading)) != NULL) {
+    size_t count = 0;
+    for (size_t at = 0; (coordinator = coordinator_next(shard, INTERNAL_TOPIC_TRANSACTIONS, &at,
+                                                        &part->is_loading)) != NULL;) {
         const struct txn_table *table = coordinator_enter(coordinator);
         const struct txn_summary *summary;
-        size_t position = 0;
-        while ((summary = txn_table_next(table, &position)) != NULL) {
-            if (passes_filters(listing, summary, io_wall_ms(ask->performing->loop))) {
-                list_id(share, summary);
+        for (size_t position = 0; (summary = txn_table_next(table, &position)) != NULL;) {
+            if (!passes_filters(listing, summary, io_wall_ms(shard->loop))) {
+                continue;
             }
+            listed_id id = {summary->id, summary->producer_id,
+                            wire_string_from(txn_status_name(summary->status))};
+            if (part->ids != NULL &&
+                coordinator_copy_text(&part->part.arena, &id.transactional_id)) {
+                part->ids[count] = id;
+            } else {
+                part->ids = NULL;
+            }
+            count++;
         }
     }
-    coordinator_ask_return(ask);
+    return count;
 }
 
-static enum pattern_alphabet alphabet_of(const listed_id *ids, int32_t count)
+static void collect(struct scatter_part *base)
 {
-    for (int32_t i = 0; i < count; i++) {
-        struct wire_string id = ids[i].transactional_id;
-        if (!pattern_text_is_ascii(id.data, (size_t)id.length)) {
-            return PATTERN_FOR_UTF8;
-        }
-    }
-    return PATTERN_FOR_ASCII;
+    struct listing_part *part = container_of(base, struct listing_part, part);
+    part->count = walk_ids(part);
+    part->ids = arena_allocate_array(&base->arena, part->count, sizeof *part->ids);
+    (void)walk_ids(part);
+    scatter_part_done(base);
 }
 
-/* Returns false when the pattern is invalid or takes too long. */
-static bool keep_matches(struct io_loop *loop, struct wire_string text, listed_id *ids,
-                         int32_t *count)
-{
-    const char *problem = NULL;
-    struct pattern *pattern =
-        pattern_compile(text.data, (size_t)text.length, alphabet_of(ids, *count), &problem);
-    uint64_t deadline_ns = io_clock_ns(loop) + MATCH_NS_MAX;
-    uint64_t all_steps = 0;
-    int32_t kept = 0;
-    bool is_usable = pattern != NULL;
-    for (int32_t i = 0; is_usable && i < *count; i++) {
-        struct wire_string id = ids[i].transactional_id;
-        uint64_t steps = (uint64_t)pattern_steps(pattern) * (uint64_t)id.length;
-        all_steps += steps;
-        is_usable = steps <= MATCH_STEPS_MAX &&
-                    (all_steps <= MATCH_STEPS_MAX || io_clock_ns(loop) < deadline_ns);
-        if (is_usable && pattern_matches(pattern, id.data, (size_t)id.length)) {
-            ids[kept++] = ids[i];
-        }
-    }
-    pattern_free(pattern);
-    *count = kept;
-    return is_usable;
-}
+/* ---- The response ---- */
 
-static bool encode_listing(struct coordinator_fan *fan, struct wire_writer *writer)
+static void respond(struct pattern_job *match)
 {
-    struct listing *listing = container_of(fan, struct listing, fan);
+    struct listing *listing = container_of(match, struct listing, match);
     struct list_transactions_response *response = &listing->response;
-    struct wire_string pattern = listing->body.transactional_id_pattern;
-    struct listing_share *shares = fan->shares;
-    size_t total = 0;
-    bool is_whole = true;
-    for (uint32_t i = 0; i < fan->count; i++) {
-        total += shares[i].count;
-        is_whole = is_whole && !shares[i].is_cut;
-        if (shares[i].is_loading) {
-            response->error_code = WIRE_ERROR_COORDINATOR_LOAD_IN_PROGRESS;
-        }
-    }
-    listed_id *ids = memory_allocate(total * sizeof *ids);
-    int32_t count = 0;
-    for (uint32_t i = 0; i < fan->count; i++) {
-        for (size_t j = 0; is_whole && j < shares[i].count; j++) {
-            if (access_allows(fan->request, ACCESS_TRANSACTIONAL_ID,
-                              shares[i].ids[j].transactional_id)) {
-                ids[count++] = shares[i].ids[j];
-            }
-        }
-        memory_free(shares[i].ids);
-    }
-    if (pattern.length > 0 && !keep_matches(fan->request->shard->loop, pattern, ids, &count)) {
+    if (match->problem != NULL) {
         response->error_code = WIRE_ERROR_INVALID_REGULAR_EXPRESSION;
     }
-    response->transaction_states = ids;
-    response->transaction_states_count = response->error_code == WIRE_ERROR_NONE ? count : 0;
-    list_transactions_response_encode(response, fan->request->version, writer);
-    memory_free(ids);
-    return is_whole;
+    response->transaction_states = match->items;
+    response->transaction_states_count =
+        response->error_code == WIRE_ERROR_NONE ? (int32_t)match->count : 0;
+    list_transactions_respond(listing->scatter.request, response);
 }
+
+/* Adds the ids that the client may see.  A match outlives the parts, so it needs copies.  Returns
+ * false when the arena is exhausted. */
+static bool take_part(struct listing *listing, const struct listing_part *part)
+{
+    struct request *request = listing->scatter.request;
+    struct pattern_job *match = &listing->match;
+    bool fits = part->ids != NULL;
+    if (part->is_loading) {
+        listing->response.error_code = WIRE_ERROR_COORDINATOR_LOAD_IN_PROGRESS;
+    }
+    for (size_t i = 0; fits && i < part->count; i++) {
+        listed_id id = part->ids[i];
+        if (access_allows(request, ACCESS_TRANSACTIONAL_ID, id.transactional_id)) {
+            fits = match->expression.length <= 0 ||
+                   coordinator_copy_text(&request->arena, &id.transactional_id);
+            ((listed_id *)match->items)[match->count++] = id;
+        }
+    }
+    return fits;
+}
+
+static void gathered(struct scatter *scatter)
+{
+    struct listing *listing = container_of(scatter, struct listing, scatter);
+    struct request *request = scatter->request;
+    size_t total = 0;
+    for (uint32_t i = 0; i < scatter->part_count; i++) {
+        total += container_of(scatter_part_at(scatter, i), struct listing_part, part)->count;
+    }
+    listing->match = (struct pattern_job){
+        .expression = listing->body->transactional_id_pattern,
+        .items = arena_allocate_array(&request->arena, total, sizeof(listed_id)),
+        .item_bytes = sizeof(listed_id),
+        .done = respond,
+    };
+    bool fits = listing->match.items != NULL;
+    for (uint32_t i = 0; fits && i < scatter->part_count; i++) {
+        fits = take_part(listing,
+                         container_of(scatter_part_at(scatter, i), struct listing_part, part));
+    }
+    if (!fits) {
+        request_drop_over_budget(request);
+    } else if (listing->match.expression.length > 0) {
+        pattern_job_start(request->shard, &listing->match);
+    } else {
+        respond(&listing->match);
+    }
+}
+
+/* ---- The request ---- */
 
 /* The response names the unknown states, and takes over the request's array for them. */
 static void read_state_filters(struct listing *listing)
 {
-    struct wire_string *names = listing->body.state_filters;
-    listing->statuses = listing->body.state_filters_count == 0 ? UINT32_MAX : 0;
+    struct wire_string *names = listing->body->state_filters;
+    listing->statuses = listing->body->state_filters_count == 0 ? UINT32_MAX : 0;
     listing->response.unknown_state_filters = names;
-    for (int32_t i = 0; i < listing->body.state_filters_count; i++) {
+    for (int32_t i = 0; i < listing->body->state_filters_count; i++) {
         enum txn_status status = TXN_EMPTY;
         while (status < TXN_STATUSES && !wire_string_equal(names[i], txn_status_name(status))) {
             status++;
@@ -187,30 +178,19 @@ static void read_state_filters(struct listing *listing)
     }
 }
 
-void api_list_transactions(struct request *request)
+void api_list_transactions(struct request *request, struct list_transactions_request *body)
 {
-    struct wire_cursor cursor = request_cursor(request);
-    struct listing *listing = arena_allocate(&request->arena, sizeof *listing);
-    if (listing == NULL ||
-        !list_transactions_request_decode(&listing->body, request->version, &cursor) ||
-        !request_body_ends(request, &cursor)) {
-        request_malformed(request, &cursor);
+    static const struct scatter_type type = {.perform_part = collect,
+                                             .part_bytes = sizeof(struct listing_part)};
+    struct listing *listing = request_allocate(request, 1, sizeof *listing);
+    if (listing == NULL) {
         return;
     }
-    struct list_transactions_request *body = &listing->body;
-    if (!request_names_fit(request, body->state_filters_count) ||
-        !request_names_fit(request, body->producer_id_filters_count) ||
-        !coordinator_fan_make(&listing->fan, request, (int32_t)shard_count(request->shard->shard),
-                              sizeof(struct listing_share))) {
-        return;
-    }
-    list_transactions_response_init(&listing->response);
+    listing->body = body;
     read_state_filters(listing);
     if (body->producer_id_filters_count > 0) {
         qsort(body->producer_id_filters, (size_t)body->producer_id_filters_count, sizeof(int64_t),
               compare_producer_ids);
     }
-    listing->fan.perform = collect;
-    listing->fan.encode = encode_listing;
-    coordinator_fan_send_to_shards(&listing->fan);
+    scatter_send_to_all(&listing->scatter, request, &type, gathered);
 }

@@ -6,13 +6,12 @@
  * From version 8 on a request may name several groups, whose coordinators may live on several
  * shards.
  *
- * Locality: the shard of the request; offset_fetch_perform on the coordinator's.
+ * Locality: the shard of the request; perform on the coordinator's.
  */
+#include "base/map.h"
 #include "broker/access/access.h"
 #include "broker/api/api.h"
-#include "broker/api/coordinator_fan.h"
-#include "broker/coordinator/offsets_topic.h"
-#include "broker/state/broker_shard.h"
+#include "broker/api/group_request.h"
 #include "consumer/modern.h"
 #include "wire/offset_fetch.h"
 
@@ -21,26 +20,25 @@
 #define GROUPS_MIN_VERSION 8
 #define TOP_ERROR_MIN_VERSION 2
 
-typedef struct offset_fetch_response_offset_fetch_response_group answer_group;
-typedef struct offset_fetch_response_offset_fetch_response_topics answer_topic;
-typedef struct offset_fetch_response_offset_fetch_response_partitions answer_partition;
+typedef struct offset_fetch_request_offset_fetch_request_group request_group;
+typedef struct offset_fetch_response_offset_fetch_response_group response_group;
+typedef struct offset_fetch_response_offset_fetch_response_topics response_topic;
+typedef struct offset_fetch_response_offset_fetch_response_partitions response_partition;
 
-/* One group of the request. */
-struct fetch_share {
-    struct coordinator_share head;                                       /* first */
-    const struct offset_fetch_request_offset_fetch_request_group *asked; /* NULL before version 8 */
+/* One group of the request.  Its repetitions travel with it, and use the same copies. */
+struct fetch_item {
+    struct coordinator_item item;  /* first */
+    const request_group *named;    /* NULL before version 8 */
+    struct fetch_item *repetition; /* the next item of this group */
+    const struct fetch_item *twin; /* an earlier item that has found all offsets for this one */
     bool wants_all;
     bool requires_stable;
+    enum wire_error error;           /* of the look-up */
     struct consumer_offset *offsets; /* the requested ones; with wants_all those found */
     int32_t offset_count;
 };
 
-struct fetch_work {
-    struct coordinator_fan fan; /* of struct fetch_share */
-    size_t offset_count;        /* of all shares */
-};
-
-/* ---- The answer ---- */
+/* ---- The response; functions that return false have dropped the request ---- */
 
 static bool same_topic(const struct consumer_offset *left, const struct consumer_offset *right)
 {
@@ -52,311 +50,262 @@ static bool same_topic(const struct consumer_offset *left, const struct consumer
 
 /* Refuses the offsets of topics that the client may not see.  A request for all offsets learns
  * nothing of these topics. */
-static void hide_denied(const struct request *request, struct fetch_share *share)
+static void hide_denied(const struct request *request, struct fetch_item *group)
 {
     struct consumer_offset previous = {0};
     int32_t kept = 0;
-    for (int32_t i = 0; i < share->offset_count; i++) {
-        struct consumer_offset offset = share->offsets[i];
+    for (int32_t i = 0; i < group->offset_count; i++) {
+        struct consumer_offset offset = group->offsets[i];
         if (i > 0 && same_topic(&offset, &previous)) {
             offset.is_denied = previous.is_denied;
         } else {
-            offset.is_denied = share->wants_all
+            offset.is_denied = group->wants_all
                                    ? !access_allows(request, ACCESS_TOPIC, offset.topic)
-                                   : offsets_topic_denies(request, offset.topic);
+                                   : offsets_topic_is_denied(request, offset.topic);
         }
         if (offset.is_denied) {
             offset.error = WIRE_ERROR_TOPIC_AUTHORIZATION_FAILED;
         }
-        if (!offset.is_denied || !share->wants_all) {
-            share->offsets[kept++] = offset;
+        if (!offset.is_denied || !group->wants_all) {
+            group->offsets[kept++] = offset;
         }
         previous = offset;
     }
-    share->offset_count = kept;
+    group->offset_count = kept;
 }
 
-static void answer_offset(const struct consumer_offset *offset, enum wire_error error,
-                          answer_partition *answer)
+static response_partition describe_offset(const struct consumer_offset *offset,
+                                          enum wire_error error)
 {
-    offset_fetch_response_offset_fetch_response_partitions_init(answer);
     bool is_good = error == WIRE_ERROR_NONE;
-    answer->partition_index = offset->partition;
-    answer->committed_offset = is_good ? offset->offset : -1;
-    answer->committed_leader_epoch = is_good ? offset->leader_epoch : -1;
-    answer->metadata = is_good ? offset->metadata : (struct wire_string){"", 0};
-    answer->error_code = (int16_t)error;
+    return (response_partition){
+        .partition_index = offset->partition,
+        .committed_offset = is_good ? offset->offset : -1,
+        .committed_leader_epoch = is_good ? offset->leader_epoch : -1,
+        .metadata = is_good ? offset->metadata : wire_string_from(""),
+        .error_code = (int16_t)error,
+    };
 }
 
-/* Puts neighbouring offsets of one topic under it.  Returns false when there is no memory. */
-static bool answer_share(struct arena *arena, const struct fetch_share *share, answer_group *group)
+/* Puts neighbouring offsets of one topic under it. */
+static bool describe_group(struct request *request, struct fetch_item *from, response_group *group)
 {
-    size_t count = (size_t)share->offset_count;
-    arena->limit_bytes += count * (sizeof(answer_topic) + sizeof(answer_partition) + 32);
-    group->group_id = share->head.group_id;
-    group->error_code = (int16_t)share->head.error;
-    group->topics = arena_allocate_array(arena, count, sizeof(group->topics[0]));
-    answer_partition *partitions = arena_allocate_array(arena, count, sizeof(partitions[0]));
-    if (group->topics == NULL || partitions == NULL) {
-        return false;
+    const struct coordinator_item *sent =
+        from->item.original != NULL ? from->item.original : &from->item;
+    enum wire_error error = sent->head.error != WIRE_ERROR_NONE ? sent->head.error : from->error;
+    if (error == WIRE_ERROR_NONE) {
+        hide_denied(request, from);
+    } else if (request->version >= TOP_ERROR_MIN_VERSION || from->wants_all) {
+        from->offset_count = 0; /* the error of the group stands for all its partitions */
     }
-    answer_topic *topic = NULL;
-    for (size_t i = 0; i < count; i++) {
-        const struct consumer_offset *offset = &share->offsets[i];
-        if (topic == NULL || !same_topic(offset, offset - 1)) {
-            topic = &group->topics[group->topics_count++];
-            offset_fetch_response_offset_fetch_response_topics_init(topic);
-            topic->name = offset->topic;
-            topic->topic_id = offset->topic_id;
-            topic->partitions = &partitions[i];
+    size_t count = (size_t)from->offset_count;
+    *group = (response_group){.group_id = from->item.key, .error_code = (int16_t)error};
+    group->topics = request_allocate(request, count, sizeof *group->topics);
+    response_partition *partitions =
+        group->topics != NULL ? request_allocate(request, count, sizeof *partitions) : NULL;
+    for (size_t i = 0; partitions != NULL && i < count; i++) {
+        const struct consumer_offset *offset = &from->offsets[i];
+        if (i == 0 || !same_topic(offset, offset - 1)) {
+            group->topics[group->topics_count++] = (response_topic){
+                .name = offset->topic, .topic_id = offset->topic_id, .partitions = &partitions[i]};
         }
-        answer_offset(offset,
-                      share->head.error != WIRE_ERROR_NONE ? share->head.error : offset->error,
-                      &partitions[i]);
-        topic->partitions_count++;
+        partitions[i] = describe_offset(offset, error != WIRE_ERROR_NONE ? error : offset->error);
+        group->topics[group->topics_count - 1].partitions_count++;
     }
-    return true;
+    return partitions != NULL;
 }
 
-/* Writes the response of the versions that name a single group.  Returns false when there is no
- * memory. */
-static bool answer_single(struct arena *arena, const answer_group *group,
-                          struct offset_fetch_response *response)
+/* Fills in the fields of the versions that name a single group. */
+static bool describe_single(struct request *request, struct offset_fetch_response *response)
 {
-    arena->limit_bytes += (size_t)group->topics_count * (sizeof(response->topics[0]) + 16);
+    const response_group *group = &response->groups[0];
     response->error_code = group->error_code;
+    response->topics_count = group->topics_count;
     response->topics =
-        arena_allocate_array(arena, (size_t)group->topics_count, sizeof(response->topics[0]));
+        request_allocate(request, (size_t)group->topics_count, sizeof *response->topics);
     for (int32_t i = 0; response->topics != NULL && i < group->topics_count; i++) {
-        const answer_topic *from = &group->topics[i];
-        struct offset_fetch_response_offset_fetch_response_topic *topic =
-            &response->topics[response->topics_count++];
-        size_t count = (size_t)from->partitions_count;
-        offset_fetch_response_offset_fetch_response_topic_init(topic);
+        const response_topic *from = &group->topics[i];
+        struct offset_fetch_response_offset_fetch_response_topic *topic = &response->topics[i];
         topic->name = from->name;
-        arena->limit_bytes += count * sizeof(topic->partitions[0]) + 16;
-        topic->partitions = arena_allocate_array(arena, count, sizeof(topic->partitions[0]));
+        topic->partitions_count = from->partitions_count;
+        topic->partitions =
+            request_allocate(request, (size_t)from->partitions_count, sizeof *topic->partitions);
         if (topic->partitions == NULL) {
             return false;
         }
-        for (size_t k = 0; k < count; k++) {
-            struct offset_fetch_response_offset_fetch_response_partition *partition =
-                &topic->partitions[topic->partitions_count++];
-            offset_fetch_response_offset_fetch_response_partition_init(partition);
-            partition->partition_index = from->partitions[k].partition_index;
-            partition->committed_offset = from->partitions[k].committed_offset;
-            partition->committed_leader_epoch = from->partitions[k].committed_leader_epoch;
-            partition->metadata = from->partitions[k].metadata;
-            partition->error_code = from->partitions[k].error_code;
+        for (int32_t k = 0; k < from->partitions_count; k++) {
+            topic->partitions[k].partition_index = from->partitions[k].partition_index;
+            topic->partitions[k].committed_offset = from->partitions[k].committed_offset;
+            topic->partitions[k].committed_leader_epoch =
+                from->partitions[k].committed_leader_epoch;
+            topic->partitions[k].metadata = from->partitions[k].metadata;
+            topic->partitions[k].error_code = from->partitions[k].error_code;
         }
     }
     return response->topics != NULL;
 }
 
-static bool offset_fetch_encode(struct coordinator_fan *fan, struct wire_writer *writer)
+/* The response has a group or a partition as often as the request names it, as in Kafka. */
+static void respond(struct scatter *scatter)
 {
-    struct fetch_share *shares = fan->shares;
-    struct arena *arena = &fan->request->arena;
-    int16_t version = fan->request->version;
-    struct offset_fetch_response response;
-    offset_fetch_response_init(&response);
-    arena->limit_bytes += fan->count * (sizeof(answer_group) + 16);
-    answer_group *groups = arena_allocate_array(arena, fan->count, sizeof(groups[0]));
-    if (groups == NULL) {
-        return false;
+    struct request *request = scatter->request;
+    struct fetch_item *items = scatter->items;
+    struct offset_fetch_response response = {.groups_count = (int32_t)scatter->count};
+    response.groups = request_allocate(request, scatter->count, sizeof *response.groups);
+    if (response.groups == NULL) {
+        return;
     }
-    for (uint32_t i = 0; i < fan->count; i++) {
-        offset_fetch_response_offset_fetch_response_group_init(&groups[i]);
-        if (shares[i].head.error == WIRE_ERROR_NONE) {
-            hide_denied(fan->request, &shares[i]);
-        } else if (version >= TOP_ERROR_MIN_VERSION || shares[i].wants_all) {
-            shares[i].offset_count = 0; /* the error of the group stands for all its partitions */
-        }
-        if (!answer_share(arena, &shares[i], &groups[i])) {
-            return false;
+    for (uint32_t i = 0; i < scatter->count; i++) {
+        if (items[i].twin != NULL) {
+            response.groups[i] = response.groups[items[i].twin - items];
+        } else if (!describe_group(request, &items[i], &response.groups[i])) {
+            return;
         }
     }
-    if (version >= GROUPS_MIN_VERSION) {
-        response.groups = groups;
-        response.groups_count = (int32_t)fan->count;
-    } else if (!answer_single(arena, &groups[0], &response)) {
-        return false;
+    if (request->version >= GROUPS_MIN_VERSION || describe_single(request, &response)) {
+        offset_fetch_respond(request, &response);
     }
-    offset_fetch_response_encode(&response, version, writer);
-    return true;
 }
 
 /* ---- On the coordinator's shard ---- */
 
-/* Copies the text, because the consumer table may change before the response is written.  Returns
- * false when there is no memory. */
-static bool copy_text(struct arena *arena, struct wire_string *text)
+/* Copies each text of the table once.  copies: its address -> its copy. */
+static bool copy_once(struct arena *arena, struct map *copies, struct wire_string *text)
 {
-    char *copy = arena_allocate(arena, text->length > 0 ? (size_t)text->length : 0);
-    if (copy == NULL) {
+    uintptr_t address = (uintptr_t)text->data;
+    const char *copy = text->length > 0 ? map_get(copies, address) : NULL;
+    if (copy != NULL) {
+        text->data = copy;
+    } else if (!coordinator_copy_text(arena, text)) {
         return false;
+    } else if (text->length > 0) {
+        map_put(copies, address, (void *)text->data);
     }
-    if (text->length > 0) {
-        memcpy(copy, text->data, (size_t)text->length);
-    }
-    text->data = copy;
     return true;
 }
 
-static enum wire_error copy_found(struct fetch_share *share)
+static enum wire_error look_up(struct consumer_table *table, struct fetch_item *group,
+                               struct arena *arena, struct map *copies)
 {
-    for (int32_t i = 0; i < share->offset_count; i++) {
-        struct consumer_offset *offset = &share->offsets[i];
-        if ((share->wants_all && !copy_text(&share->head.ask.arena, &offset->topic)) ||
-            !copy_text(&share->head.ask.arena, &offset->metadata)) {
+    struct wire_string id = group->item.key;
+    enum wire_error error = group->wants_all
+                                ? consumer_fetch_all(table, id, group->requires_stable, arena,
+                                                     &group->offsets, &group->offset_count)
+                                : consumer_fetch(table, id, group->offsets, group->offset_count);
+    if (error != WIRE_ERROR_NONE || group->offsets == NULL) {
+        return error != WIRE_ERROR_NONE ? error : WIRE_ERROR_UNKNOWN_SERVER_ERROR;
+    }
+    if (group->requires_stable) {
+        consumer_refuse_unstable(table, id, group->offsets, group->offset_count);
+    }
+    for (int32_t i = 0; i < group->offset_count; i++) {
+        if ((group->wants_all && !copy_once(arena, copies, &group->offsets[i].topic)) ||
+            !copy_once(arena, copies, &group->offsets[i].metadata)) {
             return WIRE_ERROR_UNKNOWN_SERVER_ERROR;
         }
     }
     return WIRE_ERROR_NONE;
 }
 
-static void look_up(struct coordinator_ask *ask, struct consumer_table *table)
+static void perform(struct coordinator_item *item, void *table)
 {
-    struct fetch_share *share = container_of(ask, struct fetch_share, head.ask);
-    enum wire_error error = table != NULL ? WIRE_ERROR_NONE : WIRE_ERROR_NOT_COORDINATOR;
-    if (table != NULL && share->asked != NULL) {
-        error = modern_fetch_check(table, share->head.group_id, share->asked->member_id,
-                                   share->asked->member_epoch);
-    }
-    if (error != WIRE_ERROR_NONE) {
-        share->head.error = error;
-    } else if (share->wants_all) {
-        share->head.error = consumer_fetch_all(table, share->head.group_id, share->requires_stable,
-                                               &ask->arena, &share->offsets, &share->offset_count);
-        if (share->head.error == WIRE_ERROR_NONE && share->offsets == NULL) {
-            share->head.error = WIRE_ERROR_UNKNOWN_SERVER_ERROR;
+    const struct fetch_item *with_all = NULL;
+    struct map copies;
+    map_init(&copies);
+    for (struct fetch_item *group = container_of(item, struct fetch_item, item); group != NULL;
+         group = group->repetition) {
+        if (group->named != NULL) {
+            group->error = modern_fetch_check(table, item->key, group->named->member_id,
+                                              group->named->member_epoch);
         }
-    } else {
-        share->head.error =
-            consumer_fetch(table, share->head.group_id, share->offsets, share->offset_count);
+        if (group->error == WIRE_ERROR_NONE && group->wants_all && with_all != NULL) {
+            group->twin = with_all;
+        } else if (group->error == WIRE_ERROR_NONE) {
+            group->error = look_up(table, group, coordinator_item_arena(item), &copies);
+            with_all = group->wants_all ? group : with_all;
+        }
     }
-    if (share->head.error == WIRE_ERROR_NONE && share->requires_stable) {
-        consumer_refuse_unstable(table, share->head.group_id, share->offsets, share->offset_count);
-    }
-    if (share->head.error == WIRE_ERROR_NONE) {
-        share->head.error = copy_found(share);
-    }
-    coordinator_ask_return(ask);
+    map_free(&copies);
+    coordinator_item_done(item, WIRE_ERROR_NONE);
 }
 
-static void offset_fetch_perform(struct coordinator_ask *ask, struct consumer_table *table)
-{
-    (void)table;
-    coordinator_ask_confirm(ask, look_up);
-}
+/* ---- The request; functions that return false have dropped it ---- */
 
-/* ---- The request ---- */
-
-static void add_topic(struct fetch_share *share, struct wire_string name,
+static void add_topic(struct fetch_item *group, struct wire_string name,
                       const struct uuid *topic_id, const int32_t *partitions, int32_t count)
 {
     for (int32_t i = 0; i < count; i++) {
-        share->offsets[share->offset_count++] = (struct consumer_offset){
+        group->offsets[group->offset_count++] = (struct consumer_offset){
             .topic = name, .topic_id = *topic_id, .partition = partitions[i]};
     }
 }
 
-static bool make_room(struct fetch_work *work, struct fetch_share *share, size_t count)
+static bool take_single(struct request *request, const struct offset_fetch_request *body,
+                        struct fetch_item *group)
 {
-    struct arena *arena = &work->fan.request->arena;
-    work->offset_count += count;
-    if (work->offset_count > REQUEST_NAMES_MAX) {
-        return false;
-    }
-    arena->limit_bytes += count * sizeof(share->offsets[0]) + 16;
-    share->offsets = arena_allocate_array(arena, count, sizeof(share->offsets[0]));
-    return share->offsets != NULL;
-}
-
-static bool take_single(struct fetch_work *work, const struct offset_fetch_request *body)
-{
-    struct fetch_share *share = work->fan.shares;
     const struct uuid by_name = {{0}};
     size_t count = 0;
-    share->head.group_id = body->group_id;
-    share->wants_all = body->topics_count < 0;
-    share->requires_stable = body->require_stable;
+    group->item.key = body->group_id;
+    group->wants_all = body->topics_count < 0;
     for (int32_t i = 0; i < body->topics_count; i++) {
         count += (size_t)body->topics[i].partition_indexes_count;
     }
-    if (!make_room(work, share, count)) {
-        return false;
-    }
-    for (int32_t i = 0; i < body->topics_count; i++) {
-        add_topic(share, body->topics[i].name, &by_name, body->topics[i].partition_indexes,
+    group->offsets = request_allocate(request, count, sizeof *group->offsets);
+    for (int32_t i = 0; group->offsets != NULL && i < body->topics_count; i++) {
+        add_topic(group, body->topics[i].name, &by_name, body->topics[i].partition_indexes,
                   body->topics[i].partition_indexes_count);
     }
-    return true;
+    return group->offsets != NULL;
 }
 
-static bool take_group(struct fetch_work *work, struct fetch_share *share,
-                       const struct offset_fetch_request_offset_fetch_request_group *asked)
+static bool take_group(struct request *request, const request_group *named,
+                       struct fetch_item *group)
 {
     size_t count = 0;
-    share->head.group_id = asked->group_id;
-    share->asked = asked;
-    share->wants_all = asked->topics_count < 0;
-    for (int32_t i = 0; i < asked->topics_count; i++) {
-        count += (size_t)asked->topics[i].partition_indexes_count;
+    group->item.key = named->group_id;
+    group->item.head.error = offsets_check_topic_ids(request);
+    group->named = named;
+    group->wants_all = named->topics_count < 0;
+    for (int32_t i = 0; i < named->topics_count; i++) {
+        count += (size_t)named->topics[i].partition_indexes_count;
     }
-    if (!make_room(work, share, count)) {
-        return false;
+    group->offsets = request_allocate(request, count, sizeof *group->offsets);
+    for (int32_t i = 0; group->offsets != NULL && i < named->topics_count; i++) {
+        const struct offset_fetch_request_offset_fetch_request_topics *topic = &named->topics[i];
+        bool names_id = request->version >= OFFSETS_BY_TOPIC_ID_MIN_VERSION &&
+                        topic->partition_indexes_count > 0;
+        add_topic(group, names_id ? offsets_topic_name(request, &topic->topic_id) : topic->name,
+                  &topic->topic_id, topic->partition_indexes, topic->partition_indexes_count);
     }
-    struct request *request = work->fan.request;
-    bool names_ids = request->version >= OFFSETS_BY_TOPIC_ID_MIN_VERSION;
-    for (int32_t i = 0; i < asked->topics_count; i++) {
-        const struct offset_fetch_request_offset_fetch_request_topics *topic = &asked->topics[i];
-        struct wire_string name = names_ids && topic->partition_indexes_count > 0
-                                      ? offsets_topic_name_of(request, &topic->topic_id)
-                                      : topic->name;
-        add_topic(share, name, &topic->topic_id, topic->partition_indexes,
-                  topic->partition_indexes_count);
-    }
-    return true;
+    return group->offsets != NULL;
 }
 
-/* Fills in the shares.  Returns false when the request names too many offsets. */
-static bool take_request(struct fetch_work *work, const struct offset_fetch_request *body)
+void api_offset_fetch(struct request *request, struct offset_fetch_request *body)
 {
-    struct request *request = work->fan.request;
-    struct fetch_share *shares = work->fan.shares;
-    if (request->version < GROUPS_MIN_VERSION) {
-        return take_single(work, body);
+    static const struct coordinator_operation operation = {GROUP_OPERATION, .perform = perform,
+                                                           .confirms_first = true};
+    bool is_batch = request->version >= GROUPS_MIN_VERSION;
+    uint32_t count = is_batch ? (uint32_t)body->groups_count : 1;
+    struct scatter *scatter = request_allocate(request, 1, sizeof *scatter);
+    struct fetch_item *items =
+        scatter != NULL ? scatter_init(scatter, request, count, sizeof *items) : NULL;
+    if (items == NULL) {
+        return;
     }
-    for (uint32_t i = 0; i < work->fan.count; i++) {
-        if (!take_group(work, &shares[i], &body->groups[i])) {
-            return false;
+    for (uint32_t i = 0; i < count; i++) {
+        items[i].requires_stable = body->require_stable;
+        if (is_batch ? !take_group(request, &body->groups[i], &items[i])
+                     : !take_single(request, body, &items[i])) {
+            return;
         }
-        shares[i].requires_stable = body->require_stable;
-        (void)offsets_topic_knows_ids(request, &shares[i].head.error);
     }
-    return true;
-}
-
-void api_offset_fetch(struct request *request)
-{
-    struct wire_cursor cursor = request_cursor(request);
-    struct offset_fetch_request body;
-    struct fetch_work *work = arena_allocate(&request->arena, sizeof *work);
-    if (work == NULL || !offset_fetch_request_decode(&body, request->version, &cursor) ||
-        !request_body_ends(request, &cursor)) {
-        request_malformed(request, &cursor);
-        return;
+    coordinator_items_route(scatter, sizeof *items, operation.topic);
+    for (uint32_t i = count; i-- > 0;) { /* backwards, so that each list ascends */
+        struct fetch_item *original = (void *)items[i].item.original;
+        if (original != NULL) {
+            items[i].repetition = original->repetition;
+            original->repetition = &items[i];
+        }
     }
-    int32_t count = request->version >= GROUPS_MIN_VERSION ? body.groups_count : 1;
-    if (!coordinator_fan_make(&work->fan, request, count, sizeof(struct fetch_share))) {
-        return;
-    }
-    if (!take_request(work, &body)) {
-        request_drop(request, "more offsets than a request may name");
-        return;
-    }
-    work->fan.perform = offset_fetch_perform;
-    work->fan.encode = offset_fetch_encode;
-    coordinator_fan_send(&work->fan);
+    scatter_send(scatter, &operation.scatter, respond);
 }

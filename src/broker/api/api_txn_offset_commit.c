@@ -11,14 +11,12 @@
  */
 #include "broker/access/access.h"
 #include "broker/api/api.h"
-#include "broker/coordinator/coordinator_ask.h"
-#include "broker/coordinator/coordinator_kind.h"
-#include "broker/coordinator/offsets_topic.h"
+#include "broker/api/group_request.h"
+#include "broker/coordinator/coordinator.h"
 #include "broker/partition/partition.h"
 #include "broker/partition/verification_queue.h"
 #include "broker/route/topic_place.h"
 #include "broker/state/broker_shard.h"
-#include "cluster/feature.h"
 #include "wire/txn_offset_commit.h"
 
 #define LOADING_MIN_VERSION 2 /* older clients end at COORDINATOR_LOAD_IN_PROGRESS */
@@ -27,20 +25,17 @@
 #define TOPIC_ID_MIN_VERSION 6
 #define MODERN_ERRORS_MIN_VERSION 6 /* GROUP_ID_NOT_FOUND and STALE_MEMBER_EPOCH */
 
-typedef struct txn_offset_commit_request_txn_offset_commit_request_topic asked_topic;
-typedef struct txn_offset_commit_response_txn_offset_commit_response_topic answer_topic;
+typedef struct txn_offset_commit_request_txn_offset_commit_request_topic request_topic;
+typedef struct txn_offset_commit_response_txn_offset_commit_response_topic response_topic;
 
 struct txn_commit_work {
-    struct coordinator_ask ask;
-    struct request *request;
-    struct txn_offset_commit_request body;
+    struct coordinator_call call; /* first; an error stands for all offsets of commit */
     struct txn_offset_commit_response response;
-    struct pending_write entrant;
+    struct pending_write write;
     struct consumer_commit commit; /* an offset for each partition of response without an error */
-    enum wire_error error;         /* of all those partitions; NONE: each offset has its own */
 };
 
-/* ---- The answer ---- */
+/* ---- The response ---- */
 
 /* Returns the nearest error that a client of this version handles. */
 static enum wire_error error_for(int16_t version, enum wire_error error)
@@ -61,125 +56,103 @@ static enum wire_error error_for(int16_t version, enum wire_error error)
     return error;
 }
 
-static void txn_commit_respond(struct txn_commit_work *work)
+static void respond(struct coordinator_call *call)
 {
-    int16_t version = work->request->version;
+    struct txn_commit_work *work = container_of(call, struct txn_commit_work, call);
+    int16_t version = call->request->version;
     int32_t next = 0;
     for (int32_t i = 0; i < work->response.topics_count; i++) {
-        const answer_topic *topic = &work->response.topics[i];
+        const response_topic *topic = &work->response.topics[i];
         for (int32_t k = 0; k < topic->partitions_count; k++) {
             if (topic->partitions[k].error_code == WIRE_ERROR_NONE) {
-                enum wire_error error = work->error != WIRE_ERROR_NONE
-                                            ? work->error
+                enum wire_error error = call->item.head.error != WIRE_ERROR_NONE
+                                            ? call->item.head.error
                                             : work->commit.offsets[next++].error;
                 topic->partitions[k].error_code = (int16_t)error_for(version, error);
             }
         }
     }
-    struct wire_writer writer;
-    wire_writer_init(&writer, 256);
-    txn_offset_commit_response_encode(&work->response, version, &writer);
-    request_respond(work->request, &writer);
-}
-
-static void txn_commit_answered(struct coordinator_ask *ask)
-{
-    coordinator_ask_free(ask);
-    txn_commit_respond(ask->context);
+    txn_offset_commit_respond(call->request, &work->response);
 }
 
 /* ---- On the coordinator's shard ---- */
 
-static void finish(struct txn_commit_work *work, enum wire_error error)
-{
-    work->error = error;
-    coordinator_ask_return(&work->ask);
-}
-
-static void refusal_confirmed(struct coordinator_ask *ask, struct consumer_table *table)
-{
-    finish(ask->context, table != NULL ? WIRE_ERROR_NONE : WIRE_ERROR_NOT_COORDINATOR);
-}
-
 /* A refused member aborts its transaction or ends, and a replaced coordinator may not know it. */
 static void txn_commit_done(struct consumer_commit *commit)
 {
-    struct txn_commit_work *work = commit->context;
     if (commit->is_sender_refused) {
-        coordinator_ask_confirm(&work->ask, refusal_confirmed);
+        coordinator_item_done_if_confirmed(commit->context, WIRE_ERROR_NONE);
     } else {
-        finish(work, WIRE_ERROR_NONE);
+        coordinator_item_done(commit->context, WIRE_ERROR_NONE);
     }
 }
 
-static void entered(struct pending_write *entrant, enum wire_error error)
+static void entered(struct pending_write *write, enum wire_error error)
 {
-    struct txn_commit_work *work = container_of(entrant, struct txn_commit_work, entrant);
-    if (error == WIRE_ERROR_NONE) {
-        consumer_commit(coordinator_ask_table(&work->ask), &work->commit);
+    struct txn_commit_work *work = container_of(write, struct txn_commit_work, write);
+    struct coordinator *coordinator = coordinator_of_item(&work->call.item);
+    if (error == WIRE_ERROR_NONE && coordinator != NULL) {
+        consumer_commit(coordinator_enter(coordinator), &work->commit);
+        coordinator_leave(coordinator);
     } else {
-        finish(work, error);
+        coordinator_item_done(&work->call.item,
+                              error != WIRE_ERROR_NONE ? error : WIRE_ERROR_NOT_COORDINATOR);
     }
 }
 
-static void txn_commit_perform(struct coordinator_ask *ask, struct consumer_table *table)
+static void perform(struct coordinator_item *item, void *table)
 {
-    struct txn_commit_work *work = ask->context;
-    if (table != NULL && consumer_table_leads(table)) {
-        partition_enter_transaction(partition_find(ask->performing, ask->raft_group_id),
-                                    &work->entrant);
+    struct txn_commit_work *work = container_of(item, struct txn_commit_work, call.item);
+    if (consumer_table_leads(table)) {
+        partition_enter_transaction(
+            partition_find(scatter_item_shard(&item->head), item->head.raft_group_id),
+            &work->write);
     } else {
-        finish(work, WIRE_ERROR_NOT_COORDINATOR);
+        coordinator_item_done(item, WIRE_ERROR_NOT_COORDINATOR);
     }
 }
 
 /* ---- The request ---- */
 
-/* Answers the partitions that are denied or unknown, and adds the others to the commit. */
-static void take_topic(struct txn_commit_work *work, const asked_topic *asked,
-                       const answer_topic *answer)
+/* Refuses the partitions that are denied or unknown, and adds the others to the commit. */
+static void take_topic(struct txn_commit_work *work, const request_topic *named,
+                       const response_topic *result)
 {
-    struct request *request = work->request;
+    struct request *request = work->call.request;
     bool names_id = request->version >= TOPIC_ID_MIN_VERSION;
     struct wire_string name =
-        names_id ? offsets_topic_name_of(request, &asked->topic_id) : asked->name;
+        names_id ? offsets_topic_name(request, &named->topic_id) : named->name;
     enum wire_error error = names_id && name.length == 0
                                 ? WIRE_ERROR_UNKNOWN_TOPIC_ID
                                 : access_check(request, ACCESS_TOPIC, name);
     enum wire_error why_absent = WIRE_ERROR_NONE;
     const struct cluster_topic *topic = topic_place_by_name(request->shard, name, &why_absent);
-    for (int32_t i = 0; i < asked->partitions_count; i++) {
-        int32_t index = asked->partitions[i].partition_index;
+    for (int32_t i = 0; i < named->partitions_count; i++) {
+        int32_t index = named->partitions[i].partition_index;
         if (error != WIRE_ERROR_NONE) {
-            answer->partitions[i].error_code = (int16_t)error;
+            result->partitions[i].error_code = (int16_t)error;
         } else if (topic == NULL || topic_place_group(topic, index) == 0) {
-            answer->partitions[i].error_code = WIRE_ERROR_UNKNOWN_TOPIC_OR_PARTITION;
+            result->partitions[i].error_code = WIRE_ERROR_UNKNOWN_TOPIC_OR_PARTITION;
         } else {
             work->commit.offsets[work->commit.offset_count++] = (struct consumer_offset){
                 .topic = name,
-                .topic_id = asked->topic_id,
+                .topic_id = named->topic_id,
                 .partition = index,
-                .offset = asked->partitions[i].committed_offset,
-                .leader_epoch = asked->partitions[i].committed_leader_epoch,
-                .metadata = asked->partitions[i].committed_metadata,
+                .offset = named->partitions[i].committed_offset,
+                .leader_epoch = named->partitions[i].committed_leader_epoch,
+                .metadata = named->partitions[i].committed_metadata,
             };
         }
     }
 }
 
-/* Returns false when the request names too many offsets. */
+/* Returns false when the arena is exhausted. */
 static bool txn_commit_prepare(struct txn_commit_work *work)
 {
-    const struct txn_offset_commit_request *body = &work->body;
-    struct request *request = work->request;
+    const struct txn_offset_commit_request *body = work->call.body;
+    struct request *request = work->call.request;
     size_t count = txn_offset_commit_request_partitions(body);
-    if (count > REQUEST_NAMES_MAX || body->topics_count > REQUEST_NAMES_MAX) {
-        return false;
-    }
-    request->arena.limit_bytes +=
-        count * (sizeof(struct consumer_offset) + sizeof(*work->response.topics->partitions)) +
-        (size_t)body->topics_count * (sizeof(answer_topic) + 32);
-    work->entrant = (struct pending_write){
+    work->write = (struct pending_write){
         .transactional_id = body->transactional_id,
         .producer_id = body->producer_id,
         .producer_epoch = body->producer_epoch,
@@ -197,62 +170,54 @@ static bool txn_commit_prepare(struct txn_commit_work *work)
         .producer_id = body->producer_id,
         .producer_epoch = body->producer_epoch,
         .done = txn_commit_done,
-        .context = work,
+        .context = &work->call.item,
     };
     return work->commit.offsets != NULL &&
            txn_offset_commit_response_init_for(&work->response, body, &request->arena);
 }
 
-static enum wire_error check_request(const struct txn_commit_work *work)
+static enum wire_error check_request(const struct request *request,
+                                     const struct txn_offset_commit_request *body)
 {
-    const struct request *request = work->request;
-    enum wire_error error =
-        access_check(request, ACCESS_TRANSACTIONAL_ID, work->body.transactional_id);
+    enum wire_error error = access_check(request, ACCESS_TRANSACTIONAL_ID, body->transactional_id);
     if (error == WIRE_ERROR_NONE) {
-        error = access_check(request, ACCESS_GROUP, work->body.group_id);
+        error = access_check(request, ACCESS_GROUP, body->group_id);
     }
     if (error != WIRE_ERROR_NONE) {
         return error;
     }
-    if (work->body.group_id.length == 0) {
+    if (body->group_id.length == 0) {
         return WIRE_ERROR_INVALID_GROUP_ID;
     }
-    if (work->body.transactional_id.length == 0) {
+    if (body->transactional_id.length == 0) {
         return WIRE_ERROR_INVALID_REQUEST;
     }
     /* A producer gets its id only at this level, so a lower one means that the metadata lags. */
-    bool is_ready = request->shard->metadata_is_loaded &&
-                    cluster_feature_level(request->shard->metadata, CLUSTER_FEATURE_FLOTILLA) >=
-                        CLUSTER_LEVEL_TRANSACTIONS;
+    bool is_ready =
+        request->shard->metadata_is_loaded &&
+        internal_topic_is_enabled(request->shard->metadata, INTERNAL_TOPIC_TRANSACTIONS);
     return is_ready ? WIRE_ERROR_NONE : WIRE_ERROR_COORDINATOR_LOAD_IN_PROGRESS;
 }
 
-void api_txn_offset_commit(struct request *request)
+void api_txn_offset_commit(struct request *request, struct txn_offset_commit_request *body)
 {
-    struct wire_cursor cursor = request_cursor(request);
-    struct txn_commit_work *work = arena_allocate(&request->arena, sizeof *work);
-    if (work == NULL || !txn_offset_commit_request_decode(&work->body, request->version, &cursor) ||
-        !request_body_ends(request, &cursor)) {
-        request_malformed(request, &cursor);
+    static const struct coordinator_operation operation = {GROUP_OPERATION, .perform = perform};
+    struct txn_commit_work *work = coordinator_call_new(request, body, sizeof *work);
+    if (work == NULL) {
         return;
     }
-    work->request = request;
     if (!txn_commit_prepare(work)) {
-        request_drop(request, "more offsets than a request may name");
+        request_drop_over_budget(request);
         return;
     }
-    work->error = check_request(work);
-    for (int32_t i = 0; work->error == WIRE_ERROR_NONE && i < work->body.topics_count; i++) {
-        take_topic(work, &work->body.topics[i], &work->response.topics[i]);
+    enum wire_error error = check_request(request, body);
+    for (int32_t i = 0; error == WIRE_ERROR_NONE && i < body->topics_count; i++) {
+        take_topic(work, &body->topics[i], &work->response.topics[i]);
     }
-    uint64_t group = work->commit.offset_count > 0
-                         ? coordinator_raft_group(request->shard, INTERNAL_TOPIC_OFFSETS,
-                                                  work->body.group_id, &work->error)
-                         : 0;
-    if (group == 0) {
-        txn_commit_respond(work);
-        return;
+    work->call.item.head.error = error;
+    if (work->commit.offset_count > 0) {
+        coordinator_call_send(&work->call, &operation, body->group_id, respond);
+    } else {
+        respond(&work->call);
     }
-    coordinator_ask_init(&work->ask, request->shard, work, txn_commit_perform, txn_commit_answered);
-    coordinator_ask_send(&work->ask, group);
 }

@@ -1,12 +1,12 @@
 # The coordinator runtime and its state machines.
 broker_sources += files(
   'coordinator.c',
-  'coordinator_ask.c',
+  'coordinator_item.c',
   'coordinator_kind.c',
   'group_coordinator.c',
   'group_host.c',
   'metadata_proof.c',
-  'offsets_topic.c',
+  'pattern_job.c',
   'txn_coordinator.c',
   'txn_markers.c',
   'txn_message.c',

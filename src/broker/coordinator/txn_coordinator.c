@@ -9,6 +9,7 @@
 
 #include "base/memory.h"
 #include "base/trace.h"
+#include "broker/connection/request.h"
 #include "broker/coordinator/coordinator.h"
 #include "broker/coordinator/coordinator_kind.h"
 #include "broker/coordinator/state_machine.h"
@@ -173,60 +174,72 @@ const struct state_machine txn_machine = {
 
 /* ---- Requests ---- */
 
-static void count_answer(struct broker_shard *shard, struct ask *ask)
+static void submit_with_fresh_id(struct producer_id_wait *wait, int64_t producer_id)
 {
-    if (--ask->unanswered == 0) {
-        ask_return(shard, ask);
+    struct txn_item *txn = container_of(wait, struct txn_item, id_wait);
+    if (producer_id < 0) {
+        coordinator_item_done(&txn->call.item, WIRE_ERROR_COORDINATOR_NOT_AVAILABLE);
+        return;
     }
+    txn->request.has_fresh_id = true;
+    txn->request.fresh_id = producer_id;
+    coordinator_item_perform(&txn->call.item.head);
 }
 
-static void answer_item(void *context, bool is_confirmed)
+static void note_refusal(struct broker_shard *shard, struct wire_string id)
 {
-    struct txn_item *item = context;
-    struct wire_string id = item->request.transactional_id;
-    item->head.error = is_confirmed ? item->request.error : WIRE_ERROR_NOT_COORDINATOR;
-    if (item->head.error == WIRE_ERROR_POLICY_VIOLATION) {
-        counter_add(&item->shard->stats.txn.refused, 1);
-        if (coordinator_may_log(item->shard, "limit", wire_string_from(""))) {
-            trace_warn(
-                "a transaction coordinator has reached its limit of memory: use fewer ids and "
-                "partitions, or raise transaction_state_bytes_max; refused transactional id %.*s",
-                id.length, id.data);
-        }
+    counter_add(&shard->stats.txn.refused, 1);
+    if (coordinator_may_log(shard, "limit", wire_string_from(""))) {
+        trace_warn(
+            "a transaction coordinator has reached its limit of memory: use fewer ids and "
+            "partitions, or raise transaction_state_bytes_max; refused transactional id %.*s",
+            id.length, id.data);
     }
-    count_answer(item->shard, item->ask);
 }
 
 static void decided(struct txn_request *request)
 {
-    struct txn_item *item = container_of(request, struct txn_item, request);
-    if (request->needs_confirmation) {
-        coordinator_confirm(
-            coordinator_find(item->shard, INTERNAL_TOPIC_TRANSACTIONS, item->head.group_id),
-            answer_item, item);
+    struct txn_item *txn = container_of(request, struct txn_item, request);
+    struct broker_shard *shard = scatter_item_shard(&txn->call.item.head);
+    if (request->error == WIRE_ERROR_POLICY_VIOLATION) {
+        note_refusal(shard, request->transactional_id);
+    }
+    if (request->needs_fresh_id && !request->has_fresh_id) {
+        txn->id_wait.done = submit_with_fresh_id;
+        shard->hooks->take_producer_id(shard, &txn->id_wait);
+    } else if (request->needs_confirmation) {
+        coordinator_item_done_if_confirmed(&txn->call.item, request->error);
     } else {
-        answer_item(item, true);
+        coordinator_item_done(&txn->call.item, request->error);
     }
 }
 
-void txn_perform(struct broker_shard *shard, struct ask *ask)
+static void submit(struct coordinator_item *item, void *table)
 {
-    ask->unanswered = ask->count + 1;
-    for (uint32_t i = 0; i < ask->count; i++) {
-        struct txn_item *item = container_of(ask->items[i], struct txn_item, head);
-        struct coordinator *coordinator =
-            coordinator_find(shard, INTERNAL_TOPIC_TRANSACTIONS, item->head.group_id);
-        if (coordinator == NULL || coordinator_is_loading(coordinator)) {
-            item->head.error = coordinator == NULL ? WIRE_ERROR_NOT_COORDINATOR
-                                                   : WIRE_ERROR_COORDINATOR_LOAD_IN_PROGRESS;
-            ask->unanswered--;
-            continue;
-        }
-        item->ask = ask;
-        item->shard = shard;
-        item->request.done = decided;
-        txn_table_submit(coordinator_enter(coordinator), &item->request);
-        coordinator_leave(coordinator);
+    struct txn_request *request = &container_of(item, struct txn_item, call.item)->request;
+    if (coordinator_is_loading(coordinator_of_item(item))) {
+        coordinator_item_done(item, WIRE_ERROR_COORDINATOR_LOAD_IN_PROGRESS);
+        return;
     }
-    count_answer(shard, ask);
+    request->done = decided;
+    txn_table_submit(table, request);
+}
+
+const struct coordinator_operation txn_operation = {
+    .scatter = COORDINATOR_SCATTER, .topic = INTERNAL_TOPIC_TRANSACTIONS, .perform = submit};
+
+void txn_item_send(struct txn_item *item, void (*respond)(struct coordinator_call *call))
+{
+    struct wire_string id = item->request.transactional_id;
+    if (item->call.item.head.error == WIRE_ERROR_NONE && id.length <= 0) {
+        item->call.item.head.error = WIRE_ERROR_INVALID_REQUEST;
+    }
+    coordinator_call_send(&item->call, &txn_operation, id, respond);
+}
+
+int16_t txn_error_code(const struct request *request, enum wire_error error,
+                       int16_t fenced_min_version)
+{
+    bool is_too_new = error == WIRE_ERROR_PRODUCER_FENCED && request->version < fenced_min_version;
+    return (int16_t)(is_too_new ? WIRE_ERROR_INVALID_PRODUCER_EPOCH : error);
 }

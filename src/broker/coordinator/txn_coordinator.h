@@ -1,26 +1,32 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * txn_coordinator.h -- joins the table of transactional ids (txn/txn.h) to the Raft group of its
- * partition of __transaction_state, and brings requests to it.
+ * txn_coordinator.h -- the state machine of __transaction_state, and the operation that brings a
+ * request to its table (txn/txn.h).
  *
- * Locality: the shard of the partition; asks as ask.h says.
+ * Locality: as coordinator_item.h says.
  */
 #ifndef BROKER_COORDINATOR_TXN_COORDINATOR_H
 #define BROKER_COORDINATOR_TXN_COORDINATOR_H
 
-#include "broker/partition/ask.h"
+#include "broker/coordinator/coordinator_item.h"
+#include "broker/state/broker_hooks.h"
 #include "txn/txn.h"
 
-/* A request to the coordinator in head.group_id.  The answer's error is head.error, and no replaced
- * leader gives a final one.  A reference in request.record belongs to the asker, also after an
- * error. */
+/* A request to a coordinator.  The result's error is that of the item, and no replaced leader gives
+ * a final one.  A reference in request.record belongs to the sender, also after an error. */
 struct txn_item {
-    struct ask_item head; /* first */
+    struct coordinator_call call; /* first; one of several items uses only call.item */
     struct txn_request request;
-    struct ask *ask; /* private, as is shard */
-    struct broker_shard *shard;
+    struct producer_id_wait id_wait;
 };
 
-void txn_perform(struct broker_shard *shard, struct ask *ask);
+/* Performs a txn_item, with a fresh producer id if the table needs one. */
+extern const struct coordinator_operation txn_operation;
+
+/* Sends the only item of a client's request, unless the item has an error. */
+void txn_item_send(struct txn_item *item, void (*respond)(struct coordinator_call *call));
+/* Returns the code for a response.  Versions before fenced_min_version lack PRODUCER_FENCED. */
+int16_t txn_error_code(const struct request *request, enum wire_error error,
+                       int16_t fenced_min_version);
 
 #endif

@@ -16,55 +16,45 @@
 #include <string.h>
 
 /* A message on its way to one shard. */
-struct txn_letter {
-    struct shard_message message;
+struct forwarded {
     uint32_t from_broker_id;
     struct buf_slice body;
 };
 
-/* Each call is an ask of its own, so that a partition without a majority delays no other. */
+/* Each call is a part of its own, so that a partition without a majority delays no other. */
 struct served {
+    struct scatter_part part;
     uint32_t from_broker_id;
     int64_t call_id;
-    struct ask_item *item;
 };
 
 struct served_marker {
     struct served served; /* first */
-    struct scatter_part part;
     struct marker_item item;
 };
 
 struct served_verification {
     struct served served; /* first */
-    struct ask ask;
-    struct txn_item item;
+    struct txn_item txn;
     struct txn_partition partition;
     char names[]; /* the transactional id and the topic */
 };
 
 /* ---- One call ---- */
 
-static void answer_call(struct ask *ask)
+static void respond(struct shard_call *call)
 {
-    struct served *served = ask->context;
-    leader_calls_respond(ask->home, served->from_broker_id, served->call_id, served->item->error);
+    struct served *served = container_of(call, struct served, part.call);
+    leader_calls_respond(call->origin, served->from_broker_id, served->call_id,
+                         served->part.first->error);
     memory_free(served);
-}
-
-static void answer_marker(struct shard_call *call)
-{
-    struct served_marker *work = container_of(call, struct served_marker, part.call);
-    leader_calls_respond(call->origin, work->served.from_broker_id, work->served.call_id,
-                         work->item.head.error);
-    memory_free(work);
 }
 
 static void serve_marker(struct broker_shard *shard, uint32_t from_broker_id,
                          const struct tell_transactions_request_marker *call)
 {
     struct served_marker *work = memory_allocate_zeroed(sizeof *work);
-    work->served = (struct served){from_broker_id, call->call_id, NULL};
+    work->served = (struct served){.from_broker_id = from_broker_id, .call_id = call->call_id};
     work->item.head.raft_group_id = (uint64_t)call->group_id;
     work->item.transaction_version = call->transaction_version;
     work->item.marker = (struct wire_marker){.producer_id = call->producer_id,
@@ -72,16 +62,17 @@ static void serve_marker(struct broker_shard *shard, uint32_t from_broker_id,
                                              .is_commit = call->commits,
                                              .coordinator_epoch = call->coordinator_epoch,
                                              .serial = call->serial};
-    scatter_send_item(&work->part, shard, &marker_scatter_type, &work->item.head, answer_marker);
+    scatter_send_item(&work->served.part, shard, &marker_scatter_type, &work->item.head, respond);
 }
 
-static void answer_verification(struct ask *ask)
+static void respond_to_verification(struct shard_call *call)
 {
-    struct served_verification *work = ask->context;
-    if (work->item.head.error == WIRE_ERROR_NONE && work->partition.is_missing) {
-        work->item.head.error = WIRE_ERROR_TRANSACTION_ABORTABLE;
+    struct served_verification *work =
+        container_of(call, struct served_verification, served.part.call);
+    if (work->txn.call.item.head.error == WIRE_ERROR_NONE && work->partition.is_missing) {
+        work->txn.call.item.head.error = WIRE_ERROR_TRANSACTION_ABORTABLE;
     }
-    answer_call(ask);
+    respond(call);
 }
 
 static void serve_verification(struct broker_shard *shard, uint32_t from_broker_id,
@@ -92,12 +83,12 @@ static void serve_verification(struct broker_shard *shard, uint32_t from_broker_
         memory_allocate_zeroed(sizeof *work + id_bytes + (size_t)call->topic.length);
     memcpy(work->names, call->transactional_id.data, id_bytes);
     memcpy(work->names + id_bytes, call->topic.data, (size_t)call->topic.length);
-    work->served = (struct served){from_broker_id, call->call_id, &work->item.head};
+    work->served = (struct served){.from_broker_id = from_broker_id, .call_id = call->call_id};
     work->partition = (struct txn_partition){.topic = {work->names + id_bytes, call->topic.length},
                                              .index = call->partition,
                                              .group_id = call->partition_group_id};
-    work->item.head.group_id = (uint64_t)call->group_id;
-    work->item.request = (struct txn_request){
+    work->txn.call.item.head.raft_group_id = (uint64_t)call->group_id;
+    work->txn.request = (struct txn_request){
         .kind = call->adds ? TXN_ADD : TXN_VERIFY,
         .transactional_id = {work->names, call->transactional_id.length},
         .producer = {call->producer_id, call->producer_epoch},
@@ -105,9 +96,8 @@ static void serve_verification(struct broker_shard *shard, uint32_t from_broker_
         .partitions = &work->partition,
         .partition_count = 1,
     };
-    const struct ask_share share = {broker_shard_id(shard), 1, &work->served.item};
-    ask_init(&work->ask, &share, shard, txn_perform, answer_verification, work);
-    ask_send(&work->ask, share.shard_id);
+    scatter_send_item(&work->served.part, shard, &txn_operation.scatter, &work->txn.call.item.head,
+                      respond_to_verification);
 }
 
 /* ---- One message ---- */
@@ -169,17 +159,16 @@ static uint32_t serve_own_part(struct broker_shard *shard, uint32_t from_broker_
     return concerned;
 }
 
-static void deliver_letter(struct shard *shard, struct shard_message *posted)
+static void serve_forwarded(struct broker_shard *shard, const void *data)
 {
-    struct txn_letter *letter = container_of(posted, struct txn_letter, message);
+    const struct forwarded *forwarded = data;
     struct tell_transactions_request message;
     struct arena arena;
-    bool is_valid = read_message(&message, letter->body, &arena);
+    bool is_valid = read_message(&message, forwarded->body, &arena);
     ensure(is_valid);
-    (void)serve_own_part(shard_owner(shard), letter->from_broker_id, &message);
+    (void)serve_own_part(shard, forwarded->from_broker_id, &message);
     arena_free(&arena);
-    buf_release(letter->body.buf);
-    memory_free(letter);
+    buf_release(forwarded->body.buf);
 }
 
 bool txn_message_serve(struct broker_shard *shard, uint32_t from_broker_id, struct buf_slice body)
@@ -191,12 +180,9 @@ bool txn_message_serve(struct broker_shard *shard, uint32_t from_broker_id, stru
     arena_free(&arena);
     for (uint32_t to = 0; to < shard_count(shard->shard); to++) {
         if (to != broker_shard_id(shard) && (concerned >> to & 1) != 0) {
-            struct txn_letter *letter = memory_allocate(sizeof *letter);
-            *letter = (struct txn_letter){
-                .message.deliver = deliver_letter, .from_broker_id = from_broker_id, .body = body};
+            const struct forwarded forwarded = {from_broker_id, body};
             buf_reference(body.buf);
-            list_node_init(&letter->message.node);
-            shard_post(shard->shard, to, &letter->message);
+            shard_notify(shard, to, serve_forwarded, &forwarded, sizeof forwarded);
         }
     }
     return is_valid;

@@ -1,6 +1,5 @@
 # Partitions on their Raft groups.
 broker_sources += files(
-  'ask.c',
   'hosted_table.c',
   'partition.c',
   'partition_append.c',

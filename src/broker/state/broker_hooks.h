@@ -42,6 +42,8 @@ struct broker_hooks {
     void (*leader_changed)(struct broker_shard *shard, uint64_t group_id, uint32_t leader);
     /* This shard's metadata changed by one record, or as a whole by a snapshot (change NULL). */
     void (*metadata_changed)(struct broker_shard *shard, const struct cluster_change *change);
+    /* Takes a producer id that was never used. */
+    void (*take_producer_id)(struct broker_shard *shard, struct producer_id_wait *wait);
     /* Takes a producer id from the next block that the controller commits for this shard. */
     void (*await_producer_ids)(struct broker_shard *shard, struct producer_id_wait *wait);
     /* Returns the table that a new partition of an internal topic owns; NULL for other topics. */

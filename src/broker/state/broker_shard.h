@@ -68,6 +68,7 @@ struct broker_shard {
     uint32_t controller_requests; /* requests for the controller leader that run here */
     struct budget *request_pool;  /* of the process (connection/request.h); NULL: none */
     uint32_t assignor_jobs;       /* on the compute thread (coordinator/group_host.c) */
+    struct pattern_job *last_pattern_job; /* the end of its queue; NULL: none runs */
 
     /* The state of the services (shard_service.h): */
     struct service_slot *services;

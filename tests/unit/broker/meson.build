@@ -7,7 +7,7 @@ partition_test_library = static_library('partition_test',
   'broker_fixture.c', 'exchange.c', 'fake_controller.c', 'fake_group.c', 'fake_peer_handlers.c', 'loop_turn.c',
   include_directories: source_include,
   dependencies: partition_base + [dependency('zlib')])
-foreach name : ['access', 'ask', 'configs', 'compactor', 'delete_records', 'describe_log_dirs', 'describe_quorum', 'elect_leaders', 'fencing', 'fetch', 'list_offsets', 'listings', 'metadata', 'offset_for_leader_epoch', 'partition_transactions', 'produce', 'reassignments', 'scatter', 'topics', 'txn_markers']
+foreach name : ['access', 'configs', 'compactor', 'delete_records', 'describe_log_dirs', 'describe_quorum', 'elect_leaders', 'fencing', 'fetch', 'list_offsets', 'listings', 'metadata', 'offset_for_leader_epoch', 'partition_transactions', 'produce', 'reassignments', 'scatter', 'topics', 'txn_markers']
   test('broker_' + name, executable('test_' + name, 'test_' + name + '.c', 
     link_whole: partition_test_library, dependencies: partition_base), suite: 'unit')
 endforeach
@@ -28,7 +28,7 @@ test('broker_partition', executable('test_partition', 'test_partition.c', 'excha
   dependencies: partition_base + [dependency('zlib'), log_dependency, replica_dependency]), suite: 'unit')
 
 # Over a clock that the test sets.
-test('broker_topic_match', executable('test_topic_match', 'test_topic_match.c', '../../../src/broker/api/topic_match.c',
+test('broker_pattern_job', executable('test_pattern_job', 'test_pattern_job.c', '../../../src/broker/coordinator/pattern_job.c',
   dependencies: [base_dependency, wire_dependency, pattern_dependency, cmocka_dependency]), suite: 'unit')
 
 # The infrastructure: pure parts, and a whole broker in the test's process.

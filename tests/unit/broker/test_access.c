@@ -9,9 +9,11 @@
 #include "broker/connection/client.h"
 #include "broker_fixture.h"
 #include "cluster/acl.h"
+#include "cluster/feature.h"
 #include "cluster/security.h"
 #include "fake_controller.h"
 #include "fake_group.h"
+#include "wire/consumer_group_heartbeat.h"
 #include "wire/fetch.h"
 #include "wire/find_coordinator.h"
 #include "wire/metadata.h"
@@ -270,12 +272,65 @@ static void a_denied_group_creates_no_offsets_topic(void **state)
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, open_fixture, close_fixture)
 
+/* ---- Subscriptions by pattern ---- */
+
+/* Joins a new group with a pattern for "t".  Returns the number of assigned topics. */
+static int32_t join_by_pattern(struct fixture *fixture, const char *group_id)
+{
+    struct exchange exchange;
+    struct wire_writer writer;
+    struct consumer_group_heartbeat_request body;
+    struct consumer_group_heartbeat_response response;
+    consumer_group_heartbeat_request_init(&body);
+    body.group_id = wire_string_from(group_id);
+    body.member_id = wire_string_from("member");
+    body.rebalance_timeout_ms = 10000;
+    body.subscribed_topic_regex = wire_string_from("[s-u]");
+    body.topic_partitions_count = 0;
+    wire_writer_init(&writer, 64);
+    consumer_group_heartbeat_request_encode(&body, 1, &writer);
+    exchange_run(&exchange, &fixture->shard, CONSUMER_GROUP_HEARTBEAT_TYPE, 1, &writer);
+    assert_non_null(fixture->shard.last_pattern_job); /* the shard has not matched by itself */
+    while (!exchange.is_answered) {
+        shard_turn(&fixture->shard);
+        fake_group_commit_all(fixture_group(fixture, "__consumer_offsets", 0));
+    }
+    struct wire_cursor cursor = exchange_answer(&exchange);
+    assert_true(consumer_group_heartbeat_response_decode(&response, 1, &cursor));
+    assert_int_equal(response.error_code, WIRE_ERROR_NONE);
+    exchange_free(&exchange);
+    return response.assignment.topic_partitions_count;
+}
+
+static void a_pattern_finds_no_hidden_topic(void **state)
+{
+    const int16_t levels[CLUSTER_FEATURES] = {
+        [CLUSTER_FEATURE_FLOTILLA] = CLUSTER_LEVEL_TRANSACTIONS,
+        [CLUSTER_FEATURE_GROUP] = CLUSTER_GROUP_CONSUMER_PROTOCOL,
+    };
+    struct fixture *fixture = *state;
+    struct wire_writer record;
+    struct cluster_change change;
+    wire_writer_init(&record, 64);
+    assert_true(cluster_features_write_raise(fixture->shard.metadata, levels, &record));
+    assert_true(cluster_apply(fixture->shard.metadata, record.buf->data,
+                              wire_writer_length(&record), &change));
+    wire_writer_free(&record);
+    fixture->config.allow_everyone_if_no_acl_found = true;
+    fixture->config.group_consumer_max_size = 10;
+    fixture_add_topic(fixture, "__consumer_offsets", 1, NULL);
+    assert_int_equal(join_by_pattern(fixture, "before"), 1);
+    add_acl(fixture, ACL_PERMISSION_DENY, ACL_OPERATION_DESCRIBE);
+    assert_int_equal(join_by_pattern(fixture, "after"), 0);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         TEST(every_request_of_clients_is_open_or_needs_a_right),
         TEST(without_acls_only_super_users_and_brokers_have_rights),
         TEST(a_target_that_the_table_omits_is_denied),
+        TEST(a_pattern_finds_no_hidden_topic),
         TEST(with_the_opt_in_the_first_acl_of_any_kind_closes_a_resource),
         TEST(a_waiting_fetch_loses_a_revoked_right),
         TEST(another_principal_can_neither_use_nor_end_a_fetch_session),

@@ -5,7 +5,6 @@
  *
  * The folder toy_coordinator holds both.  All other code of this program is the broker's own.
  */
-#include "broker/api/api.h"
 #include "broker/coordinator/coordinator.h"
 #include "broker/coordinator/coordinator_kind.h"
 #include "broker/partition/partition_state.h"
@@ -74,7 +73,7 @@ static void the_row_shapes_the_topic_and_serves_find_coordinator(void **state)
     const struct find_coordinator_request body = {.key = wire_string_from("key"), .key_type = 2};
     wire_writer_init(&writer, 64);
     find_coordinator_request_encode(&body, 1, &writer);
-    exchange_run(&exchange, &fixture.shard, api_find_coordinator, 1, &writer);
+    exchange_run(&exchange, &fixture.shard, FIND_COORDINATOR_TYPE, 1, &writer);
     shard_turn_until_answered(&fixture.shard, &exchange);
     struct wire_cursor cursor = exchange_answer(&exchange);
     assert_true(find_coordinator_response_decode(&response, 1, &cursor));
