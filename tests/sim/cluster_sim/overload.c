@@ -28,7 +28,7 @@ static void shrink_limits(const struct overload *overload, struct broker_shard *
         if (partition->state == PARTITION_RUNNING && partition->hosted == NULL &&
             shard->replicas != NULL &&
             replica_group_is_running(shard->replicas, partition->spec.group_id)) {
-            partition->room_bytes_max = overload->room_bytes_max;
+            partition->held_bytes_max = overload->room_bytes_max;
             partition->group->raft->options.uncommitted_bytes_max = overload->uncommitted_bytes_max;
         }
     }
