@@ -112,6 +112,13 @@ void *arena_allocate_array(struct arena *arena, size_t count, size_t size_bytes)
     return arena_allocate(arena, total_bytes);
 }
 
+char *arena_copy_text(struct arena *arena, const char *text)
+{
+    size_t bytes = strlen(text) + 1;
+    char *copy = arena_allocate(arena, bytes);
+    return copy != NULL ? memcpy(copy, text, bytes) : NULL;
+}
+
 static void arena_free_chunks(struct arena *arena, struct arena_chunk *chunk)
 {
     while (chunk != NULL) {

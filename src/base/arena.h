@@ -36,6 +36,9 @@ void *arena_allocate(struct arena *arena, size_t size_bytes);
 /* Allocates count * size_bytes.  Returns NULL on overflow, too. */
 void *arena_allocate_array(struct arena *arena, size_t count, size_t size_bytes);
 
+/* Returns a copy of the text, or NULL as arena_allocate() does. */
+char *arena_copy_text(struct arena *arena, const char *text);
+
 void arena_reset(struct arena *arena);
 void arena_free(struct arena *arena);
 

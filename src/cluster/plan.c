@@ -48,6 +48,24 @@ const char *plan_quote(char quoted[PLAN_QUOTE_BYTES], const char *text, size_t l
     return quoted;
 }
 
+bool plan_read_replicas(struct cluster_assignment *assignment, const int32_t *broker_ids,
+                        int32_t count, struct cluster_problem *problem)
+{
+    bool is_valid = count <= CLUSTER_REPLICAS_MAX;
+    for (int32_t i = 0; is_valid && i < count; i++) {
+        is_valid = broker_ids[i] >= 0;
+        assignment->replicas[i] = (uint32_t)broker_ids[i];
+    }
+    if (!is_valid) {
+        plan_refuse(problem, WIRE_ERROR_INVALID_REPLICA_ASSIGNMENT,
+                    "A partition has at most %d replicas, and broker ids are not negative.",
+                    CLUSTER_REPLICAS_MAX);
+        return false;
+    }
+    assignment->replica_count = (uint32_t)count;
+    return true;
+}
+
 static bool is_among(const uint32_t *ids, size_t count, uint32_t id)
 {
     for (size_t i = 0; i < count; i++) {

@@ -27,6 +27,10 @@ void plan_refuse(struct cluster_problem *problem, enum wire_error error, const c
  * printable ASCII, and cuts long text.  Returns quoted. */
 const char *plan_quote(char quoted[PLAN_QUOTE_BYTES], const char *text, size_t length);
 
+/* Reads the replicas of a partition from a request.  Returns false when refused. */
+bool plan_read_replicas(struct cluster_assignment *assignment, const int32_t *broker_ids,
+                        int32_t count, struct cluster_problem *problem);
+
 /* Checks one replica assignment: the brokers are known and different, and a majority of them is
  * live, because the partition could not elect a leader otherwise.  Returns false when refused. */
 bool plan_check_assignment(const struct cluster_metadata *metadata,

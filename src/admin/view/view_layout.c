@@ -7,7 +7,7 @@
 #include "admin/call/shard_query.h"
 #include "admin/call/shard_report.h"
 #include "base/assert.h"
-#include "broker/api/topic_picture.h"
+#include "broker/api/partition_status.h"
 #include "broker/controller/controller.h"
 #include "broker/controller/own_profile.h"
 #include "broker/peer/live_brokers.h"
@@ -75,8 +75,8 @@ static void lay_broker(struct broker_shard *shard, struct cluster_view *view,
 static void lay_partition(const struct broker_shard *shard, struct cluster_view *view,
                           const struct cluster_partition *known, struct view_partition *partition)
 {
-    struct partition_picture told;
-    bool fits = partition_picture_take(shard, known, &view->arena, &told);
+    struct partition_status told;
+    bool fits = partition_status_get(shard, known, &view->arena, &told);
     ensure(fits);
     partition->group_id = known->group_id;
     partition->leader = told.leader > 0 ? (uint32_t)told.leader : 0;

@@ -7,77 +7,50 @@
 #include "broker/api/api.h"
 #include "broker/api/security_request.h"
 
-static int64_t decode_describe(void *body, int16_t version, struct wire_cursor *cursor)
+void api_describe_acls(struct request *request, struct describe_acls_request *body)
 {
-    struct describe_acls_request *asked = body;
-    return describe_acls_request_decode(asked, version, cursor) ? 1 : 0;
-}
-
-static void plan_describe(const struct request *request, const void *body,
-                          struct security_plan *plan, struct wire_writer *writer)
-{
+    struct security_plan plan;
     struct describe_acls_response response;
-    cluster_describe_acls(plan, body, &response);
-    describe_acls_response_encode(&response, request->version, writer);
-}
-
-void api_describe_acls(struct request *request)
-{
-    static const struct security_request_type type = {
-        .body_bytes = sizeof(struct describe_acls_request),
-        .decode = decode_describe,
-        .plan = plan_describe,
-        .needs_authorization = true,
-    };
-    security_request_describe(request, &type);
-}
-
-static int64_t decode_create(void *body, int16_t version, struct wire_cursor *cursor)
-{
-    struct create_acls_request *asked = body;
-    return create_acls_request_decode(asked, version, cursor) ? asked->creations_count : 0;
+    security_request_describe(request, true, &plan);
+    cluster_describe_acls(&plan, body, &response);
+    describe_acls_respond(request, &response);
+    security_plan_free(&plan);
 }
 
 static void plan_create(const struct request *request, const void *body, struct security_plan *plan,
-                        struct wire_writer *writer)
+                        union security_response *response)
 {
-    struct create_acls_response response;
-    cluster_plan_create_acls(plan, body, &response);
-    create_acls_response_encode(&response, request->version, writer);
+    (void)request;
+    cluster_plan_create_acls(plan, body, &response->create_acls);
 }
 
-void api_create_acls(struct request *request)
+static void respond_create(struct request *request, const union security_response *response)
+{
+    create_acls_respond(request, &response->create_acls);
+}
+
+void api_create_acls(struct request *request, struct create_acls_request *body)
 {
     static const struct security_request_type type = {
-        .body_bytes = sizeof(struct create_acls_request),
-        .decode = decode_create,
-        .plan = plan_create,
-        .needs_authorization = true,
-    };
-    security_request_alter(request, &type);
-}
-
-static int64_t decode_delete(void *body, int16_t version, struct wire_cursor *cursor)
-{
-    struct delete_acls_request *asked = body;
-    return delete_acls_request_decode(asked, version, cursor) ? asked->filters_count : 0;
+        .plan = plan_create, .respond = respond_create, .needs_acls = true};
+    security_request_alter(request, &type, body);
 }
 
 static void plan_delete(const struct request *request, const void *body, struct security_plan *plan,
-                        struct wire_writer *writer)
+                        union security_response *response)
 {
-    struct delete_acls_response response;
-    cluster_plan_delete_acls(plan, body, &response);
-    delete_acls_response_encode(&response, request->version, writer);
+    (void)request;
+    cluster_plan_delete_acls(plan, body, &response->delete_acls);
 }
 
-void api_delete_acls(struct request *request)
+static void respond_delete(struct request *request, const union security_response *response)
+{
+    delete_acls_respond(request, &response->delete_acls);
+}
+
+void api_delete_acls(struct request *request, struct delete_acls_request *body)
 {
     static const struct security_request_type type = {
-        .body_bytes = sizeof(struct delete_acls_request),
-        .decode = decode_delete,
-        .plan = plan_delete,
-        .needs_authorization = true,
-    };
-    security_request_alter(request, &type);
+        .plan = plan_delete, .respond = respond_delete, .needs_acls = true};
+    security_request_alter(request, &type, body);
 }

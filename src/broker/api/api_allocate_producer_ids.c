@@ -8,57 +8,50 @@
  * Locality: shard 0.
  */
 #include "broker/api/api.h"
-#include "broker/controller/controller.h"
-#include "broker/state/broker_process.h"
+#include "broker/controller/metadata_write.h"
+#include "broker/state/broker_shard.h"
 #include "wire/allocate_producer_ids.h"
 
-static void allocate_ids_answer(struct request *request, enum wire_error error,
-                                const struct cluster_change *change)
-{
+struct allocation {
+    struct metadata_write write;
     struct allocate_producer_ids_response response;
-    allocate_producer_ids_response_init(&response);
-    response.error_code = (int16_t)error;
-    if (error == WIRE_ERROR_NONE) {
-        response.first_id = change->producer_id_first;
-        response.count = change->producer_id_count;
-    }
-    struct wire_writer body;
-    wire_writer_init(&body, 32);
-    allocate_producer_ids_response_encode(&response, request->version, &body);
-    request_respond(request, &body);
+};
+
+static void plan_block(struct metadata_write *write, uint32_t item, struct metadata_plan *plan)
+{
+    const struct allocate_producer_ids_request *body = write->body;
+    (void)item;
+    cluster_plan_allocate_producer_ids(write->request->shard->metadata, body->broker_id,
+                                       body->count, &plan->record, &plan->problem);
 }
 
-static void allocated(void *context, enum wire_error error, const struct cluster_change *change)
+static void take_block(struct metadata_write *write, uint32_t item,
+                       const struct cluster_change *change)
 {
-    allocate_ids_answer(context, error, change);
+    struct allocation *allocation = container_of(write, struct allocation, write);
+    (void)item;
+    allocation->response.first_id = change->producer_id_first;
+    allocation->response.count = change->producer_id_count;
 }
 
-void api_allocate_producer_ids(struct request *request)
+static void respond(struct metadata_write *write)
 {
-    struct allocate_producer_ids_request message;
-    struct wire_cursor cursor = request_cursor(request);
-    if (!allocate_producer_ids_request_decode(&message, request->version, &cursor) ||
-        !request_body_ends(request, &cursor)) {
-        request_malformed(request, &cursor);
+    struct allocation *allocation = container_of(write, struct allocation, write);
+    allocation->response.error_code = (int16_t)write->results[0].error;
+    allocate_producer_ids_respond(write->request, &allocation->response);
+}
+
+void api_allocate_producer_ids(struct request *request, struct allocate_producer_ids_request *body)
+{
+    static const struct metadata_write_type type = {
+        .plan = plan_block, .committed = take_block, .respond = respond};
+    struct allocation *allocation = request_allocate(request, 1, sizeof *allocation);
+    if (allocation == NULL || !metadata_write_init(&allocation->write, &type, request, body, 1)) {
         return;
     }
-    if (message.broker_id != request->peer_broker_id) {
-        allocate_ids_answer(request, WIRE_ERROR_INVALID_REQUEST, NULL);
-        return;
+    allocate_producer_ids_response_init(&allocation->response);
+    if (body->broker_id != request->peer_broker_id) {
+        metadata_write_refuse(&allocation->write, WIRE_ERROR_INVALID_REQUEST, NULL);
     }
-    if (!controller_is_leader(request->shard)) {
-        allocate_ids_answer(request, WIRE_ERROR_NOT_CONTROLLER, NULL);
-        return;
-    }
-    struct wire_writer record;
-    struct cluster_problem problem;
-    wire_writer_init(&record, 64);
-    cluster_plan_allocate_producer_ids(request->shard->metadata, message.broker_id, message.count,
-                                       &record, &problem);
-    if (problem.error != WIRE_ERROR_NONE) {
-        wire_writer_free(&record);
-        allocate_ids_answer(request, problem.error, NULL);
-        return;
-    }
-    controller_propose(request->shard, &record, allocated, request);
+    metadata_write_run(&allocation->write);
 }

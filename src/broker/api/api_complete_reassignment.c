@@ -10,16 +10,9 @@
 #include "broker/state/broker_shard.h"
 #include "wire/complete_reassignment.h"
 
-void api_complete_reassignment(struct request *request)
+void api_complete_reassignment(struct request *request, struct complete_reassignment_request *body)
 {
-    struct complete_reassignment_request message;
-    struct wire_cursor cursor = request_cursor(request);
-    if (!complete_reassignment_request_decode(&message, request->version, &cursor) ||
-        !request_body_ends(request, &cursor)) {
-        request_malformed(request, &cursor);
-        return;
-    }
-    reassignment_record_completion(request->shard, (uint64_t)message.group_id,
-                                   message.assignment_version);
+    reassignment_record_completion(request->shard, (uint64_t)body->group_id,
+                                   body->assignment_version);
     request_end(request);
 }

@@ -12,129 +12,82 @@
 #include "broker/state/broker_shard.h"
 #include "wire/create_partitions.h"
 
-struct extension_work {
-    struct topic_growth growth;
-    struct create_partitions_request body;
-};
-
-/* ---- The answer ---- */
-
-static void create_partitions_respond(struct topic_growth *growth)
+static void create_partitions_plan(struct metadata_write *write, uint32_t position,
+                                   struct metadata_plan *plan)
 {
-    struct request *request = growth->request;
-    uint32_t count = growth->line.count;
-    struct create_partitions_response response;
-    create_partitions_response_init(&response);
-    response.throttle_time_ms = quota_mutations_delay_ms(request->shard, &growth->mutations);
-    response.results = arena_allocate_array(&request->arena, count, sizeof(*response.results));
-    if (response.results == NULL) {
-        request_drop(request, "more topics than a request may name");
-        return;
-    }
-    for (uint32_t i = 0; i < count; i++) {
-        const struct topic_growth_item *item = &growth->items[i];
-        if (item->is_repeat) {
-            continue;
-        }
-        struct create_partitions_response_create_partitions_topic_result *answer =
-            &response.results[response.results_count++];
-        create_partitions_response_create_partitions_topic_result_init(answer);
-        answer->name = item->name;
-        answer->error_code = (int16_t)item->problem.error;
-        answer->error_message = topic_place_message(&item->problem);
-    }
-    struct wire_writer writer;
-    wire_writer_init(&writer, 256);
-    create_partitions_response_encode(&response, request->version, &writer);
-    request_respond(request, &writer);
-}
-
-/* ---- Plans ---- */
-
-/* Reads the replicas of the new partitions.  The protocol gives the partitions in order, without
- * numbers. */
-static bool read_assignments(const struct create_partitions_request_create_partitions_topic *asked,
-                             uint32_t first, struct arena *arena,
-                             struct cluster_assignment **assignments, size_t *assignment_count)
-{
-    size_t count = asked->assignments_count < 0 ? 0 : (size_t)asked->assignments_count;
-    *assignment_count = count;
-    *assignments = arena_allocate_array(arena, count, sizeof(struct cluster_assignment));
-    for (uint32_t i = 0; *assignments != NULL && i < count; i++) {
-        const struct create_partitions_request_create_partitions_assignment *given =
-            &asked->assignments[i];
-        if (!topic_growth_read_replicas(&(*assignments)[i], given->broker_ids,
-                                        given->broker_ids_count)) {
-            return false;
-        }
-        (*assignments)[i].partition = first + i;
-    }
-    return *assignments != NULL;
-}
-
-static void create_partitions_plan(struct topic_growth *growth, uint32_t position,
-                                   struct arena *arena, struct wire_writer *record)
-{
-    const struct extension_work *work = container_of(growth, struct extension_work, growth);
-    const struct create_partitions_request_create_partitions_topic *asked =
-        &work->body.topics[position];
-    struct topic_growth_item *item = &growth->items[position];
-    struct broker_shard *shard = growth->request->shard;
-    struct cluster_assignment *assignments = NULL;
-    uint32_t live[CLUSTER_BROKERS_MAX];
+    const struct create_partitions_request *body = write->body;
+    const struct create_partitions_request_create_partitions_topic *item = &body->topics[position];
+    struct broker_shard *shard = write->request->shard;
     const struct cluster_topic *topic =
-        topic_place_by_name(shard, item->name, &item->problem.error);
+        topic_place_by_name(shard, item->name, &plan->problem.error);
     if (topic == NULL) {
         return;
     }
-    size_t count = 0;
-    if (asked->assignments_count == 0) {
-        topic_growth_refuse(
-            item, WIRE_ERROR_INVALID_REPLICA_ASSIGNMENT,
+    if (item->assignments_count == 0) {
+        plan_refuse(
+            &plan->problem, WIRE_ERROR_INVALID_REPLICA_ASSIGNMENT,
             "The list of assignments is empty: send null to let the controller choose brokers.");
         return;
     }
-    if (!read_assignments(asked, topic->partition_count, arena, &assignments, &count)) {
-        topic_growth_refuse(
-            item, WIRE_ERROR_INVALID_REPLICA_ASSIGNMENT,
-            "A partition has at most 15 replicas, and broker ids are not negative.");
-        return;
-    }
-    cluster_plan_create_partitions(
-        shard->metadata, topic->name, topic->name_length, asked->count, assignments, count, live,
-        controller_live_brokers(shard, live, CLUSTER_BROKERS_MAX), record, &item->problem);
-    item->new_partition_count = (uint32_t)asked->count - topic->partition_count;
-}
-
-/* ---- The request ---- */
-
-static const struct topic_growth_kind extension_kind = {
-    .plan = create_partitions_plan,
-    .respond = create_partitions_respond,
-    .throttling_error_version = 3,
-    .refused_message =
-        "The controller did not commit the partitions: check the topic, then try again.",
-    .late_message = "The partitions exist, but not all of them have a leader yet.",
-};
-
-void api_create_partitions(struct request *request)
-{
-    struct wire_cursor cursor = request_cursor(request);
-    struct extension_work *work = arena_allocate(&request->arena, sizeof(*work));
-    if (work == NULL || !create_partitions_request_decode(&work->body, request->version, &cursor) ||
-        !request_body_ends(request, &cursor)) {
-        request_malformed(request, &cursor);
-        return;
-    }
-    uint32_t count = (uint32_t)work->body.topics_count;
-    request->arena.limit_bytes += /* beyond decoding */
-        count * sizeof(struct create_partitions_response_create_partitions_topic_result);
-    if (!topic_growth_init(&work->growth, &extension_kind, request, count, work->body.timeout_ms,
-                           work->body.validate_only)) {
+    uint32_t count = item->assignments_count < 0 ? 0 : (uint32_t)item->assignments_count;
+    struct cluster_assignment *assignments =
+        metadata_plan_allocate(write, plan, item->assignments_count, sizeof *assignments);
+    if (assignments == NULL) {
         return;
     }
     for (uint32_t i = 0; i < count; i++) {
-        work->growth.items[i].name = work->body.topics[i].name;
+        if (!plan_read_replicas(&assignments[i], item->assignments[i].broker_ids,
+                                item->assignments[i].broker_ids_count, &plan->problem)) {
+            return;
+        }
+        assignments[i].partition = topic->partition_count + i; /* the request has no numbers */
     }
-    topic_growth_run(&work->growth);
+    uint32_t live[CLUSTER_BROKERS_MAX];
+    cluster_plan_create_partitions(
+        shard->metadata, topic->name, topic->name_length, item->count, assignments, count, live,
+        controller_live_brokers(shard, live, CLUSTER_BROKERS_MAX), &plan->record, &plan->problem);
+    plan->partition_count = (uint32_t)item->count - topic->partition_count;
+}
+
+static void respond(struct metadata_write *write)
+{
+    const struct create_partitions_request *body = write->body;
+    struct request *request = write->request;
+    struct create_partitions_response response = {
+        .throttle_time_ms = quota_mutations_delay_ms(request->shard, &write->mutations)};
+    response.results = request_allocate(request, write->count, sizeof *response.results);
+    if (response.results == NULL) {
+        return;
+    }
+    for (uint32_t i = 0; i < write->count; i++) {
+        if (!write->results[i].is_duplicate) {
+            struct create_partitions_response_create_partitions_topic_result *result =
+                &response.results[response.results_count++];
+            result->name = body->topics[i].name;
+            metadata_result_put(result, &write->results[i]);
+        }
+    }
+    create_partitions_respond(request, &response);
+}
+
+void api_create_partitions(struct request *request, struct create_partitions_request *body)
+{
+    static const struct metadata_write_type type = {
+        .authorize = topic_growth_authorize,
+        .plan = create_partitions_plan,
+        .committed = topic_growth_committed,
+        .respond = respond,
+        .failure_message =
+            "The controller did not commit the partitions: check the topic, then try again.",
+        .throttling_error_version = 3,
+    };
+    struct topic_growth *growth = topic_growth_new(&type, request, body, body->topics_count);
+    if (growth == NULL) {
+        return;
+    }
+    growth->late_message = "The partitions exist, but not all of them have a leader yet.";
+    for (int32_t i = 0; i < body->topics_count; i++) {
+        growth->items[i].name = body->topics[i].name;
+    }
+    topic_growth_run(growth, body->timeout_ms, body->validate_only);
 }

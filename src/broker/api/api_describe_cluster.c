@@ -34,13 +34,13 @@ static enum wire_error describe_cluster_check(const struct describe_cluster_requ
 }
 
 /* Lists brokers that are down as fenced, if the client asked for fenced brokers.  Returns false
- * when there is no memory. */
+ * when the request has been dropped. */
 static bool describe_brokers(struct request *request, bool include_fenced,
                              struct describe_cluster_response *response)
 {
     const struct broker_shard *shard = request->shard;
     size_t count = cluster_broker_count(shard->metadata);
-    response->brokers = arena_allocate_array(&request->arena, count, sizeof(*response->brokers));
+    response->brokers = request_allocate(request, count, sizeof(*response->brokers));
     if (response->brokers == NULL) {
         return false;
     }
@@ -56,48 +56,37 @@ static bool describe_brokers(struct request *request, bool include_fenced,
             &response->brokers[response->brokers_count++];
         describe_cluster_response_describe_cluster_broker_init(node);
         node->broker_id = (int32_t)broker->id;
-        node->host = topic_place_string(address.host);
+        node->host = wire_string_from(address.host);
         node->port = address.port;
-        node->rack = topic_place_string(broker->rack[0] == '\0' ? NULL : broker->rack);
+        node->rack = wire_string_from(broker->rack[0] == '\0' ? NULL : broker->rack);
         node->is_fenced = !is_live;
     }
     return true;
 }
 
-static void describe_cluster_answer(struct request *request)
+static void serve(struct request *request, void *decoded)
 {
-    struct wire_cursor cursor = request_cursor(request);
-    struct describe_cluster_request body;
-    if (!describe_cluster_request_decode(&body, request->version, &cursor) ||
-        !request_body_ends(request, &cursor)) {
-        request_malformed(request, &cursor);
-        return;
-    }
+    const struct describe_cluster_request *body = decoded;
     const char *message = NULL;
     char cluster_id[UUID_TEXT_LENGTH + 1];
     struct describe_cluster_response response;
     describe_cluster_response_init(&response);
-    response.error_code = (int16_t)describe_cluster_check(&body, &message);
-    response.error_message = topic_place_string(message);
-    response.endpoint_type = body.endpoint_type;
+    response.error_code = (int16_t)describe_cluster_check(body, &message);
+    response.error_message = wire_string_from(message);
+    response.endpoint_type = body->endpoint_type;
     struct uuid id = advertised_cluster_id(request->shard);
-    response.cluster_id = topic_place_string(uuid_format(&id, cluster_id));
+    response.cluster_id = wire_string_from(uuid_format(&id, cluster_id));
     response.controller_id = leader_endpoints_controller(request);
-    if (body.include_cluster_authorized_operations) {
+    if (body->include_cluster_authorized_operations) {
         response.cluster_authorized_operations = access_cluster_operations(request);
     }
-    if (response.error_code == WIRE_ERROR_NONE &&
-        !describe_brokers(request, body.include_fenced_brokers, &response)) {
-        request_drop(request, "the response needs more memory than a request may have");
-        return;
+    if (response.error_code != WIRE_ERROR_NONE ||
+        describe_brokers(request, body->include_fenced_brokers, &response)) {
+        describe_cluster_respond(request, &response);
     }
-    struct wire_writer writer;
-    wire_writer_init(&writer, 512);
-    describe_cluster_response_encode(&response, request->version, &writer);
-    request_respond(request, &writer);
 }
 
-void api_describe_cluster(struct request *request)
+void api_describe_cluster(struct request *request, struct describe_cluster_request *body)
 {
-    first_metadata_await(request, describe_cluster_answer);
+    first_metadata_await(request, body, serve);
 }

@@ -13,7 +13,7 @@
 #include "base/map.h"
 #include "broker/access/access.h"
 #include "broker/api/api.h"
-#include "broker/api/config_alteration.h"
+#include "broker/api/config_resource.h"
 #include "broker/config/config_table.h"
 #include "broker/config/kafka_config_table.h"
 #include "broker/config/kafka_config_value.h"
@@ -27,7 +27,6 @@
 #include <stdio.h>
 #include <string.h>
 
-#define ANSWER_BYTES_MAX (256u * 1024 * 1024)
 #define VALUE_BYTES_MAX 1024
 #define RESOURCES_MAX 10000 /* of one request; the response has all configs of each */
 #define KEYS_MAX 1000       /* configs named for one resource; each is searched among all */
@@ -37,9 +36,8 @@ typedef struct describe_configs_response_describe_configs_resource_result descri
 
 struct description {
     struct request *request;
-    struct describe_configs_request body;
-    const struct describe_configs_request_describe_configs_resource *asked; /* the current one */
-    struct arena arena;
+    const struct describe_configs_request *body;
+    const struct describe_configs_request_describe_configs_resource *resource; /* the current one */
     bool is_complete; /* false: the arena is exhausted */
 };
 
@@ -47,21 +45,22 @@ struct description {
 
 static void *allocate(struct description *description, size_t count, size_t size)
 {
-    void *memory = arena_allocate_array(&description->arena, count, size);
+    void *memory = arena_allocate_array(&description->request->arena, count, size);
     description->is_complete = description->is_complete && memory != NULL;
     return memory;
 }
 
 /* Both null and an empty list ask for all configs. */
-static bool is_asked_for(const struct description *description, const char *name)
+static bool is_requested(const struct description *description, const char *name)
 {
-    const struct describe_configs_request_describe_configs_resource *asked = description->asked;
-    for (int32_t i = 0; i < asked->configuration_keys_count; i++) {
-        if (wire_string_equal(asked->configuration_keys[i], name)) {
+    const struct describe_configs_request_describe_configs_resource *resource =
+        description->resource;
+    for (int32_t i = 0; i < resource->configuration_keys_count; i++) {
+        if (wire_string_equal(resource->configuration_keys[i], name)) {
             return true;
         }
     }
-    return asked->configuration_keys_count <= 0;
+    return resource->configuration_keys_count <= 0;
 }
 
 /* The properties of a config that do not depend on the source of its value. */
@@ -77,17 +76,17 @@ static described_config *add_entry(struct description *description, described_re
 {
     described_config *entry = &result->configs[result->configs_count++];
     describe_configs_response_describe_configs_resource_result_init(entry);
-    entry->name = topic_place_string(traits->name);
+    entry->name = wire_string_from(traits->name);
     entry->config_type = (int8_t)traits->type;
     entry->read_only = traits->is_read_only;
     entry->documentation =
-        topic_place_string(description->body.include_documentation ? traits->documentation : NULL);
+        wire_string_from(description->body->include_documentation ? traits->documentation : NULL);
     return entry;
 }
 
 static void set_value(described_config *entry, const char *value, enum config_source source)
 {
-    entry->value = topic_place_string(value);
+    entry->value = wire_string_from(value);
     entry->config_source = (int8_t)source;
     entry->is_default = source == CONFIG_SOURCE_DEFAULT;
 }
@@ -95,7 +94,7 @@ static void set_value(described_config *entry, const char *value, enum config_so
 /* Returns false when the client asked for no synonyms, or when the arena is exhausted. */
 static bool begin_synonyms(struct description *description, described_config *entry, size_t max)
 {
-    if (!description->body.include_synonyms) {
+    if (!description->body->include_synonyms) {
         return false;
     }
     entry->synonyms = allocate(description, max, sizeof(*entry->synonyms));
@@ -108,8 +107,8 @@ static void add_synonym(described_config *entry, const char *name, const char *v
     struct describe_configs_response_describe_configs_synonym *synonym =
         &entry->synonyms[entry->synonyms_count++];
     describe_configs_response_describe_configs_synonym_init(synonym);
-    synonym->name = topic_place_string(name);
-    synonym->value = topic_place_string(value);
+    synonym->name = wire_string_from(name);
+    synonym->value = wire_string_from(value);
     synonym->source = (int8_t)source;
 }
 
@@ -163,7 +162,7 @@ static void describe_row(struct description *description, const struct topic_con
 static void describe_topic(struct description *description, described_resource *result)
 {
     enum wire_error error = WIRE_ERROR_NONE;
-    struct wire_string name = description->asked->resource_name;
+    struct wire_string name = description->resource->resource_name;
     const struct cluster_topic *topic =
         topic_place_by_name(description->request->shard, name, &error);
     if (topic == NULL) {
@@ -174,7 +173,7 @@ static void describe_topic(struct description *description, described_resource *
     result->configs = allocate(description, topic_config_row_count(), sizeof(*result->configs));
     for (size_t i = 0; description->is_complete && i < topic_config_row_count(); i++) {
         const struct topic_config_row *row = topic_config_row(i);
-        if (is_asked_for(description, row->name)) {
+        if (is_requested(description, row->name)) {
             describe_row(description, &topic->config, row, result);
         }
     }
@@ -285,19 +284,19 @@ static void describe_own(struct description *description, described_resource *re
     for (size_t i = 0; description->is_complete && i < config_row_count(); i++) {
         const struct config_row *row = config_row_at(i);
         const char *name = row->kafka_name[0] != '\0' ? row->kafka_name : row->name;
-        if (is_asked_for(description, name)) {
+        if (is_requested(description, name)) {
             describe_key(description, row, name, result);
         }
     }
     for (size_t i = 0; description->is_complete && i < topic_config_row_count(); i++) {
         const struct topic_config_row *row = topic_config_row(i);
-        if (row->broker_name[0] != '\0' && is_asked_for(description, row->broker_name)) {
+        if (row->broker_name[0] != '\0' && is_requested(description, row->broker_name)) {
             describe_row(description, NULL, row, result);
         }
     }
     for (size_t i = 0; description->is_complete && i < kafka_config_row_count(); i++) {
         const struct kafka_config_row *row = kafka_config_row(i);
-        if (is_asked_for(description, row->name)) {
+        if (is_requested(description, row->name)) {
             describe_kafka_row(description, row, result);
         }
     }
@@ -314,7 +313,7 @@ static void describe_all_brokers(struct description *description, described_reso
         const struct traits traits = {.name = override->row->broker_name,
                                       .type = described_type(override->row->type),
                                       .documentation = override->row->text};
-        if (!is_asked_for(description, traits.name)) {
+        if (!is_requested(description, traits.name)) {
             continue;
         }
         described_config *entry = add_entry(description, result, &traits);
@@ -331,13 +330,13 @@ static void describe_broker(struct description *description, described_resource 
     const struct broker_shard *shard = description->request->shard;
     char own_id[12];
     snprintf(own_id, sizeof(own_id), "%u", shard->broker_id);
-    if (description->asked->resource_name.length == 0) {
+    if (description->resource->resource_name.length == 0) {
         describe_all_brokers(description, result);
-    } else if (wire_string_equal(description->asked->resource_name, own_id)) {
+    } else if (wire_string_equal(description->resource->resource_name, own_id)) {
         describe_own(description, result);
     } else {
         result->error_code = WIRE_ERROR_INVALID_REQUEST;
-        result->error_message = topic_place_string(
+        result->error_message = wire_string_from(
             "A broker describes only its own configs: send the request to the named broker.");
     }
 }
@@ -384,7 +383,7 @@ static void describe_group(struct description *description, described_resource *
     const struct broker_shard *shard = description->request->shard;
     if (result->resource_name.length == 0) {
         result->error_code = WIRE_ERROR_INVALID_REQUEST;
-        result->error_message = topic_place_string("No group is named.");
+        result->error_message = wire_string_from("No group is named.");
         return;
     }
     if (!shard->metadata_is_loaded) {
@@ -396,7 +395,7 @@ static void describe_group(struct description *description, described_resource *
     result->configs = allocate(description, GROUP_CONFIG_KEYS, sizeof(*result->configs));
     for (enum group_config_key key = 0; description->is_complete && key < GROUP_CONFIG_KEYS;
          key++) {
-        if (is_asked_for(description, group_config_rows[key].name)) {
+        if (is_requested(description, group_config_rows[key].name)) {
             describe_group_key(description, config, key, result);
         }
     }
@@ -407,26 +406,25 @@ static void describe_group(struct description *description, described_resource *
 static void describe_resource(struct description *description, described_resource *result)
 {
     describe_configs_response_describe_configs_result_init(result);
-    result->resource_type = description->asked->resource_type;
-    result->resource_name = description->asked->resource_name;
-    enum wire_error denial = config_resource_check_right(
-        description->request, result->resource_type, result->resource_name);
+    result->resource_type = description->resource->resource_type;
+    result->resource_name = description->resource->resource_name;
+    enum wire_error denial = config_resource_authorize(description->request, result->resource_type,
+                                                       result->resource_name);
     if (denial != WIRE_ERROR_NONE) {
         result->error_code = (int16_t)denial;
-        result->error_message = topic_place_string(ACCESS_DENIAL_MESSAGE);
-    } else if (description->asked->configuration_keys_count > KEYS_MAX) {
+        result->error_message = wire_string_from(ACCESS_DENIAL_MESSAGE);
+    } else if (description->resource->configuration_keys_count > KEYS_MAX) {
         result->error_code = WIRE_ERROR_INVALID_REQUEST;
-        result->error_message = topic_place_string("The request names more configs than exist.");
-    } else if (description->asked->resource_type == CONFIG_RESOURCE_TOPIC) {
+        result->error_message = wire_string_from("The request names more configs than exist.");
+    } else if (description->resource->resource_type == CONFIG_RESOURCE_TOPIC) {
         describe_topic(description, result);
-    } else if (description->asked->resource_type == CONFIG_RESOURCE_BROKER) {
+    } else if (description->resource->resource_type == CONFIG_RESOURCE_BROKER) {
         describe_broker(description, result);
-    } else if (description->asked->resource_type == CONFIG_RESOURCE_GROUP) {
+    } else if (description->resource->resource_type == CONFIG_RESOURCE_GROUP) {
         describe_group(description, result);
     } else {
         result->error_code = WIRE_ERROR_INVALID_REQUEST;
-        result->error_message =
-            topic_place_string("Only topics (2), brokers (4) and groups (32) have configs.");
+        result->error_message = wire_string_from(CONFIG_RESOURCE_TYPE_MESSAGE);
     }
 }
 
@@ -434,57 +432,39 @@ static void describe_resource(struct description *description, described_resourc
  * once, because a broker has hundreds of configs. */
 static bool is_first(struct description *description, struct map *names)
 {
-    struct wire_string name = description->asked->resource_name;
+    struct wire_string name = description->resource->resource_name;
     size_t length = (size_t)name.length + 1;
     char *key = allocate(description, length, 1);
     if (key == NULL) {
         return false;
     }
-    key[0] = (char)description->asked->resource_type;
+    key[0] = (char)description->resource->resource_type;
     memcpy(key + 1, name.data, (size_t)name.length);
     return map_put_bytes(names, key, length, key) == NULL;
 }
 
-static void describe_configs_respond(struct description *description)
+void api_describe_configs(struct request *request, struct describe_configs_request *body)
 {
-    struct describe_configs_response response;
-    describe_configs_response_init(&response);
-    response.results =
-        allocate(description, (size_t)description->body.resources_count, sizeof(*response.results));
-    struct map names;
-    map_init(&names);
-    for (int32_t i = 0; description->is_complete && i < description->body.resources_count; i++) {
-        description->asked = &description->body.resources[i];
-        if (is_first(description, &names)) {
-            describe_resource(description, &response.results[response.results_count++]);
-        }
-    }
-    map_free(&names);
-    if (!description->is_complete) {
-        arena_free(&description->arena);
-        request_drop(description->request, "the response needs more memory than it may have");
-        return;
-    }
-    struct wire_writer writer;
-    wire_writer_init(&writer, 4096);
-    describe_configs_response_encode(&response, description->request->version, &writer);
-    arena_free(&description->arena);
-    request_respond(description->request, &writer);
-}
-
-void api_describe_configs(struct request *request)
-{
-    struct wire_cursor cursor = request_cursor(request);
-    struct description description = {.request = request, .is_complete = true};
-    if (!describe_configs_request_decode(&description.body, request->version, &cursor) ||
-        !request_body_ends(request, &cursor)) {
-        request_malformed(request, &cursor);
-        return;
-    }
-    if (description.body.resources_count > RESOURCES_MAX) {
+    if (body->resources_count > RESOURCES_MAX) {
         request_drop(request, "more than 10000 resources in one request");
         return;
     }
-    arena_init(&description.arena, ANSWER_BYTES_MAX);
-    describe_configs_respond(&description);
+    struct description description = {.request = request, .body = body, .is_complete = true};
+    struct describe_configs_response response = {0};
+    response.results =
+        allocate(&description, (size_t)body->resources_count, sizeof *response.results);
+    struct map names;
+    map_init(&names);
+    for (int32_t i = 0; description.is_complete && i < body->resources_count; i++) {
+        description.resource = &body->resources[i];
+        if (is_first(&description, &names)) {
+            describe_resource(&description, &response.results[response.results_count++]);
+        }
+    }
+    map_free(&names);
+    if (description.is_complete) {
+        describe_configs_respond(request, &response);
+    } else {
+        request_drop_over_budget(request);
+    }
 }

@@ -12,12 +12,9 @@
 #include "broker/access/access.h"
 #include "broker/api/api.h"
 #include "broker/controller/controller.h"
-#include "broker/route/topic_place.h"
 #include "broker/state/broker_shard.h"
 #include "io/loop.h"
 #include "wire/describe_quorum.h"
-
-#include <string.h>
 
 #define METADATA_TOPIC "__cluster_metadata"
 #define LISTENER_NAME "PEER"
@@ -62,32 +59,31 @@ static void add_states(struct quorum *quorum, bool voters)
     }
 }
 
-static void describe_partition(struct quorum *quorum, bool is_ours, described_partition *answer)
+static void describe_partition(struct quorum *quorum, bool is_ours, described_partition *result)
 {
     if (!is_ours) {
-        answer->error_code = WIRE_ERROR_UNKNOWN_TOPIC_OR_PARTITION;
-        answer->error_message =
-            topic_place_string("The quorum is that of " METADATA_TOPIC "-0, and no other.");
+        result->error_code = WIRE_ERROR_UNKNOWN_TOPIC_OR_PARTITION;
+        result->error_message =
+            wire_string_from("The quorum is that of " METADATA_TOPIC "-0, and no other.");
         return;
     }
-    answer->leader_id = (int32_t)quorum->view.leader;
-    answer->leader_epoch = (int32_t)quorum->view.term;
-    answer->high_watermark = (int64_t)quorum->view.commit_index;
-    answer->current_voters = quorum->states;
-    answer->current_voters_count = quorum->voter_count;
-    answer->observers = &quorum->states[quorum->voter_count];
-    answer->observers_count = quorum->learner_count;
+    result->leader_id = (int32_t)quorum->view.leader;
+    result->leader_epoch = (int32_t)quorum->view.term;
+    result->high_watermark = (int64_t)quorum->view.commit_index;
+    result->current_voters = quorum->states;
+    result->current_voters_count = quorum->voter_count;
+    result->observers = &quorum->states[quorum->voter_count];
+    result->observers_count = quorum->learner_count;
 }
 
 static void describe_topics(struct quorum *quorum, struct describe_quorum_response *response)
 {
     for (int32_t i = 0; i < response->topics_count; i++) {
         const described_topic *topic = &response->topics[i];
-        bool is_ours = topic->topic_name.length == (int32_t)strlen(METADATA_TOPIC) &&
-                       memcmp(topic->topic_name.data, METADATA_TOPIC, strlen(METADATA_TOPIC)) == 0;
+        bool is_ours = wire_string_equal(topic->topic_name, METADATA_TOPIC);
         for (int32_t j = 0; j < topic->partitions_count; j++) {
             described_partition *partition = &topic->partitions[j];
-            partition->error_message = topic_place_string(NULL);
+            partition->error_message = wire_string_from(NULL);
             describe_partition(quorum, is_ours && partition->partition_index == 0, partition);
         }
     }
@@ -114,8 +110,8 @@ static bool describe_nodes(const struct quorum *quorum, struct describe_quorum_r
         struct describe_quorum_response_node *node = &response->nodes[response->nodes_count++];
         describe_quorum_response_node_init(node);
         describe_quorum_response_listener_init(&listeners[i]);
-        listeners[i].name = topic_place_string(LISTENER_NAME);
-        listeners[i].host = topic_place_string(broker->peer_host);
+        listeners[i].name = wire_string_from(LISTENER_NAME);
+        listeners[i].host = wire_string_from(broker->peer_host);
         listeners[i].port = broker->peer_port;
         node->node_id = (int32_t)broker->id;
         node->listeners = &listeners[i];
@@ -128,12 +124,6 @@ static bool describe_quorum_describe(struct quorum *quorum,
                                      const struct describe_quorum_request *body,
                                      struct describe_quorum_response *response)
 {
-    quorum->request->arena.limit_bytes +=
-        (size_t)body->topics_count * (sizeof(described_topic) + 32) +
-        describe_quorum_request_partitions(body) * sizeof(described_partition) +
-        RAFT_MEMBERS_MAX * (sizeof(struct describe_quorum_response_node) +
-                            sizeof(struct describe_quorum_response_listener)) +
-        256;
     add_states(quorum, true);
     add_states(quorum, false);
     if (!describe_quorum_response_init_for(response, body, &quorum->request->arena)) {
@@ -143,34 +133,24 @@ static bool describe_quorum_describe(struct quorum *quorum,
     return describe_nodes(quorum, response);
 }
 
-void api_describe_quorum(struct request *request)
+void api_describe_quorum(struct request *request, struct describe_quorum_request *body)
 {
-    struct wire_cursor cursor = request_cursor(request);
-    struct describe_quorum_request body;
     struct describe_quorum_response response;
     struct quorum quorum = {.request = request};
-    if (!describe_quorum_request_decode(&body, request->version, &cursor) ||
-        !request_body_ends(request, &cursor)) {
-        request_malformed(request, &cursor);
-        return;
-    }
     describe_quorum_response_init(&response);
     enum wire_error denial = access_check_cluster(request);
     if (denial != WIRE_ERROR_NONE) {
         response.error_code = (int16_t)denial;
-        response.error_message = topic_place_string(ACCESS_DENIAL_MESSAGE);
+        response.error_message = wire_string_from(ACCESS_DENIAL_MESSAGE);
     } else if (!controller_view(request->shard, &quorum.view)) {
         response.error_code = WIRE_ERROR_NOT_LEADER_OR_FOLLOWER;
         response.error_message =
-            topic_place_string("The controller leader cannot be reached: try again.");
-    } else if (!describe_quorum_describe(&quorum, &body, &response)) {
-        request_drop(request, "the response needs more memory than a request may have");
+            wire_string_from("The controller leader cannot be reached: try again.");
+    } else if (!describe_quorum_describe(&quorum, body, &response)) {
+        request_drop_over_budget(request);
         return;
     } else {
-        response.error_message = topic_place_string(NULL);
+        response.error_message = wire_string_from(NULL);
     }
-    struct wire_writer writer;
-    wire_writer_init(&writer, 512);
-    describe_quorum_response_encode(&response, request->version, &writer);
-    request_respond(request, &writer);
+    describe_quorum_respond(request, &response);
 }

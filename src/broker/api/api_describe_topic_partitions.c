@@ -7,7 +7,7 @@
  */
 #include "broker/access/access.h"
 #include "broker/api/api.h"
-#include "broker/api/topic_picture.h"
+#include "broker/api/partition_status.h"
 #include "broker/route/topic_place.h"
 #include "broker/state/broker_shard.h"
 #include "wire/describe_topic_partitions.h"
@@ -15,15 +15,15 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define ANSWER_BYTES_MAX (256u * 1024 * 1024)
 #define PARTITIONS_A_PAGE_MAX 2000
-#define TOPICS_MAX 100000 /* limit for one request, because the event loop sorts them */
+
+typedef struct describe_topic_partitions_response_describe_topic_partitions_response_topic
+    described_topic;
 
 struct page {
     struct request *request;
-    struct describe_topic_partitions_request body;
+    struct describe_topic_partitions_request *body;
     struct describe_topic_partitions_response response;
-    struct arena arena;
     uint32_t partitions_left;
     bool is_complete; /* false: the arena is exhausted */
 };
@@ -35,7 +35,7 @@ static int compare_names(struct wire_string left, struct wire_string right)
     return order != 0 ? order : (left.length > right.length) - (left.length < right.length);
 }
 
-static int compare_asked(const void *left, const void *right)
+static int compare_requested(const void *left, const void *right)
 {
     return compare_names(
         ((const struct describe_topic_partitions_request_topic_request *)left)->name,
@@ -46,27 +46,18 @@ static int compare_asked(const void *left, const void *right)
 
 static void describe_partition(
     struct page *page, const struct cluster_partition *partition,
-    struct describe_topic_partitions_response_describe_topic_partitions_response_partition *answer)
+    struct describe_topic_partitions_response_describe_topic_partitions_response_partition *result)
 {
-    struct partition_picture picture;
-    if (!partition_picture_take(page->request->shard, partition, &page->arena, &picture)) {
+    struct partition_status status;
+    if (!partition_status_for(page->request, partition, &status)) {
         page->is_complete = false;
         return;
     }
-    partition_picture_fit_listener(&picture, page->request);
-    answer->error_code = (int16_t)picture.error;
-    answer->leader_id = picture.leader;
-    answer->leader_epoch = picture.leader_epoch;
-    answer->replica_nodes = picture.replicas;
-    answer->replica_nodes_count = picture.replica_count;
-    answer->isr_nodes = picture.in_sync;
-    answer->isr_nodes_count = picture.in_sync_count;
-    answer->offline_replicas = picture.offline;
-    answer->offline_replicas_count = picture.offline_count;
+    partition_status_put(result, &status);
     /* Raft has no such replicas.  The protocol allows null, but Kafka's Java admin client fails on
      * it. */
-    answer->eligible_leader_replicas_count = 0;
-    answer->last_known_elr_count = 0;
+    result->eligible_leader_replicas_count = 0;
+    result->last_known_elr_count = 0;
 }
 
 static void set_cursor(struct page *page, struct wire_string topic, uint32_t partition)
@@ -84,26 +75,26 @@ static void describe_topic(struct page *page, const struct cluster_topic *topic,
         set_cursor(page, name, first);
         return;
     }
-    struct describe_topic_partitions_response_describe_topic_partitions_response_topic *answer =
-        &page->response.topics[page->response.topics_count++];
-    describe_topic_partitions_response_describe_topic_partitions_response_topic_init(answer);
-    answer->name = name;
-    answer->topic_id = topic->id;
-    answer->is_internal = topic->is_internal;
-    answer->topic_authorized_operations = access_topic_operations(page->request, name);
+    described_topic *result = &page->response.topics[page->response.topics_count++];
+    describe_topic_partitions_response_describe_topic_partitions_response_topic_init(result);
+    result->name = name;
+    result->topic_id = topic->id;
+    result->is_internal = topic->is_internal;
+    result->topic_authorized_operations = access_topic_operations(page->request, name);
 
     uint32_t count = first < topic->partition_count ? topic->partition_count - first : 0;
     bool is_cut = count > page->partitions_left;
     count = is_cut ? page->partitions_left : count;
-    answer->partitions = arena_allocate_array(&page->arena, count, sizeof(*answer->partitions));
-    page->is_complete = page->is_complete && answer->partitions != NULL;
+    result->partitions =
+        arena_allocate_array(&page->request->arena, count, sizeof(*result->partitions));
+    page->is_complete = page->is_complete && result->partitions != NULL;
     for (uint32_t i = 0; page->is_complete && i < count; i++) {
         describe_topic_partitions_response_describe_topic_partitions_response_partition_init(
-            &answer->partitions[i]);
-        answer->partitions[i].partition_index = (int32_t)(first + i);
-        describe_partition(page, &topic->partitions[first + i], &answer->partitions[i]);
+            &result->partitions[i]);
+        result->partitions[i].partition_index = (int32_t)(first + i);
+        describe_partition(page, &topic->partitions[first + i], &result->partitions[i]);
     }
-    answer->partitions_count = (int32_t)count;
+    result->partitions_count = (int32_t)count;
     page->partitions_left -= count;
     if (is_cut) {
         set_cursor(page, name, first + count);
@@ -112,17 +103,16 @@ static void describe_topic(struct page *page, const struct cluster_topic *topic,
 
 static void describe_unknown(struct page *page, struct wire_string name, enum wire_error error)
 {
-    struct describe_topic_partitions_response_describe_topic_partitions_response_topic *answer =
-        &page->response.topics[page->response.topics_count++];
-    describe_topic_partitions_response_describe_topic_partitions_response_topic_init(answer);
+    described_topic *result = &page->response.topics[page->response.topics_count++];
+    describe_topic_partitions_response_describe_topic_partitions_response_topic_init(result);
     bool is_good = cluster_topic_name_error(name.data, (size_t)name.length) == NULL;
-    answer->name = name;
+    result->name = name;
     if (error == WIRE_ERROR_TOPIC_AUTHORIZATION_FAILED) {
-        answer->error_code = (int16_t)error;
+        result->error_code = (int16_t)error;
         return;
     }
-    answer->error_code = (int16_t)(is_good ? error : WIRE_ERROR_INVALID_TOPIC_EXCEPTION);
-    answer->topic_authorized_operations = access_topic_operations(page->request, name);
+    result->error_code = (int16_t)(is_good ? error : WIRE_ERROR_INVALID_TOPIC_EXCEPTION);
+    result->topic_authorized_operations = access_topic_operations(page->request, name);
 }
 
 /* ---- The page ---- */
@@ -131,23 +121,23 @@ static void describe_unknown(struct page *page, struct wire_string name, enum wi
  * cursor. */
 static int64_t first_partition(const struct page *page, struct wire_string name)
 {
-    if (!page->body.cursor_present) {
+    if (!page->body->cursor_present) {
         return 0;
     }
-    int order = compare_names(name, page->body.cursor.topic_name);
+    int order = compare_names(name, page->body->cursor.topic_name);
     if (order != 0) {
         return order < 0 ? -1 : 0;
     }
-    return page->body.cursor.partition_index < 0 ? 0 : page->body.cursor.partition_index;
+    return page->body->cursor.partition_index < 0 ? 0 : page->body->cursor.partition_index;
 }
 
-static void describe_asked(struct page *page)
+static void describe_requested(struct page *page)
 {
-    qsort(page->body.topics, (size_t)page->body.topics_count, sizeof(*page->body.topics),
-          compare_asked);
-    for (int32_t i = 0; page->is_complete && i < page->body.topics_count; i++) {
-        struct wire_string name = page->body.topics[i].name;
-        bool is_copy = i > 0 && compare_names(name, page->body.topics[i - 1].name) == 0;
+    qsort(page->body->topics, (size_t)page->body->topics_count, sizeof(*page->body->topics),
+          compare_requested);
+    for (int32_t i = 0; page->is_complete && i < page->body->topics_count; i++) {
+        struct wire_string name = page->body->topics[i].name;
+        bool is_copy = i > 0 && compare_names(name, page->body->topics[i - 1].name) == 0;
         int64_t first = first_partition(page, name);
         if (is_copy || first < 0 || page->response.next_cursor_present) {
             continue;
@@ -176,49 +166,29 @@ static void describe_all(struct page *page)
     }
 }
 
-static void topic_partitions_respond(struct page *page)
+void api_describe_topic_partitions(struct request *request,
+                                   struct describe_topic_partitions_request *body)
 {
-    size_t count = page->body.topics_count > 0
-                       ? (size_t)page->body.topics_count
-                       : cluster_topic_count(page->request->shard->metadata);
-    describe_topic_partitions_response_init(&page->response);
-    page->response.topics =
-        arena_allocate_array(&page->arena, count, sizeof(*page->response.topics));
-    page->is_complete = page->response.topics != NULL;
-    if (page->body.topics_count > 0) {
-        describe_asked(page);
-    } else {
-        describe_all(page);
-    }
-    if (!page->is_complete) {
-        arena_free(&page->arena);
-        request_drop(page->request, "the response needs more memory than it may have");
-        return;
-    }
-    struct wire_writer writer;
-    wire_writer_init(&writer, 1024);
-    describe_topic_partitions_response_encode(&page->response, page->request->version, &writer);
-    arena_free(&page->arena);
-    request_respond(page->request, &writer);
-}
-
-void api_describe_topic_partitions(struct request *request)
-{
-    struct wire_cursor cursor = request_cursor(request);
-    struct page page = {.request = request};
-    if (!describe_topic_partitions_request_decode(&page.body, request->version, &cursor) ||
-        !request_body_ends(request, &cursor)) {
-        request_malformed(request, &cursor);
-        return;
-    }
-    if (page.body.topics_count > TOPICS_MAX) {
-        request_drop(request, "more topics than a request may name");
-        return;
-    }
-    int32_t limit = page.body.response_partition_limit;
+    struct page page = {.request = request, .body = body, .is_complete = true};
+    int32_t limit = body->response_partition_limit;
     page.partitions_left = limit < 1                       ? 1
                            : limit > PARTITIONS_A_PAGE_MAX ? PARTITIONS_A_PAGE_MAX
                                                            : (uint32_t)limit;
-    arena_init(&page.arena, ANSWER_BYTES_MAX);
-    topic_partitions_respond(&page);
+    size_t count = body->topics_count > 0 ? (size_t)body->topics_count
+                                          : cluster_topic_count(request->shard->metadata);
+    describe_topic_partitions_response_init(&page.response);
+    page.response.topics = request_allocate(request, count, sizeof *page.response.topics);
+    if (page.response.topics == NULL) {
+        return;
+    }
+    if (body->topics_count > 0) {
+        describe_requested(&page);
+    } else {
+        describe_all(&page);
+    }
+    if (page.is_complete) {
+        describe_topic_partitions_respond(request, &page.response);
+    } else {
+        request_drop_over_budget(request);
+    }
 }

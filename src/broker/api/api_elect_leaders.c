@@ -9,11 +9,11 @@
  *
  * Locality: shard 0.
  */
+#include "base/map.h"
 #include "broker/access/access.h"
 #include "broker/api/api.h"
 #include "broker/api/audit.h"
 #include "broker/controller/controller.h"
-#include "broker/partition/partition_scatter.h"
 #include "broker/peer/live_brokers.h"
 #include "broker/reconcile/leader_transfer.h"
 #include "broker/route/delayed_operation.h"
@@ -21,12 +21,10 @@
 #include "broker/state/broker_shard.h"
 #include "wire/elect_leaders.h"
 
-#include <string.h>
-
 #define ELECTION_PREFERRED 0
 #define ELECTION_UNCLEAN 1
 
-#define ASK_AGAIN_NS 250000000ull
+#define RETRY_NS 250000000ull
 #define WAIT_MS_MAX 60000
 
 typedef struct elect_leaders_response_replica_election_result elected_topic;
@@ -36,33 +34,24 @@ typedef struct elect_leaders_response_partition_result elected_partition;
 struct election {
     uint64_t group_id;
     uint32_t preferred;
+    bool is_duplicate; /* an earlier election of the request asks for the same transfer */
     elected_partition *result;
 };
 
 struct election_work {
     struct request *request;
-    struct elect_leaders_request body;
+    const struct elect_leaders_request *body;
     struct elect_leaders_response response;
     struct election *waiting;
     uint32_t waiting_count;
     struct delayed_operation condition;
-    struct io_timer ask_again;
+    struct io_timer retry;
 };
 
 static void decide(elected_partition *result, enum wire_error error, const char *message)
 {
     result->error_code = (int16_t)error;
-    result->error_message = topic_place_string(message);
-}
-
-/* ---- The answer ---- */
-
-static void elect_leaders_respond(struct election_work *work)
-{
-    struct wire_writer writer;
-    wire_writer_init(&writer, 256);
-    elect_leaders_response_encode(&work->response, work->request->version, &writer);
-    request_respond(work->request, &writer);
+    result->error_message = wire_string_from(message);
 }
 
 /* ---- Waiting ---- */
@@ -81,7 +70,7 @@ static void elect_leaders_waited(struct delayed_operation *condition, bool in_ti
 {
     struct election_work *work = container_of(condition, struct election_work, condition);
     (void)in_time;
-    io_timer_stop(work->request->shard->loop, &work->ask_again);
+    io_timer_stop(work->request->shard->loop, &work->retry);
     for (uint32_t i = 0; i < work->waiting_count; i++) {
         if (decide_if_elected(work, &work->waiting[i])) {
             continue;
@@ -94,7 +83,7 @@ static void elect_leaders_waited(struct delayed_operation *condition, bool in_ti
                    "The leader did not transfer leadership to the preferred leader in time.");
         }
     }
-    elect_leaders_respond(work);
+    elect_leaders_respond(work->request, &work->response);
 }
 
 /* Looks at the last elections alone, because this runs in every turn. */
@@ -109,7 +98,7 @@ static bool is_over(struct delayed_operation *condition)
 }
 
 /* Returns false, with the partition decided, when no transfer is possible. */
-static bool ask(struct broker_shard *shard, const struct election *election)
+static bool request_transfer(struct broker_shard *shard, const struct election *election)
 {
     const struct cluster_topic *topic = NULL;
     uint32_t number = 0;
@@ -124,29 +113,30 @@ static bool ask(struct broker_shard *shard, const struct election *election)
         return false;
     }
     struct topic_place_leader leader = topic_place_leader(shard, election->group_id);
-    if (leader.id > 0 && leader.id != (int32_t)election->preferred) {
+    if (!election->is_duplicate && leader.id > 0 && leader.id != (int32_t)election->preferred) {
         leader_transfer_request(shard, election->group_id, (uint32_t)leader.id,
                                 election->preferred);
     }
     return true;
 }
 
-static void ask_all(struct election_work *work)
+static void request_transfers(struct election_work *work)
 {
     struct broker_shard *shard = work->request->shard;
     uint32_t count = 0;
     for (uint32_t i = 0; i < work->waiting_count; i++) {
-        if (!decide_if_elected(work, &work->waiting[i]) && ask(shard, &work->waiting[i])) {
+        if (!decide_if_elected(work, &work->waiting[i]) &&
+            request_transfer(shard, &work->waiting[i])) {
             work->waiting[count++] = work->waiting[i];
         }
     }
     work->waiting_count = count;
-    io_timer_start(shard->loop, &work->ask_again, io_now_ns(shard->loop) + ASK_AGAIN_NS);
+    io_timer_start(shard->loop, &work->retry, io_now_ns(shard->loop) + RETRY_NS);
 }
 
-static void ask_again_due(struct io_timer *timer)
+static void retry_due(struct io_timer *timer)
 {
-    ask_all(container_of(timer, struct election_work, ask_again));
+    request_transfers(container_of(timer, struct election_work, retry));
 }
 
 /* Writes one line, because a request may name all partitions of the cluster. */
@@ -165,10 +155,16 @@ static void audit_elections(const struct election_work *work)
 static void wait_for_leaders(struct election_work *work)
 {
     struct broker_shard *shard = work->request->shard;
-    int32_t wait_ms = work->body.timeout_ms < WAIT_MS_MAX ? work->body.timeout_ms : WAIT_MS_MAX;
+    int32_t wait_ms = work->body->timeout_ms < WAIT_MS_MAX ? work->body->timeout_ms : WAIT_MS_MAX;
     uint64_t wait_ns = wait_ms > 0 ? (uint64_t)wait_ms * 1000000u : 0;
-    io_timer_init(&work->ask_again, ask_again_due);
-    ask_all(work);
+    struct map seen;
+    map_init(&seen);
+    for (uint32_t i = 0; i < work->waiting_count; i++) {
+        work->waiting[i].is_duplicate = map_put(&seen, work->waiting[i].group_id, work) != NULL;
+    }
+    map_free(&seen);
+    io_timer_init(&work->retry, retry_due);
+    request_transfers(work);
     work->condition.holds = is_over;
     work->condition.done = elect_leaders_waited;
     delayed_operation_start(shard, &work->condition, io_now_ns(shard->loop) + wait_ns);
@@ -193,7 +189,7 @@ static void begin(struct election_work *work, const struct cluster_topic *topic,
     int32_t leader = topic_place_leader(shard, group_id).id;
     uint32_t preferred = cluster_partition_preferred_leader(&topic->partitions[number]);
     const struct cluster_broker *broker = cluster_broker_find(shard->metadata, preferred);
-    if (work->body.election_type == ELECTION_UNCLEAN) {
+    if (work->body->election_type == ELECTION_UNCLEAN) {
         enum wire_error error = leader >= 0 ? WIRE_ERROR_ELECTION_NOT_NEEDED
                                             : WIRE_ERROR_ELIGIBLE_LEADERS_NOT_AVAILABLE;
         decide(result, error,
@@ -212,15 +208,10 @@ static void begin(struct election_work *work, const struct cluster_topic *topic,
     }
 }
 
-/* Allocates memory for this many topics and partitions.  Returns false when there are too many. */
-static bool make_room(struct election_work *work, size_t topics, size_t partitions)
+/* Returns false when the request's budget is used up, as do the next functions. */
+static bool allocate(struct election_work *work, size_t topics, size_t partitions)
 {
     struct arena *arena = &work->request->arena;
-    if (partitions > SCATTER_ITEMS_MAX) {
-        return false;
-    }
-    arena->limit_bytes += topics * (sizeof(elected_topic) + 64 + CLUSTER_TOPIC_NAME_BYTES_MAX) +
-                          partitions * (sizeof(elected_partition) + sizeof(struct election)) + 128;
     work->response.replica_election_results =
         arena_allocate_array(arena, topics, sizeof(elected_topic));
     work->waiting = arena_allocate_array(arena, partitions, sizeof(*work->waiting));
@@ -242,34 +233,39 @@ static elected_topic *add_topic(struct election_work *work, struct wire_string n
     return result;
 }
 
-static bool begin_asked(struct election_work *work)
+/* Gives each partition the refusal of the whole request too, because version 0 has no other place
+ * for it. */
+static bool begin_requested(struct election_work *work, enum wire_error refusal)
 {
     size_t partitions = 0;
-    for (int32_t i = 0; i < work->body.topic_partitions_count; i++) {
-        partitions += (size_t)work->body.topic_partitions[i].partitions_count;
+    for (int32_t i = 0; i < work->body->topic_partitions_count; i++) {
+        partitions += (size_t)work->body->topic_partitions[i].partitions_count;
     }
-    if (!make_room(work, (size_t)work->body.topic_partitions_count, partitions)) {
+    if (!allocate(work, (size_t)work->body->topic_partitions_count, partitions)) {
         return false;
     }
-    for (int32_t i = 0; i < work->body.topic_partitions_count; i++) {
-        const struct elect_leaders_request_topic_partitions *asked =
-            &work->body.topic_partitions[i];
-        enum wire_error error = WIRE_ERROR_NONE;
+    for (int32_t i = 0; i < work->body->topic_partitions_count; i++) {
+        const struct elect_leaders_request_topic_partitions *requested =
+            &work->body->topic_partitions[i];
+        enum wire_error error = refusal;
         const struct cluster_topic *topic =
-            topic_place_by_name(work->request->shard, asked->topic, &error);
-        elected_topic *result = add_topic(work, asked->topic, (size_t)asked->partitions_count);
+            error == WIRE_ERROR_NONE
+                ? topic_place_by_name(work->request->shard, requested->topic, &error)
+                : NULL;
+        elected_topic *result =
+            add_topic(work, requested->topic, (size_t)requested->partitions_count);
         if (result == NULL) {
             return false;
         }
-        result->partition_result_count = asked->partitions_count;
-        for (int32_t j = 0; j < asked->partitions_count; j++) {
+        result->partition_result_count = requested->partitions_count;
+        for (int32_t j = 0; j < requested->partitions_count; j++) {
             elected_partition *partition = &result->partition_result[j];
             if (topic != NULL) {
-                begin(work, topic, asked->partitions[j], partition);
+                begin(work, topic, requested->partitions[j], partition);
                 continue;
             }
             elect_leaders_response_partition_result_init(partition);
-            partition->partition_id = asked->partitions[j];
+            partition->partition_id = requested->partitions[j];
             decide(partition, error, wire_error_text(error));
         }
     }
@@ -287,20 +283,17 @@ static bool begin_all(struct election_work *work)
     while ((topic = cluster_topic_next(metadata, &position)) != NULL) {
         partitions += topic->partition_count;
     }
-    if (!make_room(work, cluster_topic_count(metadata), partitions)) {
+    if (!allocate(work, cluster_topic_count(metadata), partitions)) {
         return false;
     }
     position = 0;
     while ((topic = cluster_topic_next(metadata, &position)) != NULL) {
-        char *name = arena_allocate(&work->request->arena, topic->name_length);
+        const char *name = arena_copy_text(&work->request->arena, topic->name);
         elected_topic *result =
-            name == NULL ? NULL
-                         : add_topic(work, (struct wire_string){name, (int32_t)topic->name_length},
-                                     topic->partition_count);
+            name == NULL ? NULL : add_topic(work, wire_string_from(name), topic->partition_count);
         if (result == NULL) {
             return false;
         }
-        memcpy(name, topic->name, topic->name_length);
         for (uint32_t i = 0; i < topic->partition_count; i++) {
             elected_partition *partition =
                 &result->partition_result[result->partition_result_count];
@@ -313,52 +306,36 @@ static bool begin_all(struct election_work *work)
     return true;
 }
 
-/* Gives each partition the error of the whole request too, because version 0 has no other place for
- * it. */
-static void elect_leaders_refuse(struct election_work *work, enum wire_error error)
+static enum wire_error refusal_of(const struct request *request, int8_t election_type)
 {
-    work->response.error_code = (int16_t)error;
-    work->response.replica_election_results_count = 0;
-    bool good = true;
-    if (work->body.topic_partitions_count > 0) {
-        good = begin_asked(work);
-        for (int32_t i = 0; i < work->response.replica_election_results_count; i++) {
-            const elected_topic *topic = &work->response.replica_election_results[i];
-            for (int32_t j = 0; j < topic->partition_result_count; j++) {
-                decide(&topic->partition_result[j], error, wire_error_text(error));
-            }
-        }
-    }
-    if (good) {
-        elect_leaders_respond(work);
-    } else {
-        request_drop(work->request, "more partitions than a request may name");
-    }
-}
-
-void api_elect_leaders(struct request *request)
-{
-    struct wire_cursor cursor = request_cursor(request);
-    struct election_work *work = arena_allocate(&request->arena, sizeof(*work));
-    if (work == NULL || !elect_leaders_request_decode(&work->body, request->version, &cursor) ||
-        !request_body_ends(request, &cursor)) {
-        request_malformed(request, &cursor);
-        return;
-    }
-    work->request = request;
-    elect_leaders_response_init(&work->response);
     enum wire_error denial = access_check_cluster(request);
     if (denial != WIRE_ERROR_NONE) {
-        elect_leaders_refuse(work, denial);
-    } else if (request->shard->controller == NULL || !controller_is_leader(request->shard)) {
-        elect_leaders_refuse(work, WIRE_ERROR_NOT_CONTROLLER);
-    } else if (work->body.election_type != ELECTION_PREFERRED &&
-               work->body.election_type != ELECTION_UNCLEAN) {
-        elect_leaders_refuse(work, WIRE_ERROR_INVALID_REQUEST);
-    } else if (work->body.topic_partitions_count < 0 ? !begin_all(work) : !begin_asked(work)) {
-        request_drop(request, "more partitions than a request may name");
+        return denial;
+    }
+    if (!controller_is_leader(request->shard)) {
+        return WIRE_ERROR_NOT_CONTROLLER;
+    }
+    return election_type == ELECTION_PREFERRED || election_type == ELECTION_UNCLEAN
+               ? WIRE_ERROR_NONE
+               : WIRE_ERROR_INVALID_REQUEST;
+}
+
+void api_elect_leaders(struct request *request, struct elect_leaders_request *body)
+{
+    struct election_work *work = request_allocate(request, 1, sizeof *work);
+    if (work == NULL) {
+        return;
+    }
+    enum wire_error refusal = refusal_of(request, body->election_type);
+    work->request = request;
+    work->body = body;
+    work->response.error_code = (int16_t)refusal;
+    bool fits = body->topic_partitions_count >= 0 ? begin_requested(work, refusal)
+                                                  : refusal != WIRE_ERROR_NONE || begin_all(work);
+    if (!fits) {
+        request_drop_over_budget(request);
     } else if (work->waiting_count == 0) {
-        elect_leaders_respond(work);
+        elect_leaders_respond(request, &work->response);
     } else {
         audit_elections(work);
         wait_for_leaders(work);

@@ -10,10 +10,9 @@
  *
  * Locality: shard 0.
  */
-#include "base/memory.h"
 #include "base/trace.h"
 #include "broker/api/api.h"
-#include "broker/controller/controller.h"
+#include "broker/controller/metadata_write.h"
 #include "broker/peer/live_brokers.h"
 #include "broker/route/leader_table.h"
 #include "broker/state/broker_shard.h"
@@ -23,71 +22,7 @@
 
 #define NAMED_MAX 100 /* limit for the partitions without a copy whose topics the log names */
 
-struct giving_up {
-    struct request *request;
-    uint32_t records; /* number of records being committed, plus one for the handler */
-    enum wire_error error;
-    uint32_t partitions_gone;
-};
-
-static void give_up_directories_respond(struct request *request, enum wire_error error,
-                                        uint32_t partitions_gone)
-{
-    struct give_up_directories_response response;
-    struct wire_writer body;
-    give_up_directories_response_init(&response);
-    response.error_code = (int16_t)error;
-    response.partitions_gone = (int32_t)partitions_gone;
-    wire_writer_init(&body, 16);
-    give_up_directories_response_encode(&response, request->version, &body);
-    request_respond(request, &body);
-}
-
-static void one_less(struct giving_up *giving_up)
-{
-    if (--giving_up->records == 0) {
-        give_up_directories_respond(giving_up->request, giving_up->error,
-                                    giving_up->partitions_gone);
-        memory_free(giving_up);
-    }
-}
-
-static void give_up_directories_recorded(void *context, enum wire_error error,
-                                         const struct cluster_change *change)
-{
-    struct giving_up *giving_up = context;
-    (void)change;
-    /* The record was refused when it was applied: the broker has registered with another directory
-     * since. */
-    if (error != WIRE_ERROR_NONE && error != WIRE_ERROR_INVALID_REQUEST) {
-        giving_up->error = error;
-    }
-    one_less(giving_up);
-}
-
-static void give_up(struct giving_up *giving_up, uint32_t broker_id)
-{
-    struct broker_shard *shard = giving_up->request->shard;
-    struct wire_writer record;
-    struct cluster_problem problem;
-    if (broker_is_live(shard, broker_id)) {
-        return;
-    }
-    wire_writer_init(&record, 64);
-    cluster_plan_give_up_directory(shard->metadata, broker_id, &record, &problem);
-    if (problem.error != WIRE_ERROR_NONE) {
-        wire_writer_free(&record);
-        trace_info("No data directory to give up: %s", problem.message);
-        return;
-    }
-    trace_warn("The data directory of broker %" PRIu32
-               " is given up for lost, and refused from now on",
-               broker_id);
-    giving_up->records++;
-    controller_propose(shard, &record, give_up_directories_recorded, giving_up);
-}
-
-/* ---- What no broker has a copy of ---- */
+/* ---- Partitions without a copy ---- */
 
 static bool is_among(const struct give_up_directories_request *lost, uint32_t broker_id)
 {
@@ -133,25 +68,48 @@ static uint32_t count_gone(const struct broker_shard *shard,
     return count;
 }
 
-void api_give_up_directories(struct request *request)
+/* ---- The write ---- */
+
+static void plan_give_up(struct metadata_write *write, uint32_t item, struct metadata_plan *plan)
 {
-    struct give_up_directories_request message;
-    struct wire_cursor cursor = request_cursor(request);
-    if (!give_up_directories_request_decode(&message, request->version, &cursor) ||
-        !request_body_ends(request, &cursor)) {
-        request_malformed(request, &cursor);
+    const struct give_up_directories_request *body = write->body;
+    const struct broker_shard *shard = write->request->shard;
+    uint32_t broker_id = body->broker_ids[item];
+    struct cluster_problem problem; /* no error for the sender */
+    if (broker_is_live(shard, broker_id)) {
         return;
     }
-    if (!controller_is_leader(request->shard)) {
-        give_up_directories_respond(request, WIRE_ERROR_NOT_CONTROLLER, 0);
+    cluster_plan_give_up_directory(shard->metadata, broker_id, &plan->record, &problem);
+    if (problem.error != WIRE_ERROR_NONE) {
+        trace_info("No data directory to give up: %s", problem.message);
         return;
     }
-    struct giving_up *giving_up = memory_allocate_zeroed(sizeof *giving_up);
-    giving_up->request = request;
-    giving_up->records = 1;
-    giving_up->partitions_gone = count_gone(request->shard, &message);
-    for (int32_t i = 0; i < message.broker_ids_count; i++) {
-        give_up(giving_up, message.broker_ids[i]);
+    trace_warn("The data directory of broker %" PRIu32
+               " is given up for lost, and refused from now on",
+               broker_id);
+}
+
+static void respond(struct metadata_write *write)
+{
+    struct give_up_directories_response response = {.error_code = (int16_t)write->refusal.error};
+    for (uint32_t i = 0; i < write->count; i++) {
+        /* INVALID_REQUEST: the broker has registered with another directory since the plan. */
+        enum wire_error error = write->results[i].error;
+        if (error != WIRE_ERROR_NONE && error != WIRE_ERROR_INVALID_REQUEST) {
+            response.error_code = (int16_t)error;
+        }
     }
-    one_less(giving_up);
+    if (write->refusal.error == WIRE_ERROR_NONE) {
+        response.partitions_gone = (int32_t)count_gone(write->request->shard, write->body);
+    }
+    give_up_directories_respond(write->request, &response);
+}
+
+void api_give_up_directories(struct request *request, struct give_up_directories_request *body)
+{
+    static const struct metadata_write_type type = {.plan = plan_give_up, .respond = respond};
+    struct metadata_write *write = metadata_write_new(&type, request, body, body->broker_ids_count);
+    if (write != NULL) {
+        metadata_write_run(write);
+    }
 }

@@ -9,7 +9,7 @@
  */
 #include "broker/access/access.h"
 #include "broker/api/api.h"
-#include "broker/api/config_alteration.h"
+#include "broker/api/config_resource.h"
 #include "broker/peer/live_brokers.h"
 #include "broker/route/topic_place.h"
 #include "broker/state/broker_shard.h"
@@ -70,7 +70,7 @@ static void put_topics(const struct broker_shard *shard,
     size_t position = 0;
     const struct cluster_topic *topic;
     while ((topic = cluster_topic_next(shard->metadata, &position)) != NULL) {
-        put(response, topic_place_string(topic->name), CONFIG_RESOURCE_TOPIC);
+        put(response, wire_string_from(topic->name), CONFIG_RESOURCE_TOPIC);
     }
 }
 
@@ -98,7 +98,7 @@ static bool put_brokers(const struct broker_shard *shard, struct arena *arena,
             return false;
         }
         snprintf(name, BROKER_ID_TEXT_SIZE, "%u", (unsigned)broker->id);
-        put(response, topic_place_string(name), CONFIG_RESOURCE_BROKER);
+        put(response, wire_string_from(name), CONFIG_RESOURCE_BROKER);
     }
     return true;
 }
@@ -111,8 +111,6 @@ static bool list(struct request *request, const struct wanted_types *wanted,
     size_t topics = wanted->topics ? cluster_topic_count(shard->metadata) : 0;
     size_t brokers = wanted->brokers ? cluster_broker_count(shard->metadata) : 0;
     size_t groups = wanted->groups ? cluster_group_config_count(shard->metadata) : 0;
-    arena->limit_bytes += (topics + brokers + groups) * sizeof(listed_resource) +
-                          brokers * (BROKER_ID_TEXT_SIZE + sizeof(uint64_t)) + 16;
     response->config_resources =
         arena_allocate_array(arena, topics + brokers + groups, sizeof(listed_resource));
     if (response->config_resources == NULL) {
@@ -127,21 +125,14 @@ static bool list(struct request *request, const struct wanted_types *wanted,
     return !wanted->brokers || put_brokers(shard, arena, response);
 }
 
-void api_list_config_resources(struct request *request)
+void api_list_config_resources(struct request *request, struct list_config_resources_request *body)
 {
-    struct wire_cursor cursor = request_cursor(request);
-    struct list_config_resources_request body;
-    if (!list_config_resources_request_decode(&body, request->version, &cursor) ||
-        !request_body_ends(request, &cursor)) {
-        request_malformed(request, &cursor);
-        return;
-    }
     struct wanted_types wanted = {0};
     struct list_config_resources_response response;
     list_config_resources_response_init(&response);
     enum wire_error error = access_check_cluster(request);
     if (error == WIRE_ERROR_NONE) {
-        error = read_types(&body, request->version, &wanted);
+        error = read_types(body, request->version, &wanted);
     }
     bool is_needed = wanted.topics || wanted.brokers || wanted.groups;
     if (error == WIRE_ERROR_NONE && is_needed && !request->shard->metadata_is_loaded) {
@@ -149,11 +140,8 @@ void api_list_config_resources(struct request *request)
     }
     response.error_code = (int16_t)error;
     if (error == WIRE_ERROR_NONE && !list(request, &wanted, &response)) {
-        request_drop(request, "the response needs more memory than a request may have");
+        request_drop_over_budget(request);
         return;
     }
-    struct wire_writer writer;
-    wire_writer_init(&writer, 512);
-    list_config_resources_response_encode(&response, request->version, &writer);
-    request_respond(request, &writer);
+    list_config_resources_respond(request, &response);
 }

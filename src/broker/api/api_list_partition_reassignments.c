@@ -10,7 +10,7 @@
  */
 #include "broker/access/access.h"
 #include "broker/api/api.h"
-#include "broker/controller/proposal_line.h"
+#include "broker/controller/controller.h"
 #include "broker/route/topic_place.h"
 #include "broker/state/broker_shard.h"
 #include "wire/list_partition_reassignments.h"
@@ -23,7 +23,6 @@ static bool list_partition(struct arena *arena, const struct cluster_partition *
                            uint32_t number, listed_partition *listed)
 {
     uint32_t count = partition->replica_count;
-    arena->limit_bytes += 3 * (size_t)count * sizeof(int32_t) + 64;
     int32_t *ids = arena_allocate_array(arena, 3 * (size_t)count, sizeof(int32_t));
     if (ids == NULL) {
         return false;
@@ -64,7 +63,6 @@ static bool list_topic(struct arena *arena, const struct cluster_topic *topic,
     if (moving == 0) {
         return true;
     }
-    arena->limit_bytes += moving * sizeof(*listed->partitions) + 64;
     list_partition_reassignments_response_ongoing_topic_reassignment_init(listed);
     listed->name = (struct wire_string){topic->name, (int32_t)topic->name_length};
     listed->partitions = arena_allocate_array(arena, moving, sizeof(*listed->partitions));
@@ -86,29 +84,25 @@ static bool list_topic(struct arena *arena, const struct cluster_topic *topic,
     return true;
 }
 
-static bool list_all(struct request *request,
-                     struct list_partition_reassignments_response *response)
+/* A null list asks for all topics.  Topics that do not exist have no reassignment. */
+static bool list_topics(struct request *request,
+                        const struct list_partition_reassignments_request *body,
+                        struct list_partition_reassignments_response *response)
 {
     const struct cluster_metadata *metadata = request->shard->metadata;
     const struct cluster_topic *topic = NULL;
     size_t position = 0;
-    bool good = true;
-    while (good && (topic = cluster_topic_next(metadata, &position)) != NULL) {
+    size_t count =
+        body->topics_count < 0 ? cluster_topic_count(metadata) : (size_t)body->topics_count;
+    response->topics = arena_allocate_array(&request->arena, count, sizeof *response->topics);
+    bool good = response->topics != NULL;
+    while (good && body->topics_count < 0 &&
+           (topic = cluster_topic_next(metadata, &position)) != NULL) {
         good = list_topic(&request->arena, topic, NULL, 0, response);
     }
-    return good;
-}
-
-/* Topics that do not exist have no reassignment. */
-static bool list_asked(struct request *request,
-                       const struct list_partition_reassignments_request *body,
-                       struct list_partition_reassignments_response *response)
-{
-    bool good = true;
     for (int32_t i = 0; i < body->topics_count && good; i++) {
         enum wire_error error = WIRE_ERROR_NONE;
-        const struct cluster_topic *topic =
-            topic_place_by_name(request->shard, body->topics[i].name, &error);
+        topic = topic_place_by_name(request->shard, body->topics[i].name, &error);
         if (topic != NULL && body->topics[i].partition_indexes_count > 0) {
             good = list_topic(&request->arena, topic, body->topics[i].partition_indexes,
                               (uint32_t)body->topics[i].partition_indexes_count, response);
@@ -117,40 +111,20 @@ static bool list_asked(struct request *request,
     return good;
 }
 
-void api_list_partition_reassignments(struct request *request)
+void api_list_partition_reassignments(struct request *request,
+                                      struct list_partition_reassignments_request *body)
 {
-    struct wire_cursor cursor = request_cursor(request);
-    struct list_partition_reassignments_request body;
-    struct list_partition_reassignments_response response;
-    if (!list_partition_reassignments_request_decode(&body, request->version, &cursor) ||
-        !request_body_ends(request, &cursor)) {
-        request_malformed(request, &cursor);
-        return;
-    }
-    list_partition_reassignments_response_init(&response);
-    response.error_message = topic_place_string(NULL);
-    bool good = true;
-    enum wire_error denial = access_check_cluster(request);
-    if (denial != WIRE_ERROR_NONE) {
-        response.error_code = (int16_t)denial;
-        response.error_message = topic_place_string(ACCESS_DENIAL_MESSAGE);
-    } else if (!proposal_line_is_here(request->shard)) {
+    struct list_partition_reassignments_response response = {
+        .error_code = (int16_t)access_check_cluster(request),
+        .error_message = wire_string_from(NULL),
+    };
+    if (response.error_code != WIRE_ERROR_NONE) {
+        response.error_message = wire_string_from(ACCESS_DENIAL_MESSAGE);
+    } else if (!controller_is_leader(request->shard)) {
         response.error_code = WIRE_ERROR_NOT_CONTROLLER;
-    } else {
-        size_t count = body.topics_count < 0 ? cluster_topic_count(request->shard->metadata)
-                                             : (size_t)body.topics_count;
-        request->arena.limit_bytes += count * sizeof(*response.topics) + 64;
-        response.topics = arena_allocate_array(&request->arena, count, sizeof(*response.topics));
-        good = response.topics != NULL &&
-               (body.topics_count < 0 ? list_all(request, &response)
-                                      : list_asked(request, &body, &response));
-    }
-    if (!good) {
-        request_drop(request, "the response needs more memory than a request may have");
+    } else if (!list_topics(request, body, &response)) {
+        request_drop_over_budget(request);
         return;
     }
-    struct wire_writer writer;
-    wire_writer_init(&writer, 256);
-    list_partition_reassignments_response_encode(&response, request->version, &writer);
-    request_respond(request, &writer);
+    list_partition_reassignments_respond(request, &response);
 }

@@ -12,8 +12,8 @@
 #include "broker/access/access.h"
 #include "broker/api/api.h"
 #include "broker/api/leader_endpoints.h"
+#include "broker/api/partition_status.h"
 #include "broker/api/topic_creation.h"
-#include "broker/api/topic_picture.h"
 #include "broker/connection/listener_address.h"
 #include "broker/controller/advertised_controller.h"
 #include "broker/controller/first_metadata.h"
@@ -41,31 +41,30 @@
  * so the client may notice some milliseconds before this broker does.  A client that is sent to the
  * dead leader again waits a second before its next request. */
 #define DEATH_NOTICE_MS 10
-/* Limit for a response with all topics, which is larger than the request's own arena. */
-#define ANSWER_BYTES_MAX (512u * 1024 * 1024)
 /* Limit for the topics that one request can create. */
 #define CREATIONS_MAX 100
 /* Up to this version, a request has no flag for the creation of topics and allows it. */
 #define FLAGLESS_MAX_VERSION 3
 #define LISTENER_ERROR_MIN_VERSION 6
 
+typedef struct metadata_request_metadata_request_topic requested_topic;
+
 struct metadata_work {
     struct request *request;
-    struct metadata_request body;
+    struct metadata_request *body;
     struct topic_creation creation;
     struct delayed_operation notice;  /* see DEATH_NOTICE_MS */
     struct delayed_operation leaders; /* see LEADER_WAIT_MS */
     int32_t awaited_topic; /* place in the request at which the search for leaders continues */
     uint32_t awaited_partition;
-    struct arena answer;
-    bool is_complete; /* false: the arena of the response is exhausted */
+    bool is_complete; /* false: the request's budget is used up */
 };
 
-/* ---- The answer ---- */
+/* ---- The response ---- */
 
 static void *allocate(struct metadata_work *work, size_t count, size_t size)
 {
-    void *memory = arena_allocate_array(&work->answer, count, size);
+    void *memory = arena_allocate_array(&work->request->arena, count, size);
     work->is_complete = work->is_complete && memory != NULL;
     return memory;
 }
@@ -88,54 +87,45 @@ static void describe_brokers(struct metadata_work *work, struct metadata_respons
             &response->brokers[response->brokers_count++];
         metadata_response_metadata_response_broker_init(node);
         node->node_id = (int32_t)broker->id;
-        node->host = topic_place_string(address.host);
+        node->host = wire_string_from(address.host);
         node->port = address.port;
-        node->rack = topic_place_string(broker->rack[0] == '\0' ? NULL : broker->rack);
+        node->rack = wire_string_from(broker->rack[0] == '\0' ? NULL : broker->rack);
     }
 }
 
 static void describe_partition(struct metadata_work *work,
                                const struct cluster_partition *partition,
-                               struct metadata_response_metadata_response_partition *answer)
+                               struct metadata_response_metadata_response_partition *result)
 {
-    struct partition_picture picture;
-    if (!partition_picture_take(work->request->shard, partition, &work->answer, &picture)) {
+    struct partition_status status;
+    if (!partition_status_for(work->request, partition, &status)) {
         work->is_complete = false;
         return;
     }
-    partition_picture_fit_listener(&picture, work->request);
-    if (picture.error == WIRE_ERROR_LISTENER_NOT_FOUND &&
+    if (status.error == WIRE_ERROR_LISTENER_NOT_FOUND &&
         work->request->version < LISTENER_ERROR_MIN_VERSION) {
-        picture.error = WIRE_ERROR_LEADER_NOT_AVAILABLE;
+        status.error = WIRE_ERROR_LEADER_NOT_AVAILABLE;
     }
-    answer->error_code = (int16_t)picture.error;
-    answer->leader_id = picture.leader;
-    answer->leader_epoch = picture.leader_epoch;
-    answer->replica_nodes = picture.replicas;
-    answer->replica_nodes_count = picture.replica_count;
-    answer->isr_nodes = picture.in_sync;
-    answer->isr_nodes_count = picture.in_sync_count;
-    answer->offline_replicas = picture.offline;
-    answer->offline_replicas_count = picture.offline_count;
+    partition_status_put(result, &status);
 }
 
 static void describe_topic(struct metadata_work *work, const struct cluster_topic *topic,
-                           struct metadata_response_metadata_response_topic *answer)
+                           struct metadata_response_metadata_response_topic *result)
 {
-    metadata_response_metadata_response_topic_init(answer);
-    answer->name = (struct wire_string){topic->name, (int32_t)topic->name_length};
-    answer->topic_id = topic->id;
-    answer->is_internal = topic->is_internal;
-    if (work->body.include_topic_authorized_operations) {
-        answer->topic_authorized_operations = access_topic_operations(work->request, answer->name);
+    metadata_response_metadata_response_topic_init(result);
+    result->name = (struct wire_string){topic->name, (int32_t)topic->name_length};
+    result->topic_id = topic->id;
+    result->is_internal = topic->is_internal;
+    if (work->body->include_topic_authorized_operations) {
+        result->topic_authorized_operations = access_topic_operations(work->request, result->name);
     }
-    answer->partitions = allocate(work, topic->partition_count, sizeof(*answer->partitions));
+    result->partitions = allocate(work, topic->partition_count, sizeof(*result->partitions));
     for (uint32_t i = 0; work->is_complete && i < topic->partition_count; i++) {
-        metadata_response_metadata_response_partition_init(&answer->partitions[i]);
-        answer->partitions[i].partition_index = (int32_t)i;
-        describe_partition(work, &topic->partitions[i], &answer->partitions[i]);
+        metadata_response_metadata_response_partition_init(&result->partitions[i]);
+        result->partitions[i].partition_index = (int32_t)i;
+        describe_partition(work, &topic->partitions[i], &result->partitions[i]);
     }
-    answer->partitions_count = work->is_complete ? (int32_t)topic->partition_count : 0;
+    result->partitions_count = work->is_complete ? (int32_t)topic->partition_count : 0;
 }
 
 static void describe_all_topics(struct metadata_work *work, struct metadata_response *response)
@@ -151,22 +141,23 @@ static void describe_all_topics(struct metadata_work *work, struct metadata_resp
     }
 }
 
-static bool is_asked_by_id(const struct metadata_request_metadata_request_topic *asked)
+static bool is_by_id(const requested_topic *requested)
 {
-    return asked->name.length < 0 || !uuid_is_zero(&asked->topic_id);
+    return requested->name.length < 0 || !uuid_is_zero(&requested->topic_id);
 }
 
 /* Returns the topic at a position of the request, or NULL when it is unknown or hidden from the
  * client.  A wait for the leaders of a hidden topic would show that the topic exists. */
-static const struct cluster_topic *find_asked(const struct metadata_work *work, int32_t position)
+static const struct cluster_topic *find_requested(const struct metadata_work *work,
+                                                  int32_t position)
 {
-    require(position >= 0 && position < work->body.topics_count);
+    require(position >= 0 && position < work->body->topics_count);
     const struct broker_shard *shard = work->request->shard;
-    const struct metadata_request_metadata_request_topic *asked = &work->body.topics[position];
+    const requested_topic *requested = &work->body->topics[position];
     enum wire_error error = WIRE_ERROR_NONE;
-    const struct cluster_topic *topic = is_asked_by_id(asked)
-                                            ? topic_place_by_id(shard, &asked->topic_id, &error)
-                                            : topic_place_by_name(shard, asked->name, &error);
+    const struct cluster_topic *topic = is_by_id(requested)
+                                            ? topic_place_by_id(shard, &requested->topic_id, &error)
+                                            : topic_place_by_name(shard, requested->name, &error);
     return topic != NULL && access_allows(work->request, ACCESS_TOPIC, topic_place_name(topic))
                ? topic
                : NULL;
@@ -176,7 +167,7 @@ static bool wants_creation(const struct metadata_work *work)
 {
     const struct broker_shard *shard = work->request->shard;
     bool client_allows =
-        work->request->version <= FLAGLESS_MAX_VERSION || work->body.allow_auto_topic_creation;
+        work->request->version <= FLAGLESS_MAX_VERSION || work->body->allow_auto_topic_creation;
     return client_allows && shard->config->auto_create_topics && shard->metadata_is_loaded;
 }
 
@@ -212,75 +203,69 @@ static enum wire_error unknown_topic_error(const struct metadata_work *work,
     return creation_error == WIRE_ERROR_NONE ? WIRE_ERROR_LEADER_NOT_AVAILABLE : creation_error;
 }
 
-static void describe_asked_topics(struct metadata_work *work, struct metadata_response *response)
+static void describe_requested_topics(struct metadata_work *work,
+                                      struct metadata_response *response)
 {
-    response->topics = allocate(work, (size_t)work->body.topics_count, sizeof(*response->topics));
-    for (int32_t i = 0; work->is_complete && i < work->body.topics_count; i++) {
-        const struct metadata_request_metadata_request_topic *asked = &work->body.topics[i];
-        struct metadata_response_metadata_response_topic *answer =
+    response->topics = allocate(work, (size_t)work->body->topics_count, sizeof(*response->topics));
+    for (int32_t i = 0; work->is_complete && i < work->body->topics_count; i++) {
+        const requested_topic *requested = &work->body->topics[i];
+        struct metadata_response_metadata_response_topic *result =
             &response->topics[response->topics_count++];
         enum wire_error error = WIRE_ERROR_NONE;
         const struct cluster_topic *topic =
-            is_asked_by_id(asked)
-                ? topic_place_allowed_by_id(work->request, &asked->topic_id, &error)
-                : topic_place_allowed(work->request, asked->name, &error);
+            is_by_id(requested)
+                ? topic_place_allowed_by_id(work->request, &requested->topic_id, &error)
+                : topic_place_allowed(work->request, requested->name, &error);
         if (topic != NULL) {
-            describe_topic(work, topic, answer);
+            describe_topic(work, topic, result);
             continue;
         }
-        metadata_response_metadata_response_topic_init(answer);
-        answer->name = asked->name;
-        answer->topic_id = asked->topic_id;
-        answer->error_code =
-            (int16_t)(is_asked_by_id(asked) ? error
-                                            : unknown_topic_error(work, asked->name, error));
-        if (work->body.include_topic_authorized_operations && !is_asked_by_id(asked) &&
-            answer->error_code != WIRE_ERROR_TOPIC_AUTHORIZATION_FAILED) {
-            answer->topic_authorized_operations =
-                access_topic_operations(work->request, asked->name);
+        metadata_response_metadata_response_topic_init(result);
+        result->name = requested->name;
+        result->topic_id = requested->topic_id;
+        result->error_code =
+            (int16_t)(is_by_id(requested) ? error
+                                          : unknown_topic_error(work, requested->name, error));
+        if (work->body->include_topic_authorized_operations && !is_by_id(requested) &&
+            result->error_code != WIRE_ERROR_TOPIC_AUTHORIZATION_FAILED) {
+            result->topic_authorized_operations =
+                access_topic_operations(work->request, requested->name);
         }
     }
 }
 
-static bool asks_for_all(const struct metadata_work *work)
+static bool wants_all(const struct metadata_work *work)
 {
-    return work->body.topics_count < 0 ||
-           (work->request->version == 0 && work->body.topics_count == 0);
+    return work->body->topics_count < 0 ||
+           (work->request->version == 0 && work->body->topics_count == 0);
 }
 
-static void metadata_respond(struct metadata_work *work)
+static void respond(struct metadata_work *work)
 {
     struct request *request = work->request;
     const struct broker_shard *shard = request->shard;
     char cluster_id[UUID_TEXT_LENGTH + 1];
     struct metadata_response response;
     metadata_response_init(&response);
-    arena_init(&work->answer, ANSWER_BYTES_MAX);
     work->is_complete = true;
 
     response.controller_id = leader_endpoints_controller(request);
-    if (work->body.include_cluster_authorized_operations) {
+    if (work->body->include_cluster_authorized_operations) {
         response.cluster_authorized_operations = access_cluster_operations(request);
     }
     struct uuid id = advertised_cluster_id(shard);
-    response.cluster_id = topic_place_string(uuid_format(&id, cluster_id));
+    response.cluster_id = wire_string_from(uuid_format(&id, cluster_id));
     describe_brokers(work, &response);
-    if (asks_for_all(work)) {
+    if (wants_all(work)) {
         describe_all_topics(work, &response);
     } else {
-        describe_asked_topics(work, &response);
+        describe_requested_topics(work, &response);
     }
-
-    if (!work->is_complete) {
-        arena_free(&work->answer);
-        request_drop(request, "the response needs more memory than it may have");
-        return;
+    if (work->is_complete) {
+        metadata_respond(request, &response);
+    } else {
+        request_drop_over_budget(request);
     }
-    struct wire_writer writer;
-    wire_writer_init(&writer, 1024);
-    metadata_response_encode(&response, request->version, &writer);
-    arena_free(&work->answer);
-    request_respond(request, &writer);
 }
 
 /* ---- An election on the way ---- */
@@ -288,9 +273,9 @@ static void metadata_respond(struct metadata_work *work)
 static bool have_leaders(struct delayed_operation *condition)
 {
     struct metadata_work *work = container_of(condition, struct metadata_work, leaders);
-    for (int32_t i = 0; i < work->body.topics_count; i++) {
-        int32_t place = (work->awaited_topic + i) % work->body.topics_count;
-        const struct cluster_topic *topic = find_asked(work, place);
+    for (int32_t i = 0; i < work->body->topics_count; i++) {
+        int32_t place = (work->awaited_topic + i) % work->body->topics_count;
+        const struct cluster_topic *topic = find_requested(work, place);
         if (topic != NULL &&
             !topic_place_has_leaders(work->request->shard, topic, &work->awaited_partition)) {
             work->awaited_topic = place;
@@ -312,8 +297,8 @@ static bool has_been_led(const struct broker_shard *shard, const struct cluster_
 
 static uint64_t leader_wait_ms(const struct metadata_work *work)
 {
-    for (int32_t i = 0; i < work->body.topics_count; i++) {
-        const struct cluster_topic *topic = find_asked(work, i);
+    for (int32_t i = 0; i < work->body->topics_count; i++) {
+        const struct cluster_topic *topic = find_requested(work, i);
         if (topic != NULL && !has_been_led(work->request->shard, topic)) {
             return FIRST_LEADER_WAIT_MS;
         }
@@ -324,14 +309,14 @@ static uint64_t leader_wait_ms(const struct metadata_work *work)
 static void waited_for_leaders(struct delayed_operation *condition, bool in_time)
 {
     (void)in_time;
-    metadata_respond(container_of(condition, struct metadata_work, leaders));
+    respond(container_of(condition, struct metadata_work, leaders));
 }
 
 static void wait_for_leaders(struct metadata_work *work)
 {
     struct broker_shard *shard = work->request->shard;
     if (have_leaders(&work->leaders)) {
-        metadata_respond(work);
+        respond(work);
         return;
     }
     work->leaders.holds = have_leaders;
@@ -345,8 +330,8 @@ static void wait_for_leaders(struct metadata_work *work)
 static bool names_another_leader(const struct metadata_work *work)
 {
     const struct broker_shard *shard = work->request->shard;
-    for (int32_t i = 0; i < work->body.topics_count; i++) {
-        const struct cluster_topic *topic = find_asked(work, i);
+    for (int32_t i = 0; i < work->body->topics_count; i++) {
+        const struct cluster_topic *topic = find_requested(work, i);
         for (uint32_t j = 0; topic != NULL && j < topic->partition_count; j++) {
             int32_t leader = topic_place_leader(shard, topic->partitions[j].group_id).id;
             if (leader >= 0 && leader != (int32_t)shard->broker_id) {
@@ -358,7 +343,7 @@ static bool names_another_leader(const struct metadata_work *work)
 }
 
 /* Always false: only the passing of time shows that a leader has not died. */
-static bool only_time_tells(struct delayed_operation *condition)
+static bool never_holds(struct delayed_operation *condition)
 {
     (void)condition;
     return false;
@@ -373,15 +358,15 @@ static void waited_for_notice(struct delayed_operation *condition, bool in_time)
 static void respond_with_leaders(struct metadata_work *work)
 {
     struct broker_shard *shard = work->request->shard;
-    if (asks_for_all(work)) {
-        metadata_respond(work);
+    if (wants_all(work)) {
+        respond(work);
         return;
     }
     if (!names_another_leader(work)) {
         wait_for_leaders(work);
         return;
     }
-    work->notice.holds = only_time_tells;
+    work->notice.holds = never_holds;
     work->notice.done = waited_for_notice;
     delayed_operation_start(shard, &work->notice,
                             io_now_ns(shard->loop) + DEATH_NOTICE_MS * 1000000ull);
@@ -391,7 +376,7 @@ static void respond_with_leaders(struct metadata_work *work)
 
 static void metadata_created(struct topic_creation *creation)
 {
-    metadata_respond(creation->context);
+    respond(creation->context);
 }
 
 /* The broker creates the topic with its own rights, so this is the only check of the client's. */
@@ -413,12 +398,15 @@ static bool plan_creation(struct metadata_work *work)
     const struct cluster_metadata *metadata = work->request->shard->metadata;
     struct arena *arena = &work->request->arena;
     struct topic_creation *creation = &work->creation;
-    for (int32_t i = 0; i < work->body.topics_count && creation->count < CREATIONS_MAX; i++) {
-        const struct metadata_request_metadata_request_topic *asked = &work->body.topics[i];
-        if (is_asked_by_id(asked) || needs_higher_level(work->request->shard, asked->name) ||
-            cluster_topic_name_error(asked->name.data, (size_t)asked->name.length) != NULL ||
-            cluster_topic_find(metadata, asked->name.data, (size_t)asked->name.length) != NULL ||
-            find_creation(creation, asked->name) >= 0 || !may_create(work->request, asked->name)) {
+    for (int32_t i = 0; i < work->body->topics_count && creation->count < CREATIONS_MAX; i++) {
+        const requested_topic *requested = &work->body->topics[i];
+        if (is_by_id(requested) || needs_higher_level(work->request->shard, requested->name) ||
+            cluster_topic_name_error(requested->name.data, (size_t)requested->name.length) !=
+                NULL ||
+            cluster_topic_find(metadata, requested->name.data, (size_t)requested->name.length) !=
+                NULL ||
+            find_creation(creation, requested->name) >= 0 ||
+            !may_create(work->request, requested->name)) {
             continue;
         }
         if (creation->names == NULL) {
@@ -429,21 +417,20 @@ static bool plan_creation(struct metadata_work *work)
         if (creation->names == NULL || creation->errors == NULL) {
             break;
         }
-        creation->names[creation->count++] = asked->name;
+        creation->names[creation->count++] = requested->name;
     }
     return creation->count > 0;
 }
 
 /* Returns the id or name by which the request names the topic; *bytes is its length. */
-static const void *key_of(const struct metadata_request_metadata_request_topic *asked,
-                          size_t *bytes)
+static const void *key_of(const requested_topic *requested, size_t *bytes)
 {
-    if (is_asked_by_id(asked)) {
-        *bytes = sizeof(asked->topic_id);
-        return &asked->topic_id;
+    if (is_by_id(requested)) {
+        *bytes = sizeof(requested->topic_id);
+        return &requested->topic_id;
     }
-    *bytes = (size_t)asked->name.length;
-    return asked->name.data;
+    *bytes = (size_t)requested->name.length;
+    return requested->name.data;
 }
 
 /* Keeps each topic once, however often the request names it. */
@@ -465,20 +452,15 @@ static void drop_repeated(struct metadata_request *body)
     body->topics_count = left;
 }
 
-static void metadata_answer(struct request *request)
+static void serve(struct request *request, void *body)
 {
-    struct wire_cursor cursor = request_cursor(request);
-    struct metadata_work *work = arena_allocate(&request->arena, sizeof(*work));
-    if (work == NULL || !metadata_request_decode(&work->body, request->version, &cursor) ||
-        !request_body_ends(request, &cursor)) {
-        request_malformed(request, &cursor);
+    struct metadata_work *work = request_allocate(request, 1, sizeof *work);
+    if (work == NULL) {
         return;
     }
-    if (!request_names_fit(request, work->body.topics_count)) {
-        return;
-    }
-    if (work->body.topics_count > 1) {
-        drop_repeated(&work->body);
+    work->body = body;
+    if (work->body->topics_count > 1) {
+        drop_repeated(body);
     }
     work->request = request;
     if (wants_creation(work) && plan_creation(work)) {
@@ -493,7 +475,7 @@ static void metadata_answer(struct request *request)
     respond_with_leaders(work);
 }
 
-void api_metadata(struct request *request)
+void api_metadata(struct request *request, struct metadata_request *body)
 {
-    first_metadata_await(request, metadata_answer);
+    first_metadata_await(request, body, serve);
 }

@@ -13,21 +13,18 @@
 
 #include <inttypes.h>
 
-void api_recover_groups(struct request *request)
+void api_recover_groups(struct request *request, struct recover_groups_request *body)
 {
-    struct recover_groups_request message;
-    struct wire_cursor cursor = request_cursor(request);
-    if (!recover_groups_request_decode(&message, request->version, &cursor) ||
-        !request_body_ends(request, &cursor) ||
-        message.broker_ids_count < (message.from_newest_copy ? 0 : 1) ||
-        message.broker_ids_count > LOST_BROKERS_MAX) {
-        request_malformed(request, &cursor);
+    if (body->broker_ids_count < (body->from_newest_copy ? 0 : 1) ||
+        body->broker_ids_count > LOST_BROKERS_MAX) {
+        request_malformed(request,
+                          &(struct wire_cursor){.error = "a wrong number of lost brokers"});
         return;
     }
-    struct lost_brokers_order order = {.is_from_newest = message.from_newest_copy,
-                                       .count = (uint32_t)message.broker_ids_count};
+    struct lost_brokers_order order = {.is_from_newest = body->from_newest_copy,
+                                       .count = (uint32_t)body->broker_ids_count};
     for (uint32_t i = 0; i < order.count; i++) {
-        order.ids[i] = message.broker_ids[i];
+        order.ids[i] = body->broker_ids[i];
     }
     trace_info("Broker %" PRIu32 " was told that %" PRIu32
                " brokers are lost for good: groups without a majority go on with %s",

@@ -19,32 +19,23 @@
  */
 #include "base/trace.h"
 #include "broker/api/api.h"
-#include "broker/controller/controller.h"
 #include "broker/controller/feature_levels.h"
+#include "broker/controller/metadata_write.h"
 #include "broker/state/broker_process.h"
 #include "cluster/security_plan.h"
 #include "wire/register_broker.h"
 
 #include <string.h>
 
-static void register_broker_answer(struct request *request, enum wire_error error,
-                                   const char *message)
-{
-    struct register_broker_response response;
-    register_broker_response_init(&response);
-    response.error_code = (int16_t)error;
-    response.message = wire_string_from(message);
-    struct wire_writer body;
-    wire_writer_init(&body, 64);
-    register_broker_response_encode(&response, request->version, &body);
-    request_respond(request, &body);
-}
+/* A registration takes up to three records.  Each has a write of its own, which begins anew. */
+enum step { STEP_BROKER, STEP_FEATURE_LEVELS, STEP_FIRST_ADMIN };
 
-static void registered(void *context, enum wire_error error, const struct cluster_change *change)
-{
-    (void)change;
-    register_broker_answer(context, error, error == WIRE_ERROR_NONE ? "" : wire_error_text(error));
-}
+struct broker_write {
+    struct metadata_write write;
+    struct register_broker_request *body;
+    struct cluster_broker broker;
+    enum step step;
+};
 
 /* Returns false when the text does not fit. */
 static bool copy_text(char text[CLUSTER_HOST_BYTES_MAX + 1], struct wire_string string)
@@ -61,7 +52,6 @@ static bool copy_text(char text[CLUSTER_HOST_BYTES_MAX + 1], struct wire_string 
 static bool read_broker(const struct register_broker_request *message,
                         struct cluster_broker *broker)
 {
-    memset(broker, 0, sizeof *broker);
     broker->id = message->broker_id;
     broker->incarnation = message->incarnation;
     broker->kafka_port = message->kafka_port;
@@ -86,32 +76,14 @@ static bool is_registered(const struct broker_shard *shard, const struct cluster
     return known != NULL && uuid_equal(&known->incarnation, &broker->incarnation);
 }
 
-static void first_admin_committed(void *context, enum wire_error error,
-                                  const struct cluster_change *change)
-{
-    struct request *request = context;
-    const struct wire_string *user = request->state;
-    request->state = NULL;
-    if (error == WIRE_ERROR_NONE) {
-        trace_info(
-            "Security change from broker %u: its config has created the first administrator %.*s",
-            request->peer_broker_id, (int)user->length, user->data);
-    }
-    if (error == WIRE_ERROR_NONE || error == WIRE_ERROR_DUPLICATE_RESOURCE) {
-        api_register_broker(request); /* finds the administrator, and goes on */
-    } else {
-        registered(request, error, change);
-    }
-}
-
-static void create_first_admin(struct request *request,
-                               const struct register_broker_request *message)
+static void plan_first_admin(const struct broker_shard *shard,
+                             const struct register_broker_request *body, struct metadata_plan *plan)
 {
     struct cluster_credential credentials[CLUSTER_MECHANISMS] = {0};
-    for (int32_t i = 0; i < message->credentials_count && i < CLUSTER_MECHANISMS; i++) {
-        const struct register_broker_request_credential *from = &message->credentials[i];
+    for (int32_t i = 0; i < body->credentials_count && i < CLUSTER_MECHANISMS; i++) {
+        const struct register_broker_request_credential *from = &body->credentials[i];
         credentials[i] = (struct cluster_credential){
-            .user = message->first_admin,
+            .user = body->first_admin,
             .mechanism = from->mechanism,
             .iterations = from->iterations,
             .salt = from->salt,
@@ -120,101 +92,86 @@ static void create_first_admin(struct request *request,
         };
     }
     uint8_t secret[CLUSTER_SECRET_BYTES];
-    struct wire_writer record;
-    struct wire_string *user = arena_allocate(&request->arena, sizeof *user);
-    io_random_secure(request->shard->loop, secret, sizeof secret);
-    wire_writer_init(&record, 512);
-    if (user == NULL || !cluster_plan_first_admin(credentials, secret, &record)) {
-        wire_writer_free(&record);
-        register_broker_answer(request, WIRE_ERROR_INVALID_REQUEST,
-                               "the credentials of first_admin are invalid");
-        return;
-    }
-    *user = message->first_admin;
-    request->state = user;
-    controller_propose(request->shard, &record, first_admin_committed, request);
-}
-
-static void levels_committed(void *context, enum wire_error error,
-                             const struct cluster_change *change)
-{
-    if (error == WIRE_ERROR_NONE) {
-        api_register_broker(context); /* finds the levels, and goes on */
-    } else {
-        registered(context, error, change);
+    io_random_secure(shard->loop, secret, sizeof secret);
+    wire_writer_free(&plan->record); /* the registration, which is planned again afterwards */
+    wire_writer_init(&plan->record, 512);
+    if (!cluster_plan_first_admin(credentials, secret, &plan->record)) {
+        plan_refuse(&plan->problem, WIRE_ERROR_INVALID_REQUEST,
+                    "the credentials of first_admin are invalid");
     }
 }
 
-/* Returns true when the cluster has its first levels.  Otherwise takes over the request. */
-static bool settle_levels(struct request *request)
+static void plan_step(struct metadata_write *write, uint32_t item, struct metadata_plan *plan)
 {
-    struct broker_shard *shard = request->shard;
+    struct broker_write *registration = container_of(write, struct broker_write, write);
+    const struct register_broker_request *body = registration->body;
+    struct broker_shard *shard = write->request->shard;
     int16_t levels[CLUSTER_FEATURES];
-    if (cluster_broker_count(shard->metadata) > 0 || cluster_features_epoch(shard->metadata) > 0) {
-        return true;
+    (void)item;
+    if (is_registered(shard, &registration->broker)) {
+        return;
     }
-    if (!feature_levels_of_founders(shard, levels)) {
-        register_broker_answer(request, WIRE_ERROR_NONE, ""); /* the broker asks again */
-        return false;
+    if (body->is_returning && cluster_broker_find(shard->metadata, body->broker_id) == NULL) {
+        plan_refuse(&plan->problem, WIRE_ERROR_BROKER_ID_NOT_REGISTERED,
+                    "this broker was removed from the cluster; to add it again, start it with an "
+                    "empty data directory");
+        return;
     }
-    struct wire_writer record;
-    wire_writer_init(&record, 64);
-    if (!cluster_features_write_raise(shard->metadata, levels, &record)) {
-        wire_writer_free(&record);
-        return true;
+    if (cluster_broker_count(shard->metadata) == 0 &&
+        cluster_features_epoch(shard->metadata) <= 0) {
+        if (!feature_levels_of_founders(shard, levels)) {
+            return; /* the broker asks again */
+        }
+        if (cluster_features_write_raise(shard->metadata, levels, &plan->record)) {
+            registration->step = STEP_FEATURE_LEVELS;
+            return;
+        }
     }
-    controller_propose(shard, &record, levels_committed, request);
-    return false;
+    cluster_plan_register_broker(shard->metadata, &registration->broker, &plan->record,
+                                 &plan->problem);
+    if (plan->problem.error == WIRE_ERROR_NONE && body->first_admin.length > 0 &&
+        !cluster_had_first_admin(shard->metadata, body->first_admin)) {
+        registration->step = STEP_FIRST_ADMIN;
+        plan_first_admin(shard, body, plan);
+    }
 }
 
-void api_register_broker(struct request *request)
+static void respond(struct metadata_write *write)
 {
-    struct register_broker_request message;
-    struct wire_cursor cursor = request_cursor(request);
-    struct cluster_broker broker;
-    if (!register_broker_request_decode(&message, request->version, &cursor) ||
-        !request_body_ends(request, &cursor)) {
-        request_malformed(request, &cursor);
+    const struct broker_write *registration = container_of(write, struct broker_write, write);
+    const struct metadata_result *result = &write->results[0];
+    struct request *request = write->request;
+    bool is_first_admin = registration->step == STEP_FIRST_ADMIN;
+    if (is_first_admin && result->error == WIRE_ERROR_NONE) {
+        struct wire_string user = registration->body->first_admin;
+        trace_info(
+            "Security change from broker %u: its config has created the first administrator %.*s",
+            request->peer_broker_id, (int)user.length, user.data);
+    }
+    if ((registration->step != STEP_BROKER && result->error == WIRE_ERROR_NONE) ||
+        (is_first_admin && result->error == WIRE_ERROR_DUPLICATE_RESOURCE)) {
+        api_register_broker(request, registration->body);
         return;
     }
-    if (message.broker_id != request->peer_broker_id || !read_broker(&message, &broker)) {
-        register_broker_answer(request, WIRE_ERROR_INVALID_REQUEST,
-                               "a broker registers itself, with addresses");
+    struct register_broker_response response = {
+        .error_code = (int16_t)result->error,
+        .message = wire_string_from(result->message != NULL ? result->message : ""),
+    };
+    register_broker_respond(request, &response);
+}
+
+void api_register_broker(struct request *request, struct register_broker_request *body)
+{
+    static const struct metadata_write_type type = {.plan = plan_step, .respond = respond};
+    struct broker_write *registration = request_allocate(request, 1, sizeof *registration);
+    if (registration == NULL ||
+        !metadata_write_init(&registration->write, &type, request, body, 1)) {
         return;
     }
-    if (!controller_is_leader(request->shard)) {
-        register_broker_answer(request, WIRE_ERROR_NOT_CONTROLLER,
-                               "this broker does not lead the controllers");
-        return;
+    registration->body = body;
+    if (body->broker_id != request->peer_broker_id || !read_broker(body, &registration->broker)) {
+        metadata_write_refuse(&registration->write, WIRE_ERROR_INVALID_REQUEST,
+                              "a broker registers itself, with addresses");
     }
-    if (is_registered(request->shard, &broker)) {
-        register_broker_answer(request, WIRE_ERROR_NONE, "");
-        return;
-    }
-    if (message.is_returning && cluster_broker_find(request->shard->metadata, broker.id) == NULL) {
-        register_broker_answer(
-            request, WIRE_ERROR_BROKER_ID_NOT_REGISTERED,
-            "this broker was removed from the cluster; to add it again, start it with an empty "
-            "data directory");
-        return;
-    }
-    if (!settle_levels(request)) {
-        return;
-    }
-    struct wire_writer record;
-    struct cluster_problem problem;
-    wire_writer_init(&record, 256);
-    cluster_plan_register_broker(request->shard->metadata, &broker, &record, &problem);
-    if (problem.error != WIRE_ERROR_NONE) {
-        wire_writer_free(&record);
-        register_broker_answer(request, problem.error, problem.message);
-        return;
-    }
-    if (message.first_admin.length > 0 &&
-        !cluster_had_first_admin(request->shard->metadata, message.first_admin)) {
-        wire_writer_free(&record);
-        create_first_admin(request, &message);
-        return;
-    }
-    controller_propose(request->shard, &record, registered, request);
+    metadata_write_run(&registration->write);
 }

@@ -8,102 +8,70 @@
  *
  * Locality: shard 0 of the controller leader; other brokers respond with NOT_CONTROLLER.
  */
-#include "broker/access/access.h"
 #include "broker/api/api.h"
 #include "broker/api/audit.h"
-#include "broker/controller/controller.h"
-#include "broker/state/broker_process.h"
+#include "broker/controller/metadata_write.h"
+#include "broker/state/broker_shard.h"
 #include "wire/recommission_broker.h"
 #include "wire/unregister_broker.h"
 
-#include <string.h>
-
-static struct wire_string text_of(const char *message)
+static bool is_removal(const struct metadata_write *write)
 {
-    return message != NULL ? wire_string_from(message) : (struct wire_string){NULL, -1};
+    return write->request->configuration->type == UNREGISTER_BROKER_TYPE;
 }
 
-static void unregister_broker_answer(struct request *request, enum wire_error error,
-                                     const char *message)
+static void plan_broker(struct metadata_write *write, uint32_t item, struct metadata_plan *plan)
 {
-    struct wire_writer body;
-    wire_writer_init(&body, 64);
-    if (request->configuration->type == UNREGISTER_BROKER_TYPE) {
-        struct unregister_broker_response response;
-        unregister_broker_response_init(&response);
-        response.error_code = (int16_t)error;
-        response.error_message = text_of(message);
-        unregister_broker_response_encode(&response, request->version, &body);
+    const struct cluster_metadata *metadata = write->request->shard->metadata;
+    int32_t requested_id = *(const int32_t *)write->body;
+    uint32_t broker_id = requested_id > 0 ? (uint32_t)requested_id : 0;
+    (void)item;
+    if (is_removal(write)) {
+        cluster_plan_decommission_broker(metadata, broker_id, &plan->record, &plan->problem);
     } else {
-        struct recommission_broker_response response;
-        recommission_broker_response_init(&response);
-        response.error_code = (int16_t)error;
-        response.error_message = text_of(message);
-        recommission_broker_response_encode(&response, request->version, &body);
+        cluster_plan_recommission_broker(metadata, broker_id, &plan->record, &plan->problem);
     }
-    request_respond(request, &body);
 }
 
-static void unregister_broker_recorded(void *context, enum wire_error error,
-                                       const struct cluster_change *change)
+static void audit_broker(struct metadata_write *write, uint32_t item,
+                         const struct cluster_change *change)
 {
-    const struct request *request = context;
-    if (error == WIRE_ERROR_NONE && change->kind == CLUSTER_CHANGE_BROKER) {
-        audit_change(request, "%s the removal of broker %u",
-                     request->configuration->type == UNREGISTER_BROKER_TYPE ? "ordered"
-                                                                            : "cancelled",
-                     change->broker_id);
+    (void)item;
+    if (change->kind == CLUSTER_CHANGE_BROKER) {
+        audit_change(write->request, "%s the removal of broker %u",
+                     is_removal(write) ? "ordered" : "cancelled", change->broker_id);
     }
-    unregister_broker_answer(context, error,
-                             error == WIRE_ERROR_NONE ? NULL : wire_error_text(error));
 }
 
-static void record(struct request *request, int32_t broker_id,
-                   void (*plan)(const struct cluster_metadata *metadata, uint32_t broker_id,
-                                struct wire_writer *record, struct cluster_problem *problem))
+static void respond(struct metadata_write *write)
 {
-    struct wire_writer writer;
-    struct cluster_problem problem;
-    enum wire_error denial = access_check_cluster(request);
-    if (denial != WIRE_ERROR_NONE) {
-        unregister_broker_answer(request, denial, ACCESS_DENIAL_MESSAGE);
-        return;
+    if (is_removal(write)) {
+        struct unregister_broker_response response = {0};
+        metadata_result_put(&response, &write->results[0]);
+        unregister_broker_respond(write->request, &response);
+    } else {
+        struct recommission_broker_response response = {0};
+        metadata_result_put(&response, &write->results[0]);
+        recommission_broker_respond(write->request, &response);
     }
-    if (!controller_is_leader(request->shard)) {
-        unregister_broker_answer(request, WIRE_ERROR_NOT_CONTROLLER,
-                                 "no controller leader could be reached");
-        return;
-    }
-    wire_writer_init(&writer, 64);
-    plan(request->shard->metadata, broker_id > 0 ? (uint32_t)broker_id : 0, &writer, &problem);
-    if (problem.error != WIRE_ERROR_NONE) {
-        wire_writer_free(&writer);
-        unregister_broker_answer(request, problem.error, problem.message);
-        return;
-    }
-    controller_propose(request->shard, &writer, unregister_broker_recorded, request);
 }
 
-void api_unregister_broker(struct request *request)
+static void run(struct request *request, const int32_t *broker_id)
 {
-    struct unregister_broker_request message;
-    struct wire_cursor cursor = request_cursor(request);
-    if (!unregister_broker_request_decode(&message, request->version, &cursor) ||
-        !request_body_ends(request, &cursor)) {
-        request_malformed(request, &cursor);
-        return;
+    static const struct metadata_write_type type = {
+        .plan = plan_broker, .committed = audit_broker, .respond = respond};
+    struct metadata_write *write = metadata_write_new(&type, request, broker_id, 1);
+    if (write != NULL) {
+        metadata_write_run(write);
     }
-    record(request, message.broker_id, cluster_plan_decommission_broker);
 }
 
-void api_recommission_broker(struct request *request)
+void api_unregister_broker(struct request *request, struct unregister_broker_request *body)
 {
-    struct recommission_broker_request message;
-    struct wire_cursor cursor = request_cursor(request);
-    if (!recommission_broker_request_decode(&message, request->version, &cursor) ||
-        !request_body_ends(request, &cursor)) {
-        request_malformed(request, &cursor);
-        return;
-    }
-    record(request, message.broker_id, cluster_plan_recommission_broker);
+    run(request, &body->broker_id);
+}
+
+void api_recommission_broker(struct request *request, struct recommission_broker_request *body)
+{
+    run(request, &body->broker_id);
 }

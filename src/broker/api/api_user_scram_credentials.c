@@ -14,30 +14,15 @@
 
 #include <string.h>
 
-static int64_t decode_describe(void *body, int16_t version, struct wire_cursor *cursor)
+void api_describe_user_scram_credentials(struct request *request,
+                                         struct describe_user_scram_credentials_request *body)
 {
-    struct describe_user_scram_credentials_request *asked = body;
-    return describe_user_scram_credentials_request_decode(asked, version, cursor)
-               ? asked->users_count
-               : 0;
-}
-
-static void plan_describe(const struct request *request, const void *body,
-                          struct security_plan *plan, struct wire_writer *writer)
-{
+    struct security_plan plan;
     struct describe_user_scram_credentials_response response;
-    cluster_describe_credentials(plan, body, &response);
-    describe_user_scram_credentials_response_encode(&response, request->version, writer);
-}
-
-void api_describe_user_scram_credentials(struct request *request)
-{
-    static const struct security_request_type type = {
-        .body_bytes = sizeof(struct describe_user_scram_credentials_request),
-        .decode = decode_describe,
-        .plan = plan_describe,
-    };
-    security_request_describe(request, &type);
+    security_request_describe(request, false, &plan);
+    cluster_describe_credentials(&plan, body, &response);
+    describe_user_scram_credentials_respond(request, &response);
+    security_plan_free(&plan);
 }
 
 static void derive_keys(enum cluster_mechanism mechanism, const uint8_t *salted_password,
@@ -49,30 +34,22 @@ static void derive_keys(enum cluster_mechanism mechanism, const uint8_t *salted_
     memcpy(server_key, credential.server_key, scram_key_bytes(credential.hash));
 }
 
-static int64_t decode_alter(void *body, int16_t version, struct wire_cursor *cursor)
-{
-    struct alter_user_scram_credentials_request *asked = body;
-    return alter_user_scram_credentials_request_decode(asked, version, cursor)
-               ? (int64_t)asked->deletions_count + asked->upsertions_count
-               : 0;
-}
-
 static void plan_alter(const struct request *request, const void *body, struct security_plan *plan,
-                       struct wire_writer *writer)
+                       union security_response *response)
 {
-    struct alter_user_scram_credentials_response response;
     struct credential_tools tools = {.derive_keys = derive_keys};
     io_random_secure(request->shard->loop, tools.secret, sizeof tools.secret);
-    cluster_plan_alter_credentials(plan, &tools, body, &response);
-    alter_user_scram_credentials_response_encode(&response, request->version, writer);
+    cluster_plan_alter_credentials(plan, &tools, body, &response->credentials);
 }
 
-void api_alter_user_scram_credentials(struct request *request)
+static void respond_alter(struct request *request, const union security_response *response)
 {
-    static const struct security_request_type type = {
-        .body_bytes = sizeof(struct alter_user_scram_credentials_request),
-        .decode = decode_alter,
-        .plan = plan_alter,
-    };
-    security_request_alter(request, &type);
+    alter_user_scram_credentials_respond(request, &response->credentials);
+}
+
+void api_alter_user_scram_credentials(struct request *request,
+                                      struct alter_user_scram_credentials_request *body)
+{
+    static const struct security_request_type type = {.plan = plan_alter, .respond = respond_alter};
+    security_request_alter(request, &type, body);
 }

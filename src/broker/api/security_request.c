@@ -4,107 +4,67 @@
  */
 #include "broker/api/security_request.h"
 
-#include "base/memory.h"
 #include "base/trace.h"
 #include "broker/access/access.h"
 #include "broker/connection/client.h"
-#include "broker/controller/controller.h"
-#include "broker/controller/metadata_wait.h"
+#include "broker/controller/metadata_write.h"
 #include "broker/state/broker_shard.h"
 
 #define RECORD_BYTES_MAX (4u << 20)
 #define LOGGED_PRINCIPAL_BYTES 200 /* leaves room for the change in a line of the log */
+#define ACLS_OFF_MESSAGE "ACLs are off: set authorization: true on all brokers."
 
-/* A request that waits for its commit, with the response for the case of success. */
+/* Lives in the request's arena. */
 struct alteration {
-    struct request *request;
+    struct metadata_write write;
     const struct security_request_type *type;
-    const void *body;
     struct security_plan plan;
-    struct wire_writer response;
-    struct metadata_wait wait;
+    union security_response response; /* for the case of success */
+    bool is_proposed;
 };
 
-static const struct security_outcome accepted = {WIRE_ERROR_NONE, NULL};
-static const struct security_outcome denied = {WIRE_ERROR_CLUSTER_AUTHORIZATION_FAILED,
-                                               ACCESS_DENIAL_MESSAGE};
-static const struct security_outcome disabled = {
-    WIRE_ERROR_SECURITY_DISABLED, "ACLs are off: set authorization: true on all brokers."};
-static const struct security_outcome loading = {
-    WIRE_ERROR_REQUEST_TIMED_OUT, "This broker has not loaded the metadata yet: try again."};
-static const struct security_outcome not_controller = {WIRE_ERROR_NOT_CONTROLLER,
-                                                       "This broker is not the controller leader."};
-static const struct security_outcome too_large = {
-    WIRE_ERROR_POLICY_VIOLATION, "The changes take more than 4 MiB: send fewer at once."};
-static const struct security_outcome full = {
-    WIRE_ERROR_POLICY_VIOLATION,
-    "The cluster has no room for more entries of this kind: delete unused ones."};
-static const struct security_outcome uncertain = {
-    WIRE_ERROR_REQUEST_TIMED_OUT, "The controller may not have committed the change: try again."};
-
-/* Responds without changing anything. */
-static void respond_now(struct request *request, const struct security_request_type *type,
-                        const void *body, struct security_outcome refusal)
+void security_request_describe(const struct request *request, bool needs_acls,
+                               struct security_plan *plan)
 {
-    struct security_plan plan;
-    struct wire_writer response;
-    security_plan_init(&plan, request->shard->metadata, refusal);
-    wire_writer_init(&response, 256);
-    type->plan(request, body, &plan, &response);
-    security_plan_free(&plan);
-    request_respond(request, &response);
-}
-
-/* Returns the decoded body of a request that may be served.  Else ends it and returns NULL. */
-static const void *admit(struct request *request, const struct security_request_type *type)
-{
-    void *body = arena_allocate(&request->arena, type->body_bytes);
-    struct wire_cursor cursor = request_cursor(request);
-    int64_t count = body != NULL ? type->decode(body, request->version, &cursor) : 0;
-    if (body == NULL || !request_body_ends(request, &cursor)) {
-        request_malformed(request, &cursor);
-        return NULL;
+    struct security_outcome refusal = {access_check_cluster(request), NULL};
+    if (refusal.error != WIRE_ERROR_NONE) {
+        refusal.message = ACCESS_DENIAL_MESSAGE;
+    } else if (needs_acls && !request->shard->config->authorization) {
+        refusal = (struct security_outcome){WIRE_ERROR_SECURITY_DISABLED, ACLS_OFF_MESSAGE};
+    } else if (!request->shard->metadata_is_loaded) {
+        refusal =
+            (struct security_outcome){WIRE_ERROR_REQUEST_TIMED_OUT,
+                                      "This broker has not loaded the metadata yet: try again."};
     }
-    if (!request_names_fit(request, count)) {
-        return NULL;
-    }
-    if (access_check_cluster(request) != WIRE_ERROR_NONE) {
-        respond_now(request, type, body, denied);
-        return NULL;
-    }
-    if (type->needs_authorization && !request->shard->config->authorization) {
-        respond_now(request, type, body, disabled);
-        return NULL;
-    }
-    return body;
-}
-
-void security_request_describe(struct request *request, const struct security_request_type *type)
-{
-    const void *body = admit(request, type);
-    if (body != NULL) {
-        respond_now(request, type, body, request->shard->metadata_is_loaded ? accepted : loading);
-    }
+    security_plan_init(plan, request->shard->metadata, refusal);
 }
 
 /* ---- Altering ---- */
 
-static void finish(struct alteration *alteration, struct security_outcome outcome)
+static void plan_changes(struct metadata_write *write, uint32_t item, struct metadata_plan *plan)
 {
-    security_plan_free(&alteration->plan);
-    if (outcome.error == WIRE_ERROR_NONE) {
-        request_respond(alteration->request, &alteration->response);
+    struct alteration *alteration = container_of(write, struct alteration, write);
+    struct security_plan *changes = &alteration->plan;
+    (void)item;
+    alteration->type->plan(write->request, write->body, changes, &alteration->response);
+    size_t record_bytes = wire_writer_length(&changes->record);
+    if (record_bytes > RECORD_BYTES_MAX) {
+        plan_refuse(&plan->problem, WIRE_ERROR_POLICY_VIOLATION,
+                    "The changes take more than 4 MiB: send fewer at once.");
+    } else if (!budget_take(write->request->arena.budget, changes->arena.used_bytes + 1)) {
+        plan_refuse(&plan->problem, WIRE_ERROR_POLICY_VIOLATION, METADATA_WRITE_MEMORY_MESSAGE);
     } else {
-        wire_writer_free(&alteration->response);
-        respond_now(alteration->request, alteration->type, alteration->body, outcome);
+        struct wire_writer empty = plan->record;
+        plan->record = changes->record;
+        changes->record = empty;
+        alteration->is_proposed = record_bytes > 0;
     }
-    memory_free(alteration);
 }
 
 static void log_changes(const struct alteration *alteration, const char *verb)
 {
     const struct security_plan *plan = &alteration->plan;
-    const struct client *client = alteration->request->client;
+    const struct client *client = alteration->write.request->client;
     char address[IO_ADDRESS_TEXT_SIZE];
     io_address_format(&client->address, address);
     for (size_t i = 0; i < plan->note_count; i++) {
@@ -118,64 +78,50 @@ static void log_changes(const struct alteration *alteration, const char *verb)
     }
 }
 
-static void known_everywhere(struct metadata_wait *wait)
+static void committed(struct metadata_write *write, uint32_t item,
+                      const struct cluster_change *change)
 {
-    finish(container_of(wait, struct alteration, wait), accepted);
-}
-
-static void await_brokers(struct alteration *alteration)
-{
-    alteration->wait.done = known_everywhere;
-    metadata_wait_begin(alteration->request->shard, &alteration->wait);
-}
-
-static void committed(void *context, enum wire_error error, const struct cluster_change *change)
-{
-    struct alteration *alteration = context;
+    (void)item;
     (void)change;
-    if (error == WIRE_ERROR_NONE) {
-        log_changes(alteration, "has");
-        await_brokers(alteration);
-    } else if (error == WIRE_ERROR_REQUEST_TIMED_OUT) {
+    log_changes(container_of(write, struct alteration, write), "has");
+}
+
+static void respond(struct metadata_write *write)
+{
+    struct alteration *alteration = container_of(write, struct alteration, write);
+    struct security_outcome outcome = {write->results[0].error, write->results[0].message};
+    if (alteration->is_proposed && outcome.error == WIRE_ERROR_REQUEST_TIMED_OUT) {
         log_changes(alteration, "may have");
-        finish(alteration, uncertain);
-    } else {
-        finish(alteration, error == WIRE_ERROR_POLICY_VIOLATION ? full : not_controller);
+        outcome.message = "The controller may not have committed the change: try again.";
+    } else if (alteration->is_proposed && outcome.error == WIRE_ERROR_POLICY_VIOLATION) {
+        outcome.message =
+            "The cluster has no room for more entries of this kind: delete unused ones.";
     }
+    struct security_plan plan = alteration->plan; /* outlives the request */
+    if (outcome.error != WIRE_ERROR_NONE) {
+        security_plan_free(&plan);
+        security_plan_init(&plan, write->request->shard->metadata, outcome);
+        alteration->type->plan(write->request, write->body, &plan, &alteration->response);
+    }
+    alteration->type->respond(write->request, &alteration->response);
+    security_plan_free(&plan);
 }
 
-/* A response without a record repeats this broker's metadata, which is old in a deposed leader. */
-static void confirmed(void *context, bool is_leader)
+void security_request_alter(struct request *request, const struct security_request_type *type,
+                            const void *body)
 {
-    if (is_leader) {
-        await_brokers(context);
-    } else {
-        finish(context, not_controller);
-    }
-}
-
-void security_request_alter(struct request *request, const struct security_request_type *type)
-{
-    struct broker_shard *shard = request->shard;
-    const void *body = admit(request, type);
-    if (body == NULL) {
+    static const struct metadata_write_type write_type = {
+        .plan = plan_changes, .committed = committed, .respond = respond};
+    struct alteration *alteration = request_allocate(request, 1, sizeof *alteration);
+    if (alteration == NULL ||
+        !metadata_write_init(&alteration->write, &write_type, request, body, 1)) {
         return;
     }
-    if (!controller_is_leader(shard)) {
-        respond_now(request, type, body, not_controller);
-        return;
+    if (type->needs_acls && !request->shard->config->authorization) {
+        metadata_write_refuse(&alteration->write, WIRE_ERROR_SECURITY_DISABLED, ACLS_OFF_MESSAGE);
     }
-    struct alteration *alteration = memory_allocate(sizeof *alteration);
-    *alteration = (struct alteration){.request = request, .type = type, .body = body};
-    security_plan_init(&alteration->plan, shard->metadata, accepted);
-    wire_writer_init(&alteration->response, 256);
-    type->plan(request, body, &alteration->plan, &alteration->response);
-    size_t record_bytes = wire_writer_length(&alteration->plan.record);
-    if (record_bytes > RECORD_BYTES_MAX) {
-        finish(alteration, too_large);
-    } else if (record_bytes > 0) {
-        controller_propose(shard, &alteration->plan.record, committed, alteration);
-    } else {
-        controller_confirm_leadership(shard, confirmed, alteration);
-    }
+    security_plan_init(&alteration->plan, request->shard->metadata, (struct security_outcome){0});
+    alteration->type = type;
+    alteration->write.awaits_brokers = true;
+    metadata_write_run(&alteration->write);
 }

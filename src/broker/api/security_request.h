@@ -2,8 +2,8 @@
  *
  * security_request.h -- serves a request for ACLs, SCRAM credentials or quotas.
  *
- * The steps are the same for all of them: check the sender's right, plan (cluster/security_plan.h),
- * commit the record, log who changed what, wait for the live brokers, respond.
+ * A request that alters is a metadata write with one item, because cluster/security_plan.h puts all
+ * its changes into one record.  The log then says who changed what.
  *
  * Locality: any shard; only shard 0 of the controller leader commits.
  *
@@ -15,17 +15,26 @@
 #include "broker/connection/request.h"
 #include "cluster/security_plan.h"
 
-struct security_request_type {
-    size_t body_bytes; /* size of the decoded request */
-    /* Returns the number of items that the request names.  Errors stay in the cursor. */
-    int64_t (*decode)(void *body, int16_t version, struct wire_cursor *cursor);
-    /* Plans the request and encodes its response.  Called again when the plan is refused later. */
-    void (*plan)(const struct request *request, const void *body, struct security_plan *plan,
-                 struct wire_writer *response);
-    bool needs_authorization; /* refused unless the broker enforces ACLs */
+union security_response {
+    struct create_acls_response create_acls;
+    struct delete_acls_response delete_acls;
+    struct alter_client_quotas_response quotas;
+    struct alter_user_scram_credentials_response credentials;
 };
 
-void security_request_describe(struct request *request, const struct security_request_type *type);
-void security_request_alter(struct request *request, const struct security_request_type *type);
+struct security_request_type {
+    /* Plans the request and fills in its response.  Called again when the plan is refused later. */
+    void (*plan)(const struct request *request, const void *body, struct security_plan *plan,
+                 union security_response *response);
+    void (*respond)(struct request *request, const union security_response *response);
+    bool needs_acls; /* refused unless the broker enforces ACLs */
+};
+
+/* Begins the plan of a request that describes.  The plan has a refusal when the request may not be
+ * served.  The caller frees the plan after responding. */
+void security_request_describe(const struct request *request, bool needs_acls,
+                               struct security_plan *plan);
+void security_request_alter(struct request *request, const struct security_request_type *type,
+                            const void *body);
 
 #endif

@@ -15,7 +15,8 @@
 struct first_metadata_wait {
     struct delayed_operation condition;
     struct request *request;
-    void (*answer)(struct request *request);
+    void *body;
+    void (*serve)(struct request *request, void *body);
 };
 
 /* After a start with a new listener, the metadata lacks this listener until the broker registers.
@@ -48,26 +49,27 @@ static void waited(struct delayed_operation *condition, bool in_time)
     struct first_metadata_wait *wait =
         container_of(condition, struct first_metadata_wait, condition);
     if (in_time) {
-        wait->answer(wait->request);
+        wait->serve(wait->request, wait->body);
     } else {
         request_drop(wait->request, "this broker is not part of a running cluster yet");
     }
 }
 
-void first_metadata_await(struct request *request, void (*answer)(struct request *request))
+void first_metadata_await(struct request *request, void *body,
+                          void (*serve)(struct request *request, void *body))
 {
     struct broker_shard *shard = request->shard;
     if (knows_cluster(request)) {
-        answer(request);
+        serve(request, body);
         return;
     }
-    struct first_metadata_wait *wait = arena_allocate(&request->arena, sizeof(*wait));
+    struct first_metadata_wait *wait = request_allocate(request, 1, sizeof *wait);
     if (wait == NULL) {
-        request_drop(request, "the request needs more memory than a request may have");
         return;
     }
     wait->request = request;
-    wait->answer = answer;
+    wait->body = body;
+    wait->serve = serve;
     wait->condition.holds = is_over;
     wait->condition.done = waited;
     delayed_operation_start(shard, &wait->condition, io_now_ns(shard->loop) + WAIT_NS);

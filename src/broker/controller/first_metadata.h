@@ -13,8 +13,9 @@
 
 struct request;
 
-/* Calls answer(request) when this broker can name a controller and itself, normally at once.  Drops
- * the request after ten seconds, so that its client asks another broker. */
-void first_metadata_await(struct request *request, void (*answer)(struct request *request));
+/* Calls serve(request, body) when this broker can name a controller and itself, normally at once.
+ * Drops the request after ten seconds, so that its client asks another broker. */
+void first_metadata_await(struct request *request, void *body,
+                          void (*serve)(struct request *request, void *body));
 
 #endif

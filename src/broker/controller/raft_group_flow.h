@@ -8,7 +8,7 @@
  *
  * Locality: shard 0.
  *
- * Private: other folders change the metadata (proposal_line.h), which starts and stops groups.
+ * Private: other folders change the metadata (metadata_write.h), which starts and stops groups.
  */
 #ifndef BROKER_CONTROLLER_RAFT_GROUP_FLOW_H
 #define BROKER_CONTROLLER_RAFT_GROUP_FLOW_H

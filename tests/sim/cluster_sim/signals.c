@@ -5,7 +5,7 @@
 #include "cluster_sim/signals.h"
 
 #include "base/arena.h"
-#include "broker/api/topic_picture.h"
+#include "broker/api/partition_status.h"
 #include "broker/broker.h"
 #include "broker/controller/controller.h"
 #include "broker/reconcile/vote_watch.h"
@@ -18,9 +18,9 @@
 static bool is_in_sync(const struct broker_shard *shard, const struct cluster_partition *partition,
                        struct arena *arena)
 {
-    struct partition_picture picture;
-    return partition_picture_take(shard, partition, arena, &picture) && picture.leader > 0 &&
-           picture.in_sync_count == picture.replica_count;
+    struct partition_status status;
+    return partition_status_get(shard, partition, arena, &status) && status.leader > 0 &&
+           status.in_sync_count == status.replica_count;
 }
 
 /* Does the same as admin/monitor/readiness.c, which asks the shards from another thread. */

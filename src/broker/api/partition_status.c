@@ -1,13 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * topic_picture.c -- see topic_picture.h.
+ * partition_status.c -- see partition_status.h.
  *
  * Locality: the shard of the request.
  */
-#include "broker/api/topic_picture.h"
+#include "broker/api/partition_status.h"
 
 #include "base/assert.h"
 #include "broker/api/leader_endpoints.h"
+#include "broker/connection/request.h"
 #include "broker/peer/live_brokers.h"
 #include "broker/route/leader_table.h"
 #include "broker/route/topic_place.h"
@@ -23,9 +24,9 @@ static bool has(const struct leader_in_sync *in_sync, uint32_t broker_id)
     return false;
 }
 
-bool partition_picture_take(const struct broker_shard *shard,
-                            const struct cluster_partition *partition, struct arena *arena,
-                            struct partition_picture *picture)
+bool partition_status_get(const struct broker_shard *shard,
+                          const struct cluster_partition *partition, struct arena *arena,
+                          struct partition_status *status)
 {
     require(partition->replica_count <= CLUSTER_REPLICAS_MAX);
     uint32_t count = partition->replica_count;
@@ -34,7 +35,7 @@ bool partition_picture_take(const struct broker_shard *shard,
         return false;
     }
     struct topic_place_leader leader = topic_place_leader(shard, partition->group_id);
-    *picture = (struct partition_picture){
+    *status = (struct partition_status){
         .error = leader.id < 0 ? WIRE_ERROR_LEADER_NOT_AVAILABLE : WIRE_ERROR_NONE,
         .leader = leader.id,
         .leader_epoch = leader.epoch,
@@ -48,19 +49,23 @@ bool partition_picture_take(const struct broker_shard *shard,
         int32_t id = (int32_t)partition->replicas[i];
         ids[i] = id;
         if (id != leader.id && !broker_is_live(shard, partition->replicas[i])) {
-            picture->offline[picture->offline_count++] = id;
+            status->offline[status->offline_count++] = id;
         } else if (id == leader.id || has(&in_sync, partition->replicas[i])) {
-            picture->in_sync[picture->in_sync_count++] = id;
+            status->in_sync[status->in_sync_count++] = id;
         }
     }
     return true;
 }
 
-void partition_picture_fit_listener(struct partition_picture *picture,
-                                    const struct request *request)
+bool partition_status_for(struct request *request, const struct cluster_partition *partition,
+                          struct partition_status *status)
 {
-    if (picture->leader >= 0 && !leader_endpoints_reach(request, (uint32_t)picture->leader)) {
-        picture->error = WIRE_ERROR_LISTENER_NOT_FOUND;
-        picture->leader = -1;
+    if (!partition_status_get(request->shard, partition, &request->arena, status)) {
+        return false;
     }
+    if (status->leader >= 0 && !leader_endpoints_reach(request, (uint32_t)status->leader)) {
+        status->error = WIRE_ERROR_LISTENER_NOT_FOUND;
+        status->leader = -1;
+    }
+    return true;
 }
