@@ -479,7 +479,7 @@ static bool apply_partition_reassigned(struct cluster_metadata *metadata,
     if (!metadata_may_hold(metadata, &target) || !partition_retarget(partition, &target, &moving)) {
         return refuse(change, WIRE_ERROR_INVALID_REPLICA_ASSIGNMENT);
     }
-    *partition = moving;
+    metadata_replace_partition(metadata, partition, &moving);
     reassigned(change, entry, record.partition);
     return true;
 }
@@ -503,7 +503,9 @@ static bool apply_reassignment_completed(struct cluster_metadata *metadata,
         !cluster_partition_is_moving(partition)) {
         return refuse(change, WIRE_ERROR_NO_REASSIGNMENT_IN_PROGRESS);
     }
-    partition_settle(partition);
+    struct cluster_partition settled = *partition;
+    partition_settle(&settled);
+    metadata_replace_partition(metadata, partition, &settled);
     reassigned(change, entry, number);
     return true;
 }

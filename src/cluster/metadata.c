@@ -23,6 +23,7 @@ static void metadata_init(struct cluster_metadata *metadata)
     map_init(&metadata->topics_by_id);
     map_init(&metadata->topics_by_likeness);
     map_init(&metadata->groups);
+    map_init(&metadata->loads);
     metadata->acls = acl_table_new();
     credential_table_init(&metadata->credentials);
     quota_table_init(&metadata->quotas);
@@ -52,6 +53,12 @@ static void metadata_clear(struct cluster_metadata *metadata)
     map_free(&metadata->topics_by_id);
     map_free(&metadata->topics_by_likeness);
     map_free(&metadata->groups);
+    size_t position = 0;
+    struct broker_load *load = NULL;
+    while ((load = map_next(&metadata->loads, &position)) != NULL) {
+        memory_free(load);
+    }
+    map_free(&metadata->loads);
     acl_table_free(metadata->acls);
     credential_table_clear(&metadata->credentials);
     ordered_set_clear(&metadata->quotas.entries);
@@ -184,17 +191,43 @@ struct topic_config *metadata_broker_config(struct cluster_metadata *metadata, u
 
 /* ---- Counting ---- */
 
-uint64_t cluster_broker_replica_count(const struct cluster_metadata *metadata, uint32_t id)
+/* Counts the partition's replicas in or out, so that no plan has to walk all partitions. */
+static void count_load(struct cluster_metadata *metadata, const struct cluster_partition *partition,
+                       int32_t step)
 {
-    uint64_t count = 0;
-    for (size_t i = 0; i < metadata->topic_count; i++) {
-        const struct cluster_topic *topic = &metadata->topics[i]->topic;
-        for (uint32_t j = 0; j < topic->partition_count; j++) {
-            uint32_t position = 0;
-            count += cluster_partition_find_replica(&topic->partitions[j], id, &position) ? 1 : 0;
+    for (uint32_t i = 0; i < partition->replica_count; i++) {
+        struct broker_load *load = map_get(&metadata->loads, partition->replicas[i]);
+        if (load == NULL) {
+            ensure(step > 0);
+            load = memory_allocate_zeroed(sizeof *load);
+            map_put(&metadata->loads, partition->replicas[i], load);
+        }
+        load->replicas += (uint32_t)step;
+        load->leaders += i == 0 ? (uint32_t)step : 0;
+        if (load->replicas == 0) {
+            memory_free(map_take(&metadata->loads, partition->replicas[i]));
         }
     }
-    return count;
+}
+
+struct broker_load metadata_broker_load(const struct cluster_metadata *metadata, uint32_t id)
+{
+    const struct broker_load *load = map_get(&metadata->loads, id);
+    return load != NULL ? *load : (struct broker_load){0};
+}
+
+uint64_t cluster_broker_replica_count(const struct cluster_metadata *metadata, uint32_t id)
+{
+    return metadata_broker_load(metadata, id).replicas;
+}
+
+void metadata_replace_partition(struct cluster_metadata *metadata,
+                                struct cluster_partition *partition,
+                                const struct cluster_partition *next)
+{
+    count_load(metadata, next, 1);
+    count_load(metadata, partition, -1);
+    *partition = *next;
 }
 
 /* ---- Topics ---- */
@@ -349,6 +382,7 @@ void metadata_add_groups(struct cluster_metadata *metadata, struct topic_entry *
         require(i == 0 || group_id > entry->topic.partitions[i - 1].group_id);
         void *same_group = map_put(&metadata->groups, group_id, entry);
         ensure(same_group == NULL && group_id < metadata->next_group_id);
+        count_load(metadata, &entry->topic.partitions[i], 1);
     }
     metadata->partition_count += entry->topic.partition_count - first;
 }
@@ -363,6 +397,7 @@ void metadata_remove_topic(struct cluster_metadata *metadata, struct topic_entry
             (metadata->topic_count - position) * sizeof metadata->topics[0]);
     for (uint32_t i = 0; i < topic->partition_count; i++) {
         map_take(&metadata->groups, topic->partitions[i].group_id);
+        count_load(metadata, &topic->partitions[i], -1);
     }
     map_take_bytes(&metadata->topics_by_id, topic->id.bytes, sizeof topic->id.bytes);
     map_take_bytes(&metadata->topics_by_likeness, entry->likeness, topic->name_length);

@@ -34,6 +34,12 @@ struct given_up_directory {
     struct uuid directory_id;
 };
 
+/* The replicas that a broker holds, including those that are being added or removed. */
+struct broker_load {
+    uint32_t replicas;
+    uint32_t leaders; /* replicas that are the first of their partition */
+};
+
 struct cluster_metadata {
     struct uuid id; /* the cluster id for clients; zero: it follows from the cluster's name */
     struct cluster_broker *brokers;
@@ -48,6 +54,7 @@ struct cluster_metadata {
     struct map topics_by_id;
     struct map topics_by_likeness;
     struct map groups;        /* group id -> topic_entry; a binary search finds the partition */
+    struct map loads;         /* broker id -> struct broker_load, of brokers with a replica */
     uint64_t partition_count; /* of all topics */
     uint64_t next_group_id;
     int64_t next_producer_id;
@@ -71,6 +78,12 @@ struct topic_entry *metadata_find_id(const struct cluster_metadata *metadata,
 void metadata_put_broker(struct cluster_metadata *metadata, const struct cluster_broker *broker);
 /* Removes the broker, which must exist. */
 void metadata_remove_broker(struct cluster_metadata *metadata, uint32_t id);
+
+struct broker_load metadata_broker_load(const struct cluster_metadata *metadata, uint32_t id);
+/* Gives a partition of a present topic other replicas. */
+void metadata_replace_partition(struct cluster_metadata *metadata,
+                                struct cluster_partition *partition,
+                                const struct cluster_partition *next);
 
 /* Why a broker may not leave. */
 struct metadata_want {

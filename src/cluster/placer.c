@@ -7,13 +7,15 @@
  * broker with the fewest replicas.  Ties go to the next broker in a circle, whose start moves on
  * with every partition and once more with every round, so that an empty cluster is filled in an
  * exactly even pattern and no two brokers share all their partitions.  Last, followers move from
- * fuller to emptier brokers while that helps, which mends what the order of the steps left uneven.
+ * fuller to emptier brokers while that helps, which repairs what the order of the steps left
+ * uneven.
  *
  * In the circle racks alternate, so that neighbours differ in rack.
  *
  * Locality: its owner.
  */
 #include "cluster/placer.h"
+#include "cluster/metadata.h"
 
 #include "base/assert.h"
 #include "base/memory.h"
@@ -72,26 +74,11 @@ static void join_rack(struct placer *placer, const struct cluster_broker **broke
 
 static void count_load(const struct cluster_metadata *metadata, struct placer *placer)
 {
-    struct map by_id;
-    map_init(&by_id);
     for (uint32_t i = 0; i < placer->count + placer->away_count; i++) {
-        map_put(&by_id, placer->candidates[i].id, &placer->candidates[i]);
+        struct broker_load load = metadata_broker_load(metadata, placer->candidates[i].id);
+        placer->candidates[i].leaders = load.leaders;
+        placer->candidates[i].replicas = load.replicas;
     }
-    size_t position = 0;
-    const struct cluster_topic *topic;
-    while ((topic = cluster_topic_next(metadata, &position)) != NULL) {
-        for (uint32_t i = 0; i < topic->partition_count; i++) {
-            const struct cluster_partition *partition = &topic->partitions[i];
-            for (uint32_t j = 0; j < partition->replica_count; j++) {
-                struct candidate *candidate = map_get(&by_id, partition->replicas[j]);
-                if (candidate != NULL) {
-                    candidate->leaders += j == 0 ? 1 : 0;
-                    candidate->replicas++;
-                }
-            }
-        }
-    }
-    map_free(&by_id);
 }
 
 /* Appends the brokers that are not offered, after the circle. */

@@ -32,18 +32,6 @@ static bool next_element(const char **rest, size_t *element_length, const char *
     return true;
 }
 
-static bool has_element(const char *list, const char *wanted, size_t wanted_length)
-{
-    const char *element;
-    size_t length;
-    while (next_element(&list, &length, &element)) {
-        if (length == wanted_length && memcmp(element, wanted, length) == 0) {
-            return true;
-        }
-    }
-    return false;
-}
-
 /* Appends the elements of from that are not in except.  list has room for both texts and a comma.
  */
 static void add_elements(char *list, const char *from, const char *except)
@@ -51,8 +39,13 @@ static void add_elements(char *list, const char *from, const char *except)
     const char *element;
     size_t length;
     size_t end = strlen(list);
+    struct map excepted;
+    map_init(&excepted);
+    while (next_element(&except, &length, &element)) {
+        map_put_bytes(&excepted, element, length, list);
+    }
     while (next_element(&from, &length, &element)) {
-        if (length > 0 && !has_element(except, element, length)) {
+        if (length > 0 && map_get_bytes(&excepted, element, length) == NULL) {
             if (end > 0) {
                 list[end++] = ',';
             }
@@ -61,6 +54,7 @@ static void add_elements(char *list, const char *from, const char *except)
             list[end] = '\0';
         }
     }
+    map_free(&excepted);
 }
 
 /* present with operand's elements added or taken away, in new memory. */

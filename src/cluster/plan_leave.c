@@ -138,10 +138,6 @@ static void count_partition(struct evacuation *evacuation,
 {
     bool is_under_way = false;
     for (uint32_t i = 0; i < partition->replica_count; i++) {
-        for (size_t j = 0; j < evacuation->taker_count; j++) {
-            struct taker *taker = &evacuation->takers[j];
-            taker->replicas += taker->broker->id == partition->replicas[i] ? 1 : 0;
-        }
         is_under_way = is_under_way || (!cluster_partition_wants(partition, i) &&
                                         leaves(evacuation->metadata, partition->replicas[i]));
     }
@@ -159,7 +155,8 @@ static void evacuation_init(struct evacuation *evacuation, const struct cluster_
     for (size_t i = 0; i < live_broker_count; i++) {
         const struct cluster_broker *broker = cluster_broker_find(metadata, live_brokers[i]);
         if (broker != NULL && !broker->is_leaving) {
-            evacuation->takers[evacuation->taker_count++].broker = broker;
+            evacuation->takers[evacuation->taker_count++] =
+                (struct taker){broker, cluster_broker_replica_count(metadata, broker->id)};
         }
     }
     for (size_t i = 0; i < metadata->topic_count; i++) {

@@ -41,42 +41,19 @@ static void count_replicas(const struct cluster_metadata *metadata, const uint32
     }
 }
 
-static void count_present(const struct cluster_metadata *metadata, uint32_t *counts)
-{
-    for (size_t i = 0; i < metadata->topic_count; i++) {
-        const struct cluster_topic *topic = &metadata->topics[i]->topic;
-        for (uint32_t j = 0; j < topic->partition_count; j++) {
-            const struct cluster_partition *partition = &topic->partitions[j];
-            count_replicas(metadata, partition->replicas, partition->replica_count, counts);
-        }
-    }
-}
-
-/* Returns true when no broker can be full, because a partition has at most one replica on a broker.
- */
-static bool has_plenty(const struct cluster_metadata *metadata, uint32_t count)
-{
-    for (size_t i = 0; i < metadata->broker_count; i++) {
-        uint32_t max = metadata->brokers[i].replicas_max;
-        if (max != 0 && metadata->partition_count + count > max) {
-            return false;
-        }
-    }
-    return true;
-}
-
-static bool judge(const struct cluster_metadata *metadata, const uint32_t *held,
-                  const uint32_t *added, struct cluster_problem *problem)
+static bool judge(const struct cluster_metadata *metadata, const uint32_t *added,
+                  struct cluster_problem *problem)
 {
     for (size_t i = 0; i < metadata->broker_count; i++) {
         const struct cluster_broker *broker = &metadata->brokers[i];
-        uint64_t wanted = (uint64_t)held[i] + added[i];
+        uint32_t held = metadata_broker_load(metadata, broker->id).replicas;
+        uint64_t wanted = (uint64_t)held + added[i];
         if (broker->replicas_max != 0 && added[i] > 0 && wanted > broker->replicas_max) {
             plan_refuse(problem, WIRE_ERROR_INVALID_PARTITIONS,
                         "%u more partitions do not fit on broker %u: it has %u, and may open files "
                         "for %u; raise its limit of open files (ulimit -n, LimitNOFILE) or add "
                         "brokers",
-                        added[i], broker->id, held[i], broker->replicas_max);
+                        added[i], broker->id, held, broker->replicas_max);
             return false;
         }
     }
@@ -87,12 +64,7 @@ bool plan_check_open_files(const struct cluster_metadata *metadata,
                            const struct cluster_assignment *partitions, uint32_t count,
                            const struct cluster_partition *present, struct cluster_problem *problem)
 {
-    if (has_plenty(metadata, count)) {
-        return true;
-    }
-    uint32_t *held = memory_allocate_zeroed(2 * metadata->broker_count * sizeof *held);
-    uint32_t *added = held + metadata->broker_count;
-    count_present(metadata, held);
+    uint32_t *added = memory_allocate_zeroed((metadata->broker_count + 1) * sizeof *added);
     for (uint32_t i = 0; i < count; i++) {
         count_replicas(metadata, partitions[i].replicas, partitions[i].replica_count, added);
     }
@@ -102,7 +74,7 @@ bool plan_check_open_files(const struct cluster_metadata *metadata,
             added[position] = 0; /* the broker holds this partition already */
         }
     }
-    bool fits = judge(metadata, held, added, problem);
-    memory_free(held);
+    bool fits = judge(metadata, added, problem);
+    memory_free(added);
     return fits;
 }

@@ -6,7 +6,7 @@
 #define TESTS_CLUSTER_FIXTURE_H
 
 #include "base/buf.h"
-#include "cluster/cluster.h"
+#include "cluster/metadata.h"
 #include "wire/writer.h"
 
 #include <setjmp.h>
@@ -115,12 +115,35 @@ fixture_create(struct cluster_metadata *metadata, const struct cluster_topic_req
     return change.topic;
 }
 
+/* Counts the replicas of each broker anew.  The metadata only updates its counts. */
+static inline void fixture_assert_loads(const struct cluster_metadata *metadata)
+{
+    for (size_t i = 0; i < metadata->broker_count; i++) {
+        uint32_t id = metadata->brokers[i].id;
+        struct broker_load counted = {0};
+        for (size_t j = 0; j < metadata->topic_count; j++) {
+            const struct cluster_topic *topic = &metadata->topics[j]->topic;
+            for (uint32_t k = 0; k < topic->partition_count; k++) {
+                uint32_t position = 0;
+                if (cluster_partition_find_replica(&topic->partitions[k], id, &position)) {
+                    counted.replicas++;
+                    counted.leaders += position == 0 ? 1 : 0;
+                }
+            }
+        }
+        assert_int_equal(metadata_broker_load(metadata, id).replicas, counted.replicas);
+        assert_int_equal(metadata_broker_load(metadata, id).leaders, counted.leaders);
+    }
+}
+
 /* Equal states have equal snapshots. */
 static inline void fixture_assert_equal(const struct cluster_metadata *left,
                                         const struct cluster_metadata *right)
 {
     struct buf *left_bytes = NULL;
     struct buf *right_bytes = NULL;
+    fixture_assert_loads(left);
+    fixture_assert_loads(right);
     cluster_snapshot_write(left, &left_bytes);
     cluster_snapshot_write(right, &right_bytes);
     assert_int_equal(left_bytes->length_bytes, right_bytes->length_bytes);

@@ -410,6 +410,26 @@ static struct cluster_problem alter(struct cluster_metadata *metadata,
     return problem;
 }
 
+static void test_alter_long_lists(void **state)
+{
+    (void)state;
+    static const char name[] = "leader.replication.throttled.replicas";
+    static char list[TOPIC_CONFIG_VALUE_BYTES_MAX];
+    size_t length = 0;
+    for (int i = 0; i < 4000; i++) {
+        length += (size_t)snprintf(list + length, sizeof list - length, ",%d:1", i);
+    }
+    struct cluster_metadata *metadata = fixture_cluster(1, NULL);
+    struct cluster_topic_request request = fixture_request("t", 1, 1, 1, 1);
+    const struct topic_config *config = &fixture_create(metadata, &request)->config;
+    alter(metadata, alteration(CLUSTER_CONFIG_SET, name, list + 1), false);
+    alter(metadata, alteration(CLUSTER_CONFIG_APPEND, name, list + 1), false);
+    assert_string_equal(topic_config_text(config, name), list + 1);
+    alter(metadata, alteration(CLUSTER_CONFIG_SUBTRACT, name, list + sizeof ",0:1"), false);
+    assert_string_equal(topic_config_text(config, name), "0:1");
+    cluster_metadata_free(metadata);
+}
+
 static void test_alter_topic_config(void **state)
 {
     (void)state;
@@ -516,6 +536,7 @@ int main(void)
         cmocka_unit_test(test_cluster_id),
         cmocka_unit_test(test_producer_ids),
         cmocka_unit_test(test_alter_topic_config),
+        cmocka_unit_test(test_alter_long_lists),
         cmocka_unit_test(test_alter_broker_config),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
