@@ -13,7 +13,7 @@ const struct cluster_feature_row cluster_feature_table[CLUSTER_FEATURES] = {
     [CLUSTER_FEATURE_FLOTILLA] = {"flotilla.version", CLUSTER_LEVEL_FIRST, CLUSTER_LEVEL_NEWEST, 0},
     [CLUSTER_FEATURE_GROUP] = {"group.version", 0, CLUSTER_GROUP_CONSUMER_PROTOCOL,
                                CLUSTER_LEVEL_TRANSACTIONS},
-    [CLUSTER_FEATURE_TRANSACTION] = {"transaction.version", 0, CLUSTER_TRANSACTION_SECOND_PROTOCOL,
+    [CLUSTER_FEATURE_TRANSACTION] = {"transaction.version", 0, CLUSTER_TRANSACTIONS_V2,
                                      CLUSTER_LEVEL_TRANSACTIONS},
 };
 

@@ -30,7 +30,7 @@ enum cluster_feature {
 /* The levels of the other features mean what they mean in Kafka. */
 #define CLUSTER_GROUP_CONSUMER_PROTOCOL 1      /* KIP-848 */
 #define CLUSTER_TRANSACTION_FLEXIBLE_RECORDS 1 /* tagged fields in __transaction_state */
-#define CLUSTER_TRANSACTION_SECOND_PROTOCOL 2  /* KIP-890: an epoch for each transaction */
+#define CLUSTER_TRANSACTIONS_V2 2              /* KIP-890: an epoch for each transaction */
 
 /* A feature and the levels that this build supports.  Level 0 means off, as in Kafka. */
 struct cluster_feature_row {

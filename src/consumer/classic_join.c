@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * classic_join.c -- JoinGroup: checks who may join or stay, and answers members.
+ * classic_join.c -- JoinGroup: checks who may join or stay, and responds to members.
  *
  * A new dynamic member first gets an id and has to join again with it (KIP-394).  Otherwise clients
  * that time out and retry would leave members behind.  classic_static_member.c handles static
@@ -15,7 +15,7 @@
 #include <stdio.h>
 #include <string.h>
 
-/* ---- Answers ---- */
+/* ---- Responses ---- */
 
 void consumer_refuse_join(struct consumer_join *join, enum wire_error error)
 {
@@ -36,9 +36,9 @@ static bool list_members(const struct consumer_group *group, struct consumer_joi
     {
         const struct consumer_member *member = container_of(node, struct consumer_member, node);
         struct consumer_joined_member *listed = &join->members[join->member_count++];
-        listed->id = consumer_text_answer(join->arena, &member->id);
-        listed->instance_id = consumer_text_answer(join->arena, &member->instance_id);
-        listed->metadata = consumer_text_answer_bytes(
+        listed->id = consumer_text_export(join->arena, &member->id);
+        listed->instance_id = consumer_text_export(join->arena, &member->instance_id);
+        listed->metadata = consumer_text_export_bytes(
             join->arena, consumer_member_metadata(member, &group->protocol));
         if (listed->id.length < 0 || listed->metadata.length < 0) {
             return false;
@@ -47,16 +47,16 @@ static bool list_members(const struct consumer_group *group, struct consumer_joi
     return true;
 }
 
-/* Answers a member with the present generation. */
-static void tell_generation(struct consumer_group *group, const struct consumer_member *member,
+/* Responds to a member with the present generation. */
+static void send_generation(struct consumer_group *group, const struct consumer_member *member,
                             struct consumer_join *join, const struct consumer_text *leader)
 {
     join->error = WIRE_ERROR_NONE;
     join->generation = group->generation;
-    join->answer_protocol_type = consumer_text_answer(join->arena, &group->protocol_type);
-    join->answer_protocol = consumer_text_answer(join->arena, &group->protocol);
-    join->leader = consumer_text_answer(join->arena, leader);
-    join->answer_member_id = consumer_text_answer(join->arena, &member->id);
+    join->response_protocol_type = consumer_text_export(join->arena, &group->protocol_type);
+    join->response_protocol = consumer_text_export(join->arena, &group->protocol);
+    join->leader = consumer_text_export(join->arena, leader);
+    join->response_member_id = consumer_text_export(join->arena, &member->id);
     bool is_leader = consumer_text_equal(leader, member->id.data, member->id.length);
     if (is_leader && !list_members(group, join)) {
         join->member_count = 0;
@@ -67,7 +67,7 @@ static void tell_generation(struct consumer_group *group, const struct consumer_
     join->done(join);
 }
 
-void consumer_answer_join(struct consumer_member *member, enum wire_error error)
+void consumer_respond_join(struct consumer_member *member, enum wire_error error)
 {
     struct consumer_join *join = member->join;
     require(join != NULL && error != WIRE_ERROR_NONE);
@@ -75,23 +75,23 @@ void consumer_answer_join(struct consumer_member *member, enum wire_error error)
     consumer_refuse_join(join, error);
 }
 
-static void answer_at_once(struct consumer_group *group, struct consumer_member *member,
-                           struct consumer_join *join)
+static void respond_at_once(struct consumer_group *group, struct consumer_member *member,
+                            struct consumer_join *join)
 {
     ensure(group->leader != NULL && member->join == NULL);
     consumer_member_touch(group, member);
-    tell_generation(group, member, join, &group->leader->id);
+    send_generation(group, member, join, &group->leader->id);
 }
 
-void consumer_answer_generation(struct consumer_group *group, struct consumer_member *member,
-                                const struct consumer_text *leader)
+void consumer_respond_generation(struct consumer_group *group, struct consumer_member *member,
+                                 const struct consumer_text *leader)
 {
     struct consumer_join *join = member->join;
     require(join != NULL);
     member->join = NULL;
     member->is_new = false;
     consumer_member_touch(group, member);
-    tell_generation(group, member, join, leader);
+    send_generation(group, member, join, leader);
 }
 
 /* ---- Waiting ---- */
@@ -102,7 +102,7 @@ static void wait(struct consumer_group *group, struct consumer_member *member,
     ensure(group->state == CONSUMER_GROUP_PREPARING_REBALANCE);
     if (member->join != NULL) {
         /* The member has joined again, so nobody listens on the connection of its first request. */
-        consumer_answer_join(member, WIRE_ERROR_REBALANCE_IN_PROGRESS);
+        consumer_respond_join(member, WIRE_ERROR_REBALANCE_IN_PROGRESS);
     }
     member->join = join;
     if (member->is_new) {
@@ -161,7 +161,7 @@ static void join_as_new(struct consumer_group *group, struct consumer_join *join
     } else if (join->instance_id.length < 0 && join->requires_member_id) {
         consumer_promise(group, id, join->session_timeout_ms);
         struct consumer_text own = {text, id.length};
-        join->answer_member_id = consumer_text_answer(join->arena, &own);
+        join->response_member_id = consumer_text_export(join->arena, &own);
         consumer_refuse_join(join, WIRE_ERROR_MEMBER_ID_REQUIRED);
     } else {
         add(group, join, id);
@@ -180,14 +180,14 @@ static void join_again(struct consumer_group *group, struct consumer_member *mem
         wait(group, member, join);
         return;
     case CONSUMER_GROUP_COMPLETING_REBALANCE:
-        if (is_unchanged) { /* the answer was lost */
-            answer_at_once(group, member, join);
+        if (is_unchanged) { /* the response was lost */
+            respond_at_once(group, member, join);
             return;
         }
         break;
     case CONSUMER_GROUP_STABLE:
         if (is_unchanged && member != group->leader) {
-            answer_at_once(group, member, join);
+            respond_at_once(group, member, join);
             return;
         }
         break;
@@ -303,7 +303,7 @@ static void turn_away(struct consumer_group *group, struct consumer_join *join)
         consumer_promised_remove(group, promised);
         consumer_group_complete_if_joined(group);
     }
-    join->answer_member_id = wire_string_from("");
+    join->response_member_id = wire_string_from("");
     consumer_refuse_join(join, WIRE_ERROR_GROUP_MAX_SIZE_REACHED);
 }
 
@@ -341,9 +341,9 @@ void consumer_join(struct consumer_table *table, struct consumer_join *join)
     join->member_count = 0;
     join->skip_assignment = false;
     join->leader = wire_string_from("");
-    join->answer_member_id = join->member_id;
-    join->answer_protocol = (struct wire_string){NULL, -1};
-    join->answer_protocol_type = (struct wire_string){NULL, -1};
+    join->response_member_id = join->member_id;
+    join->response_protocol = (struct wire_string){NULL, -1};
+    join->response_protocol_type = (struct wire_string){NULL, -1};
     if (join->instance_id.length == 0) {
         join->instance_id.length = -1; /* Kafka's clients forbid an empty one */
     }

@@ -38,7 +38,7 @@ void consumer_group_rebalance(struct consumer_group *group)
         return;
     }
     if (group->state == CONSUMER_GROUP_COMPLETING_REBALANCE) {
-        consumer_answer_syncs(group, WIRE_ERROR_REBALANCE_IN_PROGRESS);
+        consumer_respond_syncs(group, WIRE_ERROR_REBALANCE_IN_PROGRESS);
     }
     int64_t timeout_ms = longest_rebalance_timeout(group);
     int64_t delay_ms = group->table->limits.initial_rebalance_delay_ms;
@@ -177,7 +177,7 @@ static void begin_generation(struct consumer_group *group)
     {
         struct consumer_member *member = container_of(each, struct consumer_member, node);
         if (member->join != NULL) {
-            consumer_answer_generation(group, member, &group->leader->id);
+            consumer_respond_generation(group, member, &group->leader->id);
         }
     }
 }

@@ -2,8 +2,8 @@
  *
  * classic_sessions.c -- Heartbeat, LeaveGroup, and members whose sessions end.
  *
- * A member that waits for an answer cannot send heartbeats, so its session does not end.  A member
- * whose first join is not answered within five minutes is removed.  So is a member that sends
+ * A member that waits for a response cannot send heartbeats, so its session does not end.  A member
+ * whose first join gets no response within five minutes is removed.  So is a member that sends
  * heartbeats but does not ask for its assignment within the rebalance timeout.
  *
  * Locality: the shard of the partition.
@@ -59,7 +59,7 @@ enum wire_error consumer_heartbeat(struct consumer_table *table, struct wire_str
 static void give_up_waiting(struct consumer_member *member)
 {
     if (member->join != NULL) {
-        consumer_answer_join(member, WIRE_ERROR_UNKNOWN_MEMBER_ID);
+        consumer_respond_join(member, WIRE_ERROR_UNKNOWN_MEMBER_ID);
     }
     if (member->sync != NULL) {
         struct consumer_sync *sync = member->sync;

@@ -29,7 +29,7 @@ struct static_return {
 static void fence(struct consumer_member *member)
 {
     if (member->join != NULL) {
-        consumer_answer_join(member, WIRE_ERROR_FENCED_INSTANCE_ID);
+        consumer_respond_join(member, WIRE_ERROR_FENCED_INSTANCE_ID);
     }
     if (member->sync != NULL) {
         struct consumer_sync *sync = member->sync;
@@ -68,16 +68,16 @@ static void give_place_back(struct consumer_group *group, struct consumer_member
 
 /* ---- Through the log ---- */
 
-static void answer(struct consumer_group *group, struct consumer_member *member,
-                   struct consumer_join *join, const struct consumer_member *predecessor)
+static void respond(struct consumer_group *group, struct consumer_member *member,
+                    struct consumer_join *join, const struct consumer_member *predecessor)
 {
     bool is_leader = member == group->leader;
     join->skip_assignment = is_leader && join->can_skip_assignment;
     /* A client that cannot skip the assignment must not believe that it leads.  It would send new
      * assignments, which the group ignores. */
     bool may_know_leader = !is_leader || join->skip_assignment;
-    consumer_answer_generation(group, member,
-                               may_know_leader ? &group->leader->id : &predecessor->id);
+    consumer_respond_generation(group, member,
+                                may_know_leader ? &group->leader->id : &predecessor->id);
 }
 
 static void written(struct coordinator_write *write, enum wire_error error)
@@ -89,13 +89,14 @@ static void written(struct coordinator_write *write, enum wire_error error)
         member != NULL && member->join == returned->join; /* no later instance has joined */
     group->returns--;
     if (waits && error != WIRE_ERROR_NONE) {
-        consumer_answer_join(member, error);
+        consumer_respond_join(member, error);
         give_place_back(group, member, returned->predecessor);
         returned->predecessor = NULL;
     } else if (waits && group->state == CONSUMER_GROUP_STABLE) {
-        answer(group, member, returned->join, returned->predecessor);
+        respond(group, member, returned->join, returned->predecessor);
     }
-    consumer_group_complete_if_joined(group); /* a rebalance answers those that it found waiting */
+    consumer_group_complete_if_joined(
+        group); /* a rebalance responds to those that it found waiting */
     (void)consumer_group_drop_if_idle(group);
     consumer_member_free(returned->predecessor);
     consumer_text_free(&returned->id);

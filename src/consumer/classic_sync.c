@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * classic_sync.c -- SyncGroup: takes the assignments from the leader of a generation, writes them
- * to the log, and then answers the members.  So the next coordinator knows them too.
+ * to the log, and then responds to the members.  So the next coordinator knows them too.
  *
  * Locality: the shard of the partition.
  */
@@ -17,7 +17,7 @@ struct metadata_write {
     int32_t generation;
 };
 
-/* ---- Answers ---- */
+/* ---- Responses ---- */
 
 void consumer_refuse_sync(struct consumer_sync *sync, enum wire_error error)
 {
@@ -26,14 +26,14 @@ void consumer_refuse_sync(struct consumer_sync *sync, enum wire_error error)
     sync->done(sync);
 }
 
-static void tell_assignment(struct consumer_group *group, struct consumer_member *member,
+static void send_assignment(struct consumer_group *group, struct consumer_member *member,
                             struct consumer_sync *sync)
 {
     consumer_member_touch(group, member);
     sync->error = WIRE_ERROR_NONE;
-    sync->answer_protocol_type = consumer_text_answer(sync->arena, &group->protocol_type);
-    sync->answer_protocol = consumer_text_answer(sync->arena, &group->protocol);
-    sync->assignment = consumer_text_answer_bytes(sync->arena, &member->assignment);
+    sync->response_protocol_type = consumer_text_export(sync->arena, &group->protocol_type);
+    sync->response_protocol = consumer_text_export(sync->arena, &group->protocol);
+    sync->assignment = consumer_text_export_bytes(sync->arena, &member->assignment);
     if (sync->assignment.length < 0) {
         consumer_refuse_sync(sync, WIRE_ERROR_UNKNOWN_SERVER_ERROR);
         return;
@@ -41,7 +41,7 @@ static void tell_assignment(struct consumer_group *group, struct consumer_member
     sync->done(sync);
 }
 
-void consumer_answer_syncs(struct consumer_group *group, enum wire_error error)
+void consumer_respond_syncs(struct consumer_group *group, enum wire_error error)
 {
     list_for_each(&group->members, node)
     {
@@ -54,7 +54,7 @@ void consumer_answer_syncs(struct consumer_group *group, enum wire_error error)
         if (error != WIRE_ERROR_NONE) {
             consumer_refuse_sync(sync, error);
         } else {
-            tell_assignment(group, member, sync);
+            send_assignment(group, member, sync);
         }
     }
 }
@@ -94,11 +94,11 @@ static void kept(struct coordinator_write *write, enum wire_error error)
     } else if (!is_of_now) {
         (void)consumer_group_drop_if_idle(group);
     } else if (error != WIRE_ERROR_NONE) {
-        consumer_answer_syncs(group, error);
+        consumer_respond_syncs(group, error);
         consumer_group_rebalance(group);
     } else {
         consumer_group_enter(group, CONSUMER_GROUP_STABLE);
-        consumer_answer_syncs(group, WIRE_ERROR_NONE);
+        consumer_respond_syncs(group, WIRE_ERROR_NONE);
     }
 }
 
@@ -127,7 +127,7 @@ static void keep_assignments(struct consumer_group *group, const struct consumer
     struct buf *buf = wire_batch_writer_finish(&batch);
     if (buf->length_bytes > table->limits.record_bytes_max) {
         buf_release(buf);
-        consumer_answer_syncs(group, WIRE_ERROR_UNKNOWN_SERVER_ERROR);
+        consumer_respond_syncs(group, WIRE_ERROR_UNKNOWN_SERVER_ERROR);
         consumer_group_rebalance(group);
         return;
     }
@@ -141,9 +141,9 @@ static void keep_assignments(struct consumer_group *group, const struct consumer
 
 /* ---- The request ---- */
 
-static bool differs(struct wire_string told, const struct consumer_text *known)
+static bool differs(struct wire_string given, const struct consumer_text *known)
 {
-    return told.length >= 0 && !consumer_text_equal(known, told.data, told.length);
+    return given.length >= 0 && !consumer_text_equal(known, given.data, given.length);
 }
 
 static enum wire_error check(const struct consumer_group *group, const struct consumer_sync *sync,
@@ -174,8 +174,8 @@ static enum wire_error check(const struct consumer_group *group, const struct co
 void consumer_sync(struct consumer_table *table, struct consumer_sync *sync)
 {
     sync->assignment = (struct wire_bytes){NULL, 0};
-    sync->answer_protocol = (struct wire_string){NULL, -1};
-    sync->answer_protocol_type = (struct wire_string){NULL, -1};
+    sync->response_protocol = (struct wire_string){NULL, -1};
+    sync->response_protocol_type = (struct wire_string){NULL, -1};
 
     enum wire_error error = consumer_group_check(table, sync->group_id);
     struct consumer_group *group =
@@ -192,7 +192,7 @@ void consumer_sync(struct consumer_table *table, struct consumer_sync *sync)
     }
     member->has_synced = true;
     if (group->state == CONSUMER_GROUP_STABLE) {
-        tell_assignment(group, member, sync);
+        send_assignment(group, member, sync);
         return;
     }
     ensure(group->state == CONSUMER_GROUP_COMPLETING_REBALANCE);

@@ -20,7 +20,7 @@
 #include "wire/batch.h"
 #include "wire/marker.h"
 
-static void answer_all(struct consumer_commit *commit, enum wire_error error)
+static void respond_all(struct consumer_commit *commit, enum wire_error error)
 {
     for (int32_t i = 0; i < commit->offset_count; i++) {
         if (commit->offsets[i].error == WIRE_ERROR_NONE) {
@@ -48,7 +48,7 @@ static void kept(struct coordinator_write *write, enum wire_error error)
         note_pending_writes(commit->write.group, commit, pending_write_end);
     }
     consumer_offsets_written(&commit->write);
-    answer_all(commit, error);
+    respond_all(commit, error);
 }
 
 /* Checks the member.  group is NULL for the first commit of a group without members. */
@@ -160,7 +160,7 @@ static void keep(struct consumer_group *group, struct consumer_commit *commit)
     if (buf->length_bytes > table->limits.record_bytes_max) {
         buf_release(buf);
         (void)consumer_group_drop_if_idle(group);
-        answer_all(commit, WIRE_ERROR_INVALID_COMMIT_OFFSET_SIZE);
+        respond_all(commit, WIRE_ERROR_INVALID_COMMIT_OFFSET_SIZE);
         return;
     }
     if (commit->is_transactional) {
@@ -184,7 +184,7 @@ void consumer_commit(struct consumer_table *table, struct consumer_commit *commi
     enum wire_error error = table->leads ? check(group, commit) : WIRE_ERROR_NOT_COORDINATOR;
     commit->is_sender_refused = error != WIRE_ERROR_NONE;
     if (commit->is_sender_refused) {
-        answer_all(commit, error);
+        respond_all(commit, error);
         return;
     }
     keep(group != NULL ? group : consumer_group_make(table, commit->group_id), commit);

@@ -94,8 +94,8 @@ void consumer_table_set_time(struct consumer_table *table, int64_t now_ms, int64
 /* Makes this replica the coordinator.  It must have applied everything that was committed before.
  */
 void consumer_table_lead(struct consumer_table *table);
-/* Ends that, and answers all waiting requests with NOT_COORDINATOR.  The host must have failed all
- * writes before. */
+/* Ends that, and responds to all waiting requests with NOT_COORDINATOR.  The host must have failed
+ * all writes before. */
 void consumer_table_follow(struct consumer_table *table);
 bool consumer_table_leads(const struct consumer_table *table);
 /* Ends expired sessions and rebalances.  The host calls this about ten times a second while it
@@ -111,7 +111,7 @@ void consumer_table_expire(struct consumer_table *table);
  *
  * The caller fills in a struct for each request and keeps it, with everything it points to, until
  * done.  done is called exactly once, perhaps from inside the call.  Results are allocated from
- * arena, which the caller owns.  A table that does not lead answers NOT_COORDINATOR.
+ * arena, which the caller owns.  A table that does not lead responds with NOT_COORDINATOR.
  */
 
 struct consumer_protocol {
@@ -144,10 +144,10 @@ struct consumer_join {
 
     enum wire_error error;
     int32_t generation;
-    struct wire_string answer_protocol_type;
-    struct wire_string answer_protocol; /* null: none */
+    struct wire_string response_protocol_type;
+    struct wire_string response_protocol; /* null: none */
     struct wire_string leader;
-    struct wire_string answer_member_id;
+    struct wire_string response_member_id;
     bool skip_assignment;
     struct consumer_joined_member *members; /* for the leader only */
     int32_t member_count;
@@ -163,8 +163,8 @@ struct consumer_sync {
     struct wire_string group_id;
     struct wire_string member_id;
     struct wire_string instance_id;
-    struct wire_string protocol_type; /* null: not told */
-    struct wire_string protocol;      /* null: not told */
+    struct wire_string protocol_type; /* null: not given */
+    struct wire_string protocol;      /* null: not given */
     int32_t generation;
     const struct consumer_assignment *assignments; /* from the leader */
     int32_t assignment_count;
@@ -173,13 +173,13 @@ struct consumer_sync {
     void *context;
 
     enum wire_error error;
-    struct wire_string answer_protocol_type;
-    struct wire_string answer_protocol;
+    struct wire_string response_protocol_type;
+    struct wire_string response_protocol;
     struct wire_bytes assignment;
 };
 void consumer_sync(struct consumer_table *table, struct consumer_sync *sync);
 
-/* Answers at once. */
+/* Responds at once. */
 enum wire_error consumer_heartbeat(struct consumer_table *table, struct wire_string group_id,
                                    struct wire_string member_id, struct wire_string instance_id,
                                    int32_t generation);
@@ -199,7 +199,8 @@ struct consumer_offset {
     int32_t leader_epoch;
     struct wire_string metadata;
     enum wire_error error;
-    bool is_denied; /* the client lacks the right on the topic: nothing is committed or deleted */
+    bool is_denied; /* the client lacks the permission on the topic: nothing is committed or deleted
+                     */
 };
 
 /* Offsets that are being written to the log; private to this module. */

@@ -21,8 +21,8 @@
 #define CONSUMER_MEMBER_ID_PREFIX_BYTES_MAX 200
 #define CONSUMER_MEMBER_ID_BYTES_MAX (CONSUMER_MEMBER_ID_PREFIX_BYTES_MAX + 38)
 #define CONSUMER_NEVER_MS INT64_MAX
-/* A member that waits for the answer to its first join sends no heartbeats.  After this time it is
- * removed, because its client may be gone. */
+/* A member that waits for the response to its first join sends no heartbeats.  After this time it
+ * is removed, because its client may be gone. */
 #define CONSUMER_NEW_MEMBER_TIMEOUT_MS (5 * 60 * 1000)
 
 /* Bytes that the struct owns; length -1: null. */
@@ -57,7 +57,7 @@ struct consumer_member {
     int32_t session_timeout_ms;
     int32_t rebalance_timeout_ms;
     int64_t session_deadline_ms;
-    bool is_new;                /* has never been answered a join */
+    bool is_new;                /* has never had a response to a join */
     bool has_synced;            /* in this generation */
     struct consumer_join *join; /* it waits in, or NULL */
     struct consumer_sync *sync; /* it waits in, or NULL */
@@ -98,7 +98,7 @@ struct topic_offsets {
 /* The writes of a modern group (modern_journal.c).  They may outlast its live layer. */
 struct modern_journal {
     struct coordinator_write write;
-    struct list answers; /* held until the present or the next write ends */
+    struct list responses; /* held until the present or the next write ends */
     bool is_writing;
     bool has_changes;       /* since the last write began */
     bool has_removals;      /* among these changes */
@@ -189,10 +189,10 @@ static inline struct wire_bytes consumer_text_bytes(const struct consumer_text *
     return (struct wire_bytes){(const uint8_t *)text->data, text->length};
 }
 /* Copy into an arena; return the null string when it is exhausted. */
-struct wire_string consumer_text_answer(struct arena *arena, const struct consumer_text *text);
-struct wire_bytes consumer_text_answer_bytes(struct arena *arena, const struct consumer_text *text);
+struct wire_string consumer_text_export(struct arena *arena, const struct consumer_text *text);
+struct wire_bytes consumer_text_export_bytes(struct arena *arena, const struct consumer_text *text);
 /* Copies a string, which may be null.  Returns false when the arena is exhausted. */
-bool consumer_string_answer(struct arena *arena, struct wire_string string,
+bool consumer_string_export(struct arena *arena, struct wire_string string,
                             struct wire_string *copy);
 
 /* ---- table.c ---- */
@@ -205,7 +205,8 @@ struct consumer_group *consumer_group_make(struct consumer_table *table, struct 
 bool consumer_group_drop_if_idle(struct consumer_group *group);
 /* Removes groups that stayed only because a client had deleted their last offsets. */
 void consumer_table_forget_emptied(struct consumer_table *table);
-/* Answers the waiting classic members with the error, and forgets them all and their generation. */
+/* Responds to the waiting classic members with the error, and forgets them all and their
+ * generation. */
 void consumer_group_dismiss(struct consumer_group *group, enum wire_error error);
 /* Changes the state; the table of states must allow this. */
 void consumer_group_enter(struct consumer_group *group, enum consumer_group_state state);
@@ -222,7 +223,8 @@ bool consumer_protocols_have(const struct member_protocol *protocols, int32_t co
 struct consumer_member *consumer_member_new(struct consumer_group *group,
                                             const struct consumer_join *join,
                                             struct wire_string id);
-/* Removes the member from the group and frees it.  Its waiting requests must have been answered. */
+/* Removes the member from the group and frees it.  Its waiting requests must have their responses.
+ */
 void consumer_member_remove(struct consumer_group *group, struct consumer_member *member);
 /* The two steps of consumer_member_remove(), and the reverse of the first. */
 void consumer_member_detach(struct consumer_group *group, struct consumer_member *member);
@@ -256,11 +258,11 @@ void consumer_promised_remove(struct consumer_group *group, struct promised_memb
 struct wire_string consumer_new_member_id(struct consumer_group *group,
                                           const struct consumer_join *join,
                                           char text[CONSUMER_MEMBER_ID_BYTES_MAX]);
-void consumer_answer_join(struct consumer_member *member, enum wire_error error);
+void consumer_respond_join(struct consumer_member *member, enum wire_error error);
 void consumer_refuse_join(struct consumer_join *join, enum wire_error error);
-/* Answers the join of a waiting member with the present generation and its leader. */
-void consumer_answer_generation(struct consumer_group *group, struct consumer_member *member,
-                                const struct consumer_text *leader);
+/* Responds to the join of a waiting member with the present generation and its leader. */
+void consumer_respond_generation(struct consumer_group *group, struct consumer_member *member,
+                                 const struct consumer_text *leader);
 void consumer_rebalance_and_wait(struct consumer_group *group, struct consumer_member *member,
                                  struct consumer_join *join);
 
@@ -290,7 +292,7 @@ void consumer_expel(struct consumer_group *group, struct consumer_member *member
 
 /* ---- classic_sync.c ---- */
 
-void consumer_answer_syncs(struct consumer_group *group, enum wire_error error);
+void consumer_respond_syncs(struct consumer_group *group, enum wire_error error);
 void consumer_refuse_sync(struct consumer_sync *sync, enum wire_error error);
 /* Writes the group's present metadata to the log; no request waits for this. */
 void consumer_group_keep_metadata(struct consumer_group *group);

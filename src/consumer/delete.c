@@ -16,7 +16,7 @@
 
 /* ---- Requests ---- */
 
-static void answer(struct consumer_group_delete *deletion, enum wire_error error)
+static void respond(struct consumer_group_delete *deletion, enum wire_error error)
 {
     deletion->error = error;
     deletion->done(deletion);
@@ -27,7 +27,7 @@ static void offsets_gone(struct coordinator_write *write, enum wire_error error)
     struct consumer_group_delete *deletion =
         container_of(write, struct consumer_group_delete, write.write);
     consumer_offsets_written(&deletion->write);
-    answer(deletion, error);
+    respond(deletion, error);
 }
 
 /* Without a commit there is nothing to delete, which is no error. */
@@ -51,7 +51,7 @@ static void delete_offsets(struct consumer_group *group, struct consumer_group_d
 {
     bool is_free = group->member_count == 0 && group->modern == NULL;
     if (!is_free && !consumer_group_uses_consumer_protocol(group)) {
-        answer(deletion, WIRE_ERROR_NON_EMPTY_GROUP);
+        respond(deletion, WIRE_ERROR_NON_EMPTY_GROUP);
         return;
     }
     struct wire_batch_writer batch;
@@ -70,7 +70,7 @@ static void delete_offsets(struct consumer_group *group, struct consumer_group_d
     }
     if (batch.record_count == 0) {
         wire_batch_writer_drop(&batch);
-        answer(deletion, WIRE_ERROR_NONE);
+        respond(deletion, WIRE_ERROR_NONE);
         return;
     }
     group->is_remembered = true; /* tools ask for one partition after the other */
@@ -83,7 +83,7 @@ static void delete_offsets(struct consumer_group *group, struct consumer_group_d
 struct consumer_group_deletion {
     struct coordinator_write write;
     struct consumer_table *table;
-    struct consumer_group_delete *asked;
+    struct consumer_group_delete *request;
     int parts_left;
     enum wire_error error; /* the first one */
 };
@@ -96,15 +96,15 @@ static void part_ended(void *context, enum wire_error part_error)
         deletion->error = error;
         return;
     }
-    struct consumer_group_delete *asked = deletion->asked;
-    struct consumer_group *group = consumer_group_find(deletion->table, asked->group_id);
+    struct consumer_group_delete *request = deletion->request;
+    struct consumer_group *group = consumer_group_find(deletion->table, request->group_id);
     memory_free(deletion);
     if (group != NULL && group->state == CONSUMER_GROUP_DEAD) {
         /* The deletion failed, or an earlier commit in progress was applied after it. */
         consumer_group_enter(group, CONSUMER_GROUP_EMPTY);
         (void)consumer_group_drop_if_idle(group);
     }
-    answer(asked, error);
+    respond(request, error);
 }
 
 static void consumer_group_gone(struct coordinator_write *write, enum wire_error error)
@@ -128,10 +128,10 @@ static void write_tombstones(const struct consumer_group *group, struct wire_bat
 }
 
 /* Promised member ids do not keep a group: clients that use them get new ones. */
-static void delete_group(struct consumer_group *group, struct consumer_group_delete *asked)
+static void delete_group(struct consumer_group *group, struct consumer_group_delete *request)
 {
     if (group->state != CONSUMER_GROUP_EMPTY) {
-        answer(asked, WIRE_ERROR_NON_EMPTY_GROUP);
+        respond(request, WIRE_ERROR_NON_EMPTY_GROUP);
         return;
     }
     list_for_each(&group->promised, node)
@@ -144,9 +144,9 @@ static void delete_group(struct consumer_group *group, struct consumer_group_del
     struct consumer_group_deletion *deletion = memory_allocate_zeroed(sizeof *deletion);
     deletion->write.done = consumer_group_gone;
     deletion->table = group->table;
-    deletion->asked = asked;
+    deletion->request = request;
     deletion->parts_left = 2;
-    modern_journal_answer(group, part_ended, deletion);
+    modern_journal_respond(group, part_ended, deletion);
     consumer_group_enter(group, CONSUMER_GROUP_DEAD);
     wire_batch_writer_begin(&batch, group->table->wall_ms);
     write_tombstones(group, &batch);
@@ -166,7 +166,7 @@ void consumer_group_delete(struct consumer_table *table, struct consumer_group_d
         error = WIRE_ERROR_GROUP_ID_NOT_FOUND;
     }
     if (error != WIRE_ERROR_NONE) {
-        answer(deletion, error);
+        respond(deletion, error);
     } else if (deletion->offsets != NULL) {
         delete_offsets(group, deletion);
     } else {

@@ -11,17 +11,17 @@ static bool describe_member(const struct consumer_group *group,
                             const struct consumer_member *member, struct arena *arena,
                             struct consumer_member_view *view)
 {
-    view->id = consumer_text_answer(arena, &member->id);
-    view->instance_id = consumer_text_answer(arena, &member->instance_id);
-    view->client_id = consumer_text_answer(arena, &member->client_id);
-    view->client_host = consumer_text_answer(arena, &member->client_host);
+    view->id = consumer_text_export(arena, &member->id);
+    view->instance_id = consumer_text_export(arena, &member->instance_id);
+    view->client_id = consumer_text_export(arena, &member->client_id);
+    view->client_host = consumer_text_export(arena, &member->client_host);
     /* As in Kafka, members of a group that is not stable have no metadata, and keep the assignments
      * of the last generation. */
     static const struct consumer_text nothing = {NULL, 0};
     bool is_settled = group->state == CONSUMER_GROUP_STABLE;
-    view->metadata = consumer_text_answer_bytes(
+    view->metadata = consumer_text_export_bytes(
         arena, is_settled ? consumer_member_metadata(member, &group->protocol) : &nothing);
-    view->assignment = consumer_text_answer_bytes(arena, &member->assignment);
+    view->assignment = consumer_text_export_bytes(arena, &member->assignment);
     return view->id.length >= 0 && view->metadata.length >= 0 && view->assignment.length >= 0;
 }
 
@@ -47,9 +47,9 @@ bool consumer_group_describe(const struct consumer_table *table, struct wire_str
         return modern_view_members(group->modern, arena, view);
     }
     describe_head(group, view);
-    view->protocol_type = consumer_text_answer(arena, &group->protocol_type);
+    view->protocol_type = consumer_text_export(arena, &group->protocol_type);
     if (group->state == CONSUMER_GROUP_STABLE) {
-        view->protocol = consumer_text_answer(arena, &group->protocol);
+        view->protocol = consumer_text_export(arena, &group->protocol);
     }
     view->members =
         arena_allocate_array(arena, (size_t)group->member_count, sizeof(view->members[0]));

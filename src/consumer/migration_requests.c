@@ -12,7 +12,7 @@
 
 /* ---- JoinGroup ---- */
 
-static void answer_join(void *request, enum wire_error error)
+static void respond_join(void *request, enum wire_error error)
 {
     struct consumer_join *join = request;
     if (error != WIRE_ERROR_NONE) {
@@ -34,8 +34,8 @@ static bool fits(const struct modern_group *modern, const struct consumer_join *
     return false;
 }
 
-/* Sets answer_member_id.  A dynamic member may bring any id, so the group need not remember the ids
- * that it has handed out. */
+/* Sets response_member_id.  A dynamic member may bring any id, so the group need not remember the
+ * ids that it has handed out. */
 static enum wire_error identify(struct modern_group *modern, struct consumer_join *join)
 {
     bool is_static = join->instance_id.length > 0;
@@ -46,11 +46,11 @@ static enum wire_error identify(struct modern_group *modern, struct consumer_joi
     }
     char text[CONSUMER_MEMBER_ID_BYTES_MAX];
     struct wire_string id;
-    if (!consumer_string_answer(join->arena, consumer_new_member_id(modern->group, join, text),
+    if (!consumer_string_export(join->arena, consumer_new_member_id(modern->group, join, text),
                                 &id)) {
         return WIRE_ERROR_UNKNOWN_SERVER_ERROR;
     }
-    join->answer_member_id = id;
+    join->response_member_id = id;
     return !is_static && join->requires_member_id ? WIRE_ERROR_MEMBER_ID_REQUIRED : WIRE_ERROR_NONE;
 }
 
@@ -132,11 +132,11 @@ void migration_join(struct modern_group *modern, struct consumer_join *join)
                                      .protocol_count = join->protocol_count};
     enum wire_error error = check_join(modern, join, &profile, &owned);
     if (error == WIRE_ERROR_NONE) {
-        profile.id = join->answer_member_id;
+        profile.id = join->response_member_id;
         join->generation = take_step(modern, &profile, &owned);
-        join->answer_protocol_type = join->protocol_type;
-        join->answer_protocol = join->protocols[0].name;
-        modern_journal_answer(modern->group, answer_join, join);
+        join->response_protocol_type = join->protocol_type;
+        join->response_protocol = join->protocols[0].name;
+        modern_journal_respond(modern->group, respond_join, join);
     } else {
         consumer_refuse_join(join, error);
     }
@@ -163,7 +163,7 @@ static enum wire_error find_classic(const struct modern_group *modern, struct wi
     return generation == (*member)->epoch ? WIRE_ERROR_NONE : WIRE_ERROR_ILLEGAL_GENERATION;
 }
 
-static void answer_sync(void *request, enum wire_error error)
+static void respond_sync(void *request, enum wire_error error)
 {
     struct consumer_sync *sync = request;
     sync->error = error;
@@ -182,14 +182,14 @@ static enum wire_error fill_sync(const struct modern_group *modern,
          !consumer_protocols_have(member->protocols, member->protocol_count, sync->protocol))) {
         return WIRE_ERROR_INCONSISTENT_GROUP_PROTOCOL;
     }
-    /* A revoking member is behind by design, and learns from this answer what to give up. */
+    /* A revoking member is behind by design, and learns from this response what to give up. */
     if (member->epoch != modern->target_epoch && member->state != MODERN_MEMBER_UNREVOKED) {
         return WIRE_ERROR_REBALANCE_IN_PROGRESS;
     }
     struct consumer_text assignment = migration_write_assignment(modern_host_of(modern), member);
-    sync->assignment = consumer_text_answer_bytes(sync->arena, &assignment);
-    sync->answer_protocol_type = sync->protocol_type;
-    sync->answer_protocol = sync->protocol;
+    sync->assignment = consumer_text_export_bytes(sync->arena, &assignment);
+    sync->response_protocol_type = sync->protocol_type;
+    sync->response_protocol = sync->protocol;
     consumer_text_free(&assignment);
     return sync->assignment.length >= 0 ? WIRE_ERROR_NONE : WIRE_ERROR_UNKNOWN_SERVER_ERROR;
 }
@@ -201,15 +201,15 @@ void migration_sync(struct modern_group *modern, struct consumer_sync *sync)
         find_classic(modern, sync->member_id, sync->instance_id, sync->generation, &member);
     error = error == WIRE_ERROR_NONE ? fill_sync(modern, member, sync) : error;
     if (error != WIRE_ERROR_NONE) {
-        answer_sync(sync, error);
+        respond_sync(sync, error);
         return;
     }
     member->awaits_sync = false;
     member->rebalance_deadline_ms = CONSUMER_NEVER_MS;
     modern_member_touch(modern, member);
-    modern_update_epoch(modern); /* an answer that lacks an unknown topic must not be the last */
+    modern_update_epoch(modern); /* a response that lacks an unknown topic must not be the last */
     modern->group->journal.has_changes |= migration_may_downgrade(modern);
-    modern_journal_answer(modern->group, answer_sync, sync);
+    modern_journal_respond(modern->group, respond_sync, sync);
 }
 
 enum wire_error migration_heartbeat(struct modern_group *modern, struct wire_string member_id,

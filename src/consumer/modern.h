@@ -49,7 +49,8 @@ void modern_job_return(struct modern_job *job);
 
 struct modern_host {
     /* Returns 0 until the metadata is loaded.  Afterwards the number rises at least with every
-     * change of topics, replicas, racks or rights.  Every heartbeat calls this and get_settings. */
+     * change of topics, replicas, racks or permissions.  Every heartbeat calls this and
+     * get_settings. */
     uint64_t (*metadata_version)(void *owner);
     void (*get_settings)(void *owner, struct wire_string group_id,
                          struct modern_settings *settings);
@@ -89,7 +90,7 @@ struct modern_assignment {
 /* The name must hold until modern_heartbeat() returns. */
 typedef void modern_topic_found(void *collector, struct wire_string topic);
 
-/* The caller has checked the feature group.version, and the rights on the group and on topics.
+/* The caller has checked the feature group.version, and the permissions on the group and on topics.
  * The table checks everything else.  Null, or -1, means that a field has not changed. */
 struct modern_heartbeat {
     struct wire_string group_id;
@@ -118,9 +119,9 @@ struct modern_heartbeat {
     void *context;
 
     enum wire_error error;
-    const char *error_message;           /* or NULL */
-    struct wire_string answer_member_id; /* null after an error */
-    int32_t answer_epoch;
+    const char *error_message;             /* or NULL */
+    struct wire_string response_member_id; /* null after an error */
+    int32_t response_epoch;
     int32_t interval_ms;
     struct modern_assignment assignment; /* null: not changed */
     uint64_t

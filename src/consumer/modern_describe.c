@@ -26,7 +26,7 @@ static const char *state_name(const struct modern_group *modern)
 
 static bool copy(struct arena *arena, const struct consumer_text *text, struct wire_string *to)
 {
-    return consumer_string_answer(arena, consumer_text_view(text), to);
+    return consumer_string_export(arena, consumer_text_view(text), to);
 }
 
 /* ---- ConsumerGroupDescribe ---- */
@@ -123,7 +123,7 @@ void modern_view_head(const struct modern_group *modern, struct consumer_group_v
 /* Frees the text. */
 static bool move(struct arena *arena, struct consumer_text text, struct wire_bytes *to)
 {
-    *to = consumer_text_answer_bytes(arena, &text);
+    *to = consumer_text_export_bytes(arena, &text);
     consumer_text_free(&text);
     return to->length >= 0;
 }

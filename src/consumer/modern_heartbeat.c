@@ -38,15 +38,15 @@ static bool refuse(struct modern_heartbeat *request, enum wire_error error, cons
     return false;
 }
 
-static void answer(void *context, enum wire_error write_error)
+static void respond(void *context, enum wire_error write_error)
 {
     struct modern_heartbeat *request = context;
     if (write_error != WIRE_ERROR_NONE) {
         (void)refuse(request, write_error, NULL);
     }
     if (request->error != WIRE_ERROR_NONE) {
-        request->answer_member_id = wire_string_from(NULL);
-        request->answer_epoch = 0;
+        request->response_member_id = wire_string_from(NULL);
+        request->response_epoch = 0;
         request->interval_ms = 0;
         request->assignment = (struct modern_assignment){NULL, -1};
     }
@@ -66,7 +66,7 @@ static bool is_blank(struct wire_string text)
     return text.length >= 0;
 }
 
-static bool tells_subscription(const struct modern_heartbeat *request)
+static bool has_subscription(const struct modern_heartbeat *request)
 {
     return request->topic_count >= 0 || request->pattern.length >= 0;
 }
@@ -89,7 +89,7 @@ static const char *find_flaw(const struct modern_heartbeat *request)
     if (request->member_epoch == MODERN_EPOCH_AWAY && request->instance_id.length < 0) {
         return "The member epoch -2 needs an instance id.";
     }
-    if (joins && (request->rebalance_timeout_ms < 0 || !tells_subscription(request))) {
+    if (joins && (request->rebalance_timeout_ms < 0 || !has_subscription(request))) {
         return "A joining member must give its rebalance timeout, and topics or a pattern.";
     }
     if (joins && request->owned.topic_count != 0) {
@@ -165,8 +165,8 @@ static bool find_predecessor(struct beat *beat)
     return true;
 }
 
-/* A client that lost answers comes with its previous epoch.  It may go on if it claims no partition
- * that could have another owner. */
+/* A client that lost responses comes with its previous epoch.  It may go on if it claims no
+ * partition that could have another owner. */
 static bool check_epoch(struct beat *beat)
 {
     struct modern_heartbeat *request = beat->request;
@@ -174,12 +174,12 @@ static bool check_epoch(struct beat *beat)
     if (request->member_epoch == member->epoch) {
         return true;
     }
-    bool has_lost_answer = request->member_epoch == member->previous_epoch &&
-                           member->epoch != MODERN_EPOCH_AWAY && request->owned.topic_count >= 0;
-    for (uint32_t i = 0; has_lost_answer && i < beat->owned.count; i++) {
-        has_lost_answer = modern_member_holds(member, &beat->owned.items[i]) != NULL;
+    bool has_lost_response = request->member_epoch == member->previous_epoch &&
+                             member->epoch != MODERN_EPOCH_AWAY && request->owned.topic_count >= 0;
+    for (uint32_t i = 0; has_lost_response && i < beat->owned.count; i++) {
+        has_lost_response = modern_member_holds(member, &beat->owned.items[i]) != NULL;
     }
-    return has_lost_answer ||
+    return has_lost_response ||
            refuse(request, WIRE_ERROR_FENCED_MEMBER_EPOCH,
                   "The member has another epoch. Give up all partitions and join again.");
 }
@@ -254,10 +254,10 @@ static void keep_matches(const struct beat *beat, struct modern_pattern *pattern
 
 /* ---- Joining and staying ---- */
 
-static void fill_gap(struct wire_string *told, const struct consumer_text *known)
+static void fill_gap(struct wire_string *given, const struct consumer_text *known)
 {
-    if (told->length < 0) {
-        *told = consumer_text_view(known);
+    if (given->length < 0) {
+        *given = consumer_text_view(known);
     }
 }
 
@@ -309,20 +309,20 @@ static bool check_profile(struct beat *beat)
     return lack == NULL || refuse(beat->request, WIRE_ERROR_GROUP_MAX_SIZE_REACHED, lack);
 }
 
-static void fill_answer(const struct beat *beat, bool tells_assignment)
+static void fill_response(const struct beat *beat, bool sends_assignment)
 {
     struct modern_heartbeat *request = beat->request;
     const struct modern_group *modern = beat->group->modern;
     const struct modern_member *member = beat->member;
     bool waits = member->state == MODERN_MEMBER_UNRELEASED || modern->target_epoch != modern->epoch;
-    request->answer_epoch = member->epoch;
+    request->response_epoch = member->epoch;
     request->interval_ms = beat->settings.heartbeat_interval_ms;
     if (waits && request->interval_ms > WAITING_INTERVAL_MS) {
         request->interval_ms = WAITING_INTERVAL_MS;
     }
     if ((request->member_id.length <= 0 &&
-         !consumer_string_answer(request->arena, beat->profile.id, &request->answer_member_id)) ||
-        (tells_assignment &&
+         !consumer_string_export(request->arena, beat->profile.id, &request->response_member_id)) ||
+        (sends_assignment &&
          !modern_partitions_list(&member->assigned, request->arena, &request->assignment))) {
         (void)refuse(request, WIRE_ERROR_UNKNOWN_SERVER_ERROR, "The assignment is too large.");
     }
@@ -349,9 +349,8 @@ static void advance(struct beat *beat)
         modern_member_expect(modern, member);
     }
     /* Clients tell everything again after an error, which may have hidden an assignment. */
-    bool is_full =
-        request->rebalance_timeout_ms >= 0 && tells_subscription(request) && owned != NULL;
-    fill_answer(beat, has_changed || is_full || request->member_epoch != old_epoch);
+    bool is_full = request->rebalance_timeout_ms >= 0 && has_subscription(request) && owned != NULL;
+    fill_response(beat, has_changed || is_full || request->member_epoch != old_epoch);
 }
 
 static bool upgrade(const struct beat *beat)
@@ -398,7 +397,7 @@ static void leave(const struct beat *beat)
 {
     struct modern_group *modern = beat->group->modern;
     struct modern_member *member = beat->member;
-    beat->request->answer_epoch = beat->request->member_epoch;
+    beat->request->response_epoch = beat->request->member_epoch;
     if (beat->request->member_epoch == MODERN_EPOCH_LEAVE) {
         modern_member_remove(modern, member);
         modern_update_epoch(modern);
@@ -430,7 +429,7 @@ void modern_heartbeat(struct consumer_table *table, struct modern_heartbeat *hea
     struct beat beat = {.request = heartbeat};
     heartbeat->error = WIRE_ERROR_NONE;
     heartbeat->error_message = NULL;
-    heartbeat->answer_member_id = heartbeat->member_id;
+    heartbeat->response_member_id = heartbeat->member_id;
     heartbeat->interval_ms = 0;
     heartbeat->assignment = (struct modern_assignment){NULL, -1};
     if (check_request(table, heartbeat) && find_group(table, &beat)) {
@@ -439,8 +438,8 @@ void modern_heartbeat(struct consumer_table *table, struct modern_heartbeat *hea
     modern_partitions_free(&beat.owned);
     memory_free(beat.matches);
     if (beat.group == NULL || consumer_group_drop_if_idle(beat.group)) {
-        answer(heartbeat, WIRE_ERROR_NONE);
+        respond(heartbeat, WIRE_ERROR_NONE);
     } else {
-        modern_journal_answer(beat.group, answer, heartbeat);
+        modern_journal_respond(beat.group, respond, heartbeat);
     }
 }

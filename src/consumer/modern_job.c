@@ -45,7 +45,7 @@ struct modern_job {
 
 static struct wire_string copy_text(struct modern_job *job, struct wire_string text)
 {
-    bool is_copied = consumer_string_answer(&job->arena, text, &text);
+    bool is_copied = consumer_string_export(&job->arena, text, &text);
     ensure(is_copied);
     return text;
 }

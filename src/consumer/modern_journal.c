@@ -1,14 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * modern_journal.c -- brings the changes of a modern group into the log, and holds answers until
+ * modern_journal.c -- brings the changes of a modern group into the log, and holds responses until
  * then.
  *
  * Requests change the live layer at once.  A group has at most one batch on its way, which holds
  * the whole difference between the kept and the live layer.  So the log always shows a state that
  * the group really had, even after a refused write.  Changes during a write share the next one.
  *
- * A failed write undoes nothing.  Its requests get the error, which clients treat as a lost answer,
- * and the next write includes its changes.
+ * A failed write undoes nothing.  Its requests get the error, which clients treat as a lost
+ * response, and the next write includes its changes.
  *
  * Locality: the shard of the partition.
  */
@@ -18,10 +18,10 @@
 
 #define RETRY_MS 1000
 
-struct held_answer {
+struct held_response {
     struct list_node node;
-    bool needs_next_write; /* the present write lacks some changes that the answer rests on */
-    void (*answer)(void *request, enum wire_error error);
+    bool needs_next_write; /* the present write lacks some changes that the response rests on */
+    void (*respond)(void *request, enum wire_error error);
     void *request;
 };
 
@@ -160,9 +160,9 @@ static void written(struct coordinator_write *write, enum wire_error error)
     }
     struct list due;
     list_init(&due);
-    list_for_each(&journal->answers, node)
+    list_for_each(&journal->responses, node)
     {
-        struct held_answer *held = container_of(node, struct held_answer, node);
+        struct held_response *held = container_of(node, struct held_response, node);
         if (held->needs_next_write && journal->is_writing) {
             held->needs_next_write = false;
         } else {
@@ -173,23 +173,23 @@ static void written(struct coordinator_write *write, enum wire_error error)
     (void)consumer_group_drop_if_idle(group);
     list_for_each(&due, node)
     {
-        struct held_answer *held = container_of(node, struct held_answer, node);
-        held->answer(held->request, held->needs_next_write ? next_error : error);
+        struct held_response *held = container_of(node, struct held_response, node);
+        held->respond(held->request, held->needs_next_write ? next_error : error);
         memory_free(held);
     }
 }
 
-void modern_journal_answer(struct consumer_group *group,
-                           void (*answer)(void *request, enum wire_error error), void *request)
+void modern_journal_respond(struct consumer_group *group,
+                            void (*respond)(void *request, enum wire_error error), void *request)
 {
     struct modern_journal *journal = &group->journal;
     modern_journal_write(group);
     if (!journal->is_writing) {
-        answer(request, outcome_without_write(journal));
+        respond(request, outcome_without_write(journal));
         return;
     }
-    struct held_answer *held = memory_allocate(sizeof *held);
-    *held = (struct held_answer){
-        .needs_next_write = journal->has_changes, .answer = answer, .request = request};
-    list_append(&journal->answers, &held->node);
+    struct held_response *held = memory_allocate(sizeof *held);
+    *held = (struct held_response){
+        .needs_next_write = journal->has_changes, .respond = respond, .request = request};
+    list_append(&journal->responses, &held->node);
 }

@@ -118,7 +118,7 @@ bool modern_partitions_list_named(const struct modern_partitions *set,
         struct modern_topic_partitions each = listed->topics[i];
         struct modern_topic topic;
         if (host->topic_by_id(host->owner, &each.topic_id, &topic)) {
-            fits = consumer_string_answer(arena, topic.name, &each.topic) && fits;
+            fits = consumer_string_export(arena, topic.name, &each.topic) && fits;
             listed->topics[count++] = each;
         }
     }

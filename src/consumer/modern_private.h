@@ -97,7 +97,7 @@ struct modern_member {
     size_t bytes; /* of the profile without topics, in records */
 
     int32_t epoch;
-    int32_t previous_epoch; /* the one that the client has if it lost the last answers */
+    int32_t previous_epoch; /* the one that the client has if it lost the last responses */
     enum modern_member_state state;
     struct modern_partitions assigned;
     struct modern_partitions revoking;
@@ -325,9 +325,9 @@ void modern_journal_note_departure(struct modern_group *modern, const struct mod
 void modern_journal_forget_departures(struct modern_group *modern);
 /* Writes the changes, now or after the present write.  The group may become classic. */
 void modern_journal_write(struct consumer_group *group);
-/* The same, and calls answer once the log has all changes so far, or has failed. */
-void modern_journal_answer(struct consumer_group *group,
-                           void (*answer)(void *request, enum wire_error error), void *request);
+/* The same, and calls respond once the log has all changes so far, or has failed. */
+void modern_journal_respond(struct consumer_group *group,
+                            void (*respond)(void *request, enum wire_error error), void *request);
 
 /* ---- modern_kept.c ---- */
 

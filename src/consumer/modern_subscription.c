@@ -109,7 +109,7 @@ struct wire_string *modern_names_list(const struct modern_names *names, struct a
 {
     struct wire_string *list = arena_allocate_array(arena, (size_t)names->count, sizeof list[0]);
     for (int32_t i = 0; list != NULL && i < names->count; i++) {
-        if (!consumer_string_answer(arena, consumer_text_view(&names->items[i]->text), &list[i])) {
+        if (!consumer_string_export(arena, consumer_text_view(&names->items[i]->text), &list[i])) {
             return NULL;
         }
     }

@@ -174,7 +174,7 @@ enum consumer_partition_state consumer_offset_state(const struct consumer_table 
 
 /* ---- OffsetFetch ---- */
 
-static void answer(const struct kept_offset *kept, struct consumer_offset *offset)
+static void fill_offset(const struct kept_offset *kept, struct consumer_offset *offset)
 {
     offset->error =
         consumer_offset_has_topic(offset) ? WIRE_ERROR_NONE : WIRE_ERROR_UNKNOWN_TOPIC_ID;
@@ -203,7 +203,7 @@ enum wire_error consumer_fetch(struct consumer_table *table, struct wire_string 
         }
         bool is_found =
             state == CONSUMER_PARTITION_PRESENT && consumer_offset_is_for(&offsets[i], &topic_id);
-        answer(is_found ? kept : NULL, &offsets[i]);
+        fill_offset(is_found ? kept : NULL, &offsets[i]);
     }
     return WIRE_ERROR_NONE;
 }
@@ -234,7 +234,7 @@ static bool list_partition(const struct consumer_group *group, const struct kept
             : NULL;
     if (kept != NULL ||
         (with_pending && pending_is_unstable(group, offset.topic, offset.partition))) {
-        answer(kept, &offset);
+        fill_offset(kept, &offset);
         offsets[(*count)++] = offset;
     }
     return state != CONSUMER_PARTITION_UNSURE;

@@ -89,7 +89,7 @@ struct consumer_group *consumer_group_make(struct consumer_table *table, struct 
     list_init(&group->offsets_writes);
     list_init(&group->pending_offsets);
     map_init(&group->pending_partitions);
-    list_init(&group->journal.answers);
+    list_init(&group->journal.responses);
     map_init(&group->modern_kept);
     map_init(&group->offsets);
     map_init(&group->by_id);
@@ -100,12 +100,12 @@ struct consumer_group *consumer_group_make(struct consumer_table *table, struct 
 
 void consumer_group_dismiss(struct consumer_group *group, enum wire_error error)
 {
-    consumer_answer_syncs(group, error);
+    consumer_respond_syncs(group, error);
     list_for_each(&group->members, node)
     {
         struct consumer_member *member = container_of(node, struct consumer_member, node);
         if (member->join != NULL) {
-            consumer_answer_join(member, error);
+            consumer_respond_join(member, error);
         }
         consumer_member_remove(group, member);
     }

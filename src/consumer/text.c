@@ -45,7 +45,7 @@ bool consumer_text_equal(const struct consumer_text *text, const void *data, int
            (length == 0 || memcmp(text->data, data, (size_t)length) == 0);
 }
 
-static const void *answer(struct arena *arena, struct wire_string string)
+static const void *copy_into(struct arena *arena, struct wire_string string)
 {
     void *copy = arena_allocate(arena, (size_t)string.length);
     if (copy != NULL && string.length > 0) {
@@ -54,23 +54,23 @@ static const void *answer(struct arena *arena, struct wire_string string)
     return copy;
 }
 
-struct wire_string consumer_text_answer(struct arena *arena, const struct consumer_text *text)
+struct wire_string consumer_text_export(struct arena *arena, const struct consumer_text *text)
 {
     struct wire_string copy;
-    (void)consumer_string_answer(arena, consumer_text_view(text), &copy);
+    (void)consumer_string_export(arena, consumer_text_view(text), &copy);
     return copy;
 }
 
-struct wire_bytes consumer_text_answer_bytes(struct arena *arena, const struct consumer_text *text)
+struct wire_bytes consumer_text_export_bytes(struct arena *arena, const struct consumer_text *text)
 {
-    const uint8_t *copy = text->length >= 0 ? answer(arena, consumer_text_view(text)) : NULL;
+    const uint8_t *copy = text->length >= 0 ? copy_into(arena, consumer_text_view(text)) : NULL;
     return (struct wire_bytes){copy, copy != NULL ? text->length : -1};
 }
 
-bool consumer_string_answer(struct arena *arena, struct wire_string string,
+bool consumer_string_export(struct arena *arena, struct wire_string string,
                             struct wire_string *copy)
 {
-    const char *data = string.length >= 0 ? answer(arena, string) : NULL;
+    const char *data = string.length >= 0 ? copy_into(arena, string) : NULL;
     *copy = (struct wire_string){data, data != NULL ? string.length : -1};
     return copy->length == string.length;
 }

@@ -3,8 +3,8 @@
  * transactions.c -- judges markers, and answers questions about transactions.
  *
  * A coordinator repeats a marker that got no response, so the first copy may arrive during the
- * producer's next transaction.  The epoch exposes such a copy in the second protocol.  In the first
- * protocol the coordinator's epoch and the marker's serial do.
+ * producer's next transaction.  The epoch exposes such a copy in transactions v2.  In v1
+ * the coordinator's epoch and the marker's serial do.
  */
 #include "producer/transactions.h"
 #include "producer/table.h"

@@ -79,7 +79,7 @@ static int64_t first_deadline_ms(const struct list *requests)
 static void end_overdue_waits(const struct list *requests, int64_t now_ms, enum wire_error error)
 {
     while (first_deadline_ms(requests) <= now_ms) {
-        txn_answer_now(container_of(list_first(requests), struct txn_request, node), error);
+        txn_respond_now(container_of(list_first(requests), struct txn_request, node), error);
     }
 }
 
@@ -91,7 +91,7 @@ int64_t txn_table_due_ms(const struct txn_table *table)
     int64_t due_ms = list_is_empty(&table->changed) ? INT64_MAX : table->append_ms;
     due_ms = smaller(due_ms, first_deadline_ms(&table->held));
     due_ms = smaller(due_ms, first_deadline_ms(&table->unwritten));
-    due_ms = smaller(due_ms, first_deadline_ms(&table->answering));
+    due_ms = smaller(due_ms, first_deadline_ms(&table->responding));
     return smaller(due_ms, smaller(table->timeouts_ms, table->expiry_ms));
 }
 
@@ -102,7 +102,7 @@ void txn_table_tick(struct txn_table *table)
     }
     end_overdue_waits(&table->held, table->time.now_ms, WIRE_ERROR_CONCURRENT_TRANSACTIONS);
     end_overdue_waits(&table->unwritten, table->time.now_ms, WIRE_ERROR_COORDINATOR_NOT_AVAILABLE);
-    end_overdue_waits(&table->answering, table->time.now_ms, WIRE_ERROR_COORDINATOR_NOT_AVAILABLE);
+    end_overdue_waits(&table->responding, table->time.now_ms, WIRE_ERROR_COORDINATOR_NOT_AVAILABLE);
     if (table->timeouts_ms <= table->time.now_ms) {
         abort_overdue(table);
     }

@@ -54,7 +54,7 @@ static void replace_producer_id(txn_state *state, int64_t producer_id)
     state->next_producer_epoch = -1;
 }
 
-static enum wire_error ask_for_fresh_id(struct txn_request *request)
+static enum wire_error demand_fresh_id(struct txn_request *request)
 {
     request->needs_fresh_id = true;
     return WIRE_ERROR_COORDINATOR_NOT_AVAILABLE;
@@ -99,7 +99,7 @@ void txn_complete(struct txn_table *table, struct txn_entry *entry)
     table->counts.aborted_total += !commits;
 }
 
-/* Answers an EndTxn whose transaction is decided already. */
+/* Responds to an EndTxn whose transaction is decided already. */
 static enum wire_error repeat_end(struct txn_table *table, struct txn_entry *entry,
                                   struct txn_request *request)
 {
@@ -113,7 +113,7 @@ static enum wire_error repeat_end(struct txn_table *table, struct txn_entry *ent
             return WIRE_ERROR_CONCURRENT_TRANSACTIONS;
         }
         if (!request->has_fresh_id) {
-            return ask_for_fresh_id(request);
+            return demand_fresh_id(request);
         }
         replace_producer_id(&entry->state, request->fresh_id);
         txn_entry_change(table, entry, status);
@@ -126,7 +126,7 @@ static enum txn_status decision_of(const struct txn_request *request)
     return request->kind == TXN_COMMIT ? TXN_PREPARE_COMMIT : TXN_PREPARE_ABORT;
 }
 
-/* librdkafka sends an abort right behind AddPartitionsToTxn, without waiting for the answer.  The
+/* librdkafka sends an abort right behind AddPartitionsToTxn, without waiting for the response.  The
  * abort must not pass that request and meet the commit before: INVALID_TXN_STATE would be fatal. */
 static bool follows_held_add(const struct txn_entry *entry, const struct txn_request *request)
 {
@@ -139,8 +139,8 @@ static bool follows_held_add(const struct txn_entry *entry, const struct txn_req
     return false;
 }
 
-static enum wire_error end_in_first_protocol(struct txn_table *table, struct txn_entry *entry,
-                                             struct txn_request *request)
+static enum wire_error end_in_v1(struct txn_table *table, struct txn_entry *entry,
+                                 struct txn_request *request)
 {
     enum wire_error error = check_producer(&entry->state, request->producer);
     if (error != WIRE_ERROR_NONE) {
@@ -157,8 +157,8 @@ static enum wire_error end_in_first_protocol(struct txn_table *table, struct txn
     return grant(entry, request);
 }
 
-static enum wire_error end_in_second_protocol(struct txn_table *table, struct txn_entry *entry,
-                                              struct txn_request *request)
+static enum wire_error end_in_v2(struct txn_table *table, struct txn_entry *entry,
+                                 struct txn_request *request)
 {
     txn_state *state = &entry->state;
     bool is_open = txn_status_of(entry) == TXN_ONGOING;
@@ -177,7 +177,7 @@ static enum wire_error end_in_second_protocol(struct txn_table *table, struct tx
     }
     if (state->producer_epoch == EPOCH_GRANTED_MAX) {
         if (!request->has_fresh_id) {
-            return ask_for_fresh_id(request);
+            return demand_fresh_id(request);
         }
         state->next_producer_id = request->fresh_id;
         state->next_producer_epoch = 0;
@@ -208,7 +208,7 @@ static enum wire_error init_new(struct txn_table *table, struct txn_request *req
         return WIRE_ERROR_POLICY_VIOLATION;
     }
     if (!request->has_fresh_id) {
-        return ask_for_fresh_id(request);
+        return demand_fresh_id(request);
     }
     struct txn_entry *entry = txn_entry_find_or_make(table, request->transactional_id);
     /* A producer whose id has expired names its old identity, and may have to repeat that. */
@@ -244,7 +244,7 @@ static enum wire_error init_again(struct txn_table *table, struct txn_entry *ent
     } else if (request->has_fresh_id) {
         replace_producer_id(state, request->fresh_id);
     } else {
-        return ask_for_fresh_id(request);
+        return demand_fresh_id(request);
     }
     state->last_producer_epoch = request->producer.epoch;
     return begin_epoch(table, entry, request);
@@ -253,10 +253,10 @@ static enum wire_error init_again(struct txn_table *table, struct txn_entry *ent
 /* ---- Partitions ---- */
 
 /* A partition's name may stay while its topic is made anew. */
-static void note_group(struct txn_table *table, struct txn_entry *entry, int64_t group_id)
+static void note_raft_group(struct txn_table *table, struct txn_entry *entry, int64_t raft_group_id)
 {
-    if (group_id > entry->state.newest_group_id) {
-        entry->state.newest_group_id = group_id;
+    if (raft_group_id > entry->state.newest_group_id) {
+        entry->state.newest_group_id = raft_group_id;
         txn_entry_change(table, entry, TXN_ONGOING);
     }
 }
@@ -276,7 +276,7 @@ static enum wire_error add(struct txn_table *table, struct txn_entry *entry,
     bool begins = txn_status_of(entry) != TXN_ONGOING;
     if (begins) {
         state->transaction_start_timestamp_ms = table->time.wall_ms;
-        state->client_transaction_version = request->is_second_protocol ? TXN_VERSION_BUMPED : 0;
+        state->client_transaction_version = request->is_transactions_v2 ? TXN_VERSION_BUMPED : 0;
         state->last_producer_epoch = -1; /* requests of that epoch are now late copies */
     }
     if (begins || growth > 0) {
@@ -285,7 +285,7 @@ static enum wire_error add(struct txn_table *table, struct txn_entry *entry,
     for (uint32_t i = 0; i < request->partition_count; i++) {
         const struct txn_partition *partition = &request->partitions[i];
         txn_partitions_add(table, entry, partition->topic, partition->index);
-        note_group(table, entry, partition->group_id);
+        note_raft_group(table, entry, partition->raft_group_id);
     }
     return WIRE_ERROR_NONE;
 }
@@ -300,7 +300,7 @@ static enum wire_error verify(struct txn_table *table, struct txn_entry *entry,
             txn_status_of(entry) != TXN_ONGOING ||
             !txn_partitions_have(&entry->state, partition->topic, partition->index);
         if (!partition->is_missing) {
-            note_group(table, entry, partition->group_id);
+            note_raft_group(table, entry, partition->raft_group_id);
         }
     }
     return WIRE_ERROR_NONE;
@@ -321,8 +321,8 @@ enum wire_error txn_decide(struct txn_table *table, struct txn_request *request)
         return WIRE_ERROR_INVALID_PRODUCER_ID_MAPPING;
     }
     if (request->kind == TXN_COMMIT || request->kind == TXN_ABORT) {
-        return request->is_second_protocol ? end_in_second_protocol(table, entry, request)
-                                           : end_in_first_protocol(table, entry, request);
+        return request->is_transactions_v2 ? end_in_v2(table, entry, request)
+                                           : end_in_v1(table, entry, request);
     }
     enum wire_error error = check_producer(&entry->state, request->producer);
     if (error != WIRE_ERROR_NONE) {

@@ -1,9 +1,9 @@
 txn_sources = files(
-  'answers.c',
   'deadlines.c',
   'decide.c',
   'partitions.c',
   'records.c',
+  'responses.c',
   'snapshot.c',
   'table.c',
 )

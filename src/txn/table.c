@@ -157,10 +157,10 @@ void txn_table_follow(struct txn_table *table)
 {
     table->leads = false;
     struct list_node *first;
-    while ((first = list_first(&table->answering)) != NULL ||
+    while ((first = list_first(&table->responding)) != NULL ||
            (first = list_first(&table->unwritten)) != NULL ||
            (first = list_first(&table->held)) != NULL) {
-        txn_answer_now(container_of(first, struct txn_request, node), WIRE_ERROR_NOT_COORDINATOR);
+        txn_respond_now(container_of(first, struct txn_request, node), WIRE_ERROR_NOT_COORDINATOR);
     }
     list_for_each(&table->entries, node)
     {
@@ -193,7 +193,7 @@ struct txn_table *txn_table_new(const struct txn_host *host, const struct txn_li
     list_init(&table->deciding);
     list_init(&table->held);
     list_init(&table->unwritten);
-    list_init(&table->answering);
+    list_init(&table->responding);
     return table;
 }
 

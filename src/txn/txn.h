@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * txn.h -- the transactional ids of one partition of __transaction_state: requests and committed
- * records in, records, markers and answers out (docs/design/transactions.md).
+ * records in, records, markers and responses out (docs/design/transactions.md).
  *
  * Every replica stores the committed record of each id.  The leader also has each id's newest
- * state, which runs ahead of the log, and decides requests on it at once.  An answer or a marker
+ * state, which runs ahead of the log, and decides requests on it at once.  A response or a marker
  * leaves only when the state behind it is committed.
  *
  * Locality: the shard of the partition.  Callbacks must not call the table, except that done may
@@ -69,8 +69,8 @@ struct txn_producer {
 struct txn_partition {
     struct wire_string topic; /* a valid name */
     int32_t index;
-    int64_t group_id;
-    bool is_missing; /* the answer to TXN_VERIFY */
+    int64_t raft_group_id;
+    bool is_missing; /* the response to TXN_VERIFY */
 };
 
 enum txn_request_kind { TXN_INIT, TXN_ADD, TXN_VERIFY, TXN_COMMIT, TXN_ABORT, TXN_DESCRIBE };
@@ -80,7 +80,7 @@ struct txn_request {
     enum txn_request_kind kind;
     struct wire_string transactional_id;
     struct txn_producer producer;
-    bool is_second_protocol;
+    bool is_transactions_v2;
     int32_t timeout_ms;               /* TXN_INIT */
     struct txn_partition *partitions; /* TXN_ADD and TXN_VERIFY */
     uint32_t partition_count;
@@ -89,11 +89,11 @@ struct txn_request {
     /* Called once, perhaps from inside txn_table_submit(). */
     void (*done)(struct txn_request *request);
 
-    /* The answer: */
+    /* The response: */
     enum wire_error error;
     bool needs_fresh_id; /* with COORDINATOR_NOT_AVAILABLE: submit the request again with one */
     /* No write has proven that this broker still led when it decided.  The caller must confirm
-     * that before it passes the answer on. */
+     * that before it passes the response on. */
     bool needs_confirmation;
     struct txn_producer granted; /* TXN_INIT, TXN_COMMIT, TXN_ABORT: for the next transaction */
     struct buf *record;          /* TXN_DESCRIBE: the committed value, a reference for the caller */
@@ -150,7 +150,7 @@ struct txn_counts txn_table_counts(const struct txn_table *table);
 
 /* Begins to coordinate, when all records of earlier leaders are applied. */
 void txn_table_lead(struct txn_table *table);
-/* Answers all requests with NOT_COORDINATOR, and forgets all that is not committed. */
+/* Responds to all requests with NOT_COORDINATOR, and forgets all that is not committed. */
 void txn_table_follow(struct txn_table *table);
 bool txn_table_leads(const struct txn_table *table);
 

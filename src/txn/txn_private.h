@@ -42,15 +42,15 @@ struct txn_table {
     size_t ids_bytes;
     size_t partitions_bytes;
     uint64_t high_watermark;
-    struct list changed;   /* entries whose state is not proposed yet */
-    struct list open;      /* entries in TXN_ONGOING */
-    struct list deciding;  /* entries whose decision is proposed, by offset */
-    struct list held;      /* requests, by deadline */
-    struct list unwritten; /* decided requests of changed entries */
-    struct list answering; /* decided requests that wait for a commit */
-    int64_t append_ms;     /* earliest time of the next append */
-    int64_t timeouts_ms;   /* time of the next search for transactions past their deadline */
-    int64_t expiry_ms;     /* time of the next search for expired ids */
+    struct list changed;    /* entries whose state is not proposed yet */
+    struct list open;       /* entries in TXN_ONGOING */
+    struct list deciding;   /* entries whose decision is proposed, by offset */
+    struct list held;       /* requests, by deadline */
+    struct list unwritten;  /* decided requests of changed entries */
+    struct list responding; /* decided requests that wait for a commit */
+    int64_t append_ms;      /* earliest time of the next append */
+    int64_t timeouts_ms;    /* time of the next search for transactions past their deadline */
+    int64_t expiry_ms;      /* time of the next search for expired ids */
 };
 
 static inline enum txn_status txn_status_of(const struct txn_entry *entry)
@@ -95,9 +95,9 @@ enum wire_error txn_decide(struct txn_table *table, struct txn_request *request)
 void txn_fence(struct txn_table *table, struct txn_entry *entry, bool may_recover);
 void txn_complete(struct txn_table *table, struct txn_entry *entry);
 
-/* ---- answers.c ---- */
+/* ---- responses.c ---- */
 
-void txn_answer_now(struct txn_request *request, enum wire_error error);
+void txn_respond_now(struct txn_request *request, enum wire_error error);
 void txn_append_changes(struct txn_table *table);
 
 /* ---- deadlines.c ---- */

@@ -69,7 +69,7 @@ class Writer:
 
 
 class LibraryWriter(Writer):
-    """Uses librdkafka, which speaks the first protocol."""
+    """Uses librdkafka, which speaks transactions v1."""
 
     def __init__(self, options):
         super().__init__(options)
@@ -91,7 +91,7 @@ class LibraryWriter(Writer):
 
 
 class RawWriter(Writer):
-    """Uses no library. Changes to the second protocol as soon as the cluster offers it, as Java's client does."""
+    """Uses no library. Changes to transactions v2 as soon as the cluster offers it, as Java's client does."""
 
     def __init__(self, options):
         super().__init__(options)

@@ -234,7 +234,7 @@ def transaction_is_aborted_by_an_operator(side: Side) -> None:
     producer.write()
     changes: dict[str, dict[str, Any]] = {
         "an unknown partition": {"topics": [{"name": producer.topic, "partitionIndexes": [5]}]},
-        "an older epoch": {"producerEpoch": 0}, "the same epoch in the second protocol": {"transactionVersion": 2},
+        "an older epoch": {"producerEpoch": 0}, "the same epoch in transactions v2": {"transactionVersion": 2},
         "abort": {}, "an older coordinator": {"coordinatorEpoch": 998}}
     for label, change in changes.items():
         side.ask(label, "WRITE_TXN_MARKERS", 2, to=side.leader(producer.topic, 0), markers=[{

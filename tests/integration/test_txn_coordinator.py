@@ -102,7 +102,7 @@ def test_a_transaction_ends_at_its_timeout(brokers, topic, protocol):
 # ---- Late requests (KAFKA-17754) ----
 
 @pytest.mark.parametrize("commits", [True, False])
-def test_second_protocol_ignores_late_requests(brokers, topic, commits):
+def test_transactions_v2_ignores_late_requests(brokers, topic, commits):
     producer = Producer(brokers, topic, 2).init()
     producer.send(topic, ["first"])
     late = frozen(producer)

@@ -142,7 +142,7 @@ def test_transactional_clients_wait_for_the_upgrade_and_then_copy_exactly_once(m
     loop.wait_for_progress()
     assert raw.count("speaks") == 0
     upgrade(cluster)
-    wait_for(lambda: raw.count("speaks"), "the change to the second protocol")
+    wait_for(lambda: raw.count("speaks"), "the change to transactions v2")
     for broker in cluster.brokers.values():
         replace(broker, NEW, kills=broker.number == 2)
         loop.wait_for_progress()

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * api_add_offsets_to_txn.c -- AddOffsetsToTxn: adds a consumer group's partition of
- * __consumer_offsets to a transaction of the first protocol.
+ * __consumer_offsets to a v1 transaction.
  *
  * Producers send this before they look for the group's coordinator, so it may create the topic.
  *
@@ -43,7 +43,7 @@ static void add_group_partition(struct add_offsets_work *work)
         return;
     }
     partition->index = internal_topic_partition_of(body->group_id, (int32_t)topic->partition_count);
-    partition->group_id = (int64_t)topic_place_group(topic, partition->index);
+    partition->raft_group_id = (int64_t)topic_place_group(topic, partition->index);
     work->txn.request = (struct txn_request){
         .kind = TXN_ADD,
         .transactional_id = body->transactional_id,

@@ -3,7 +3,7 @@
  * api_add_partitions_to_txn.c -- AddPartitionsToTxn: adds all the named partitions to a
  * transaction, or none.
  *
- * Producers of the first protocol send versions up to 3.  Later versions name several transactions,
+ * Producers of transactions v1 send versions up to 3.  Later versions name several transactions,
  * can also verify, and need the permission of a broker.  Flotilla's brokers do not send them.
  *
  * Locality: the shard of the request.
@@ -101,7 +101,7 @@ static bool place_topic(struct add_work *work, const request_topic *named, enum 
         *work->results++ = (partition_result){named->partitions[i], (int16_t)place.error};
         *work->partitions++ = (struct txn_partition){.topic = named->name,
                                                      .index = named->partitions[i],
-                                                     .group_id = (int64_t)place.raft_group_id};
+                                                     .raft_group_id = (int64_t)place.raft_group_id};
         is_placed = is_placed && place.error == WIRE_ERROR_NONE;
     }
     return is_placed;
@@ -119,7 +119,7 @@ static void place_transaction(struct add_work *work, const request_transaction *
     item->request = (struct txn_request){.kind = named->verify_only ? TXN_VERIFY : TXN_ADD,
                                          .transactional_id = named->transactional_id,
                                          .producer = {named->producer_id, named->producer_epoch},
-                                         .is_second_protocol = is_batched,
+                                         .is_transactions_v2 = is_batched,
                                          .partitions = work->partitions};
     bool is_placed = denial == WIRE_ERROR_NONE;
     for (int32_t i = 0; i < named->topics_count; i++) {

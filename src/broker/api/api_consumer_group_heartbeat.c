@@ -49,8 +49,8 @@ static void respond(struct coordinator_call *call)
             const struct modern_topic_partitions *from = &beat->assignment.topics[i];
             topics[i] = (assigned_topic){from->topic_id, from->partitions, from->partition_count};
         }
-        response.member_id = beat->answer_member_id;
-        response.member_epoch = beat->answer_epoch;
+        response.member_id = beat->response_member_id;
+        response.member_epoch = beat->response_epoch;
         response.heartbeat_interval_ms = beat->interval_ms;
         response.assignment_present = beat->assignment.topic_count >= 0;
         response.assignment.topic_partitions = topics;

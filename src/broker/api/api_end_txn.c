@@ -13,7 +13,7 @@
 #include "wire/end_txn.h"
 
 #define FENCED_MIN_VERSION 2
-#define SECOND_PROTOCOL_MIN_VERSION 5
+#define TRANSACTIONS_V2_MIN_VERSION 5
 
 static void respond(struct coordinator_call *call)
 {
@@ -40,7 +40,7 @@ void api_end_txn(struct request *request, struct end_txn_request *body)
         .kind = body->committed ? TXN_COMMIT : TXN_ABORT,
         .transactional_id = body->transactional_id,
         .producer = {body->producer_id, body->producer_epoch},
-        .is_second_protocol = request->version >= SECOND_PROTOCOL_MIN_VERSION,
+        .is_transactions_v2 = request->version >= TRANSACTIONS_V2_MIN_VERSION,
     };
     txn_item_send(txn, respond);
 }

@@ -25,13 +25,13 @@ static void respond(struct coordinator_call *call)
     struct join_group_response response = {
         .error_code = (int16_t)call->item.head.error,
         .generation_id = join->generation,
-        .protocol_type = join->answer_protocol_type,
+        .protocol_type = join->response_protocol_type,
         .protocol_name = request->version >= NULLABLE_PROTOCOL_MIN_VERSION
-                             ? join->answer_protocol
-                             : null_as_empty(join->answer_protocol),
+                             ? join->response_protocol
+                             : null_as_empty(join->response_protocol),
         .leader = join->leader,
         .skip_assignment = join->skip_assignment,
-        .member_id = join->answer_member_id,
+        .member_id = join->response_member_id,
         .members_count = join->member_count,
     };
     response.members =
@@ -91,9 +91,9 @@ void api_join_group(struct request *request, struct join_group_request *body)
         .context = &work->call.item,
         .generation = -1,
         .leader = wire_string_from(""),
-        .answer_member_id = body->member_id,
-        .answer_protocol = wire_string_from(NULL),
-        .answer_protocol_type = wire_string_from(NULL),
+        .response_member_id = body->member_id,
+        .response_protocol = wire_string_from(NULL),
+        .response_protocol_type = wire_string_from(NULL),
     };
     group_member_send(&work->call, &operation, body->group_id, respond);
 }

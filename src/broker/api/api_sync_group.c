@@ -20,8 +20,8 @@ static void respond(struct coordinator_call *call)
     const struct consumer_sync *sync = &container_of(call, struct sync_work, call)->sync;
     const struct sync_group_response response = {
         .error_code = (int16_t)call->item.head.error,
-        .protocol_type = sync->answer_protocol_type,
-        .protocol_name = sync->answer_protocol,
+        .protocol_type = sync->response_protocol_type,
+        .protocol_name = sync->response_protocol,
         .assignment = sync->assignment,
     };
     sync_group_respond(call->request, &response);
@@ -64,8 +64,8 @@ void api_sync_group(struct request *request, struct sync_group_request *body)
         .assignment_count = body->assignments_count,
         .done = synced,
         .context = &work->call.item,
-        .answer_protocol = wire_string_from(NULL),
-        .answer_protocol_type = wire_string_from(NULL),
+        .response_protocol = wire_string_from(NULL),
+        .response_protocol_type = wire_string_from(NULL),
     };
     if (request->version >= PROTOCOL_MIN_VERSION &&
         (body->protocol_type.length < 0 || body->protocol_name.length < 0)) {

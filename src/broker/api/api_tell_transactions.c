@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * api_tell_transactions.c -- TellTransactions (1022): verifications, markers and their answers
+ * api_tell_transactions.c -- TellTransactions (1022): verifications, markers and their responses
  * (route/leader_call.h).  Has no response.
  *
  * Locality: the shard of the link.

@@ -21,7 +21,7 @@
 
 #define LOADING_MIN_VERSION 2 /* older clients end at COORDINATOR_LOAD_IN_PROGRESS */
 #define ABORTABLE_MIN_VERSION 4
-#define SECOND_PROTOCOL_MIN_VERSION 5
+#define TRANSACTIONS_V2_MIN_VERSION 5
 #define TOPIC_ID_MIN_VERSION 6
 #define MODERN_ERRORS_MIN_VERSION 6 /* GROUP_ID_NOT_FOUND and STALE_MEMBER_EPOCH */
 
@@ -44,7 +44,7 @@ static enum wire_error error_for(int16_t version, enum wire_error error)
         return WIRE_ERROR_NOT_COORDINATOR;
     }
     if ((error == WIRE_ERROR_COORDINATOR_LOAD_IN_PROGRESS && version < LOADING_MIN_VERSION) ||
-        (error == WIRE_ERROR_CONCURRENT_TRANSACTIONS && version < SECOND_PROTOCOL_MIN_VERSION)) {
+        (error == WIRE_ERROR_CONCURRENT_TRANSACTIONS && version < TRANSACTIONS_V2_MIN_VERSION)) {
         return WIRE_ERROR_COORDINATOR_NOT_AVAILABLE;
     }
     if (error == WIRE_ERROR_TRANSACTION_ABORTABLE && version < ABORTABLE_MIN_VERSION) {
@@ -156,7 +156,7 @@ static bool txn_commit_prepare(struct txn_commit_work *work)
         .transactional_id = body->transactional_id,
         .producer_id = body->producer_id,
         .producer_epoch = body->producer_epoch,
-        .adds_partition = request->version >= SECOND_PROTOCOL_MIN_VERSION,
+        .adds_partition = request->version >= TRANSACTIONS_V2_MIN_VERSION,
         .done = entered,
     };
     work->commit = (struct consumer_commit){

@@ -34,7 +34,7 @@ static const struct config_row rows[] = {
          "the newest. A lower level lets older releases join. No effect on a cluster that exists."),
     UINT("founding_transaction_version", founding_transaction_version, "2", 0, 2, "",
          "Highest level of transaction.version at which this broker founds a new cluster. Below 2, "
-         "clients use the first protocol of transactions. No effect on a cluster that exists."),
+         "clients use transactions v1. No effect on a cluster that exists."),
     TEXT("rack", rack, "", "broker.rack",
          "Rack or zone of this broker. The replicas of a partition are spread over racks."),
     PATH("data_directory", data_directory, "./flotilla-data", "log.dirs",

@@ -12,7 +12,7 @@ static void block_arrived(struct producer_id_wait *wait, int64_t producer_id)
 {
     struct metadata_proof *proof = container_of(wait, struct metadata_proof, wait);
     bool is_of_use = proof->step == PROOF_AWAITS_BLOCK && producer_id >= 0;
-    proof->step = is_of_use ? PROOF_AWAITS_RECORD : PROOF_MUST_ASK;
+    proof->step = is_of_use ? PROOF_AWAITS_RECORD : PROOF_MUST_REQUEST;
     proof->producer_id = producer_id;
 }
 
@@ -42,7 +42,7 @@ void metadata_proof_advance(struct metadata_proof *proof, struct broker_shard *s
         (proof->step == PROOF_AWAITS_RECORD &&
          cluster_has_allocated(shard->metadata, proof->producer_id))) {
         proof->step = PROOF_DONE;
-    } else if (proof->step == PROOF_NONE || proof->step == PROOF_MUST_ASK) {
+    } else if (proof->step == PROOF_NONE || proof->step == PROOF_MUST_REQUEST) {
         await_block(proof, shard);
     }
 }

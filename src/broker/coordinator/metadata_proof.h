@@ -23,7 +23,7 @@ struct consumer_table;
 enum metadata_proof_step {
     PROOF_NONE,
     PROOF_AWAITS_OLD_BLOCK, /* requested before the proof began, so it proves nothing */
-    PROOF_MUST_ASK,
+    PROOF_MUST_REQUEST,
     PROOF_AWAITS_BLOCK,
     PROOF_AWAITS_RECORD,
     PROOF_DONE,

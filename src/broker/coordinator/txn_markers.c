@@ -21,7 +21,7 @@ struct marker_call {
     struct ending *ending;
     const txn_topic *topic;
     int32_t partition;
-    enum wire_error error; /* the newest answer */
+    enum wire_error error; /* the newest response */
 };
 
 /* A transaction whose markers are under way. */

@@ -86,13 +86,13 @@ static void serve_verification(struct broker_shard *shard, uint32_t from_broker_
     work->served = (struct served){.from_broker_id = from_broker_id, .call_id = call->call_id};
     work->partition = (struct txn_partition){.topic = {work->names + id_bytes, call->topic.length},
                                              .index = call->partition,
-                                             .group_id = call->partition_group_id};
+                                             .raft_group_id = call->partition_group_id};
     work->txn.call.item.head.raft_group_id = (uint64_t)call->group_id;
     work->txn.request = (struct txn_request){
         .kind = call->adds ? TXN_ADD : TXN_VERIFY,
         .transactional_id = {work->names, call->transactional_id.length},
         .producer = {call->producer_id, call->producer_epoch},
-        .is_second_protocol = call->adds,
+        .is_transactions_v2 = call->adds,
         .partitions = &work->partition,
         .partition_count = 1,
     };
@@ -135,11 +135,12 @@ static uint32_t serve_own_part(struct broker_shard *shard, uint32_t from_broker_
     uint32_t count = shard_count(shard->shard);
     uint32_t concerned = 0;
     for (int32_t i = 0; i < message->answers_count; i++) {
-        const struct tell_transactions_request_answer *answer = &message->answers[i];
-        uint32_t to = leader_call_shard_id(answer->call_id);
+        const struct tell_transactions_request_answer *response = &message->answers[i];
+        uint32_t to = leader_call_shard_id(response->call_id);
         concerned |= 1u << to;
         if (to == here) {
-            leader_calls_take_response(shard, answer->call_id, (enum wire_error)answer->error_code);
+            leader_calls_take_response(shard, response->call_id,
+                                       (enum wire_error)response->error_code);
         }
     }
     for (int32_t i = 0; i < message->markers_count; i++) {

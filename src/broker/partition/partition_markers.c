@@ -31,7 +31,7 @@ static void complete(struct marker_item *item, enum wire_error error)
 
 static bool bumps_epoch(const struct marker_item *item)
 {
-    return item->transaction_version >= CLUSTER_TRANSACTION_SECOND_PROTOCOL;
+    return item->transaction_version >= CLUSTER_TRANSACTIONS_V2;
 }
 
 static enum replica_result propose(struct partition *partition, struct marker_item *item)

@@ -60,7 +60,7 @@ static void write_verification(const struct leader_call *call, void *context)
             .producer_epoch = own->verify->producer_epoch,
             .topic = own->topic,
             .partition = own->verify->partition,
-            .partition_group_id = (int64_t)own->verify->group_id,
+            .partition_group_id = (int64_t)own->verify->raft_group_id,
             .adds = own->verify->adds,
         };
 }
@@ -89,7 +89,7 @@ void txn_verify_start(struct broker_shard *shard, struct txn_verify *verify)
 {
     static const struct leader_call_type type = {route_to_coordinator, write_verification,
                                                  verification_responded};
-    require(verify->group_id != 0 && verify->topic.length > 0);
+    require(verify->raft_group_id != 0 && verify->topic.length > 0);
     struct wire_string id = verify->transactional_id;
     if (id.length <= 0 || id.length > INT16_MAX) {
         id = wire_string_from("");

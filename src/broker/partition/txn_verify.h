@@ -27,8 +27,8 @@ struct txn_verify {
     int16_t producer_epoch;
     struct wire_string topic;
     int32_t partition;
-    uint64_t group_id; /* the partition's Raft group: a topic of this name may be made anew */
-    bool adds;         /* transactions v2: the coordinator adds the partition if it is missing */
+    uint64_t raft_group_id; /* the partition's Raft group: a topic of this name may be made anew */
+    bool adds; /* transactions v2: the coordinator adds the partition if it is missing */
     /* Called once, within five seconds, and never from inside txn_verify_start().  The errors:
      *   NONE
      *   INVALID_PRODUCER_ID_MAPPING  the transactional id is unknown or has another producer id
@@ -36,7 +36,7 @@ struct txn_verify {
      *   TRANSACTION_ABORTABLE        the partition is in no open transaction, or cannot be added;
      *                                clients that do not know this code need INVALID_TXN_STATE
      *   CONCURRENT_TRANSACTIONS      the markers of the transaction before take long; retriable
-     *   COORDINATOR_NOT_AVAILABLE    no coordinator has answered; retriable */
+     *   COORDINATOR_NOT_AVAILABLE    no coordinator has responded; retriable */
     void (*done)(struct txn_verify *verify, enum wire_error error);
     struct leader_call *call; /* private; NULL while no verification runs */
 };

@@ -1,4 +1,4 @@
-// A copier of the exactly-once loop with the second protocol of transactions and the new protocol of groups.
+// A copier of the exactly-once loop with transactions v2 and the new protocol of groups.
 // Flags and history are those of loop_client.py.
 package main
 

@@ -1,4 +1,4 @@
-// The benchmark's load of transactions. It uses franz-go, because librdkafka lacks the second protocol (KIP-890).
+// The benchmark's load of transactions. It uses franz-go, because librdkafka lacks transactions v2 (KIP-890).
 // The output is that of ../load.c.
 //
 //	bench_franz_go transact|register|rebalance -servers=LIST ...
@@ -45,7 +45,7 @@ func must(err error) {
 	}
 }
 
-// secondProtocolOnly ends a load that would silently measure the first protocol.
+// secondProtocolOnly ends a load that would silently measure transactions v1.
 type secondProtocolOnly struct{}
 
 func (secondProtocolOnly) OnBrokerE2E(_ kgo.BrokerMetadata, key int16, _ kgo.BrokerE2E) {

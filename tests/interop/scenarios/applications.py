@@ -147,14 +147,14 @@ class Streams(Application):
         self.expect_exactly_once()
 
     def upgraded(self):
-        """The client learns of features when it connects. In the second protocol each transaction has a new epoch."""
+        """The client learns of features when it connects. In transactions v2 each transaction has a new epoch."""
         def epoch():
             return max(producer["producer_epoch"] for producer in self.producers(self.output))
         self.flow_until(self.is_in_transaction, "an open transaction")
         self.cluster.tool("cluster", "upgrade")
         self.brokers_killed()
         before = epoch()
-        self.flow_until(lambda: epoch() >= before + 3, "the second protocol")
+        self.flow_until(lambda: epoch() >= before + 3, "transactions v2")
         self.expect_exactly_once()
 
 

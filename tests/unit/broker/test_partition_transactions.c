@@ -306,7 +306,7 @@ static void a_coordinator_that_is_away_causes_no_gap(void **state)
     begin(1, 1, 2);
 }
 
-static void a_transaction_of_the_second_protocol_begins_with_sequence_zero(void **state)
+static void a_transaction_of_transactions_v2_begins_with_sequence_zero(void **state)
 {
     (void)state;
     static const enum wire_error errors[] = {WIRE_ERROR_NOT_LEADER_OR_FOLLOWER,
@@ -437,7 +437,7 @@ int main(void)
         TEST(each_version_gets_the_errors_that_it_knows),
         TEST(a_second_batch_takes_neither_the_answer_nor_the_place_of_the_first),
         TEST(a_coordinator_that_is_away_causes_no_gap),
-        TEST(a_transaction_of_the_second_protocol_begins_with_sequence_zero),
+        TEST(a_transaction_of_transactions_v2_begins_with_sequence_zero),
         TEST(an_aborted_batch_does_not_answer_for_the_next),
         TEST(a_verification_holds_only_in_its_term),
         TEST(a_replaced_leader_tells_of_no_open_transaction),

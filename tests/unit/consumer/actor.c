@@ -97,7 +97,7 @@ static void heartbeat_answered(struct modern_heartbeat *heartbeat)
 {
     struct actor *actor = heartbeat->context;
     if (receive(actor, heartbeat->error)) {
-        actor->epoch = heartbeat->answer_epoch;
+        actor->epoch = heartbeat->response_epoch;
         if (heartbeat->assignment.topic_count >= 0) {
             actor->assigned = stage_mask(&heartbeat->assignment);
             actor->owned |= actor->assigned;
@@ -258,8 +258,8 @@ static void joined(struct consumer_join *join)
     struct actor *actor = join->context;
     bool is_joined = receive(actor, join->error);
     if (is_joined || actor->error == WIRE_ERROR_MEMBER_ID_REQUIRED) {
-        snprintf(actor->id, sizeof actor->id, "%.*s", (int)join->answer_member_id.length,
-                 join->answer_member_id.data);
+        snprintf(actor->id, sizeof actor->id, "%.*s", (int)join->response_member_id.length,
+                 join->response_member_id.data);
     }
     if (is_joined) {
         actor->epoch = join->generation;
@@ -318,8 +318,8 @@ static void send_sync(struct actor *actor)
     actor->sync = (struct consumer_sync){.group_id = wire_string_from(STAGE_GROUP),
                                          .member_id = copy_id(actor),
                                          .instance_id = wire_string_from(actor->instance_id),
-                                         .protocol_type = actor->join.answer_protocol_type,
-                                         .protocol = actor->join.answer_protocol,
+                                         .protocol_type = actor->join.response_protocol_type,
+                                         .protocol = actor->join.response_protocol,
                                          .generation = actor->epoch,
                                          .arena = &actor->arena,
                                          .done = synced,

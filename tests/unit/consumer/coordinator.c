@@ -145,7 +145,7 @@ static void joined(struct consumer_join *join)
     client->joins_open--;
     if (join->error == WIRE_ERROR_NONE || join->error == WIRE_ERROR_MEMBER_ID_REQUIRED) {
         snprintf(client->member_id, sizeof client->member_id, "%.*s",
-                 (int)join->answer_member_id.length, join->answer_member_id.data);
+                 (int)join->response_member_id.length, join->response_member_id.data);
     }
     if (join->error == WIRE_ERROR_NONE) {
         client->generation = join->generation;

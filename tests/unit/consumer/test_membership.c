@@ -249,7 +249,7 @@ static void the_first_member_of_an_empty_group_says_what_it_is(void **state)
     assert_int_equal(client_leave(&coordinator, &anna), WIRE_ERROR_NONE);
     client_join(&coordinator, &worker);
     assert_int_equal(worker.join.error, WIRE_ERROR_NONE);
-    assert_int_equal(worker.join.answer_protocol_type.length, strlen("connect"));
+    assert_int_equal(worker.join.response_protocol_type.length, strlen("connect"));
     client_join(&coordinator, &second);
     assert_int_equal(second.joins_open, 1);
     client_join(&coordinator, &worker);
@@ -373,8 +373,8 @@ static void members_agree_on_a_protocol_or_stay_out(void **state)
     bert.protocols[0] = "range";
     odd.protocols[0] = "own";
     group_of_two(&coordinator, &anna, &bert);
-    assert_int_equal(bert.join.answer_protocol.length, 5);
-    assert_memory_equal(bert.join.answer_protocol.data, "range", 5);
+    assert_int_equal(bert.join.response_protocol.length, 5);
+    assert_memory_equal(bert.join.response_protocol.data, "range", 5);
     client_join(&coordinator, &odd);
     assert_int_equal(odd.join.error, WIRE_ERROR_INCONSISTENT_GROUP_PROTOCOL);
     odd.protocols[0] = "range";
@@ -442,7 +442,7 @@ static void a_full_group_takes_a_replacement_while_it_rebalances(void **state)
     assert_int_equal(new.joins_open, 1);
     client_join(&coordinator, &clients[MEMBERS - 1]); /* too late: its place is taken */
     assert_int_equal(clients[MEMBERS - 1].join.error, WIRE_ERROR_GROUP_MAX_SIZE_REACHED);
-    assert_int_equal(clients[MEMBERS - 1].join.answer_member_id.length, 0);
+    assert_int_equal(clients[MEMBERS - 1].join.response_member_id.length, 0);
     assert_int_equal(new.join.error, WIRE_ERROR_NONE);
     assert_int_equal(new.generation, clients[0].generation);
     coordinator_free(&coordinator);

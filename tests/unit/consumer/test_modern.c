@@ -486,7 +486,7 @@ static void version_0_gets_an_id(void **state)
     anna->id[0] = '\0';
     actor_prepare_heartbeat(anna)->brings_member_id = false;
     assert_int_equal(send_prepared(anna), WIRE_ERROR_NONE);
-    assert_int_equal(anna->heartbeat.answer_member_id.length, 36);
+    assert_int_equal(anna->heartbeat.response_member_id.length, 36);
 }
 
 static void a_full_group_takes_only_returning_members(void **state)

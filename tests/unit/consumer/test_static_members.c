@@ -114,7 +114,7 @@ static void a_restart_that_is_not_kept_did_not_happen(void **state)
     client_join(&r.coordinator, &r.again);
     coordinator_fail(&r.coordinator, WIRE_ERROR_COORDINATOR_NOT_AVAILABLE);
     assert_int_equal(r.again.join.error, WIRE_ERROR_COORDINATOR_NOT_AVAILABLE);
-    assert_int_equal(r.again.join.answer_member_id.length, 0);
+    assert_int_equal(r.again.join.response_member_id.length, 0);
     assert_int_equal(client_heartbeat(&r.coordinator, &r.bert), WIRE_ERROR_NONE);
     assert_int_equal(client_heartbeat(&r.coordinator, &r.anna), WIRE_ERROR_NONE);
     client_join(&r.coordinator, &r.again);
@@ -164,7 +164,7 @@ static void another_choice_of_protocol_costs_a_rebalance(void **state)
     client_join(&r.coordinator, &r.anna);
     coordinator_commit(&r.coordinator);
     assert_int_equal(r.again.join.error, WIRE_ERROR_NONE);
-    assert_int_equal(r.again.join.answer_protocol.length, strlen("sticky"));
+    assert_int_equal(r.again.join.response_protocol.length, strlen("sticky"));
     restart_free(&r);
 }
 

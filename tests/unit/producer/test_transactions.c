@@ -100,7 +100,7 @@ static void a_late_marker_of_the_first_protocol_ends_nothing(void **state)
     assert_int_equal(judge(table, 3, 5, 2, false), WRITTEN);
 }
 
-static void a_late_marker_of_the_second_protocol_ends_nothing(void **state)
+static void a_late_marker_of_transactions_v2_ends_nothing(void **state)
 {
     struct producer_table *table = *state;
     fixture_commit(table, transactional(1, 0, 0), 0);
@@ -328,7 +328,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         TEST(a_late_marker_of_the_first_protocol_ends_nothing),
-        TEST(a_late_marker_of_the_second_protocol_ends_nothing),
+        TEST(a_late_marker_of_transactions_v2_ends_nothing),
         TEST(the_newest_marker_alone_gives_the_same_table),
         TEST(sequences_begin_again_only_with_an_epoch),
         TEST(no_batch_of_an_ended_transaction_answers_for_a_later_one),

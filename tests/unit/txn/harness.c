@@ -162,11 +162,11 @@ void harness_prepare(struct harness *harness, struct harness_request *asked,
 {
     *asked = (struct harness_request){
         .harness = harness,
-        .partition = {.topic = {"orders", 6}, .group_id = 1001},
+        .partition = {.topic = {"orders", 6}, .raft_group_id = 1001},
         .request = {.kind = kind,
                     .transactional_id = harness->id,
                     .producer = producer,
-                    .is_second_protocol = true,
+                    .is_transactions_v2 = true,
                     .timeout_ms = HARNESS_TIMEOUT_MS,
                     .partitions = &asked->partition,
                     .partition_count = 1,

@@ -53,7 +53,7 @@ void harness_fail_over(struct harness *harness);
 /* Returns the committed status of the id. */
 enum txn_status harness_status(const struct harness *harness);
 
-/* Makes a request of the second protocol about partition 0 of a topic. */
+/* Makes a request of transactions v2 about partition 0 of a topic. */
 void harness_prepare(struct harness *harness, struct harness_request *asked,
                      enum txn_request_kind kind, struct txn_producer producer);
 

@@ -5,7 +5,7 @@
  *
  * The rules:
  * - A marker reaches every partition that a producer was allowed to write to.
- * - In the second protocol an epoch has one outcome, in all answers and markers.
+ * - In transactions v2 an epoch has one outcome, in all answers and markers.
  * - A fenced producer never succeeds again.
  * - Every request is answered, and every transaction ends.
  * - Markers follow a committed decision, and replicas are equal (harness.c).
@@ -61,7 +61,7 @@ static void take_success(struct model *model, const struct slot *slot)
     }
     demand(model, request->granted.id < PRODUCER_IDS, "the model is too small");
     model->granted[model->granted_count++] = request->granted;
-    if (request->kind != TXN_INIT && request->is_second_protocol) {
+    if (request->kind != TXN_INIT && request->is_transactions_v2) {
         note_outcome(model, request->producer.id, request->producer.epoch,
                      request->kind == TXN_COMMIT);
     }
@@ -98,7 +98,7 @@ static void send_request(struct model *model)
     struct txn_producer producer =
         is_new ? HARNESS_NOBODY : model->granted[model->granted_count - 1 - age];
     harness_prepare(&model->harness, &slot->asked, kind, producer);
-    slot->asked.request.is_second_protocol = prng_below(prng, 2) < model->seed % 3;
+    slot->asked.request.is_transactions_v2 = prng_below(prng, 2) < model->seed % 3;
     slot->asked.partition.topic.length = 1 + (int32_t)prng_below(prng, TOPICS);
     slot->asked.partition.index = (int32_t)prng_below(prng, PARTITIONS);
     slot->is_busy = true;

@@ -95,7 +95,7 @@ static void an_abort_of_the_first_protocol_does_not_pass_the_add_before_it(void 
     struct txn_producer producer = open_transaction(&harness, 0);
     for (size_t i = 0; i < 4; i++) {
         harness_prepare(&harness, &asked[i], kinds[i], producer);
-        asked[i].request.is_second_protocol = false;
+        asked[i].request.is_transactions_v2 = false;
         txn_table_submit(harness.table, &asked[i].request);
     }
     harness_settle(&harness);
@@ -237,7 +237,7 @@ static void a_verification_stores_the_group_of_a_topic_made_anew(void **state)
     struct arena arena;
     txn_state stored;
     harness_prepare(&harness, &asked, TXN_VERIFY, open_transaction(&harness, 0));
-    asked.partition.group_id = 2002;
+    asked.partition.raft_group_id = 2002;
     assert_int_equal(run(&harness, &asked), WIRE_ERROR_NONE);
     submit(&harness, &asked, TXN_DESCRIBE, HARNESS_NOBODY);
     struct buf *record = asked.request.record;

@@ -5,9 +5,9 @@
  *     ApiVersions -> InitProducerId -> (OffsetFetch -> Fetch) -> [AddPartitionsToTxn] -> Produce
  *                 -> ([AddOffsetsToTxn] -> TxnOffsetCommit) -> EndTxn
  *
- * Only workers take the steps in (), and only the first protocol has those in [].
+ * Only workers take the steps in (), and only transactions v1 has those in [].
  *
- * In the first protocol no broker can tell a late request from one of the next transaction.  So a
+ * In transactions v1 no broker can tell a late request from one of the next transaction.  So a
  * producer takes a new epoch after a transaction with an unanswered request.  In the second
  * protocol the producer goes on, and the brokers must refuse the late request.
  *
@@ -53,7 +53,7 @@ static bool world_has(const struct transactor *transactor, enum swarm_fault faul
 
 bool transactor_reuses_sequences(const struct transactor *transactor)
 {
-    return world_has(transactor, SWARM_REUSE) && !transactor->is_second_protocol;
+    return world_has(transactor, SWARM_REUSE) && !transactor->is_transactions_v2;
 }
 
 /* Sources and twins end with the faults, wherever they are.  Only time-outs end their transactions.
@@ -119,14 +119,14 @@ static void open_transaction(struct transactor *transactor, int64_t offset)
     transactor->ends_sent = 0;
     actor_trace(actor, "transaction %u of %s, producer %" PRId64 " epoch %d, protocol %d",
                 transactor->transaction, transactor->id->name, transactor->producer_id,
-                transactor->epoch, transactor->is_second_protocol ? 2 : 1);
+                transactor->epoch, transactor->is_transactions_v2 ? 2 : 1);
     if (world_has(transactor, SWARM_TXN_CHURN) &&
         actor_topic(actor, PIPELINE_SCRATCH)->state == HISTORY_TOPIC_LIVE &&
         actor_whim(actor, 60)) {
         add_batch(transactor, PIPELINE_SCRATCH, NULL, 1);
     }
     actor_next(actor,
-               transactor->is_second_protocol ? transactor_produce : transactor_add_partitions, 0);
+               transactor->is_transactions_v2 ? transactor_produce : transactor_add_partitions, 0);
 }
 
 static void invent(struct transactor *transactor)
@@ -292,7 +292,7 @@ static void ended(struct transactor *transactor)
         ledger_committed(ledger_of(transactor), transactor->transaction, "wrong-outcome",
                          "its commit is confirmed");
     }
-    if (transactor->is_second_protocol) {
+    if (transactor->is_transactions_v2) {
         begin_epoch(transactor);
     }
     transactor->transaction = 0;
@@ -326,7 +326,7 @@ static void succeeded(struct transactor *transactor)
 {
     struct actor *actor = &transactor->reading.actor;
     actor_step offsets =
-        transactor->is_second_protocol ? transactor_commit_offset : transactor_add_offsets;
+        transactor->is_transactions_v2 ? transactor_commit_offset : transactor_add_offsets;
     switch ((int)actor->api) {
     case CLIENT_API_VERSIONS:
         actor_next(actor, transactor_init, 0);
@@ -359,7 +359,7 @@ static bool may_be_fenced(const struct transactor *transactor)
 {
     const struct actor *actor = &transactor->reading.actor;
     return transactor->id->is_contested ||
-           (transactor->is_epoch_spoiled && !transactor->is_second_protocol) ||
+           (transactor->is_epoch_spoiled && !transactor->is_transactions_v2) ||
            actor_now_ms(actor) - transactor->begin_ms > transactor->timeout_ms * 3 / 4 ||
            !swarm_has_true_clocks(&actor->pipeline->sim->swarm);
 }

@@ -49,7 +49,7 @@ struct transactor {
     const struct sharer *member;
 
     bool has_ended;
-    bool is_second_protocol;
+    bool is_transactions_v2;
     uint32_t timeout_ms;
     int64_t producer_id; /* -1: none */
     int16_t epoch;

@@ -23,7 +23,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 
-/* The first versions of the second protocol. */
+/* The first versions of transactions v2. */
 #define PRODUCE_SECOND 12
 #define END_TXN_SECOND 5
 #define TXN_OFFSET_COMMIT_SECOND 5
@@ -74,7 +74,7 @@ static uint32_t coordinator_of(struct actor *actor)
 static void draw_versions(struct transactor *transactor)
 {
     struct actor *actor = &transactor->reading.actor;
-    if (transactor->is_second_protocol) {
+    if (transactor->is_transactions_v2) {
         actor_speak(actor, CLIENT_INIT_PRODUCER_ID, INIT_PRODUCER_ID_VERSION_MAX,
                     INIT_PRODUCER_ID_VERSION_MAX);
         actor_speak(actor, CLIENT_PRODUCE, PRODUCE_SECOND, PRODUCE_VERSION_MAX);
@@ -99,11 +99,11 @@ static bool features_told(struct actor *actor, int16_t version, struct wire_curs
     if (!api_versions_response_decode(&response, version, body)) {
         return false;
     }
-    transactor->is_second_protocol = false;
+    transactor->is_transactions_v2 = false;
     for (int32_t i = 0; i < response.finalized_features_count; i++) {
         if (wire_string_equal(response.finalized_features[i].name, "transaction.version") &&
             response.finalized_features[i].max_version_level >= 2) {
-            transactor->is_second_protocol = actor_draw(actor, 2) == 0;
+            transactor->is_transactions_v2 = actor_draw(actor, 2) == 0;
         }
     }
     draw_versions(transactor);
@@ -496,7 +496,7 @@ static bool ended(struct actor *actor, int16_t version, struct wire_cursor *body
     if (!end_txn_response_decode(&response, version, body)) {
         return false;
     }
-    if (response.error_code == WIRE_ERROR_NONE && transactor->is_second_protocol) {
+    if (response.error_code == WIRE_ERROR_NONE && transactor->is_transactions_v2) {
         transactor->producer_id = response.producer_id;
         transactor->epoch = response.producer_epoch;
     }

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * answers.c -- the way of a request: held while markers are written, decided, and answered when the
- * state behind the decision is committed.
+ * responses.c -- the way of a request: held while markers are written, decided, and responded to
+ * when the state behind the decision is committed.
  *
  * An id that changes several times between two ticks gets one record.
  *
@@ -20,7 +20,7 @@ static void finish(struct txn_request *request)
     request->done(request);
 }
 
-void txn_answer_now(struct txn_request *request, enum wire_error error)
+void txn_respond_now(struct txn_request *request, enum wire_error error)
 {
     request->error = error;
     request->needs_confirmation = false;
@@ -41,7 +41,7 @@ static void decide(struct txn_table *table, struct txn_request *request)
         return;
     }
     if (request->needs_fresh_id) {
-        txn_answer_now(request, request->error);
+        txn_respond_now(request, request->error);
         return;
     }
     list_remove(&request->node);
@@ -52,7 +52,7 @@ static void decide(struct txn_table *table, struct txn_request *request)
         list_append(&table->unwritten, &request->node);
     } else if (rests_on_state && entry->end_offset > table->high_watermark) {
         request->end_offset = entry->end_offset;
-        list_append(&table->answering, &request->node);
+        list_append(&table->responding, &request->node);
     } else {
         finish(request);
     }
@@ -66,12 +66,12 @@ void txn_table_submit(struct txn_table *table, struct txn_request *request)
     request->needs_fresh_id = false;
     request->record = NULL;
     if (id_bytes <= 0 || id_bytes > TXN_ID_BYTES_MAX) {
-        txn_answer_now(request, WIRE_ERROR_INVALID_REQUEST);
+        txn_respond_now(request, WIRE_ERROR_INVALID_REQUEST);
     } else if (request->kind == TXN_INIT &&
                (request->timeout_ms <= 0 || request->timeout_ms > table->limits.timeout_max_ms)) {
-        txn_answer_now(request, WIRE_ERROR_INVALID_TRANSACTION_TIMEOUT);
+        txn_respond_now(request, WIRE_ERROR_INVALID_TRANSACTION_TIMEOUT);
     } else if (!table->leads) {
-        txn_answer_now(request, WIRE_ERROR_NOT_COORDINATOR);
+        txn_respond_now(request, WIRE_ERROR_NOT_COORDINATOR);
     } else {
         decide(table, request);
     }
@@ -135,7 +135,7 @@ void txn_append_changes(struct txn_table *table)
     while ((node = list_take_first(&table->unwritten)) != NULL) {
         ensure(end_offset != 0);
         container_of(node, struct txn_request, node)->end_offset = end_offset;
-        list_append(&table->answering, node);
+        list_append(&table->responding, node);
     }
 }
 
@@ -151,7 +151,7 @@ void txn_table_committed(struct txn_table *table, uint64_t high_watermark)
         list_remove(node);
         table->host.write_markers(table->host.owner, entry->summary.id, &entry->state);
     }
-    while ((node = list_first(&table->answering)) != NULL) {
+    while ((node = list_first(&table->responding)) != NULL) {
         struct txn_request *request = container_of(node, struct txn_request, node);
         if (request->end_offset > high_watermark) {
             break;
