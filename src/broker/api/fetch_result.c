@@ -160,13 +160,18 @@ static void describe_partition(const struct fetch_result *result, struct fetch_r
     describe_records(result->request, item, &data->records);
 }
 
-static uint32_t count_included(const struct fetch_result *result)
+static void count_included(const struct fetch_result *result, uint32_t *topics,
+                           uint32_t *partitions)
 {
-    uint32_t included = 0;
+    const struct fetch_row *previous = NULL;
     for (uint32_t i = 0; i < result->row_count; i++) {
-        included += result->rows[i].is_included;
+        const struct fetch_row *row = &result->rows[i];
+        if (row->is_included) {
+            *topics += previous == NULL || row->topic_number != previous->topic_number;
+            ++*partitions;
+            previous = row;
+        }
     }
-    return included;
 }
 
 /* Puts neighbouring rows of one topic under it.  Returns false when the arena is exhausted. */
@@ -175,11 +180,13 @@ static bool fetch_result_describe(const struct fetch_result *result,
                                   struct leader_endpoints *endpoints)
 {
     struct arena *arena = &result->request->arena;
-    uint32_t included = count_included(result);
+    uint32_t topic_count = 0;
+    uint32_t partition_count = 0;
+    count_included(result, &topic_count, &partition_count);
     struct fetch_response_fetchable_topic_response *topic =
-        arena_allocate_array(arena, included, sizeof *topic);
+        arena_allocate_array(arena, topic_count, sizeof *topic);
     struct fetch_response_partition_data *data =
-        arena_allocate_array(arena, included, sizeof *data);
+        arena_allocate_array(arena, partition_count, sizeof *data);
     if (topic == NULL || data == NULL) {
         return false;
     }
