@@ -4,12 +4,11 @@
  */
 #include "broker/reconcile/group_order.h"
 
-#include "base/assert.h"
 #include "base/memory.h"
+#include "broker/route/shard_call.h"
 #include "broker/state/broker_process.h"
 
 struct group_order {
-    struct shard_message message;
     struct broker_shard *origin;
     struct broker_shard *where;
     bool starts;
@@ -20,12 +19,11 @@ struct group_order {
     void *context;
 };
 
-static void deliver_to_origin(struct shard *shard, struct shard_message *message)
+static void report_result(struct broker_shard *shard, const void *data)
 {
     (void)shard;
-    struct group_order *order = container_of(message, struct group_order, message);
+    const struct group_order *order = data;
     order->done(order->context, &order->result);
-    memory_free(order);
 }
 
 static bool runs_the_same(const struct group_order *order)
@@ -45,15 +43,15 @@ static void worked(void *context, enum replica_result result)
     struct group_order *order = context;
     order->result.result = result;
     order->result.runs_the_same = result == REPLICA_ALREADY_RUNNING && runs_the_same(order);
-    list_node_init(&order->message.node);
-    order->message.deliver = deliver_to_origin;
-    shard_post(order->where->shard, broker_shard_id(order->origin), &order->message);
+    shard_notify(order->where, broker_shard_id(order->origin), report_result, order, sizeof *order);
+    memory_free(order);
 }
 
-static void deliver_out(struct shard *shard, struct shard_message *message)
+static void perform(struct broker_shard *shard, const void *data)
 {
-    struct group_order *order = container_of(message, struct group_order, message);
-    order->where = shard_owner(shard);
+    struct group_order *order = memory_allocate(sizeof *order);
+    *order = *(const struct group_order *)data;
+    order->where = shard;
     bool is_running = partition_find(order->where, order->spec.group_id) != NULL;
     if (order->is_objectionable && !is_running) {
         worked(order, REPLICA_BAD_REQUEST);
@@ -64,35 +62,22 @@ static void deliver_out(struct shard *shard, struct shard_message *message)
     }
 }
 
-static void order_post(struct broker_shard *shard, struct group_order *order)
-{
-    require(order->spec.group_id != 0);
-    order->origin = shard;
-    list_node_init(&order->message.node);
-    order->message.deliver = deliver_out;
-    shard_post(shard->shard,
-               replica_shard_of_group(order->spec.group_id, shard->broker->shard_count),
-               &order->message);
-}
-
 void group_order_start(struct broker_shard *shard, const struct partition_spec *spec,
                        const char *objection, group_order_done done, void *context)
 {
-    struct group_order *order = memory_allocate_zeroed(sizeof *order);
-    order->starts = true;
-    order->is_objectionable = objection != NULL;
-    order->spec = *spec;
-    order->done = done;
-    order->context = context;
-    order_post(shard, order);
+    const struct group_order order = {.origin = shard,
+                                      .starts = true,
+                                      .is_objectionable = objection != NULL,
+                                      .spec = *spec,
+                                      .done = done,
+                                      .context = context};
+    shard_notify(shard, shard_of_raft_group(shard, spec->group_id), perform, &order, sizeof order);
 }
 
 void group_order_remove(struct broker_shard *shard, uint64_t group_id, group_order_done done,
                         void *context)
 {
-    struct group_order *order = memory_allocate_zeroed(sizeof *order);
-    order->spec.group_id = group_id;
-    order->done = done;
-    order->context = context;
-    order_post(shard, order);
+    const struct group_order order = {
+        .origin = shard, .spec.group_id = group_id, .done = done, .context = context};
+    shard_notify(shard, shard_of_raft_group(shard, group_id), perform, &order, sizeof order);
 }

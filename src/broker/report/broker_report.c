@@ -28,7 +28,6 @@
 typedef struct survey_broker_response_position position_row;
 
 struct report {
-    struct shard_message resume;
     struct broker_shard *shard;
     struct broker_report_part *part;
     uint64_t *coordinators; /* Raft groups that are left to visit */
@@ -181,14 +180,14 @@ static void copy_groups(struct report *report, uint64_t group_id)
     }
 }
 
-static void report_continue(struct shard *shard, struct shard_message *message)
+static void report_continue(struct broker_shard *shard, const void *data)
 {
-    struct report *report = container_of(message, struct report, resume);
+    struct report *report = *(struct report *const *)data;
     uint32_t pause_at = report->steps + TURN_STEPS;
     while (report->coordinator_count > 0) {
         if (report->steps >= pause_at) {
-            list_node_init(&message->node);
-            shard_post(shard, shard_id(shard), message);
+            shard_notify(shard, broker_shard_id(shard), report_continue, &report,
+                         sizeof(struct report *));
             return;
         }
         copy_groups(report, report->coordinators[--report->coordinator_count]);
@@ -231,7 +230,6 @@ static void perform(struct scatter_part *part)
     /* Outside the request's budget: a broker that is short of memory must still report. */
     arena_init(&part->arena, GROUPS_BYTES_MAX / shard_count(shard->shard));
     struct report *report = memory_allocate_zeroed(sizeof *report);
-    report->resume.deliver = report_continue;
     report->shard = shard;
     report->part = container_of(part, struct broker_report_part, part);
     struct survey_broker_response_shard *response = &report->part->response;
@@ -249,7 +247,7 @@ static void perform(struct scatter_part *part)
             copy_replica(report, &replica);
         }
     }
-    report_continue(shard->shard, &report->resume);
+    report_continue(shard, &report);
 }
 
 const struct scatter_type broker_report_scatter_type = {
