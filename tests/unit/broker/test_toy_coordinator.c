@@ -6,6 +6,7 @@
  * The folder toy_coordinator holds both.  All other code of this program is the broker's own.
  */
 #include "broker/coordinator/coordinator.h"
+#include "broker/coordinator/coordinator_item.h"
 #include "broker/coordinator/coordinator_kind.h"
 #include "broker/partition/partition_state.h"
 #include "broker_fixture.h"
@@ -136,6 +137,40 @@ static void a_replaced_leader_is_not_confirmed(void **state)
     assert_false(confirm());
 }
 
+static uint64_t charged_account;
+
+static void read_count(struct coordinator_item *item, void *table)
+{
+    assert_ptr_equal(table, coordinator_enter(toy()));
+    charged_account = fixture.shard.quota_stopwatch.meter.account;
+    fixture.shard.quota_stopwatch.meter.account = 0; /* the fixture has no ledger */
+    coordinator_item_done(item, WIRE_ERROR_NONE);
+}
+
+static void end_request(struct coordinator_call *call)
+{
+    request_end(call->request);
+}
+
+static void work_after_a_confirmation_counts_for_the_quota(void **state)
+{
+    (void)state;
+    static const struct coordinator_operation operation = {.scatter = COORDINATOR_SCATTER,
+                                                           .topic = INTERNAL_TOPIC_TOYS,
+                                                           .perform = read_count,
+                                                           .confirms_first = true};
+    struct exchange exchange;
+    struct wire_writer writer;
+    wire_writer_init(&writer, 16);
+    exchange_prepare(&exchange, &fixture.shard, FIND_COORDINATOR_TYPE, 1, &writer);
+    exchange.request.quota.time.account = 7;
+    struct coordinator_call *call = coordinator_call_new(&exchange.request, NULL, sizeof *call);
+    coordinator_call_send(call, &operation, wire_string_from("key"), end_request);
+    shard_turn_until_answered(&fixture.shard, &exchange);
+    assert_int_equal(charged_account, 7);
+    exchange_free(&exchange);
+}
+
 static void the_snapshot_of_the_partition_holds_the_state(void **state)
 {
     (void)state;
@@ -160,6 +195,7 @@ int main(void)
             a_refused_write_fails_and_a_proposed_one_waits_for_its_commit, begin, end),
         cmocka_unit_test_setup_teardown(only_a_leader_gets_ticks, begin, end),
         cmocka_unit_test_setup_teardown(a_replaced_leader_is_not_confirmed, begin, end),
+        cmocka_unit_test_setup_teardown(work_after_a_confirmation_counts_for_the_quota, begin, end),
         cmocka_unit_test_setup_teardown(the_snapshot_of_the_partition_holds_the_state, begin, end),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
