@@ -5,6 +5,7 @@
 #include "cli/client/coordinators.h"
 
 #include "cli/tool/units.h"
+#include "cluster/internal_topic.h"
 #include "wire/find_coordinator.h"
 
 static const char *error_text(const struct admin_client *admin, int16_t error)
@@ -72,8 +73,9 @@ static int16_t list_once(struct admin_client *admin, const struct admin_topic *t
 bool coordinators_list(struct admin_client *admin, enum coordinators_kind kind,
                        coordinators_request *call, void (*clear)(void *context), void *context)
 {
-    const char *name =
-        kind == COORDINATORS_OF_GROUPS ? "__consumer_offsets" : "__transaction_state";
+    const char *name = internal_topics[kind == COORDINATORS_OF_GROUPS ? INTERNAL_TOPIC_OFFSETS
+                                                                      : INTERNAL_TOPIC_TRANSACTIONS]
+                           .name.data;
     int64_t deadline_ms = units_monotonic_ms() + admin->options->reach_ms;
     int16_t error;
     do {
