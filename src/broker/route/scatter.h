@@ -100,7 +100,7 @@ struct scatter {
 };
 
 #define scatter_for_each_item(part, item)                                                          \
-    for (struct scatter_item *item = (part)->first; item != NULL; item = item->next)
+    for (struct scatter_item * (item) = (part)->first; (item) != NULL; (item) = (item)->next)
 
 /* Returns count zeroed items, or NULL after dropping the request. */
 void *scatter_init(struct scatter *scatter, struct request *request, uint64_t count,
