@@ -54,11 +54,11 @@ const char *acl_format(const struct acl *acl, char text[ACL_TEXT_BYTES])
     char name[PLAN_QUOTE_BYTES];
     snprintf(text, ACL_TEXT_BYTES, "%s %s from %s to %s %s %s%s",
              acl->permission == ACL_PERMISSION_ALLOW ? "allow" : "deny",
-             plan_quote(principal, acl->principal.data, name_bytes(acl->principal)),
-             plan_quote(host, acl->host.data, name_bytes(acl->host)),
+             plan_quote(principal, acl->principal.data, wire_string_bytes(acl->principal)),
+             plan_quote(host, acl->host.data, wire_string_bytes(acl->host)),
              acl_operation_name(acl->operation), acl_resource_type_name(acl->resource_type),
              acl->pattern_type == ACL_PATTERN_PREFIXED ? "with prefix " : "",
-             plan_quote(name, acl->resource_name.data, name_bytes(acl->resource_name)));
+             plan_quote(name, acl->resource_name.data, wire_string_bytes(acl->resource_name)));
     return text;
 }
 
@@ -109,7 +109,7 @@ const char *acl_error(const struct acl *acl)
 
 static bool text_matches(struct wire_string wanted, struct wire_string text)
 {
-    return wanted.length < 0 || name_equal(wanted, text);
+    return wanted.length < 0 || wire_string_same(wanted, text);
 }
 
 static bool pattern_matches(const struct acl *filter, const struct acl *acl)

@@ -41,7 +41,8 @@ void acl_cache_reset(struct acl_cache *cache, size_t acl_count)
 struct acl_decision *acl_cache_place(const struct acl_cache *cache,
                                      const struct acl_question *question, bool *is_known)
 {
-    size_t text_bytes = name_bytes(question->principal) + name_bytes(question->resource_name);
+    size_t text_bytes =
+        wire_string_bytes(question->principal) + wire_string_bytes(question->resource_name);
     *is_known = false;
     if (cache->slot_count == 0 || text_bytes > TEXT_BYTES_MAX) {
         return NULL;

@@ -33,7 +33,7 @@ static int compare_search(const void *key, const struct ordered_node *node)
         order = search->key->pattern_type - acl->pattern_type;
     }
     if (order == 0) {
-        order = name_compare(search->key->resource_name, acl->resource_name);
+        order = wire_string_compare(search->key->resource_name, acl->resource_name);
     }
     if (order == 0) {
         order = search->is_behind ? 1 : acl_compare(search->key, acl, ACL_FIELD_ALL);
@@ -83,7 +83,7 @@ static bool has_literal(const struct acl_index *index, int8_t type, struct wire_
 {
     struct acl key = {
         .resource_type = type, .pattern_type = ACL_PATTERN_LITERAL, .resource_name = name};
-    return name.length > 0 && name_equal(nearest_name(index, &key), name);
+    return name.length > 0 && wire_string_same(nearest_name(index, &key), name);
 }
 
 /* The nearest name tells how long a prefix can be: a longer one would stand between the two. */

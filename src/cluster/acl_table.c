@@ -18,12 +18,13 @@ struct acl_search {
 
 size_t acl_text_bytes(const struct acl *acl)
 {
-    return name_bytes(acl->principal) + name_bytes(acl->resource_name) + name_bytes(acl->host);
+    return wire_string_bytes(acl->principal) + wire_string_bytes(acl->resource_name) +
+           wire_string_bytes(acl->host);
 }
 
 int acl_compare(const struct acl *left, const struct acl *right, enum acl_field last)
 {
-    int order = name_compare(left->principal, right->principal);
+    int order = wire_string_compare(left->principal, right->principal);
     if (order == 0 && last >= ACL_FIELD_RESOURCE_TYPE) {
         order = left->resource_type - right->resource_type;
     }
@@ -31,10 +32,10 @@ int acl_compare(const struct acl *left, const struct acl *right, enum acl_field 
         order = left->pattern_type - right->pattern_type;
     }
     if (order == 0 && last >= ACL_FIELD_RESOURCE_NAME) {
-        order = name_compare(left->resource_name, right->resource_name);
+        order = wire_string_compare(left->resource_name, right->resource_name);
     }
     if (order == 0 && last >= ACL_FIELD_HOST) {
-        order = name_compare(left->host, right->host);
+        order = wire_string_compare(left->host, right->host);
     }
     if (order == 0 && last == ACL_FIELD_ALL) {
         order = left->operation != right->operation ? left->operation - right->operation

@@ -26,7 +26,7 @@ static int compare_credential(const void *key, const struct ordered_node *node)
 {
     const struct cluster_credential *left = key;
     const struct cluster_credential *right = &((const struct credential_entry *)node)->credential;
-    int order = name_compare(left->user, right->user);
+    int order = wire_string_compare(left->user, right->user);
     return order != 0 ? order : left->mechanism - right->mechanism;
 }
 

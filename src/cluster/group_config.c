@@ -58,7 +58,7 @@ static const struct group_config *config_of(const struct ordered_node *node)
 
 static int compare(const void *key, const struct ordered_node *node)
 {
-    return name_compare(*(const struct wire_string *)key, config_of(node)->group_id);
+    return wire_string_compare(*(const struct wire_string *)key, config_of(node)->group_id);
 }
 
 void group_configs_init(struct cluster_metadata *metadata)
@@ -103,7 +103,8 @@ static void put(struct cluster_metadata *metadata, const struct group_config *co
 {
     (void)ordered_set_remove(&metadata->group_configs, &config->group_id);
     if (!is_empty(config)) {
-        struct entry *entry = memory_allocate_zeroed(sizeof *entry + name_bytes(config->group_id));
+        struct entry *entry =
+            memory_allocate_zeroed(sizeof *entry + wire_string_bytes(config->group_id));
         char *space = entry->group_id;
         entry->config = *config;
         entry->config.group_id = name_copy(&space, config->group_id);

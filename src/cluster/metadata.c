@@ -232,16 +232,6 @@ void metadata_replace_partition(struct cluster_metadata *metadata,
 
 /* ---- Topics ---- */
 
-static int compare_names(const char *left, size_t left_length, const char *right,
-                         size_t right_length)
-{
-    int order = memcmp(left, right, left_length < right_length ? left_length : right_length);
-    if (order != 0) {
-        return order;
-    }
-    return left_length < right_length ? -1 : left_length > right_length ? 1 : 0;
-}
-
 /* Where the topic stands by name, or would. */
 static size_t topic_position(const struct cluster_metadata *metadata, const char *name,
                              size_t length)
@@ -251,7 +241,8 @@ static size_t topic_position(const struct cluster_metadata *metadata, const char
     while (low < high) {
         size_t middle = low + (high - low) / 2;
         const struct cluster_topic *topic = &metadata->topics[middle]->topic;
-        if (compare_names(topic->name, topic->name_length, name, length) < 0) {
+        struct wire_string other = {topic->name, (int32_t)topic->name_length};
+        if (wire_string_compare(other, (struct wire_string){name, (int32_t)length}) < 0) {
             low = middle + 1;
         } else {
             high = middle;

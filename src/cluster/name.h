@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * name.h -- compares and copies names that are views of bytes.  Null and empty names may have no
+ * name.h -- searches and copies names that are views of bytes.  Null and empty names may have no
  * data.
  *
  * Private: for this folder alone.
@@ -11,24 +11,6 @@
 #include "wire/cursor.h"
 
 #include <string.h>
-
-static inline size_t name_bytes(struct wire_string name)
-{
-    return name.length > 0 ? (size_t)name.length : 0;
-}
-
-/* Orders by bytes.  A prefix stands before the longer name, and null before the empty name. */
-static inline int name_compare(struct wire_string left, struct wire_string right)
-{
-    size_t shared = name_bytes(left.length < right.length ? left : right);
-    int order = shared > 0 ? memcmp(left.data, right.data, shared) : 0;
-    return order != 0 ? order : left.length - right.length;
-}
-
-static inline bool name_equal(struct wire_string left, struct wire_string right)
-{
-    return left.length == right.length && name_compare(left, right) == 0;
-}
 
 static inline bool name_contains(struct wire_string name, char character)
 {

@@ -68,7 +68,7 @@ static int compare_resources(const struct acl *left, const struct acl *right)
     if (left->resource_type != right->resource_type) {
         return left->resource_type - right->resource_type;
     }
-    int order = name_compare(left->resource_name, right->resource_name);
+    int order = wire_string_compare(left->resource_name, right->resource_name);
     return order != 0 ? order : left->pattern_type - right->pattern_type;
 }
 

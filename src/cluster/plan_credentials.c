@@ -9,7 +9,6 @@
  * Locality: the shard that owns the copy.
  */
 #include "cluster/metadata.h"
-#include "cluster/name.h"
 #include "cluster/plan.h"
 #include "cluster/security_plan_steps.h"
 
@@ -38,8 +37,8 @@ static int compare_positions(const void *left, const void *right)
 
 static int compare_users(const void *left, const void *right)
 {
-    int order =
-        name_compare(((const struct mention *)left)->user, ((const struct mention *)right)->user);
+    int order = wire_string_compare(((const struct mention *)left)->user,
+                                    ((const struct mention *)right)->user);
     return order != 0 ? order : compare_positions(left, right);
 }
 
@@ -50,7 +49,7 @@ static int32_t keep_first_mentions(struct mention *mentions, int32_t count)
     int32_t kept = 0;
     qsort(mentions, count, sizeof *mentions, compare_users);
     for (int32_t i = 0; i < count; i++) {
-        if (kept > 0 && name_equal(mentions[kept - 1].user, mentions[i].user)) {
+        if (kept > 0 && wire_string_same(mentions[kept - 1].user, mentions[i].user)) {
             mentions[kept - 1].is_repeated = true;
         } else {
             mentions[kept++] = mentions[i];
@@ -81,7 +80,7 @@ static void describe_all(struct security_plan *plan,
     response->results =
         security_plan_array(plan, cluster_credential_count(plan->metadata), sizeof *result);
     while ((credential = cluster_credential_next(plan->metadata, credential)) != NULL) {
-        if (result == NULL || !name_equal(result->user, credential->user)) {
+        if (result == NULL || !wire_string_same(result->user, credential->user)) {
             result = &response->results[response->results_count++];
             result->user = credential->user;
             result->error_message = wire_string_from(NULL);
@@ -220,7 +219,7 @@ static struct security_outcome plan_user(struct security_plan *plan,
     record->changes[record->changes_count++] = change;
     security_plan_note(plan, "%s the SCRAM-SHA-%d credential of user %s",
                        set != NULL ? "set" : "deleted", 8 * credential_key_bytes(change.mechanism),
-                       plan_quote(user, change.user.data, name_bytes(change.user)));
+                       plan_quote(user, change.user.data, wire_string_bytes(change.user)));
     return outcome;
 }
 
@@ -269,7 +268,7 @@ bool cluster_plan_first_admin(const struct cluster_credential credentials[CLUSTE
     };
     for (int i = 0; i < CLUSTER_MECHANISMS; i++) {
         if (!credential_is_valid(&credentials[i]) || credentials[i].mechanism != i + 1 ||
-            !name_equal(credentials[i].user, created.first_admin)) {
+            !wire_string_same(credentials[i].user, created.first_admin)) {
             return false;
         }
         changes[i] = credential_to_record(&credentials[i]);

@@ -8,7 +8,6 @@
  */
 #include "cluster/feature.h"
 #include "cluster/metadata.h"
-#include "cluster/name.h"
 #include "cluster/plan.h"
 #include "cluster/security_plan_steps.h"
 
@@ -109,7 +108,7 @@ static bool part_matches(const struct filter *filter, const struct cluster_entit
         return !filter->is_strict || !entity->has[type];
     }
     return entity->has[type] &&
-           (filter->takes_any_name[type] || name_equal(wanted, entity->names[type]) ||
+           (filter->takes_any_name[type] || wire_string_same(wanted, entity->names[type]) ||
             (type == CLUSTER_ENTITY_IP && is_same_address(wanted, entity->names[type])));
 }
 
@@ -257,7 +256,8 @@ static void note_change(struct security_plan *plan,
         size_t length = strlen(entity);
         snprintf(&entity[length], sizeof entity - length, " %s %s",
                  cluster_entity_type_name(change->parts[i].type),
-                 name.length < 0 ? "<default>" : plan_quote(quoted, name.data, name_bytes(name)));
+                 name.length < 0 ? "<default>"
+                                 : plan_quote(quoted, name.data, wire_string_bytes(name)));
     }
     for (int32_t i = 0; i < change->settings_count; i++) {
         const char *key = cluster_quota_key_name(change->settings[i].key);

@@ -49,7 +49,7 @@ size_t quota_entity_text_bytes(const struct cluster_entity *entity)
 {
     size_t bytes = 0;
     for (size_t type = 0; type < CLUSTER_ENTITY_TYPES; type++) {
-        bytes += name_bytes(entity->names[type]);
+        bytes += wire_string_bytes(entity->names[type]);
     }
     return bytes;
 }
@@ -97,8 +97,9 @@ static int compare_entity(const void *key, const struct ordered_node *node)
     const struct cluster_entity *entity = &entry->quota.entity;
     int order = memcmp(search->entity->has, entity->has, sizeof entity->has);
     for (size_t type = 0; type < CLUSTER_ENTITY_IP && order == 0; type++) {
-        order =
-            entity->has[type] ? name_compare(search->entity->names[type], entity->names[type]) : 0;
+        order = entity->has[type]
+                    ? wire_string_compare(search->entity->names[type], entity->names[type])
+                    : 0;
     }
     return order != 0 ? order : memcmp(&search->address, &entry->address, sizeof entry->address);
 }
@@ -171,7 +172,7 @@ static void refer(struct cluster_entity *entity, enum cluster_entity_type type,
 {
     entity->has[type] = reference != NOT_AT_ALL;
     entity->names[type].data = name.data;
-    entity->names[type].length = reference == BY_NAME ? (int32_t)name_bytes(name) : -1;
+    entity->names[type].length = reference == BY_NAME ? (int32_t)wire_string_bytes(name) : -1;
 }
 
 struct cluster_quota_limit cluster_quota_of_client(const struct cluster_metadata *metadata,

@@ -51,22 +51,17 @@ enum wire_error modern_member_check(const struct modern_group *modern, struct wi
 
 /* ---- The profile ---- */
 
-static size_t length_of(struct wire_string string)
-{
-    return string.length > 0 ? (size_t)string.length : 0;
-}
-
 size_t modern_profile_bytes(const struct consumer_group *group,
                             const struct modern_profile *profile)
 {
-    size_t key_bytes = (size_t)group->id.length + length_of(profile->id);
+    size_t key_bytes = (size_t)group->id.length + wire_string_bytes(profile->id);
     size_t bytes = RECORDS_PER_MEMBER * (RECORD_HEAD_BYTES + key_bytes) +
-                   length_of(profile->instance_id) + length_of(profile->rack) +
-                   length_of(profile->client_id) + length_of(profile->client_host) +
-                   2 * length_of(profile->pattern);
+                   wire_string_bytes(profile->instance_id) + wire_string_bytes(profile->rack) +
+                   wire_string_bytes(profile->client_id) + wire_string_bytes(profile->client_host) +
+                   2 * wire_string_bytes(profile->pattern);
     for (int32_t i = 0; i < profile->protocol_count; i++) {
         const struct consumer_protocol *protocol = &profile->protocols[i];
-        bytes += length_of(protocol->name) +
+        bytes += wire_string_bytes(protocol->name) +
                  (size_t)((int64_t)protocol->metadata.length + PROTOCOL_HEAD_BYTES);
     }
     return bytes;
@@ -100,11 +95,6 @@ static bool update_text(struct consumer_text *text, struct wire_string string)
     return true;
 }
 
-static struct wire_string never_null(struct wire_string string)
-{
-    return string.length >= 0 ? string : wire_string_from("");
-}
-
 bool modern_member_update(struct modern_group *modern, struct modern_member *member,
                           const struct modern_profile *profile)
 {
@@ -113,8 +103,8 @@ bool modern_member_update(struct modern_group *modern, struct modern_member *mem
     count(modern, member, -1);
     bool has_new_rack = update_text(&member->rack, profile->rack);
     bool has_changed = member->rebalance_timeout_ms != profile->rebalance_timeout_ms;
-    has_changed |= update_text(&member->client_id, never_null(profile->client_id));
-    has_changed |= update_text(&member->client_host, never_null(profile->client_host));
+    has_changed |= update_text(&member->client_id, wire_string_or_empty(profile->client_id));
+    has_changed |= update_text(&member->client_host, wire_string_or_empty(profile->client_host));
     has_changed |= update_text(&member->assignor, profile->assignor);
     if (member->protocol_count > 0 || profile->protocol_count > 0) {
         consumer_protocols_free(member->protocols, member->protocol_count);

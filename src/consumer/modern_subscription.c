@@ -20,9 +20,7 @@ static int compare_with_name(const void *string, const void *item)
 {
     const struct wire_string *left = string;
     const struct consumer_text *right = &(*(struct modern_name *const *)item)->text;
-    int32_t common = left->length < right->length ? left->length : right->length;
-    int order = common > 0 ? memcmp(left->data, right->data, (size_t)common) : 0;
-    return order != 0 ? order : left->length - right->length;
+    return wire_string_compare(*left, consumer_text_view(right));
 }
 
 static int compare_names(const void *left, const void *right)

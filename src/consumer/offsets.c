@@ -15,11 +15,6 @@
 #define KEY_PARTITION_BYTES 4
 #define KEY_ON_STACK_BYTES 256 /* enough for every valid topic name; clients may ask for others */
 
-static size_t length_of(struct wire_string text)
-{
-    return text.length > 0 ? (size_t)text.length : 0;
-}
-
 /* key has room for KEY_PARTITION_BYTES and the topic's name. */
 static size_t write_key(uint8_t *key, struct wire_string topic, int32_t partition)
 {
@@ -27,7 +22,7 @@ static size_t write_key(uint8_t *key, struct wire_string topic, int32_t partitio
     for (int i = 0; i < KEY_PARTITION_BYTES; i++) {
         key[i] = (uint8_t)(number >> (24 - 8 * i));
     }
-    size_t length = length_of(topic);
+    size_t length = wire_string_bytes(topic);
     if (length > 0) {
         memcpy(key + KEY_PARTITION_BYTES, topic.data, length);
     }
@@ -37,7 +32,7 @@ static size_t write_key(uint8_t *key, struct wire_string topic, int32_t partitio
 void *consumer_offset_look_up(const struct map *map, struct wire_string topic, int32_t partition)
 {
     uint8_t on_stack[KEY_ON_STACK_BYTES];
-    size_t key_bytes = KEY_PARTITION_BYTES + length_of(topic);
+    size_t key_bytes = KEY_PARTITION_BYTES + wire_string_bytes(topic);
     uint8_t *key = key_bytes <= sizeof on_stack ? on_stack : memory_allocate(key_bytes);
     void *found = map_get_bytes(map, key, write_key(key, topic, partition));
     if (key != on_stack) {
@@ -55,8 +50,8 @@ struct kept_offset *consumer_offset_find(const struct consumer_group *group,
 struct kept_offset *kept_offset_new(struct wire_string topic, int32_t partition,
                                     const struct kept_offset *fields, struct wire_string metadata)
 {
-    size_t topic_bytes = length_of(topic);
-    size_t metadata_bytes = length_of(metadata);
+    size_t topic_bytes = wire_string_bytes(topic);
+    size_t metadata_bytes = wire_string_bytes(metadata);
     struct kept_offset *kept =
         memory_allocate(sizeof(*kept) + KEY_PARTITION_BYTES + topic_bytes + metadata_bytes);
     *kept = *fields;
@@ -212,11 +207,7 @@ static int by_topic_and_partition(const void *left, const void *right)
 {
     const struct consumer_offset *a = left;
     const struct consumer_offset *b = right;
-    int32_t shorter = a->topic.length < b->topic.length ? a->topic.length : b->topic.length;
-    int order = memcmp(a->topic.data, b->topic.data, (size_t)shorter);
-    if (order == 0) {
-        order = (a->topic.length > b->topic.length) - (a->topic.length < b->topic.length);
-    }
+    int order = wire_string_compare(a->topic, b->topic);
     return order != 0 ? order : (a->partition > b->partition) - (a->partition < b->partition);
 }
 

@@ -342,12 +342,6 @@ static bool read_metadata(const struct consumer_text *value, struct arena *arena
            group_metadata_value_record_decode(record, version, &cursor);
 }
 
-static bool is_same(struct wire_string left, struct wire_string right)
-{
-    return left.length == right.length &&
-           (left.length <= 0 || memcmp(left.data, right.data, (size_t)left.length) == 0);
-}
-
 /* Returns true when a member had another id. */
 static bool take_present_ids(const struct consumer_group *group,
                              struct group_metadata_value_record *record)
@@ -357,8 +351,8 @@ static bool take_present_ids(const struct consumer_group *group,
         struct wire_string *id = &record->members[i].member_id;
         const struct consumer_member *holder =
             consumer_member_static(group, record->members[i].group_instance_id);
-        if (holder != NULL && !is_same(consumer_text_view(&holder->id), *id)) {
-            bool is_leader = is_same(record->leader, *id);
+        if (holder != NULL && !wire_string_same(consumer_text_view(&holder->id), *id)) {
+            bool is_leader = wire_string_same(record->leader, *id);
             *id = consumer_text_view(&holder->id);
             record->leader = is_leader ? *id : record->leader;
             has_changed = true;

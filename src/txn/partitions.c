@@ -11,13 +11,6 @@
 
 #define TOPIC_BYTES 64
 
-int txn_topic_compare(struct wire_string left, struct wire_string right)
-{
-    int32_t shorter = left.length < right.length ? left.length : right.length;
-    int order = memcmp(left.data, right.data, (size_t)shorter);
-    return order != 0 ? order : left.length - right.length;
-}
-
 /* These two return false when the element is absent; *position is where it belongs. */
 static bool find_topic(const txn_state *state, struct wire_string name, int32_t *position)
 {
@@ -25,7 +18,7 @@ static bool find_topic(const txn_state *state, struct wire_string name, int32_t 
     int32_t low = 0;
     for (int32_t high = state->transaction_partitions_count; low < high;) {
         int32_t middle = low + (high - low) / 2;
-        if (txn_topic_compare(topics[middle].topic, name) < 0) {
+        if (wire_string_compare(topics[middle].topic, name) < 0) {
             low = middle + 1;
         } else {
             high = middle;
@@ -33,7 +26,7 @@ static bool find_topic(const txn_state *state, struct wire_string name, int32_t 
     }
     *position = low;
     return low < state->transaction_partitions_count &&
-           txn_topic_compare(topics[low].topic, name) == 0;
+           wire_string_compare(topics[low].topic, name) == 0;
 }
 
 static bool find_index(const txn_topic *topic, int32_t index, int32_t *position)
@@ -63,7 +56,8 @@ size_t txn_partitions_growth(const txn_state *state, const struct txn_request *r
     size_t bytes = 0;
     for (uint32_t i = 0; i < request->partition_count; i++) {
         struct wire_string topic = request->partitions[i].topic;
-        bool is_counted = i > 0 && txn_topic_compare(request->partitions[i - 1].topic, topic) == 0;
+        bool is_counted =
+            i > 0 && wire_string_compare(request->partitions[i - 1].topic, topic) == 0;
         int32_t position = 0;
         if (!is_counted && !find_topic(state, topic, &position)) {
             bytes += TOPIC_BYTES + (size_t)topic.length;

@@ -42,7 +42,7 @@ static bool partitions_ascend(const txn_state *state)
     for (int32_t i = 0; i < state->transaction_partitions_count; i++) {
         const txn_topic *topic = &state->transaction_partitions[i];
         if (topic->topic.length <= 0 ||
-            (i > 0 && txn_topic_compare(topic[-1].topic, topic->topic) >= 0)) {
+            (i > 0 && wire_string_compare(topic[-1].topic, topic->topic) >= 0)) {
             return false;
         }
         for (int32_t j = 1; j < topic->partition_ids_count; j++) {

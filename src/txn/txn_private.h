@@ -77,7 +77,6 @@ void txn_entry_change(struct txn_table *table, struct txn_entry *entry, enum txn
 
 /* ---- partitions.c ---- */
 
-int txn_topic_compare(struct wire_string left, struct wire_string right);
 bool txn_partitions_have(const txn_state *state, struct wire_string topic, int32_t index);
 /* Returns at least the bytes by which a request's partitions enlarge the set; 0: it has them all.
  */

@@ -17,6 +17,7 @@
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
+#include <string.h>
 
 #define WIRE_REQUEST_ARRAYS_MAX 8
 
@@ -68,5 +69,30 @@ const uint8_t *wire_read_raw(struct wire_cursor *cursor, size_t length);
 bool wire_string_equal(struct wire_string string, const char *text);
 /* Returns a view of text without its final 0; NULL gives the null string. */
 struct wire_string wire_string_from(const char *text);
+
+/* Returns the length of a string; 0 for null. */
+static inline size_t wire_string_bytes(struct wire_string string)
+{
+    return string.length > 0 ? (size_t)string.length : 0;
+}
+
+static inline struct wire_string wire_string_or_empty(struct wire_string string)
+{
+    return string.length >= 0 ? string : (struct wire_string){"", 0};
+}
+
+/* Orders by bytes.  A prefix stands before the longer string, and null before the empty string. */
+static inline int wire_string_compare(struct wire_string left, struct wire_string right)
+{
+    size_t common = wire_string_bytes(left.length < right.length ? left : right);
+    int order = common > 0 ? memcmp(left.data, right.data, common) : 0;
+    return order != 0 ? order : left.length - right.length;
+}
+
+/* Returns true for the same bytes, and for two null strings. */
+static inline bool wire_string_same(struct wire_string left, struct wire_string right)
+{
+    return left.length == right.length && wire_string_compare(left, right) == 0;
+}
 
 #endif

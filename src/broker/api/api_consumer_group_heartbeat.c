@@ -161,7 +161,7 @@ static void take_body(struct beat_work *work, const struct consumer_group_heartb
         .pattern = body->subscribed_topic_regex,
         .assignor = body->server_assignor,
         .owned = {owned, body->topic_partitions_count},
-        .client_id = null_as_empty(request->client_id),
+        .client_id = wire_string_or_empty(request->client_id),
         .client_host = group_member_host(request, work->client_host),
         .brings_member_id = request->version >= OWN_MEMBER_ID_MIN_VERSION,
         .match_topics = match_topics,

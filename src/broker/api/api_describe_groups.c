@@ -39,8 +39,8 @@ static bool describe(const struct describe_work *work, const struct describe_ite
         return true;
     }
     group->group_state = wire_string_from(view->state);
-    group->protocol_type = null_as_empty(view->protocol_type);
-    group->protocol_data = null_as_empty(view->protocol);
+    group->protocol_type = wire_string_or_empty(view->protocol_type);
+    group->protocol_data = wire_string_or_empty(view->protocol);
     if (strcmp(view->state, DEAD) == 0 && request->version >= NOT_FOUND_MIN_VERSION) {
         group->error_code = WIRE_ERROR_GROUP_ID_NOT_FOUND;
         group->error_message =
@@ -56,8 +56,8 @@ static bool describe(const struct describe_work *work, const struct describe_ite
             (struct describe_groups_response_described_group_member){
                 .member_id = member->id,
                 .group_instance_id = member->instance_id,
-                .client_id = null_as_empty(member->client_id),
-                .client_host = null_as_empty(member->client_host),
+                .client_id = wire_string_or_empty(member->client_id),
+                .client_host = wire_string_or_empty(member->client_host),
                 .member_metadata = member->metadata,
                 .member_assignment = member->assignment,
             };

@@ -66,7 +66,7 @@ static void gathered(struct scatter *scatter)
     struct io_free_space space;
     describe_log_dirs_response_init(&response);
     describe_log_dirs_response_describe_log_dirs_result_init(&result);
-    result.log_dir = topic_place_string(directory);
+    result.log_dir = wire_string_from(directory);
     result.topics = work->topics;
     for (int32_t i = 0; i < work->topic_count; i++) {
         if (!describe_topic(work, &work->topics[i], &item)) {

@@ -21,7 +21,7 @@ static bool describe_partition(struct arena *arena, const struct producers_item 
         partition->error_message = wire_string_from(wire_error_text(item->head.error));
         return true;
     }
-    partition->error_message = topic_place_string(NULL);
+    partition->error_message = wire_string_from(NULL);
     partition->active_producers =
         arena_allocate_array(arena, item->producer_count, sizeof *partition->active_producers);
     if (item->producers == NULL || partition->active_producers == NULL) {

@@ -28,16 +28,9 @@ struct page {
     bool is_complete; /* false: the arena is exhausted */
 };
 
-static int compare_names(struct wire_string left, struct wire_string right)
-{
-    size_t length = (size_t)(left.length < right.length ? left.length : right.length);
-    int order = memcmp(left.data, right.data, length);
-    return order != 0 ? order : (left.length > right.length) - (left.length < right.length);
-}
-
 static int compare_requested(const void *left, const void *right)
 {
-    return compare_names(
+    return wire_string_compare(
         ((const struct describe_topic_partitions_request_topic_request *)left)->name,
         ((const struct describe_topic_partitions_request_topic_request *)right)->name);
 }
@@ -124,7 +117,7 @@ static int64_t first_partition(const struct page *page, struct wire_string name)
     if (!page->body->cursor_present) {
         return 0;
     }
-    int order = compare_names(name, page->body->cursor.topic_name);
+    int order = wire_string_compare(name, page->body->cursor.topic_name);
     if (order != 0) {
         return order < 0 ? -1 : 0;
     }
@@ -137,7 +130,7 @@ static void describe_requested(struct page *page)
           compare_requested);
     for (int32_t i = 0; page->is_complete && i < page->body->topics_count; i++) {
         struct wire_string name = page->body->topics[i].name;
-        bool is_copy = i > 0 && compare_names(name, page->body->topics[i - 1].name) == 0;
+        bool is_copy = i > 0 && wire_string_compare(name, page->body->topics[i - 1].name) == 0;
         int64_t first = first_partition(page, name);
         if (is_copy || first < 0 || page->response.next_cursor_present) {
             continue;

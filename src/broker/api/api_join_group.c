@@ -28,7 +28,7 @@ static void respond(struct coordinator_call *call)
         .protocol_type = join->response_protocol_type,
         .protocol_name = request->version >= NULLABLE_PROTOCOL_MIN_VERSION
                              ? join->response_protocol
-                             : null_as_empty(join->response_protocol),
+                             : wire_string_or_empty(join->response_protocol),
         .leader = join->leader,
         .skip_assignment = join->skip_assignment,
         .member_id = join->response_member_id,
@@ -77,7 +77,7 @@ void api_join_group(struct request *request, struct join_group_request *body)
         .group_id = body->group_id,
         .member_id = body->member_id,
         .instance_id = body->group_instance_id,
-        .client_id = null_as_empty(request->client_id),
+        .client_id = wire_string_or_empty(request->client_id),
         .client_host = group_member_host(request, work->client_host),
         .protocol_type = body->protocol_type,
         .protocols = protocols,

@@ -92,7 +92,7 @@ static void list_table(struct list_part *part, const struct consumer_table *tabl
         }
         listed_group *listed = &part->groups[part->count++];
         *listed = (listed_group){.group_id = view.id,
-                                 .protocol_type = null_as_empty(view.protocol_type),
+                                 .protocol_type = wire_string_or_empty(view.protocol_type),
                                  .group_state = wire_string_from(view.state),
                                  .group_type = wire_string_from(type)};
         if (!coordinator_copy_text(&part->part.arena, &listed->group_id) ||

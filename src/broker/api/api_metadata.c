@@ -175,8 +175,7 @@ static bool wants_creation(const struct metadata_work *work)
 static int32_t find_creation(const struct topic_creation *creation, struct wire_string name)
 {
     for (int32_t i = 0; i < creation->count; i++) {
-        if (creation->names[i].length == name.length &&
-            memcmp(creation->names[i].data, name.data, (size_t)name.length) == 0) {
+        if (wire_string_same(creation->names[i], name)) {
             return i;
         }
     }

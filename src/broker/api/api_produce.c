@@ -63,7 +63,7 @@ static void describe_partition(const struct request *request, const struct produ
     partition->base_offset = item->base_offset;
     partition->log_append_time_ms = item->append_time_ms;
     partition->log_start_offset = item->log_start_offset;
-    partition->error_message = topic_place_string(item->message);
+    partition->error_message = wire_string_from(item->message);
     partition->record_errors = item->record_errors;
     partition->record_errors_count = item->record_error_count;
     if (item->head.error == WIRE_ERROR_NOT_LEADER_OR_FOLLOWER) {

@@ -39,9 +39,4 @@ struct wire_string offsets_topic_name(struct request *request, const struct uuid
  * has is unknown rather than denied. */
 bool offsets_topic_is_denied(const struct request *request, struct wire_string topic);
 
-static inline struct wire_string null_as_empty(struct wire_string text)
-{
-    return text.length >= 0 ? text : (struct wire_string){"", 0};
-}
-
 #endif

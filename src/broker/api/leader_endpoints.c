@@ -34,9 +34,9 @@ static void add_node(struct leader_endpoints *endpoints, const struct request *r
     if (endpoints->nodes != NULL && endpoints->count < LEADER_ENDPOINTS_MAX) {
         endpoints->nodes[endpoints->count++] = (struct leader_endpoint){
             .id = (int32_t)broker->id,
-            .host = topic_place_string(address.host),
+            .host = wire_string_from(address.host),
             .port = address.port,
-            .rack = topic_place_string(broker->rack[0] == '\0' ? NULL : broker->rack),
+            .rack = wire_string_from(broker->rack[0] == '\0' ? NULL : broker->rack),
         };
     }
 }

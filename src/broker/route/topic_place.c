@@ -108,16 +108,3 @@ bool topic_place_has_leaders(const struct broker_shard *shard, const struct clus
     }
     return true;
 }
-
-struct wire_string topic_place_string(const char *text)
-{
-    if (text == NULL) {
-        return (struct wire_string){NULL, -1};
-    }
-    return (struct wire_string){text, (int32_t)strlen(text)};
-}
-
-struct wire_string topic_place_message(const struct cluster_problem *problem)
-{
-    return topic_place_string(problem->message[0] == '\0' ? NULL : problem->message);
-}

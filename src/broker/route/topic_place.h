@@ -53,9 +53,4 @@ struct topic_place_leader topic_place_leader(const struct broker_shard *shard, u
 bool topic_place_has_leaders(const struct broker_shard *shard, const struct cluster_topic *topic,
                              uint32_t *awaited);
 
-/* Returns a text as a protocol string; NULL becomes null. */
-struct wire_string topic_place_string(const char *text);
-/* Returns the message of a problem, or null when there is none. */
-struct wire_string topic_place_message(const struct cluster_problem *problem);
-
 #endif

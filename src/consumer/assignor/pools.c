@@ -18,21 +18,14 @@ void *pools_allocate(struct pools *pools, int32_t count, size_t size_bytes)
 
 /* ---- Members ---- */
 
-static int compare_texts(struct wire_string left, struct wire_string right)
-{
-    int32_t shared = left.length < right.length ? left.length : right.length;
-    int order = shared > 0 ? memcmp(left.data, right.data, (size_t)shared) : 0;
-    return order != 0 ? order : left.length - right.length;
-}
-
 /* A static member gets a new id at each start, but keeps its place in this order. */
 static int compare_subscribers(const void *left, const void *right)
 {
     const struct assignor_member *a = ((const struct subscriber *)left)->member;
     const struct assignor_member *b = ((const struct subscriber *)right)->member;
     int order = (a->instance_id.length < 0) - (b->instance_id.length < 0);
-    order = order != 0 ? order : compare_texts(a->instance_id, b->instance_id);
-    return order != 0 ? order : compare_texts(a->id, b->id);
+    order = order != 0 ? order : wire_string_compare(a->instance_id, b->instance_id);
+    return order != 0 ? order : wire_string_compare(a->id, b->id);
 }
 
 static int32_t number_rack(struct pools *pools, struct wire_string name)
@@ -41,7 +34,7 @@ static int32_t number_rack(struct pools *pools, struct wire_string name)
         return 0;
     }
     for (int32_t rack = 1; rack < pools->rack_count; rack++) {
-        if (compare_texts(pools->racks[rack], name) == 0) {
+        if (wire_string_compare(pools->racks[rack], name) == 0) {
             return rack;
         }
     }
