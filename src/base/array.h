@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * array.h -- arrays that grow.
+ * array.h -- arrays that grow, and the search in a short array of ids.
  *
  * The owner keeps a pointer, a count and a capacity side by side, all zero at first, and frees the
  * pointer with memory_free().
@@ -13,7 +13,9 @@
 #include "base/assert.h"
 #include "base/memory.h"
 
+#include <stdbool.h>
 #include <stddef.h>
+#include <stdint.h>
 
 /* Returns the capacity that an array gets for count elements: at least twice the present one, so
  * that adding n elements one by one copies fewer than 2n.  The type of the owner's capacity holds
@@ -36,5 +38,15 @@ static inline size_t array_grown(size_t capacity, size_t count, size_t capacity_
             (elements) = memory_reallocate((elements), (capacity) * sizeof *(elements));           \
         }                                                                                          \
     } while (0)
+
+static inline bool array_has_id(const uint32_t *ids, size_t count, uint32_t id)
+{
+    for (size_t i = 0; i < count; i++) {
+        if (ids[i] == id) {
+            return true;
+        }
+    }
+    return false;
+}
 
 #endif

@@ -75,6 +75,14 @@ static inline struct list_node *list_take_first(struct list *list)
     return node;
 }
 
+/* Initializes a list with all nodes of another, which is empty afterwards. */
+static inline void list_init_from(struct list *list, struct list *source)
+{
+    list_init(list);
+    list_append(source, &list->head); /* the new head joins the ring, and the old one leaves it */
+    list_remove(&source->head);
+}
+
 /* Walks the list; the loop may remove the current node. */
 #define list_for_each(list, node)                                                                  \
     for (struct list_node *node = (list)->head.next, *node##_next = node->next;                    \

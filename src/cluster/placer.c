@@ -17,6 +17,7 @@
 #include "cluster/placer.h"
 #include "cluster/metadata.h"
 
+#include "base/array.h"
 #include "base/assert.h"
 #include "base/memory.h"
 
@@ -151,19 +152,10 @@ uint32_t placer_replica_count_max(const struct placer *placer)
 
 /* ---- Choosing.  Until the end a partition's replicas are positions in the circle. ---- */
 
-static bool holds(const struct cluster_assignment *partition, uint32_t position)
-{
-    for (uint32_t i = 0; i < partition->replica_count; i++) {
-        if (partition->replicas[i] == position) {
-            return true;
-        }
-    }
-    return false;
-}
-
 static void take(struct placer *placer, struct cluster_assignment *partition, uint32_t position)
 {
-    ensure(partition->replica_count < CLUSTER_REPLICAS_MAX && !holds(partition, position));
+    ensure(partition->replica_count < CLUSTER_REPLICAS_MAX &&
+           !array_has_id(partition->replicas, partition->replica_count, position));
     if (partition->replica_count == 0) {
         placer->candidates[position].leaders++;
     }
@@ -208,7 +200,7 @@ static uint32_t choose_follower(struct placer *placer, const struct cluster_assi
         uint32_t position = (start + i) % placer->count;
         const struct candidate *candidate = &placer->candidates[position];
         uint32_t rack_use = placer->rack_use[candidate->rack];
-        if (holds(partition, position)) {
+        if (array_has_id(partition->replicas, partition->replica_count, position)) {
             continue;
         }
         if (best == NOBODY || rack_use < best_rack_use ||
@@ -281,7 +273,7 @@ static void take_away(struct placer *placer, struct cluster_assignment *partitio
     uint32_t best = NOBODY;
     for (uint32_t i = 0; i < placer->away_count; i++) {
         uint32_t position = placer->count + i;
-        if (!holds(partition, position) &&
+        if (!array_has_id(partition->replicas, partition->replica_count, position) &&
             (best == NOBODY ||
              placer->candidates[position].replicas < placer->candidates[best].replicas)) {
             best = position;

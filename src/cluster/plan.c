@@ -6,6 +6,7 @@
  */
 #include "cluster/plan.h"
 
+#include "base/array.h"
 #include "base/assert.h"
 #include "cluster/metadata.h"
 
@@ -66,16 +67,6 @@ bool plan_read_replicas(struct cluster_assignment *assignment, const int32_t *br
     return true;
 }
 
-static bool is_among(const uint32_t *ids, size_t count, uint32_t id)
-{
-    for (size_t i = 0; i < count; i++) {
-        if (ids[i] == id) {
-            return true;
-        }
-    }
-    return false;
-}
-
 bool plan_check_assignment(const struct cluster_metadata *metadata,
                            const struct cluster_assignment *assignment, uint32_t partition,
                            const uint32_t *live_brokers, size_t live_broker_count,
@@ -90,7 +81,7 @@ bool plan_check_assignment(const struct cluster_metadata *metadata,
     }
     for (uint32_t i = 0; i < assignment->replica_count; i++) {
         uint32_t id = assignment->replicas[i];
-        if (is_among(assignment->replicas, i, id)) {
+        if (array_has_id(assignment->replicas, i, id)) {
             plan_refuse(problem, WIRE_ERROR_INVALID_REPLICA_ASSIGNMENT,
                         "partition %u is assigned to broker %u twice", partition, id);
             return false;
@@ -102,7 +93,7 @@ bool plan_check_assignment(const struct cluster_metadata *metadata,
                         id, broker == NULL ? "not part of" : "leaving");
             return false;
         }
-        live += is_among(live_brokers, live_broker_count, id) ? 1 : 0;
+        live += array_has_id(live_brokers, live_broker_count, id) ? 1 : 0;
     }
     if (live <= assignment->replica_count / 2) {
         plan_refuse(

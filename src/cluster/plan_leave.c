@@ -11,6 +11,7 @@
 #include "cluster/plan.h"
 #include "cluster/record.h"
 
+#include "base/array.h"
 #include "base/assert.h"
 #include "base/memory.h"
 #include "wire/broker_unregistered.h"
@@ -167,16 +168,6 @@ static void evacuation_init(struct evacuation *evacuation, const struct cluster_
     }
 }
 
-static bool is_among(const struct cluster_assignment *target, uint32_t broker_id)
-{
-    for (uint32_t i = 0; i < target->replica_count; i++) {
-        if (target->replicas[i] == broker_id) {
-            return true;
-        }
-    }
-    return false;
-}
-
 /* Returns the number of the target's other replicas in the rack. */
 static uint32_t count_in_rack(const struct evacuation *evacuation,
                               const struct cluster_assignment *target, uint32_t leaver,
@@ -206,7 +197,7 @@ static struct taker *choose_taker(struct evacuation *evacuation,
     uint32_t best_in_rack = 0;
     for (size_t i = 0; i < evacuation->taker_count; i++) {
         struct taker *taker = &evacuation->takers[i];
-        if (is_among(target, taker->broker->id)) {
+        if (array_has_id(target->replicas, target->replica_count, taker->broker->id)) {
             continue;
         }
         uint32_t in_rack = count_in_rack(evacuation, target, leaver, taker->broker->rack);

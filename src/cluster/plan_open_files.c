@@ -13,30 +13,13 @@
 
 #include "base/memory.h"
 
-/* Returns the position of a broker in metadata->brokers; broker_count when there is none. */
-static size_t find_position(const struct cluster_metadata *metadata, uint32_t id)
-{
-    size_t low = 0;
-    size_t high = metadata->broker_count;
-    while (low < high) {
-        size_t middle = low + (high - low) / 2;
-        if (metadata->brokers[middle].id < id) {
-            low = middle + 1;
-        } else {
-            high = middle;
-        }
-    }
-    bool is_found = low < metadata->broker_count && metadata->brokers[low].id == id;
-    return is_found ? low : metadata->broker_count;
-}
-
 static void count_replicas(const struct cluster_metadata *metadata, const uint32_t *replicas,
                            uint32_t replica_count, uint32_t *counts)
 {
     for (uint32_t i = 0; i < replica_count; i++) {
-        size_t position = find_position(metadata, replicas[i]);
-        if (position < metadata->broker_count) {
-            counts[position]++;
+        const struct cluster_broker *broker = cluster_broker_find(metadata, replicas[i]);
+        if (broker != NULL) {
+            counts[broker - metadata->brokers]++;
         }
     }
 }
@@ -69,9 +52,9 @@ bool plan_check_open_files(const struct cluster_metadata *metadata,
         count_replicas(metadata, partitions[i].replicas, partitions[i].replica_count, added);
     }
     for (uint32_t i = 0; present != NULL && i < present->replica_count; i++) {
-        size_t position = find_position(metadata, present->replicas[i]);
-        if (position < metadata->broker_count) {
-            added[position] = 0; /* the broker holds this partition already */
+        const struct cluster_broker *broker = cluster_broker_find(metadata, present->replicas[i]);
+        if (broker != NULL) {
+            added[broker - metadata->brokers] = 0; /* the broker holds this partition already */
         }
     }
     bool fits = judge(metadata, added, problem);

@@ -408,16 +408,10 @@ void io_streams_attend(struct io_loop *loop)
 {
     streams_verify_some(loop);
     struct list due;
-    list_init(&due);
-    struct list_node *node = list_take_first(&loop->streams_due);
-    while (node != NULL) {
-        list_append(&due, node);
-        node = list_take_first(&loop->streams_due);
-    }
-    node = list_take_first(&due);
-    while (node != NULL) {
+    struct list_node *node;
+    list_init_from(&due, &loop->streams_due);
+    while ((node = list_take_first(&due)) != NULL) {
         stream_attend(container_of(node, struct io_stream, due_node));
-        node = list_take_first(&due);
     }
 }
 

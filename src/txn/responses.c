@@ -84,10 +84,7 @@ void txn_table_markers_written(struct txn_table *table, struct wire_string id)
     txn_complete(table, entry);
     struct list released;
     struct list_node *node;
-    list_init(&released);
-    while ((node = list_take_first(&entry->held)) != NULL) {
-        list_append(&released, node);
-    }
+    list_init_from(&released, &entry->held);
     while ((node = list_take_first(&released)) != NULL) {
         decide(table, container_of(node, struct txn_request, held_node));
     }

@@ -6,6 +6,7 @@
  */
 #include "broker/api/partition_status.h"
 
+#include "base/array.h"
 #include "base/assert.h"
 #include "broker/api/leader_endpoints.h"
 #include "broker/connection/request.h"
@@ -13,16 +14,6 @@
 #include "broker/route/leader_table.h"
 #include "broker/route/topic_place.h"
 #include "broker/state/broker_shard.h"
-
-static bool has(const struct leader_in_sync *in_sync, uint32_t broker_id)
-{
-    for (uint32_t i = 0; i < in_sync->count; i++) {
-        if (in_sync->broker_ids[i] == broker_id) {
-            return true;
-        }
-    }
-    return false;
-}
 
 bool partition_status_get(const struct broker_shard *shard,
                           const struct cluster_partition *partition, struct arena *arena,
@@ -50,7 +41,8 @@ bool partition_status_get(const struct broker_shard *shard,
         ids[i] = id;
         if (id != leader.id && !broker_is_live(shard, partition->replicas[i])) {
             status->offline[status->offline_count++] = id;
-        } else if (id == leader.id || has(&in_sync, partition->replicas[i])) {
+        } else if (id == leader.id ||
+                   array_has_id(in_sync.broker_ids, in_sync.count, partition->replicas[i])) {
             status->in_sync[status->in_sync_count++] = id;
         }
     }

@@ -175,10 +175,7 @@ void controller_fail_proposals(struct list *proposals, enum wire_error error)
 {
     struct list mine;
     struct list_node *node = NULL;
-    list_init(&mine);
-    while ((node = list_take_first(proposals)) != NULL) {
-        list_append(&mine, node);
-    }
+    list_init_from(&mine, proposals);
     while ((node = list_take_first(&mine)) != NULL) {
         struct controller_proposal *proposal = container_of(node, struct controller_proposal, node);
         proposal->done(proposal->context, error != WIRE_ERROR_NONE ? error : proposal->error, NULL);

@@ -7,6 +7,7 @@
  *
  * Locality: shard 0.
  */
+#include "base/array.h"
 #include "base/memory.h"
 #include "base/trace.h"
 #include "broker/connection/nested_request.h"
@@ -155,16 +156,6 @@ static void serve_here(struct flow *flow, const struct flow_group *group)
     buf_release(frame);
 }
 
-static bool has_replica(const struct flow_group *group, uint32_t broker_id)
-{
-    for (uint32_t i = 0; i < group->replica_count; i++) {
-        if (group->replicas[i] == broker_id) {
-            return true;
-        }
-    }
-    return false;
-}
-
 /* Serves this broker's own requests, as many as may run.  A stopping broker drops the rest. */
 static void serve_waiting(struct flow *flow)
 {
@@ -178,7 +169,7 @@ static void serve_waiting(struct flow *flow)
     flow->is_serving = true;
     while (flow->local_waiting > 0 && flow->local_running < LOCAL_REQUESTS_MAX) {
         const struct flow_group *group = &flow->groups[flow->local_next++];
-        if (has_replica(group, flow->flows->shard->broker_id)) {
+        if (array_has_id(group->replicas, group->replica_count, flow->flows->shard->broker_id)) {
             flow->local_waiting--;
             flow->local_running++;
             serve_here(flow, group);
@@ -260,7 +251,7 @@ void flow_send_to(struct flow *flow, uint32_t broker_id)
 {
     struct flow_target *target = NULL;
     for (uint32_t i = 0; i < flow->group_count; i++) {
-        if (!has_replica(&flow->groups[i], broker_id)) {
+        if (!array_has_id(flow->groups[i].replicas, flow->groups[i].replica_count, broker_id)) {
             continue;
         }
         if (target == NULL && (target = target_open(flow, broker_id)) == NULL) {

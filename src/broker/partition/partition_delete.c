@@ -104,10 +104,7 @@ static void complete_waiting(struct partition *partition, int64_t offset, enum w
 {
     struct list waiting;
     struct list_node *node = NULL;
-    list_init(&waiting);
-    while ((node = list_take_first(&partition->deletes)) != NULL) {
-        list_append(&waiting, node);
-    }
+    list_init_from(&waiting, &partition->deletes);
     while ((node = list_take_first(&waiting)) != NULL) {
         struct delete_item *item = container_of(node, struct delete_item, node);
         if (item->offset > offset) {

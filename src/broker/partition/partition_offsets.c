@@ -312,10 +312,7 @@ void partition_find_offsets(struct partition *partition)
 {
     struct list waiting;
     struct list_node *node = NULL;
-    list_init(&waiting);
-    while ((node = list_take_first(&partition->offsets)) != NULL) {
-        list_append(&waiting, node);
-    }
+    list_init_from(&waiting, &partition->offsets);
     while ((node = list_take_first(&waiting)) != NULL) {
         begin(container_of(node, struct offset_item, node));
     }

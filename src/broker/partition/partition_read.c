@@ -424,10 +424,7 @@ static void read_due_parts(struct broker_shard *shard)
 {
     struct list due;
     struct list_node *node;
-    list_init(&due);
-    while ((node = list_take_first(&shard->due_fetches)) != NULL) {
-        list_append(&due, node);
-    }
+    list_init_from(&due, &shard->due_fetches);
     while ((node = list_take_first(&due)) != NULL) {
         read_part(container_of(node, struct fetch_part, node));
     }

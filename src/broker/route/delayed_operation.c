@@ -37,10 +37,7 @@ static void check_all(struct broker_shard *shard)
 {
     struct list due;
     struct list_node *node;
-    list_init(&due);
-    while ((node = list_take_first(&shard->delayed_operations)) != NULL) {
-        list_append(&due, node);
-    }
+    list_init_from(&due, &shard->delayed_operations);
     while ((node = list_take_first(&due)) != NULL) {
         struct delayed_operation *operation = container_of(node, struct delayed_operation, node);
         bool holds = operation->holds(operation);
