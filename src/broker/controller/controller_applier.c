@@ -15,6 +15,7 @@
 #include "broker/controller/forward.h"
 #include "broker/controller/registration.h"
 #include "broker/route/leader_table.h"
+#include "broker/route/shard_call.h"
 #include "broker/state/broker_end.h"
 #include "broker/state/broker_hooks.h"
 #include "broker/state/broker_process.h"
@@ -28,7 +29,6 @@
 enum metadata_update { METADATA_RECORD, METADATA_SNAPSHOT, METADATA_RESET };
 
 struct metadata_message {
-    struct shard_message message;
     enum metadata_update update;
     struct buf *buf; /* holds data */
     const uint8_t *data;
@@ -67,13 +67,12 @@ static void take_update(struct broker_shard *shard, enum metadata_update update,
     }
 }
 
-static void deliver_metadata(struct shard *shard, struct shard_message *message)
+static void deliver_metadata(struct broker_shard *shard, const void *data)
 {
-    struct metadata_message *posted = container_of(message, struct metadata_message, message);
+    const struct metadata_message *posted = data;
     struct cluster_change change;
-    take_update(shard_owner(shard), posted->update, posted->data, posted->length, &change);
+    take_update(shard, posted->update, posted->data, posted->length, &change);
     buf_release(posted->buf);
-    memory_free(posted);
 }
 
 /* Posts an update to the other shards.  buf holds the data, which is not copied. */
@@ -81,14 +80,9 @@ static void post_metadata(struct broker_shard *shard, enum metadata_update updat
                           const uint8_t *data, size_t length)
 {
     for (uint32_t to = 1; to < shard->broker->shard_count; to++) {
-        struct metadata_message *posted = memory_allocate_zeroed(sizeof *posted);
-        list_node_init(&posted->message.node);
-        posted->message.deliver = deliver_metadata;
-        posted->update = update;
-        posted->buf = buf_reference(buf);
-        posted->data = data;
-        posted->length = length;
-        shard_post(shard->shard, to, &posted->message);
+        const struct metadata_message posted = {
+            .update = update, .buf = buf_reference(buf), .data = data, .length = length};
+        shard_notify(shard, to, deliver_metadata, &posted, sizeof posted);
     }
 }
 

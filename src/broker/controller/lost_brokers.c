@@ -15,6 +15,7 @@
 #include "broker/controller/membership_step.h"
 #include "broker/peer/live_brokers.h"
 #include "broker/peer/peer_link.h"
+#include "broker/route/shard_call.h"
 #include "broker/state/broker_process.h"
 #include "io/file.h"
 #include "replica/recovery.h"
@@ -147,7 +148,6 @@ static void answer(struct lost_brokers *lost)
 /* ---- The groups of all shards ---- */
 
 struct count_message {
-    struct shard_message message;
     struct lost_brokers *lost;
     struct lost_brokers_order order;
     bool is_watch; /* only counts the groups that are still recovering */
@@ -178,9 +178,9 @@ static void count_group(struct count_message *count, struct replica_group *group
 
 static void take_count(struct lost_brokers *lost, bool is_watch);
 
-static void counted(struct shard *shard, struct shard_message *message)
+static void counted(struct broker_shard *shard, const void *data)
 {
-    struct count_message *count = container_of(message, struct count_message, message);
+    const struct count_message *count = data;
     struct lost_brokers *lost = count->lost;
     struct lost_brokers_census *sum = &lost->counted;
     (void)shard;
@@ -192,8 +192,6 @@ static void counted(struct shard *shard, struct shard_message *message)
     sum->starting += count->census.starting;
     sum->recovering += count->census.recovering;
     sum->leaderless += count->census.leaderless;
-    bool is_watch = count->is_watch;
-    memory_free(count);
     ensure(lost->shards_awaited > 0);
     if (--lost->shards_awaited > 0) {
         return;
@@ -202,45 +200,36 @@ static void counted(struct shard *shard, struct shard_message *message)
         lost->has_started = sum->starting == 0;
         return;
     }
-    if (is_watch) {
+    if (count->is_watch) {
         lost->census.recovering = sum->recovering;
         lost->census.leaderless = sum->leaderless;
     } else {
         lost->census = *sum;
     }
-    take_count(lost, is_watch);
+    take_count(lost, count->is_watch);
 }
 
-static void count_groups(struct shard *shard, struct shard_message *message)
+static void count_groups(struct broker_shard *shard, const void *data)
 {
-    struct count_message *count = container_of(message, struct count_message, message);
-    struct broker_shard *state = shard_owner(shard);
+    struct count_message count = *(const struct count_message *)data;
     struct replica_group *group = NULL;
     size_t position = 0;
-    while ((group = replica_group_next(state->replicas, &position)) != NULL) {
-        count_group(count, group);
+    while ((group = replica_group_next(shard->replicas, &position)) != NULL) {
+        count_group(&count, group);
     }
-    count->census.starting = replica_manager_is_starting_groups(state->replicas) ? 1 : 0;
-    if (count->lost == NULL) {
-        memory_free(count); /* no shard waits for the result */
-        return;
+    count.census.starting = replica_manager_is_starting_groups(shard->replicas) ? 1 : 0;
+    if (count.lost != NULL) {
+        shard_notify(shard, 0, counted, &count, sizeof count);
     }
-    message->deliver = counted;
-    shard_post(shard, 0, message);
 }
 
 /* Sends the order to all shards.  lost gets the sum of their counts; NULL: no sum is needed. */
 static void post_to_shards(struct broker_shard *shard, struct lost_brokers *lost,
                            const struct lost_brokers_order *order, bool is_watch)
 {
+    const struct count_message count = {.lost = lost, .order = *order, .is_watch = is_watch};
     for (uint32_t to = 0; to < shard->broker->shard_count; to++) {
-        struct count_message *count = memory_allocate_zeroed(sizeof *count);
-        list_node_init(&count->message.node);
-        count->message.deliver = count_groups;
-        count->lost = lost;
-        count->order = *order;
-        count->is_watch = is_watch;
-        shard_post(shard->shard, to, &count->message);
+        shard_notify(shard, to, count_groups, &count, sizeof count);
     }
 }
 

@@ -10,6 +10,7 @@
 #include "base/memory.h"
 #include "base/trace.h"
 #include "broker/peer/peer_link.h"
+#include "broker/route/shard_call.h"
 #include "broker/state/broker_process.h"
 #include "replica/recovery.h"
 
@@ -48,7 +49,6 @@ static void add_all(struct missing_votes_brokers *to, const struct missing_votes
 /* ---- The groups of one shard ---- */
 
 struct look_message {
-    struct shard_message message;
     struct missing_votes *missing;
     struct missing_votes_census census;
 };
@@ -84,25 +84,23 @@ static bool examine(struct broker_shard *shard, const struct replica_group *grou
     return true;
 }
 
-static void looked(struct shard *shard, struct shard_message *message);
+static void looked(struct broker_shard *shard, const void *data);
 
-static void look_at_groups(struct shard *shard, struct shard_message *message)
+static void look_at_groups(struct broker_shard *shard, const void *data)
 {
-    struct look_message *look = container_of(message, struct look_message, message);
-    struct broker_shard *state = shard_owner(shard);
-    struct missing_votes_census *census = &look->census;
+    struct look_message look = *(const struct look_message *)data;
+    struct missing_votes_census *census = &look.census;
     struct replica_group *group = NULL;
     size_t position = 0;
-    while ((group = replica_group_next(state->replicas, &position)) != NULL) {
+    while ((group = replica_group_next(shard->replicas, &position)) != NULL) {
         bool commits = replica_leadership(group).leader != 0 && !replica_group_lacks_votes(group);
-        if (commits || (census->groups < GROUPS_EXAMINED_MAX && !examine(state, group, census))) {
+        if (commits || (census->groups < GROUPS_EXAMINED_MAX && !examine(shard, group, census))) {
             continue;
         }
         census->groups++;
         census->has_controller |= replica_group_id(group) == CLUSTER_CONTROLLER_GROUP_ID;
     }
-    message->deliver = looked;
-    shard_post(shard, 0, message);
+    shard_notify(shard, 0, looked, &look, sizeof look);
 }
 
 /* ---- The log line ---- */
@@ -142,9 +140,9 @@ static void log_missing(const struct missing_votes_census *census)
         has_voteless ? "; with --newest-copy it uses copies without a vote too" : "");
 }
 
-static void looked(struct shard *shard, struct shard_message *message)
+static void looked(struct broker_shard *shard, const void *data)
 {
-    struct look_message *look = container_of(message, struct look_message, message);
+    const struct look_message *look = data;
     struct missing_votes *missing = look->missing;
     struct missing_votes_census *sum = &missing->census;
     (void)shard;
@@ -152,7 +150,6 @@ static void looked(struct shard *shard, struct shard_message *message)
     sum->has_controller |= look->census.has_controller;
     add_all(&sum->voteless, &look->census.voteless);
     add_all(&sum->away, &look->census.away);
-    memory_free(look);
     ensure(missing->shards_awaited > 0);
     if (--missing->shards_awaited > 0) {
         return;
@@ -173,12 +170,9 @@ void missing_votes_pass(struct missing_votes *missing)
     missing->look_again_ns = now_ns + LOOK_NS;
     missing->census = (struct missing_votes_census){0};
     missing->shards_awaited = shard->broker->shard_count;
+    const struct look_message look = {.missing = missing};
     for (uint32_t to = 0; to < shard->broker->shard_count; to++) {
-        struct look_message *look = memory_allocate_zeroed(sizeof *look);
-        list_node_init(&look->message.node);
-        look->message.deliver = look_at_groups;
-        look->missing = missing;
-        shard_post(shard->shard, to, &look->message);
+        shard_notify(shard, to, look_at_groups, &look, sizeof look);
     }
 }
 
