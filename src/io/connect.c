@@ -23,7 +23,6 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#define NS_PER_MS 1000000ull
 #define LOOK_UP_MS 5000      /* for a name of which no address is known; it can be dialled again */
 #define KNOWN_ADDRESS_MS 200 /* so long a look-up may take before known addresses are dialled */
 #define NEXT_ADDRESS_MS 250

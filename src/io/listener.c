@@ -30,7 +30,6 @@
 #define ACCEPTS_PER_TURN 64
 #define LISTEN_BACKLOG 1024
 #define REST_NS 100000000u
-#define NS_PER_MS 1000000ull
 #define TOLD_PAUSE_NS 60000000000ull
 
 struct io_listener {

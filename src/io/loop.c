@@ -29,7 +29,6 @@
 #include <time.h>
 #include <unistd.h>
 
-#define NS_PER_MS 1000000u
 #define WAIT_MAX_MS 60000
 
 static uint64_t loop_read_clock_ns(clockid_t clock)

@@ -19,6 +19,9 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#define NS_PER_MS 1000000ull
+#define NS_PER_SECOND 1000000000ull
+
 struct io_loop;
 
 /* Returns a new loop.  seed: of the random numbers; 0: a seed from the kernel. */

@@ -23,7 +23,6 @@
 #include <time.h>
 
 #define LOOK_UP_STACK_BYTES ((size_t)512 * 1024)
-#define NS_PER_MS 1000000ull
 #define FRESH_NS (1000 * NS_PER_MS)
 #define SLOW_NS (2000 * NS_PER_MS)
 #define TOLD_NS (60000 * NS_PER_MS)    /* from one line in the log about a name to the next */

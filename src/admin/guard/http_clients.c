@@ -6,11 +6,10 @@
 
 #include "base/memory.h"
 #include "broker/connection/admission.h"
+#include "io/loop.h"
 
 #include <pthread.h>
 #include <sys/socket.h>
-
-#define NS_PER_MS 1000000ull
 
 struct http_clients {
     const struct broker_config *config;

@@ -13,8 +13,6 @@
 #include "broker/state/broker_shard.h"
 #include "replica/applier.h"
 
-#define NS_A_MS 1000000u
-
 struct coordinator {
     struct hosted_table hosted;
     struct broker_shard *shard;
@@ -34,7 +32,7 @@ struct coordinator {
 
 static int64_t now_ms(const struct coordinator *coordinator)
 {
-    return (int64_t)(io_now_ns(coordinator->shard->loop) / NS_A_MS);
+    return (int64_t)(io_now_ns(coordinator->shard->loop) / NS_PER_MS);
 }
 
 static void set_timer(struct coordinator *coordinator, int64_t due_ms)
@@ -42,7 +40,7 @@ static void set_timer(struct coordinator *coordinator, int64_t due_ms)
     if (due_ms == INT64_MAX) {
         io_timer_stop(coordinator->shard->loop, &coordinator->timer);
     } else if (due_ms != coordinator->timer_ms) {
-        io_timer_start(coordinator->shard->loop, &coordinator->timer, (uint64_t)due_ms * NS_A_MS);
+        io_timer_start(coordinator->shard->loop, &coordinator->timer, (uint64_t)due_ms * NS_PER_MS);
     }
     coordinator->timer_ms = due_ms;
 }

@@ -18,7 +18,6 @@
 #include <inttypes.h>
 #include <string.h>
 
-#define NS_A_MS 1000000u
 /* Time until a failed compaction is tried again; other partitions go first. */
 #define RETRY_NS (300ull * 1000 * 1000 * 1000)
 
@@ -121,7 +120,7 @@ static void compacted(struct log_compaction *compaction, int result)
         replica_group_report_damage(partition->group, "compaction cannot read the log");
     }
     start_timer(compactor,
-                result == 0 ? NS_A_MS : (uint64_t)shard->config->compaction_check_ms * NS_A_MS);
+                result == 0 ? NS_PER_MS : (uint64_t)shard->config->compaction_check_ms * NS_PER_MS);
 }
 
 /* Returns the offset below which every replica has been compacted, and no applier needs the log.
@@ -187,7 +186,7 @@ static void due(struct io_timer *timer)
     if (partition != NULL) {
         begin(compactor, partition);
     } else {
-        start_timer(compactor, (uint64_t)compactor->shard->config->compaction_check_ms * NS_A_MS);
+        start_timer(compactor, (uint64_t)compactor->shard->config->compaction_check_ms * NS_PER_MS);
     }
 }
 
@@ -202,7 +201,7 @@ static void make(struct broker_shard *shard)
 
 static void start(struct broker_shard *shard)
 {
-    start_timer(shard->compactor, (uint64_t)shard->config->compaction_check_ms * NS_A_MS);
+    start_timer(shard->compactor, (uint64_t)shard->config->compaction_check_ms * NS_PER_MS);
 }
 
 static void free_compactor(struct broker_shard *shard)

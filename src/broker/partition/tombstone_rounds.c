@@ -21,7 +21,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define NS_A_MS 1000000ull
 /* Shortest time between two rounds, so that responses can arrive, even if compaction_check_ms is
  * shorter. */
 #define ROUND_MS_MIN 1000u
@@ -195,7 +194,7 @@ static void drop_proof(struct partition *partition)
 static uint64_t round_pause_ns(const struct broker_shard *shard)
 {
     uint32_t pause_ms = shard->config->compaction_check_ms;
-    return (pause_ms > ROUND_MS_MIN ? pause_ms : ROUND_MS_MIN) * NS_A_MS;
+    return (pause_ms > ROUND_MS_MIN ? pause_ms : ROUND_MS_MIN) * NS_PER_MS;
 }
 
 static void round_due(struct broker_shard *shard)

@@ -16,8 +16,6 @@
 
 #include <string.h>
 
-#define NS_PER_MS 1000000ull
-#define NS_PER_SECOND 1000000000ull
 #define WINDOW_SECONDS 10
 #define WINDOW_NS (WINDOW_SECONDS * NS_PER_SECOND)
 #define BYTES_DELAY_NS_MAX (300 * NS_PER_SECOND)

@@ -16,7 +16,6 @@
 #include <stdio.h>
 #include <string.h>
 
-#define NS_PER_MS 1000000ull
 #define TICK_MS 1000
 #define DOWNLOAD_TICK_MS 20
 #define DOWNLOAD_MS_MAX 10000
