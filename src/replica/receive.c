@@ -10,19 +10,6 @@
 #include "replica/manager.h"
 #include "wire/batch.h"
 
-bool replica_frame_sender(const uint8_t *frame, size_t length, uint32_t *shard,
-                          uint32_t *shard_count)
-{
-    struct replica_frame_reader reader;
-    struct replica_frame_head head;
-    replica_frame_reader_init(&reader);
-    bool is_good = replica_frame_reader_begin(&reader, NULL, frame, length, &head);
-    *shard = head.shard;
-    *shard_count = head.shard_count;
-    replica_frame_reader_free(&reader);
-    return is_good;
-}
-
 static bool is_marker(const struct buf_slice *payload)
 {
     struct wire_batch batch;

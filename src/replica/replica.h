@@ -238,7 +238,6 @@ uint32_t replica_group_placement(const struct replica_group *group);
  * one acknowledged. */
 void replica_group_expect(struct replica_group *group, uint32_t node_id, uint32_t placement);
 struct log *replica_group_log(struct replica_group *group);
-struct applier *replica_group_applier(struct replica_group *group);
 /* Returns the Kafka offset below which everything is committed, applied and durable here, and may
  * be shown to consumers. */
 uint64_t replica_high_watermark(const struct replica_group *group);
@@ -291,11 +290,6 @@ void replica_peer_attach(struct replica_manager *manager, uint32_t broker_id,
 /* Detaches a stream that is closed or closing.  process_gone tells that the peer's process ended
  * (connection reset or refused), so that followers of its groups can start an election at once. */
 void replica_peer_detach(struct replica_manager *manager, uint32_t broker_id, bool process_gone);
-
-/* Reads the shard that sent a frame, and the number of shards of its broker.  Returns false when
- * the head is malformed. */
-bool replica_frame_sender(const uint8_t *frame, size_t length, uint32_t *shard,
-                          uint32_t *shard_count);
 
 /* Handles a frame from a broker: the body of a RaftFrame request, which stands in buf.  Items for
  * other shards are skipped.  Returns false when the frame is malformed; the caller then closes the

@@ -22,11 +22,6 @@ struct log *replica_group_log(struct replica_group *group)
     return group->log;
 }
 
-struct applier *replica_group_applier(struct replica_group *group)
-{
-    return group->applier;
-}
-
 uint64_t replica_high_watermark(const struct replica_group *group)
 {
     return group->high_watermark;

@@ -174,11 +174,6 @@ void txn_table_follow(struct txn_table *table)
     ensure(table->counts.ids == 0 && table->partitions_bytes == 0);
 }
 
-bool txn_table_leads(const struct txn_table *table)
-{
-    return table->leads;
-}
-
 /* ---- Life ---- */
 
 struct txn_table *txn_table_new(const struct txn_host *host, const struct txn_limits *limits)

@@ -152,7 +152,6 @@ struct txn_counts txn_table_counts(const struct txn_table *table);
 void txn_table_lead(struct txn_table *table);
 /* Responds to all requests with NOT_COORDINATOR, and forgets all that is not committed. */
 void txn_table_follow(struct txn_table *table);
-bool txn_table_leads(const struct txn_table *table);
 
 void txn_table_submit(struct txn_table *table, struct txn_request *request);
 void txn_table_markers_written(struct txn_table *table, struct wire_string id);

@@ -41,12 +41,6 @@ struct tombstone_rounds {
 
 /* ---- A partition ---- */
 
-static bool is_running(const struct partition *partition)
-{
-    return partition->state == PARTITION_RUNNING &&
-           replica_group_is_running(partition->shard->replicas, partition->spec.group_id);
-}
-
 /* Returns the partition of the metadata, or NULL while the metadata has not caught up with the
  * moment of the start, or does not know the partition. */
 static const struct cluster_partition *assignment_of(const struct partition *partition)
@@ -65,7 +59,7 @@ static const struct cluster_partition *assignment_of(const struct partition *par
 static bool copy_of(const struct partition *partition, struct tombstone_copy *copy)
 {
     const struct cluster_partition *assignment = assignment_of(partition);
-    if (!is_running(partition) || assignment == NULL ||
+    if (!partition_shows_log(partition) || assignment == NULL ||
         replica_group_is_damaged(partition->shard->replicas, partition->spec.group_id)) {
         return false;
     }
@@ -204,7 +198,7 @@ static void round_due(struct broker_shard *shard)
     size_t position = 0;
     uint64_t number = (io_random(shard->loop) >> 1) | 1;
     while ((partition = map_next(&shard->partitions, &position)) != NULL) {
-        if (is_running(partition) && partition->rules.compacts &&
+        if (partition_shows_log(partition) && partition->rules.compacts &&
             replica_leadership(partition->group).is_leader) {
             query_holders(rounds, partition, number);
         } else {

@@ -92,13 +92,4 @@ void peer_links_send_written(struct peer_links *links, struct wire_writer *write
         peer_link_send_written((links), (broker_id), &peer_link_writer);                           \
     })
 
-/* The same, to every broker whose link is attached. */
-#define peer_links_notify(links, type, encode, message)                                            \
-    do {                                                                                           \
-        struct wire_writer peer_link_writer;                                                       \
-        peer_request_frame_begin(&peer_link_writer, (type), 0);                                    \
-        encode((message), 0, &peer_link_writer);                                                   \
-        peer_links_send_written((links), &peer_link_writer);                                       \
-    } while (0)
-
 #endif

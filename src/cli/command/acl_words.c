@@ -265,26 +265,21 @@ json_t *acl_words_row(const struct acl *acl)
                      tool_json_view(acl->resource_name), "host", tool_json_view(acl->host));
 }
 
-static bool says(const json_t *row, const char *key, const char *text)
-{
-    return strcmp(member_text(row, key), text) == 0;
-}
-
 void acl_words_print_action(const json_t *row)
 {
     const char *type = member_text(row, "resource_type");
     printf("%s ",
-           says(row, "operation", "all") ? "do anything with" : member_text(row, "operation"));
-    if (says(row, "pattern", "prefixed")) {
+           member_is(row, "operation", "all") ? "do anything with" : member_text(row, "operation"));
+    if (member_is(row, "pattern", "prefixed")) {
         printf("every %s that begins with %s", type, member_text(row, "name"));
-    } else if (says(row, "resource_type", "cluster")) {
+    } else if (member_is(row, "resource_type", "cluster")) {
         printf("the cluster");
-    } else if (says(row, "name", ACL_WILDCARD)) {
+    } else if (member_is(row, "name", ACL_WILDCARD)) {
         printf("every %s", type);
     } else {
         printf("%s %s", type, member_text(row, "name"));
     }
-    if (!says(row, "host", ACL_WILDCARD)) {
+    if (!member_is(row, "host", ACL_WILDCARD)) {
         printf(" from %s", member_text(row, "host"));
     }
 }
