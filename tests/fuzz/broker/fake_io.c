@@ -6,11 +6,11 @@
 
 #include "base/assert.h"
 #include "io/file.h"
+#include "io/loop.h"
 
 #include <string.h>
 
 #define TIMERS_MAX 16
-#define NS_PER_MS 1000000
 
 static uint64_t now_ns;
 static struct io_timer *timers[TIMERS_MAX]; /* by heap_position; the first place stays empty */

@@ -7,10 +7,10 @@
 #include "broker/broker.h"
 #include "broker/partition/partition_state.h"
 #include "cluster_sim/cluster_sim.h"
+#include "io/loop.h"
 #include "raft/raft_private.h"
 #include "replica/group.h"
 
-#define NS_PER_MS UINT64_C(1000000)
 #define LIMIT_BYTES_MAX 3000
 #define FLUSH_MS_MAX 4000
 #define SPAN_MS_MAX 5000

@@ -25,6 +25,7 @@
 #include "base/assert.h"
 #include "base/list.h"
 #include "base/memory.h"
+#include "io/loop.h"
 #include "wire/batch.h"
 #include "wire/error.h"
 #include "wire/init_producer_id.h"
@@ -44,7 +45,6 @@
 #define WAKE_ONE_IN 8
 #define SLEEPERS_MAX 32
 #define NO_TIMESTAMP (-1)
-#define NS_PER_MS UINT64_C(1000000)
 
 enum verdict {
     VERDICT_YES,

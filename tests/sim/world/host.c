@@ -6,6 +6,7 @@
 #include "broker/config/config_table.h"
 #include "disk.h"
 #include "fiber.h"
+#include "io/loop.h"
 #include "kernel.h"
 #include "loop_parts.h"
 #include "network.h"
@@ -16,7 +17,6 @@
 
 #define WALL_BEGIN_MS 1767225600000 /* 2026-01-01 */
 #define CLOCK_BEGIN_MAX_NS 1000000000000000ull
-#define NS_PER_MS 1000000u
 #define PPM 1000000
 
 struct sim_host *sim_host_new(struct sim_world *world, uint32_t number)

@@ -16,7 +16,6 @@
 
 #include <string.h>
 
-#define NS_PER_MS 1000000u
 #define PPM 1000000u
 
 static void loop_schedule(struct io_loop *loop, uint64_t at_ns)

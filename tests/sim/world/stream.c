@@ -12,13 +12,13 @@
 #include "base/memory.h"
 #include "broker/connection/listener.h"
 #include "io/file.h"
+#include "io/loop.h"
 #include "loop_parts.h"
 #include "network.h"
 
 #include <stdio.h>
 #include <string.h>
 
-#define NS_PER_MS 1000000ull
 #define LINGER_NS 1000000000ull
 #define RECEIVE_MIN_BYTES 16384u
 #define RECEIVE_TURN_BYTES 262144u

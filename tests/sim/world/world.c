@@ -4,6 +4,7 @@
  */
 #include "base/assert.h"
 #include "fiber.h"
+#include "io/loop.h"
 #include "network.h"
 #include "own_memory.h"
 
@@ -13,7 +14,6 @@
 #include <string.h>
 
 #define NS_PER_US UINT64_C(1000)
-#define NS_PER_MS UINT64_C(1000000)
 #define NS_PER_S UINT64_C(1000000000)
 
 /* Wall clocks jump on hosts up to this number; another bound would be another run for every seed.
