@@ -85,7 +85,6 @@ bool page_worker_submit(struct page_worker *worker, struct page_work *work)
     if (is_taken) {
         MHD_suspend_connection(work->request.connection);
         worker->room--;
-        list_node_init(&work->node);
         list_append(&worker->waiting, &work->node);
         pthread_cond_signal(&worker->changed);
     } else {

@@ -51,6 +51,7 @@ static inline void list_remove(struct list_node *node)
     list_node_init(node);
 }
 
+/* The node must be in no list, and needs no list_node_init() before. */
 static inline void list_append(struct list *list, struct list_node *node)
 {
     node->next = &list->head;

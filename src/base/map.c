@@ -80,6 +80,16 @@ void map_free(struct map *map)
     map_init(map);
 }
 
+void map_free_with_values(struct map *map)
+{
+    size_t position = 0;
+    void *value;
+    while ((value = map_next(map, &position)) != NULL) {
+        memory_free(value);
+    }
+    map_free(map);
+}
+
 static void map_grow(struct map *map)
 {
     struct map old = *map;

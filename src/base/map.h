@@ -25,6 +25,8 @@ struct map {
 
 void map_init(struct map *map);
 void map_free(struct map *map);
+/* Also passes every value to memory_free(). */
+void map_free_with_values(struct map *map);
 
 /* Number keys.  map_put() returns the value that it has replaced, or NULL; map_take() removes the
  * entry and returns its value. */

@@ -53,12 +53,7 @@ static void metadata_clear(struct cluster_metadata *metadata)
     map_free(&metadata->topics_by_id);
     map_free(&metadata->topics_by_likeness);
     map_free(&metadata->groups);
-    size_t position = 0;
-    struct broker_load *load = NULL;
-    while ((load = map_next(&metadata->loads, &position)) != NULL) {
-        memory_free(load);
-    }
-    map_free(&metadata->loads);
+    map_free_with_values(&metadata->loads);
     acl_table_free(metadata->acls);
     credential_table_clear(&metadata->credentials);
     ordered_set_clear(&metadata->quotas.entries);

@@ -98,10 +98,5 @@ const struct modern_kept *modern_kept_find(const struct consumer_group *group,
 
 void modern_kept_clear(struct consumer_group *group)
 {
-    size_t position = 0;
-    struct modern_kept *kept;
-    while ((kept = map_next(&group->modern_kept, &position)) != NULL) {
-        memory_free(kept);
-    }
-    map_free(&group->modern_kept);
+    map_free_with_values(&group->modern_kept);
 }

@@ -139,7 +139,6 @@ void consumer_offsets_append(struct consumer_group *group, struct buf *batch,
 {
     *write = (struct consumer_offsets_write){
         .write = {.done = done}, .group = group, .offsets = offsets, .offset_count = offset_count};
-    list_node_init(&write->node);
     list_append(&group->offsets_writes, &write->node);
     group->table->host.append(group->table->host.owner, batch, &write->write);
 }

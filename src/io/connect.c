@@ -301,7 +301,6 @@ struct io_stream *io_stream_connect(struct io_loop *loop, const struct io_connec
     dial->connect_ms = options->connect_ms;
     memcpy(dial->host, options->host, strlen(options->host) + 1);
     io_timer_init(&dial->timer, dial_timer_fired);
-    list_node_init(&dial->node);
     list_append(&loop->dials, &dial->node);
     stream->dial = dial;
     if (io_address_parse(&literal, dial->host, dial->port)) {

@@ -225,7 +225,6 @@ static struct name *find_or_add(struct io_names *names, const char *host, uint64
     require(strlen(host) < sizeof name->host);
     memcpy(name->host, host, strlen(host) + 1);
     name->names = names;
-    list_node_init(&name->node);
     list_append(&names->names, &name->node);
     return name;
 }

@@ -324,7 +324,6 @@ static struct producer_pending *pending_begin(struct producer_table *table,
                                            ? container_of(node, struct producer_pending, node)
                                            : memory_allocate_zeroed(sizeof *pending);
     *pending = (struct producer_pending){.producer = producer, .state = producer->committed};
-    list_node_init(&pending->node);
     list_append(&table->pending, &pending->node);
     producer->pending = pending;
     return pending;

@@ -183,7 +183,6 @@ struct fetch_session *fetch_session_create(struct fetch_session_table *table, co
     list_init(&session->partitions);
     map_init(&session->topics);
     map_init(&session->places);
-    list_node_init(&session->node);
     list_append(&table->used, &session->node);
     map_put(&table->sessions, (uint64_t)session->id, session);
     grow(table, session, sizeof *session + principal_bytes);
@@ -280,7 +279,6 @@ struct fetch_session_partition *fetch_session_put(struct fetch_session_table *ta
         .high_watermark = -1,
         .log_start_offset = -1,
     };
-    list_node_init(&partition->node);
     list_append(&session->partitions, &partition->node);
     map_put(&session->places, place_of(topic, number), partition);
     grow(table, session, partition_bytes);

@@ -197,7 +197,6 @@ void metadata_wait_begin(struct broker_shard *shard, struct metadata_wait *wait)
             }
         }
     }
-    list_node_init(&wait->node);
     list_append(&waits->waiting, &wait->node);
     wait->condition.holds = have_applied;
     wait->condition.done = waited;

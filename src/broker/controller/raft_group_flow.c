@@ -166,7 +166,6 @@ static struct flow *flow_new(struct broker_shard *shard, const struct flow_kind 
         memcpy(group->replicas, partition->replicas, sizeof group->replicas);
     }
     list_init(&flow->targets);
-    list_node_init(&flow->node);
     list_append(&shard->flows->flows, &flow->node);
     io_timer_init(&flow->timer, look_due);
     return flow;

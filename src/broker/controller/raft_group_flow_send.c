@@ -221,7 +221,6 @@ static struct flow_target *target_open(struct flow *flow, uint32_t broker_id)
         memory_free(target);
         return NULL;
     }
-    list_node_init(&target->node);
     list_append(&flow->targets, &target->node);
     if (broker_id != shard->broker_id) {
         struct peer_client_options options = {

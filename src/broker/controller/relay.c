@@ -163,7 +163,6 @@ static struct relay_link *link_to(struct relay *relay, uint32_t broker_id, bool 
     link->is_for_visitors = is_for_visitors;
     link->client = peer_client_open(relay->shard, &options);
     io_timer_init(&link->idle, close_idle_link);
-    list_node_init(&link->node);
     list_append(&relay->links, &link->node);
     return link;
 }

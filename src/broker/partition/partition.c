@@ -487,7 +487,6 @@ static void join_stop(struct partition_stopping *stopping, const struct partitio
     }
     struct stop_joined *joined = memory_allocate(sizeof(*joined));
     *joined = (struct stop_joined){.done = order->done, .context = order->context};
-    list_node_init(&joined->node);
     list_append(&stopping->joined, &joined->node);
 }
 

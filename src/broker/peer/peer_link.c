@@ -393,13 +393,8 @@ static bool peer_links_are_closed(const struct broker_shard *shard)
 static void peer_links_free(struct broker_shard *shard)
 {
     struct peer_links *links = shard->links;
-    size_t position = 0;
-    struct peer_link *link = NULL;
     require(peer_links_are_closed(shard));
-    while ((link = map_next(&links->links, &position)) != NULL) {
-        memory_free(link);
-    }
-    map_free(&links->links);
+    map_free_with_values(&links->links);
     memory_free(links);
 }
 

@@ -28,12 +28,7 @@ struct peer_presence *peer_presence_new(void)
 
 void peer_presence_free(struct peer_presence *presence)
 {
-    size_t position = 0;
-    void *peer = NULL;
-    while ((peer = map_next(&presence->peers, &position)) != NULL) {
-        memory_free(peer);
-    }
-    map_free(&presence->peers);
+    map_free_with_values(&presence->peers);
     memory_free(presence);
 }
 

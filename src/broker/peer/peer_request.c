@@ -188,7 +188,6 @@ void peer_client_send(struct peer_client *client, struct wire_writer *request,
     pending->sent_ns = io_clock_ns(client->shard->loop);
     pending->handle = handle;
     pending->context = context;
-    list_node_init(&pending->node);
     list_append(&client->requests, &pending->node);
     client->pending++;
     if (client->dial.state == PEER_DIAL_READY) {

@@ -371,12 +371,7 @@ static void repairs_free(struct broker_shard *shard)
 {
     struct repairs *repairs = shard->repairs;
     require(repairs_are_idle(shard));
-    size_t position = 0;
-    struct repair *repair;
-    while ((repair = map_next(&repairs->by_group, &position)) != NULL) {
-        memory_free(repair);
-    }
-    map_free(&repairs->by_group);
+    map_free_with_values(&repairs->by_group);
     memory_free(repairs);
 }
 

@@ -25,7 +25,6 @@ void delayed_operation_start(struct broker_shard *shard, struct delayed_operatio
 {
     require(operation->holds != NULL && operation->done != NULL);
     operation->shard = shard;
-    list_node_init(&operation->node);
     list_append(&shard->delayed_operations, &operation->node);
     io_timer_init(&operation->timer, expire);
     io_timer_start(shard->loop, &operation->timer, deadline_ns);
