@@ -233,6 +233,14 @@ static bool apply_directory_given_up(struct cluster_metadata *metadata, struct w
 
 /* ---- Topics ---- */
 
+static void name_topic(struct cluster_change *change, enum cluster_change_kind kind,
+                       const struct topic_entry *entry)
+{
+    change->kind = kind;
+    change->topic_id = entry->topic.id;
+    change->topic = &entry->topic;
+}
+
 /* Returns the record's topic without group ids; NULL when the record is invalid. */
 static struct topic_entry *build_topic(const struct topic_created_record *record)
 {
@@ -292,9 +300,7 @@ static bool apply_topic_created(struct cluster_metadata *metadata, struct wire_c
     }
     number_groups(metadata, entry, 0);
     metadata_add_topic(metadata, entry);
-    change->kind = CLUSTER_CHANGE_TOPIC_CREATED;
-    change->topic_id = entry->topic.id;
-    change->topic = &entry->topic;
+    name_topic(change, CLUSTER_CHANGE_TOPIC_CREATED, entry);
     return true;
 }
 
@@ -310,9 +316,7 @@ static bool apply_topic_deleted(struct cluster_metadata *metadata, struct wire_c
         return refuse(change, WIRE_ERROR_UNKNOWN_TOPIC_ID);
     }
     metadata_remove_topic(metadata, entry);
-    change->kind = CLUSTER_CHANGE_TOPIC_DELETED;
-    change->topic_id = entry->topic.id;
-    change->topic = &entry->topic;
+    name_topic(change, CLUSTER_CHANGE_TOPIC_DELETED, entry);
     return true;
 }
 
@@ -355,9 +359,7 @@ static bool apply_partitions_added(struct cluster_metadata *metadata, struct wir
     }
     number_groups(metadata, entry, first);
     metadata_add_groups(metadata, entry, first);
-    change->kind = CLUSTER_CHANGE_PARTITIONS_ADDED;
-    change->topic_id = entry->topic.id;
-    change->topic = &entry->topic;
+    name_topic(change, CLUSTER_CHANGE_PARTITIONS_ADDED, entry);
     change->first_new_partition = first;
     return true;
 }
@@ -393,9 +395,7 @@ static bool apply_topic_config_changed(struct cluster_metadata *metadata,
             topic_config_set(&entry->topic.config, row, value.data, (size_t)value.length);
         }
     }
-    change->kind = CLUSTER_CHANGE_TOPIC_CONFIG;
-    change->topic_id = entry->topic.id;
-    change->topic = &entry->topic;
+    name_topic(change, CLUSTER_CHANGE_TOPIC_CONFIG, entry);
     return true;
 }
 
@@ -444,15 +444,6 @@ static bool apply_broker_config_changed(struct cluster_metadata *metadata,
 
 /* ---- Reassignments ---- */
 
-static void reassigned(struct cluster_change *change, const struct topic_entry *entry,
-                       uint32_t partition)
-{
-    change->kind = CLUSTER_CHANGE_REASSIGNMENT;
-    change->topic_id = entry->topic.id;
-    change->topic = &entry->topic;
-    change->partition = partition;
-}
-
 static bool apply_partition_reassigned(struct cluster_metadata *metadata,
                                        struct wire_cursor *cursor, int16_t version,
                                        struct cluster_change *change)
@@ -480,7 +471,8 @@ static bool apply_partition_reassigned(struct cluster_metadata *metadata,
         return refuse(change, WIRE_ERROR_INVALID_REPLICA_ASSIGNMENT);
     }
     metadata_replace_partition(metadata, partition, &moving);
-    reassigned(change, entry, record.partition);
+    name_topic(change, CLUSTER_CHANGE_REASSIGNMENT, entry);
+    change->partition = record.partition;
     return true;
 }
 
@@ -506,7 +498,8 @@ static bool apply_reassignment_completed(struct cluster_metadata *metadata,
     struct cluster_partition settled = *partition;
     partition_settle(&settled);
     metadata_replace_partition(metadata, partition, &settled);
-    reassigned(change, entry, number);
+    name_topic(change, CLUSTER_CHANGE_REASSIGNMENT, entry);
+    change->partition = number;
     return true;
 }
 

@@ -214,8 +214,8 @@ static void write_topic_record(const struct cluster_topic *topic,
         const char *name = topic_config_row(i)->name;
         const char *after = topic_config_override(altered, name);
         if (differs(topic_config_override(&topic->config, name), after)) {
-            record.changes[record.changes_count].name = cluster_record_string(name);
-            record.changes[record.changes_count].value = cluster_record_string(after);
+            record.changes[record.changes_count].name = wire_string_from(name);
+            record.changes[record.changes_count].value = wire_string_from(after);
             record.changes_count++;
         }
     }
@@ -236,16 +236,15 @@ static void write_broker_record(uint32_t broker_id, const struct topic_config *b
     for (size_t i = 0; i < before->count; i++) {
         const struct topic_config_row *row = before->overrides[i].row;
         if (topic_config_override_of(altered, row) == NULL) {
-            record.changes[record.changes_count].name = cluster_record_string(row->broker_name);
-            record.changes[record.changes_count].value = cluster_record_string(NULL);
+            record.changes[record.changes_count].name = wire_string_from(row->broker_name);
+            record.changes[record.changes_count].value = wire_string_from(NULL);
             record.changes_count++;
         }
     }
     for (size_t i = 0; i < altered->count; i++) {
         const struct topic_config_row *row = altered->overrides[i].row;
-        record.changes[record.changes_count].name = cluster_record_string(row->broker_name);
-        record.changes[record.changes_count].value =
-            cluster_record_string(altered->overrides[i].value);
+        record.changes[record.changes_count].name = wire_string_from(row->broker_name);
+        record.changes[record.changes_count].value = wire_string_from(altered->overrides[i].value);
         record.changes_count++;
     }
     cluster_record_begin(writer, CLUSTER_RECORD_BROKER_CONFIG_CHANGED);

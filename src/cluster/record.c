@@ -38,11 +38,6 @@ void cluster_record_frame_end(struct wire_writer *writer, size_t position)
     wire_patch_int32(writer, position, (int32_t)length);
 }
 
-struct wire_string cluster_record_string(const char *text)
-{
-    return (struct wire_string){.data = text, .length = text == NULL ? -1 : (int32_t)strlen(text)};
-}
-
 /* Returns true when kafka_host and kafka_port do not tell all about the broker's listeners. */
 static bool has_named_listeners(const struct cluster_broker *broker)
 {
@@ -60,18 +55,18 @@ void cluster_record_write_broker(struct wire_writer *writer, const struct cluste
     struct cluster_directory directory = broker->directory;
     struct broker_registered_record_endpoint endpoints[CLUSTER_ENDPOINTS_MAX];
     for (uint32_t i = 0; i < broker->endpoint_count; i++) {
-        endpoints[i].listener = cluster_record_string(broker->endpoints[i].listener);
-        endpoints[i].host = cluster_record_string(broker->endpoints[i].host);
+        endpoints[i].listener = wire_string_from(broker->endpoints[i].listener);
+        endpoints[i].host = wire_string_from(broker->endpoints[i].host);
         endpoints[i].port = broker->endpoints[i].port;
     }
     struct broker_registered_record record = {
         .broker_id = broker->id,
         .incarnation = broker->incarnation,
-        .kafka_host = cluster_record_string(broker->kafka_host),
+        .kafka_host = wire_string_from(broker->kafka_host),
         .kafka_port = broker->kafka_port,
-        .peer_host = cluster_record_string(broker->peer_host),
+        .peer_host = wire_string_from(broker->peer_host),
         .peer_port = broker->peer_port,
-        .rack = cluster_record_string(broker->rack),
+        .rack = wire_string_from(broker->rack),
         .directory_id = directory.id,
         .first_start = (int64_t)directory.first_start,
         .directory_starts = directory.starts,

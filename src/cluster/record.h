@@ -76,7 +76,4 @@ void cluster_record_write_broker(struct wire_writer *writer, const struct cluste
 /* Writes a whole BROKER_LEAVING record. */
 void cluster_record_write_leaving(struct wire_writer *writer, uint32_t broker_id, bool is_leaving);
 
-/* Returns the text as a field of a schema; NULL becomes null. */
-struct wire_string cluster_record_string(const char *text);
-
 #endif

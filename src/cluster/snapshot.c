@@ -73,8 +73,8 @@ static void write_topic(struct wire_writer *writer, const struct cluster_topic *
         describe_partition(&topic->partitions[i], &record.partitions[i]);
     }
     for (size_t i = 0; i < topic->config.count; i++) {
-        record.configs[i].name = cluster_record_string(topic->config.overrides[i].row->name);
-        record.configs[i].value = cluster_record_string(topic->config.overrides[i].value);
+        record.configs[i].name = wire_string_from(topic->config.overrides[i].row->name);
+        record.configs[i].value = wire_string_from(topic->config.overrides[i].value);
     }
     size_t position = cluster_record_frame_begin(writer);
     cluster_record_begin_version(writer, CLUSTER_RECORD_TOPIC_STATE,
@@ -140,8 +140,8 @@ static void write_broker_config(struct wire_writer *writer, const struct broker_
         .changes_count = (int32_t)count,
     };
     for (size_t i = 0; i < count; i++) {
-        record.changes[i].name = cluster_record_string(entry->config.overrides[i].row->broker_name);
-        record.changes[i].value = cluster_record_string(entry->config.overrides[i].value);
+        record.changes[i].name = wire_string_from(entry->config.overrides[i].row->broker_name);
+        record.changes[i].value = wire_string_from(entry->config.overrides[i].value);
     }
     size_t position = cluster_record_frame_begin(writer);
     cluster_record_begin(writer, CLUSTER_RECORD_BROKER_CONFIG_CHANGED);

@@ -56,15 +56,15 @@ enum wire_error consumer_heartbeat(struct consumer_table *table, struct wire_str
 
 /* ---- Leaving ---- */
 
-static void give_up_waiting(struct consumer_member *member)
+void consumer_refuse_waiting(struct consumer_member *member, enum wire_error error)
 {
     if (member->join != NULL) {
-        consumer_respond_join(member, WIRE_ERROR_UNKNOWN_MEMBER_ID);
+        consumer_respond_join(member, error);
     }
     if (member->sync != NULL) {
         struct consumer_sync *sync = member->sync;
         member->sync = NULL;
-        consumer_refuse_sync(sync, WIRE_ERROR_UNKNOWN_MEMBER_ID);
+        consumer_refuse_sync(sync, error);
     }
 }
 
@@ -95,7 +95,7 @@ enum wire_error consumer_leave(struct consumer_table *table, struct wire_string 
         error = consumer_member_check(group, member_id, instance_id, &member);
     }
     if (error == WIRE_ERROR_NONE) {
-        give_up_waiting(member);
+        consumer_refuse_waiting(member, WIRE_ERROR_UNKNOWN_MEMBER_ID);
         consumer_expel(group, member);
     }
     return error;
@@ -115,7 +115,7 @@ static void end_silent_sessions(struct consumer_group *group)
     {
         struct consumer_member *member = container_of(node, struct consumer_member, node);
         if (is_silent(group, member)) {
-            give_up_waiting(member);
+            consumer_refuse_waiting(member, WIRE_ERROR_UNKNOWN_MEMBER_ID);
             consumer_expel(group, member);
         }
     }

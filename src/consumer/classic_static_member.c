@@ -26,18 +26,6 @@ struct static_return {
 
 /* ---- Taking the place ---- */
 
-static void fence(struct consumer_member *member)
-{
-    if (member->join != NULL) {
-        consumer_respond_join(member, WIRE_ERROR_FENCED_INSTANCE_ID);
-    }
-    if (member->sync != NULL) {
-        struct consumer_sync *sync = member->sync;
-        member->sync = NULL;
-        consumer_refuse_sync(sync, WIRE_ERROR_FENCED_INSTANCE_ID);
-    }
-}
-
 static struct consumer_member *put_in_place(struct consumer_group *group,
                                             struct consumer_member *predecessor,
                                             const struct consumer_join *join, struct wire_string id)
@@ -136,7 +124,7 @@ void consumer_replace_static(struct consumer_group *group, struct consumer_membe
                              struct consumer_join *join, struct wire_string id)
 {
     struct wire_batch_writer batch;
-    fence(predecessor);
+    consumer_refuse_waiting(predecessor, WIRE_ERROR_FENCED_INSTANCE_ID);
     struct consumer_member *member = put_in_place(group, predecessor, join, id);
     wire_batch_writer_begin(&batch, group->table->wall_ms);
     if (group->state == CONSUMER_GROUP_STABLE && consumer_group_keeps_protocol(group)) {

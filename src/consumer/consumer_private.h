@@ -299,6 +299,8 @@ void consumer_group_keep_metadata(struct consumer_group *group);
 
 /* ---- classic_sessions.c ---- */
 
+/* Responds to the JoinGroup and the SyncGroup of a member that wait. */
+void consumer_refuse_waiting(struct consumer_member *member, enum wire_error error);
 void consumer_group_check_deadlines(struct consumer_group *group);
 
 /* ---- records.c: what is kept, as records ---- */

@@ -221,11 +221,11 @@ static void enter_untold(struct cluster_metadata *metadata, uint32_t id)
     struct broker_registered_record record = {
         .broker_id = id,
         .incarnation = fixture_id(1),
-        .kafka_host = cluster_record_string("k"),
+        .kafka_host = wire_string_from("k"),
         .kafka_port = 1,
-        .peer_host = cluster_record_string("p"),
+        .peer_host = wire_string_from("p"),
         .peer_port = 2,
-        .rack = cluster_record_string(""),
+        .rack = wire_string_from(""),
     };
     wire_writer_init(&writer, 64);
     cluster_record_begin_version(&writer, CLUSTER_RECORD_BROKER_REGISTERED, 0);
