@@ -23,7 +23,7 @@
 
 #define WIRE_TAGGED_FIELDS_MAX 64 /* of one struct; a message with more is refused */
 
-/* A string has at most 32,767 bytes in both forms.  Writing a longer one is a programming error. */
+/* A string has at most 32,767 bytes in both forms.  For a longer one, see too_long in writer.h. */
 struct wire_string wire_read_string(struct wire_cursor *cursor, bool flexible, bool nullable);
 struct wire_bytes wire_read_bytes(struct wire_cursor *cursor, bool flexible, bool nullable);
 struct wire_records wire_read_records(struct wire_cursor *cursor, bool flexible, bool nullable);

@@ -29,6 +29,10 @@ static void write_length(struct wire_writer *writer, bool flexible, bool nullabl
 void wire_write_string(struct wire_writer *writer, bool flexible, bool nullable,
                        struct wire_string value)
 {
+    if (value.length > INT16_MAX && writer->too_long != NULL) {
+        *writer->too_long = value;
+        return;
+    }
     write_length(writer, flexible, nullable, true, value.length);
     if (value.length > 0) {
         wire_write_raw(writer, value.data, (size_t)value.length);

@@ -42,6 +42,9 @@ struct wire_writer {
     size_t kept_bytes_max; /* 0: no limit */
     size_t counted_bytes;
     size_t counted_bytes_max;
+    /* Gets a string that is too long for the protocol; the message is useless then.  NULL: such a
+     * string is a programming error. */
+    struct wire_string *too_long;
 };
 
 void wire_writer_init(struct wire_writer *writer, size_t capacity_hint);

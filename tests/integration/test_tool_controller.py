@@ -6,10 +6,11 @@ import pytest
 LONG = "x" * 40000
 
 
-@pytest.mark.parametrize("words", [["create", LONG], ["delete", LONG], ["create", "a", "-c", f"retention.ms={LONG}"]],
-                         ids=["create", "delete", "config"])
-def test_a_string_that_the_protocol_cannot_carry_is_refused(shared_cluster, words):
-    result = shared_cluster.tool("topic", *words, check=False)
+@pytest.mark.parametrize("line", [
+    "topic create {}", "topic delete {}", "topic create a -c retention.ms={}", "topic configure {} retention.ms=1",
+    "topic configure a retention.ms={}", "group describe {}", "group delete {}", "transaction describe {}"])
+def test_a_string_that_the_protocol_cannot_carry_is_refused(shared_cluster, line):
+    result = shared_cluster.tool(*line.format(LONG).split(), check=False)
     assert result.returncode == 1 and "is longer than the 32767 bytes" in result.stderr
 
 

@@ -105,7 +105,17 @@ struct wire_writer *admin_begin_request(struct admin_client *admin)
 {
     /* A writer that grows would leave a copy of a credential behind. */
     wire_writer_init(&admin->body, 1024);
+    admin->too_long = wire_string_from(NULL);
+    admin->body.too_long = &admin->too_long;
     return &admin->body;
+}
+
+static bool refuse_too_long(struct admin_client *admin)
+{
+    kafka_body_free(&admin->body);
+    admin->is_refused = true;
+    return admin_fail(admin, "'%.40s...' is longer than the %d bytes that Kafka's protocol carries",
+                      admin->too_long.data, INT16_MAX);
 }
 
 /* Sends the body unless the channel has failed to open. */
@@ -113,6 +123,9 @@ static bool exchange(struct admin_client *admin, struct channel *channel, int16_
                      int16_t version)
 {
     kafka_response_free(&admin->response);
+    if (admin->too_long.length > 0) {
+        return refuse_too_long(admin);
+    }
     if (channel->descriptor < 0) {
         kafka_body_free(&admin->body);
     } else {

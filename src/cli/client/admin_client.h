@@ -64,12 +64,13 @@ struct admin_client {
     struct admin_partition *partitions; /* by topic and index */
     int32_t partition_count;
     char error[640];
-    bool is_refused; /* TLS or authentication has failed, so another try is useless */
+    bool is_refused; /* TLS, authentication or encoding has failed: another try is useless */
 
     struct admin_broker bootstrap; /* at an address that the user has named */
     struct map topics_by_name;
     struct arena arena;
     struct wire_writer body;
+    struct wire_string too_long; /* a string that the body cannot carry */
     struct kafka_response response;
 };
 

@@ -22,16 +22,6 @@ static void report(const struct tool_options *options, const char *name, const c
                 "%s %s\n", done, tool_shown(name));
 }
 
-/* Checks that a string fits into a request.  Returns false after a message. */
-static bool check_length(struct wire_string text)
-{
-    if (text.length > INT16_MAX) {
-        tool_fail("'%.40s...' is longer than the %d bytes that Kafka's protocol carries", text.data,
-                  INT16_MAX);
-    }
-    return text.length <= INT16_MAX;
-}
-
 /* The controller's result for one topic. */
 struct result {
     struct wire_string name;
@@ -137,14 +127,6 @@ static int create(struct admin_client *admin, const struct names *names, new_top
     for (size_t i = 0; i < names->count; i++) {
         request.topics[i] = model;
         request.topics[i].name = wire_string_from(names->items[i]);
-        if (!check_length(request.topics[i].name)) {
-            return TOOL_FAILED;
-        }
-    }
-    for (int32_t i = 0; i < model.configs_count; i++) {
-        if (!check_length(model.configs[i].name) || !check_length(model.configs[i].value)) {
-            return TOOL_FAILED;
-        }
     }
     struct admin_broker *controller = admin_reach_controller(admin);
     if (controller == NULL || !ADMIN_CALL(admin, controller, create_topics, &request, &response)) {
@@ -201,9 +183,6 @@ static int delete_named(struct admin_client *admin, const struct names *names, c
     struct delete_topics_response response;
     for (size_t i = 0; i < names->count; i++) {
         request.topic_names[i] = wire_string_from(names->items[i]);
-        if (!check_length(request.topic_names[i])) {
-            return TOOL_FAILED;
-        }
     }
     struct admin_broker *controller = admin_reach_controller(admin);
     if (controller == NULL || !ADMIN_CALL(admin, controller, delete_topics, &request, &response)) {
