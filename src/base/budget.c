@@ -54,6 +54,15 @@ struct buf *budget_new_buf(struct budget *budget, size_t capacity_bytes)
     return buf;
 }
 
+bool budget_adopt_buf(const struct budget *budget, struct buf *buf)
+{
+    if (buf->capacity_bytes <= BUDGET_SMALL_BYTES || buf->pool != NULL || budget->pool == NULL) {
+        return true;
+    }
+    buf->pool = add(budget->pool, buf->capacity_bytes) > 0 ? budget->pool : NULL;
+    return buf->pool != NULL;
+}
+
 void budget_end(struct budget *budget)
 {
     size_t pooled_bytes = atomic_load_explicit(&budget->pooled_bytes, memory_order_relaxed);

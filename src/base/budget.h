@@ -31,6 +31,9 @@ bool budget_take(struct budget *budget, size_t bytes);
 /* Returns a buf of more than BUDGET_SMALL_BYTES, or NULL when the budget or its pool has no room
  * for it.  The buf may outlive the budget; the pool counts it until its last reference is gone. */
 struct buf *budget_new_buf(struct budget *budget, size_t capacity_bytes);
+/* Lets the pool count a large buf that was made in another way.  Returns false when the pool has no
+ * room. */
+bool budget_adopt_buf(const struct budget *budget, struct buf *buf);
 /* Returns everything that was taken to the pool. */
 void budget_end(struct budget *budget);
 

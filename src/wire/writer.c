@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * writer.c -- big-endian writing into a buf that doubles when it is full.
+ * writer.c -- big-endian writing into a buf that doubles when it is full.  Below a limit it
+ * grows fourfold, which saves allocations and can waste little.
  */
 #include "wire/writer.h"
 
@@ -57,7 +58,7 @@ static bool grow(struct wire_writer *writer, size_t size)
         writer->counted_bytes += size;
         return false;
     }
-    size_t capacity = old->capacity_bytes * 2;
+    size_t capacity = old->capacity_bytes * (writer->kept_bytes_max > 0 ? 4 : 2);
     while (capacity - old->length_bytes < size) {
         capacity *= 2;
     }

@@ -141,7 +141,13 @@ def write_one(field, value, version, is_flexible):
     return (uvarint(length + 1) if is_flexible else head) + (data or b"")
 
 
+class Encoded(bytes):
+    """The value of a field in the form that it has on the wire."""
+
+
 def write_field(field, value, version, is_flexible):
+    if isinstance(value, Encoded):
+        return value
     if field.flexible is not None:
         is_flexible = version in field.flexible
     if not field.is_array:

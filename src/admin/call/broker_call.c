@@ -160,7 +160,7 @@ static struct round *round_new(const struct broker_call *calls, size_t count)
             .client = &round->client,
             .done = end_call,
         };
-        arena_init(&round->calls[i].splices, 0);
+        arena_init(&round->calls[i].splices, SIZE_MAX);
     }
     return round;
 }

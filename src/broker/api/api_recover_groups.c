@@ -17,8 +17,7 @@ void api_recover_groups(struct request *request, struct recover_groups_request *
 {
     if (body->broker_ids_count < (body->from_newest_copy ? 0 : 1) ||
         body->broker_ids_count > LOST_BROKERS_MAX) {
-        request_malformed(request,
-                          &(struct wire_cursor){.error = "a wrong number of lost brokers"});
+        request_drop_malformed(request, "a wrong number of lost brokers");
         return;
     }
     struct lost_brokers_order order = {.is_from_newest = body->from_newest_copy,

@@ -14,7 +14,6 @@ void api_tell_transactions(struct request *request)
     if (txn_message_serve(request->shard, request->peer_broker_id, body)) {
         request_end(request);
     } else {
-        request->is_malformed = true;
-        request_drop(request, "a call about a transaction is invalid");
+        request_drop_malformed(request, "a call about a transaction is invalid");
     }
 }

@@ -129,10 +129,12 @@ static void queue_answer(struct connection *connection, const struct exchange *e
 {
     const struct wire_writer *answer = &exchange->answer;
     if (io_stream_queued_bytes(connection->stream) == 0) {
+        connection->queued_responses = 0;
         connection->unsent_record_bytes = 0;
         connection->sent_seen = connection->queued_total;
         connection->sent_seen_ns = io_now_ns(connection->shard->loop);
     }
+    connection->queued_responses++;
     queue_head(connection, exchange);
     size_t from = 0;
     for (size_t i = 0; i < answer->splice_count; i++) {

@@ -129,14 +129,15 @@ struct connection {
     uint64_t told_heard_ns;     /* when a moved link last told shard 0 that it is heard */
     struct io_timer timer;
     uint64_t opened_ns;
-    uint64_t active_ns;       /* last time that a request came or a response left */
-    uint64_t partial_ns;      /* when the incomplete frame began; 0: no frame is incomplete */
-    struct list_node partial; /* in the table's list partials */
-    size_t partial_bytes;     /* size of the incomplete request when it had last grown, in bytes */
-    uint64_t partial_seen_ns; /* when that was */
-    bool waits_for_room;      /* does not read: incomplete requests take too much memory */
-    uint64_t queued_total;    /* bytes ever queued for sending */
-    uint64_t sent_seen;       /* how many of them had been sent at the last look */
+    uint64_t active_ns;        /* last time that a request came or a response left */
+    uint64_t partial_ns;       /* when the incomplete frame began; 0: no frame is incomplete */
+    struct list_node partial;  /* in the table's list partials */
+    size_t partial_bytes;      /* size of the incomplete request when it had last grown, in bytes */
+    uint64_t partial_seen_ns;  /* when that was */
+    bool waits_for_room;       /* does not read: incomplete requests take too much memory */
+    uint32_t queued_responses; /* since the stream last had nothing to send */
+    uint64_t queued_total;     /* bytes ever queued for sending */
+    uint64_t sent_seen;        /* how many of them had been sent at the last look */
     uint64_t sent_seen_ns;
     struct buf *heads; /* buffer that holds response headers, one after another */
     struct session session;

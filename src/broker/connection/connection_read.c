@@ -30,6 +30,7 @@
 /* A frame between brokers may contain a whole client request. */
 #define PEER_FRAME_BYTES_EXTRA (16u << 20)
 #define UNSENT_BYTES_MAX (1u << 20) /* stops reading while more than this is unsent */
+#define UNSENT_RESPONSES_MAX 4096   /* a tiny response takes far more memory than its bytes */
 /* Limit for requests without a response.  A client that sends ahead waits here; otherwise a
  * partition whose replicas are behind would refuse some batches and take later ones, and the
  * client's retries would change the order of its records. */
@@ -236,13 +237,17 @@ static bool may_read(const struct connection *connection)
     /* A large frame that has begun is read to its end: others may wait for its memory. */
     bool is_muted = io_now_ns(connection->shard->loop) < connection->muted_until_ns &&
                     !list_is_linked(&connection->partial);
+    size_t unsent_bytes = io_stream_queued_bytes(connection->stream);
+    bool reads_responses =
+        unsent_bytes == 0 ||
+        (unsent_bytes < UNSENT_BYTES_MAX && connection->queued_responses < UNSENT_RESPONSES_MAX);
     return !connection->is_closing && !is_muted && connection->session.stage != SESSION_BUSY &&
            connection->session.deleted_ns == 0 &&
            !(connection->waits_for_order && connection->exchange_count > 0) &&
            (connection->is_peer || !connection->shard->connections->ignores_clients) &&
            connection->exchange_count < connection->shard->config->requests_in_flight_max &&
            (connection->is_peer || connection->unanswered_bytes < CLIENT_UNANSWERED_BYTES_MAX) &&
-           io_stream_queued_bytes(connection->stream) < UNSENT_BYTES_MAX;
+           reads_responses;
 }
 
 /* Returns true when the request at the head of the input must wait for the unanswered ones, which

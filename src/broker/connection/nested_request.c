@@ -71,7 +71,6 @@ void nested_request_append_body(struct wire_writer *to, struct arena *arena,
         const struct log_fetched *fetched = splice->payload;
         size_t size =
             offsetof(struct log_fetched, slices) + fetched->slice_count * sizeof(struct buf_slice);
-        arena->limit_bytes += size + sizeof(max_align_t);
         void *kept = arena_allocate(arena, size);
         ensure(kept != NULL);
         memcpy(kept, fetched, size);

@@ -87,10 +87,13 @@ void *request_decode(struct request *request,
         return NULL;
     }
     uint32_t element_counts[WIRE_REQUEST_ARRAYS_MAX] = {0};
-    struct wire_cursor cursor = request_cursor(request);
-    cursor.element_counts =
-        request->configuration->type < REQUEST_FIRST_PEER_TYPE ? element_counts : NULL;
-    if (decode(body, request->version, &cursor) && request_body_ends(request, &cursor)) {
+    bool is_kafkas = request->configuration->type < REQUEST_FIRST_PEER_TYPE;
+    struct wire_cursor cursor;
+    wire_cursor_init(&cursor, request->body, request->body_length, &request->arena);
+    cursor.element_counts = is_kafkas ? element_counts : NULL;
+    /* A client's request may be longer than its fields, as in Kafka: librdkafka (seen in 2.0) ends
+     * several flexible requests with one tag section too many. */
+    if (decode(body, request->version, &cursor) && (is_kafkas || wire_expect_end(&cursor))) {
         return body;
     }
     if (cursor.error == wire_too_much_memory) {
@@ -98,7 +101,7 @@ void *request_decode(struct request *request,
     } else if (cursor.error == wire_too_many_elements) {
         request_drop(request, cursor.error);
     } else {
-        request_malformed(request, &cursor);
+        request_drop_malformed(request, cursor.error);
     }
     return NULL;
 }
@@ -113,6 +116,8 @@ void request_run(struct request *request)
     request->configuration->handler(request);
 }
 
+/* ---- The end ---- */
+
 static void finish(struct request *request, struct wire_writer *body, bool close_connection)
 {
     if (request->is_counted) {
@@ -122,45 +127,20 @@ static void finish(struct request *request, struct wire_writer *body, bool close
     request->finish(request, body, close_connection);
 }
 
-struct wire_cursor request_cursor(struct request *request)
-{
-    struct wire_cursor cursor;
-    wire_cursor_init(&cursor, request->body, request->body_length, &request->arena);
-    return cursor;
-}
-
-bool request_body_ends(const struct request *request, struct wire_cursor *cursor)
-{
-    if (request->configuration != NULL && request->configuration->type < REQUEST_FIRST_PEER_TYPE) {
-        return cursor->error == NULL;
-    }
-    return wire_expect_end(cursor);
-}
-
-void request_malformed(struct request *request, const struct wire_cursor *cursor)
-{
-    request_drop_malformed(request, cursor->error != NULL ? cursor->error : "malformed body");
-}
-
 void request_drop_malformed(struct request *request, const char *reason)
 {
     request->is_malformed = true;
     request_drop(request, reason);
 }
 
-bool request_names_fit(struct request *request, int64_t count)
-{
-    if (count > REQUEST_NAMES_MAX) {
-        request_drop(request, "more than 100000 names in one request");
-        return false;
-    }
-    return true;
-}
-
 void request_respond(struct request *request, struct wire_writer *body)
 {
-    require(body != NULL);
-    finish(request, body, false);
+    if (budget_adopt_buf(request->arena.budget, body->buf)) {
+        finish(request, body, false);
+    } else {
+        request_response_free(body);
+        request_drop_over_budget(request);
+    }
 }
 
 /* A large response is encoded twice: the first pass measures it, so that the budget can refuse it

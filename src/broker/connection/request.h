@@ -57,7 +57,7 @@ struct request {
     /* Set by a handler that waits long.  Called when the connection is gone; the handler must still
      * respond. */
     void (*abandoned)(struct request *request);
-    const char *drop_reason; /* why request_drop() or request_malformed() ended the request */
+    const char *drop_reason; /* why request_drop() ended the request */
     bool is_malformed;       /* the sender is at fault */
     bool is_counted;         /* among the shard's controller_requests */
 
@@ -95,25 +95,11 @@ void request_respond_with(struct request *request,
                                          struct wire_writer *writer),
                           const void *response);
 
-/* Returns a cursor over the body that decodes into the request's arena. */
-struct wire_cursor request_cursor(struct request *request);
-/* Returns true when decoding met no error and read the whole body.  A client's request may be
- * longer, as in Kafka: librdkafka (seen in 2.0) ends several flexible requests with one tag section
- * too many. */
-bool request_body_ends(const struct request *request, struct wire_cursor *cursor);
-/* Returns true when a request may name this many topics, partitions or groups; otherwise drops it.
- * A shard handles all of them in one turn, and every other request waits.  A negative count means
- * none. */
-#define REQUEST_NAMES_MAX 100000
-bool request_names_fit(struct request *request, int64_t count);
-/* Ends a request that could not be decoded: logs what is wrong and where, counts it and closes the
- * connection. */
-void request_malformed(struct request *request, const struct wire_cursor *cursor);
 /* Drops a request whose sender is at fault, and counts it as bad input. */
 void request_drop_malformed(struct request *request, const char *reason);
-/* Sends the encoded body behind a response header.  Takes over the writer's contents.  Payloads of
- * splices are struct log_fetched: the request's arena holds their memory, the response their
- * references. */
+/* Sends the encoded body behind a response header, if the pool has room for it.  Takes over the
+ * writer's contents.  Payloads of splices are struct log_fetched: the request's arena holds their
+ * memory, the response their references. */
 void request_respond(struct request *request, struct wire_writer *body);
 /* Frees a response that is not sent, with the references of its splices. */
 void request_response_free(struct wire_writer *body);

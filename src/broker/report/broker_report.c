@@ -54,10 +54,9 @@ static bool keep_text(struct report *report, struct wire_string text, struct wir
     return copy != NULL;
 }
 
-/* Allocates beyond the arena's limit, for rows whose number has another bound. */
+/* Allocates rows whose number is bounded far below a broker's budget. */
 static void *allocate_rows(struct report *report, size_t bytes)
 {
-    report->part->part.arena.limit_bytes += bytes + 64;
     void *rows = arena_allocate(&report->part->part.arena, bytes);
     ensure(rows != NULL);
     return rows;

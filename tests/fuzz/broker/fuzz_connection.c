@@ -21,6 +21,7 @@
 #include "fuzz/broker/fake_broker.h"
 #include "fuzz/broker/fake_io.h"
 #include "fuzz/fuzz.h"
+#include "wire/sasl_handshake.h"
 
 #include <string.h>
 
@@ -90,6 +91,11 @@ static void check_dispatch(const struct request *request)
     ensure(has_sent_password(connection_stream(connection_of(request))));
     ensure(strcmp(client_user(request->client), FAKE_USER) == 0 && !request->client->is_broker);
     ensure(!fake_broker.user_is_deleted);
+    for (size_t i = 0; i < waiting_count; i++) { /* only produces of a connection overlap */
+        ensure(waiting[i]->client != request->client ||
+               (waiting[i]->configuration->type == PRODUCE_TYPE &&
+                request->configuration->type == PRODUCE_TYPE));
+    }
     /* Beyond the limit, each place may hold one small request. */
     size_t held_bytes = 0;
     for (size_t i = 0; i < waiting_count; i++) {
@@ -116,16 +122,45 @@ static void check_stream(const struct io_stream *stream)
 
 /* ---- The dispatcher ---- */
 
+/* The request table would bring all other handlers into this program. */
+static bool decode_handshake(void *body, int16_t version, struct wire_cursor *cursor)
+{
+    return sasl_handshake_request_decode(body, version, cursor);
+}
+
+static void run_handshake(struct request *request)
+{
+    struct sasl_handshake_request *body = request_decode(request, decode_handshake, sizeof *body);
+    if (body != NULL) {
+        api_sasl_handshake(request, body);
+    }
+}
+
 static const struct request_configuration *find_request(int16_t type)
 {
     static const struct request_configuration rows[] = {
-        {PRODUCE_TYPE, "Produce", REQUEST_DATA, 1, 2, 0, 2, NULL},
-        {FETCH_TYPE, "Fetch", REQUEST_DATA, 1, 2, 0, 2, NULL},
-        {API_VERSIONS_TYPE, "ApiVersions", REQUEST_METADATA_READ, 0, 5, 0, 3, NULL},
-        {SASL_HANDSHAKE_TYPE, "SaslHandshake", REQUEST_METADATA_READ, 0, 1, 0, INT16_MAX,
-         api_sasl_handshake},
-        {SASL_AUTHENTICATE_TYPE, "SaslAuthenticate", REQUEST_METADATA_READ, 0, 2, 0, 2,
-         api_sasl_authenticate},
+        {.type = PRODUCE_TYPE,
+         .name = "Produce",
+         .version_min = 1,
+         .version_max = 2,
+         .version_flexible = 2,
+         .overlaps_itself = true},
+        {.type = FETCH_TYPE,
+         .name = "Fetch",
+         .version_min = 1,
+         .version_max = 2,
+         .version_flexible = 2},
+        {.type = API_VERSIONS_TYPE, .name = "ApiVersions", .version_max = 5, .version_flexible = 3},
+        {.type = SASL_HANDSHAKE_TYPE,
+         .name = "SaslHandshake",
+         .version_max = 1,
+         .version_flexible = INT16_MAX,
+         .handler = run_handshake},
+        {.type = SASL_AUTHENTICATE_TYPE,
+         .name = "SaslAuthenticate",
+         .version_max = 2,
+         .version_flexible = 2,
+         .handler = api_sasl_authenticate},
     };
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         if (rows[i].type == type) {

@@ -75,6 +75,12 @@ static void test_the_pool_counts_a_buf_until_its_last_reference(void **state)
     budget_init(&budget, MIB, &pool);
     assert_null(budget_new_buf(&budget, MIB + 1));
     struct buf *buf = buf_reference(budget_new_buf(&budget, MIB));
+    struct buf *adopted = buf_new(MIB);
+    struct buf *refused = buf_new(MIB);
+    assert_true(budget_adopt_buf(&budget, buf) && budget_adopt_buf(&budget, adopted));
+    assert_false(budget_adopt_buf(&budget, refused));
+    buf_release(refused);
+    buf_release(adopted);
     budget_end(&budget);
     buf_release(buf);
     assert_int_equal(budget_used_bytes(&pool), MIB);
