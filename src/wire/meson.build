@@ -121,7 +121,7 @@ wire_generator = [python, meson.project_source_root() / 'tools/wire_generator']
 wire_generator_sources = files(
   '../../tools/wire_generator/__main__.py',
   '../../tools/wire_generator/c_types.py',
-  '../../tools/wire_generator/emit_answer.py',
+  '../../tools/wire_generator/emit_response_shape.py',
   '../../tools/wire_generator/emit_api.py',
   '../../tools/wire_generator/emit_header.py',
   '../../tools/wire_generator/emit_source.py',

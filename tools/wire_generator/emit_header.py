@@ -4,7 +4,7 @@
 import textwrap
 
 from c_types import base_type, is_nullable_struct, member
-from emit_answer import count_signature, has_answer, inner_arrays, signature
+from emit_response_shape import count_signature, has_request_shape, inner_arrays, signature
 from schema import Message
 from text import Text
 from versions import NEWEST
@@ -54,7 +54,7 @@ def emit_functions(out, section):
     out.add()
 
 
-def emit_answer_functions(out: Text, message: Message) -> None:
+def emit_shape_functions(out: Text, message: Message) -> None:
     out.add("/* Sets the defaults and makes as many elements as the request has, with the fields that repeat it.")
     out.add(" * Returns false when the arena is exhausted. */")
     out.add(f"{signature(message)};")
@@ -100,7 +100,7 @@ def emit_header(message, file):
         for struct in section.structs + [section.root]:
             emit_struct(out, struct, message)
         emit_functions(out, section)
-    if has_answer(message):
-        emit_answer_functions(out, message)
+    if has_request_shape(message):
+        emit_shape_functions(out, message)
     out.add("#endif")
     return str(out)

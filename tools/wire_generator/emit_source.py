@@ -5,7 +5,7 @@ import re
 
 from c_types import (base_type, can_be_tested_for_default, default_initializers, differs_from_default,
                      is_nullable_struct, member)
-from emit_answer import AnswerEmitter, has_answer
+from emit_response_shape import ShapeEmitter, has_request_shape
 from emit_header import NOTICE
 from schema import (SCALARS, Field, Struct, is_of_fixed_size, minimal_field_bytes,
                     minimal_struct_bytes)
@@ -46,8 +46,8 @@ class SourceEmitter:
                 if struct.tagged_fields:
                     self.emit_encode_tagged(struct)
                 self.emit_encode(struct, is_root)
-        if has_answer(self.message):
-            AnswerEmitter(self.message, self.begin, out).emit()
+        if has_request_shape(self.message):
+            ShapeEmitter(self.message, self.begin, out).emit()
         return str(out)
 
     # C expressions for conditions on the version.

@@ -33,7 +33,7 @@ bool access_exempts(const struct broker_config *config, const char *principal)
     return !config->authorization;
 }
 
-static bool has_every_right(const struct request *request)
+static bool has_every_permission(const struct request *request)
 {
     const struct client *client = request->client;
     return !client->needs_acls &&
@@ -44,7 +44,7 @@ bool access_depends_on_acls(const struct request *request)
 {
     enum request_class class = request->configuration->class;
     return class != REQUEST_INTER_BROKER && class != REQUEST_CONTROLLER &&
-           !request->configuration->is_open && !has_every_right(request);
+           !request->configuration->is_open && !has_every_permission(request);
 }
 
 /* ---- Decisions ---- */
@@ -73,7 +73,7 @@ static struct acl_question question_about(const struct request *request, enum ac
 static struct acl_decision decide(const struct broker_shard *shard, const struct request *request,
                                   enum access_target target, struct wire_string name)
 {
-    if (has_every_right(request)) {
+    if (has_every_permission(request)) {
         return (struct acl_decision){.is_allowed = true};
     }
     struct access_permission needed = request->configuration->permissions[target];
@@ -142,7 +142,7 @@ enum wire_error access_check_some_topic(const struct request *request)
 static int32_t allowed_among(const struct request *request, enum access_target target,
                              struct wire_string name, uint32_t bits)
 {
-    if (has_every_right(request)) {
+    if (has_every_permission(request)) {
         return (int32_t)bits;
     }
     struct acl_question question = question_about(request, target, name);

@@ -1,10 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * access.h -- decides whether the sender of a request has the right that the request needs.
+ * access.h -- decides whether the sender of a request has the permission that the request needs.
  *
- * Brokers and super users have every right, and so has every client while authorization is off.
- * Other clients have the rights that ACLs grant, and with allow_everyone_if_no_acl_found all rights
- * on resources without an ACL.  A change of the ACLs holds for open connections at once.
+ * Brokers and super users have every permission, and so has every client while authorization is
+ * off. Other clients have the permissions that ACLs grant, and with allow_everyone_if_no_acl_found
+ * all permissions on resources without an ACL.  A change of the ACLs holds for open connections at
+ * once.
  *
  * Invariant: a decision sees all ACLs that were committed before this broker started.
  * request_dispatch() holds requests back until then, and a controller leader has them anyway.
@@ -29,7 +30,7 @@ struct request;
 /* For responses that have a message beside the error. */
 #define ACCESS_DENIAL_MESSAGE "Authorization failed: the broker's log names the missing right."
 
-/* Returns true when the config gives the principal every right.  Any thread may ask. */
+/* Returns true when the config gives the principal every permission.  Any thread may ask. */
 bool access_exempts(const struct broker_config *config, const char *principal);
 /* Decides by the shard's ACLs and config, for a principal that is not exempt. */
 struct acl_decision access_decide(const struct broker_shard *shard,
@@ -37,12 +38,12 @@ struct acl_decision access_decide(const struct broker_shard *shard,
 /* Returns true when ACLs can change the response. */
 bool access_depends_on_acls(const struct request *request);
 
-/* Checks the right on a target that the request names.  Returns NONE, or the authorization error
- * of the target's type; a denial is counted and logged. */
+/* Checks the permission on a target that the request names.  Returns NONE, or the authorization
+ * error of the target's type; a denial is counted and logged. */
 enum wire_error access_check(const struct request *request, enum access_target target,
                              struct wire_string name);
 enum wire_error access_check_cluster(const struct request *request);
-/* Checks the right on the cluster, unless the sender has the right on at least one topic. */
+/* Checks the permission on the cluster, unless the sender has it on at least one topic. */
 enum wire_error access_check_some_topic(const struct request *request);
 /* Decides as access_check() does, but neither counts nor logs.  For lists that leave out what the
  * client may not see. */

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * denial.h -- counts a denied right, and tells the operator who was denied what, and why.
+ * denial.h -- counts a denied permission, and tells the operator who was denied what, and why.
  *
  * Private: only for the files of this folder.
  *

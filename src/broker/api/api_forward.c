@@ -70,8 +70,8 @@ static enum wire_error check_forward(struct broker_shard *shard,
         return WIRE_ERROR_UNSUPPORTED_VERSION;
     }
     if (is_relayed(configuration->type, client)) {
-        bool is_stranger = strcmp(client->principal, CLIENT_ANONYMOUS) == 0;
-        return is_stranger && client_login_is_demanded(shard->config)
+        bool is_anonymous = strcmp(client->principal, CLIENT_ANONYMOUS) == 0;
+        return is_anonymous && client_login_is_demanded(shard->config)
                    ? WIRE_ERROR_SASL_AUTHENTICATION_FAILED
                    : WIRE_ERROR_NONE;
     }

@@ -9,24 +9,24 @@
 #include "broker/connection/login.h"
 #include "wire/sasl_authenticate.h"
 
-static void encode_bare(const struct request *request, const struct login_answer *answer,
+static void encode_bare(const struct request *request, const struct login_response *login,
                         struct wire_writer *body)
 {
     (void)request;
-    wire_write_raw(body, answer->token.data, (size_t)answer->token.length);
+    wire_write_raw(body, login->token.data, (size_t)login->token.length);
 }
 
-static void encode(const struct request *request, const struct login_answer *answer,
+static void encode(const struct request *request, const struct login_response *login,
                    struct wire_writer *body)
 {
     struct sasl_authenticate_response response;
     sasl_authenticate_response_init(&response);
-    response.error_code = (int16_t)answer->error;
-    if (answer->message != NULL) {
-        response.error_message = wire_string_from(answer->message);
+    response.error_code = (int16_t)login->error;
+    if (login->message != NULL) {
+        response.error_message = wire_string_from(login->message);
     }
-    response.auth_bytes = answer->token;
-    response.session_lifetime_ms = answer->session_lifetime_ms;
+    response.auth_bytes = login->token;
+    response.session_lifetime_ms = login->session_lifetime_ms;
     sasl_authenticate_response_encode(&response, request->version, body);
 }
 

@@ -52,7 +52,7 @@ static bool needs_cluster(const struct request *request)
     return request->came_by_listener && !is_constant;
 }
 
-/* Old ACLs could allow a revoked right, and clients take a wrong denial as final. */
+/* Old ACLs could allow a revoked permission, and clients take a wrong denial as final. */
 static bool is_too_early(const struct request *request)
 {
     const struct broker_shard *shard = request->shard;

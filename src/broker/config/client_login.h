@@ -7,7 +7,7 @@
 
 #include "broker/config/config.h"
 
-/* Returns true when at least one listener for clients serves no stranger. */
+/* Returns true when at least one listener for clients serves no unauthenticated client. */
 static inline bool client_login_is_demanded(const struct broker_config *config)
 {
     for (size_t i = 0; i < config->client_listener_count; i++) {

@@ -20,8 +20,8 @@
 #define CLIENT_HOST_BYTES_MAX 255
 
 struct client {
-    /* A broker sends the request for its own needs, with every right.  The other fields then mean
-     * nothing.  False for a client's request that a broker has only forwarded. */
+    /* A broker sends the request for its own needs, with every permission.  The other fields then
+     * mean nothing.  False for a client's request that a broker has only forwarded. */
     bool is_broker;
     /* The ACLs bind this client at the broker that has forwarded its request.  They then bind it
      * here too, whatever this broker's config says. */

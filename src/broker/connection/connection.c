@@ -135,14 +135,14 @@ static void on_close(struct io_stream *stream, const char *reason)
         struct exchange *exchange = container_of(node, struct exchange, request.node);
         connection_memory_orphan(exchange);
         exchange->request.connection_is_gone = true;
-        if (exchange->is_answered) {
+        if (exchange->is_finished) {
             exchange_free(table, exchange);
         } else if (exchange->request.abandoned != NULL) {
             exchange->request.abandoned(&exchange->request);
         }
     }
     login_end(connection);
-    connection_stranger_end(connection);
+    connection_unauthenticated_end(connection);
     connection_memory_end(connection);
     if (connection->peer.holds_id) {
         listener_peer_gone(connection->shard, &connection->peer);
@@ -178,7 +178,7 @@ static struct connection *connection_new(struct broker_shard *shard, struct io_s
     list_init(&connection->exchanges);
     list_node_init(&connection->resuming);
     list_node_init(&connection->partial);
-    list_node_init(&connection->in_line);
+    list_node_init(&connection->in_queue);
     list_node_init(&connection->node);
     list_append(&shard->connections->connections, &connection->node);
     io_timer_init(&connection->timer, connection_check_deadlines);
@@ -246,7 +246,7 @@ struct connection_table *connection_table_new(struct broker_shard *shard)
     list_init(&table->connections);
     list_init(&table->resuming);
     list_init(&table->spare);
-    fair_queue_init(&table->strangers);
+    fair_queue_init(&table->unauthenticated);
     fair_queue_init(&table->checks);
     connection_partial_init(table);
     connection_memory_init(table);
@@ -309,7 +309,7 @@ void connection_table_free(struct connection_table *table)
     io_timer_stop(table->shard->loop, &table->trim.timer);
     io_timer_stop(table->shard->loop, &table->trim.load_timer);
     io_timer_stop(table->shard->loop, &table->trim.heap_timer);
-    fair_queue_free(&table->strangers);
+    fair_queue_free(&table->unauthenticated);
     fair_queue_free(&table->checks);
     struct list_node *node = NULL;
     while ((node = list_take_first(&table->spare)) != NULL) {

@@ -42,7 +42,7 @@ static uint64_t check_hello(struct connection *connection, uint64_t now_ns)
 static uint64_t check_authentication(struct connection *connection, uint64_t now_ns)
 {
     struct broker_shard *shard = connection->shard;
-    if (!connection_is_stranger(connection)) {
+    if (!connection_is_unauthenticated(connection)) {
         return NEVER;
     }
     uint64_t deadline_ns =

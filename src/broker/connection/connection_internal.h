@@ -3,7 +3,7 @@
  * connection_internal.h -- shared by the files of a connection.
  *
  * connection.c holds the states of a connection, connection_read.c cuts requests out
- * of the input, and connection_answer.c sends the responses in the order of the requests.  Each
+ * of the input, and connection_response.c sends the responses in the order of the requests.  Each
  * of the other files adds one rule or limit.
  *
  * Locality: the shard that accepted the connection.
@@ -39,8 +39,8 @@ struct request_memory {
     size_t share_bytes;
     size_t held_bytes;     /* by open connections */
     size_t orphaned_bytes; /* by requests whose connection is gone */
-    struct list line;      /* connections that wait for memory, oldest first */
-    uint64_t moved_ns;     /* when the line began or last moved */
+    struct list queue;     /* connections that wait for memory, oldest first */
+    uint64_t moved_ns;     /* when the queue began or last moved */
     struct io_timer timer;
 };
 
@@ -70,7 +70,7 @@ struct connection_table {
     bool partials_are_over; /* they exceeded their limit at the last check */
     struct request_memory memory;
     struct memory_trim trim;
-    struct fair_queue strangers; /* struct connection, weighed in bytes */
+    struct fair_queue unauthenticated; /* struct connection, weighed in bytes */
     struct fair_queue checks;    /* struct login, waiting for the check of a password or token */
     struct login *checked;       /* the login whose check runs; NULL: none */
     uint64_t credential_changes; /* cluster_credential_changes() at the last look */
@@ -141,13 +141,13 @@ struct connection {
     uint64_t sent_seen_ns;
     struct buf *heads; /* buffer that holds response headers, one after another */
     struct session session;
-    struct fair_entry stranger; /* in the table's queue strangers until the first login succeeds */
-    uint64_t muted_until_ns;    /* does not read before: the client is above a quota */
-    size_t held_bytes;          /* memory of its exchanges and unsent responses */
-    size_t unsent_bytes;        /* the second part of that, as last seen */
-    size_t unsent_record_bytes; /* queued from memory; charged if unsent at the next look */
-    size_t next_frame_bytes;    /* size of the frame at the head of the input, as last seen */
-    struct list_node in_line;   /* in the table's list memory.line */
+    struct fair_entry unauthenticated; /* in the table's queue until the first login succeeds */
+    uint64_t muted_until_ns;           /* does not read before: the client is above a quota */
+    size_t held_bytes;                 /* memory of its exchanges and unsent responses */
+    size_t unsent_bytes;               /* the second part of that, as last seen */
+    size_t unsent_record_bytes;        /* queued from memory; charged if unsent at the next look */
+    size_t next_frame_bytes;   /* size of the frame at the head of the input, as last seen */
+    struct list_node in_queue; /* in the table's list memory.queue */
 };
 
 /* A request and its response. connection NULL: the connection is gone. */
@@ -156,15 +156,15 @@ struct exchange {
     struct connection *connection;
     struct shared_client *sender;
     size_t frame_bytes;
-    size_t answer_bytes; /* memory that the response holds */
+    size_t response_bytes; /* memory that the response holds */
     size_t charged_bytes;
     struct list sharers; /* a ring of the exchanges that point into the same receive buffer */
     bool shares_buffer;  /* another exchange of the ring is charged for the buffer */
     bool is_bare;        /* neither request nor response has a header (login.h) */
-    bool is_answered;
-    bool has_answer;
+    bool is_finished;
+    bool has_response;
     bool closes;
-    struct wire_writer answer;
+    struct wire_writer response;
 };
 
 /* ---- connection.c ---- */
@@ -209,25 +209,26 @@ void connection_session_report_refusal(const struct connection *connection, cons
 /* Ends the login in progress, if there is one, and its request. */
 void login_end(struct connection *connection);
 
-/* ---- connection_stranger.c ---- */
+/* ---- connection_unauthenticated.c ---- */
 
-static inline bool connection_is_stranger(const struct connection *connection)
+static inline bool connection_is_unauthenticated(const struct connection *connection)
 {
-    return connection->stranger.lane != NULL;
+    return connection->unauthenticated.lane != NULL;
 }
 
-/* Charge a new stranger, and a frame that a stranger announces.  Both may close any stranger. */
-void connection_stranger_begin(struct connection *connection);
-void connection_stranger_expect(struct connection *connection, size_t frame_bytes);
-/* Accepts a connection that is no stranger. */
-void connection_stranger_end(struct connection *connection);
+/* Charge a new unauthenticated connection, and a frame that an unauthenticated connection
+ * announces.  Both may close any unauthenticated connection. */
+void connection_unauthenticated_begin(struct connection *connection);
+void connection_unauthenticated_expect(struct connection *connection, size_t frame_bytes);
+/* Accepts a connection that has authenticated. */
+void connection_unauthenticated_end(struct connection *connection);
 
 /* ---- connection_memory.c ---- */
 
 void connection_memory_init(struct connection_table *table);
-/* Returns false, and puts the connection in line, when its next frame must wait for memory. */
+/* Returns false, and puts the connection in the queue, when its next frame must wait for memory. */
 bool connection_memory_admits(struct connection *connection, size_t frame_bytes);
-/* Takes the first connection out of the line if there is memory; else returns NULL. */
+/* Takes the first connection out of the queue if there is memory; else returns NULL. */
 struct connection *connection_memory_next(struct connection_table *table);
 /* Sets the charge of an exchange to the memory that it holds now. */
 void connection_memory_charge(struct exchange *exchange);
@@ -265,7 +266,7 @@ void connection_partial_begin(struct connection *connection, size_t frame_bytes)
 /* Notes that the request is complete, or that the connection ends. */
 void connection_partial_end(struct connection *connection);
 
-/* ---- connection_answer.c ---- */
+/* ---- connection_response.c ---- */
 
 struct exchange *exchange_new(struct connection_table *table);
 void exchange_free(struct connection_table *table, struct exchange *exchange);

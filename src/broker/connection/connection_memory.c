@@ -3,9 +3,9 @@
  * connection_memory.c -- limits the memory that the complete requests of clients and their unsent
  * responses take together (requests_bytes_max).
  *
- * At the limit, connections stop reading and wait in line.  Two rules prevent a deadlock.  A
+ * At the limit, connections stop reading and wait in the queue.  Two rules prevent a deadlock.  A
  * connection that holds nothing may always send one small request, since waiting requests may need
- * just that one: a JoinGroup waits for the other members.  And when the line has not moved for
+ * just that one: a JoinGroup waits for the other members.  And when the queue has not moved for
  * response_stall_ms, the connections that hold the most are closed.
  *
  * Requests may outlive their connection.  At the limit they keep its place among connections_max,
@@ -41,7 +41,7 @@ static void recharge(struct connection_table *table, struct connection *connecti
     *charge = bytes;
     counter_set(&table->shard->stats.connection.request_bytes,
                 memory->held_bytes + memory->orphaned_bytes);
-    if (!list_is_empty(&memory->line) && !is_full(memory)) {
+    if (!list_is_empty(&memory->queue) && !is_full(memory)) {
         io_loop_again(table->shard->loop);
     }
 }
@@ -53,7 +53,7 @@ void connection_memory_charge(struct exchange *exchange)
     const struct request *request = &exchange->request;
     if (!request->client->is_broker) {
         size_t bytes = sizeof *exchange + budget_used_bytes(&request->budget) +
-                       exchange->answer_bytes +
+                       exchange->response_bytes +
                        (exchange->shares_buffer ? 0 : request->frame->capacity_bytes);
         recharge(request->shard->connections, exchange->connection, &exchange->charged_bytes,
                  bytes);
@@ -94,7 +94,7 @@ void connection_memory_charge_unsent(struct connection *connection, size_t more_
 void connection_memory_end(struct connection *connection)
 {
     struct connection_table *table = connection->shard->connections;
-    list_remove(&connection->in_line);
+    list_remove(&connection->in_queue);
     recharge(table, connection, &connection->unsent_bytes, 0);
     ensure(connection->held_bytes == 0);
     if (is_full(&table->memory) && !connection->is_peer) {
@@ -104,7 +104,7 @@ void connection_memory_end(struct connection *connection)
     }
 }
 
-/* ---- The line ---- */
+/* ---- The queue ---- */
 
 static bool is_excepted(const struct connection *connection)
 {
@@ -118,15 +118,15 @@ bool connection_memory_admits(struct connection *connection, size_t frame_bytes)
     connection->next_frame_bytes = frame_bytes;
     connection_memory_charge_unsent(connection, 0);
     if (!is_full(memory) || connection->is_peer || is_excepted(connection)) {
-        list_remove(&connection->in_line);
+        list_remove(&connection->in_queue);
         return true;
     }
     if (!io_timer_is_running(&memory->timer)) {
         memory->moved_ns = io_now_ns(shard->loop);
         io_timer_start(shard->loop, &memory->timer, memory->moved_ns + LOOK_NS);
     }
-    if (!list_is_linked(&connection->in_line)) {
-        list_append(&memory->line, &connection->in_line);
+    if (!list_is_linked(&connection->in_queue)) {
+        list_append(&memory->queue, &connection->in_queue);
         counter_add(&shard->stats.connection.request_memory_waits, 1);
     }
     return false;
@@ -135,11 +135,11 @@ bool connection_memory_admits(struct connection *connection, size_t frame_bytes)
 struct connection *connection_memory_next(struct connection_table *table)
 {
     struct request_memory *memory = &table->memory;
-    if (list_is_empty(&memory->line) || is_full(memory)) {
+    if (list_is_empty(&memory->queue) || is_full(memory)) {
         return NULL;
     }
     memory->moved_ns = io_now_ns(table->shard->loop);
-    return container_of(list_take_first(&memory->line), struct connection, in_line);
+    return container_of(list_take_first(&memory->queue), struct connection, in_queue);
 }
 
 /* Streams do not report every byte that they send, so the shard looks while connections wait. */
@@ -148,18 +148,18 @@ static void look(struct io_timer *timer)
     struct connection_table *table = container_of(timer, struct connection_table, memory.timer);
     struct request_memory *memory = &table->memory;
     struct broker_shard *shard = table->shard;
-    if (list_is_empty(&memory->line)) {
+    if (list_is_empty(&memory->queue)) {
         return;
     }
     struct connection *largest =
-        container_of(list_first(&memory->line), struct connection, in_line);
+        container_of(list_first(&memory->queue), struct connection, in_queue);
     list_for_each(&table->connections, node)
     {
         struct connection *connection = container_of(node, struct connection, node);
         if (connection->unsent_bytes > 0) {
             connection_memory_charge_unsent(connection, 0);
         }
-        if (list_is_linked(&connection->in_line) && is_excepted(connection)) {
+        if (list_is_linked(&connection->in_queue) && is_excepted(connection)) {
             connection_unblock_later(connection);
         }
         largest = connection->held_bytes > largest->held_bytes ? connection : largest;
@@ -179,6 +179,6 @@ void connection_memory_init(struct connection_table *table)
     const struct broker_shard *shard = table->shard;
     table->memory.share_bytes = shard->config->requests_bytes_max / shard_count(shard->shard);
     require(table->memory.share_bytes > 0);
-    list_init(&table->memory.line);
+    list_init(&table->memory.queue);
     io_timer_init(&table->memory.timer, look);
 }

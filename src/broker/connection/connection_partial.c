@@ -44,7 +44,7 @@ static void set_waiting(struct connection *connection, bool waits)
 static void attend_first(struct connection *connection, uint64_t now_ns)
 {
     size_t held = held_bytes(connection);
-    if (connection->waits_for_room || list_is_linked(&connection->in_line) ||
+    if (connection->waits_for_room || list_is_linked(&connection->in_queue) ||
         held != connection->partial_bytes) {
         connection->partial_seen_ns = now_ns;
         connection->partial_bytes = held;

@@ -158,7 +158,7 @@ static void serve(struct connection *connection, struct exchange *exchange)
         connection->shard->hooks->dispatch_request(request);
     } else if (type == SASL_HANDSHAKE_TYPE || type == SASL_AUTHENTICATE_TYPE) {
         request->configuration->handler(request); /* at once: the next frame depends on it */
-    } else if (connection_is_stranger(connection)) {
+    } else if (connection_is_unauthenticated(connection)) {
         connection->shard->hooks->dispatch_request(request); /* no principal, so no quota */
     } else {
         dispatch_under_quotas(connection, exchange);
@@ -355,8 +355,8 @@ static bool frame_may_come(struct connection *connection, const uint8_t *input, 
         refuse_size(connection, input, size);
         return false;
     }
-    if (connection_is_stranger(connection)) {
-        connection_stranger_expect(connection, 4 + size);
+    if (connection_is_unauthenticated(connection)) {
+        connection_unauthenticated_expect(connection, 4 + size);
         return !connection->is_closing;
     }
     if (!connection_memory_admits(connection, size)) {

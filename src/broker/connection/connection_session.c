@@ -19,7 +19,8 @@
 #include <stdio.h>
 #include <string.h>
 
-/* Clients repeat ApiVersions with a lower version.  The limit bounds a stranger's unsent bytes. */
+/* Clients repeat ApiVersions with a lower version.  The limit bounds an unauthenticated client's
+ * unsent bytes. */
 #define API_VERSIONS_MAX 4
 #define LIFETIME_MS_MAX (3650 * 86400000ll) /* clients count it in nanoseconds */
 
@@ -90,7 +91,7 @@ void connection_session_begin(struct connection *connection)
 {
     if (connection->listener->sasl != 0) {
         connection->session.stage = SESSION_AWAITS_HANDSHAKE;
-        connection_stranger_begin(connection);
+        connection_unauthenticated_begin(connection);
         return;
     }
     connection->session.stage = SESSION_OPEN;
@@ -119,9 +120,9 @@ int64_t connection_session_grant(struct connection *connection, const char *user
 {
     struct broker_shard *shard = connection->shard;
     counter_add(&shard->stats.connection.sasl[connection->session.mechanism].accepted, 1);
-    if (connection_is_stranger(connection)) {
+    if (connection_is_unauthenticated(connection)) {
         set_user(connection, user);
-        connection_stranger_end(connection);
+        connection_unauthenticated_end(connection);
     } else {
         counter_add(&shard->stats.connection.reauthentications, 1);
     }
@@ -172,7 +173,7 @@ static bool has_lost_credential(const struct connection *connection)
 {
     enum sasl_mechanism mechanism = connection->session.mechanism;
     if (!connection->session.has_mechanism || mechanism == SASL_OAUTHBEARER ||
-        connection_is_stranger(connection)) {
+        connection_is_unauthenticated(connection)) {
         return false;
     }
     const struct cluster_metadata *metadata = connection->shard->metadata;

@@ -32,7 +32,7 @@ struct login {
     struct sasl_server *server;
     struct request *request; /* NULL: the client is to send the next one */
     login_encoder encode;
-    struct login_answer refusal;
+    struct login_response refusal;
     bool is_refusal_reported;
     struct io_timer timer;
     struct fair_entry waiting; /* in the table's queue checks */
@@ -45,23 +45,23 @@ static void take_result(struct login *login, const struct sasl_result *result);
 /* ---- Responses ---- */
 
 static void respond(struct request *request, login_encoder encode,
-                    const struct login_answer *answer, bool closes)
+                    const struct login_response *response, bool closes)
 {
     struct wire_writer body;
     wire_writer_init(&body, 128);
-    encode(request, answer, &body);
+    encode(request, response, &body);
     /* A bare token has no place for an error. */
     request->wants_no_response = closes && request->version == LOGIN_BARE_VERSION;
     request->finish(request, &body, closes);
 }
 
-static void answer_request(struct login *login, enum session_stage stage,
-                           struct login_answer answer)
+static void respond_to_request(struct login *login, enum session_stage stage,
+                               struct login_response response)
 {
     struct request *request = login->request;
     login->request = NULL;
     login->connection->session.stage = stage;
-    respond(request, login->encode, &answer, answer.error != WIRE_ERROR_NONE);
+    respond(request, login->encode, &response, response.error != WIRE_ERROR_NONE);
 }
 
 static void call_later(struct login *login, void (*fire)(struct io_timer *timer), uint64_t delay_ns)
@@ -82,13 +82,13 @@ static void report_refusal(struct login *login, const char *user, const char *re
 static void send_refusal(struct io_timer *timer)
 {
     struct login *login = container_of(timer, struct login, timer);
-    answer_request(login, SESSION_BUSY, login->refusal);
+    respond_to_request(login, SESSION_BUSY, login->refusal);
 }
 
 static void refuse(struct login *login, enum wire_error error, const char *message)
 {
     report_refusal(login, "", message);
-    login->refusal = (struct login_answer){.error = error, .message = message};
+    login->refusal = (struct login_response){.error = error, .message = message};
     call_later(login, send_refusal, REFUSAL_DELAY_NS);
 }
 
@@ -156,21 +156,21 @@ static bool can_judge(struct broker_shard *shard, enum sasl_mechanism mechanism)
                                          : shard->metadata_is_loaded;
 }
 
-static void answer_handshake_when_ready(struct io_timer *timer)
+static void respond_to_handshake_when_ready(struct io_timer *timer)
 {
     struct login *login = container_of(timer, struct login, timer);
     struct broker_shard *shard = login->table->shard;
     struct session *session = &login->connection->session;
     uint64_t now_ns = io_now_ns(shard->loop);
     if (now_ns < session->next_login_ns || !can_judge(shard, session->mechanism)) {
-        call_later(login, answer_handshake_when_ready, READY_LOOK_NS);
+        call_later(login, respond_to_handshake_when_ready, READY_LOOK_NS);
         return;
     }
     session->next_login_ns = now_ns + REPEAT_NS;
     login->server = sasl_server_new(session->mechanism);
-    answer_request(login,
-                   login->request->version == 0 ? SESSION_AWAITS_BARE_TOKEN : SESSION_AWAITS_TOKEN,
-                   (struct login_answer){0});
+    respond_to_request(
+        login, login->request->version == 0 ? SESSION_AWAITS_BARE_TOKEN : SESSION_AWAITS_TOKEN,
+        (struct login_response){0});
 }
 
 void login_begin(struct request *request, struct wire_string mechanism_name, login_encoder encode)
@@ -178,7 +178,7 @@ void login_begin(struct request *request, struct wire_string mechanism_name, log
     struct session *session = &connection_of(request)->session;
     enum session_stage stage = session->stage;
     if (stage == SESSION_OPEN && (session->end_ns == UINT64_MAX || request->version == 0)) {
-        respond(request, encode, &(struct login_answer){.error = WIRE_ERROR_ILLEGAL_SASL_STATE},
+        respond(request, encode, &(struct login_response){.error = WIRE_ERROR_ILLEGAL_SASL_STATE},
                 false);
         return;
     }
@@ -197,7 +197,7 @@ void login_begin(struct request *request, struct wire_string mechanism_name, log
     } else {
         session->has_mechanism = true;
         session->mechanism = mechanism;
-        answer_handshake_when_ready(&login->timer);
+        respond_to_handshake_when_ready(&login->timer);
     }
 }
 
@@ -241,9 +241,9 @@ static void check_later(struct login *login)
 
 /* ---- Tokens ---- */
 
-static struct login_answer reply_of(const struct sasl_result *result)
+static struct login_response reply_of(const struct sasl_result *result)
 {
-    return (struct login_answer){
+    return (struct login_response){
         .token = {(const uint8_t *)result->reply, (int32_t)result->reply_bytes}};
 }
 
@@ -262,7 +262,7 @@ static void take_proven_user(struct login *login, const struct sasl_result *resu
 {
     struct connection *connection = login->connection;
     const char *objection = NULL;
-    if (!connection_is_stranger(connection) &&
+    if (!connection_is_unauthenticated(connection) &&
         strcmp(result->user, client_user(&connection->sender->client)) != 0) {
         objection = "Cannot change principals during re-authentication";
     } else if (connection->session.mechanism != SASL_OAUTHBEARER &&
@@ -274,10 +274,10 @@ static void take_proven_user(struct login *login, const struct sasl_result *resu
         refuse(login, WIRE_ERROR_SASL_AUTHENTICATION_FAILED, objection);
         return;
     }
-    struct login_answer answer = reply_of(result);
-    answer.session_lifetime_ms =
+    struct login_response response = reply_of(result);
+    response.session_lifetime_ms =
         connection_session_grant(connection, result->user, result->end_wall_ms);
-    answer_request(login, SESSION_OPEN, answer);
+    respond_to_request(login, SESSION_OPEN, response);
     login_end(connection);
 }
 
@@ -297,8 +297,8 @@ static void take_result(struct login *login, const struct sasl_result *result)
         take_proven_user(login, result);
     } else if (result->outcome == SASL_CONTINUE) {
         bool is_bare = login->request->version == LOGIN_BARE_VERSION;
-        answer_request(login, is_bare ? SESSION_AWAITS_BARE_TOKEN : SESSION_AWAITS_TOKEN,
-                       reply_of(result));
+        respond_to_request(login, is_bare ? SESSION_AWAITS_BARE_TOKEN : SESSION_AWAITS_TOKEN,
+                           reply_of(result));
     } else {
         refuse(login, WIRE_ERROR_SASL_AUTHENTICATION_FAILED, result->error_message);
     }
@@ -307,11 +307,11 @@ static void take_result(struct login *login, const struct sasl_result *result)
 void login_continue(struct request *request, struct wire_bytes token, login_encoder encode)
 {
     if (connection_of(request)->session.stage == SESSION_OPEN) {
-        struct login_answer answer = {
+        struct login_response response = {
             .error = WIRE_ERROR_ILLEGAL_SASL_STATE,
             .message = "SaslAuthenticate request received after successful authentication",
         };
-        respond(request, encode, &answer, false);
+        respond(request, encode, &response, false);
         return;
     }
     struct login *login = hold(request, encode);

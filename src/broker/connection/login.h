@@ -19,7 +19,7 @@
  * Such frames follow SaslHandshake 0. */
 #define LOGIN_BARE_VERSION (-1)
 
-struct login_answer {
+struct login_response {
     enum wire_error error;
     const char *message; /* NULL: none */
     struct wire_bytes token;
@@ -27,7 +27,7 @@ struct login_answer {
 };
 
 /* Writes the body of the response. */
-typedef void (*login_encoder)(const struct request *request, const struct login_answer *answer,
+typedef void (*login_encoder)(const struct request *request, const struct login_response *response,
                               struct wire_writer *body);
 
 /* Returns true when the listener of the request offers the mechanism. */

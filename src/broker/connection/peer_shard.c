@@ -48,7 +48,7 @@ static void leave(struct io_timer *timer)
         return; /* the next frame tries again */
     }
     ensure(!list_is_linked(&connection->resuming) && !list_is_linked(&connection->partial));
-    ensure(!list_is_linked(&connection->in_line) && connection->held_bytes == 0);
+    ensure(!list_is_linked(&connection->in_queue) && connection->held_bytes == 0);
     io_timer_stop(shard->loop, &connection->timer);
     list_remove(&connection->node);
     counter_set(&shard->stats.connections_open, counter_read(&shard->stats.connections_open) - 1);
@@ -121,8 +121,8 @@ struct relay {
     struct request *original; /* keeps frame and client alive; shard 0 does not touch it */
     uint32_t home;
     struct request copy;
-    struct wire_writer answer;
-    bool has_answer;
+    struct wire_writer response;
+    bool has_response;
     bool closes;
 };
 
@@ -135,7 +135,7 @@ static void relay_returned(struct shard *shard, struct shard_message *message)
     request->arena = relay->copy.arena;
     request->drop_reason = relay->copy.drop_reason;
     request->is_malformed = relay->copy.is_malformed;
-    request->finish(request, relay->has_answer ? &relay->answer : NULL, relay->closes);
+    request->finish(request, relay->has_response ? &relay->response : NULL, relay->closes);
     memory_free(relay);
 }
 
@@ -143,8 +143,8 @@ static void relay_finish(struct request *request, struct wire_writer *body, bool
 {
     struct relay *relay = container_of(request, struct relay, copy);
     if (body != NULL) {
-        relay->answer = *body;
-        relay->has_answer = true;
+        relay->response = *body;
+        relay->has_response = true;
     }
     relay->closes = close_connection;
     relay->message.deliver = relay_returned;

@@ -2,8 +2,8 @@
  *
  * peer_dial.c -- see peer_dial.h.
  *
- * The certificate is checked before PeerHello is sent, so that a stranger at the address learns
- * nothing.
+ * The certificate is checked before PeerHello is sent, so that an unauthenticated caller at the
+ * address learns nothing.
  */
 #include "broker/peer/peer_dial.h"
 

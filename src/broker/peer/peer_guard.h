@@ -3,7 +3,7 @@
  * peer_guard.h -- decides whether a connection comes from a broker of this cluster.  Three checks
  * must pass, in this order:
  *
- *   1. the address lies in the allow-list: at accept, before TLS spends anything on a stranger; by
+ *   1. the address lies in the allow-list: at accept, before TLS spends anything on the caller; by
  *      default those are the loopback addresses and the hosts that `controllers` names;
  *   2. the certificate is signed by the brokers' CA (verified by TLS) and carries exactly one URI,
  *      flotilla://<cluster name>/broker/<id>;

@@ -19,7 +19,7 @@
 #define TICK_MS 1000
 #define DOWNLOAD_TICK_MS 20
 #define DOWNLOAD_MS_MAX 10000
-/* The shortest time between two downloads that strangers can cause. */
+/* The shortest time between two downloads that unauthenticated clients can cause. */
 #define HURRY_MS 5000
 
 struct shard_keys {

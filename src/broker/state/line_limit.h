@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * line_limit.h -- a limit on the log lines that strangers can cause: some lines a second in total,
- * and one line a minute for each source and cause.  The number of suppressed lines is added to a
- * later line.
+ * line_limit.h -- a limit on the log lines that unauthenticated clients can cause: some lines a
+ * second in total, and one line a minute for each source and cause.  The number of suppressed lines
+ * is added to a later line.
  *
  * Locality: the owner of the limit.
  */

@@ -30,7 +30,7 @@
 #define PLACES 6 /* connections_max */
 #define WAITING_MAX 64
 #define SMALL_FRAME_BYTES (4 + 64 * KIB)
-#define STRANGER_QUEUED_BYTES_MAX (4 * KIB)
+#define UNAUTHENTICATED_QUEUED_BYTES_MAX (4 * KIB)
 #define UNTRIMMED_CONNECTIONS_MAX 32
 #define LAST_TURN_MS 1000
 #define LAST_TURNS_MAX 100000 /* enough for a stream full of throttled requests */
@@ -115,7 +115,7 @@ static void check_stream(const struct io_stream *stream)
 {
     ensure(stream->expected_bytes <= 4 + config.request_bytes_max);
     if (stream->expected_bytes > SMALL_FRAME_BYTES ||
-        stream->queued_bytes > STRANGER_QUEUED_BYTES_MAX) {
+        stream->queued_bytes > UNAUTHENTICATED_QUEUED_BYTES_MAX) {
         ensure(stream->handler == NULL || has_sent_password(stream));
     }
 }

@@ -24,7 +24,7 @@ def repeated_arrays(struct: Struct) -> list[Field]:
     return [field for field in struct.fields if field.source is not None and field.is_array][:1]
 
 
-def has_answer(message: Message) -> bool:
+def has_request_shape(message: Message) -> bool:
     """Returns True when the response has the shape of the request."""
     return any(section.kind == "response" and repeated_arrays(section.root) for section in message.sections)
 
@@ -56,7 +56,7 @@ def inner_arrays(message: Message) -> list[Field]:
     return [asked_array(struct_of(asked), inner) for inner in repeated_arrays(struct_of(array))]
 
 
-class AnswerEmitter:
+class ShapeEmitter:
     def __init__(self, message: Message, begin: collections.abc.Callable[[str], None], out: Text) -> None:
         self.message = message
         self.begin = begin

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * connection_answer.c -- sends the responses in the order of the requests, whichever handler
+ * connection_response.c -- sends the responses in the order of the requests, whichever handler
  * finishes first.
  *
  * Record data that a response refers to (log/log.h) is sent from the file or buffer that holds it.
@@ -16,8 +16,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#define ANSWER_HEAD_BYTES 9 /* size, correlation id, tagged fields */
-#define HEADS_BYTES 512     /* size of the buffer that several response headers share */
+#define RESPONSE_HEAD_BYTES 9 /* size, correlation id, tagged fields */
+#define HEADS_BYTES 512       /* size of the buffer that several response headers share */
 #define EXCHANGES_KEPT_MAX 1024
 /* kafka-python drops the refusal of a login when it reads the end of the connection along with it.
  */
@@ -38,11 +38,11 @@ struct exchange *exchange_new(struct connection_table *table)
 }
 
 /* Returns the memory that a response holds.  Record data in files takes none. */
-static size_t answer_bytes(const struct wire_writer *answer)
+static size_t response_bytes(const struct wire_writer *response)
 {
-    size_t bytes = wire_writer_length(answer);
-    for (size_t i = 0; i < answer->splice_count; i++) {
-        const struct log_fetched *fetched = answer->splices[i].payload;
+    size_t bytes = wire_writer_length(response);
+    for (size_t i = 0; i < response->splice_count; i++) {
+        const struct log_fetched *fetched = response->splices[i].payload;
         bytes += fetched->file == NULL ? fetched->length_bytes : 0;
     }
     return bytes;
@@ -51,8 +51,8 @@ static size_t answer_bytes(const struct wire_writer *answer)
 void exchange_free(struct connection_table *table, struct exchange *exchange)
 {
     connection_memory_release(exchange);
-    if (exchange->has_answer) {
-        request_response_free(&exchange->answer);
+    if (exchange->has_response) {
+        request_response_free(&exchange->response);
     }
     request_memory_free(&exchange->request);
     shared_client_release(table->shard, exchange->sender);
@@ -105,18 +105,18 @@ static void queue_head(struct connection *connection, const struct exchange *exc
      * classic one. */
     bool is_flexible = request->version >= request->configuration->version_flexible &&
                        request->configuration->type != API_VERSIONS_TYPE;
-    size_t length = is_flexible ? ANSWER_HEAD_BYTES : ANSWER_HEAD_BYTES - 1;
+    size_t length = is_flexible ? RESPONSE_HEAD_BYTES : RESPONSE_HEAD_BYTES - 1;
     if (exchange->is_bare) {
         length = 4; /* the size alone */
     }
     struct buf *heads = connection->heads;
-    if (heads == NULL || heads->capacity_bytes - heads->length_bytes < ANSWER_HEAD_BYTES) {
+    if (heads == NULL || heads->capacity_bytes - heads->length_bytes < RESPONSE_HEAD_BYTES) {
         buf_release(heads);
         heads = connection->heads = buf_new(HEADS_BYTES);
     }
     uint8_t *head = heads->data + heads->length_bytes;
     size_t size =
-        length - 4 + wire_writer_length(&exchange->answer) + exchange->answer.spliced_bytes;
+        length - 4 + wire_writer_length(&exchange->response) + exchange->response.spliced_bytes;
     ensure(size <= INT32_MAX);
     put_int32(head, (uint32_t)size);
     put_int32(head + 4, (uint32_t)request->correlation_id);
@@ -125,9 +125,9 @@ static void queue_head(struct connection *connection, const struct exchange *exc
     queue_slice(connection, heads, head, length);
 }
 
-static void queue_answer(struct connection *connection, const struct exchange *exchange)
+static void queue_response(struct connection *connection, const struct exchange *exchange)
 {
-    const struct wire_writer *answer = &exchange->answer;
+    const struct wire_writer *response = &exchange->response;
     if (io_stream_queued_bytes(connection->stream) == 0) {
         connection->queued_responses = 0;
         connection->unsent_record_bytes = 0;
@@ -137,16 +137,16 @@ static void queue_answer(struct connection *connection, const struct exchange *e
     connection->queued_responses++;
     queue_head(connection, exchange);
     size_t from = 0;
-    for (size_t i = 0; i < answer->splice_count; i++) {
-        const struct wire_splice *splice = &answer->splices[i];
-        queue_slice(connection, answer->buf, answer->buf->data + from, splice->position - from);
+    for (size_t i = 0; i < response->splice_count; i++) {
+        const struct wire_splice *splice = &response->splices[i];
+        queue_slice(connection, response->buf, response->buf->data + from, splice->position - from);
         queue_fetched(connection, splice->payload);
         from = splice->position;
     }
-    queue_slice(connection, answer->buf, answer->buf->data + from,
-                wire_writer_length(answer) - from);
-    connection_memory_charge_unsent(connection, wire_writer_length(answer));
-    connection->unsent_record_bytes += exchange->answer_bytes - wire_writer_length(answer);
+    queue_slice(connection, response->buf, response->buf->data + from,
+                wire_writer_length(response) - from);
+    connection_memory_charge_unsent(connection, wire_writer_length(response));
+    connection->unsent_record_bytes += exchange->response_bytes - wire_writer_length(response);
     connection_watch(connection, io_now_ns(connection->shard->loop) + CONNECTION_RECHECK_NS);
 }
 
@@ -193,12 +193,12 @@ static void end_by_exchange(struct connection *connection, const struct request 
     }
 }
 
-static void send_answers(struct connection *connection)
+static void send_responses(struct connection *connection)
 {
     struct list_node *node = NULL;
     while ((node = list_first(&connection->exchanges)) != NULL) {
         struct exchange *exchange = container_of(node, struct exchange, request.node);
-        if (!exchange->is_answered) {
+        if (!exchange->is_finished) {
             break;
         }
         list_remove(node);
@@ -206,8 +206,8 @@ static void send_answers(struct connection *connection)
         ensure(connection->unanswered_bytes >= exchange->frame_bytes);
         connection->unanswered_bytes -= exchange->frame_bytes;
         if (!connection->is_closing) {
-            if (exchange->has_answer) {
-                queue_answer(connection, exchange);
+            if (exchange->has_response) {
+                queue_response(connection, exchange);
             }
             if (exchange->closes) {
                 end_by_exchange(connection, &exchange->request);
@@ -222,29 +222,29 @@ static void send_answers(struct connection *connection)
 void exchange_finish(struct request *request, struct wire_writer *body, bool close_connection)
 {
     struct exchange *exchange = container_of(request, struct exchange, request);
-    require(!exchange->is_answered);
+    require(!exchange->is_finished);
     if (request->configuration->type < REQUEST_FIRST_PEER_TYPE) {
         broker_stats_time_request(&request->shard->stats, request->configuration->type,
                                   io_clock_ns(request->shard->loop) - request->received_ns);
     }
-    exchange->is_answered = true;
+    exchange->is_finished = true;
     exchange->closes = close_connection;
     uint32_t throttle_ms = quota_request_end(request->shard, &request->quota,
                                              request->wants_no_response ? NULL : body);
     if (body != NULL) {
-        exchange->answer = *body;
-        exchange->has_answer = true;
+        exchange->response = *body;
+        exchange->has_response = true;
         if (request->wants_no_response) {
-            request_response_free(&exchange->answer);
-            exchange->has_answer = false;
+            request_response_free(&exchange->response);
+            exchange->has_response = false;
         }
     }
     if (exchange->connection == NULL) {
         exchange_free(request->shard->connections, exchange);
         return;
     }
-    exchange->answer_bytes = exchange->has_answer ? answer_bytes(&exchange->answer) : 0;
+    exchange->response_bytes = exchange->has_response ? response_bytes(&exchange->response) : 0;
     connection_memory_charge(exchange);
     connection_mute(exchange->connection, throttle_ms);
-    send_answers(exchange->connection);
+    send_responses(exchange->connection);
 }
