@@ -13,7 +13,6 @@
 #include "cli/tool/units.h"
 
 #include <stdio.h>
-#include <string.h>
 #include <unistd.h>
 
 #define WATCH_MS 2000

@@ -12,7 +12,6 @@
 #include "cluster/plan.h"
 #include "cluster/record.h"
 
-#include "base/assert.h"
 #include "base/memory.h"
 #include "wire/partitions_added.h"
 

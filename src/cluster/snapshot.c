@@ -17,7 +17,6 @@
 #include "cluster/partition.h"
 #include "cluster/record.h"
 
-#include "base/assert.h"
 #include "base/crc32c.h"
 #include "base/memory.h"
 #include "wire/broker_config_changed.h"

@@ -12,7 +12,6 @@
 #include "base/memory.h"
 
 #include <errno.h>
-#include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

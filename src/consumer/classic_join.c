@@ -13,7 +13,6 @@
 #include "consumer/modern_private.h"
 
 #include <stdio.h>
-#include <string.h>
 
 /* ---- Responses ---- */
 

@@ -9,8 +9,6 @@
 #include "base/memory.h"
 #include "consumer/consumer_private.h"
 
-#include <string.h>
-
 /* ---- Finding ---- */
 
 struct consumer_member *consumer_member_find(const struct consumer_group *group,

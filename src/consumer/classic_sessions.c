@@ -8,7 +8,6 @@
  *
  * Locality: the shard of the partition.
  */
-#include "base/assert.h"
 #include "consumer/consumer_private.h"
 #include "consumer/modern_private.h"
 

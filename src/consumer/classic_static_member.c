@@ -10,7 +10,6 @@
  *
  * Locality: the shard of the partition.
  */
-#include "base/assert.h"
 #include "base/memory.h"
 #include "consumer/consumer_private.h"
 #include "wire/batch.h"

@@ -4,7 +4,6 @@
  *
  * Locality: the shard of the partition.
  */
-#include "base/assert.h"
 #include "base/memory.h"
 #include "consumer/consumer_private.h"
 #include "consumer/pending.h"

@@ -21,8 +21,6 @@
 #include "wire/offset_commit_key.h"
 #include "wire/offset_commit_value.h"
 
-#include <string.h>
-
 #define METADATA_KEY_VERSION 2
 #define METADATA_VALUE_VERSION 3
 #define OFFSET_KEY_VERSION 1

@@ -11,7 +11,6 @@
  *
  * Locality: the shard of the partition.
  */
-#include "base/assert.h"
 #include "base/crc32c.h"
 #include "consumer/consumer_private.h"
 #include "consumer/modern_private.h"

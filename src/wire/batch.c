@@ -12,8 +12,6 @@
 #include "wire/record.h"
 #include "wire/writer.h"
 
-#include <string.h>
-
 #define MAGIC 2
 #define LENGTH_MIN (WIRE_BATCH_HEAD_BYTES - WIRE_BATCH_PREFIX_BYTES)
 

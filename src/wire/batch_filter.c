@@ -11,9 +11,6 @@
 #include "base/buf.h"
 #include "wire/batch.h"
 #include "wire/compress.h"
-#include "wire/record.h"
-
-#include <string.h>
 
 enum {
     PLACE_LENGTH = 8,

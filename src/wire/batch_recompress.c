@@ -8,7 +8,6 @@
  * Locality: any.
  */
 #include "base/assert.h"
-#include "base/memory.h"
 #include "wire/batch.h"
 #include "wire/compress.h"
 #include "wire/decompress.h"

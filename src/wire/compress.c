@@ -7,7 +7,6 @@
 #include "wire/compress.h"
 
 #include "base/assert.h"
-#include "base/memory.h"
 #include "wire/batch.h"
 
 #include <lz4frame.h>

@@ -10,7 +10,6 @@
 #include "base/memory.h"
 
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 #define HISTORY_GROUPS_MAX 100

@@ -9,7 +9,6 @@
  */
 #include "broker/api/api.h"
 #include "broker/route/leader_feed.h"
-#include "broker/state/broker_process.h"
 #include "wire/announce_leaders.h"
 
 static void take_in_sync(const struct announce_leaders_request_group *group,

@@ -13,8 +13,6 @@
 #include "wire/api_versions.h"
 #include "wire/error.h"
 
-#include <string.h>
-
 #define SOFTWARE_MIN_VERSION 3
 /* Older clients fail on a feature whose lowest level is 0. */
 #define LEVEL_ZERO_MIN_VERSION 4

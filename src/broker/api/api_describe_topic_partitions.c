@@ -13,7 +13,6 @@
 #include "wire/describe_topic_partitions.h"
 
 #include <stdlib.h>
-#include <string.h>
 
 #define PARTITIONS_A_PAGE_MAX 2000
 

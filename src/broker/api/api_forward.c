@@ -6,7 +6,6 @@
  *
  * Locality: shard 0.
  */
-#include "base/memory.h"
 #include "broker/api/api.h"
 #include "broker/api/request_table.h"
 #include "broker/config/client_login.h"

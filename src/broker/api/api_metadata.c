@@ -27,8 +27,6 @@
 #include "base/map.h"
 #include "broker/peer/live_brokers.h"
 
-#include <string.h>
-
 /* Delays a response while a requested partition has no leader.  An election ends within this time,
  * and a client that learns of no leader waits much longer before it asks again. */
 #define LEADER_WAIT_MS 300

@@ -7,7 +7,6 @@
  */
 #include "broker/api/api.h"
 #include "broker/partition/tombstone_rounds.h"
-#include "broker/state/broker_process.h"
 
 /* Returns false for a negative count or id: the protocol has only signed numbers. */
 static bool is_sound(const struct tell_compacted_request *body)

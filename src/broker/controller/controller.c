@@ -17,9 +17,6 @@
 #include "broker/state/broker_process.h"
 #include "wire/batch.h"
 
-#include <inttypes.h>
-#include <string.h>
-
 #define CONTROLLER_SEGMENT_BYTES (16u << 20)
 #define CONTROLLER_SEGMENT_MS (7ull * 24 * 60 * 60 * 1000)
 #define CONTROLLER_INDEX_INTERVAL_BYTES 4096

@@ -7,7 +7,6 @@
 #include "broker/controller/missing_votes.h"
 
 #include "base/assert.h"
-#include "base/memory.h"
 #include "base/trace.h"
 #include "broker/peer/peer_link.h"
 #include "broker/route/shard_call.h"

@@ -6,7 +6,6 @@
 
 #include "base/assert.h"
 #include "broker/config/listener_rules.h"
-#include "broker/connection/request.h"
 #include "broker/state/broker_hooks.h"
 #include "broker/state/broker_process.h"
 

@@ -20,8 +20,6 @@
 #include "broker/peer/live_brokers.h"
 #include "broker/route/leader_table.h"
 #include "broker/state/broker_shard.h"
-#include "wire/start_partition_raft_group.h"
-#include "wire/stop_partition_raft_group.h"
 
 #include <inttypes.h>
 #include <stdio.h>

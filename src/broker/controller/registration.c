@@ -16,7 +16,6 @@
 #include "broker/state/broker_process.h"
 #include "wire/register_broker.h"
 
-#include <inttypes.h>
 #include <string.h>
 
 #define RETRY_NS 200000000ull

@@ -11,11 +11,7 @@
  */
 #include "broker/partition/partition_state.h"
 
-#include "base/assert.h"
 #include "broker/partition/replica_error.h"
-#include "broker/state/broker_shard.h"
-
-#include <string.h>
 
 static void complete(struct delete_item *item, enum wire_error error, int64_t low_watermark)
 {

@@ -9,7 +9,6 @@
  */
 #include "broker/partition/partition_markers.h"
 
-#include "base/assert.h"
 #include "broker/partition/partition_state.h"
 #include "broker/partition/partition_transactions.h"
 #include "broker/partition/replica_error.h"

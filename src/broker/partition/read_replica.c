@@ -9,8 +9,6 @@
 #include "broker/peer/live_brokers.h"
 #include "broker/state/broker_shard.h"
 
-#include <string.h>
-
 static bool stands_in(const struct broker_shard *shard, uint32_t broker_id, struct wire_string rack)
 {
     const struct cluster_broker *broker = cluster_broker_find(shard->metadata, broker_id);

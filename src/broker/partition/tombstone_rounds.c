@@ -19,7 +19,6 @@
 
 #include <inttypes.h>
 #include <stdlib.h>
-#include <string.h>
 
 /* Shortest time between two rounds, so that responses can arrive, even if compaction_check_ms is
  * shorter. */

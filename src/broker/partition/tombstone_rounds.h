@@ -20,8 +20,6 @@
 
 #include <stdint.h>
 
-struct tombstone_rounds;
-
 extern const struct shard_service tombstone_rounds_service;
 
 /* Takes a TellCompacted from a broker, on shard 0: each shard of this broker gets the part about

@@ -11,7 +11,6 @@
 #include "io/tls.h"
 
 #include <inttypes.h>
-#include <stdio.h>
 
 #define DAY_S 86400
 #define DAY_NS (DAY_S * 1000000000ull)

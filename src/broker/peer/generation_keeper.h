@@ -17,7 +17,6 @@
 #include <stdint.h>
 
 struct broker;
-struct generation_keeper;
 struct generations;
 
 /* Reads the stored generations, and sets the broker's own.  Blocks.  Returns 0 or a negative errno.

@@ -20,8 +20,6 @@
 
 #include "broker/state/shard_service.h"
 
-struct leader_balance;
-
 /* Does nothing when leader_balance is off in the config. */
 extern const struct shard_service leader_balance_service;
 

@@ -15,8 +15,6 @@
 #include "broker/reconcile/vote_census.h"
 #include "broker/state/shard_service.h"
 
-struct vote_watch;
-
 extern const struct shard_service vote_watch_service;
 
 /* Adds this shard's replicas to the census.  Returns false when its metadata is not loaded. */

@@ -19,7 +19,6 @@
 #include "wire/error.h"
 
 struct leader_call;
-struct leader_calls;
 
 /* No function is called from inside leader_call_start(). */
 struct leader_call_type {

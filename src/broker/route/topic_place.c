@@ -14,8 +14,6 @@
 #include "broker/route/scatter.h"
 #include "broker/state/broker_shard.h"
 
-#include <string.h>
-
 const struct cluster_topic *topic_place_by_name(const struct broker_shard *shard,
                                                 struct wire_string name, enum wire_error *error)
 {

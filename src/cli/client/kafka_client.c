@@ -8,7 +8,6 @@
 #include "cli/client/client_tls.h"
 
 #include <stdio.h>
-#include <string.h>
 #include <time.h>
 
 #define ERROR_BYTES 512

@@ -5,7 +5,6 @@
 #include "cli/client/kafka_exchange.h"
 
 #include "wire/request_types.h"
-#include "wire/sasl_handshake.h"
 
 #include <string.h>
 

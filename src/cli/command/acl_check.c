@@ -13,7 +13,6 @@
 #include "cli/tool/output.h"
 
 #include <stdio.h>
-#include <string.h>
 
 #define ALLOW_EVERYONE "allow.everyone.if.no.acl.found"
 

@@ -17,7 +17,6 @@
 #include "cli/tool/progress.h"
 #include "cli/tool/units.h"
 
-#include <stdio.h>
 #include <string.h>
 #include <sys/param.h>
 #include <sys/stat.h>

@@ -11,8 +11,6 @@
 #include "cli/tool/output.h"
 #include "cli/tool/progress.h"
 
-#include <stdio.h>
-
 struct membership {
     struct consumption *consumption;
     const char *group;

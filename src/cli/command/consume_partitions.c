@@ -16,7 +16,6 @@
 #include "cli/tool/progress.h"
 #include "cli/tool/units.h"
 
-#include <stdio.h>
 #include <stdlib.h>
 #include <sys/param.h>
 #include <sys/stat.h>

@@ -12,7 +12,6 @@
 #include "cli/tool/table.h"
 #include "wire/offset_commit.h"
 
-#include <stdio.h>
 #include <sys/param.h>
 
 #define SHIFT_MAX (INT64_MAX / 4)

@@ -13,8 +13,6 @@
 #include "cli/tool/table.h"
 
 #include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
 
 /* Short, because a broker responds at once or not at all. */
 #define STATUS_TIMEOUT_MS 5000

@@ -11,7 +11,6 @@
 #include "wire/create_topics.h"
 #include "wire/delete_topics.h"
 
-#include <stdio.h>
 #include <string.h>
 
 typedef struct create_topics_request_creatable_topic new_topic;

@@ -12,7 +12,6 @@
 #include "cli/command/command_table.h"
 #include "cli/tool/output.h"
 
-#include <stdio.h>
 #include <string.h>
 
 struct place {

@@ -6,7 +6,6 @@
 
 #include "help/suggestion.h"
 
-#include <errno.h>
 #include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>

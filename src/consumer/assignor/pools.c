@@ -7,7 +7,6 @@
 #include "base/assert.h"
 
 #include <stdlib.h>
-#include <string.h>
 
 void *pools_allocate(struct pools *pools, int32_t count, size_t size_bytes)
 {
