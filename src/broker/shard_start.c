@@ -84,11 +84,10 @@ static bool prepare_replicas(struct broker_shard *state, char *error, size_t err
         .are_files_left = are_files_left,
         .owner = state,
     };
-    /* A single broker has nobody to fill its replicas, so its operator must accept the loss. */
-    bool may_salvage = !controller_is_alone(state) || state->broker->directory.is_renewed;
     /* Shard 0 is prepared first, and no shard runs yet. */
     if (broker_shard_id(state) == 0 &&
-        !replica_replay_write_ahead(options.data_directory, may_salvage, error, error_size)) {
+        !replica_replay_write_ahead(options.data_directory, !controller_is_alone(state),
+                                    state->broker->directory.is_loss_accepted, error, error_size)) {
         return false;
     }
     state->replicas = replica_manager_new(&options, error, error_size);

@@ -31,8 +31,7 @@
 /* log_wal_replay() has two results that wal_salvage() repairs, and that mean nothing else:
  *
  *     -EBADMSG          a file of a stream is missing, damaged or an older copy
- *     WAL_LOGS_MISSING  live generations hold bytes, but the folder of the logs is missing or has
- * no log
+ *     WAL_LOGS_MISSING  live generations hold bytes, but the folder of the logs is missing or empty
  *
  * The files of that stream are then unchanged.  Single logs and files that are missing or too short
  * do not fail a replay. */
@@ -43,8 +42,10 @@
  * syncs their whole records that are surely live and leave no gap in a file.  It then renames their
  * files to <name>.damaged-<n>, and deletes none.  After 0 the next replay succeeds; after a crash
  * the call may be repeated.  Returns -EEXIST when a shard has WAL_ASIDE_MAX such streams already,
- * or another negative errno; error says why.  May block. */
-int wal_salvage(const char *directory, const char *logs_folder, char *error, size_t error_size);
+ * or another negative errno; error says why.  The logs may only be unmounted, so WAL_LOGS_MISSING
+ * stays a failure without are_logs_given_up.  May block. */
+int wal_salvage(const char *directory, const char *logs_folder, bool are_logs_given_up, char *error,
+                size_t error_size);
 
 struct log_batch_of_units;
 

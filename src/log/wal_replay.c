@@ -199,9 +199,11 @@ static int check_logs_are_there(struct wal_replay *replay)
     bool has_logs = false;
     int result = io_directory_list(replay->logs_directory, visit_log, &has_logs);
     if (wal_is_lost(result) || (result == 0 && !has_logs)) {
-        snprintf(replay->error, replay->error_size,
-                 "cannot replay the write-ahead stream: %s is missing or empty; mount its disk",
-                 replay->logs_directory);
+        snprintf(
+            replay->error, replay->error_size,
+            "cannot replay the write-ahead stream: %s is missing or empty; mount its disk, or, "
+            "only if that disk is lost for good, remove the file meta beside it",
+            replay->logs_directory);
         return WAL_LOGS_MISSING;
     }
     return wal_replay_checked(replay, replay->logs_directory, result);

@@ -22,6 +22,7 @@ enum { EVEN_GENERATION, ODD_GENERATION, NOTE, STATE, FILE_COUNT };
 
 struct remains {
     struct wal_replay *replay;
+    bool are_logs_given_up;
     struct wal_files files;
     char *paths[FILE_COUNT];
     bool is_whole[FILE_COUNT];       /* of a generation: its label */
@@ -115,7 +116,7 @@ static int write_generation(struct remains *remains, uint64_t salt, uint64_t fir
     }
     int result = is_live ? wal_replay_write(remains->replay, &generation, true) : 0;
     memory_free(generation.extents);
-    return result == WAL_LOGS_MISSING ? 0 : result;
+    return result == WAL_LOGS_MISSING && remains->are_logs_given_up ? 0 : result;
 }
 
 static int write_generations(struct remains *remains)
@@ -197,13 +198,14 @@ static int set_aside(struct remains *remains)
     return result;
 }
 
-static int salvage_stream(struct wal_replay *replay, const struct wal_found *found)
+static int salvage(struct wal_replay *replay, const struct wal_found *found, bool are_logs_given_up)
 {
     int result = wal_replay_stream(replay, found);
-    if (result != -EBADMSG && result != WAL_LOGS_MISSING) {
+    if (result != -EBADMSG && !(result == WAL_LOGS_MISSING && are_logs_given_up)) {
         return result;
     }
     struct remains remains = {.replay = replay,
+                              .are_logs_given_up = are_logs_given_up,
                               .files = {.directory = replay->directory, .shard = found->shard}};
     remains.paths[EVEN_GENERATION] = wal_files_generation_path(&remains.files, 0);
     remains.paths[ODD_GENERATION] = wal_files_generation_path(&remains.files, 1);
@@ -223,7 +225,19 @@ static int salvage_stream(struct wal_replay *replay, const struct wal_found *fou
     return result;
 }
 
-int wal_salvage(const char *directory, const char *logs_folder, char *error, size_t error_size)
+static int salvage_into_logs(struct wal_replay *replay, const struct wal_found *found)
 {
-    return wal_replay_each(directory, logs_folder, error, error_size, salvage_stream);
+    return salvage(replay, found, false);
+}
+
+static int salvage_without_logs(struct wal_replay *replay, const struct wal_found *found)
+{
+    return salvage(replay, found, true);
+}
+
+int wal_salvage(const char *directory, const char *logs_folder, bool are_logs_given_up, char *error,
+                size_t error_size)
+{
+    return wal_replay_each(directory, logs_folder, error, error_size,
+                           are_logs_given_up ? salvage_without_logs : salvage_into_logs);
 }

@@ -10,23 +10,20 @@
 
 #define LOGS_FOLDER "groups"
 
-bool replica_replay_write_ahead(const char *data_directory, bool may_salvage, char *error,
-                                size_t error_size)
+bool replica_replay_write_ahead(const char *data_directory, bool may_be_refilled,
+                                bool is_loss_accepted, char *error, size_t error_size)
 {
     int result = log_wal_replay(data_directory, LOGS_FOLDER, error, error_size);
-    if (!may_salvage || (result != -EBADMSG && result != WAL_LOGS_MISSING)) {
+    bool salvages = result == -EBADMSG ? may_be_refilled || is_loss_accepted
+                                       : result == WAL_LOGS_MISSING && is_loss_accepted;
+    /* The salvage removes the evidence, so the doubt must be durable first. */
+    if (!salvages || commit_checkpoint_doubt_all(data_directory) < 0) {
         return result == 0;
-    }
-    /* The salvage removes the evidence, so the doubt must be durable first.  Without any entry,
-     * nothing would keep a missing replica from being founded again. */
-    int64_t replicas = commit_checkpoint_doubt_all(data_directory);
-    if (replicas < 0 || (replicas == 0 && result == WAL_LOGS_MISSING)) {
-        return false;
     }
     trace_error("the broker goes on with what is left, and its replicas vote again when their "
                 "leaders have readmitted them: %s",
                 error);
-    return wal_salvage(data_directory, LOGS_FOLDER, error, error_size) == 0;
+    return wal_salvage(data_directory, LOGS_FOLDER, is_loss_accepted, error, error_size) == 0;
 }
 
 static void write_ahead_failed(void *owner, int result)

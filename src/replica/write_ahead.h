@@ -8,10 +8,11 @@
 #include "replica/replica.h"
 
 /* Replays the streams that a crash left, however many shards wrote them.  Call it before any
- * manager is made.  With may_salvage, a damaged stream puts all replicas in doubt instead of
- * failing.  Blocks.  Returns false with a message in error. */
-bool replica_replay_write_ahead(const char *data_directory, bool may_salvage, char *error,
-                                size_t error_size);
+ * manager is made.  A damaged stream puts all replicas in doubt instead of failing, if other
+ * brokers may refill them or the operator has accepted the loss.  Only the operator can give up a
+ * missing `groups`, whose disk may come back.  Blocks.  Returns false with a message in error. */
+bool replica_replay_write_ahead(const char *data_directory, bool may_be_refilled,
+                                bool is_loss_accepted, char *error, size_t error_size);
 /* Lets the manager's groups use a write-ahead stream from now on.  salt is unpredictable;
  * keeps_notes is that of log_wal_options. */
 void replica_manager_begin_write_ahead(struct replica_manager *manager, uint64_t salt,

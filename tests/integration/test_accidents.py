@@ -227,6 +227,47 @@ def test_a_snapshot_of_a_running_broker_is_refused(make_cluster):
     wait_until_whole(cluster)
 
 
+# ---- Partitions with one replica ----
+
+def create_on(broker, partitions):
+    answer = Client(broker.cluster.controller().kafka_port).ask("create_topics", 4, timeout_ms=60000, topics=[
+        {"name": "t", "num_partitions": -1, "replication_factor": -1,
+         "assignments": [{"partition_index": number, "broker_ids": [broker.number]} for number in partitions]}])
+    assert answer["topics"][0]["error_code"] == 0
+
+
+def leave_records_in_the_wal(cluster, broker):
+    """Kills the broker right after writes to so many partitions that it uses its write-ahead stream."""
+    partitions = range(20)
+    create_on(broker, partitions)
+    wait_for(lambda: sum(any(report["role"] == "leader" for report in reports.values())
+                         for reports in cluster.groups("t").values()) == len(partitions), "all leaders")
+    wait_for(lambda: (broker.directory / "shard-0.state").exists(), "the write-ahead stream")
+    with Client(broker.kafka_port) as client:
+        for number in range(2):
+            answer = client.ask("produce", 9, acks=-1, timeout_ms=20000, topic_data=[{"name": "t", "partition_data": [
+                {"index": index, "records": batch([f"record {number:04}"])} for index in partitions]}])
+            assert not any(part["error_code"] for part in answer["responses"][0]["partition_responses"])
+    broker.kill()
+
+
+def test_a_broker_waits_for_its_unmounted_groups(make_cluster):
+    cluster = make_cluster(**KEYS)
+    wait_for_level(cluster.start(), NEWEST)
+    second = cluster.brokers[2]
+    leave_records_in_the_wal(cluster, second)
+    groups = second.directory / "groups"
+    away = groups.rename(cluster.directory / "unmounted")
+    groups.mkdir()
+    second.start()
+    wait_for(lambda: "mount its disk" in second.log(), "the missing disk")
+    assert "what is left" not in second.log()
+    assert second.ended() != 0
+    away.rename(groups)
+    second.start()
+    assert wait_for(lambda: reachable(lambda: stored_numbers(second)), "the records") == [[0, 1]]
+
+
 # ---- A single broker ----
 
 @pytest.fixture
@@ -268,6 +309,22 @@ def test_a_single_broker_goes_on_when_its_operator_accepts_the_loss(single):
     broker.cluster.start()
     assert wait_for(lambda: stored_numbers(broker), "the records") == [list(range(EARLY))]
     broker.wait_for_log(f"its only replica goes on from offset {EARLY},")
+
+
+def test_only_a_removed_meta_lets_a_single_broker_give_up_its_wal(make_cluster):
+    cluster = make_cluster(size=1, **KEYS)
+    wait_for_level(cluster.start(), NEWEST)
+    broker = cluster.brokers[1]
+    leave_records_in_the_wal(cluster, broker)
+    remove(broker.directory / "wal")
+    remove(broker.directory / "commit-checkpoint")
+    broker.start()
+    broker.wait_for_log("the write-ahead stream is damaged")
+    assert "what is left" not in broker.log()
+    assert broker.ended() != 0
+    remove(broker.directory / "meta")
+    cluster.start()
+    assert "what is left" in broker.log()
 
 
 @pytest.mark.parametrize("has_meta", [True, False])

@@ -456,6 +456,7 @@ bool data_directory_open(struct data_directory *directory, const struct broker_c
         !identity_read(directory, &files, config, error, error_size)) {
         return false;
     }
+    directory->is_loss_accepted = files.meta == -ENOENT;
     int result = files.meta == -ENOENT ? sync_name(directory) : 0;
     result = result != 0 ? result : identity_settle(directory, &files, fresh_id);
     if (directory->is_renewed && directory->founder_count == 0 && config->controller_count > 1) {

@@ -57,8 +57,9 @@ struct data_directory {
     uint64_t first_start;
     struct uuid starts[CLUSTER_DIRECTORY_STARTS_MAX];
     uint32_t start_count;
-    bool is_renewed; /* this start gave a directory with replicas a new id */
-    bool has_joined; /* the cluster has heard of this start */
+    bool is_renewed;       /* this start gave a directory with replicas a new id */
+    bool is_loss_accepted; /* this start found no `meta`, which an operator removes to say so */
+    bool has_joined;       /* the cluster has heard of this start */
     /* In ascending order of broker ids; empty until the founders are known. */
     struct data_directory_founder founders[DATA_DIRECTORY_FOUNDERS_MAX];
     uint32_t founder_count;

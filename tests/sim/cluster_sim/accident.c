@@ -45,7 +45,7 @@ struct accident {
     bool is_to_come;
     bool was_hit[SWARM_BROKERS_MAX + 1];
     uint64_t kill_until_ns; /* later the broker is asked to stop */
-    bool hits_identity;
+    bool needs_operator;    /* the broker may refuse to start until `meta` is removed */
     struct sample *samples;
     size_t sample_count;
     size_t sample_capacity;
@@ -159,8 +159,9 @@ static void happen(struct accident *accident)
             spoil(accident, files.items[i], kind);
         }
     }
-    accident->hits_identity =
-        is_at_or_below(ROOT "/meta", path) || is_at_or_below(ROOT "/" COMMIT_CHECKPOINT_NAME, path);
+    accident->needs_operator = is_at_or_below(ROOT "/meta", path) ||
+                               is_at_or_below(ROOT "/groups", path) ||
+                               is_at_or_below(ROOT "/" COMMIT_CHECKPOINT_NAME, path);
     accident->sim->history.has_rot |= accident->sample_count > 0;
     memory_free(files.items);
 }
@@ -210,7 +211,7 @@ static bool has_wrong_bytes(const struct accident *accident)
 
 bool accident_excuses(const struct accident *accident, uint32_t host)
 {
-    if (host != accident->host || !accident->hits_identity) {
+    if (host != accident->host || !accident->needs_operator) {
         return false;
     }
     const char *reason = sim_host_end_reason(host_of(accident));
@@ -251,7 +252,7 @@ bool accident_is_on(const struct accident *accident)
 void accident_end(struct accident *accident)
 {
     accident->host = 0;
-    accident->hits_identity = false;
+    accident->needs_operator = false;
     accident->sample_count = 0;
 }
 

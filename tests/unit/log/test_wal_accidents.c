@@ -471,9 +471,23 @@ static void test_a_salvage_works_without_the_logs(void **state)
     restore();
     assert_int_equal(log_wal_replay("/data", "gone", shard.error, sizeof shard.error),
                      WAL_LOGS_MISSING);
-    assert_int_equal(wal_salvage("/data", "gone", shard.error, sizeof shard.error), 0);
+    assert_int_equal(wal_salvage("/data", "gone", true, shard.error, sizeof shard.error), 0);
     assert_kept(&world.crashed, ".damaged-1");
     assert_int_equal(log_wal_replay("/data", "gone", shard.error, sizeof shard.error), 0);
+    forget();
+}
+
+static void test_a_salvage_waits_for_logs_that_are_not_given_up(void **state)
+{
+    (void)state;
+    crash_at(TWO_GENERATIONS, false);
+    restore();
+    for (int is_damaged = 0; is_damaged < 2; is_damaged++) {
+        assert_int_equal(wal_salvage("/data", "gone", false, shard.error, sizeof shard.error),
+                         WAL_LOGS_MISSING);
+        assert_false(io_path_exists(STATE ".damaged-1"));
+        fake_file_put(STATE, "x", 1);
+    }
     forget();
 }
 
@@ -549,6 +563,7 @@ int main(void)
         cmocka_unit_test(test_a_salvage_keeps_the_records_before_the_damage),
         cmocka_unit_test(test_version_1_salvages_no_generation_that_may_be_retired),
         cmocka_unit_test(test_a_salvage_works_without_the_logs),
+        cmocka_unit_test(test_a_salvage_waits_for_logs_that_are_not_given_up),
         cmocka_unit_test(test_a_salvage_keeps_only_so_many_streams),
         cmocka_unit_test(test_a_salvage_replays_a_whole_stream),
         cmocka_unit_test(test_lost_files_of_logs_do_not_fail_a_replay),

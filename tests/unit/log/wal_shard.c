@@ -89,7 +89,7 @@ void begin_wal(bool with_notes)
 
 int salvage(void)
 {
-    return wal_salvage("/data", "groups", shard.error, sizeof shard.error);
+    return wal_salvage("/data", "groups", false, shard.error, sizeof shard.error);
 }
 
 void start(void)
