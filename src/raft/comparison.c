@@ -173,6 +173,7 @@ void raft_comparison_end(struct raft *raft)
 {
     memory_free(raft->comparison);
     raft->comparison = NULL;
+    raft->is_vote_ordered = false; /* a leader or a later order outdates what was found */
 }
 
 /* ---- Questions and answers ---- */

@@ -368,7 +368,8 @@ uint32_t raft_leader(const struct raft *raft); /* 0: unknown */
 bool raft_may_vote(const struct raft *raft);
 /* Returns true when this replica may not vote yet, but its leader has proven that no forgotten vote
  * matters, or it has the newest log in raft_recover_from_newest().  The host then notes durably
- * that the replica may vote, and calls raft_return_vote(). */
+ * that the replica may vote, and calls raft_return_vote().  The end of a comparison withdraws its
+ * result, so the host asks again after the note. */
 bool raft_is_vote_proven(const struct raft *raft);
 /* Returns true when a voter reports that it has forgotten its votes, because its disk was lost.
  * Only a leader or the last candidate knows; false: not known. */

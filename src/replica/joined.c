@@ -53,6 +53,10 @@ static void run(struct io_work *work)
 static void take_vote(struct replica_group *group)
 {
     require(group->is_joining && group->is_proof_taken);
+    if (!raft_is_vote_proven(group->raft)) {
+        group->is_proof_taken = false; /* a recovery has ended meanwhile; a leader must prove it */
+        return;
+    }
     group->is_joining = false;
     counter_add(&group->manager->stats.replicas_rejoined, 1);
     raft_return_vote(group->raft, replica_now_ticks(group->manager));

@@ -216,14 +216,23 @@ static void winner_yields_to_nobody_and_leads_when_its_vote_is_stored(void **sta
     raft_free(raft);
 }
 
-static void winner_does_not_lead_under_a_later_order(void **state)
+static void winner_must_win_again_under_a_later_order(void **state)
 {
     (void)state;
     struct raft *raft = new_winner();
     (void)order(raft, lost + 1, 1);
-    raft_return_vote(raft, 0);
-    fixture_drain(raft);
-    assert_int_equal(raft_role(raft), RAFT_FOLLOWER);
+    assert_false(raft_is_vote_proven(raft));
+    raft_free(raft);
+}
+
+static void winner_that_hears_a_leader_needs_its_proof(void **state)
+{
+    (void)state;
+    struct raft *raft = new_winner();
+    fixture_receive(
+        raft, (struct raft_message){.kind = RAFT_MESSAGE_HEARTBEAT, .from = 1, .to = 2, .term = 5},
+        0);
+    assert_false(raft_is_vote_proven(raft));
     raft_free(raft);
 }
 
@@ -251,7 +260,8 @@ int main(void)
         cmocka_unit_test(only_answers_of_members_to_this_order_count),
         cmocka_unit_test(replica_yields_until_the_newer_copy_is_declared_lost),
         cmocka_unit_test(winner_yields_to_nobody_and_leads_when_its_vote_is_stored),
-        cmocka_unit_test(winner_does_not_lead_under_a_later_order),
+        cmocka_unit_test(winner_must_win_again_under_a_later_order),
+        cmocka_unit_test(winner_that_hears_a_leader_needs_its_proof),
         cmocka_unit_test(replica_without_members_yields_to_no_shorter_log),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
