@@ -227,6 +227,12 @@ def test_a_snapshot_of_a_running_broker_is_refused(make_cluster):
     wait_until_whole(cluster)
 
 
+def test_a_broker_says_that_it_cannot_store_its_generation(make_cluster):
+    broker = make_cluster(**KEYS).start().brokers[2]
+    remove(broker.directory / "commit-checkpoint")
+    broker.wait_for_log("cannot store the generation of the data directory: No such file")
+
+
 # ---- Partitions with one replica ----
 
 def create_on(broker, partitions):

@@ -11,6 +11,7 @@
 #include "base/assert.h"
 #include "base/crc32c.h"
 #include "base/memory.h"
+#include "base/trace.h"
 #include "broker/peer/peer_link.h"
 #include "broker/state/broker_end.h"
 #include "broker/state/broker_process.h"
@@ -19,6 +20,7 @@
 #include "wire/writer.h"
 
 #include <errno.h>
+#include <string.h>
 
 #define GENERATION_NS 3000000000ull
 #define RECORD_BYTES 512
@@ -30,6 +32,7 @@ struct generation_keeper {
     uint64_t generation;
     int write_result;
     int sync_result;
+    int result_before; /* of the write before; a lasting failure is logged once */
 };
 
 /* ---- Records ---- */
@@ -127,7 +130,11 @@ static void record_written(struct io_work *work)
     }
     if (keeper->write_result == 0) {
         atomic_store(&keeper->shard->broker->generation, keeper->generation);
+    } else if (keeper->write_result != keeper->result_before) {
+        trace_warn("cannot store the generation of the data directory: %s",
+                   strerror(-keeper->write_result));
     }
+    keeper->result_before = keeper->write_result;
 }
 
 static bool has_company(const struct broker_shard *shard)
