@@ -336,6 +336,10 @@ void raft_peer_connected(struct raft *raft, uint32_t node_id);
 void raft_peer_silent(struct raft *raft, uint32_t node_id, uint64_t heard_ticks,
                       uint64_t now_ticks);
 
+/* The host knows from outside the log that the group has no other replica, and so no leader that
+ * could prove this one's vote.  The order replaces the proof if the log names no other voter
+ * either; returns whether it does. */
+bool raft_order_sole_vote(struct raft *raft);
 /* The host has durably noted that this replica may vote again.  The caller must check
  * raft_is_vote_proven() first. */
 void raft_return_vote(struct raft *raft, uint64_t now_ticks);

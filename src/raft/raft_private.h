@@ -246,7 +246,7 @@ struct raft {
     /* Membership (reconfigure.c). */
     struct raft_membership membership;
     uint16_t voteless;    /* bit i: membership.voters[i] reported that it may not vote */
-    bool is_vote_ordered; /* a comparison was won, which replaces the proof of the vote */
+    bool is_vote_ordered; /* a won comparison or the host's order replaces the proof of the vote */
     uint64_t membership_index;
     struct raft_membership membership_previous; /* returns if the latest one is truncated */
     uint64_t membership_previous_index;

@@ -59,6 +59,15 @@ bool raft_is_vote_proven(const struct raft *raft)
            raft->saved_index >= raft->proof_index;
 }
 
+bool raft_order_sole_vote(struct raft *raft)
+{
+    require(!raft->options.may_vote);
+    bool is_sole =
+        raft->membership.voter_count == 1 && raft->membership.voters[0] == raft->options.node_id;
+    raft->is_vote_ordered |= is_sole;
+    return is_sole;
+}
+
 void raft_return_vote(struct raft *raft, uint64_t now_ticks)
 {
     require(!raft->is_collected);

@@ -7,7 +7,6 @@
  */
 #include "base/assert.h"
 #include "base/memory.h"
-#include "base/trace.h"
 #include "replica/manager.h"
 #include "replica/membership_codec.h"
 
@@ -227,19 +226,6 @@ static struct raft *new_core(const struct replica_open *open,
     return raft_new(&options, &state, replica_now_ticks(manager));
 }
 
-/* A replica in doubt keeps its vote only as the single voter, which no leader could readmit. */
-static bool must_join(const struct replica_open *open, const struct raft_membership *membership)
-{
-    bool is_only_voter =
-        membership->voter_count == 1 && membership->voters[0] == open->manager->options.broker_id;
-    if (open->is_in_doubt && is_only_voter && !open->record.join) {
-        trace_info("group %llu: its only replica goes on from offset %llu, unproven",
-                   (unsigned long long)open->record.group_id,
-                   (unsigned long long)open->found.end_offset);
-    }
-    return open->record.join || (open->is_in_doubt && !is_only_voter);
-}
-
 static bool make_core(struct replica_open *open)
 {
     require(open->group->raft == NULL);
@@ -248,7 +234,8 @@ static bool make_core(struct replica_open *open)
     if (!find_memberships(open, memberships)) {
         return false;
     }
-    group->is_joining = must_join(open, &memberships[0].membership);
+    group->is_joining = open->record.join || open->is_in_doubt;
+    group->is_in_doubt = open->is_in_doubt && !open->record.join;
     group->is_proof_taken = false;
     struct raft_term_span *spans =
         memory_allocate((open->found.term_start_count + 1) * sizeof *spans);

@@ -58,6 +58,7 @@ static void take_vote(struct replica_group *group)
         return;
     }
     group->is_joining = false;
+    group->is_in_doubt = false;
     counter_add(&group->manager->stats.replicas_rejoined, 1);
     raft_return_vote(group->raft, replica_now_ticks(group->manager));
     replica_group_touched(group);
@@ -116,6 +117,16 @@ void replica_group_check_joined(struct replica_group *group)
     if (!replica_membership_is_empty(membership) && commit_checkpoint_confirm(group)) {
         group->is_proof_taken = true;
         remember(group, membership);
+    }
+}
+
+void replica_group_trust_as_only_replica(struct replica_group *group)
+{
+    if (group->is_in_doubt && !raft_is_vote_proven(group->raft) &&
+        raft_order_sole_vote(group->raft)) {
+        trace_info("group %llu: its only replica goes on from offset %llu, unproven",
+                   (unsigned long long)group->id, (unsigned long long)log_next_offset(group->log));
+        replica_group_check_joined(group);
     }
 }
 

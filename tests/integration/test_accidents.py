@@ -274,6 +274,45 @@ def test_a_broker_waits_for_its_unmounted_groups(make_cluster):
     assert wait_for(lambda: reachable(lambda: stored_numbers(second)), "the records") == [[0, 1]]
 
 
+def test_an_only_replica_in_doubt_goes_on(make_cluster):
+    cluster = make_cluster(**KEYS).start()
+    second = cluster.brokers[2]
+    create_on(second, [0])
+    write(cluster, [0])
+    assert second.stop() == 0
+    remove(second.directory / "meta")
+    second.start()
+    assert wait_for(lambda: reachable(lambda: stored_numbers(second)), "the records") == [[0]]
+
+
+def test_a_copy_from_before_a_reassignment_does_not_lead_alone(make_cluster):
+    cluster = make_cluster(**KEYS).start()
+    first, second, third = cluster.brokers.values()
+    older = cluster.directory / "older"
+    create_on(second, [0])
+    write(cluster, [0])
+    assert second.stop() == 0
+    copy(second.directory, older)
+    second.start()
+    cluster.wait_until_ready()
+    cluster.tool("topic", "reassign", "t", "--replicas", "1,2,3", "--wait")
+    write(cluster, [1, 2])
+    wait_for(lambda: cluster.replicas_agree("t"), "the records on all replicas")
+    for broker in (first, second, third):
+        broker.kill()
+    copy(older, second.directory)
+    remove(second.directory / "meta")
+    second.start()
+    wait_for(lambda: len(reachable(lambda: second.status()["groups"]) or []) == 2, "both groups on broker 2")
+    time.sleep(5 * ELECTION_MS / 1000)  # its chance to elect itself
+    assert "leader" not in [group["role"] for group in second.status()["groups"]]
+    first.start()
+    third.start()
+    cluster.wait_until_ready()
+    wait_for(lambda: cluster.replicas_agree("t"), "the readmitted replica")
+    assert wait_for(lambda: stored_numbers(cluster.leader_of("t")), "the records") == [[0, 1, 2]]
+
+
 # ---- A single broker ----
 
 @pytest.fixture

@@ -171,6 +171,9 @@ static void group_started(void *context, enum replica_result result, struct repl
         broker_abandon("this broker cannot take part in the controller group");
     }
     controller->group = group;
+    if (controller_is_alone(shard)) {
+        replica_group_trust_as_only_replica(group);
+    }
     controller_addresses_look_up(&controller->addresses, controller->shard, group);
 }
 

@@ -32,8 +32,8 @@ static bool has_its_vote(const struct replica_group *group)
 }
 
 /* Sends the request to all other replicas, because a broker that is no member does not know the
- * leader.  Replicas that do not lead ignore the request. */
-static void ask(struct broker_shard *shard, const struct replica_group *group)
+ * leader.  Replicas that do not lead ignore the request.  An only replica has nobody to ask. */
+static void ask(struct broker_shard *shard, struct replica_group *group)
 {
     const struct cluster_topic *topic = NULL;
     uint32_t number = 0;
@@ -44,6 +44,9 @@ static void ask(struct broker_shard *shard, const struct replica_group *group)
     request.placement = replica_group_placement(group);
     if (cluster_group_find(shard->metadata, replica_group_id(group), &topic, &number)) {
         const struct cluster_partition *partition = &topic->partitions[number];
+        if (partition->replica_count == 1) {
+            replica_group_trust_as_only_replica(group);
+        }
         for (uint32_t i = 0; i < partition->replica_count; i++) {
             if (partition->replicas[i] != shard->broker_id) {
                 /* The next pass asks again if this request gets lost. */

@@ -425,6 +425,11 @@ void replica_group_view(const struct replica_group *group, struct replica_group_
     }
 }
 
+void replica_group_trust_as_only_replica(struct replica_group *group)
+{
+    (void)group;
+}
+
 bool replica_group_is_joining(const struct replica_group *group)
 {
     return group->is_joining;

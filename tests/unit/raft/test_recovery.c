@@ -216,6 +216,30 @@ static void winner_yields_to_nobody_and_leads_when_its_vote_is_stored(void **sta
     raft_free(raft);
 }
 
+static void only_a_sole_voter_gets_its_vote_by_the_order_of_its_host(void **state)
+{
+    (void)state;
+    static const struct raft_membership memberships[] = {{.voter_count = 2, .voters = {2, 3}},
+                                                         {.voter_count = 1, .voters = {3}},
+                                                         {.voter_count = 1, .voters = {2}}};
+    for (int i = 0; i < 3; i++) {
+        const struct raft_state found = {
+            .first_index = 1, .membership = memberships[i], .membership_committed = memberships[i]};
+        struct raft_options options = fixture_options(2);
+        options.may_vote = false;
+        struct raft *raft = raft_new(&options, &found, 0);
+        assert_int_equal(raft_order_sole_vote(raft), i == 2);
+        assert_int_equal(raft_is_vote_proven(raft), i == 2);
+        if (i == 2) {
+            raft_return_vote(raft, 0);
+            let_a_deadline_pass(raft);
+            fixture_drain(raft);
+            assert_int_equal(raft_role(raft), RAFT_LEADER);
+        }
+        raft_free(raft);
+    }
+}
+
 static void winner_must_win_again_under_a_later_order(void **state)
 {
     (void)state;
@@ -260,6 +284,7 @@ int main(void)
         cmocka_unit_test(only_answers_of_members_to_this_order_count),
         cmocka_unit_test(replica_yields_until_the_newer_copy_is_declared_lost),
         cmocka_unit_test(winner_yields_to_nobody_and_leads_when_its_vote_is_stored),
+        cmocka_unit_test(only_a_sole_voter_gets_its_vote_by_the_order_of_its_host),
         cmocka_unit_test(winner_must_win_again_under_a_later_order),
         cmocka_unit_test(winner_that_hears_a_leader_needs_its_proof),
         cmocka_unit_test(replica_without_members_yields_to_no_shorter_log),
