@@ -89,9 +89,10 @@ struct control_log_state {
     struct log_checkpoint checkpoint;
     /* The file has TRUNCATE records, whose cuts may be missing in the segments. */
     bool was_truncated;
-    uint64_t truncated_to; /* smallest offset that a TRUNCATE record names */
-    uint64_t valid_length; /* length without a torn write at the end */
-    const char *problem;   /* error message and position when the replay failed */
+    uint64_t truncated_to;   /* smallest offset that a TRUNCATE record names */
+    uint64_t truncated_term; /* largest term of an entry that a TRUNCATE record has dropped */
+    uint64_t valid_length;   /* length without a torn write at the end */
+    const char *problem;     /* error message and position when the replay failed */
     uint64_t problem_position;
 };
 

@@ -177,6 +177,8 @@ static bool apply_truncate(struct control_log_state *state, const struct log_rec
     if (record->index < state->history.first_index) {
         return false;
     }
+    uint64_t last_term = log_history_last_term(&state->history);
+    state->truncated_term = last_term > state->truncated_term ? last_term : state->truncated_term;
     log_history_truncate(&state->history, record->index);
     void_checkpoints(slots, position, record->offset);
     ensure(log_history_last_term(&state->history) <= state->history.prefix_term ||

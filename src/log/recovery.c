@@ -581,7 +581,8 @@ static int cut_controls(struct recovery *recovery)
 }
 
 /* Returns -EBADMSG when the log has less than its caller knows to have been durable.  The record of
- * a truncation may be durable before the term that allowed it. */
+ * a truncation may be durable before the term that allowed it.  One that dropped only entries of
+ * earlier terms is older than the saved entry. */
 static int check_durable(struct recovery *recovery)
 {
     const struct log_durable *durable = &recovery->log->options.durable;
@@ -591,8 +592,8 @@ static int check_durable(struct recovery *recovery)
         end_offset + log_history_controls_before_offset(&state->history, end_offset);
     uint64_t term = log_history_last_term(&state->history);
     term = state->term > term ? state->term : term;
-    uint64_t wanted =
-        term > durable->term || state->was_truncated ? durable->commit_index : durable->saved_index;
+    bool may_be_truncated = term > durable->term || state->truncated_term >= durable->term;
+    uint64_t wanted = may_be_truncated ? durable->commit_index : durable->saved_index;
     if (term >= durable->term && last_index >= wanted) {
         return 0;
     }

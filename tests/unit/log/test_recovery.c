@@ -209,6 +209,39 @@ static void make_half_truncated(void)
     assert_int_equal(size_of(segment_path(3, ".log")), 6 * FIXTURE_BATCH_BYTES);
 }
 
+/* Opens a log that was truncated in term 2, and whose caller knows of one more entry in that term.
+ */
+static int open_short_log_after_a_truncation(bool is_truncated_again)
+{
+    struct log_options known = options;
+    fake_reset();
+    assert_int_equal(fixture_open(&options), 0);
+    fixture_append_term(fixture.log, 1);
+    fixture_append_batches(1, 2);
+    assert_int_equal(fixture_submit(1), 0);
+    log_truncate(fixture.log, log_last_index(fixture.log) - 1);
+    fixture_append_term(fixture.log, 2);
+    fixture_append_batches(2, 2);
+    assert_int_equal(fixture_submit(2), 0);
+    known.durable = (struct log_durable){
+        .term = 2, .commit_index = 1, .saved_index = log_last_index(fixture.log) + 1};
+    if (is_truncated_again) { /* by a leader whose term is not stored yet */
+        log_truncate(fixture.log, log_last_index(fixture.log) - 1);
+        assert_int_equal(fixture_submit(0), 0);
+    }
+    fixture_kill();
+    return fixture_open(&known);
+}
+
+static void test_only_a_later_truncation_excuses_missing_entries(void **state)
+{
+    (void)state;
+    assert_int_equal(open_short_log_after_a_truncation(false), -EBADMSG);
+    assert_int_equal(open_short_log_after_a_truncation(true), 0);
+    fixture_close();
+    fake_reset();
+}
+
 static void test_a_truncation_is_finished(void **state)
 {
     (void)state;
@@ -747,6 +780,7 @@ int main(void)
         cmocka_unit_test(test_the_last_segment_is_empty),
         cmocka_unit_test(test_an_empty_segment_that_does_not_follow),
         cmocka_unit_test(test_the_epoch_log_is_missing),
+        cmocka_unit_test(test_only_a_later_truncation_excuses_missing_entries),
         cmocka_unit_test(test_a_truncation_is_finished),
         cmocka_unit_test(test_a_good_batch_in_a_void_segment),
         cmocka_unit_test(test_damage_long_after_a_truncation),
