@@ -104,11 +104,6 @@ static void map_grow(struct map *map)
     memory_free(old.slots);
 }
 
-static void *map_get_key(const struct map *map, const struct map_key *key)
-{
-    return map->count > 0 ? map_find(map, key)->value : NULL;
-}
-
 static void *map_put_key(struct map *map, const struct map_key *key, void *value)
 {
     require(value != NULL);
@@ -138,9 +133,6 @@ static void map_close_hole(struct map *map, size_t hole)
 
 static void *map_take_key(struct map *map, const struct map_key *key)
 {
-    if (map->count == 0) {
-        return NULL;
-    }
     struct map_slot *slot = map_find(map, key);
     void *value = slot->value;
     if (value != NULL) {
@@ -152,8 +144,11 @@ static void *map_take_key(struct map *map, const struct map_key *key)
 
 void *map_get(const struct map *map, uint64_t key)
 {
+    if (map->count == 0) {
+        return NULL;
+    }
     struct map_key wanted = map_key_of_number(key);
-    return map_get_key(map, &wanted);
+    return map_find(map, &wanted)->value;
 }
 
 void *map_put(struct map *map, uint64_t key, void *value)
@@ -164,14 +159,20 @@ void *map_put(struct map *map, uint64_t key, void *value)
 
 void *map_take(struct map *map, uint64_t key)
 {
+    if (map->count == 0) {
+        return NULL;
+    }
     struct map_key wanted = map_key_of_number(key);
     return map_take_key(map, &wanted);
 }
 
 void *map_get_bytes(const struct map *map, const void *key, size_t length)
 {
+    if (map->count == 0) {
+        return NULL;
+    }
     struct map_key wanted = map_key_of_bytes(key, length);
-    return map_get_key(map, &wanted);
+    return map_find(map, &wanted)->value;
 }
 
 void *map_put_bytes(struct map *map, const void *key, size_t length, void *value)
@@ -182,6 +183,9 @@ void *map_put_bytes(struct map *map, const void *key, size_t length, void *value
 
 void *map_take_bytes(struct map *map, const void *key, size_t length)
 {
+    if (map->count == 0) {
+        return NULL;
+    }
     struct map_key wanted = map_key_of_bytes(key, length);
     return map_take_key(map, &wanted);
 }
