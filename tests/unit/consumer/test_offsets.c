@@ -445,6 +445,30 @@ static void commit_for_group(struct coordinator *coordinator, char name)
     buf_release(batch);
 }
 
+/* A tick that visits a group replaces its past deadline, so the deadlines count the visits. */
+static void a_tick_visits_no_group_that_only_keeps_offsets(void **state)
+{
+    (void)state;
+    struct coordinator coordinator;
+    struct consumer_group *group;
+    size_t position = 0;
+    coordinator_init(&coordinator, 0);
+    for (int name = 'a'; name <= 'z'; name++) {
+        commit_for_group(&coordinator, (char)name);
+    }
+    coordinator_pass(&coordinator, 1000);
+    while ((group = map_next(&coordinator.leader->groups, &position)) != NULL) {
+        group->due_ms = 1;
+    }
+    consumer_table_tick(coordinator.leader);
+    size_t unvisited = 0;
+    for (position = 0; (group = map_next(&coordinator.leader->groups, &position)) != NULL;) {
+        unvisited += group->due_ms == 1;
+    }
+    assert_int_equal(unvisited, 26);
+    coordinator_free(&coordinator);
+}
+
 static void a_deleted_topic_costs_only_its_own_groups(void **state)
 {
     (void)state;
@@ -745,6 +769,7 @@ int main(void)
         cmocka_unit_test(offsets_of_deleted_topics_go),
         cmocka_unit_test(lagging_metadata_neither_hides_nor_deletes),
         cmocka_unit_test(a_topic_made_anew_starts_without_commits),
+        cmocka_unit_test(a_tick_visits_no_group_that_only_keeps_offsets),
         cmocka_unit_test(a_deleted_topic_costs_only_its_own_groups),
         cmocka_unit_test(an_empty_group_outlives_the_topic_of_its_last_offset),
         cmocka_unit_test(ticks_pass_over_groups_without_members),
