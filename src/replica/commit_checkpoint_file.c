@@ -16,6 +16,7 @@
 #include "base/memory.h"
 #include "log/bytes.h"
 #include "replica/group_directory.h"
+#include "replica/peer.h"
 #include "wire/cursor.h"
 
 #include <errno.h>
@@ -28,8 +29,8 @@
 #define HEAD_BYTES 48
 #define CRC_BYTES 4
 #define IN_DOUBT 0x80000000u
+#define FILE_BYTES_MIN ((size_t)2 * COMMIT_CHECKPOINT_PAGE_BYTES)
 #define FILE_BYTES_MAX (1u << 30)
-#define CONTROLLER_GROUP_ID 1
 
 static char *path_of(char path[REPLICA_PATH_SIZE], const char *directory, const char *name)
 {
@@ -127,13 +128,15 @@ int commit_checkpoint_open(const char *directory, struct io_file **file)
     return io_file_open(file, path_of(path, directory, COMMIT_CHECKPOINT_NAME), IO_OPEN_WRITE);
 }
 
-int commit_checkpoint_read_owner(const char *directory, struct commit_checkpoint_owner *owner)
+int commit_checkpoint_read_owner(const char *directory, struct commit_checkpoint_owner *owner,
+                                 bool *is_shortened)
 {
     struct buf *content = NULL;
     int result = commit_checkpoint_read(directory, &content);
     if (result == 0 && !decode_head(owner, content)) {
         result = -EBADMSG;
     }
+    *is_shortened = result == 0 && content->length_bytes < FILE_BYTES_MIN;
     buf_release(content);
     return result;
 }
@@ -190,7 +193,7 @@ static int doubt(struct entries *entries, const char *directory)
     int result = io_directory_list(path_of(path, directory, "groups"), add_named, entries);
     if (entries->count > 0) {
         /* A controller group that was founded anew would give the ids of these groups again. */
-        add(entries, (struct commit_checkpoint_entry){.group_id = CONTROLLER_GROUP_ID});
+        add(entries, (struct commit_checkpoint_entry){.group_id = REPLICA_CONTROLLER_GROUP_ID});
         qsort(entries->items, entries->count, sizeof entries->items[0], compare_entries);
     }
     size_t kept = 0;
@@ -219,7 +222,7 @@ static int replace(const char *directory, const uint8_t *first_page, const struc
 {
     char path[REPLICA_PATH_SIZE];
     uint32_t counts[SHARDS_MAX] = {0};
-    size_t length = COMMIT_CHECKPOINT_PAGE_BYTES;
+    size_t length = FILE_BYTES_MIN;
     for (size_t i = 0; i < entries->count; i++) {
         uint64_t end = next_position(entries->items[i].group_id, counts, shard_count) +
                        COMMIT_CHECKPOINT_ENTRY_BYTES;

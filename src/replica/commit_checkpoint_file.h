@@ -44,8 +44,10 @@ struct commit_checkpoint_entry {
     bool is_in_doubt; /* the replica may have lost more than `durable` shows, and must not vote */
 };
 
-/* Returns 0, -ENOENT, -EBADMSG when the first page is damaged, or another errno. */
-int commit_checkpoint_read_owner(const char *directory, struct commit_checkpoint_owner *owner);
+/* Returns 0, -ENOENT, -EBADMSG when the first page is damaged, or another errno.  A file is made
+ * with a whole page of entries, and is_shortened says that it has less. */
+int commit_checkpoint_read_owner(const char *directory, struct commit_checkpoint_owner *owner,
+                                 bool *is_shortened);
 /* Replaces the file durably by one without positions.  With is_in_doubt, every replica in `groups`
  * gets an entry that is in doubt.  Returns the number of entries, or a negative errno. */
 int64_t commit_checkpoint_create(const char *directory, const struct commit_checkpoint_owner *owner,

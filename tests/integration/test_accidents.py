@@ -202,6 +202,20 @@ def test_no_accident_with_one_broker_loses_a_record(make_cluster, accident, end)
             broker.kill()
 
 
+@pytest.mark.slow
+@pytest.mark.parametrize("accident", ["missing", "shortened", "zeroed", "overwritten", "cut behind its first entry"])
+def test_no_accident_to_the_checkpoint_hides_a_missing_replica(make_cluster, accident):
+    cluster = make_cluster(**KEYS)
+    second = cluster.brokers[2]
+    write_early(cluster)
+    write_late(cluster)
+    ACCIDENTS.get(accident, on_files(lambda content: content[:4096 + 32]))(second.directory / "commit-checkpoint", None)
+    (folder,) = (path for path in (second.directory / "groups").iterdir() if path.name != "1")
+    remove(folder)
+    start_late(cluster)
+    wait_until_whole(cluster)
+
+
 def stored_generation(broker, of=None):
     """Returns the broker's own stored generation, or the one that it has stored of another broker."""
     content = (broker.directory / "commit-checkpoint").read_bytes()

@@ -215,6 +215,7 @@ static bool check_owner(const struct data_directory *found, const struct broker_
 struct identity_files {
     int meta;
     int checkpoint;
+    bool is_checkpoint_shortened;
     struct commit_checkpoint_owner owner;
 };
 
@@ -251,7 +252,8 @@ static bool identity_read(struct data_directory *directory, struct identity_file
 {
     struct uuid cluster_id = data_directory_cluster_id(config->cluster_name);
     files->meta = meta_read(directory);
-    files->checkpoint = commit_checkpoint_read_owner(directory->path, &files->owner);
+    files->checkpoint = commit_checkpoint_read_owner(directory->path, &files->owner,
+                                                     &files->is_checkpoint_shortened);
     if (!check_readable(directory, "meta", files->meta, error, error_size) ||
         !check_readable(directory, COMMIT_CHECKPOINT_NAME, files->checkpoint, error, error_size)) {
         return false;
@@ -394,6 +396,9 @@ static const char *doubt_of(const struct data_directory *directory,
     }
     if (files->checkpoint != 0) {
         return COMMIT_CHECKPOINT_NAME " is damaged";
+    }
+    if (files->is_checkpoint_shortened && directory->format >= DATA_FORMAT_LOSS_DETECTION) {
+        return COMMIT_CHECKPOINT_NAME " is shortened";
     }
     return uuid_equal(&files->owner.directory_id, &directory->id) ? NULL
                                                                   : COMMIT_CHECKPOINT_NAME

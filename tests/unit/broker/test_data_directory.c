@@ -117,6 +117,25 @@ static void test_a_lost_file_of_the_identity_puts_all_replicas_in_doubt(void **s
     }
 }
 
+static void test_a_checkpoint_without_a_whole_page_of_entries_is_lost(void **state)
+{
+    (void)state;
+    directory_begin(&place);
+    struct data_directory first = start();
+    assert_int_equal(data_directory_raise_format(&first, DATA_FORMAT_NEWEST), 0);
+    assert_int_equal(io_directory_make(directory_join(&place, "groups")), 0);
+    assert_int_equal(io_directory_make(directory_join(&place, "groups/1")), 0);
+    for (uint64_t kept = 0; kept < COMMIT_CHECKPOINT_PAGE_BYTES; kept += 819) {
+        struct io_file *file = NULL;
+        assert_false(start().is_renewed);
+        assert_int_equal(commit_checkpoint_open(place.path, &file), 0);
+        assert_int_equal(io_file_truncate(file, COMMIT_CHECKPOINT_PAGE_BYTES + kept), 0);
+        io_file_release(file);
+        assert_true(start().is_renewed && is_in_doubt(1));
+    }
+    directory_end(&place);
+}
+
 static void test_a_directory_of_an_earlier_format_gets_its_checkpoint_without_doubt(void **state)
 {
     (void)state;
@@ -136,6 +155,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_a_raised_format_outlasts_later_writes),
         cmocka_unit_test(test_a_lost_file_of_the_identity_puts_all_replicas_in_doubt),
+        cmocka_unit_test(test_a_checkpoint_without_a_whole_page_of_entries_is_lost),
         cmocka_unit_test(test_a_directory_of_an_earlier_format_gets_its_checkpoint_without_doubt),
         cmocka_unit_test(test_damage_never_passes_for_another_format),
     };
