@@ -4,6 +4,7 @@
  */
 #include "daemon/config_sources.h"
 
+#include "base/text.h"
 #include "daemon/config_file.h"
 #include "help/suggestion.h"
 
@@ -27,11 +28,6 @@ static struct setting split_setting(const char *text)
     struct setting setting = {.value = text[length] == '=' ? text + length + 1 : NULL};
     snprintf(setting.name, sizeof setting.name, "%.*s", (int)length, text);
     return setting;
-}
-
-static bool begins_with(const char *text, const char *prefix)
-{
-    return strncmp(text, prefix, strlen(prefix)) == 0;
 }
 
 /* Writes the name with '_' for '-', in the case that convert gives.  Returns spelled. */
@@ -71,7 +67,7 @@ static struct suggestion advise(const char *key, const char *prefix, int (*conve
 static bool describes_a_service(const struct setting *variable)
 {
     return strstr(variable->name, "_SERVICE_") != NULL || strstr(variable->name, "_TCP_") != NULL ||
-           begins_with(variable->value, "tcp://");
+           text_begins_with(variable->value, "tcp://");
 }
 
 /* An unknown variable is a fault, because a misspelled one could leave a guard off. */
@@ -93,7 +89,7 @@ static void read_environment(struct broker_config *config, struct config_faults 
 {
     for (char **text = environ; *text != NULL; text++) {
         struct setting variable = split_setting(*text);
-        if (begins_with(variable.name, CONFIG_VARIABLE_PREFIX) && variable.value != NULL) {
+        if (text_begins_with(variable.name, CONFIG_VARIABLE_PREFIX) && variable.value != NULL) {
             read_variable(&variable, config, faults);
         }
     }

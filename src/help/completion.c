@@ -4,6 +4,8 @@
  */
 #include "help/completion.h"
 
+#include "base/text.h"
+
 #include <ctype.h>
 #include <stdio.h>
 #include <string.h>
@@ -44,18 +46,13 @@ static const struct {
      "complete -c PROGRAM -n '__PROGRAM_offers | string length -q' -fa '(__PROGRAM_offers)'\n"},
 };
 
-static bool begins_with(const char *text, const char *prefix)
-{
-    return strncmp(text, prefix, strlen(prefix)) == 0;
-}
-
 static void print_filled(const char *text, const char *program, const char *command)
 {
     while (*text != 0) {
-        if (begins_with(text, "PROGRAM")) {
+        if (text_begins_with(text, "PROGRAM")) {
             fputs(program, stdout);
             text += strlen("PROGRAM");
-        } else if (begins_with(text, "COMMAND")) {
+        } else if (text_begins_with(text, "COMMAND")) {
             fputs(command, stdout);
             text += strlen("COMMAND");
         } else {
@@ -99,7 +96,7 @@ void completion_offer(const struct completion *completion, const char *word, con
     if (stop != NULL && stop < help + length) {
         length = (size_t)(stop - help) + 1;
     }
-    if (begins_with(word, completion->current)) {
+    if (text_begins_with(word, completion->current)) {
         printf("%s\t%.*s\n", word, (int)length, help);
     }
 }

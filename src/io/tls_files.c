@@ -5,6 +5,7 @@
 #include "io/tls_files.h"
 
 #include "base/memory.h"
+#include "base/text.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -31,11 +32,6 @@ const char *io_tls_error_text(void)
 
 /* ---- Causes ---- */
 
-static bool begins_with(const char *text, const char *beginning)
-{
-    return strncmp(text, beginning, strlen(beginning)) == 0;
-}
-
 static bool is_pkcs12(const char *text, size_t length)
 {
     const unsigned char *bytes = (const unsigned char *)text;
@@ -51,7 +47,7 @@ static const char *fault_of_form(const char *text, size_t length, enum io_tls_fi
     if (length == 0) {
         return "the file is empty, but must be PEM";
     }
-    if (begins_with(text, JAVA_KEY_STORE_MARK)) {
+    if (text_begins_with(text, JAVA_KEY_STORE_MARK)) {
         return "the file is a Java key store, but must be PEM: convert it with keytool "
                "-importkeystore, then openssl pkcs12 -nodes";
     }
@@ -63,7 +59,8 @@ static const char *fault_of_form(const char *text, size_t length, enum io_tls_fi
                    ? "the file is DER, but must be PEM: convert it with openssl pkey -inform DER"
                    : "the file is DER, but must be PEM: convert it with openssl x509 -inform DER";
     }
-    if (begins_with(text, "\xff\xfe") || begins_with(text, "\xfe\xff") || strlen(text) < 2) {
+    if (text_begins_with(text, "\xff\xfe") || text_begins_with(text, "\xfe\xff") ||
+        strlen(text) < 2) {
         return "the file is UTF-16, but must be PEM in UTF-8: convert it with iconv -f UTF-16";
     }
     return "the file must be PEM, but has no line with -----BEGIN";
@@ -72,7 +69,7 @@ static const char *fault_of_form(const char *text, size_t length, enum io_tls_fi
 /* Returns NULL when the text looks right. */
 static const char *fault_of_blocks(const char *text, enum io_tls_file_kind kind)
 {
-    text += begins_with(text, UTF_8_MARK) ? strlen(UTF_8_MARK) : 0;
+    text += text_begins_with(text, UTF_8_MARK) ? strlen(UTF_8_MARK) : 0;
     for (const char *at = strstr(text, BEGIN); at != NULL; at = strstr(at + 1, BEGIN)) {
         const char *end = strstr(at, "-----END ");
         if (at != text && at[-1] != '\n') {
