@@ -581,7 +581,7 @@ static int cut_controls(struct recovery *recovery)
 }
 
 /* Returns -EBADMSG when the log has less than its caller knows to have been durable.  The record of
- * a truncation may be durable before the term that allowed it.  One that dropped only entries of
+ * a truncation may be durable before the term that allowed it.  A truncation of entries of
  * earlier terms is older than the saved entry. */
 static int check_durable(struct recovery *recovery)
 {

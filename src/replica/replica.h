@@ -244,7 +244,7 @@ uint64_t replica_high_watermark(const struct replica_group *group);
 struct applier_leadership replica_leadership(const struct replica_group *group);
 /* Returns true when the replica was started with join = true and may not vote yet (joined.c). */
 bool replica_group_is_joining(const struct replica_group *group);
-/* Gives a replica in doubt its vote back if its log names no other voter.  That log may be an older
+/* Gives a replica in doubt its vote back if its log names no other voter.  The log may be an older
  * copy, so the caller must know from elsewhere that the group has no other replica. */
 void replica_group_trust_as_only_replica(struct replica_group *group);
 
