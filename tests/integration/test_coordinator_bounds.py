@@ -127,3 +127,12 @@ def test_slow_patterns_hold_no_shard(broker, brokers):
     assert waited < (time.monotonic() - begun) / 2
     for client in slow + others:
         client.socket.close()
+
+
+@pytest.mark.parametrize("pattern", [
+    "(" * 4000 + "p" + ")" * 4000, "(p|" * 2000 + ")" * 2000, "(" * 2000 + "p" + ")*y" * 2000, "p?" * 4000,
+    "|".join("p" * length + "y" for length in range(120))], ids=["groups", "choices", "stars", "options", "prefixes"])
+def test_a_deep_pattern_fits_the_stack_of_the_compute_thread(brokers, pattern):
+    served(brokers, (1, "pay"), "init_producer_id", 4, transactional_id="pay", transaction_timeout_ms=60000)
+    response = brokers.ask((1, "pay"), "list_transactions", 2, transactional_id_pattern=pattern)
+    assert response["error_code"] in (0, INVALID_EXPRESSION)
