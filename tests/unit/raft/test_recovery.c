@@ -240,6 +240,23 @@ static void only_a_sole_voter_gets_its_vote_by_the_order_of_its_host(void **stat
     }
 }
 
+static void vote_that_returns_during_a_comparison_does_not_win_it(void **state)
+{
+    (void)state;
+    const struct raft_membership sole = {
+        .voter_count = 1, .voters = {2}, .learner_count = 1, .learners = {3}};
+    const struct raft_state found = {
+        .first_index = 1, .membership = sole, .membership_committed = sole};
+    struct raft_options options = fixture_options(2);
+    options.may_vote = false;
+    struct raft *raft = raft_new(&options, &found, 0);
+    assert_int_equal(raft_recover_from_newest(raft, NULL, 0, 0), RAFT_OK);
+    assert_true(raft_order_sole_vote(raft));
+    raft_return_vote(raft, 0);
+    assert_int_equal(raft_role(raft), RAFT_FOLLOWER);
+    raft_free(raft);
+}
+
 static void winner_must_win_again_under_a_later_order(void **state)
 {
     (void)state;
@@ -285,6 +302,7 @@ int main(void)
         cmocka_unit_test(replica_yields_until_the_newer_copy_is_declared_lost),
         cmocka_unit_test(winner_yields_to_nobody_and_leads_when_its_vote_is_stored),
         cmocka_unit_test(only_a_sole_voter_gets_its_vote_by_the_order_of_its_host),
+        cmocka_unit_test(vote_that_returns_during_a_comparison_does_not_win_it),
         cmocka_unit_test(winner_must_win_again_under_a_later_order),
         cmocka_unit_test(winner_that_hears_a_leader_needs_its_proof),
         cmocka_unit_test(replica_without_members_yields_to_no_shorter_log),
