@@ -14,24 +14,19 @@
 
 static void fetch_block(struct broker_shard *shard);
 
-static bool read_block(const uint8_t *data, size_t length,
-                       struct allocate_producer_ids_response *block)
+static bool read_block(struct wire_cursor *cursor, struct allocate_producer_ids_response *block)
 {
-    struct wire_cursor cursor;
-    wire_cursor_init(&cursor, data, length, NULL);
-    return allocate_producer_ids_response_decode(block, ALLOCATE_VERSION, &cursor) &&
+    return allocate_producer_ids_response_decode(block, ALLOCATE_VERSION, cursor) &&
            block->error_code == WIRE_ERROR_NONE && block->first_id >= 0 && block->count > 0 &&
            block->first_id <= INT64_MAX - block->count;
 }
 
-static void fetched(void *context, enum wire_error error, struct buf *buf, const uint8_t *data,
-                    size_t length)
+static void fetched(void *context, enum wire_error error, struct wire_cursor *response)
 {
-    (void)buf;
     struct broker_shard *shard = context;
     struct producer_id_pool *ids = &shard->producer_ids;
     struct allocate_producer_ids_response block;
-    bool is_good = error == WIRE_ERROR_NONE && read_block(data, length, &block);
+    bool is_good = error == WIRE_ERROR_NONE && read_block(response, &block);
     ids->is_fetching = false;
     if (is_good) {
         ids->next = block.first_id;

@@ -105,19 +105,16 @@ static void take_error(struct topic_creation *creation,
     }
 }
 
-static void topic_creation_answered(void *context, enum wire_error error, struct buf *buf,
-                                    const uint8_t *data, size_t length)
+static void topic_creation_answered(void *context, enum wire_error error,
+                                    struct wire_cursor *cursor)
 {
-    (void)buf;
     struct topic_creation *creation = context;
     struct create_topics_response response;
-    struct wire_cursor cursor;
-    if (error == WIRE_ERROR_NONE) {
-        wire_cursor_init(&cursor, data, length, creation->arena);
-        if (create_topics_response_decode(&response, CREATE_TOPICS_VERSION, &cursor)) {
-            for (int32_t i = 0; i < response.topics_count; i++) {
-                take_error(creation, &response.topics[i]);
-            }
+    cursor->arena = creation->arena;
+    if (error == WIRE_ERROR_NONE &&
+        create_topics_response_decode(&response, CREATE_TOPICS_VERSION, cursor)) {
+        for (int32_t i = 0; i < response.topics_count; i++) {
+            take_error(creation, &response.topics[i]);
         }
     }
     creation->awaited_topic = 0;

@@ -12,6 +12,7 @@
 #include "broker/controller/controller_members.h"
 #include "broker/controller/lost_brokers.h"
 #include "broker/controller/missing_votes.h"
+#include "broker/peer/live_brokers.h"
 #include "broker/peer/peer_link.h"
 #include "broker/state/broker_process.h"
 #include "wire/readmit_replica.h"
@@ -127,17 +128,6 @@ static void move_replicas(struct controller_upkeep *upkeep)
     }
 }
 
-static bool is_live(struct broker_shard *shard, uint32_t broker_id)
-{
-    uint32_t live[CLUSTER_BROKERS_MAX];
-    size_t count = controller_live_brokers(shard, live, CLUSTER_BROKERS_MAX);
-    bool is_there = false;
-    for (size_t i = 0; i < count; i++) {
-        is_there = is_there || live[i] == broker_id;
-    }
-    return is_there;
-}
-
 /* Returns true when the broker has no vote and can learn from the controller log that it was
  * unregistered.  A former voter first has to become a learner that answers.  A broker that is down
  * learns it at its next start, when its registration is refused. */
@@ -148,10 +138,10 @@ static bool may_go(struct broker_shard *shard, uint32_t broker_id)
     for (uint32_t i = 0; i < view.member_count; i++) {
         const struct replica_member_view *member = &view.members[i];
         if (member->node_id == broker_id) {
-            return !member->is_voter && (member->is_active || !is_live(shard, broker_id));
+            return !member->is_voter && (member->is_active || !broker_is_live(shard, broker_id));
         }
     }
-    return view.member_count == RAFT_MEMBERS_MAX || !is_live(shard, broker_id);
+    return view.member_count == RAFT_MEMBERS_MAX || !broker_is_live(shard, broker_id);
 }
 
 /* Unregisters the broker if it has no replicas left and may go. */

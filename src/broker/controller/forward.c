@@ -73,21 +73,18 @@ struct forward {
     struct broker_shard *home;
     const struct request_configuration *configuration;
     int16_t version;
-    struct buf *client_id; /* NULL: none */
-    struct buf *body;
+    struct wire_string client_id; /* borrowed from the client's request */
+    struct buf_slice body;        /* with a reference */
     uint64_t deadline_ns;
     /* The sender.  Unless it is this broker, the deadline only limits the search for a leader, and
      * without a leader the request is run here. */
     struct client client;
     enum wire_error error;
-    const char *drop_reason; /* of the handler, if the request ran here and got no response */
-    struct buf *response;
-    size_t response_length;
-    size_t throttle_end; /* of the response (wire/writer.h) */
+    const char *drop_reason;     /* of the handler, if the request ran here and got no response */
+    struct wire_writer response; /* without a buf: none */
     /* Replaces done for a forward of forward_request(), whose context is the request. */
     void (*request_done)(struct request *request, struct wire_writer *response, const char *reason);
-    void (*done)(void *context, enum wire_error error, struct buf *response, const uint8_t *data,
-                 size_t length);
+    forward_done done;
     void *context;
 };
 
@@ -112,33 +109,23 @@ static const char *reason_of_failure(const struct forward *forward)
                : "the controller leader did not respond";
 }
 
-static void answer_request(const struct forward *forward)
-{
-    if (forward->error != WIRE_ERROR_NONE || forward->response == NULL) {
-        forward->request_done(forward->context, NULL, reason_of_failure(forward));
-        return;
-    }
-    struct wire_writer response;
-    wire_writer_init(&response, forward->response_length);
-    wire_write_raw(&response, forward->response->data, forward->response_length);
-    response.throttle_end = forward->throttle_end;
-    forward->request_done(forward->context, &response, NULL);
-}
-
 static void deliver_home(struct shard *shard, struct shard_message *message)
 {
     (void)shard;
     struct forward *forward = container_of(message, struct forward, message);
-    struct buf *response = forward->response;
-    if (forward->request_done != NULL) {
-        answer_request(forward);
+    struct buf *response = forward->response.buf;
+    if (forward->request_done == NULL) {
+        struct wire_cursor cursor;
+        wire_cursor_init(&cursor, response != NULL ? response->data : NULL,
+                         response != NULL ? response->length_bytes : 0, NULL);
+        forward->done(forward->context, forward->error, &cursor);
+        buf_release(response);
+    } else if (response != NULL) {
+        forward->request_done(forward->context, &forward->response, NULL);
     } else {
-        const uint8_t *data = response != NULL ? response->data : NULL;
-        forward->done(forward->context, forward->error, response, data, forward->response_length);
+        forward->request_done(forward->context, NULL, reason_of_failure(forward));
     }
-    buf_release(response);
-    buf_release(forward->client_id);
-    buf_release(forward->body);
+    buf_release(forward->body.buf);
     memory_free(forward);
 }
 
@@ -153,35 +140,19 @@ static void go_home(struct forward *forward, enum wire_error error)
     shard_post(shard->shard, broker_shard_id(forward->home), &forward->message);
 }
 
-static void keep_response(struct forward *forward, struct wire_writer *body)
-{
-    require(body->splice_count == 0);
-    forward->response = buf_reference(body->buf);
-    forward->response_length = wire_writer_length(body);
-    forward->throttle_end = body->throttle_end;
-}
-
 /* ---- Running a request on this broker ---- */
 
 static void ran_here(void *context, struct wire_writer *body, const char *reason)
 {
     struct forward *forward = context;
     if (body != NULL) {
-        keep_response(forward, body);
+        require(body->splice_count == 0);
+        forward->response = (struct wire_writer){.buf = buf_reference(body->buf),
+                                                 .throttle_end = body->throttle_end};
     } else {
         forward->drop_reason = reason;
     }
     go_home(forward, body != NULL ? WIRE_ERROR_NONE : WIRE_ERROR_INVALID_REQUEST);
-}
-
-static struct wire_string client_id_of(const struct forward *forward)
-{
-    struct wire_string none = {NULL, -1};
-    if (forward->client_id == NULL) {
-        return none;
-    }
-    return (struct wire_string){(const char *)forward->client_id->data,
-                                (int32_t)forward->client_id->length_bytes};
 }
 
 static void run_here(struct forwarder *forwarder, struct forward *forward)
@@ -190,10 +161,10 @@ static void run_here(struct forwarder *forwarder, struct forward *forward)
     struct nested_request nested = {
         .configuration = forward->configuration,
         .version = forward->version,
-        .client_id = client_id_of(forward),
-        .frame = forward->body,
-        .body = forward->body->data,
-        .body_length = forward->body->length_bytes,
+        .client_id = forward->client_id,
+        .frame = forward->body.buf,
+        .body = forward->body.data,
+        .body_length = forward->body.length_bytes,
         .client = &forward->client,
         .peer_broker_id = is_ours ? forwarder->shard->broker_id : 0,
         .done = ran_here,
@@ -292,12 +263,9 @@ static void take_answer(struct forwarder *forwarder, struct forward *forward,
         return;
     }
     forwarder->denied = 0;
-    struct wire_writer body;
-    wire_writer_init(&body, (size_t)response->body.length);
-    wire_write_raw(&body, response->body.data, (size_t)response->body.length);
-    body.throttle_end = response->throttle_end;
-    keep_response(forward, &body);
-    wire_writer_free(&body);
+    wire_writer_init(&forward->response, (size_t)response->body.length);
+    wire_write_raw(&forward->response, response->body.data, (size_t)response->body.length);
+    forward->response.throttle_end = response->throttle_end;
     go_home(forward, WIRE_ERROR_NONE);
 }
 
@@ -433,10 +401,10 @@ static void ask_leader(struct forwarder *forwarder, struct forward *forward)
     forward_request_init(&request);
     request.request_type = forward->configuration->type;
     request.request_version = forward->version;
-    request.client_id = client_id_of(forward);
+    request.client_id = forward->client_id;
     relay_describe_client(&request, &forward->client);
-    request.body.data = forward->body->data;
-    request.body.length = (int32_t)forward->body->length_bytes;
+    request.body.data = forward->body.data;
+    request.body.length = (int32_t)forward->body.length_bytes;
 
     struct wire_writer writer;
     peer_client_begin(&writer, FORWARD_TYPE);
@@ -490,14 +458,14 @@ static void deliver_out(struct shard *shard, struct shard_message *message)
 }
 
 static struct forward *forward_new(struct broker_shard *shard, int16_t type, int16_t version,
-                                   struct wire_writer *body, uint32_t timeout_ms)
+                                   struct buf_slice body, uint32_t timeout_ms)
 {
     struct forward *forward = memory_allocate_zeroed(sizeof *forward);
     forward->home = shard;
     forward->configuration = shard->hooks->find_request(type);
     require(forward->configuration != NULL);
     forward->version = version;
-    forward->body = wire_writer_take(body);
+    forward->body = body;
     forward->deadline_ns = io_now_ns(shard->loop) + timeout_ms * 1000000ull;
     list_node_init(&forward->node);
     list_node_init(&forward->message.node);
@@ -506,12 +474,13 @@ static struct forward *forward_new(struct broker_shard *shard, int16_t type, int
 }
 
 void forward_to_controller(struct broker_shard *shard, int16_t type, int16_t version,
-                           struct wire_writer *body, uint32_t timeout_ms,
-                           void (*done)(void *context, enum wire_error error, struct buf *response,
-                                        const uint8_t *data, size_t length),
+                           struct wire_writer *body, uint32_t timeout_ms, forward_done done,
                            void *context)
 {
-    struct forward *forward = forward_new(shard, type, version, body, timeout_ms);
+    struct buf *buf = wire_writer_take(body);
+    struct buf_slice slice = {.buf = buf, .data = buf->data, .length_bytes = buf->length_bytes};
+    struct forward *forward = forward_new(shard, type, version, slice, timeout_ms);
+    forward->client_id = wire_string_from(NULL);
     forward->client.is_broker = true;
     forward->done = done;
     forward->context = context;
@@ -523,21 +492,16 @@ void forward_request(struct request *request, uint32_t timeout_ms,
                                   const char *reason))
 {
     struct broker_shard *shard = request->shard;
-    struct wire_writer body;
-    wire_writer_init(&body, request->body_length);
-    wire_write_raw(&body, request->body, request->body_length);
+    struct buf_slice body = {.buf = buf_reference(request->frame),
+                             .data = request->body,
+                             .length_bytes = request->body_length};
     struct forward *forward =
-        forward_new(shard, request->configuration->type, request->version, &body, timeout_ms);
+        forward_new(shard, request->configuration->type, request->version, body, timeout_ms);
     forward->client = *request->client;
     forward->client.needs_acls = access_depends_on_acls(request);
     forward->request_done = done;
     forward->context = request;
-    if (request->client_id.length >= 0) {
-        struct wire_writer client_id;
-        wire_writer_init(&client_id, (size_t)request->client_id.length);
-        wire_write_raw(&client_id, request->client_id.data, (size_t)request->client_id.length);
-        forward->client_id = wire_writer_take(&client_id);
-    }
+    forward->client_id = request->client_id;
     shard_post(shard->shard, 0, &forward->message);
 }
 

@@ -11,8 +11,8 @@
 #ifndef BROKER_CONTROLLER_FORWARD_H
 #define BROKER_CONTROLLER_FORWARD_H
 
-#include "base/buf.h"
 #include "broker/state/shard_service.h"
+#include "wire/cursor.h"
 #include "wire/error.h"
 #include "wire/writer.h"
 
@@ -38,14 +38,15 @@ void forwarder_pause(struct forwarder *forwarder, bool is_paused);
 /* Returns true while a leader has a request of a client and has not answered. */
 bool forwarder_awaits_leader(const struct forwarder *forwarder);
 
+/* Gets NONE and a cursor without an arena over the response's body, which is borrowed.  The cursor
+ * is empty with NOT_CONTROLLER, UNSUPPORTED_VERSION, REQUEST_TIMED_OUT or NETWORK_EXCEPTION.  After
+ * the last two the leader may have run the request. */
+typedef void (*forward_done)(void *context, enum wire_error error, struct wire_cursor *response);
+
 /* Sends the body, which is taken over, to the controller leader, and waits for a leader and for the
- * response until the timeout.  Calls done once: with NONE and the response's body, which stands in
- * response and is borrowed; or with NULL and NOT_CONTROLLER, UNSUPPORTED_VERSION, REQUEST_TIMED_OUT
- * or NETWORK_EXCEPTION. After the last two the leader may have run the request. */
+ * response until the timeout.  Calls done once. */
 void forward_to_controller(struct broker_shard *shard, int16_t type, int16_t version,
-                           struct wire_writer *body, uint32_t timeout_ms,
-                           void (*done)(void *context, enum wire_error error, struct buf *response,
-                                        const uint8_t *data, size_t length),
+                           struct wire_writer *body, uint32_t timeout_ms, forward_done done,
                            void *context);
 
 /* Forwards a client's metadata write, with two differences to the above.  Without a leader that

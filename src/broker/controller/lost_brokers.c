@@ -263,17 +263,13 @@ static void tell_others(struct lost_brokers *lost)
 
 /* ---- The controller ---- */
 
-static void controller_answered(void *context, enum wire_error error, struct buf *response,
-                                const uint8_t *data, size_t length)
+static void controller_answered(void *context, enum wire_error error, struct wire_cursor *cursor)
 {
     struct lost_brokers *lost = context;
     struct give_up_directories_response message;
-    struct wire_cursor cursor;
-    (void)response;
     lost->is_telling_controller = false;
     if (error == WIRE_ERROR_NONE) {
-        wire_cursor_init(&cursor, data, length, NULL);
-        lost->is_told_controller = give_up_directories_response_decode(&message, 0, &cursor) &&
+        lost->is_told_controller = give_up_directories_response_decode(&message, 0, cursor) &&
                                    message.error_code == WIRE_ERROR_NONE;
         lost->census.gone = lost->is_told_controller ? (uint32_t)message.partitions_gone : 0;
     }

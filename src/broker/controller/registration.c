@@ -64,28 +64,22 @@ static bool lacks_leader(struct registration *registration)
            now_ns - registration->leaderless_ns >= LEADERLESS_NS;
 }
 
-static void answered(void *context, enum wire_error error, struct buf *response,
-                     const uint8_t *data, size_t length)
+static void responded(void *context, enum wire_error error, struct wire_cursor *cursor)
 {
     struct registration *registration = context;
-    (void)response;
+    struct register_broker_response response;
     registration->is_asking = false;
-    if (error == WIRE_ERROR_NONE) {
-        struct wire_cursor cursor;
-        struct register_broker_response answer;
-        wire_cursor_init(&cursor, data, length, NULL);
-        bool is_answer = register_broker_response_decode(&answer, 0, &cursor);
-        if (is_answer && answer.error_code != WIRE_ERROR_NONE) {
-            trace_warn("registration was refused: %.*s", (int)answer.message.length,
-                       answer.message.data);
-            if (answer.error_code == WIRE_ERROR_STALE_BROKER_EPOCH) {
-                broker_abandon_outdated(answer.message);
-            }
-            if (answer.error_code == WIRE_ERROR_BROKER_ID_NOT_REGISTERED &&
-                !registration->is_stopping) {
-                refused(registration->shard);
-            }
-        }
+    if (error != WIRE_ERROR_NONE || !register_broker_response_decode(&response, 0, cursor) ||
+        response.error_code == WIRE_ERROR_NONE) {
+        return;
+    }
+    trace_warn("registration was refused: %.*s", (int)response.message.length,
+               response.message.data);
+    if (response.error_code == WIRE_ERROR_STALE_BROKER_EPOCH) {
+        broker_abandon_outdated(response.message);
+    }
+    if (response.error_code == WIRE_ERROR_BROKER_ID_NOT_REGISTERED && !registration->is_stopping) {
+        refused(registration->shard);
     }
 }
 
@@ -162,7 +156,7 @@ static void ask(struct registration *registration)
     wire_writer_init(&body, 256);
     register_broker_request_encode(&request, version, &body);
     registration->is_asking = true;
-    forward_to_controller(shard, REGISTER_BROKER_TYPE, version, &body, TIMEOUT_MS, answered,
+    forward_to_controller(shard, REGISTER_BROKER_TYPE, version, &body, TIMEOUT_MS, responded,
                           registration);
 }
 

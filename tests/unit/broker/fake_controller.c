@@ -290,9 +290,7 @@ static void answer_creation(struct broker_shard *shard, const struct create_topi
 }
 
 void forward_to_controller(struct broker_shard *shard, int16_t type, int16_t version,
-                           struct wire_writer *body, uint32_t timeout_ms,
-                           void (*done)(void *context, enum wire_error error, struct buf *response,
-                                        const uint8_t *data, size_t length),
+                           struct wire_writer *body, uint32_t timeout_ms, forward_done done,
                            void *context)
 {
     (void)timeout_ms;
@@ -310,7 +308,8 @@ void forward_to_controller(struct broker_shard *shard, int16_t type, int16_t ver
         ensure(create_topics_request_decode(&creation, version, &cursor));
         answer_creation(shard, &creation, version, &answer);
     }
-    done(context, WIRE_ERROR_NONE, answer.buf, answer.buf->data, wire_writer_length(&answer));
+    wire_cursor_init(&cursor, answer.buf->data, wire_writer_length(&answer), NULL);
+    done(context, WIRE_ERROR_NONE, &cursor);
     wire_writer_free(&answer);
     wire_writer_free(body);
     arena_free(&arena);

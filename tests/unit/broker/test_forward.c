@@ -292,12 +292,9 @@ static void close_all(struct fixture *fixture)
     shards_free(fixture->broker.shards);
 }
 
-static void done(void *context, enum wire_error error, struct buf *response, const uint8_t *data,
-                 size_t length)
+static void done(void *context, enum wire_error error, struct wire_cursor *response)
 {
     (void)response;
-    (void)data;
-    (void)length;
     struct fixture *fixture = context;
     fixture->done_count++;
     fixture->error = error;
