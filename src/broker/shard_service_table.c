@@ -7,7 +7,7 @@
 #include "broker/connection/connection.h"
 #include "broker/connection/connection_trim.h"
 #include "broker/controller/controller_applier.h"
-#include "broker/controller/controller_upkeep.h"
+#include "broker/controller/controller_maintenance.h"
 #include "broker/controller/forward.h"
 #include "broker/controller/founding.h"
 #include "broker/controller/metadata_wait.h"
@@ -85,7 +85,7 @@ const struct shard_service *const shard_service_table[] = {
     &peer_presence_service,
     &generation_keeper_service,
     &founding_service,
-    &controller_upkeep_service,
+    &controller_maintenance_service,
     &forwarder_service,
     &metadata_wait_service,
     &registration_service,

@@ -14,13 +14,13 @@ struct inquiry {
     const struct acl *denying;  /* likewise */
 };
 
-static bool implies(int granted, enum acl_operation asked)
+static bool implies(int granted, enum acl_operation requested)
 {
-    if (asked == ACL_OPERATION_DESCRIBE) {
+    if (requested == ACL_OPERATION_DESCRIBE) {
         return granted == ACL_OPERATION_READ || granted == ACL_OPERATION_WRITE ||
                granted == ACL_OPERATION_DELETE || granted == ACL_OPERATION_ALTER;
     }
-    return asked == ACL_OPERATION_DESCRIBE_CONFIGS && granted == ACL_OPERATION_ALTER_CONFIGS;
+    return requested == ACL_OPERATION_DESCRIBE_CONFIGS && granted == ACL_OPERATION_ALTER_CONFIGS;
 }
 
 /* Checks operation and host.  Only an ACL that allows implies other operations. */

@@ -80,13 +80,13 @@ struct cluster_feature_support {
 struct cluster_feature_request {
     const struct cluster_feature_update *updates;
     size_t update_count;
-    const struct cluster_feature_support *supports; /* of the brokers that answer now */
+    const struct cluster_feature_support *supports; /* of the brokers that respond now */
     size_t support_count;
 };
 
-/* Accepts all updates or none.  A higher level needs the support of every broker that answers, and
- * an answer from the registered process of every registered broker.  The record stays empty when no
- * level changes. */
+/* Accepts all updates or none.  A higher level needs the support of every broker that responds, and
+ * a response from the registered process of every registered broker.  The record stays empty when
+ * no level changes. */
 void cluster_plan_update_features(const struct cluster_metadata *metadata,
                                   const struct cluster_feature_request *request,
                                   struct wire_writer *record, struct cluster_problem *problem);

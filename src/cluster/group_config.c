@@ -92,8 +92,8 @@ static bool is_empty(const struct group_config *config)
     return memcmp(config->values_ms, unset.values_ms, sizeof unset.values_ms) == 0;
 }
 
-bool group_configs_have_room(const struct cluster_metadata *metadata,
-                             const struct group_config *config)
+bool group_configs_can_add(const struct cluster_metadata *metadata,
+                           const struct group_config *config)
 {
     return metadata->group_configs.count < GROUP_CONFIG_GROUPS_MAX || is_empty(config) ||
            !is_empty(cluster_group_config(metadata, config->group_id));
@@ -146,7 +146,7 @@ bool group_configs_apply(struct cluster_metadata *metadata, struct wire_cursor *
         }
         config.values_ms[key] = record.changes[i].value;
     }
-    if (group_configs_have_room(metadata, &config)) {
+    if (group_configs_can_add(metadata, &config)) {
         put(metadata, &config);
     } else {
         change->error = WIRE_ERROR_POLICY_VIOLATION;

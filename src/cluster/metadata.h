@@ -128,8 +128,8 @@ bool features_apply(struct cluster_metadata *metadata, struct wire_cursor *curso
 size_t features_write_snapshot(struct wire_writer *writer, const struct cluster_metadata *metadata);
 
 void group_configs_init(struct cluster_metadata *metadata);
-bool group_configs_have_room(const struct cluster_metadata *metadata,
-                             const struct group_config *config);
+bool group_configs_can_add(const struct cluster_metadata *metadata,
+                           const struct group_config *config);
 /* Writes GROUP_CONFIG_CHANGED with the named configs, or for NULL with those that are set. */
 void group_config_write(struct wire_writer *writer, const struct group_config *config,
                         const bool is_named[GROUP_CONFIG_KEYS]);

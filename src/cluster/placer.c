@@ -26,7 +26,7 @@
 
 /* Followers are balanced after one or two rounds; this limit only guards against an endless loop.
  */
-#define MENDING_ROUNDS_MAX 8
+#define REBALANCE_ROUNDS_MAX 8
 
 #define NOBODY UINT32_MAX
 
@@ -228,7 +228,8 @@ static void add_followers(struct placer *placer, struct cluster_assignment *part
 
 /* Moves this follower to a broker that has at least two replicas fewer and is in no worse rack, if
  * there is one.  Each move lowers the sum of squares of the load, so the moves end. */
-static bool mend_slot(struct placer *placer, struct cluster_assignment *partition, uint32_t slot)
+static bool rebalance_slot(struct placer *placer, struct cluster_assignment *partition,
+                           uint32_t slot)
 {
     uint32_t present = partition->replicas[slot];
     uint32_t last = partition->replicas[partition->replica_count - 1];
@@ -246,12 +247,12 @@ static bool mend_slot(struct placer *placer, struct cluster_assignment *partitio
     return true;
 }
 
-static bool mend(struct placer *placer, struct cluster_assignment *partitions, uint32_t count)
+static bool rebalance(struct placer *placer, struct cluster_assignment *partitions, uint32_t count)
 {
     bool moved = false;
     for (uint32_t i = 0; i < count; i++) {
         for (uint32_t slot = 1; slot < partitions[i].replica_count; slot++) {
-            moved |= mend_slot(placer, &partitions[i], slot);
+            moved |= rebalance_slot(placer, &partitions[i], slot);
         }
     }
     return moved;
@@ -297,7 +298,7 @@ void placer_choose(struct placer *placer, uint32_t replica_count,
         add_followers(placer, partitions, count, slot);
     }
     uint32_t rounds = 0;
-    while (rounds < MENDING_ROUNDS_MAX && mend(placer, partitions, count)) {
+    while (rounds < REBALANCE_ROUNDS_MAX && rebalance(placer, partitions, count)) {
         rounds++;
     }
     for (uint32_t i = 0; i < count; i++) {

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * plan_acls.c -- answers DescribeAcls, and plans CreateAcls and DeleteAcls.
+ * plan_acls.c -- serves DescribeAcls, and plans CreateAcls and DeleteAcls.
  *
  * A deletion commits the ACLs that its filters matched, not the filters.  So the response lists all
  * that the record removes, whatever is committed in between.
@@ -119,7 +119,7 @@ void cluster_describe_acls(struct security_plan *plan, const struct describe_acl
         .permission = request->permission_type,
     };
     describe_acls_response_init(response);
-    security_plan_answer(response, security_plan_judge(plan, acl_filter_error(&filter)));
+    security_plan_set_result(response, security_plan_judge(plan, acl_filter_error(&filter)));
     if (response->error_code != WIRE_ERROR_NONE) {
         return;
     }
@@ -144,18 +144,18 @@ void cluster_plan_create_acls(struct security_plan *plan, const struct create_ac
     response->results_count = count;
     record.added = security_plan_array(plan, count, sizeof *record.added);
     for (int32_t i = 0; i < count; i++) {
-        const struct create_acls_request_acl_creation *asked = &request->creations[i];
+        const struct create_acls_request_acl_creation *requested = &request->creations[i];
         struct acl acl = {
-            .principal = asked->principal,
-            .resource_name = asked->resource_name,
-            .host = asked->host,
-            .resource_type = asked->resource_type,
-            .pattern_type = asked->resource_pattern_type,
-            .operation = asked->operation,
-            .permission = asked->permission_type,
+            .principal = requested->principal,
+            .resource_name = requested->resource_name,
+            .host = requested->host,
+            .resource_type = requested->resource_type,
+            .pattern_type = requested->resource_pattern_type,
+            .operation = requested->operation,
+            .permission = requested->permission_type,
         };
         struct security_outcome outcome = security_plan_judge(plan, acl_error(&acl));
-        security_plan_answer(&response->results[i], outcome);
+        security_plan_set_result(&response->results[i], outcome);
         if (outcome.error == WIRE_ERROR_NONE && !acl_table_contains(plan->metadata->acls, &acl)) {
             char text[ACL_TEXT_BYTES];
             record.added[record.added_count++] = acl_to_record(&acl);
@@ -169,16 +169,16 @@ void cluster_plan_create_acls(struct security_plan *plan, const struct create_ac
 
 /* ---- DeleteAcls ---- */
 
-static struct acl filter_of(const struct delete_acls_request_delete_acls_filter *asked)
+static struct acl filter_of(const struct delete_acls_request_delete_acls_filter *requested)
 {
     return (struct acl){
-        .principal = asked->principal_filter,
-        .resource_name = asked->resource_name_filter,
-        .host = asked->host_filter,
-        .resource_type = asked->resource_type_filter,
-        .pattern_type = asked->pattern_type_filter,
-        .operation = asked->operation,
-        .permission = asked->permission_type,
+        .principal = requested->principal_filter,
+        .resource_name = requested->resource_name_filter,
+        .host = requested->host_filter,
+        .resource_type = requested->resource_type_filter,
+        .pattern_type = requested->pattern_type_filter,
+        .operation = requested->operation,
+        .permission = requested->permission_type,
     };
 }
 
@@ -271,7 +271,7 @@ void cluster_plan_delete_acls(struct security_plan *plan, const struct delete_ac
         struct delete_acls_response_delete_acls_filter_result *result =
             &response->filter_results[i];
         struct acl filter = filter_of(&request->filters[i]);
-        security_plan_answer(result, security_plan_judge(plan, acl_filter_error(&filter)));
+        security_plan_set_result(result, security_plan_judge(plan, acl_filter_error(&filter)));
         result->matching_acls = removed;
         removed += result->matching_acls_count;
     }

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * plan_credentials.c -- answers DescribeUserScramCredentials, and plans AlterUserScramCredentials
+ * plan_credentials.c -- serves DescribeUserScramCredentials, and plans AlterUserScramCredentials
  * and the first administrator.
  *
  * Both responses have one result for each user.  As in Kafka, a request may name a user only once,
@@ -115,7 +115,7 @@ void cluster_describe_credentials(struct security_plan *plan,
 {
     int32_t count = request->users_count > 0 ? request->users_count : 0;
     describe_user_scram_credentials_response_init(response);
-    security_plan_answer(response, plan->refusal);
+    security_plan_set_result(response, plan->refusal);
     if (count == 0 && !security_plan_is_refused(plan)) {
         describe_all(plan, response);
         return;
@@ -129,7 +129,7 @@ void cluster_describe_credentials(struct security_plan *plan,
     response->results = security_plan_array(plan, count, sizeof *response->results);
     for (int32_t i = 0; i < response->results_count; i++) {
         described_user *result = &response->results[i];
-        security_plan_answer(result, describe_user(plan, &mentions[i], result));
+        security_plan_set_result(result, describe_user(plan, &mentions[i], result));
     }
 }
 
@@ -140,17 +140,18 @@ static struct security_outcome unacceptable(const char *message)
     return (struct security_outcome){WIRE_ERROR_UNACCEPTABLE_CREDENTIAL, message};
 }
 
-static struct security_outcome check_upsertion(const upsertion *asked)
+static struct security_outcome check_upsertion(const upsertion *requested)
 {
     _Static_assert(CLUSTER_ITERATIONS_MIN == 4096 && CLUSTER_ITERATIONS_MAX == 16384,
                    "a message below names the limits");
-    if (asked->iterations < CLUSTER_ITERATIONS_MIN || asked->iterations > CLUSTER_ITERATIONS_MAX) {
+    if (requested->iterations < CLUSTER_ITERATIONS_MIN ||
+        requested->iterations > CLUSTER_ITERATIONS_MAX) {
         return unacceptable("A credential has 4096 to 16384 iterations.");
     }
-    if (asked->salt.length < 1 || asked->salt.length > CLUSTER_SALT_BYTES_MAX) {
+    if (requested->salt.length < 1 || requested->salt.length > CLUSTER_SALT_BYTES_MAX) {
         return unacceptable("A salt has 1 to " PLAN_TEXT(CLUSTER_SALT_BYTES_MAX) " bytes.");
     }
-    if (asked->salted_password.length != credential_key_bytes(asked->mechanism)) {
+    if (requested->salted_password.length != credential_key_bytes(requested->mechanism)) {
         return unacceptable("A salted password is as long as the hash of its mechanism.");
     }
     return (struct security_outcome){0};
@@ -245,8 +246,8 @@ void cluster_plan_alter_credentials(struct security_plan *plan,
     response->results_count = count;
     for (int32_t i = 0; i < count; i++) {
         response->results[i].user = mentions[i].user;
-        security_plan_answer(&response->results[i],
-                             plan_user(plan, tools, request, &mentions[i], &record));
+        security_plan_set_result(&response->results[i],
+                                 plan_user(plan, tools, request, &mentions[i], &record));
     }
     if (record.changes_count > 0) {
         credentials_write_record(&plan->record, &record);

@@ -10,8 +10,8 @@
 #define REFUSAL WIRE_ERROR_INVALID_UPDATE_VERSION
 
 /* The word of another process proves nothing: the broker may have gone back to an older build. */
-static bool has_answered(const struct cluster_feature_request *request,
-                         const struct cluster_broker *broker)
+static bool has_responded(const struct cluster_feature_request *request,
+                          const struct cluster_broker *broker)
 {
     for (size_t i = 0; i < request->support_count; i++) {
         if (request->supports[i].broker_id == broker->id) {
@@ -39,7 +39,7 @@ static void check_brokers(const struct cluster_metadata *metadata,
     const struct cluster_broker *broker = NULL;
     size_t position = 0;
     while ((broker = cluster_broker_next(metadata, &position)) != NULL) {
-        if (!has_answered(request, broker)) {
+        if (!has_responded(request, broker)) {
             plan_refuse(problem, REFUSAL,
                         "broker %u is down or still starting, and has not shown that it supports "
                         "%s %d; start it, or remove it from the cluster",

@@ -108,7 +108,7 @@ void cluster_plan_alter_group_config(const struct cluster_metadata *metadata,
     if (!alter_all(&altered, request, problem)) {
         return;
     }
-    if (!group_configs_have_room(metadata, &altered.config)) {
+    if (!group_configs_can_add(metadata, &altered.config)) {
         plan_refuse(problem, WIRE_ERROR_POLICY_VIOLATION,
                     "%d groups have configs, and no more may: delete those of unused groups",
                     GROUP_CONFIG_GROUPS_MAX);

@@ -33,8 +33,8 @@ static const struct cluster_broker *find_broker(const struct cluster_metadata *m
 /* ---- To leave, or to stay after all ---- */
 
 /* Returns true when enough brokers remain for the replicas of every topic. */
-static bool check_room(const struct cluster_metadata *metadata, uint32_t leaver,
-                       struct cluster_problem *problem)
+static bool check_enough_brokers(const struct cluster_metadata *metadata, uint32_t leaver,
+                                 struct cluster_problem *problem)
 {
     struct metadata_want want;
     if (metadata_may_leave(metadata, leaver, &want)) {
@@ -57,7 +57,7 @@ void cluster_plan_decommission_broker(const struct cluster_metadata *metadata, u
                                       struct wire_writer *record, struct cluster_problem *problem)
 {
     if (find_broker(metadata, broker_id, problem) == NULL ||
-        !check_room(metadata, broker_id, problem)) {
+        !check_enough_brokers(metadata, broker_id, problem)) {
         return;
     }
     cluster_record_write_leaving(record, broker_id, true);
@@ -125,7 +125,7 @@ struct evacuation {
     const struct cluster_metadata *metadata;
     struct taker *takers;
     size_t taker_count;
-    size_t under_way; /* partitions that are being moved off a leaving broker */
+    size_t in_progress; /* partitions that are being moved off a leaving broker */
 };
 
 static bool leaves(const struct cluster_metadata *metadata, uint32_t broker_id)
@@ -137,19 +137,19 @@ static bool leaves(const struct cluster_metadata *metadata, uint32_t broker_id)
 static void count_partition(struct evacuation *evacuation,
                             const struct cluster_partition *partition)
 {
-    bool is_under_way = false;
+    bool is_in_progress = false;
     for (uint32_t i = 0; i < partition->replica_count; i++) {
-        is_under_way = is_under_way || (!cluster_partition_wants(partition, i) &&
-                                        leaves(evacuation->metadata, partition->replicas[i]));
+        is_in_progress = is_in_progress || (!cluster_partition_wants(partition, i) &&
+                                            leaves(evacuation->metadata, partition->replicas[i]));
     }
-    evacuation->under_way += is_under_way ? 1 : 0;
+    evacuation->in_progress += is_in_progress ? 1 : 0;
 }
 
 static void evacuation_init(struct evacuation *evacuation, const struct cluster_metadata *metadata,
                             const uint32_t *live_brokers, size_t live_broker_count)
 {
     evacuation->metadata = metadata;
-    evacuation->under_way = 0;
+    evacuation->in_progress = 0;
     evacuation->taker_count = 0;
     evacuation->takers =
         memory_allocate_zeroed((live_broker_count + 1) * sizeof evacuation->takers[0]);
@@ -246,10 +246,10 @@ size_t cluster_plan_evacuation(const struct cluster_metadata *metadata,
     struct evacuation evacuation;
     size_t count = 0;
     evacuation_init(&evacuation, metadata, live_brokers, live_broker_count);
-    size_t room = moves_max > evacuation.under_way ? moves_max - evacuation.under_way : 0;
-    for (size_t i = 0; i < metadata->topic_count && count < room; i++) {
+    size_t free_moves = moves_max > evacuation.in_progress ? moves_max - evacuation.in_progress : 0;
+    for (size_t i = 0; i < metadata->topic_count && count < free_moves; i++) {
         const struct cluster_topic *topic = &metadata->topics[i]->topic;
-        for (uint32_t j = 0; j < topic->partition_count && count < room; j++) {
+        for (uint32_t j = 0; j < topic->partition_count && count < free_moves; j++) {
             struct cluster_move *move = &moves[count];
             if (move_off(&evacuation, &topic->partitions[j], &move->target)) {
                 move->topic_id = topic->id;
@@ -259,6 +259,6 @@ size_t cluster_plan_evacuation(const struct cluster_metadata *metadata,
         }
     }
     memory_free(evacuation.takers);
-    ensure(count <= room);
+    ensure(count <= free_moves);
     return count;
 }

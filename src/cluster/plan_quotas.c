@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * plan_quotas.c -- answers DescribeClientQuotas and plans AlterClientQuotas.
+ * plan_quotas.c -- serves DescribeClientQuotas and plans AlterClientQuotas.
  *
  * The quotas of one entity change together or not at all.
  *
@@ -27,14 +27,15 @@ struct filter {
 };
 
 /* Kafka's order in responses.  The protocol promises none, but libraries hand out these lists. */
-static const enum cluster_entity_type told_types[] = {CLUSTER_ENTITY_CLIENT_ID, CLUSTER_ENTITY_USER,
-                                                      CLUSTER_ENTITY_IP};
-static const enum cluster_quota_key told_keys[] = {
+static const enum cluster_entity_type listed_types[] = {CLUSTER_ENTITY_CLIENT_ID,
+                                                        CLUSTER_ENTITY_USER, CLUSTER_ENTITY_IP};
+static const enum cluster_quota_key listed_keys[] = {
     CLUSTER_QUOTA_CONSUMER_BYTE_RATE,       CLUSTER_QUOTA_CONTROLLER_MUTATION_RATE,
     CLUSTER_QUOTA_REQUEST_PERCENTAGE,       CLUSTER_QUOTA_PRODUCER_BYTE_RATE,
     CLUSTER_QUOTA_CONNECTION_CREATION_RATE,
 };
-_Static_assert(sizeof told_keys / sizeof told_keys[0] == CLUSTER_QUOTA_KEYS, "every key is told");
+_Static_assert(sizeof listed_keys / sizeof listed_keys[0] == CLUSTER_QUOTA_KEYS,
+               "every key is told");
 
 static const char unknown_type[] = "The entity types are user, client-id and ip.";
 static const char type_twice[] = "An entity type occurs more than once.";
@@ -68,9 +69,10 @@ static struct security_outcome read_filter(const struct security_plan *plan,
 {
     bool *has = filter->entity.has;
     for (int32_t i = 0; i < request->components_count && !security_plan_is_refused(plan); i++) {
-        const struct describe_client_quotas_request_component_data *asked = &request->components[i];
-        enum cluster_entity_type type = find_type(asked->entity_type);
-        if (asked->entity_type.length == 0) {
+        const struct describe_client_quotas_request_component_data *requested =
+            &request->components[i];
+        enum cluster_entity_type type = find_type(requested->entity_type);
+        if (requested->entity_type.length == 0) {
             return security_plan_judge(plan, unknown_type);
         }
         if (type == CLUSTER_ENTITY_TYPES) {
@@ -79,13 +81,13 @@ static struct security_outcome read_filter(const struct security_plan *plan,
         if (has[type]) {
             return security_plan_judge(plan, type_twice);
         }
-        if (asked->match_type < MATCH_EXACT || asked->match_type > MATCH_SPECIFIED ||
-            (asked->match_type == MATCH_EXACT) != (asked->match.length >= 0)) {
+        if (requested->match_type < MATCH_EXACT || requested->match_type > MATCH_SPECIFIED ||
+            (requested->match_type == MATCH_EXACT) != (requested->match.length >= 0)) {
             return security_plan_judge(plan, "Match type 0 needs a name; 1 and 2 take none.");
         }
         has[type] = true;
-        filter->entity.names[type] = asked->match;
-        filter->takes_any_name[type] = asked->match_type == MATCH_SPECIFIED;
+        filter->entity.names[type] = requested->match;
+        filter->takes_any_name[type] = requested->match_type == MATCH_SPECIFIED;
     }
     bool is_mixed =
         has[CLUSTER_ENTITY_IP] && (has[CLUSTER_ENTITY_USER] || has[CLUSTER_ENTITY_CLIENT_ID]);
@@ -130,7 +132,7 @@ static void describe_quota(struct security_plan *plan, const struct cluster_quot
     entry->entity = security_plan_array(plan, CLUSTER_ENTITY_TYPES, sizeof *entry->entity);
     entry->values = security_plan_array(plan, CLUSTER_QUOTA_KEYS, sizeof *entry->values);
     for (size_t i = 0; i < CLUSTER_ENTITY_TYPES; i++) {
-        enum cluster_entity_type type = told_types[i];
+        enum cluster_entity_type type = listed_types[i];
         if (quota->entity.has[type]) {
             entry->entity[entry->entity_count].entity_type =
                 wire_string_from(cluster_entity_type_name(type));
@@ -138,7 +140,7 @@ static void describe_quota(struct security_plan *plan, const struct cluster_quot
         }
     }
     for (size_t i = 0; i < CLUSTER_QUOTA_KEYS; i++) {
-        enum cluster_quota_key key = told_keys[i];
+        enum cluster_quota_key key = listed_keys[i];
         if (quota->values[key] > 0) {
             entry->values[entry->values_count].key = wire_string_from(cluster_quota_key_name(key));
             entry->values[entry->values_count++].value = quota->values[key];
@@ -154,7 +156,7 @@ void cluster_describe_quotas(struct security_plan *plan,
     const struct cluster_quota *quota = NULL;
     size_t count = 0;
     describe_client_quotas_response_init(response);
-    security_plan_answer(response, read_filter(plan, request, &filter));
+    security_plan_set_result(response, read_filter(plan, request, &filter));
     if (response->error_code != WIRE_ERROR_NONE) {
         response->entries_count = -1;
         return;
@@ -170,12 +172,12 @@ void cluster_describe_quotas(struct security_plan *plan,
 
 /* ---- Altering; a returned text says why an entry is invalid ---- */
 
-static const char *read_entity(const struct alter_client_quotas_request_entry_data *asked,
+static const char *read_entity(const struct alter_client_quotas_request_entry_data *requested,
                                struct cluster_entity *entity)
 {
     *entity = (struct cluster_entity){0};
-    for (int32_t i = 0; i < asked->entity_count; i++) {
-        enum cluster_entity_type type = find_type(asked->entity[i].entity_type);
+    for (int32_t i = 0; i < requested->entity_count; i++) {
+        enum cluster_entity_type type = find_type(requested->entity[i].entity_type);
         if (type == CLUSTER_ENTITY_TYPES) {
             return unknown_type;
         }
@@ -183,7 +185,7 @@ static const char *read_entity(const struct alter_client_quotas_request_entry_da
             return type_twice;
         }
         entity->has[type] = true;
-        entity->names[type] = asked->entity[i].entity_name;
+        entity->names[type] = requested->entity[i].entity_name;
     }
     return quota_entity_error(entity);
 }
@@ -215,13 +217,13 @@ static const char *level_error(const struct cluster_metadata *metadata, enum clu
 }
 
 static const char *read_settings(const struct cluster_metadata *metadata,
-                                 const struct alter_client_quotas_request_entry_data *asked,
+                                 const struct alter_client_quotas_request_entry_data *requested,
                                  const struct cluster_entity *entity,
                                  struct quotas_changed_record_change *change)
 {
     bool is_named[CLUSTER_QUOTA_KEYS] = {false};
-    for (int32_t i = 0; i < asked->ops_count; i++) {
-        const struct alter_client_quotas_request_op_data *operation = &asked->ops[i];
+    for (int32_t i = 0; i < requested->ops_count; i++) {
+        const struct alter_client_quotas_request_op_data *operation = &requested->ops[i];
         enum cluster_quota_key key = find_key(operation->key);
         const char *reason = quota_key_error(entity, key);
         if (reason == NULL) {
@@ -284,11 +286,11 @@ static void count_mentions(const struct alter_client_quotas_request *request,
 }
 
 static const char *plan_entry(struct security_plan *plan, const struct quota_table *mentions,
-                              const struct alter_client_quotas_request_entry_data *asked,
+                              const struct alter_client_quotas_request_entry_data *requested,
                               struct quotas_changed_record_change *change)
 {
     struct cluster_entity entity;
-    const char *reason = read_entity(asked, &entity);
+    const char *reason = read_entity(requested, &entity);
     if (reason != NULL) {
         return reason;
     }
@@ -298,7 +300,7 @@ static const char *plan_entry(struct security_plan *plan, const struct quota_tab
     change->parts = security_plan_array(plan, CLUSTER_ENTITY_TYPES, sizeof *change->parts);
     change->parts_count = quota_entity_to_record(&entity, change->parts);
     change->settings = security_plan_array(plan, CLUSTER_QUOTA_KEYS, sizeof *change->settings);
-    return read_settings(plan->metadata, asked, &entity, change);
+    return read_settings(plan->metadata, requested, &entity, change);
 }
 
 static void plan_entries(struct security_plan *plan,
@@ -313,7 +315,7 @@ static void plan_entries(struct security_plan *plan,
     for (int32_t i = 0; i < request->entries_count; i++) {
         struct quotas_changed_record_change change = {0};
         const char *reason = plan_entry(plan, &mentions, &request->entries[i], &change);
-        security_plan_answer(&response->entries[i], security_plan_judge(plan, reason));
+        security_plan_set_result(&response->entries[i], security_plan_judge(plan, reason));
         if (reason == NULL && change.settings_count > 0 && !request->validate_only) {
             record.changes[record.changes_count++] = change;
             note_change(plan, &change);
@@ -326,14 +328,14 @@ static void plan_entries(struct security_plan *plan,
 }
 
 /* Repeats the parts of the entity, valid or not, with the client id first. */
-static void tell_entity(struct security_plan *plan,
-                        const struct alter_client_quotas_request_entry_data *asked,
-                        struct alter_client_quotas_response_entry_data *entry)
+static void repeat_entity(struct security_plan *plan,
+                          const struct alter_client_quotas_request_entry_data *requested,
+                          struct alter_client_quotas_response_entry_data *entry)
 {
-    entry->entity = security_plan_array(plan, asked->entity_count, sizeof *entry->entity);
+    entry->entity = security_plan_array(plan, requested->entity_count, sizeof *entry->entity);
     for (int pass = 0; pass < 2; pass++) {
-        for (int32_t i = 0; i < asked->entity_count; i++) {
-            const struct alter_client_quotas_request_entity_data *part = &asked->entity[i];
+        for (int32_t i = 0; i < requested->entity_count; i++) {
+            const struct alter_client_quotas_request_entity_data *part = &requested->entity[i];
             if ((find_type(part->entity_type) == CLUSTER_ENTITY_CLIENT_ID) == (pass == 0)) {
                 entry->entity[entry->entity_count].entity_type = part->entity_type;
                 entry->entity[entry->entity_count++].entity_name = part->entity_name;
@@ -352,8 +354,8 @@ void cluster_plan_alter_quotas(struct security_plan *plan,
         security_plan_array(plan, request->entries_count, sizeof *response->entries);
     response->entries_count = request->entries_count;
     for (int32_t i = 0; i < request->entries_count; i++) {
-        tell_entity(plan, &request->entries[i], &response->entries[i]);
-        security_plan_answer(&response->entries[i], plan->refusal);
+        repeat_entity(plan, &request->entries[i], &response->entries[i]);
+        security_plan_set_result(&response->entries[i], plan->refusal);
     }
     if (!security_plan_is_refused(plan)) {
         plan_entries(plan, request, response);

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * security_plan.h -- answers the requests for ACLs, SCRAM credentials and quotas from the metadata.
+ * security_plan.h -- serves the requests for ACLs, SCRAM credentials and quotas from the metadata.
  *
  * A plan function fills in the response, and writes one record with all accepted items.  The
  * response is true once this record is applied.  If the commit fails, the caller plans again with a

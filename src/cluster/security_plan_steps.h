@@ -10,11 +10,11 @@
 #include "cluster/security_plan.h"
 
 /* Sets the error code and the message of a response, or of one of its results. */
-#define security_plan_answer(result, outcome)                                                      \
+#define security_plan_set_result(result, outcome)                                                  \
     do {                                                                                           \
-        struct security_outcome answered = (outcome);                                              \
-        (result)->error_code = (int16_t)answered.error;                                            \
-        (result)->error_message = wire_string_from(answered.message);                              \
+        struct security_outcome decided = (outcome);                                               \
+        (result)->error_code = (int16_t)decided.error;                                             \
+        (result)->error_message = wire_string_from(decided.message);                               \
     } while (0)
 
 static inline bool security_plan_is_refused(const struct security_plan *plan)

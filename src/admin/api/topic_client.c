@@ -113,14 +113,14 @@ enum wire_error topic_client_read_call(const struct broker_call *call, struct ar
                                        struct wire_cursor *cursor)
 {
     static const enum wire_error errors[] = {
-        [RELAY_ANSWERED] = WIRE_ERROR_NONE,
+        [RELAY_RESPONDED] = WIRE_ERROR_NONE,
         [RELAY_SILENT] = WIRE_ERROR_REQUEST_TIMED_OUT,
         [RELAY_DOWN] = WIRE_ERROR_LEADER_NOT_AVAILABLE,
         [RELAY_TOO_OLD] = WIRE_ERROR_UNSUPPORTED_VERSION,
         [RELAY_NEEDS_LOGIN] = WIRE_ERROR_SASL_AUTHENTICATION_FAILED,
     };
     arena_init(arena, ARENA_BYTES);
-    if (call->outcome == RELAY_ANSWERED) {
+    if (call->outcome == RELAY_RESPONDED) {
         wire_cursor_init(cursor, call->response->data, call->response->length_bytes, arena);
     }
     return errors[call->outcome];

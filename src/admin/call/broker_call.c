@@ -199,9 +199,9 @@ void broker_calls_run(struct broker *broker, const struct client *client, struct
         calls[i].body = NULL;
         calls[i].response = NULL;
         calls[i].outcome = round->calls[i].outcome;
-        if (calls[i].outcome == RELAY_ANSWERED) {
+        if (calls[i].outcome == RELAY_RESPONDED) {
             calls[i].response = join_splices(&round->calls[i].response);
-            calls[i].outcome = calls[i].response != NULL ? RELAY_ANSWERED : RELAY_SILENT;
+            calls[i].outcome = calls[i].response != NULL ? RELAY_RESPONDED : RELAY_SILENT;
         }
     }
     let_go(round);

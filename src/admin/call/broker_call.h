@@ -17,7 +17,7 @@ struct broker_call {
     int16_t version;
     struct buf *body; /* a reference, which broker_calls_run() takes over */
     enum relay_outcome outcome;
-    struct buf *response; /* the body, with RELAY_ANSWERED, else NULL; the caller releases it */
+    struct buf *response; /* the body, with RELAY_RESPONDED, else NULL; the caller releases it */
 };
 
 /* Runs the calls side by side, and returns when all have ended or wait_ms is over.

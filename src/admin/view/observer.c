@@ -77,7 +77,7 @@ static void survey(const struct observer *observer, struct cluster_view *view, b
     }
     for (size_t i = 0; i < count; i++) {
         struct view_broker *broker = view_broker(view, calls[i].broker_id);
-        if (calls[i].outcome == RELAY_ANSWERED) {
+        if (calls[i].outcome == RELAY_RESPONDED) {
             view_take_survey(view, broker, calls[i].response);
         } else {
             broker->answer = calls[i].outcome == RELAY_TOO_OLD ? ANSWER_TOO_OLD : ANSWER_SILENT;

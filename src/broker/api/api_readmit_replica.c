@@ -12,7 +12,7 @@
  */
 #include "base/assert.h"
 #include "broker/api/api.h"
-#include "broker/controller/controller_upkeep.h"
+#include "broker/controller/controller_maintenance.h"
 #include "broker/controller/membership_step.h"
 #include "broker/route/shard_call.h"
 #include "broker/state/broker_process.h"
@@ -83,7 +83,8 @@ static void readmit(struct broker_shard *shard, const void *data)
 void api_readmit_replica(struct request *request, struct readmit_replica_request *body)
 {
     if (body->group_id == CLUSTER_CONTROLLER_GROUP_ID) {
-        controller_upkeep_note_lost(request->shard->controller_upkeep, request->peer_broker_id);
+        controller_maintenance_note_lost(request->shard->controller_maintenance,
+                                         request->peer_broker_id);
     } else if (body->group_id >= CLUSTER_FIRST_PARTITION_GROUP_ID) {
         const struct readmission readmission = {.group_id = (uint64_t)body->group_id,
                                                 .broker_id = request->peer_broker_id,

@@ -4,7 +4,7 @@
  * broker with its addresses.
  *
  * A broker repeats the request until the metadata shows its registration and the membership in the
- * controller group that comes with it (controller_upkeep.h).
+ * controller group that comes with it (controller_maintenance.h).
  *
  * The controller refuses an unregistered broker that still runs or starts again: its data
  * directory no longer belongs to the cluster.  It also refuses a broker with an older copy of its

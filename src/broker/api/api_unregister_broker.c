@@ -4,7 +4,7 @@
  * removes a broker from the cluster, or cancels the removal.
  *
  * The response leaves when the change is committed.  The controller unregisters the broker later,
- * when all its replicas have moved (controller_upkeep.h).
+ * when all its replicas have moved (controller_maintenance.h).
  *
  * Locality: shard 0 of the controller leader; other brokers respond with NOT_CONTROLLER.
  */

@@ -23,7 +23,7 @@
 
 #define CREATE_TOPICS_VERSION 7
 #define WAIT_MS 2000
-#define TOLD_PAUSE_NS 60000000000ull
+#define LOG_PAUSE_NS 60000000000ull
 
 /* ---- Waiting until they are here ---- */
 
@@ -52,7 +52,7 @@ static void topic_creation_waited(struct delayed_operation *condition, bool in_t
     creation->done(creation);
 }
 
-/* ---- The controller's answer ---- */
+/* ---- The controller's response ---- */
 
 /* Returns NONE for errors after which the topic may still appear soon. */
 static enum wire_error lasting_error(int16_t code)
@@ -69,11 +69,11 @@ static enum wire_error lasting_error(int16_t code)
 }
 
 /* Logs a refusal once a minute: the client gets only an error code, and repeats its request. */
-static void tell_refusal(struct broker_shard *shard,
-                         const struct create_topics_response_creatable_topic_result *result)
+static void log_refusal(struct broker_shard *shard,
+                        const struct create_topics_response_creatable_topic_result *result)
 {
     uint64_t now_ns = io_now_ns(shard->loop);
-    if (shard->creation_logged_ns != 0 && now_ns - shard->creation_logged_ns < TOLD_PAUSE_NS) {
+    if (shard->creation_logged_ns != 0 && now_ns - shard->creation_logged_ns < LOG_PAUSE_NS) {
         return;
     }
     shard->creation_logged_ns = now_ns;
@@ -99,14 +99,14 @@ static void take_error(struct topic_creation *creation,
             creation->errors[i] = lasting_error(result->error_code);
             if (creation->errors[i] != WIRE_ERROR_NONE &&
                 creation->errors[i] != WIRE_ERROR_LEADER_NOT_AVAILABLE) {
-                tell_refusal(creation->shard, result);
+                log_refusal(creation->shard, result);
             }
         }
     }
 }
 
-static void topic_creation_answered(void *context, enum wire_error error,
-                                    struct wire_cursor *cursor)
+static void topic_creation_responded(void *context, enum wire_error error,
+                                     struct wire_cursor *cursor)
 {
     struct topic_creation *creation = context;
     struct create_topics_response response;
@@ -164,5 +164,5 @@ void topic_creation_start(struct topic_creation *creation)
     wire_writer_init(&body, 256);
     create_topics_request_encode(&request, CREATE_TOPICS_VERSION, &body);
     forward_to_controller(creation->shard, CREATE_TOPICS_TYPE, CREATE_TOPICS_VERSION, &body,
-                          WAIT_MS, topic_creation_answered, creation);
+                          WAIT_MS, topic_creation_responded, creation);
 }

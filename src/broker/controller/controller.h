@@ -54,7 +54,7 @@ void controller_start_groups(struct broker_shard *shard, const struct cluster_to
                              uint32_t first_partition, uint64_t deadline_ns,
                              void (*done)(void *context, enum wire_error error), void *context);
 /* Sends StopPartitionRaftGroup (1004) for all partitions of the topic, which is copied.  Calls done
- * when every broker has answered or failed, or with REQUEST_TIMED_OUT at the deadline. */
+ * when every broker has responded or failed, or with REQUEST_TIMED_OUT at the deadline. */
 void controller_stop_groups(struct broker_shard *shard, const struct cluster_topic *topic,
                             uint64_t deadline_ns,
                             void (*done)(void *context, enum wire_error error), void *context);

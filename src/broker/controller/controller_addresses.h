@@ -6,7 +6,7 @@
  * The voters must find each other before they can elect a leader.  Brokers that `controllers` does
  * not name have registered their addresses in the controller log, perhaps behind the last snapshot.
  * After a start nobody knows yet which entries behind the snapshot are committed.  So this code
- * takes their addresses as hints.  A broker that answers there still has to prove its identity
+ * takes their addresses as hints.  A broker that responds there still has to prove its identity
  * (peer_dial.c).
  *
  * Locality: shard 0.

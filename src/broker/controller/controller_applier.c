@@ -161,7 +161,7 @@ static void controller_apply(struct applier *applier, const struct log_entry *en
 
 static void controller_committed(struct applier *applier, uint64_t high_watermark)
 {
-    (void)applier; /* controller_apply() has answered the proposals */
+    (void)applier; /* controller_apply() has completed the proposals */
     (void)high_watermark;
 }
 

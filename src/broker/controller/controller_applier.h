@@ -34,7 +34,7 @@ struct controller {
     bool is_applying;      /* inside controller_apply(): new proposals go to ->deferred */
     struct list deferred;  /* proposed at the end of the turn */
     struct list proposals; /* proposed, ascending by base_offset */
-    struct list refused;   /* answered at the end of the turn */
+    struct list refused;   /* completed at the end of the turn */
     struct io_turn_hook hook;
     struct controller_addresses addresses;
     uint64_t founders_due_ns; /* end of the wait for their profiles; 0: no wait has begun */
@@ -42,7 +42,8 @@ struct controller {
 
 extern const struct applier_type controller_applier_type;
 
-/* Answers all proposals of the list with the error; NONE stands for the error of each proposal. */
+/* Completes all proposals of the list with the error; NONE stands for the error of each proposal.
+ */
 void controller_fail_proposals(struct list *proposals, enum wire_error error);
 
 /* Starts group 1 on this broker as soon as its founders are known.  A founder starts as a voter;

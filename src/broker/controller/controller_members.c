@@ -29,8 +29,8 @@ uint32_t controller_members_voters_wanted(uint32_t broker_count)
     return broker_count >= 3 ? 3 : broker_count;
 }
 
-/* Returns true when most voters answer: of the present ones without this broker (0: all of them),
- * and with one more voter, which answers, if with_another is set. */
+/* Returns true when most voters respond: of the present ones without this broker (0: all of them),
+ * and with one more voter, which responds, if with_another is set. */
 static bool has_majority(const struct replica_group_view *view, uint32_t without, bool with_another)
 {
     uint32_t voters = with_another ? 1 : 0;
@@ -61,7 +61,7 @@ static bool is_promotable(const struct cluster_metadata *metadata,
 }
 
 /* Removes a voter.  A leader that has to go transfers its leadership first.  Returns false when the
- * other voters have no majority that answers, or none that can lead. */
+ * other voters have no majority that responds, or none that can lead. */
 static bool remove_voter(const struct replica_group_view *view, uint32_t broker_id,
                          const struct cluster_metadata *metadata,
                          struct controller_members_step *step)
@@ -158,7 +158,7 @@ static void count(struct census *census, const struct replica_group_view *view,
         break;
     case STAYING_VOTER:
         census->voters++;
-        /* The group rather does without a voter that does not answer. */
+        /* The group rather does without a voter that does not respond. */
         if (member->node_id != view->leader &&
             (census->spare_voter == 0 || census->is_spare_active || !member->is_active)) {
             census->spare_voter = member->node_id;

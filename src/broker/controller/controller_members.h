@@ -8,7 +8,7 @@
  *  - Up to three brokers all vote, of four brokers three, of more brokers five.  Leaving brokers do
  *    not count.  Learners that have the whole log become voters when that leads to an odd number.
  *  - A voter that lost its disk is removed, and comes back as a learner like any other broker.
- *  - No voter is added or removed when the resulting voters would have no majority that answers.
+ *  - No voter is added or removed when the resulting voters would have no majority that responds.
  *
  * Locality: any; pure.
  */

@@ -17,7 +17,7 @@ struct broker_shard;
  */
 bool feature_levels_of_founders(struct broker_shard *shard, int16_t levels[CLUSTER_FEATURES]);
 
-/* Returns the support of the registered brokers and founders that answer now.  The caller frees it
+/* Returns the support of the registered brokers and founders that respond now.  The caller frees it
  * with memory_free(). */
 struct cluster_feature_support *feature_levels_supported(const struct broker_shard *shard,
                                                          size_t *count);

@@ -8,15 +8,15 @@
  * wait for its successor.
  *
  * When another broker becomes the leader, new requests go there at once.  The connection to the
- * former leader stays open for a while, because that broker may still answer the requests that it
- * has.  A leader that lets a request time out is treated as a former one, unless the group's
+ * former leader stays open for a while, because that broker may still respond to the requests that
+ * it has.  A leader that lets a request time out is treated as a former one, unless the group's
  * replica here still hears from it.
  *
  * A broker without a vote in the controller group may miss a change of leader.  So a broker that
  * knows no leader asks the others in turn, and their NOT_CONTROLLER responses name the leader.
  *
- * States of a forward: WAITING -> run here or sent to the leader -> answered or timed out -> back
- * on the shard of its caller.
+ * States of a forward: WAITING -> run here or sent to the leader -> responded to or timed out ->
+ * back on the shard of its caller.
  *
  * Locality: shard 0, except the first and the last step.
  */
@@ -37,8 +37,8 @@
 #include "wire/forward.h"
 
 #define RETRY_NS 50000000ull
-#define ASK_MS 120000 /* longer than clients let a request wait on the leader */
-/* For a former leader: it answers its requests when it hears of its successor. */
+#define RESPONSE_TIMEOUT_MS 120000 /* longer than clients let a request wait on the leader */
+/* For a former leader: it responds to its requests when it hears of its successor. */
 #define FORMER_LEADER_NS 5000000000ull
 
 /* A connection to the leader, or to a former one. */
@@ -57,20 +57,20 @@ struct forwarder {
     struct list links;
     struct forward_link *link; /* gets new requests; NULL: none.  The other links only wait. */
     uint32_t hint;             /* the leader that another broker named; 0: none */
-    /* The last broker that answered that it does not lead; 0: none.  Counts more than the group's
+    /* The last broker that responded that it does not lead; 0: none.  Counts more than the group's
      * replica here, which hears nothing when this broker is no member. */
     uint32_t denied;
-    size_t next_asked;    /* position of the next broker to ask when no leader is known */
-    struct relay *relay;  /* NULL: has stopped */
-    uint32_t client_asks; /* requests of clients that a leader has not answered yet */
-    bool is_paused;       /* requests of clients wait */
+    size_t candidate_position; /* position of the next broker to ask when no leader is known */
+    struct relay *relay;       /* NULL: has stopped */
+    uint32_t client_requests;  /* requests of clients that await the response of a leader */
+    bool is_paused;            /* requests of clients wait */
     bool is_stopping;
 };
 
 struct forward {
     struct shard_message message;
     struct list_node node; /* forwarder->waiting */
-    struct broker_shard *home;
+    struct broker_shard *origin;
     const struct request_configuration *configuration;
     int16_t version;
     struct wire_string client_id; /* borrowed from the client's request */
@@ -89,9 +89,9 @@ struct forward {
 };
 
 /* A forward that was sent to a leader. */
-struct forward_ask {
-    struct forward_link *link; /* open until the ask has ended */
-    struct forward *forward;   /* NULL: timed out and answered */
+struct sent_forward {
+    struct forward_link *link; /* open until the request has ended */
+    struct forward *forward;   /* NULL: timed out and returned */
     struct io_timer timer;     /* ends at the forward's deadline */
 };
 
@@ -109,7 +109,7 @@ static const char *reason_of_failure(const struct forward *forward)
                : "the controller leader did not respond";
 }
 
-static void deliver_home(struct shard *shard, struct shard_message *message)
+static void deliver_to_origin(struct shard *shard, struct shard_message *message)
 {
     (void)shard;
     struct forward *forward = container_of(message, struct forward, message);
@@ -131,13 +131,13 @@ static void deliver_home(struct shard *shard, struct shard_message *message)
 
 /* Called on shard 0.  Does not use the forwarder, which may have been freed while a request ran
  * here. */
-static void go_home(struct forward *forward, enum wire_error error)
+static void return_to_origin(struct forward *forward, enum wire_error error)
 {
-    struct broker_shard *shard = broker_shard_at(forward->home->broker, 0);
+    struct broker_shard *shard = broker_shard_at(forward->origin->broker, 0);
     forward->error = error;
     list_node_init(&forward->message.node);
-    forward->message.deliver = deliver_home;
-    shard_post(shard->shard, broker_shard_id(forward->home), &forward->message);
+    forward->message.deliver = deliver_to_origin;
+    shard_post(shard->shard, broker_shard_id(forward->origin), &forward->message);
 }
 
 /* ---- Running a request on this broker ---- */
@@ -152,7 +152,7 @@ static void ran_here(void *context, struct wire_writer *body, const char *reason
     } else {
         forward->drop_reason = reason;
     }
-    go_home(forward, body != NULL ? WIRE_ERROR_NONE : WIRE_ERROR_INVALID_REQUEST);
+    return_to_origin(forward, body != NULL ? WIRE_ERROR_NONE : WIRE_ERROR_INVALID_REQUEST);
 }
 
 static void run_here(struct forwarder *forwarder, struct forward *forward)
@@ -177,7 +177,7 @@ static void run_here(struct forwarder *forwarder, struct forward *forward)
 static void give_up(struct forwarder *forwarder, struct forward *forward, enum wire_error error)
 {
     if (forward->client.is_broker) {
-        go_home(forward, error);
+        return_to_origin(forward, error);
     } else {
         run_here(forwarder, forward);
     }
@@ -219,7 +219,7 @@ static void free_if_stopped(struct forwarder *forwarder)
     if (!forwarder->is_stopping || !list_is_empty(&forwarder->links)) {
         return;
     }
-    /* Requests that the closing connections had not sent wait again: answer them as well. */
+    /* Requests that the closing connections had not sent wait again: end them as well. */
     io_timer_stop(forwarder->shard->loop, &forwarder->retry);
     try_waiting(forwarder);
     if (forwarder->relay == NULL) {
@@ -255,52 +255,52 @@ static void take_denial(struct forwarder *forwarder, uint32_t from,
     }
 }
 
-static void take_answer(struct forwarder *forwarder, struct forward *forward,
-                        const struct forward_response *response)
+static void take_response(struct forwarder *forwarder, struct forward *forward,
+                          const struct forward_response *response)
 {
     if (response->error_code != WIRE_ERROR_NONE || response->body.length < 0) {
-        go_home(forward, (enum wire_error)response->error_code);
+        return_to_origin(forward, (enum wire_error)response->error_code);
         return;
     }
     forwarder->denied = 0;
     wire_writer_init(&forward->response, (size_t)response->body.length);
     wire_write_raw(&forward->response, response->body.data, (size_t)response->body.length);
     forward->response.throttle_end = response->throttle_end;
-    go_home(forward, WIRE_ERROR_NONE);
+    return_to_origin(forward, WIRE_ERROR_NONE);
 }
 
-static void leader_answered(void *context, struct wire_cursor *cursor, bool was_sent,
-                            const char *reason)
+static void leader_responded(void *context, struct wire_cursor *cursor, bool was_sent,
+                             const char *reason)
 {
     (void)reason;
-    struct forward_ask *ask = context;
-    struct forwarder *forwarder = ask->link->forwarder;
-    struct forward *forward = ask->forward;
-    uint32_t from = ask->link->broker_id;
-    io_timer_stop(forwarder->shard->loop, &ask->timer);
-    memory_free(ask);
+    struct sent_forward *sent = context;
+    struct forwarder *forwarder = sent->link->forwarder;
+    struct forward *forward = sent->forward;
+    uint32_t from = sent->link->broker_id;
+    io_timer_stop(forwarder->shard->loop, &sent->timer);
+    memory_free(sent);
     if (forward == NULL) {
         return;
     }
-    forwarder->client_asks -= forward->client.is_broker ? 0 : 1;
+    forwarder->client_requests -= forward->client.is_broker ? 0 : 1;
     struct forward_response response;
     if (cursor == NULL && !was_sent) {
         wait_for_leader(forwarder, forward);
     } else if (cursor == NULL || !forward_response_decode(&response, 0, cursor) ||
                !wire_expect_end(cursor)) {
-        go_home(forward, WIRE_ERROR_NETWORK_EXCEPTION);
+        return_to_origin(forward, WIRE_ERROR_NETWORK_EXCEPTION);
     } else if (response.error_code == WIRE_ERROR_NOT_CONTROLLER) {
         take_denial(forwarder, from, &response);
         wait_for_leader(forwarder, forward);
     } else if (response.error_code == WIRE_ERROR_UNSUPPORTED_VERSION) {
         give_up(forwarder, forward, WIRE_ERROR_UNSUPPORTED_VERSION); /* queued before the hello */
     } else {
-        take_answer(forwarder, forward, &response);
+        take_response(forwarder, forward, &response);
     }
 }
 
 /* Sends nothing more over the link.  If its broker never accepted the connection, the requests come
- * back before the next turn.  Otherwise the broker may have run them and has a while to answer. */
+ * back before the next turn.  Otherwise the broker may have run them and has a while to respond. */
 static void leave_link(struct forwarder *forwarder, struct forward_link *link)
 {
     link->is_left = true;
@@ -313,17 +313,17 @@ static void leave_link(struct forwarder *forwarder, struct forward_link *link)
     }
 }
 
-/* Answers the caller, although the leader may run the request, and drops a late response.  A leader
- * that hangs gets a successor.  A broker that is no member of the group hears of the successor only
- * from other brokers, so it leaves the link and asks them. */
-static void ask_timed_out(struct io_timer *timer)
+/* Notifies the caller, although the leader may run the request, and drops a late response.  A
+ * leader that hangs gets a successor.  A broker that is no member of the group hears of the
+ * successor only from other brokers, so it leaves the link and asks them. */
+static void sent_timed_out(struct io_timer *timer)
 {
-    struct forward_ask *ask = container_of(timer, struct forward_ask, timer);
-    struct forward_link *link = ask->link;
+    struct sent_forward *sent = container_of(timer, struct sent_forward, timer);
+    struct forward_link *link = sent->link;
     struct forwarder *forwarder = link->forwarder;
-    struct forward *forward = ask->forward;
-    ask->forward = NULL;
-    go_home(forward, WIRE_ERROR_REQUEST_TIMED_OUT);
+    struct forward *forward = sent->forward;
+    sent->forward = NULL;
+    return_to_origin(forward, WIRE_ERROR_REQUEST_TIMED_OUT);
     if (!link->is_left && controller_leader(forwarder->shard) != link->broker_id) {
         forwarder->hint = forwarder->hint == link->broker_id ? 0 : forwarder->hint;
         leave_link(forwarder, link);
@@ -331,12 +331,12 @@ static void ask_timed_out(struct io_timer *timer)
 }
 
 /* Returns each configured controller and each registered broker in turn. */
-static uint32_t next_to_ask(struct forwarder *forwarder)
+static uint32_t next_candidate(struct forwarder *forwarder)
 {
     const struct broker_shard *shard = forwarder->shard;
     size_t configured = shard->config->controller_count;
     size_t position =
-        forwarder->next_asked++ % (configured + cluster_broker_count(shard->metadata));
+        forwarder->candidate_position++ % (configured + cluster_broker_count(shard->metadata));
     if (position < configured) {
         return shard->config->controllers[position].id;
     }
@@ -357,7 +357,7 @@ static uint32_t choose_leader(struct forwarder *forwarder)
     }
     /* A new leader denies until it is ready, and no news follows that would call a request back
      * from a dead broker. */
-    uint32_t guess = next_to_ask(forwarder);
+    uint32_t guess = next_candidate(forwarder);
     bool is_silent = guess != shard->broker_id && !peer_link_responds(shard->links, guess);
     return leader != 0 && is_silent ? leader : guess;
 }
@@ -379,7 +379,7 @@ static bool link_to(struct forwarder *forwarder, uint32_t leader)
         .broker_id = leader,
         .host = host,
         .port = port,
-        .timeout_ms = ASK_MS,
+        .timeout_ms = RESPONSE_TIMEOUT_MS,
         .on_closed = link_closed,
         .context = link,
     };
@@ -395,7 +395,7 @@ static bool link_to(struct forwarder *forwarder, uint32_t leader)
     return true;
 }
 
-static void ask_leader(struct forwarder *forwarder, struct forward *forward)
+static void send_to_leader(struct forwarder *forwarder, struct forward *forward)
 {
     struct forward_request request;
     forward_request_init(&request);
@@ -409,16 +409,16 @@ static void ask_leader(struct forwarder *forwarder, struct forward *forward)
     struct wire_writer writer;
     peer_client_begin(&writer, FORWARD_TYPE);
     forward_request_encode(&request, 0, &writer);
-    struct forward_ask *ask = memory_allocate_zeroed(sizeof *ask);
-    ask->link = forwarder->link;
-    ask->forward = forward;
-    io_timer_init(&ask->timer, ask_timed_out);
+    struct sent_forward *sent = memory_allocate_zeroed(sizeof *sent);
+    sent->link = forwarder->link;
+    sent->forward = forward;
+    io_timer_init(&sent->timer, sent_timed_out);
     if (forward->client.is_broker) {
-        io_timer_start(forwarder->shard->loop, &ask->timer, forward->deadline_ns);
+        io_timer_start(forwarder->shard->loop, &sent->timer, forward->deadline_ns);
     } else {
-        forwarder->client_asks++;
+        forwarder->client_requests++;
     }
-    peer_client_send(forwarder->link->client, &writer, leader_answered, ask);
+    peer_client_send(forwarder->link->client, &writer, leader_responded, sent);
 }
 
 static void forward_try(struct forwarder *forwarder, struct forward *forward)
@@ -440,7 +440,7 @@ static void forward_try(struct forwarder *forwarder, struct forward *forward)
                                  forward->version)) {
         give_up(forwarder, forward, WIRE_ERROR_UNSUPPORTED_VERSION);
     } else {
-        ask_leader(forwarder, forward);
+        send_to_leader(forwarder, forward);
     }
 }
 
@@ -451,7 +451,7 @@ static void deliver_out(struct shard *shard, struct shard_message *message)
     struct broker_shard *state = shard_owner(shard);
     struct forward *forward = container_of(message, struct forward, message);
     if (state->forwarder == NULL) {
-        go_home(forward, WIRE_ERROR_NOT_CONTROLLER);
+        return_to_origin(forward, WIRE_ERROR_NOT_CONTROLLER);
         return;
     }
     forward_try(state->forwarder, forward);
@@ -461,7 +461,7 @@ static struct forward *forward_new(struct broker_shard *shard, int16_t type, int
                                    struct buf_slice body, uint32_t timeout_ms)
 {
     struct forward *forward = memory_allocate_zeroed(sizeof *forward);
-    forward->home = shard;
+    forward->origin = shard;
     forward->configuration = shard->hooks->find_request(type);
     require(forward->configuration != NULL);
     forward->version = version;
@@ -553,7 +553,7 @@ void forwarder_pause(struct forwarder *forwarder, bool is_paused)
 
 bool forwarder_awaits_leader(const struct forwarder *forwarder)
 {
-    return forwarder->client_asks > 0;
+    return forwarder->client_requests > 0;
 }
 
 static void relay_stopped(void *context)

@@ -35,7 +35,7 @@ struct relay *forwarder_relay(const struct forwarder *forwarder);
 void forwarder_wake(struct forwarder *forwarder);
 /* Sends no request of a client to a leader during the pause. */
 void forwarder_pause(struct forwarder *forwarder, bool is_paused);
-/* Returns true while a leader has a request of a client and has not answered. */
+/* Returns true while a leader has a request of a client and has not responded. */
 bool forwarder_awaits_leader(const struct forwarder *forwarder);
 
 /* Gets NONE and a cursor without an arena over the response's body, which is borrowed.  The cursor
@@ -50,9 +50,10 @@ void forward_to_controller(struct broker_shard *shard, int16_t type, int16_t ver
                            void *context);
 
 /* Forwards a client's metadata write, with two differences to the above.  Without a leader that
- * serves it, the request is run here, so that its own handler answers NOT_CONTROLLER in the form of
- * this request. And the timeout only limits the search for a leader, because the request has a
- * timeout of its own.  done takes over the response.  Without one it gets NULL and the reason. */
+ * serves it, the request is run here, so that its own handler responds with NOT_CONTROLLER in the
+ * form of this request. And the timeout only limits the search for a leader, because the request
+ * has a timeout of its own.  done takes over the response.  Without one it gets NULL and the
+ * reason. */
 void forward_request(struct request *request, uint32_t timeout_ms,
                      void (*done)(struct request *request, struct wire_writer *response,
                                   const char *reason));

@@ -21,16 +21,16 @@
 #include <string.h>
 
 #define ROUND_NS 200000000ull /* between two rounds of requests */
-#define ASK_NS 3000000000ull
-#define ANSWER_ARENA_BYTES 4096
+#define RESPONSE_TIMEOUT_NS 3000000000ull
+#define RESPONSE_ARENA_BYTES 4096
 #define ROUNDS_A_LINE 50 /* between two log lines about missing controllers */
 
 /* Another configured controller. */
 struct founding_peer {
     struct founding *founding;
-    struct founding_answer answer;
-    bool is_asking;
-    struct peer_client *client; /* Invariant: NULL unless is_asking */
+    struct founding_response last;
+    bool is_pending;
+    struct peer_client *client; /* Invariant: NULL unless is_pending */
     char reason[160];           /* of the last request that got no response */
 };
 
@@ -52,15 +52,15 @@ struct founding {
 /* ---- The rule ---- */
 
 uint32_t founding_decide(uint32_t own_id, const struct uuid *own_directory_id,
-                         const struct founding_answer *others, uint32_t other_count,
+                         const struct founding_response *others, uint32_t other_count,
                          struct data_directory_founder *founders)
 {
     uint32_t count = 0;
     require(other_count < DATA_DIRECTORY_FOUNDERS_MAX);
     founders[count++] = (struct data_directory_founder){own_id, *own_directory_id};
     for (uint32_t i = 0; i < other_count; i++) {
-        const struct founding_answer *other = &others[i];
-        if (other->broker_id < own_id || !other->has_answered || !other->is_agreed) {
+        const struct founding_response *other = &others[i];
+        if (other->broker_id < own_id || !other->has_responded || !other->is_agreed) {
             return 0;
         }
         uint32_t at = count++;
@@ -135,10 +135,10 @@ static void keep(struct founding *founding, const struct data_directory_founder 
 
 static void found(struct founding *founding)
 {
-    struct founding_answer others[DATA_DIRECTORY_FOUNDERS_MAX];
+    struct founding_response others[DATA_DIRECTORY_FOUNDERS_MAX];
     struct data_directory_founder founders[DATA_DIRECTORY_FOUNDERS_MAX];
     for (uint32_t i = 0; i < founding->peer_count; i++) {
-        others[i] = founding->peers[i].answer;
+        others[i] = founding->peers[i].last;
     }
     const struct broker_shard *shard = founding->shard;
     uint32_t count = founding->is_candidate
@@ -188,16 +188,16 @@ static bool take_founders(struct founding *founding, const struct find_founders_
     return true;
 }
 
-static void take_answer(struct founding_peer *peer, struct wire_cursor *cursor)
+static void take_response(struct founding_peer *peer, struct wire_cursor *cursor)
 {
     struct founding *founding = peer->founding;
-    struct founding_answer *answer = &peer->answer;
+    struct founding_response *last = &peer->last;
     struct find_founders_response response;
     if (!find_founders_response_decode(&response, 0, cursor) || !wire_expect_end(cursor)) {
         trace_warn("broker %" PRIu32
                    " sent a FindFounders response that cannot be decoded: install the "
                    "same build on all brokers",
-                   answer->broker_id);
+                   last->broker_id);
         return;
     }
     if (response.founders_count > 0) {
@@ -205,66 +205,66 @@ static void take_answer(struct founding_peer *peer, struct wire_cursor *cursor)
             trace_warn("broker %" PRIu32
                        " sent an invalid list of founders: install the same build on all "
                        "brokers",
-                       answer->broker_id);
+                       last->broker_id);
         }
         return;
     }
-    answer->has_answered = true;
-    answer->directory_id = response.directory_id;
-    answer->is_agreed =
+    last->has_responded = true;
+    last->directory_id = response.directory_id;
+    last->is_agreed =
         is_own_list(founding->shard->config, response.controllers, response.controllers_count);
     found(founding);
 }
 
-static void answered(void *context, struct wire_cursor *cursor, bool was_sent, const char *reason)
+static void responded(void *context, struct wire_cursor *cursor, bool was_sent, const char *reason)
 {
     struct founding_peer *peer = context;
     (void)was_sent;
-    peer->answer.has_answered = false;
+    peer->last.has_responded = false;
     if (cursor == NULL) {
         trace_debug("broker %" PRIu32 " cannot be asked who founded the controller group: %s",
-                    peer->answer.broker_id, reason);
+                    peer->last.broker_id, reason);
         snprintf(peer->reason, sizeof peer->reason, "%s", reason);
         return;
     }
     struct arena arena;
-    arena_init(&arena, ANSWER_ARENA_BYTES);
+    arena_init(&arena, RESPONSE_ARENA_BYTES);
     cursor->arena = &arena;
-    take_answer(peer, cursor);
+    take_response(peer, cursor);
     arena_free(&arena);
 }
 
 static void client_closed(void *context)
 {
     struct founding_peer *peer = context;
-    peer->is_asking = false;
+    peer->is_pending = false;
     peer->client = NULL;
 }
 
-static void ask(struct founding_peer *peer)
+static void send_request(struct founding_peer *peer)
 {
     struct broker_shard *shard = peer->founding->shard;
     char host[CLUSTER_HOST_BYTES_MAX + 1];
     uint16_t port = 0;
-    if (!peer_address_find(shard, peer->answer.broker_id, host, &port)) {
+    if (!peer_address_find(shard, peer->last.broker_id, host, &port)) {
         return;
     }
     struct peer_client_options options = {
-        .broker_id = peer->answer.broker_id,
+        .broker_id = peer->last.broker_id,
         .host = host,
         .port = port,
-        .deadline_ns = io_now_ns(shard->loop) + ASK_NS,
+        .deadline_ns = io_now_ns(shard->loop) + RESPONSE_TIMEOUT_NS,
         .on_closed = client_closed,
         .context = peer,
     };
     struct find_founders_request request;
     struct wire_writer writer;
-    peer->is_asking = true;
+    peer->is_pending = true;
     peer->client = peer_client_open(shard, &options);
     find_founders_request_init(&request);
     peer_client_begin(&writer, FIND_FOUNDERS_TYPE);
     find_founders_request_encode(&request, 0, &writer);
-    peer_client_send(peer->client, &writer, answered, peer);
+    peer_client_send(peer->client, &writer, responded, peer);
     peer_client_close_when_idle(peer->client);
 }
 
@@ -280,15 +280,15 @@ static void report_waiting(const struct founding *founding)
 {
     for (uint32_t i = 0; i < founding->peer_count; i++) {
         const struct founding_peer *peer = &founding->peers[i];
-        const struct founding_answer *answer = &peer->answer;
-        if (!answer->has_answered) {
+        const struct founding_response *last = &peer->last;
+        if (!last->has_responded) {
             trace_warn(
                 "The controller group is not known yet: broker %" PRIu32 " does not answer: %s%s",
-                answer->broker_id, peer->reason, hung_up(peer->reason) ? "; its log says why" : "");
-        } else if (!answer->is_agreed) {
+                last->broker_id, peer->reason, hung_up(peer->reason) ? "; its log says why" : "");
+        } else if (!last->is_agreed) {
             trace_warn("The controller group is not known yet: broker %" PRIu32
                        " has other controllers in its config than this one",
-                       answer->broker_id);
+                       last->broker_id);
         }
     }
 }
@@ -300,8 +300,8 @@ static void round_due(struct io_timer *timer)
         report_waiting(founding);
     }
     for (uint32_t i = 0; i < founding->peer_count; i++) {
-        if (!founding->peers[i].is_asking) {
-            ask(&founding->peers[i]);
+        if (!founding->peers[i].is_pending) {
+            send_request(&founding->peers[i]);
         }
     }
     io_timer_start(founding->shard->loop, timer, io_now_ns(founding->shard->loop) + ROUND_NS);
@@ -324,7 +324,7 @@ static void founding_new(struct broker_shard *shard)
         }
         struct founding_peer *peer = &founding->peers[founding->peer_count++];
         peer->founding = founding;
-        peer->answer.broker_id = config->controllers[i].id;
+        peer->last.broker_id = config->controllers[i].id;
         snprintf(peer->reason, sizeof peer->reason, "no connection yet");
     }
     memcpy(founding->founders, directory->founders, sizeof founding->founders);
@@ -363,7 +363,7 @@ static bool founding_is_idle(const struct broker_shard *shard)
 {
     const struct founding *founding = shard->founding;
     for (uint32_t i = 0; i < founding->peer_count; i++) {
-        if (founding->peers[i].is_asking) {
+        if (founding->peers[i].is_pending) {
             return false;
         }
     }

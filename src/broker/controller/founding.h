@@ -8,8 +8,8 @@
  * both.  So the list of founders names each broker together with the id of its data directory:
  *
  *  - Only the configured controller with the lowest id makes the list.  This broker does so when
- *    all other configured controllers have answered that they know none, and stores the list before
- * it tells the others.
+ *    all other configured controllers have responded that they know none, and stores the list
+ *    before it tells the others.
  *  - Every other broker asks until a controller has the list, and stores it.
  *  - A broker that is in the list with its present directory founds the group as a voter.  Any
  * other broker joins the group as a learner, and the leader decides on its vote
@@ -47,17 +47,17 @@ bool founding_is_founder(const struct founding *founding);
 /* ---- The rule ---- */
 
 /* The response of another configured controller. */
-struct founding_answer {
+struct founding_response {
     uint32_t broker_id;
-    bool has_answered; /* it knows no founders */
-    bool is_agreed;    /* its config names the same controllers */
+    bool has_responded; /* it knows no founders */
+    bool is_agreed;     /* its config names the same controllers */
     struct uuid directory_id;
 };
 
 /* Makes the list of founders if own_id may do so.  others are all other configured controllers.
  * Returns the number of founders, or 0. */
 uint32_t founding_decide(uint32_t own_id, const struct uuid *own_directory_id,
-                         const struct founding_answer *others, uint32_t other_count,
+                         const struct founding_response *others, uint32_t other_count,
                          struct data_directory_founder *founders);
 
 #endif

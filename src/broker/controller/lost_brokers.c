@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * lost_brokers.c -- see lost_brokers.h.  Reads the operator's file, applies it to every group of
- * this broker, and writes the answer.
+ * this broker, and writes the result.
  *
  * Locality: shard 0, except count_groups(), which runs on each shard.
  */
@@ -31,13 +31,13 @@
 #define ORDER_NS (120 * LOOK_NS)
 /* How long the other brokers are told again, because some may be starting.  Must end before a
  * recovered group can have added new members. */
-#define TELL_OTHERS_NS (4 * LOOK_NS)
+#define NOTIFY_OTHERS_NS (4 * LOOK_NS)
 /* Time for a leader to notice brokers that stopped before the order. */
 #define TRIAL_NS (5 * LOOK_NS)
-#define TELL_MS 5000
+#define GIVE_UP_TIMEOUT_MS 5000
 #define PATH_BYTES_MAX 4096
 
-/* ---- Writing the answer ---- */
+/* ---- Writing the result ---- */
 
 struct file_work {
     struct io_work work;
@@ -73,22 +73,22 @@ static int path_of(char path[PATH_BYTES_MAX], const char *directory, const char 
     return length > 0 && length < PATH_BYTES_MAX ? 0 : -ENAMETOOLONG;
 }
 
-static void write_answer_run(struct io_work *work)
+static void write_result_run(struct io_work *work)
 {
     struct file_work *file = container_of(work, struct file_work, work);
     char path[PATH_BYTES_MAX];
-    file->result = path_of(path, file->data_directory, LOST_BROKERS_ANSWER_FILE);
+    file->result = path_of(path, file->data_directory, LOST_BROKERS_RESULT_FILE);
     if (file->result == 0) {
         file->result = io_path_replace(path, file->text, file->length);
     }
 }
 
-static void write_answer_done(struct io_work *work)
+static void write_result_done(struct io_work *work)
 {
     struct file_work *file = container_of(work, struct file_work, work);
     file->lost->works--;
     if (file->result != 0) {
-        trace_warn("%s/%s cannot be written: %s", file->data_directory, LOST_BROKERS_ANSWER_FILE,
+        trace_warn("%s/%s cannot be written: %s", file->data_directory, LOST_BROKERS_RESULT_FILE,
                    strerror(-file->result));
     }
     memory_free(file);
@@ -117,10 +117,10 @@ static uint32_t count_refusable(const struct lost_brokers *lost)
     return count;
 }
 
-static void answer(struct lost_brokers *lost)
+static void write_result(struct lost_brokers *lost)
 {
     const struct lost_brokers_census *census = &lost->census;
-    struct file_work *file = file_work_new(lost, write_answer_run, write_answer_done);
+    struct file_work *file = file_work_new(lost, write_result_run, write_result_done);
     const struct {
         const char *name;
         uint32_t value;
@@ -133,7 +133,7 @@ static void answer(struct lost_brokers *lost)
         {"recovering", census->recovering},
         {"leaderless", census->leaderless},
         {"refusable", count_refusable(lost)},
-        {"refused", lost->is_told_controller},
+        {"refused", lost->is_given_up},
         {"gone", census->gone},
     };
     for (size_t i = 0; i < sizeof lines / sizeof lines[0]; i++) {
@@ -233,7 +233,7 @@ static void post_to_shards(struct broker_shard *shard, struct lost_brokers *lost
     }
 }
 
-static void ask_shards(struct lost_brokers *lost, bool is_watch)
+static void count_on_shards(struct lost_brokers *lost, bool is_watch)
 {
     lost->counted = (struct lost_brokers_census){0};
     lost->shards_awaited = lost->shard->broker->shard_count;
@@ -246,7 +246,7 @@ void lost_brokers_follow(struct broker_shard *shard, const struct lost_brokers_o
 }
 
 /* Tells all connected brokers.  A broker that serves only version 0 gets no order of version 1. */
-static void tell_others(struct lost_brokers *lost)
+static void notify_others(struct lost_brokers *lost)
 {
     struct recover_groups_request request;
     recover_groups_request_init(&request);
@@ -263,19 +263,19 @@ static void tell_others(struct lost_brokers *lost)
 
 /* ---- The controller ---- */
 
-static void controller_answered(void *context, enum wire_error error, struct wire_cursor *cursor)
+static void controller_responded(void *context, enum wire_error error, struct wire_cursor *cursor)
 {
     struct lost_brokers *lost = context;
     struct give_up_directories_response message;
-    lost->is_telling_controller = false;
+    lost->is_giving_up = false;
     if (error == WIRE_ERROR_NONE) {
-        lost->is_told_controller = give_up_directories_response_decode(&message, 0, cursor) &&
-                                   message.error_code == WIRE_ERROR_NONE;
-        lost->census.gone = lost->is_told_controller ? (uint32_t)message.partitions_gone : 0;
+        lost->is_given_up = give_up_directories_response_decode(&message, 0, cursor) &&
+                            message.error_code == WIRE_ERROR_NONE;
+        lost->census.gone = lost->is_given_up ? (uint32_t)message.partitions_gone : 0;
     }
 }
 
-static void tell_controller(struct lost_brokers *lost)
+static void send_give_up(struct lost_brokers *lost)
 {
     struct give_up_directories_request request;
     struct wire_writer body;
@@ -284,9 +284,9 @@ static void tell_controller(struct lost_brokers *lost)
     request.broker_ids_count = (int32_t)lost->order.count;
     wire_writer_init(&body, 64);
     give_up_directories_request_encode(&request, 0, &body);
-    lost->is_telling_controller = true;
-    forward_to_controller(lost->shard, GIVE_UP_DIRECTORIES_TYPE, 0, &body, TELL_MS,
-                          controller_answered, lost);
+    lost->is_giving_up = true;
+    forward_to_controller(lost->shard, GIVE_UP_DIRECTORIES_TYPE, 0, &body, GIVE_UP_TIMEOUT_MS,
+                          controller_responded, lost);
 }
 
 /* ---- The order ---- */
@@ -297,11 +297,11 @@ static void take_count(struct lost_brokers *lost, bool is_watch)
     /* A copy that cannot compare logs waits for a leader without recovering. */
     bool waits =
         lost->census.recovering > 0 || (lost->order.is_from_newest && lost->census.leaderless > 0);
-    bool is_recovered = is_watch && !waits && lost->is_told_controller &&
-                        given_up_keeper_is_up_to_date(&lost->keeper);
+    bool is_recovered =
+        is_watch && !waits && lost->is_given_up && given_up_keeper_is_up_to_date(&lost->keeper);
     bool is_done = lost->order.is_trial ? lost->census.led == 0 : is_recovered;
     if (is_done || now_ns >= lost->deadline_ns) {
-        answer(lost);
+        write_result(lost);
     }
 }
 
@@ -310,7 +310,7 @@ static void begin(struct lost_brokers *lost, const struct lost_brokers_order *or
     char ids[LOST_BROKERS_TEXT_BYTES];
     lost->order = *order;
     lost->has_order = true;
-    lost->is_told_controller = false;
+    lost->is_given_up = false;
     lost->deadline_ns = io_now_ns(lost->shard->loop) + (order->is_trial ? TRIAL_NS : ORDER_NS);
     if (!order->is_trial && order->is_from_newest) {
         trace_warn("An operator has ordered that groups without a voting majority continue from "
@@ -322,7 +322,7 @@ static void begin(struct lost_brokers *lost, const struct lost_brokers_order *or
             "the replicas that are left",
             lost_brokers_text(order, ids));
     }
-    ask_shards(lost, false);
+    count_on_shards(lost, false);
 }
 
 static void read_order_run(struct io_work *work)
@@ -375,28 +375,28 @@ void lost_brokers_pass(struct lost_brokers *lost)
     }
     lost->look_again_ns = now_ns + LOOK_NS;
     if (!lost->has_started) {
-        ask_shards(lost, true);
+        count_on_shards(lost, true);
     } else if (!lost->has_order) {
         submit(file_work_new(lost, read_order_run, read_order_done));
     } else if (lost->order.is_trial) {
-        ask_shards(lost, false);
+        count_on_shards(lost, false);
     } else {
         if (lost->order.is_from_newest) {
             /* Every copy needs this order at the same time, and it spares a voting majority. */
             lost_brokers_follow(lost->shard, &lost->order);
-            tell_others(lost);
-        } else if (now_ns < lost->deadline_ns - ORDER_NS + TELL_OTHERS_NS) {
-            tell_others(lost);
+            notify_others(lost);
+        } else if (now_ns < lost->deadline_ns - ORDER_NS + NOTIFY_OTHERS_NS) {
+            notify_others(lost);
         }
-        if (!lost->is_told_controller && !lost->is_telling_controller) {
-            tell_controller(lost);
+        if (!lost->is_given_up && !lost->is_giving_up) {
+            send_give_up(lost);
         }
-        ask_shards(lost, true);
+        count_on_shards(lost, true);
     }
 }
 
 bool lost_brokers_is_idle(const struct lost_brokers *lost)
 {
     return given_up_keeper_is_idle(&lost->keeper) && lost->works == 0 &&
-           lost->shards_awaited == 0 && !lost->is_telling_controller;
+           lost->shards_awaited == 0 && !lost->is_giving_up;
 }

@@ -29,7 +29,7 @@
 
 struct broker_shard;
 
-/* Counts the groups of this broker by how an order concerns them.  The answer has a line for each.
+/* Counts the groups of this broker by how an order concerns them.  The result has a line for each.
  */
 struct lost_brokers_census {
     uint32_t recoverable; /* lost their majority and continue with the replicas left */
@@ -48,14 +48,14 @@ struct lost_brokers_census {
 struct lost_brokers {
     struct broker_shard *shard;
     struct lost_brokers_order order;
-    struct lost_brokers_census census;  /* of the answer */
-    struct lost_brokers_census counted; /* sum over the shards that have answered */
+    struct lost_brokers_census census;  /* of the result */
+    struct lost_brokers_census counted; /* sum over the shards that have responded */
     uint32_t shards_awaited;
     uint32_t works;   /* files being read or written */
     bool has_started; /* all groups of this broker have started */
     bool has_order;
-    bool is_told_controller; /* the controller has given the directories up */
-    bool is_telling_controller;
+    bool is_given_up; /* the controller has given the directories up */
+    bool is_giving_up;
     uint64_t look_again_ns;
     uint64_t deadline_ns; /* of the order */
     struct given_up_keeper keeper;

@@ -2,7 +2,7 @@
  *
  * lost_brokers_order.h -- defines the file by which an operator declares brokers lost.
  *
- * `flotilla cluster recover` writes the file into the data directory of a broker, which answers
+ * `flotilla cluster recover` writes the file into the data directory of a broker, which responds
  * with a second file (lost_brokers.h).
  *
  * Locality: any; pure.
@@ -15,14 +15,14 @@
 #include <stdint.h>
 
 #define LOST_BROKERS_MAX 64
-/* In the data directory: the order, and the broker's answer. */
+/* In the data directory: the order, and the broker's result. */
 #define LOST_BROKERS_ORDER_FILE "lost-brokers"
-#define LOST_BROKERS_ANSWER_FILE "lost-brokers.answer"
+#define LOST_BROKERS_RESULT_FILE "lost-brokers.answer"
 #define LOST_BROKERS_FILE_BYTES_MAX 4096
 
 #define LOST_BROKERS_TEXT_BYTES (LOST_BROKERS_MAX * 11)
 
-/* The text is "recover 2,3", or "try 2,3" for an answer without any change.  "recover newest 2,3"
+/* The text is "recover 2,3", or "try 2,3" for a result without any change.  "recover newest 2,3"
  * and "recover newest" let copies without a vote count too. */
 struct lost_brokers_order {
     bool is_trial;

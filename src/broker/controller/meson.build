@@ -5,7 +5,7 @@ broker_sources += files(
   'controller_addresses.c',
   'controller_applier.c',
   'controller_members.c',
-  'controller_upkeep.c',
+  'controller_maintenance.c',
   'feature_levels.c',
   'first_admin.c',
   'first_metadata.c',

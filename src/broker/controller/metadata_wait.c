@@ -20,11 +20,11 @@
 struct metadata_waits {
     struct broker_shard *shard;
     struct list waiting; /* struct metadata_wait */
-    int64_t last_ask;
+    int64_t last_wait_id;
 };
 
 /* A question, from another broker or this one, whether an index is applied here. */
-struct metadata_ask {
+struct metadata_query {
     struct delayed_operation condition;
     struct shard_message message;
     struct metadata_waits *waits;
@@ -35,7 +35,7 @@ static void metadata_waits_new(struct broker_shard *shard)
 {
     struct metadata_waits *waits = memory_allocate_zeroed(sizeof *waits);
     waits->shard = shard;
-    waits->last_ask =
+    waits->last_wait_id =
         (int64_t)(io_random(shard->loop) >> 2); /* differs from the numbers of an earlier process */
     list_init(&waits->waiting);
     shard->metadata_waits = waits;
@@ -47,26 +47,26 @@ static void metadata_waits_free(struct broker_shard *shard)
     memory_free(shard->metadata_waits);
 }
 
-static bool send(struct broker_shard *shard, uint32_t to, int64_t ask, uint64_t index,
+static bool send(struct broker_shard *shard, uint32_t to, int64_t wait_id, uint64_t index,
                  bool is_applied)
 {
     struct await_metadata_request request;
     await_metadata_request_init(&request);
-    request.ask = ask;
+    request.ask = wait_id;
     request.index = (int64_t)index;
     request.is_applied = is_applied;
     return peer_link_notify(shard->links, to, AWAIT_METADATA_TYPE, await_metadata_request_encode,
                             &request);
 }
 
-/* ---- Answering ---- */
+/* ---- Replying ---- */
 
-static void take_answer(struct metadata_waits *waits, uint32_t from, int64_t ask)
+static void take_reply(struct metadata_waits *waits, uint32_t from, int64_t wait_id)
 {
     list_for_each(&waits->waiting, node)
     {
         struct metadata_wait *wait = container_of(node, struct metadata_wait, node);
-        for (uint32_t i = 0; wait->ask == ask && i < wait->awaited_count; i++) {
+        for (uint32_t i = 0; wait->wait_id == wait_id && i < wait->awaited_count; i++) {
             if (wait->awaited[i] == from) {
                 wait->awaited[i] = wait->awaited[--wait->awaited_count];
             }
@@ -76,34 +76,34 @@ static void take_answer(struct metadata_waits *waits, uint32_t from, int64_t ask
 }
 
 /* The message has visited all shards and is back on shard 0. */
-static void report_applied(const struct metadata_ask *asked)
+static void report_applied(const struct metadata_query *query)
 {
-    struct broker_shard *shard = asked->waits->shard;
-    if (asked->content.from == shard->broker_id) {
-        take_answer(asked->waits, shard->broker_id, asked->content.ask);
+    struct broker_shard *shard = query->waits->shard;
+    if (query->content.from == shard->broker_id) {
+        take_reply(query->waits, shard->broker_id, query->content.wait_id);
     } else {
         /* May get lost: the other broker waits for a limited time. */
-        (void)send(shard, asked->content.from, asked->content.ask, asked->content.index, true);
+        (void)send(shard, query->content.from, query->content.wait_id, query->content.index, true);
     }
 }
 
-static void deliver_ask(struct shard *shard, struct shard_message *message)
+static void deliver_query(struct shard *shard, struct shard_message *message)
 {
-    struct metadata_ask *asked = container_of(message, struct metadata_ask, message);
+    struct metadata_query *query = container_of(message, struct metadata_query, message);
     const struct broker_shard *state = shard_owner(shard);
     uint32_t here = broker_shard_id(state);
     if (here != 0) {
         shard_post(shard, (here + 1) % state->broker->shard_count, message);
         return;
     }
-    report_applied(asked);
-    memory_free(asked);
+    report_applied(query);
+    memory_free(query);
 }
 
 static bool is_applied(struct delayed_operation *condition)
 {
-    const struct metadata_ask *asked = container_of(condition, struct metadata_ask, condition);
-    const struct broker_shard *shard = asked->waits->shard;
+    const struct metadata_query *query = container_of(condition, struct metadata_query, condition);
+    const struct broker_shard *shard = query->waits->shard;
     if (shard->broker->is_stopping &&
         !replica_group_is_running(shard->replicas, CLUSTER_CONTROLLER_GROUP_ID)) {
         return true; /* this broker applies nothing more, so no change should wait for it */
@@ -115,35 +115,35 @@ static bool is_applied(struct delayed_operation *condition)
     }
     struct replica_group_view view;
     replica_group_view(group, &view);
-    return view.applied_index >= asked->content.index;
+    return view.applied_index >= query->content.index;
 }
 
 static void applied(struct delayed_operation *condition, bool in_time)
 {
-    struct metadata_ask *asked = container_of(condition, struct metadata_ask, condition);
-    const struct broker_shard *shard = asked->waits->shard;
+    struct metadata_query *query = container_of(condition, struct metadata_query, condition);
+    const struct broker_shard *shard = query->waits->shard;
     if (!in_time) {
-        memory_free(asked);
+        memory_free(query);
         return;
     }
-    list_node_init(&asked->message.node);
-    asked->message.deliver = deliver_ask;
-    shard_post(shard->shard, 1 % shard->broker->shard_count, &asked->message);
+    list_node_init(&query->message.node);
+    query->message.deliver = deliver_query;
+    shard_post(shard->shard, 1 % shard->broker->shard_count, &query->message);
 }
 
 void metadata_waits_take(struct metadata_waits *waits, const struct metadata_wait_message *message)
 {
     struct broker_shard *shard = waits->shard;
     if (message->is_applied) {
-        take_answer(waits, message->from, message->ask);
+        take_reply(waits, message->from, message->wait_id);
         return;
     }
-    struct metadata_ask *asked = memory_allocate_zeroed(sizeof *asked);
-    asked->waits = waits;
-    asked->content = *message;
-    asked->condition.holds = is_applied;
-    asked->condition.done = applied;
-    delayed_operation_start(shard, &asked->condition, io_now_ns(shard->loop) + WAIT_NS);
+    struct metadata_query *query = memory_allocate_zeroed(sizeof *query);
+    query->waits = waits;
+    query->content = *message;
+    query->condition.holds = is_applied;
+    query->condition.done = applied;
+    delayed_operation_start(shard, &query->condition, io_now_ns(shard->loop) + WAIT_NS);
 }
 
 /* ---- Waiting ---- */
@@ -178,7 +178,7 @@ void metadata_wait_begin(struct broker_shard *shard, struct metadata_wait *wait)
     struct replica_group_view view;
     require(wait->done != NULL);
     wait->waits = waits;
-    wait->ask = ++waits->last_ask;
+    wait->wait_id = ++waits->last_wait_id;
     wait->awaited_count = 0;
     wait->awaited = NULL;
     if (controller_view(shard, &view)) {
@@ -188,11 +188,12 @@ void metadata_wait_begin(struct broker_shard *shard, struct metadata_wait *wait)
         for (uint32_t i = 0; i < live; i++) {
             uint32_t broker_id = wait->awaited[i];
             if (broker_id == shard->broker_id) {
-                metadata_waits_take(
-                    waits, &(struct metadata_wait_message){
-                               .from = broker_id, .ask = wait->ask, .index = view.commit_index});
+                metadata_waits_take(waits,
+                                    &(struct metadata_wait_message){.from = broker_id,
+                                                                    .wait_id = wait->wait_id,
+                                                                    .index = view.commit_index});
                 wait->awaited[wait->awaited_count++] = broker_id;
-            } else if (send(shard, broker_id, wait->ask, view.commit_index, false)) {
+            } else if (send(shard, broker_id, wait->wait_id, view.commit_index, false)) {
                 wait->awaited[wait->awaited_count++] = broker_id;
             }
         }

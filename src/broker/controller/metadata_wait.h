@@ -2,9 +2,9 @@
  *
  * metadata_wait.h -- waits until all live brokers have applied the committed controller log.
  *
- * So a client whose change was answered finds this change at every broker that it asks next.  The
- * brokers are asked with AwaitMetadata (1017).  The wait is limited, because a slow broker cannot
- * undo a committed change.
+ * So a client whose change was acknowledged finds this change at every broker that it asks next.
+ * The brokers are asked with AwaitMetadata (1017).  The wait is limited, because a slow broker
+ * cannot undo a committed change.
  *
  * Locality: shard 0.
  */
@@ -32,8 +32,8 @@ struct metadata_wait {
     struct list_node node; /* private, as are the fields below */
     struct delayed_operation condition;
     struct metadata_waits *waits;
-    int64_t ask;
-    uint32_t *awaited; /* ids of the brokers that have not answered yet */
+    int64_t wait_id;
+    uint32_t *awaited; /* ids of the brokers that have not responded yet */
     uint32_t awaited_count;
 };
 
@@ -44,7 +44,7 @@ void metadata_wait_begin(struct broker_shard *shard, struct metadata_wait *wait)
 /* An AwaitMetadata request, as another broker sent it. */
 struct metadata_wait_message {
     uint32_t from;
-    int64_t ask;
+    int64_t wait_id;
     uint64_t index;
     bool is_applied;
 };

@@ -2,7 +2,7 @@
  *
  * missing_votes.h -- logs why groups of this broker have no leader, and how to help.
  *
- * A group needs the votes of a majority.  An operator can start the brokers that do not answer.
+ * A group needs the votes of a majority.  An operator can start the brokers that do not respond.
  * Brokers that lost their data get their votes back from a leader.  A group without a leader cannot
  * give them back, so an operator has to declare brokers lost (lost_brokers.h).
  *
@@ -29,12 +29,12 @@ struct missing_votes_census {
     uint32_t groups; /* groups that cannot commit */
     bool has_controller;
     struct missing_votes_brokers voteless; /* lost their data, and their votes with it */
-    struct missing_votes_brokers away;     /* do not answer */
+    struct missing_votes_brokers away;     /* do not respond */
 };
 
 struct missing_votes {
     struct broker_shard *shard;
-    struct missing_votes_census census; /* sum over the shards that have answered */
+    struct missing_votes_census census; /* sum over the shards that have responded */
     uint32_t shards_awaited;
     uint32_t looks; /* consecutive passes that found such groups */
     uint64_t look_again_ns;

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * raft_group_flow.c -- begins and ends flows, and answers their callers.
+ * raft_group_flow.c -- begins and ends flows, and notifies their callers.
  *
- * The caller of a start flow is answered when every group has a leader, even if some responses are
+ * The caller of a start flow is notified when every group has a leader, even if some responses are
  * still missing.  The flow itself stays until the last response.
  *
  * The change is committed before its flow begins.  So a flow that cannot see its end succeeds, as
@@ -58,7 +58,7 @@ static void stop_awaiting(struct flow *flow)
     }
 }
 
-static void answer_caller(struct flow *flow, enum wire_error error)
+static void notify_caller(struct flow *flow, enum wire_error error)
 {
     if (!flow->is_done) {
         flow->is_done = true;
@@ -70,7 +70,7 @@ static void answer_caller(struct flow *flow, enum wire_error error)
 
 static bool is_complete(const struct flow *flow)
 {
-    return flow->awaited == 0 && (flow->kind->awaits_leaders || flow->unanswered == 0);
+    return flow->awaited == 0 && (flow->kind->awaits_leaders || flow->pending == 0);
 }
 
 void flow_look(struct flow *flow)
@@ -79,9 +79,9 @@ void flow_look(struct flow *flow)
         return;
     }
     if (is_complete(flow)) {
-        answer_caller(flow, WIRE_ERROR_NONE);
+        notify_caller(flow, WIRE_ERROR_NONE);
     }
-    if (flow->is_done && flow->unanswered == 0 && list_is_empty(&flow->targets)) {
+    if (flow->is_done && flow->pending == 0 && list_is_empty(&flow->targets)) {
         list_remove(&flow->node);
         memory_free(flow->groups);
         memory_free(flow);
@@ -111,7 +111,7 @@ static void look_due(struct io_timer *timer)
         trace_warn("%s for topic %s: %" PRIu32 " of %" PRIu32 " groups have no leader in time",
                    flow->kind->begins, flow->topic, flow->awaited, flow->group_count);
     }
-    answer_caller(flow, WIRE_ERROR_REQUEST_TIMED_OUT);
+    notify_caller(flow, WIRE_ERROR_REQUEST_TIMED_OUT);
     flow_look(flow);
 }
 
@@ -194,7 +194,7 @@ static void flow_run(struct flow *flow)
     send_to_all(flow);
 }
 
-/* A stopping broker sends no requests, because a broker that does not answer would delay the stop.
+/* A stopping broker sends no requests, because a broker that does not respond would delay the stop.
  * The reconcilers of all brokers do the work instead. */
 static void flow_begin(struct broker_shard *shard, struct flow *flow, uint64_t deadline_ns)
 {
@@ -203,7 +203,7 @@ static void flow_begin(struct broker_shard *shard, struct flow *flow, uint64_t d
         flow_run(flow);
     }
     flow->is_begun = true;
-    look_later(flow); /* the timer answers the caller after this call has returned */
+    look_later(flow); /* the timer notifies the caller after this call has returned */
 }
 
 void controller_start_groups(struct broker_shard *shard, const struct cluster_topic *topic,
@@ -242,7 +242,7 @@ static void raft_group_flows_stop(struct broker_shard *shard)
     {
         struct flow *flow = container_of(node, struct flow, node);
         flow_close_targets(flow);
-        answer_caller(flow, WIRE_ERROR_NONE);
+        notify_caller(flow, WIRE_ERROR_NONE);
         flow_look(flow);
     }
 }

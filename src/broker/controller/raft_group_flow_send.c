@@ -24,7 +24,7 @@
 #include <string.h>
 
 #define TARGET_DEADLINE_NS 30000000000ull
-/* A request takes kilobytes until its answer.  Connections have a limit of their own. */
+/* A request takes kilobytes until its response.  Connections have a limit of their own. */
 #define LOCAL_REQUESTS_MAX 2048
 #define FAILURES_LOGGED_MAX 10
 
@@ -46,44 +46,44 @@ static void note_failure(struct flow *flow, const char *what, int32_t length)
 }
 
 /* The responses to both requests have the same form.  group: NULL for this broker's own. */
-static void take_answer(struct flow *flow, struct flow_group *group, struct wire_cursor *cursor,
-                        const char *reason)
+static void take_response(struct flow *flow, struct flow_group *group, struct wire_cursor *cursor,
+                          const char *reason)
 {
-    struct start_partition_raft_group_response answer;
+    struct start_partition_raft_group_response response;
     if (cursor == NULL) {
         note_failure(flow, reason, (int32_t)strlen(reason));
-    } else if (!start_partition_raft_group_response_decode(&answer, 0, cursor)) {
+    } else if (!start_partition_raft_group_response_decode(&response, 0, cursor)) {
         note_failure(flow, cursor->error, (int32_t)strlen(cursor->error));
-    } else if (!answer.success) {
-        note_failure(flow, answer.message.data, answer.message.length);
-        if (group != NULL && answer.error_code == WIRE_ERROR_REQUEST_TIMED_OUT) {
+    } else if (!response.success) {
+        note_failure(flow, response.message.data, response.message.length);
+        if (group != NULL && response.error_code == WIRE_ERROR_REQUEST_TIMED_OUT) {
             group->stopping_count++; /* REPLICA_BUSY */
         }
     }
-    flow->unanswered--;
+    flow->pending--;
     flow_look(flow);
 }
 
-static void remote_answered(void *context, struct wire_cursor *cursor, bool was_sent,
-                            const char *reason)
+static void remote_responded(void *context, struct wire_cursor *cursor, bool was_sent,
+                             const char *reason)
 {
     (void)was_sent;
     struct flow_group *group = context;
-    take_answer(group->flow, group, cursor, reason);
+    take_response(group->flow, group, cursor, reason);
 }
 
 static void serve_waiting(struct flow *flow);
 
-static void local_answered(void *context, struct wire_writer *body, const char *reason)
+static void local_responded(void *context, struct wire_writer *body, const char *reason)
 {
     struct flow *flow = context;
     struct wire_cursor cursor;
     flow->local_running--;
-    serve_waiting(flow); /* before the answer, which may free the flow */
+    serve_waiting(flow); /* before the response, which may free the flow */
     if (body != NULL) {
         wire_cursor_init(&cursor, body->buf->data, wire_writer_length(body), NULL);
     }
-    take_answer(flow, NULL, body != NULL ? &cursor : NULL, reason);
+    take_response(flow, NULL, body != NULL ? &cursor : NULL, reason);
 }
 
 /* ---- Sending ---- */
@@ -149,7 +149,7 @@ static void serve_here(struct flow *flow, const struct flow_group *group)
         .body = frame->data,
         .body_length = frame->length_bytes,
         .peer_broker_id = flow->flows->shard->broker_id,
-        .done = local_answered,
+        .done = local_responded,
         .context = flow,
     };
     nested_request_run(flow->flows->shard, &nested);
@@ -163,7 +163,7 @@ static void serve_waiting(struct flow *flow)
         return;
     }
     if (flow->flows->is_stopped) {
-        flow->unanswered -= flow->local_waiting;
+        flow->pending -= flow->local_waiting;
         flow->local_waiting = 0;
     }
     flow->is_serving = true;
@@ -184,7 +184,7 @@ static void send(struct flow_target *target, struct flow_group *group)
     const char *join = flow->kind->awaits_leaders ? " (join=false)" : "";
     trace_info("Sending %s to %s:%u for group %" PRIu64 "%s", flow->kind->sends, target->host,
                target->port, group->group_id, join);
-    flow->unanswered++;
+    flow->pending++;
     if (target->client == NULL) {
         flow->local_waiting++;
         serve_waiting(flow);
@@ -193,7 +193,7 @@ static void send(struct flow_target *target, struct flow_group *group)
     struct wire_writer request;
     peer_client_begin(&request, flow->kind->type);
     encode(flow, group, &request);
-    peer_client_send(target->client, &request, remote_answered, group);
+    peer_client_send(target->client, &request, remote_responded, group);
 }
 
 static void target_connected(void *context)
@@ -237,7 +237,7 @@ static struct flow_target *target_open(struct flow *flow, uint32_t broker_id)
     return target;
 }
 
-static void close_when_answered(struct flow_target *target)
+static void close_when_idle(struct flow_target *target)
 {
     if (target->client != NULL) {
         peer_client_close_when_idle(target->client);
@@ -262,7 +262,7 @@ void flow_send_to(struct flow *flow, uint32_t broker_id)
         send(target, &flow->groups[i]);
     }
     if (target != NULL) {
-        close_when_answered(target);
+        close_when_idle(target);
     }
 }
 

@@ -26,7 +26,7 @@ struct registration {
     struct broker_shard *shard;
     struct io_timer timer;
     uint64_t leaderless_ns; /* since when there is no controller leader; 0: there is one */
-    bool is_asking;
+    bool is_pending;
     bool is_stopping;
 };
 
@@ -68,7 +68,7 @@ static void responded(void *context, enum wire_error error, struct wire_cursor *
 {
     struct registration *registration = context;
     struct register_broker_response response;
-    registration->is_asking = false;
+    registration->is_pending = false;
     if (error != WIRE_ERROR_NONE || !register_broker_response_decode(&response, 0, cursor) ||
         response.error_code == WIRE_ERROR_NONE) {
         return;
@@ -123,7 +123,7 @@ static void describe_first_admin(const struct broker *broker,
     }
 }
 
-static void ask(struct registration *registration)
+static void send_request(struct registration *registration)
 {
     struct broker_shard *shard = registration->shard;
     const struct broker_config *config = shard->config;
@@ -155,7 +155,7 @@ static void ask(struct registration *registration)
     struct wire_writer body;
     wire_writer_init(&body, 256);
     register_broker_request_encode(&request, version, &body);
-    registration->is_asking = true;
+    registration->is_pending = true;
     forward_to_controller(shard, REGISTER_BROKER_TYPE, version, &body, TIMEOUT_MS, responded,
                           registration);
 }
@@ -170,9 +170,9 @@ static void due(struct io_timer *timer)
     io_timer_start(shard->loop, timer, io_now_ns(shard->loop) + RETRY_NS);
     bool is_done = registration_is_done(shard);
     bool lacks_leader_now = lacks_leader(registration);
-    if (!registration->is_asking && (!is_done || lacks_leader_now)) {
+    if (!registration->is_pending && (!is_done || lacks_leader_now)) {
         registration->leaderless_ns = 0;
-        ask(registration);
+        send_request(registration);
     }
 }
 
@@ -205,7 +205,7 @@ static void registration_stop(struct broker_shard *shard)
 
 static bool registration_is_idle(const struct broker_shard *shard)
 {
-    return !shard->registration->is_asking;
+    return !shard->registration->is_pending;
 }
 
 static void registration_free(struct broker_shard *shard)

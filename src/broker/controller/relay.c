@@ -2,8 +2,8 @@
  *
  * relay.c -- keeps connections to the brokers while the admin port asks them.
  *
- * A connection answers in order.  So requests of visitors, which may wait for a disk or a majority,
- * have other connections than this broker's own.
+ * A connection responds in order.  So requests of HTTP clients, which may wait for a disk or a
+ * majority, have other connections than this broker's own.
  */
 #include "broker/controller/relay.h"
 
@@ -17,7 +17,7 @@
 #include "wire/forward.h"
 
 #define CLIENT_ID "flotilla-console"
-#define ASK_MS 20000
+#define RESPONSE_TIMEOUT_MS 20000
 #define IDLE_NS 90000000000ull /* longer than the usual pause between two scrapes */
 
 struct relay {
@@ -35,7 +35,7 @@ struct relay_link {
     struct io_timer idle;
     uint64_t opened_ns;
     uint32_t broker_id; /* 0: the link closes */
-    bool is_for_visitors;
+    bool is_for_http_clients;
 };
 
 struct relay *relay_new(struct broker_shard *shard)
@@ -72,7 +72,7 @@ static void ran_here(void *context, struct wire_writer *body, const char *reason
     (void)reason;
     struct relayed *relayed = context;
     struct relay *relay = relayed->relay;
-    relayed->done(relayed, body != NULL ? RELAY_ANSWERED : RELAY_SILENT, body);
+    relayed->done(relayed, body != NULL ? RELAY_RESPONDED : RELAY_SILENT, body);
     relay->running_here--;
     free_if_stopped(relay);
 }
@@ -120,7 +120,8 @@ static void close_idle_link(struct io_timer *timer)
 }
 
 /* Returns true when the connection for Raft was made anew after this one.  A machine that vanishes
- * closes nothing, so this link would notice only after ASK_MS that nobody is at its other end. */
+ * closes nothing, so this link would notice only after RESPONSE_TIMEOUT_MS that nobody is at its
+ * other end. */
 static bool is_outdated(const struct relay_link *link)
 {
     const struct broker_shard *shard = link->relay->shard;
@@ -130,7 +131,7 @@ static bool is_outdated(const struct relay_link *link)
 }
 
 /* Returns NULL when the broker's address is unknown. */
-static struct relay_link *link_to(struct relay *relay, uint32_t broker_id, bool is_for_visitors)
+static struct relay_link *link_to(struct relay *relay, uint32_t broker_id, bool is_for_http_clients)
 {
     char host[CLUSTER_HOST_BYTES_MAX + 1];
     uint16_t port = 0;
@@ -140,7 +141,7 @@ static struct relay_link *link_to(struct relay *relay, uint32_t broker_id, bool 
     list_for_each(&relay->links, node)
     {
         struct relay_link *link = container_of(node, struct relay_link, node);
-        if (link->broker_id != broker_id || link->is_for_visitors != is_for_visitors) {
+        if (link->broker_id != broker_id || link->is_for_http_clients != is_for_http_clients) {
             continue;
         }
         if (!is_outdated(link)) {
@@ -153,22 +154,22 @@ static struct relay_link *link_to(struct relay *relay, uint32_t broker_id, bool 
         .broker_id = broker_id,
         .host = host,
         .port = port,
-        .timeout_ms = ASK_MS,
+        .timeout_ms = RESPONSE_TIMEOUT_MS,
         .on_closed = link_closed,
         .context = link,
     };
     link->relay = relay;
     link->broker_id = broker_id;
     link->opened_ns = io_now_ns(relay->shard->loop);
-    link->is_for_visitors = is_for_visitors;
+    link->is_for_http_clients = is_for_http_clients;
     link->client = peer_client_open(relay->shard, &options);
     io_timer_init(&link->idle, close_idle_link);
     list_append(&relay->links, &link->node);
     return link;
 }
 
-static void broker_answered(void *context, struct wire_cursor *cursor, bool was_sent,
-                            const char *reason)
+static void broker_responded(void *context, struct wire_cursor *cursor, bool was_sent,
+                             const char *reason)
 {
     (void)reason;
     struct relayed *relayed = context;
@@ -185,7 +186,7 @@ static void broker_answered(void *context, struct wire_cursor *cursor, bool was_
         struct wire_writer body;
         wire_writer_init(&body, (size_t)response.body.length);
         wire_write_raw(&body, response.body.data, (size_t)response.body.length);
-        relayed->done(relayed, RELAY_ANSWERED, &body);
+        relayed->done(relayed, RELAY_RESPONDED, &body);
         wire_writer_free(&body);
     }
 }
@@ -231,5 +232,5 @@ void relay_run(struct relay *relay, struct relayed *relayed)
     peer_client_begin(&writer, FORWARD_TYPE);
     forward_request_encode(&request, 0, &writer);
     io_timer_start(shard->loop, &link->idle, io_now_ns(shard->loop) + IDLE_NS);
-    peer_client_send(link->client, &writer, broker_answered, relayed);
+    peer_client_send(link->client, &writer, broker_responded, relayed);
 }

@@ -19,7 +19,7 @@ struct relay;
 
 enum relay_outcome {
     RELAY_SILENT, /* no response; the broker may have run the request */
-    RELAY_ANSWERED,
+    RELAY_RESPONDED,
     RELAY_DOWN,    /* the request was not sent */
     RELAY_TOO_OLD, /* the broker's release takes no such request from another broker */
     RELAY_NEEDS_LOGIN,
@@ -33,7 +33,7 @@ struct relayed {
     struct buf *body;
     const struct client *client;
     /* Called once, perhaps before relay_run() returns.  response: as for nested_request.h, and NULL
-     * unless the outcome is RELAY_ANSWERED. */
+     * unless the outcome is RELAY_RESPONDED. */
     void (*done)(struct relayed *relayed, enum relay_outcome outcome, struct wire_writer *response);
     struct relay *relay; /* private */
 };

@@ -3,9 +3,9 @@
  * start_wait.h -- the time after a start in which requests of clients wait, because the broker does
  * not know its cluster yet.
  *
- * Clients keep the features of their first answer, and some take an error of a starting broker as
+ * Clients keep the features of their first response, and some take an error of a starting broker as
  * final.  Kafka serves no client before it has caught up.  Here the wait is limited, so that tools
- * still get answers from a broker whose cluster has no majority.
+ * still get responses from a broker whose cluster has no majority.
  *
  * Locality: any shard.
  */

@@ -12,7 +12,7 @@
 #include "base/memory.h"
 #include "base/trace.h"
 #include "broker/controller/controller.h"
-#include "broker/controller/controller_upkeep.h"
+#include "broker/controller/controller_maintenance.h"
 #include "broker/controller/membership_step.h"
 #include "broker/partition/partition.h"
 #include "broker/peer/peer_link.h"
@@ -321,9 +321,10 @@ static bool withdraw_from_partition(const struct broker_shard *shard,
 static void withdraw(struct repairs *repairs, const struct repair_message *message)
 {
     struct broker_shard *shard = repairs->shard;
-    bool is_out = message->group_id == CLUSTER_CONTROLLER_GROUP_ID
-                      ? controller_upkeep_withdraw(shard->controller_upkeep, message->from)
-                      : withdraw_from_partition(shard, message);
+    bool is_out =
+        message->group_id == CLUSTER_CONTROLLER_GROUP_ID
+            ? controller_maintenance_withdraw(shard->controller_maintenance, message->from)
+            : withdraw_from_partition(shard, message);
     if (is_out) {
         struct buf *frame = withdrawal(message->group_id, message->number, true);
         (void)peer_link_send(shard->links, message->from,

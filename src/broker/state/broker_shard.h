@@ -94,7 +94,7 @@ struct broker_shard {
     struct generation_keeper *generation_keeper;
     struct metadata_waits *metadata_waits;
     struct founding *founding;
-    struct controller_upkeep *controller_upkeep;
+    struct controller_maintenance *controller_maintenance;
     struct peer_presence *presence; /* brokers connected to this one */
     struct raft_group_flows *flows;
     struct registration *registration;

@@ -70,7 +70,7 @@ static bool read_report(const struct recovery *recovery, struct report *report)
         "recoverable %u controllers %u led %u whole %u voteless %u recovering %u "
         "leaderless %u refusable %u refused %u gone %u";
     char path[PATH_BYTES_MAX];
-    FILE *file = fopen(path_of(recovery, LOST_BROKERS_ANSWER_FILE, path), "r");
+    FILE *file = fopen(path_of(recovery, LOST_BROKERS_RESULT_FILE, path), "r");
     if (file == NULL) {
         return false;
     }
@@ -88,7 +88,7 @@ static int send_order(const struct recovery *recovery, const char *verb, int sec
 {
     const struct timespec pause = {.tv_nsec = POLL_NS};
     char path[PATH_BYTES_MAX];
-    unlink(path_of(recovery, LOST_BROKERS_ANSWER_FILE, path));
+    unlink(path_of(recovery, LOST_BROKERS_RESULT_FILE, path));
     if (!write_order(recovery, verb)) {
         return tool_fail("cannot write to %s: %s", recovery->directory, strerror(errno));
     }

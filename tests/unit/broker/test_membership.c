@@ -23,9 +23,9 @@ static struct uuid directory(uint64_t number)
     return uuid_from_random(7, number);
 }
 
-static struct founding_answer empty(uint32_t broker_id)
+static struct founding_response empty(uint32_t broker_id)
 {
-    return (struct founding_answer){broker_id, true, true, directory(broker_id)};
+    return (struct founding_response){broker_id, true, true, directory(broker_id)};
 }
 
 static void test_the_lowest_founds_when_all_are_empty(void **state)
@@ -33,7 +33,7 @@ static void test_the_lowest_founds_when_all_are_empty(void **state)
     (void)state;
     struct data_directory_founder founders[DATA_DIRECTORY_FOUNDERS_MAX];
     struct uuid own = directory(1);
-    struct founding_answer others[] = {empty(5), empty(3)};
+    struct founding_response others[] = {empty(5), empty(3)};
     assert_int_equal(founding_decide(1, &own, others, 2, founders), 3);
     assert_int_equal(founders[0].broker_id, 1);
     assert_int_equal(founders[1].broker_id, 3);
@@ -47,11 +47,11 @@ static void test_other_controllers_found_no_group(void **state)
     (void)state;
     struct data_directory_founder founders[DATA_DIRECTORY_FOUNDERS_MAX];
     struct uuid own = directory(2);
-    struct founding_answer others[] = {empty(1), empty(3)};
+    struct founding_response others[] = {empty(1), empty(3)};
     assert_int_equal(founding_decide(2, &own, others, 2, founders), 0);
     others[0] = empty(4);
     assert_int_equal(founding_decide(2, &own, others, 2, founders), 3);
-    others[1].has_answered = false;
+    others[1].has_responded = false;
     assert_int_equal(founding_decide(2, &own, others, 2, founders), 0);
     others[1] = empty(3);
     others[1].is_agreed = false;

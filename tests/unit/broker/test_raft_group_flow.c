@@ -39,13 +39,13 @@ void flow_send_to(struct flow *flow, uint32_t broker_id)
 {
     (void)broker_id;
     sent++;
-    flow->unanswered++;
+    flow->pending++;
 }
 
 /* Requests without a response fail with their connection. */
 void flow_close_targets(struct flow *flow)
 {
-    flow->unanswered = 0;
+    flow->pending = 0;
 }
 
 /* ---- A shard with nothing but flows ---- */

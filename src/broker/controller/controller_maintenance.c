@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * controller_upkeep.c -- see controller_upkeep.h.
+ * controller_maintenance.c -- see controller_maintenance.h.
  */
-#include "broker/controller/controller_upkeep.h"
+#include "broker/controller/controller_maintenance.h"
 
 #include "base/assert.h"
 #include "base/memory.h"
@@ -23,12 +23,12 @@
 #define WITHDRAWN_NS 5000000000ull
 #define MOVES_MAX 16 /* partitions that move off leaving brokers at the same time */
 
-struct controller_upkeep {
+struct controller_maintenance {
     struct broker_shard *shard;
     uint32_t lost;               /* broker id of a voter that lost its disk; 0: none */
     uint32_t withdrawn;          /* broker id of a member whose replica is damaged; 0: none */
     uint64_t withdrawn_until_ns; /* unless that broker asks again */
-    uint32_t under_way;          /* proposed records */
+    uint32_t pending_records;    /* proposed records */
     struct lost_brokers lost_brokers;
     struct missing_votes missing_votes;
     bool is_full_logged;  /* the group can have no more members */
@@ -51,31 +51,32 @@ static void take_step(struct broker_shard *shard, const struct replica_group_vie
     }
 }
 
-static void keep_members(struct controller_upkeep *upkeep)
+static void keep_members(struct controller_maintenance *maintenance)
 {
-    struct broker_shard *shard = upkeep->shard;
+    struct broker_shard *shard = maintenance->shard;
     struct replica_group_view view;
     struct controller_members_step step;
     replica_group_view(shard->controller->group, &view);
     if (view.leader != shard->broker_id) {
         return; /* the leadership was lost in this turn, and controller_is_leader() lags */
     }
-    if (upkeep->lost != 0 && member_role_of(&view, upkeep->lost, NULL) != MEMBER_VOTER) {
-        upkeep->lost = 0;
+    if (maintenance->lost != 0 && member_role_of(&view, maintenance->lost, NULL) != MEMBER_VOTER) {
+        maintenance->lost = 0;
     }
-    if (io_now_ns(shard->loop) >= upkeep->withdrawn_until_ns) {
-        upkeep->withdrawn = 0;
+    if (io_now_ns(shard->loop) >= maintenance->withdrawn_until_ns) {
+        maintenance->withdrawn = 0;
     }
     bool is_full = view.member_count == RAFT_MEMBERS_MAX &&
                    cluster_broker_count(shard->metadata) > RAFT_MEMBERS_MAX;
-    if (is_full && !upkeep->is_full_logged) {
+    if (is_full && !maintenance->is_full_logged) {
         trace_warn("the cluster has more than %d brokers: the others do not get the metadata; "
                    "remove brokers",
                    RAFT_MEMBERS_MAX);
     }
-    upkeep->is_full_logged = is_full;
+    maintenance->is_full_logged = is_full;
     if (view.is_membership_committed &&
-        controller_members_next(shard->metadata, &view, upkeep->lost, upkeep->withdrawn, &step)) {
+        controller_members_next(shard->metadata, &view, maintenance->lost, maintenance->withdrawn,
+                                &step)) {
         take_step(shard, &view, &step);
     }
 }
@@ -84,9 +85,9 @@ static void keep_members(struct controller_upkeep *upkeep)
 
 static void recorded(void *context, enum wire_error error, const struct cluster_change *change)
 {
-    struct controller_upkeep *upkeep = context;
+    struct controller_maintenance *maintenance = context;
     (void)change;
-    upkeep->under_way--;
+    maintenance->pending_records--;
     if (error != WIRE_ERROR_NONE) {
         trace_debug("a record about a leaving broker was not committed: %s",
                     wire_error_text(error));
@@ -94,25 +95,25 @@ static void recorded(void *context, enum wire_error error, const struct cluster_
 }
 
 /* Proposes the record.  Logs once why there is none. */
-static void propose(struct controller_upkeep *upkeep, struct wire_writer *record,
+static void propose(struct controller_maintenance *maintenance, struct wire_writer *record,
                     const struct cluster_problem *problem)
 {
     if (problem->error == WIRE_ERROR_NONE) {
-        upkeep->under_way++;
-        upkeep->is_stuck_logged = false;
-        controller_propose(upkeep->shard, record, recorded, upkeep);
+        maintenance->pending_records++;
+        maintenance->is_stuck_logged = false;
+        controller_propose(maintenance->shard, record, recorded, maintenance);
         return;
     }
     wire_writer_free(record);
-    if (!upkeep->is_stuck_logged) {
-        upkeep->is_stuck_logged = true;
+    if (!maintenance->is_stuck_logged) {
+        maintenance->is_stuck_logged = true;
         trace_warn("a broker that is being decommissioned cannot leave yet: %s", problem->message);
     }
 }
 
-static void move_replicas(struct controller_upkeep *upkeep)
+static void move_replicas(struct controller_maintenance *maintenance)
 {
-    struct broker_shard *shard = upkeep->shard;
+    struct broker_shard *shard = maintenance->shard;
     struct cluster_move moves[MOVES_MAX];
     uint32_t live[CLUSTER_BROKERS_MAX];
     size_t live_count = controller_live_brokers(shard, live, CLUSTER_BROKERS_MAX);
@@ -124,12 +125,12 @@ static void move_replicas(struct controller_upkeep *upkeep)
         cluster_plan_reassign_partition(shard->metadata, &moves[i].topic_id,
                                         moves[i].target.partition, &moves[i].target, live,
                                         live_count, &record, &problem);
-        propose(upkeep, &record, &problem);
+        propose(maintenance, &record, &problem);
     }
 }
 
 /* Returns true when the broker has no vote and can learn from the controller log that it was
- * unregistered.  A former voter first has to become a learner that answers.  A broker that is down
+ * unregistered.  A former voter first has to become a learner that responds.  A broker that is down
  * learns it at its next start, when its registration is refused. */
 static bool may_go(struct broker_shard *shard, uint32_t broker_id)
 {
@@ -145,9 +146,9 @@ static bool may_go(struct broker_shard *shard, uint32_t broker_id)
 }
 
 /* Unregisters the broker if it has no replicas left and may go. */
-static void unregister(struct controller_upkeep *upkeep, uint32_t broker_id)
+static void unregister(struct controller_maintenance *maintenance, uint32_t broker_id)
 {
-    struct broker_shard *shard = upkeep->shard;
+    struct broker_shard *shard = maintenance->shard;
     if (!may_go(shard, broker_id) || cluster_broker_replica_count(shard->metadata, broker_id) > 0) {
         return;
     }
@@ -157,22 +158,22 @@ static void unregister(struct controller_upkeep *upkeep, uint32_t broker_id)
     cluster_plan_unregister_broker(shard->metadata, broker_id, &record, &problem);
     trace_info("Broker %" PRIu32 " has no replicas left and is removed from the cluster",
                broker_id);
-    propose(upkeep, &record, &problem);
+    propose(maintenance, &record, &problem);
 }
 
-static void help_leavers(struct controller_upkeep *upkeep)
+static void help_leavers(struct controller_maintenance *maintenance)
 {
     const struct cluster_broker *broker = NULL;
     size_t position = 0;
     bool is_one_leaving = false;
-    while ((broker = cluster_broker_next(upkeep->shard->metadata, &position)) != NULL) {
+    while ((broker = cluster_broker_next(maintenance->shard->metadata, &position)) != NULL) {
         if (broker->is_leaving) {
             is_one_leaving = true;
-            unregister(upkeep, broker->id);
+            unregister(maintenance, broker->id);
         }
     }
     if (is_one_leaving) {
-        move_replicas(upkeep);
+        move_replicas(maintenance);
     }
 }
 
@@ -180,7 +181,7 @@ static void help_leavers(struct controller_upkeep *upkeep)
 
 /* Asks the leader for this broker's vote.  Only the leader knows whether this broker is a voter,
  * because the founding members stand in no log entry. */
-static void ask_for_vote(struct broker_shard *shard)
+static void request_vote(struct broker_shard *shard)
 {
     struct controller *controller = shard->controller;
     uint32_t leader = controller_leader(shard);
@@ -196,34 +197,35 @@ static void ask_for_vote(struct broker_shard *shard)
                            readmit_replica_request_encode, &request);
 }
 
-void controller_upkeep_note_lost(struct controller_upkeep *upkeep, uint32_t broker_id)
+void controller_maintenance_note_lost(struct controller_maintenance *maintenance,
+                                      uint32_t broker_id)
 {
-    if (upkeep->withdrawn == broker_id) {
-        upkeep->withdrawn = 0; /* an empty replica has replaced the damaged one */
+    if (maintenance->withdrawn == broker_id) {
+        maintenance->withdrawn = 0; /* an empty replica has replaced the damaged one */
     }
-    if (controller_is_leader(upkeep->shard)) {
-        upkeep->lost = broker_id; /* the next pass forgets it if it is no voter */
+    if (controller_is_leader(maintenance->shard)) {
+        maintenance->lost = broker_id; /* the next pass forgets it if it is no voter */
     }
 }
 
 /* A registered broker is normally added again at once.  But acknowledgements of the damaged replica
  * must not count for the empty one.  So the leader keeps the broker out while it asks, until its
  * empty replica asks for a vote. */
-bool controller_upkeep_withdraw(struct controller_upkeep *upkeep, uint32_t broker_id)
+bool controller_maintenance_withdraw(struct controller_maintenance *maintenance, uint32_t broker_id)
 {
-    uint64_t now_ns = io_now_ns(upkeep->shard->loop);
-    bool is_other_withdrawn = upkeep->withdrawn != 0 && upkeep->withdrawn != broker_id &&
-                              now_ns < upkeep->withdrawn_until_ns;
+    uint64_t now_ns = io_now_ns(maintenance->shard->loop);
+    bool is_other_withdrawn = maintenance->withdrawn != 0 && maintenance->withdrawn != broker_id &&
+                              now_ns < maintenance->withdrawn_until_ns;
     struct replica_group_view view;
-    if (!controller_view(upkeep->shard, &view) || is_other_withdrawn) {
+    if (!controller_view(maintenance->shard, &view) || is_other_withdrawn) {
         return false;
     }
-    if (upkeep->withdrawn != broker_id) {
+    if (maintenance->withdrawn != broker_id) {
         trace_warn("group %d: replacing the damaged replica on broker %" PRIu32,
                    CLUSTER_CONTROLLER_GROUP_ID, broker_id);
     }
-    upkeep->withdrawn = broker_id;
-    upkeep->withdrawn_until_ns = now_ns + WITHDRAWN_NS;
+    maintenance->withdrawn = broker_id;
+    maintenance->withdrawn_until_ns = now_ns + WITHDRAWN_NS;
     return view.is_membership_committed && member_role_of(&view, broker_id, NULL) == MEMBER_NONE;
 }
 
@@ -231,47 +233,47 @@ bool controller_upkeep_withdraw(struct controller_upkeep *upkeep, uint32_t broke
 
 static void pass_due(struct broker_shard *shard)
 {
-    struct controller_upkeep *upkeep = shard->controller_upkeep;
-    lost_brokers_pass(&upkeep->lost_brokers);
-    missing_votes_pass(&upkeep->missing_votes);
+    struct controller_maintenance *maintenance = shard->controller_maintenance;
+    lost_brokers_pass(&maintenance->lost_brokers);
+    missing_votes_pass(&maintenance->missing_votes);
     if (!controller_is_leader(shard)) {
-        upkeep->lost = 0;
-        upkeep->withdrawn = 0;
-        ask_for_vote(shard);
-    } else if (upkeep->under_way == 0) {
-        keep_members(upkeep);
-        help_leavers(upkeep);
+        maintenance->lost = 0;
+        maintenance->withdrawn = 0;
+        request_vote(shard);
+    } else if (maintenance->pending_records == 0) {
+        keep_members(maintenance);
+        help_leavers(maintenance);
     }
 }
 
-static void controller_upkeep_new(struct broker_shard *shard)
+static void controller_maintenance_new(struct broker_shard *shard)
 {
-    struct controller_upkeep *upkeep = memory_allocate_zeroed(sizeof *upkeep);
-    upkeep->shard = shard;
-    upkeep->lost_brokers.shard = shard;
-    upkeep->missing_votes.shard = shard;
-    shard->controller_upkeep = upkeep;
+    struct controller_maintenance *maintenance = memory_allocate_zeroed(sizeof *maintenance);
+    maintenance->shard = shard;
+    maintenance->lost_brokers.shard = shard;
+    maintenance->missing_votes.shard = shard;
+    shard->controller_maintenance = maintenance;
 }
 
-static bool controller_upkeep_is_idle(const struct broker_shard *shard)
+static bool controller_maintenance_is_idle(const struct broker_shard *shard)
 {
-    const struct controller_upkeep *upkeep = shard->controller_upkeep;
-    return upkeep->under_way == 0 && lost_brokers_is_idle(&upkeep->lost_brokers) &&
-           missing_votes_is_idle(&upkeep->missing_votes);
+    const struct controller_maintenance *maintenance = shard->controller_maintenance;
+    return maintenance->pending_records == 0 && lost_brokers_is_idle(&maintenance->lost_brokers) &&
+           missing_votes_is_idle(&maintenance->missing_votes);
 }
 
-static void controller_upkeep_free(struct broker_shard *shard)
+static void controller_maintenance_free(struct broker_shard *shard)
 {
-    require(controller_upkeep_is_idle(shard));
-    given_up_keeper_free(&shard->controller_upkeep->lost_brokers.keeper);
-    memory_free(shard->controller_upkeep);
+    require(controller_maintenance_is_idle(shard));
+    given_up_keeper_free(&shard->controller_maintenance->lost_brokers.keeper);
+    memory_free(shard->controller_maintenance);
 }
 
-const struct shard_service controller_upkeep_service = {
+const struct shard_service controller_maintenance_service = {
     .is_for_shard_0 = true,
-    .make = controller_upkeep_new,
+    .make = controller_maintenance_new,
     .tick = pass_due,
     .tick_ns = PASS_NS,
-    .is_idle = controller_upkeep_is_idle,
-    .free = controller_upkeep_free,
+    .is_idle = controller_maintenance_is_idle,
+    .free = controller_maintenance_free,
 };

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * controller_upkeep.h -- does the periodic work of the controller leader, several times a second.
+ * controller_maintenance.h -- does the periodic work of the controller leader, several times a
+ * second.
  *
  * The leader keeps the members of the controller group in line with the registered brokers, moves
  * replicas off leaving brokers, and unregisters those that hold none any more.  All of this follows
@@ -11,23 +12,25 @@
  *
  * Locality: shard 0.
  */
-#ifndef BROKER_CONTROLLER_CONTROLLER_UPKEEP_H
-#define BROKER_CONTROLLER_CONTROLLER_UPKEEP_H
+#ifndef BROKER_CONTROLLER_CONTROLLER_MAINTENANCE_H
+#define BROKER_CONTROLLER_CONTROLLER_MAINTENANCE_H
 
 #include "broker/state/shard_service.h"
 
 #include <stdbool.h>
 #include <stdint.h>
 
-struct controller_upkeep;
+struct controller_maintenance;
 
-extern const struct shard_service controller_upkeep_service;
+extern const struct shard_service controller_maintenance_service;
 
 /* A broker with an empty replica of the controller group asks for its vote. */
-void controller_upkeep_note_lost(struct controller_upkeep *upkeep, uint32_t broker_id);
+void controller_maintenance_note_lost(struct controller_maintenance *maintenance,
+                                      uint32_t broker_id);
 /* A broker asks to be removed from the controller group, because its replica is damaged
  * (broker/reconcile/repair.h).  Returns true when this broker leads the group and has committed a
  * membership without the other. */
-bool controller_upkeep_withdraw(struct controller_upkeep *upkeep, uint32_t broker_id);
+bool controller_maintenance_withdraw(struct controller_maintenance *maintenance,
+                                     uint32_t broker_id);
 
 #endif
