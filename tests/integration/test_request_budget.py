@@ -24,7 +24,7 @@ if not os.environ.get("FLOTILLA_TEST_EVERY_API"):  # all of them are a step of .
 
 def start(cluster):
     broker = cluster.start().brokers[1]
-    if not SANITIZER:  # whose shadow memory is far larger
+    if not SANITIZER:  # a sanitizer's shadow memory exceeds the cap
         resource.prlimit(broker.process.pid, resource.RLIMIT_DATA, (CAP_BYTES, CAP_BYTES))
     return broker
 

@@ -97,9 +97,8 @@ void request_dispatch(struct request *request)
         route(request);
         return;
     }
-    struct held_request *wait = arena_allocate(&request->arena, sizeof *wait);
+    struct held_request *wait = request_allocate(request, 1, sizeof *wait);
     if (wait == NULL) {
-        request_drop(request, "the request needs too much memory");
         return;
     }
     wait->request = request;

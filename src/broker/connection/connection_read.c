@@ -454,10 +454,7 @@ void connection_resume_all(struct io_turn_hook *hook)
     }
     struct list_node *node = NULL;
     struct list ready;
-    list_init(&ready);
-    while ((node = list_take_first(&table->resuming)) != NULL) {
-        list_append(&ready, node);
-    }
+    list_init_from(&ready, &table->resuming);
     while ((node = list_take_first(&ready)) != NULL) {
         resume(container_of(node, struct connection, resuming));
     }

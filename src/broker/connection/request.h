@@ -64,7 +64,6 @@ struct request {
     /* Set by the maker of the request (connection, nested request).  Takes over the response and
      * frees the request. body NULL: there is no response; close_connection: there cannot be one. */
     void (*finish)(struct request *request, struct wire_writer *body, bool close_connection);
-    void *finish_owner;
 };
 
 /* Sets up the pool from which the budgets of all clients' requests draw. */

@@ -77,7 +77,7 @@ static void write_file_range(struct wire_writer *writer, const struct log_fetche
 
 static void finish(struct request *request, struct wire_writer *body, bool close_connection)
 {
-    struct exchange *exchange = request->finish_owner;
+    struct exchange *exchange = container_of(request, struct exchange, request);
     assert_false(exchange->is_answered);
     exchange->is_answered = true;
     exchange->is_dropped = close_connection;
@@ -123,7 +123,6 @@ void exchange_prepare(struct exchange *exchange, struct broker_shard *shard, int
     request->body_length = wire_writer_length(body);
     request->received_ns = io_now_ns(shard->loop);
     request->finish = finish;
-    request->finish_owner = exchange;
     request_memory_init(request);
     arena_init(&exchange->arena, 16u << 20);
     buf_reference(request->frame);
