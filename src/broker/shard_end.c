@@ -188,7 +188,7 @@ static void send_last_responses(struct broker_shard *state, const void *nothing)
 static bool others_lead(const struct broker_shard *state, const struct cluster_topic *topic)
 {
     for (uint32_t i = 0; i < topic->partition_count; i++) {
-        int32_t leader = topic_place_leader(state, topic->partitions[i].group_id).id;
+        int32_t leader = topic_place_leader(state, topic->partitions[i].raft_group_id).id;
         if (topic->partitions[i].replica_count > 1 &&
             (leader < 0 || leader == (int32_t)state->broker_id)) {
             return false;

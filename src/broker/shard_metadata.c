@@ -73,7 +73,7 @@ static void configure_partitions(struct broker_shard *state, const struct cluste
     struct topic_config config;
     effective_config_merge(state, &topic->config, &config);
     for (uint32_t i = 0; i < topic->partition_count; i++) {
-        partition_configure(state, topic->partitions[i].group_id, &config);
+        partition_configure(state, topic->partitions[i].raft_group_id, &config);
     }
     topic_config_clear(&config);
 }
@@ -91,7 +91,7 @@ static void configure_all(struct broker_shard *state)
 static void forget_leaders(struct broker_shard *state, const struct cluster_topic *topic)
 {
     for (uint32_t i = 0; i < topic->partition_count; i++) {
-        leader_table_remove(state->leaders, topic->partitions[i].group_id);
+        leader_table_remove(state->leaders, topic->partitions[i].raft_group_id);
     }
 }
 

@@ -273,7 +273,7 @@ static void number_groups(struct cluster_metadata *metadata, struct topic_entry 
                           uint32_t first)
 {
     for (uint32_t i = first; i < entry->topic.partition_count; i++) {
-        entry->topic.partitions[i].group_id = metadata->next_group_id++;
+        entry->topic.partitions[i].raft_group_id = metadata->next_group_id++;
     }
 }
 

@@ -115,7 +115,7 @@ enum cluster_replica_state {
  * known assignment version.
  */
 struct cluster_partition {
-    uint64_t group_id;
+    uint64_t raft_group_id;
     uint32_t assignment_version; /* number of reassignments that were started */
     uint32_t replica_count;
     uint32_t replicas[CLUSTER_REPLICAS_MAX];   /* broker ids; the first is the preferred leader */
@@ -208,7 +208,7 @@ const struct cluster_topic *cluster_topic_next(const struct cluster_metadata *me
                                                size_t *position); /* by name, ascending */
 size_t cluster_topic_count(const struct cluster_metadata *metadata);
 /* Finds the partition of a group.  Returns false when no partition has this group. */
-bool cluster_group_find(const struct cluster_metadata *metadata, uint64_t group_id,
+bool cluster_group_find(const struct cluster_metadata *metadata, uint64_t raft_group_id,
                         const struct cluster_topic **topic, uint32_t *partition);
 uint64_t cluster_next_group_id(const struct cluster_metadata *metadata);
 
@@ -328,8 +328,9 @@ void cluster_plan_cancel_reassignment(const struct cluster_metadata *metadata,
                                       struct wire_writer *record, struct cluster_problem *problem);
 /* Removes the replicas outside the target from the list.  The group's leader asks for this when a
  * membership of exactly the target, with this assignment version, has committed. */
-void cluster_plan_complete_reassignment(const struct cluster_metadata *metadata, uint64_t group_id,
-                                        uint32_t assignment_version, struct wire_writer *record,
+void cluster_plan_complete_reassignment(const struct cluster_metadata *metadata,
+                                        uint64_t raft_group_id, uint32_t assignment_version,
+                                        struct wire_writer *record,
                                         struct cluster_problem *problem);
 
 /* The effect of an alteration on a config. */

@@ -112,5 +112,5 @@ uint64_t internal_topic_raft_group(const struct cluster_metadata *metadata,
         return 0;
     }
     int32_t partition = internal_topic_partition_of(key, (int32_t)topic->partition_count);
-    return topic->partitions[partition].group_id;
+    return topic->partitions[partition].raft_group_id;
 }

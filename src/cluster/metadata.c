@@ -290,29 +290,30 @@ size_t cluster_topic_count(const struct cluster_metadata *metadata)
     return metadata->topic_count;
 }
 
-bool cluster_group_find(const struct cluster_metadata *metadata, uint64_t group_id,
+bool cluster_group_find(const struct cluster_metadata *metadata, uint64_t raft_group_id,
                         const struct cluster_topic **topic, uint32_t *partition)
 {
-    const struct topic_entry *entry = map_get(&metadata->groups, group_id);
+    const struct topic_entry *entry = map_get(&metadata->groups, raft_group_id);
     if (entry == NULL) {
         return false;
     }
     uint32_t low = 0;
     uint32_t high = entry->topic.partition_count;
     /* Partitions that were made together have consecutive ids. */
-    uint64_t guess = group_id - entry->topic.partitions[0].group_id;
-    if (guess < high && entry->topic.partitions[guess].group_id == group_id) {
+    uint64_t guess = raft_group_id - entry->topic.partitions[0].raft_group_id;
+    if (guess < high && entry->topic.partitions[guess].raft_group_id == raft_group_id) {
         low = high = (uint32_t)guess;
     }
     while (low < high) {
         uint32_t middle = low + (high - low) / 2;
-        if (entry->topic.partitions[middle].group_id < group_id) {
+        if (entry->topic.partitions[middle].raft_group_id < raft_group_id) {
             low = middle + 1;
         } else {
             high = middle;
         }
     }
-    ensure(low < entry->topic.partition_count && entry->topic.partitions[low].group_id == group_id);
+    ensure(low < entry->topic.partition_count &&
+           entry->topic.partitions[low].raft_group_id == raft_group_id);
     *topic = &entry->topic;
     *partition = low;
     return true;
@@ -364,10 +365,10 @@ void metadata_add_groups(struct cluster_metadata *metadata, struct topic_entry *
                          uint32_t first)
 {
     for (uint32_t i = first; i < entry->topic.partition_count; i++) {
-        uint64_t group_id = entry->topic.partitions[i].group_id;
-        require(i == 0 || group_id > entry->topic.partitions[i - 1].group_id);
-        void *same_group = map_put(&metadata->groups, group_id, entry);
-        ensure(same_group == NULL && group_id < metadata->next_group_id);
+        uint64_t raft_group_id = entry->topic.partitions[i].raft_group_id;
+        require(i == 0 || raft_group_id > entry->topic.partitions[i - 1].raft_group_id);
+        void *same_group = map_put(&metadata->groups, raft_group_id, entry);
+        ensure(same_group == NULL && raft_group_id < metadata->next_group_id);
         count_load(metadata, &entry->topic.partitions[i], 1);
     }
     metadata->partition_count += entry->topic.partition_count - first;
@@ -382,7 +383,7 @@ void metadata_remove_topic(struct cluster_metadata *metadata, struct topic_entry
     memmove(&metadata->topics[position], &metadata->topics[position + 1],
             (metadata->topic_count - position) * sizeof metadata->topics[0]);
     for (uint32_t i = 0; i < topic->partition_count; i++) {
-        map_take(&metadata->groups, topic->partitions[i].group_id);
+        map_take(&metadata->groups, topic->partitions[i].raft_group_id);
         count_load(metadata, &topic->partitions[i], -1);
     }
     map_take_bytes(&metadata->topics_by_id, topic->id.bytes, sizeof topic->id.bytes);

@@ -180,7 +180,7 @@ bool partition_retarget(const struct cluster_partition *partition,
 {
     require(target->replica_count > 0 && partition->assignment_version < UINT32_MAX);
     memset(result, 0, sizeof *result);
-    result->group_id = partition->group_id;
+    result->raft_group_id = partition->raft_group_id;
     result->has_lost_founder = partition->has_lost_founder;
     bool is_change = append_wanted(partition, target, result);
     for (uint32_t i = 0; i < partition->replica_count; i++) {

@@ -114,15 +114,15 @@ void cluster_plan_cancel_reassignment(const struct cluster_metadata *metadata,
     plan_accept(problem);
 }
 
-void cluster_plan_complete_reassignment(const struct cluster_metadata *metadata, uint64_t group_id,
-                                        uint32_t assignment_version, struct wire_writer *record,
-                                        struct cluster_problem *problem)
+void cluster_plan_complete_reassignment(const struct cluster_metadata *metadata,
+                                        uint64_t raft_group_id, uint32_t assignment_version,
+                                        struct wire_writer *record, struct cluster_problem *problem)
 {
     const struct cluster_topic *topic = NULL;
     uint32_t partition = 0;
-    if (!cluster_group_find(metadata, group_id, &topic, &partition)) {
+    if (!cluster_group_find(metadata, raft_group_id, &topic, &partition)) {
         plan_refuse(problem, WIRE_ERROR_UNKNOWN_TOPIC_OR_PARTITION, "no partition has group %llu",
-                    (unsigned long long)group_id);
+                    (unsigned long long)raft_group_id);
         return;
     }
     const struct cluster_partition *present = &topic->partitions[partition];
@@ -133,7 +133,7 @@ void cluster_plan_complete_reassignment(const struct cluster_metadata *metadata,
                     assignment_version);
         return;
     }
-    struct reassignment_completed_record completed = {.group_id = (int64_t)group_id,
+    struct reassignment_completed_record completed = {.group_id = (int64_t)raft_group_id,
                                                       .assignment_version = assignment_version};
     cluster_record_begin(record, CLUSTER_RECORD_REASSIGNMENT_COMPLETED);
     reassignment_completed_record_encode(&completed, CLUSTER_RECORD_VERSION, record);

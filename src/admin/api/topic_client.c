@@ -49,7 +49,7 @@ static void find_leaders(struct broker_shard *shard, void *data)
     call->leaders = memory_allocate(call->count * sizeof *call->leaders);
     for (uint32_t i = 0; i < call->count; i++) {
         call->leaders[i] =
-            leader_or_self(shard, exists ? topic->partitions[call->first + i].group_id : 0);
+            leader_or_self(shard, exists ? topic->partitions[call->first + i].raft_group_id : 0);
     }
     if (call->group != NULL) {
         call->coordinator =

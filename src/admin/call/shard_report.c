@@ -116,8 +116,8 @@ static void count_partitions(struct broker_shard *shard, struct shard_report *re
         for (uint32_t i = 0; i < topic->partition_count; i++) {
             uint32_t leader = 0;
             uint64_t term;
-            bool known =
-                leader_table_get(shard->leaders, topic->partitions[i].group_id, &leader, &term);
+            bool known = leader_table_get(shard->leaders, topic->partitions[i].raft_group_id,
+                                          &leader, &term);
             report->leaderless_partition_count += !known || leader == 0;
             count_leader(report, leader);
         }

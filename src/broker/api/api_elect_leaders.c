@@ -32,7 +32,7 @@ typedef struct elect_leaders_response_partition_result elected_partition;
 
 /* One partition that waits for its preferred leader. */
 struct election {
-    uint64_t group_id;
+    uint64_t raft_group_id;
     uint32_t preferred;
     bool is_duplicate; /* an earlier election of the request asks for the same transfer */
     elected_partition *result;
@@ -59,7 +59,7 @@ static void decide(elected_partition *result, enum wire_error error, const char 
 /* Returns false while the preferred leader does not lead. */
 static bool decide_if_elected(const struct election_work *work, const struct election *election)
 {
-    int32_t leader = topic_place_leader(work->request->shard, election->group_id).id;
+    int32_t leader = topic_place_leader(work->request->shard, election->raft_group_id).id;
     if (leader == (int32_t)election->preferred) {
         decide(election->result, WIRE_ERROR_NONE, NULL);
     }
@@ -102,7 +102,7 @@ static bool request_transfer(struct broker_shard *shard, const struct election *
 {
     const struct cluster_topic *topic = NULL;
     uint32_t number = 0;
-    if (!cluster_group_find(shard->metadata, election->group_id, &topic, &number)) {
+    if (!cluster_group_find(shard->metadata, election->raft_group_id, &topic, &number)) {
         decide(election->result, WIRE_ERROR_UNKNOWN_TOPIC_OR_PARTITION,
                "The topic was deleted while the request was in progress.");
         return false;
@@ -112,9 +112,9 @@ static bool request_transfer(struct broker_shard *shard, const struct election *
                "The broker of the preferred leader is not running.");
         return false;
     }
-    struct topic_place_leader leader = topic_place_leader(shard, election->group_id);
+    struct topic_place_leader leader = topic_place_leader(shard, election->raft_group_id);
     if (!election->is_duplicate && leader.id > 0 && leader.id != (int32_t)election->preferred) {
-        leader_transfer_request(shard, election->group_id, (uint32_t)leader.id,
+        leader_transfer_request(shard, election->raft_group_id, (uint32_t)leader.id,
                                 election->preferred);
     }
     return true;
@@ -144,7 +144,7 @@ static void audit_elections(const struct election_work *work)
 {
     const struct cluster_topic *topic = NULL;
     uint32_t number = 0;
-    if (cluster_group_find(work->request->shard->metadata, work->waiting[0].group_id, &topic,
+    if (cluster_group_find(work->request->shard->metadata, work->waiting[0].raft_group_id, &topic,
                            &number)) {
         audit_change(work->request,
                      "ordered the election of broker %u for %s-%u (elections in the request: %u)",
@@ -160,7 +160,8 @@ static void wait_for_leaders(struct election_work *work)
     struct map seen;
     map_init(&seen);
     for (uint32_t i = 0; i < work->waiting_count; i++) {
-        work->waiting[i].is_duplicate = map_put(&seen, work->waiting[i].group_id, work) != NULL;
+        work->waiting[i].is_duplicate =
+            map_put(&seen, work->waiting[i].raft_group_id, work) != NULL;
     }
     map_free(&seen);
     io_timer_init(&work->retry, retry_due);
@@ -177,16 +178,16 @@ static void begin(struct election_work *work, const struct cluster_topic *topic,
                   elected_partition *result)
 {
     const struct broker_shard *shard = work->request->shard;
-    uint64_t group_id = topic_place_group(topic, number);
+    uint64_t raft_group_id = topic_place_group(topic, number);
     elect_leaders_response_partition_result_init(result);
     result->partition_id = number;
     decide(result, WIRE_ERROR_NONE, NULL);
-    if (group_id == 0) {
+    if (raft_group_id == 0) {
         decide(result, WIRE_ERROR_UNKNOWN_TOPIC_OR_PARTITION,
                "The topic has no partition with this number.");
         return;
     }
-    int32_t leader = topic_place_leader(shard, group_id).id;
+    int32_t leader = topic_place_leader(shard, raft_group_id).id;
     uint32_t preferred = cluster_partition_preferred_leader(&topic->partitions[number]);
     const struct cluster_broker *broker = cluster_broker_find(shard->metadata, preferred);
     if (work->body->election_type == ELECTION_UNCLEAN) {
@@ -203,8 +204,8 @@ static void begin(struct election_work *work, const struct cluster_topic *topic,
         decide(result, WIRE_ERROR_PREFERRED_LEADER_NOT_AVAILABLE,
                "The broker of the preferred leader is not running, or is leaving the cluster.");
     } else {
-        work->waiting[work->waiting_count++] =
-            (struct election){.group_id = group_id, .preferred = preferred, .result = result};
+        work->waiting[work->waiting_count++] = (struct election){
+            .raft_group_id = raft_group_id, .preferred = preferred, .result = result};
     }
 }
 

@@ -44,7 +44,7 @@ static bool is_gone(const struct broker_shard *shard, const struct cluster_parti
             return false;
         }
     }
-    return !leader_table_get(shard->leaders, partition->group_id, &leader, &term) ||
+    return !leader_table_get(shard->leaders, partition->raft_group_id, &leader, &term) ||
            !broker_is_live(shard, leader);
 }
 

@@ -285,7 +285,7 @@ static bool have_leaders(struct delayed_operation *condition)
 static bool has_been_led(const struct broker_shard *shard, const struct cluster_topic *topic)
 {
     for (uint32_t i = 0; i < topic->partition_count; i++) {
-        if (topic_place_leader(shard, topic->partitions[i].group_id).epoch <= 0) {
+        if (topic_place_leader(shard, topic->partitions[i].raft_group_id).epoch <= 0) {
             return false;
         }
     }
@@ -330,7 +330,7 @@ static bool names_another_leader(const struct metadata_work *work)
     for (int32_t i = 0; i < work->body->topics_count; i++) {
         const struct cluster_topic *topic = find_requested(work, i);
         for (uint32_t j = 0; topic != NULL && j < topic->partition_count; j++) {
-            int32_t leader = topic_place_leader(shard, topic->partitions[j].group_id).id;
+            int32_t leader = topic_place_leader(shard, topic->partitions[j].raft_group_id).id;
             if (leader >= 0 && leader != (int32_t)shard->broker_id) {
                 return true;
             }

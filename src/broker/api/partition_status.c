@@ -25,7 +25,7 @@ bool partition_status_get(const struct broker_shard *shard,
     if (ids == NULL) {
         return false;
     }
-    struct topic_place_leader leader = topic_place_leader(shard, partition->group_id);
+    struct topic_place_leader leader = topic_place_leader(shard, partition->raft_group_id);
     *status = (struct partition_status){
         .error = leader.id < 0 ? WIRE_ERROR_LEADER_NOT_AVAILABLE : WIRE_ERROR_NONE,
         .leader = leader.id,
@@ -35,7 +35,7 @@ bool partition_status_get(const struct broker_shard *shard,
         .offline = ids + 2 * (size_t)count,
         .replica_count = (int32_t)count,
     };
-    struct leader_in_sync in_sync = leader_table_in_sync(shard->leaders, partition->group_id);
+    struct leader_in_sync in_sync = leader_table_in_sync(shard->leaders, partition->raft_group_id);
     for (uint32_t i = 0; i < count; i++) {
         int32_t id = (int32_t)partition->replicas[i];
         ids[i] = id;

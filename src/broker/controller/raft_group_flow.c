@@ -53,7 +53,7 @@ static void stop_awaiting(struct flow *flow)
         if (flow->groups[i].is_awaited && (flow->is_done || !can_elect(&flow->groups[i]))) {
             flow->groups[i].is_awaited = false;
             flow->awaited--;
-            map_take(&flow->flows->awaited, flow->groups[i].group_id);
+            map_take(&flow->flows->awaited, flow->groups[i].raft_group_id);
         }
     }
 }
@@ -115,10 +115,10 @@ static void look_due(struct io_timer *timer)
     flow_look(flow);
 }
 
-void raft_group_flows_leader_known(struct raft_group_flows *flows, uint64_t group_id,
+void raft_group_flows_leader_known(struct raft_group_flows *flows, uint64_t raft_group_id,
                                    uint32_t leader)
 {
-    struct flow_group *group = leader != 0 ? map_take(&flows->awaited, group_id) : NULL;
+    struct flow_group *group = leader != 0 ? map_take(&flows->awaited, raft_group_id) : NULL;
     if (group != NULL) {
         group->is_awaited = false;
         group->flow->awaited--;
@@ -134,11 +134,11 @@ static void await_leaders(struct flow *flow)
         struct flow_group *group = &flow->groups[i];
         uint32_t leader = 0;
         uint64_t term = 0;
-        leader_table_get(flow->flows->shard->leaders, group->group_id, &leader, &term);
-        if (leader == 0 && map_get(&flow->flows->awaited, group->group_id) == NULL) {
+        leader_table_get(flow->flows->shard->leaders, group->raft_group_id, &leader, &term);
+        if (leader == 0 && map_get(&flow->flows->awaited, group->raft_group_id) == NULL) {
             group->is_awaited = true;
             flow->awaited++;
-            map_put(&flow->flows->awaited, group->group_id, group);
+            map_put(&flow->flows->awaited, group->raft_group_id, group);
         }
     }
 }
@@ -158,7 +158,7 @@ static struct flow *flow_new(struct broker_shard *shard, const struct flow_kind 
         const struct cluster_partition *partition = &topic->partitions[first_partition + i];
         struct flow_group *group = &flow->groups[i];
         group->flow = flow;
-        group->group_id = partition->group_id;
+        group->raft_group_id = partition->raft_group_id;
         group->partition = first_partition + i;
         group->replica_count = partition->replica_count;
         memcpy(group->replicas, partition->replicas, sizeof group->replicas);

@@ -24,7 +24,7 @@ struct raft_group_flows;
 extern const struct shard_service raft_group_flow_service;
 
 /* Notes the leader of a group; 0: the group has none. */
-void raft_group_flows_leader_known(struct raft_group_flows *flows, uint64_t group_id,
+void raft_group_flows_leader_known(struct raft_group_flows *flows, uint64_t raft_group_id,
                                    uint32_t leader);
 
 #endif

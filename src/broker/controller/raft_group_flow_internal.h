@@ -39,7 +39,7 @@ struct flow_kind {
 
 struct flow_group {
     struct flow *flow;
-    uint64_t group_id;
+    uint64_t raft_group_id;
     uint32_t partition;
     uint32_t replica_count;
     uint32_t replicas[CLUSTER_REPLICAS_MAX];

@@ -79,7 +79,7 @@ void reconciler_spec_of(const struct broker_shard *shard, const struct cluster_t
     require(partition < topic->partition_count);
     const struct cluster_partition *assigned = &topic->partitions[partition];
     memset(spec, 0, sizeof *spec);
-    spec->group_id = assigned->group_id;
+    spec->group_id = assigned->raft_group_id;
     snprintf(spec->topic, sizeof spec->topic, "%s", topic->name);
     spec->topic_id = topic->id;
     spec->partition = partition;
@@ -87,7 +87,7 @@ void reconciler_spec_of(const struct broker_shard *shard, const struct cluster_t
     bool is_assigned = cluster_partition_find_replica(assigned, shard->broker_id, &position);
     require(is_assigned);
     spec->placement = assigned->placements[position];
-    spec->join = spec->placement > 0 || reconciler_must_join(shard, assigned->group_id);
+    spec->join = spec->placement > 0 || reconciler_must_join(shard, assigned->raft_group_id);
     spec->preferred = assigned->replicas[0];
     take_voters(&spec->members, assigned->replicas, assigned->replica_count);
 }
@@ -145,7 +145,7 @@ static struct reconciler_action *action_new(struct reconciler *reconciler, uint6
 static bool is_assigned_here(const struct broker_shard *shard,
                              const struct cluster_partition *partition)
 {
-    if (replica_shard_of_group(partition->group_id, shard->broker->shard_count) !=
+    if (replica_shard_of_group(partition->raft_group_id, shard->broker->shard_count) !=
         broker_shard_id(shard)) {
         return false;
     }
@@ -158,7 +158,7 @@ static bool is_missing(struct broker_shard *shard, const struct cluster_topic *t
 {
     const struct cluster_partition *partition = &topic->partitions[number];
     return is_assigned_here(shard, partition) && !repairs_attend(shard->repairs, topic, number) &&
-           partition_find(shard, partition->group_id) == NULL;
+           partition_find(shard, partition->raft_group_id) == NULL;
 }
 
 static uint32_t count_missing(struct broker_shard *shard)

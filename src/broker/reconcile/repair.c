@@ -156,7 +156,7 @@ static bool attend(struct repair *repair)
 bool repairs_attend(struct repairs *repairs, const struct cluster_topic *topic, uint32_t partition)
 {
     require(partition < topic->partition_count);
-    struct repair *repair = find_repair(repairs, topic->partitions[partition].group_id);
+    struct repair *repair = find_repair(repairs, topic->partitions[partition].raft_group_id);
     if (repair == NULL) {
         return false;
     }

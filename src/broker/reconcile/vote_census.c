@@ -81,13 +81,14 @@ static enum vote_state state_in_move(const struct broker_shard *shard,
                                      const struct cluster_partition *partition, uint32_t position,
                                      const struct vote_census_start *start)
 {
-    const struct replica_group *group = replica_group_find(shard->replicas, partition->group_id);
-    bool was_there = map_get(&start->moving, partition->group_id) != NULL;
+    const struct replica_group *group =
+        replica_group_find(shard->replicas, partition->raft_group_id);
+    bool was_there = map_get(&start->moving, partition->raft_group_id) != NULL;
     if (!vote_census_awaits_move(partition, position, was_there)) {
         return VOTES;
     }
     if (group == NULL) {
-        return state_of(shard, partition->group_id, start->first_new_group_id);
+        return state_of(shard, partition->raft_group_id, start->first_new_group_id);
     }
     struct replica_group_view view;
     replica_group_view(group, &view);
@@ -111,20 +112,20 @@ static void count_partition(struct vote_census *census, const struct broker_shar
 {
     const struct cluster_partition *partition = &topic->partitions[number];
     uint32_t position = 0;
-    if (replica_shard_of_group(partition->group_id, shard->broker->shard_count) !=
+    if (replica_shard_of_group(partition->raft_group_id, shard->broker->shard_count) !=
             broker_shard_id(shard) ||
         !cluster_partition_find_replica(partition, shard->broker_id, &position)) {
         return;
     }
     bool is_settled = partition->states[position] == CLUSTER_REPLICA_SETTLED;
-    enum vote_state state = is_settled
-                                ? state_of(shard, partition->group_id, start->first_new_group_id)
-                                : state_in_move(shard, partition, position, start);
+    enum vote_state state =
+        is_settled ? state_of(shard, partition->raft_group_id, start->first_new_group_id)
+                   : state_in_move(shard, partition, position, start);
     if (!is_settled && state == VOTES) {
         return;
     }
     if (partition->replica_count == 1) {
-        state = state_alone(shard, partition->group_id, state);
+        state = state_alone(shard, partition->raft_group_id, state);
     }
     if (state == IS_LOST && census->lost == 0) {
         memcpy(census->lost_topic, topic->name, topic->name_length + 1);
@@ -194,7 +195,7 @@ void vote_census_begin(struct vote_census_start *start, const struct broker_shar
             uint32_t place = 0;
             if (cluster_partition_find_replica(partition, shard->broker_id, &place) &&
                 partition->states[place] != CLUSTER_REPLICA_SETTLED) {
-                (void)map_put(&start->moving, partition->group_id, start);
+                (void)map_put(&start->moving, partition->raft_group_id, start);
             }
         }
     }

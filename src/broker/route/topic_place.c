@@ -69,7 +69,7 @@ uint64_t topic_place_group(const struct cluster_topic *topic, int32_t partition)
     if (partition < 0 || (uint32_t)partition >= topic->partition_count) {
         return 0;
     }
-    return topic->partitions[partition].group_id;
+    return topic->partitions[partition].raft_group_id;
 }
 
 void topic_place_item(struct scatter_item *item, const struct cluster_topic *topic,
@@ -99,7 +99,7 @@ bool topic_place_has_leaders(const struct broker_shard *shard, const struct clus
     require(topic != NULL);
     for (uint32_t i = 0; i < topic->partition_count; i++) {
         uint32_t number = (*awaited + i) % topic->partition_count;
-        if (topic_place_leader(shard, topic->partitions[number].group_id).id < 0) {
+        if (topic_place_leader(shard, topic->partitions[number].raft_group_id).id < 0) {
             *awaited = number;
             return false;
         }

@@ -27,9 +27,10 @@ static void check_groups(const struct cluster_metadata *metadata)
         for (uint32_t i = 0; i < topic->partition_count; i++) {
             const struct cluster_topic *found;
             uint32_t partition;
-            ensure(cluster_group_find(metadata, topic->partitions[i].group_id, &found, &partition));
+            ensure(cluster_group_find(metadata, topic->partitions[i].raft_group_id, &found,
+                                      &partition));
             ensure(found == topic && partition == i);
-            ensure(topic->partitions[i].group_id < cluster_next_group_id(metadata));
+            ensure(topic->partitions[i].raft_group_id < cluster_next_group_id(metadata));
         }
     }
 }

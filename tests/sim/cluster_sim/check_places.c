@@ -40,7 +40,7 @@ static void check_members(struct cluster_sim *sim, const struct cluster_topic *t
 {
     const struct cluster_partition *place = &topic->partitions[partition];
     struct replica_group_view view;
-    if (rest_find_leader(sim, place->group_id, &view) == 0) {
+    if (rest_find_leader(sim, place->raft_group_id, &view) == 0) {
         return; /* another rule checks this */
     }
     uint32_t voters = 0;
@@ -54,8 +54,8 @@ static void check_members(struct cluster_sim *sim, const struct cluster_topic *t
         sim_world_fail(sim->world,
                        "misplaced: %s-%u, group %lu, has %u members, %u of them voters that the "
                        "metadata has, which are %u",
-                       topic->name, partition, (unsigned long)place->group_id, view.member_count,
-                       voters, place->replica_count);
+                       topic->name, partition, (unsigned long)place->raft_group_id,
+                       view.member_count, voters, place->replica_count);
     }
 }
 

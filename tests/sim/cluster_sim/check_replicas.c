@@ -99,7 +99,7 @@ static void check_topic(struct cluster_sim *sim, const struct cluster_topic *top
 {
     const struct history_topic *known = find_history(sim, &topic->id);
     for (uint32_t i = 0; i < topic->partition_count; i++) {
-        uint64_t group_id = topic->partitions[i].group_id;
+        uint64_t group_id = topic->partitions[i].raft_group_id;
         if (known != NULL && known->key_count > 0) {
             check_compacted_equal(sim, group_id, known->keeps_tombstones);
         } else if (sim->pipeline == NULL || !pipeline_compacts(sim->pipeline, &topic->id)) {

@@ -178,7 +178,7 @@ void check_states_equal(struct cluster_sim *sim)
     size_t position = 0;
     while ((topic = cluster_topic_next(metadata, &position)) != NULL) {
         for (uint32_t i = 0; i < topic->partition_count; i++) {
-            compare(sim, topic->partitions[i].group_id, state_of_partition);
+            compare(sim, topic->partitions[i].raft_group_id, state_of_partition);
         }
     }
 }

@@ -415,7 +415,7 @@ static uint32_t count_led_by(struct cluster_sim *sim, uint32_t host)
     while (metadata != NULL && (topic = cluster_topic_next(metadata, &position)) != NULL) {
         for (uint32_t i = 0; i < topic->partition_count; i++) {
             struct replica_group_view view;
-            count += rest_find_leader(sim, topic->partitions[i].group_id, &view) == host;
+            count += rest_find_leader(sim, topic->partitions[i].raft_group_id, &view) == host;
         }
     }
     return count;
@@ -455,7 +455,7 @@ static uint32_t leader_over(struct cluster_sim *sim, uint32_t host)
         for (uint32_t i = 0; i < topic->partition_count; i++) {
             struct replica_group_view view;
             uint32_t ignored;
-            uint32_t leader = rest_find_leader(sim, topic->partitions[i].group_id, &view);
+            uint32_t leader = rest_find_leader(sim, topic->partitions[i].raft_group_id, &view);
             if (leader != 0 && leader != host &&
                 cluster_partition_find_replica(&topic->partitions[i], host, &ignored)) {
                 return leader;

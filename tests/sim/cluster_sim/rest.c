@@ -132,7 +132,7 @@ bool rest_all_are_led(struct cluster_sim *sim)
     bool are = metadata != NULL && is_led(sim, CLUSTER_CONTROLLER_GROUP_ID);
     while (are && (topic = cluster_topic_next(metadata, &position)) != NULL) {
         for (uint32_t i = 0; i < topic->partition_count && are; i++) {
-            are = is_led(sim, topic->partitions[i].group_id);
+            are = is_led(sim, topic->partitions[i].raft_group_id);
         }
     }
     return are;
@@ -153,7 +153,7 @@ static bool is_let_go(struct cluster_sim *sim, const struct cluster_partition *p
     uint32_t position;
     if (!cluster_partition_find_replica(partition, host, &position) ||
         cluster_partition_wants(partition, position) ||
-        rest_find_leader(sim, partition->group_id, &leader) == 0) {
+        rest_find_leader(sim, partition->raft_group_id, &leader) == 0) {
         return false;
     }
     uint32_t voters = 0;
@@ -224,7 +224,7 @@ static bool host_is_whole(struct cluster_sim *sim, uint32_t host, char *why, siz
         for (uint32_t i = 0; i < topic->partition_count; i++) {
             if (partition_is_on(&topic->partitions[i], host) &&
                 !is_let_go(sim, &topic->partitions[i], host) &&
-                !is_caught_up(sim, host, topic->partitions[i].group_id, why, why_size)) {
+                !is_caught_up(sim, host, topic->partitions[i].raft_group_id, why, why_size)) {
                 return false;
             }
         }
@@ -336,7 +336,7 @@ static bool nothing_moves(struct cluster_sim *sim, char *why, size_t why_size)
         for (uint32_t i = 0; i < topic->partition_count; i++) {
             if (cluster_partition_is_moving(&topic->partitions[i])) {
                 return no(why, why_size, "%s-%u, group %lu, is still being moved", topic->name, i,
-                          (unsigned long)topic->partitions[i].group_id);
+                          (unsigned long)topic->partitions[i].raft_group_id);
             }
         }
     }
@@ -418,7 +418,7 @@ static bool tells_the_leaders(struct cluster_sim *sim, uint32_t host, char *why,
     require(metadata != NULL);
     while (does && (topic = cluster_topic_next(metadata, &position)) != NULL) {
         for (uint32_t i = 0; i < topic->partition_count && does; i++) {
-            does = tells_the_leader(sim, host, topic->partitions[i].group_id, why, why_size);
+            does = tells_the_leader(sim, host, topic->partitions[i].raft_group_id, why, why_size);
         }
     }
     return does;

@@ -143,7 +143,7 @@ const struct cluster_topic *fixture_add_topic(struct fixture *fixture, const cha
     apply_record(fixture, &record, &change);
 
     for (uint32_t i = 0; i < change.topic->partition_count; i++) {
-        struct partition_spec spec = {.group_id = change.topic->partitions[i].group_id,
+        struct partition_spec spec = {.group_id = change.topic->partitions[i].raft_group_id,
                                       .topic_id = change.topic->id,
                                       .partition = i};
         snprintf(spec.topic, sizeof(spec.topic), "%s", name);
@@ -166,5 +166,5 @@ struct replica_group *fixture_group(struct fixture *fixture, const char *topic, 
     const struct cluster_topic *found =
         cluster_topic_find(fixture->shard.metadata, topic, strlen(topic));
     assert_non_null(found);
-    return fake_group(found->partitions[partition].group_id);
+    return fake_group(found->partitions[partition].raft_group_id);
 }

@@ -31,7 +31,7 @@ static void tombstones_stay_until_all_replicas_are_compacted_beyond_them(void **
     fixture_open(&fixture);
     const struct cluster_topic *topic = fixture_add_topic(&fixture, "t", 1, config);
     assert_int_equal(limit_of_next_compaction(&fixture, 100), 0);
-    partition_find(&fixture.shard, topic->partitions[0].group_id)->tombstone_floor = 40;
+    partition_find(&fixture.shard, topic->partitions[0].raft_group_id)->tombstone_floor = 40;
     assert_int_equal(limit_of_next_compaction(&fixture, 100), 40);
     fixture_close(&fixture);
 }

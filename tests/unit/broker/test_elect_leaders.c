@@ -125,7 +125,7 @@ static void the_leader_is_asked_until_the_preferred_one_leads(void **state)
         shard_turn(&fixture.shard);
         assert_false(exchange.is_answered);
         assert_int_equal(fake_controller_transfers(&group_id, &leader, &to), 1);
-        assert_int_equal(group_id, topic->partitions[1].group_id);
+        assert_int_equal(group_id, topic->partitions[1].raft_group_id);
         assert_int_equal(leader, wrong);
         assert_int_equal(to, topic->partitions[1].replicas[0]);
         lead_rightly(&fixture, 1);

@@ -111,7 +111,7 @@ static void make_metadata(struct world *world)
     wire_writer_init(&record, 64);
     cluster_plan_create_topic(world->shard.metadata, &request, &record, &problem);
     apply(world, &record, &change);
-    world->spec = (struct partition_spec){.group_id = change.topic->partitions[0].group_id,
+    world->spec = (struct partition_spec){.group_id = change.topic->partitions[0].raft_group_id,
                                           .topic = "t",
                                           .topic_id = change.topic->id,
                                           .members = {.voter_count = 1, .voters = {1}}};

@@ -376,7 +376,8 @@ static void a_gap_in_the_sequence_is_refused(void **state)
     fixture_open(&fixture);
     const struct cluster_topic *topic = fixture_add_topic(&fixture, "t", 1, NULL);
     struct replica_group *group = fixture_group(&fixture, "t", 0);
-    struct partition *partition = partition_find(&fixture.shard, topic->partitions[0].group_id);
+    struct partition *partition =
+        partition_find(&fixture.shard, topic->partitions[0].raft_group_id);
     fake_group_follow(group, 2, FIXTURE_TERM + 1);
     struct buf *earlier = batch_make(&(struct batch_spec){0});
     fake_group_receive(group, earlier);
@@ -487,7 +488,8 @@ static void no_batch_overtakes_one_that_the_client_will_send_again(void **state)
                                           .base_sequence = first.base_sequence + 1};
         fixture_open(&fixture);
         const struct cluster_topic *topic = fixture_add_topic(&fixture, "t", 1, config);
-        struct partition *partition = partition_find(&fixture.shard, topic->partitions[0].group_id);
+        struct partition *partition =
+            partition_find(&fixture.shard, topic->partitions[0].raft_group_id);
         if (standing == KNOWN) {
             deliver(&fixture, &(struct batch_spec){.producer_id = 9});
         }
@@ -516,7 +518,8 @@ static void a_replica_holds_no_forgotten_producer_to_an_old_sequence(void **stat
         struct fixture fixture;
         fixture_open(&fixture);
         const struct cluster_topic *topic = fixture_add_topic(&fixture, "t", 1, config);
-        struct partition *partition = partition_find(&fixture.shard, topic->partitions[0].group_id);
+        struct partition *partition =
+            partition_find(&fixture.shard, topic->partitions[0].raft_group_id);
         struct buf *content = wire_batch_filler(1, 0, FIXTURE_TERM + 1);
         deliver(&fixture, &(struct batch_spec){.producer_id = 9});
         fake_group_follow(partition->group, 2, FIXTURE_TERM + 1);
@@ -545,7 +548,8 @@ static void a_replaced_leader_tells_of_no_gap(void **state)
     fixture_open(&fixture);
     const struct cluster_topic *topic = fixture_add_topic(&fixture, "t", 1, NULL);
     struct replica_group *group = fixture_group(&fixture, "t", 0);
-    struct partition *partition = partition_find(&fixture.shard, topic->partitions[0].group_id);
+    struct partition *partition =
+        partition_find(&fixture.shard, topic->partitions[0].raft_group_id);
     produce(&exchange, &fixture, -1, "t", &(struct batch_spec){.producer_id = 9});
     fake_group_commit_all(group);
     expect(&exchange, WIRE_ERROR_NONE, 0);
@@ -567,7 +571,8 @@ static void who_follows_an_idle_leader_waits_for_first_batches(void **state)
     fixture_open(&fixture);
     const struct cluster_topic *topic = fixture_add_topic(&fixture, "t", 1, NULL);
     struct replica_group *group = fixture_group(&fixture, "t", 0);
-    struct partition *partition = partition_find(&fixture.shard, topic->partitions[0].group_id);
+    struct partition *partition =
+        partition_find(&fixture.shard, topic->partitions[0].raft_group_id);
     fake_group_follow(group, 2, FIXTURE_TERM + 1);
     fake_group_lead(group, FIXTURE_TERM + 2);
     partition->leads_since_ns = io_now_ns(fixture.shard.loop) - 600000000u;
@@ -592,7 +597,8 @@ static void the_first_leader_takes_any_sequence(void **state)
     struct exchange exchange;
     fixture_open(&fixture);
     const struct cluster_topic *topic = fixture_add_topic(&fixture, "t", 1, NULL);
-    struct partition *partition = partition_find(&fixture.shard, topic->partitions[0].group_id);
+    struct partition *partition =
+        partition_find(&fixture.shard, topic->partitions[0].raft_group_id);
     const struct batch_spec first = {.producer_id = 9, .base_sequence = 5};
     const struct batch_spec second = {.producer_id = 10, .base_sequence = 7};
     produce(&exchange, &fixture, -1, "t", &first); /* the previous batch may be on its way again */

@@ -71,8 +71,8 @@ static void open(struct fixture *fixture)
     shard->broker_id = 1;
     shard->leaders = leader_table_new();
     raft_group_flow_service.make(shard);
-    fixture->partition =
-        (struct cluster_partition){.group_id = GROUP, .replica_count = 3, .replicas = {1, 2, 3}};
+    fixture->partition = (struct cluster_partition){
+        .raft_group_id = GROUP, .replica_count = 3, .replicas = {1, 2, 3}};
     fixture->topic =
         (struct cluster_topic){.partition_count = 1, .partitions = &fixture->partition};
     snprintf(fixture->topic.name, sizeof fixture->topic.name, "events");

@@ -105,9 +105,9 @@ static void test_group_ids_are_never_used_twice(void **state)
     uint32_t partition = 99;
     apply(metadata, planned_topic(metadata, "first", 1, 3));
     struct cluster_change change = apply(metadata, planned_topic(metadata, "second", 2, 2));
-    assert_int_equal(change.topic->partitions[0].group_id, 1004);
+    assert_int_equal(change.topic->partitions[0].raft_group_id, 1004);
     change = apply(metadata, planned_partitions(metadata, "first", 5));
-    assert_int_equal(change.topic->partitions[4].group_id, 1007);
+    assert_int_equal(change.topic->partitions[4].raft_group_id, 1007);
     assert_true(cluster_group_find(metadata, 1007, &topic, &partition));
     assert_string_equal(topic->name, "first");
     assert_int_equal(partition, 4);
@@ -118,7 +118,7 @@ static void test_group_ids_are_never_used_twice(void **state)
     assert_false(cluster_group_find(metadata, 1007, &topic, &partition));
     assert_true(cluster_group_find(metadata, 1005, &topic, &partition));
     change = apply(metadata, planned_topic(metadata, "first", 3, 1));
-    assert_int_equal(change.topic->partitions[0].group_id, 1008);
+    assert_int_equal(change.topic->partitions[0].raft_group_id, 1008);
     assert_int_equal(cluster_next_group_id(metadata), 1009);
     assert_false(cluster_group_find(metadata, CLUSTER_CONTROLLER_GROUP_ID, &topic, &partition));
     cluster_metadata_free(metadata);

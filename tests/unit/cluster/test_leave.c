@@ -85,7 +85,7 @@ static size_t evacuate(struct cluster_metadata *metadata, const uint32_t *live, 
         struct wire_writer writer;
         struct cluster_problem problem;
         wire_writer_init(&writer, 64);
-        cluster_plan_complete_reassignment(metadata, partition->group_id,
+        cluster_plan_complete_reassignment(metadata, partition->raft_group_id,
                                            partition->assignment_version, &writer, &problem);
         assert_string_equal(problem.message, "");
         fixture_apply(metadata, &writer);

@@ -283,7 +283,7 @@ static void test_many_partitions_are_cheap_to_hold(void **state)
         const struct cluster_topic *topic;
         uint32_t partition;
         assert_true(cluster_group_find(metadata, group, &topic, &partition));
-        assert_int_equal(topic->partitions[partition].group_id, group);
+        assert_int_equal(topic->partitions[partition].raft_group_id, group);
     }
     cluster_snapshot_write(metadata, &content);
     assert_true(cluster_snapshot_restore(copy, content->data, content->length_bytes));

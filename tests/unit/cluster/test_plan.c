@@ -258,7 +258,7 @@ static void test_create_partitions(void **state)
     assert_int_equal(change.first_new_partition, 3);
     assert_int_equal(change.topic->partition_count, 4);
     assert_int_equal(change.topic->partitions[3].replicas[0], 3);
-    assert_int_equal(change.topic->partitions[3].group_id, 1004);
+    assert_int_equal(change.topic->partitions[3].raft_group_id, 1004);
     problem = plan_partitions(metadata, "t", 6, NULL, 0, &writer);
     assert_int_equal(problem.error, WIRE_ERROR_NONE);
     change = fixture_apply(metadata, &writer);
@@ -289,7 +289,7 @@ static void test_delete_topic(void **state)
     struct cluster_change change = fixture_apply(metadata, &writer);
     assert_int_equal(change.kind, CLUSTER_CHANGE_TOPIC_DELETED);
     assert_string_equal(change.topic->name, "t");
-    assert_int_equal(change.topic->partitions[1].group_id, 1002);
+    assert_int_equal(change.topic->partitions[1].raft_group_id, 1002);
     assert_null(cluster_topic_find(metadata, "t", 1));
     assert_int_equal(cluster_next_group_id(metadata), 1003);
     cluster_metadata_free(metadata);

@@ -182,7 +182,7 @@ static void found_next(struct actor *actor)
         topic->id = made->id;
         topic->state = HISTORY_TOPIC_LIVE;
         for (uint32_t i = 0; !is_internal && i < made->partition_count; i++) {
-            founder->group_ids[founder->topic][i] = made->partitions[i].group_id;
+            founder->group_ids[founder->topic][i] = made->partitions[i].raft_group_id;
         }
     }
     if (made == NULL && !is_internal) {
