@@ -15,13 +15,14 @@ void broker_shard_peer_connected(struct broker_shard *state, struct io_stream *s
     leader_feed_announce(state->leader_feed, stream);
 }
 
-void broker_shard_leader_changed(struct broker_shard *state, uint64_t group_id, uint32_t leader)
+void broker_shard_leader_changed(struct broker_shard *state, uint64_t raft_group_id,
+                                 uint32_t leader)
 {
     if (state->controller == NULL) {
         return;
     }
-    raft_group_flows_leader_known(state->flows, group_id, leader);
-    if (group_id == CLUSTER_CONTROLLER_GROUP_ID) {
+    raft_group_flows_leader_known(state->flows, raft_group_id, leader);
+    if (raft_group_id == CLUSTER_CONTROLLER_GROUP_ID) {
         forwarder_wake(state->forwarder);
         registration_wake(state->registration);
     }

@@ -23,14 +23,14 @@
 struct joining_work {
     struct io_work work;
     struct data_directory *directory;
-    uint64_t group_id;
+    uint64_t raft_group_id;
     int result;
 };
 
 static void joining_run(struct io_work *work)
 {
     struct joining_work *joining = container_of(work, struct joining_work, work);
-    joining->result = data_directory_set_joined(joining->directory, joining->group_id);
+    joining->result = data_directory_set_joined(joining->directory, joining->raft_group_id);
 }
 
 static void joining_done(struct io_work *work)
@@ -59,7 +59,7 @@ static void note_joined(struct broker_shard *state)
     }
     struct joining_work *joining = memory_allocate_zeroed(sizeof *joining);
     joining->directory = &broker->directory;
-    joining->group_id = atomic_load(&broker->first_founded_group_id);
+    joining->raft_group_id = atomic_load(&broker->first_founded_group_id);
     joining->work.run = joining_run;
     joining->work.done = joining_done;
     list_node_init(&joining->work.node);

@@ -20,20 +20,20 @@ struct found_groups {
     size_t capacity;
 };
 
-static void found_group(uint64_t group_id, const uint8_t *description, size_t description_length,
-                        void *context)
+static void found_group(uint64_t raft_group_id, const uint8_t *description,
+                        size_t description_length, void *context)
 {
     struct found_groups *found = context;
-    if (group_id == CLUSTER_CONTROLLER_GROUP_ID) {
+    if (raft_group_id == CLUSTER_CONTROLLER_GROUP_ID) {
         return;
     }
     array_reserve(found->specs, found->capacity, found->count + 1);
     struct partition_spec *spec = &found->specs[found->count];
     if (!partition_spec_decode(spec, description, description_length) ||
-        spec->group_id != group_id) {
+        spec->raft_group_id != raft_group_id) {
         trace_error("group %" PRIu64
                     ": the broker does not start it, because its stored description is invalid",
-                    group_id);
+                    raft_group_id);
         return;
     }
     found->count++;
@@ -76,7 +76,7 @@ static void let_partitions_go(struct broker_shard *state)
     struct partition *partition = NULL;
     uint64_t *group_ids = memory_allocate(state->partitions.count * sizeof *group_ids);
     while ((partition = map_next(&state->partitions, &position)) != NULL) {
-        group_ids[count++] = partition_spec_of(partition)->group_id;
+        group_ids[count++] = partition_spec_of(partition)->raft_group_id;
     }
     for (size_t i = 0; i < count; i++) {
         partition_stop(state, group_ids[i], false, partition_let_go, NULL);

@@ -486,7 +486,7 @@ static bool apply_reassignment_completed(struct cluster_metadata *metadata,
     if (!reassignment_completed_record_decode(&record, version, cursor)) {
         return false;
     }
-    if (!cluster_group_find(metadata, (uint64_t)record.group_id, &topic, &number)) {
+    if (!cluster_group_find(metadata, (uint64_t)record.raft_group_id, &topic, &number)) {
         return refuse(change, WIRE_ERROR_UNKNOWN_TOPIC_OR_PARTITION);
     }
     struct topic_entry *entry = metadata_find_id(metadata, &topic->id);

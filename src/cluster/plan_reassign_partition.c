@@ -133,7 +133,7 @@ void cluster_plan_complete_reassignment(const struct cluster_metadata *metadata,
                     assignment_version);
         return;
     }
-    struct reassignment_completed_record completed = {.group_id = (int64_t)raft_group_id,
+    struct reassignment_completed_record completed = {.raft_group_id = (int64_t)raft_group_id,
                                                       .assignment_version = assignment_version};
     cluster_record_begin(record, CLUSTER_RECORD_REASSIGNMENT_COMPLETED);
     reassignment_completed_record_encode(&completed, CLUSTER_RECORD_VERSION, record);

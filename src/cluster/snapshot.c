@@ -47,7 +47,7 @@ static void describe_partition(struct cluster_partition *partition,
                                struct topic_state_record_partition *description)
 {
     int32_t count = (int32_t)partition->replica_count;
-    description->group_id = (int64_t)partition->raft_group_id;
+    description->raft_group_id = (int64_t)partition->raft_group_id;
     description->assignment_version = partition->assignment_version;
     description->has_lost_founder = partition->has_lost_founder;
     description->replicas = partition->replicas;
@@ -204,7 +204,7 @@ static bool restore_counters(struct cluster_metadata *metadata, struct wire_curs
 static bool take_partition(struct cluster_partition *partition,
                            const struct topic_state_record_partition *description, int16_t version)
 {
-    partition->raft_group_id = (uint64_t)description->group_id;
+    partition->raft_group_id = (uint64_t)description->raft_group_id;
     partition->has_lost_founder =
         version == 1 ? description->assignment_version > 0 : description->has_lost_founder;
     return partition_take_replicas(partition, description->replicas, description->replicas_count) &&
@@ -222,7 +222,7 @@ static bool take_partitions(const struct cluster_metadata *metadata, struct topi
     struct cluster_partition *partitions =
         topic_entry_extend(entry, (uint32_t)record->partitions_count);
     for (int32_t i = 0; i < record->partitions_count; i++) {
-        uint64_t raft_group_id = (uint64_t)record->partitions[i].group_id;
+        uint64_t raft_group_id = (uint64_t)record->partitions[i].raft_group_id;
         if (raft_group_id < min || raft_group_id >= metadata->next_group_id ||
             map_get(&metadata->groups, raft_group_id) != NULL ||
             !take_partition(&partitions[i], &record->partitions[i], version)) {

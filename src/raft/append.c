@@ -184,7 +184,7 @@ void raft_receive_append(struct raft *raft, const struct raft_message *message,
         trace_error(
             "Raft group %llu: ignored an append from node %u that contradicts the committed "
             "entry %llu",
-            (unsigned long long)message->group_id, (unsigned)message->from,
+            (unsigned long long)message->raft_group_id, (unsigned)message->from,
             (unsigned long long)message->entries[known].first_index);
         return;
     }

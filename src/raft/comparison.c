@@ -286,7 +286,8 @@ static void go_on(struct raft *raft)
 {
     trace_warn("Raft group %llu: continues from the log of this broker, which ends at index %llu: "
                "no other copy is newer, and later entries are lost",
-               (unsigned long long)raft->options.group_id, (unsigned long long)raft->last_index);
+               (unsigned long long)raft->options.raft_group_id,
+               (unsigned long long)raft->last_index);
     raft_recovery_lead_alone(raft);
 }
 
@@ -304,7 +305,7 @@ void raft_comparison_tick(struct raft *raft)
                 "Raft group %llu: ended the recovery, because node %u does not answer, or has "
                 "the newest copy and cannot go on: start all brokers that are not declared "
                 "lost, and stop the others",
-                (unsigned long long)raft->options.group_id, (unsigned)awaited);
+                (unsigned long long)raft->options.raft_group_id, (unsigned)awaited);
         }
         raft_comparison_end(raft);
         return;

@@ -34,7 +34,7 @@ struct raft_message *raft_push(struct raft *raft, enum raft_message_kind kind, u
     *message = (struct raft_message){.kind = kind,
                                      .from = raft->options.node_id,
                                      .to = to,
-                                     .group_id = raft->options.group_id,
+                                     .raft_group_id = raft->options.raft_group_id,
                                      .term = raft->term};
     raft->is_dirty = true;
     return message;

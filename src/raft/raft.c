@@ -17,7 +17,7 @@
 
 static const char *options_complaint(const struct raft_options *options)
 {
-    if (options->group_id == 0 || options->node_id == 0) {
+    if (options->raft_group_id == 0 || options->node_id == 0) {
         return "group id and node id must not be 0";
     }
     if (options->heartbeat_ticks == 0 || options->election_ticks <= 2 * options->heartbeat_ticks) {
@@ -121,7 +121,7 @@ static uint32_t first_candidate(const struct raft *raft)
     if (raft_membership_has_voter(membership, raft->options.first_candidate)) {
         return raft->options.first_candidate;
     }
-    return membership->voters[raft->options.group_id % membership->voter_count];
+    return membership->voters[raft->options.raft_group_id % membership->voter_count];
 }
 
 /* Sets the first election deadline.  A new group has no leader to wait for, so its first candidate
@@ -154,7 +154,8 @@ struct raft *raft_new(const struct raft_options *options, const struct raft_stat
     }
     if (complaint != NULL) {
         trace_error("Raft group %llu cannot start on node %u: %s",
-                    (unsigned long long)options->group_id, (unsigned)options->node_id, complaint);
+                    (unsigned long long)options->raft_group_id, (unsigned)options->node_id,
+                    complaint);
         return NULL;
     }
     struct raft *raft = memory_allocate_zeroed(sizeof(*raft));

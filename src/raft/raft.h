@@ -77,7 +77,7 @@ struct raft_term_span {
 };
 
 struct raft_options {
-    uint64_t group_id;
+    uint64_t raft_group_id;
     uint64_t seed; /* of the random numbers; must differ at each start if may_vote is false */
     uint32_t node_id;
     /* Heartbeats leave at multiples of this interval, so that groups share frames. */
@@ -164,7 +164,7 @@ struct raft_message {
     /* HEARTBEAT: offered quiet period; HEARTBEAT_REPLY: accepted one; 0: none.  A host that does
      * not watch the sender sets this to 0 before it calls raft_receive(). */
     uint32_t quiesce_ticks;
-    uint64_t group_id;
+    uint64_t raft_group_id;
     uint64_t term; /* the sender's; PRE_VOTE and its grant: the term to campaign for */
     uint64_t index;
     uint64_t index_term;

@@ -56,8 +56,9 @@ static bool is_from_non_member(const struct raft *raft, const struct raft_messag
 
 static bool is_addressed_here(const struct raft *raft, const struct raft_message *message)
 {
-    return message->group_id == raft->options.group_id && message->to == raft->options.node_id &&
-           message->from != 0 && message->from != raft->options.node_id;
+    return message->raft_group_id == raft->options.raft_group_id &&
+           message->to == raft->options.node_id && message->from != 0 &&
+           message->from != raft->options.node_id;
 }
 
 /* Tells the sender of an older term the current one.  A node that takes over leadership keeps

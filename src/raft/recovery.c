@@ -185,7 +185,7 @@ void raft_recovery_heard(struct raft *raft, const struct raft_message *message)
     if (is_refuted) {
         trace_warn("Raft group %llu: node %u was declared lost, but answers and has its vote: the "
                    "recovery has ended",
-                   (unsigned long long)raft->options.group_id, (unsigned)message->from);
+                   (unsigned long long)raft->options.raft_group_id, (unsigned)message->from);
     }
     if (is_leader || is_refuted) {
         give_up(raft);
@@ -212,7 +212,7 @@ bool raft_recovery_begins_campaign(struct raft *raft)
     trace_warn(
         "Raft group %llu: ended the recovery, because the surviving voters did not all agree on a "
         "leader: start those that are down, or declare them lost as well",
-        (unsigned long long)raft->options.group_id);
+        (unsigned long long)raft->options.raft_group_id);
     give_up(raft);
     return false;
 }

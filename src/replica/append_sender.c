@@ -106,7 +106,7 @@ static void send_entries(struct replica_group *group, const struct raft_send *se
     }
     uint64_t last_index = entries[count - 1].last_index;
     struct raft_message message = {.kind = RAFT_MESSAGE_APPEND,
-                                   .group_id = group->id,
+                                   .raft_group_id = group->id,
                                    .to = send->to,
                                    .term = send->term,
                                    .index = send->index,

@@ -197,7 +197,7 @@ static void copy_dirty_pages(struct commit_checkpoint *checkpoint)
         image->page = i;
         memset(image->bytes, 0, sizeof image->bytes);
         for (size_t j = 0; j < COMMIT_CHECKPOINT_PAGE_ENTRIES; j++) {
-            if (page->slots[j].entry.group_id != 0) {
+            if (page->slots[j].entry.raft_group_id != 0) {
                 commit_checkpoint_entry_encode(&page->slots[j].entry,
                                                image->bytes + j * COMMIT_CHECKPOINT_ENTRY_BYTES);
             }
@@ -234,9 +234,9 @@ static void write_due(struct io_timer *timer)
 /* ---- Groups ---- */
 
 const struct commit_checkpoint_entry *
-commit_checkpoint_find(const struct commit_checkpoint *checkpoint, uint64_t group_id)
+commit_checkpoint_find(const struct commit_checkpoint *checkpoint, uint64_t raft_group_id)
 {
-    const struct commit_checkpoint_slot *slot = map_get(&checkpoint->slots, group_id);
+    const struct commit_checkpoint_slot *slot = map_get(&checkpoint->slots, raft_group_id);
     return slot != NULL ? &slot->entry : NULL;
 }
 
@@ -247,9 +247,9 @@ commit_checkpoint_next(const struct commit_checkpoint *checkpoint, size_t *posit
     return slot != NULL ? &slot->entry : NULL;
 }
 
-void commit_checkpoint_forget(struct commit_checkpoint *checkpoint, uint64_t group_id)
+void commit_checkpoint_forget(struct commit_checkpoint *checkpoint, uint64_t raft_group_id)
 {
-    struct commit_checkpoint_slot *slot = map_take(&checkpoint->slots, group_id);
+    struct commit_checkpoint_slot *slot = map_take(&checkpoint->slots, raft_group_id);
     if (slot == NULL) {
         return;
     }
@@ -274,7 +274,7 @@ void commit_checkpoint_attach(struct replica_group *group, bool was_empty)
         }
         slot =
             container_of(list_take_first(&checkpoint->unused), struct commit_checkpoint_slot, node);
-        slot->entry.group_id = group->id;
+        slot->entry.raft_group_id = group->id;
         map_put(&checkpoint->slots, group->id, slot);
     }
     if (was_empty) {
@@ -337,18 +337,18 @@ static void take_entries(struct commit_checkpoint *checkpoint, const struct buf 
         for (uint64_t i = 0; i < COMMIT_CHECKPOINT_PAGE_ENTRIES; i++) {
             struct commit_checkpoint_entry entry =
                 commit_checkpoint_entry_at(content, position + i * COMMIT_CHECKPOINT_ENTRY_BYTES);
-            if (entry.group_id == 0) {
+            if (entry.raft_group_id == 0) {
                 continue;
             }
-            if (map_get(&checkpoint->slots, entry.group_id) != NULL ||
-                replica_tombstones_floor(&manager->tombstones, entry.group_id) ==
+            if (map_get(&checkpoint->slots, entry.raft_group_id) != NULL ||
+                replica_tombstones_floor(&manager->tombstones, entry.raft_group_id) ==
                     REPLICA_PLACEMENT_NONE) {
                 page->is_dirty = true;
                 continue;
             }
             page->slots[i].entry = entry;
             list_remove(&page->slots[i].node);
-            map_put(&checkpoint->slots, entry.group_id, &page->slots[i]);
+            map_put(&checkpoint->slots, entry.raft_group_id, &page->slots[i]);
         }
     }
 }

@@ -29,12 +29,12 @@ void commit_checkpoint_free(struct commit_checkpoint *checkpoint);
 
 /* Returns the entry of a replica that has run here, or NULL. */
 const struct commit_checkpoint_entry *
-commit_checkpoint_find(const struct commit_checkpoint *checkpoint, uint64_t group_id);
+commit_checkpoint_find(const struct commit_checkpoint *checkpoint, uint64_t raft_group_id);
 /* Walks all entries.  Begin with position 0. */
 const struct commit_checkpoint_entry *
 commit_checkpoint_next(const struct commit_checkpoint *checkpoint, size_t *position);
 /* Removes the entry of a deleted replica. */
-void commit_checkpoint_forget(struct commit_checkpoint *checkpoint, uint64_t group_id);
+void commit_checkpoint_forget(struct commit_checkpoint *checkpoint, uint64_t raft_group_id);
 
 /* Follows a group from its start on.  was_empty: the entry tells of an earlier replica. */
 void commit_checkpoint_attach(struct replica_group *group, bool was_empty);

@@ -47,7 +47,7 @@ void commit_checkpoint_entry_encode(const struct commit_checkpoint_entry *entry,
     uint64_t ahead = durable->saved_index - durable->commit_index;
     require(entry->snapshot_index <= durable->commit_index);
     uint64_t behind = durable->commit_index - entry->snapshot_index;
-    uint8_t *at = put_uint64(bytes, entry->group_id);
+    uint8_t *at = put_uint64(bytes, entry->raft_group_id);
     at = put_uint32(at, behind < UINT32_MAX ? (uint32_t)behind + 1 : 0);
     at = put_uint32(at, durable->term < UINT32_MAX ? (uint32_t)durable->term : UINT32_MAX);
     at = put_uint64(at, durable->commit_index);
@@ -66,7 +66,7 @@ struct commit_checkpoint_entry commit_checkpoint_entry_at(const struct buf *cont
     const uint8_t *bytes = content->data + position;
     struct wire_cursor cursor;
     wire_cursor_init(&cursor, bytes, COMMIT_CHECKPOINT_ENTRY_BYTES, NULL);
-    entry.group_id = (uint64_t)wire_read_int64(&cursor);
+    entry.raft_group_id = (uint64_t)wire_read_int64(&cursor);
     uint32_t behind = wire_read_uint32(&cursor);
     entry.durable.term = wire_read_uint32(&cursor);
     entry.durable.commit_index = (uint64_t)wire_read_int64(&cursor);
@@ -151,7 +151,7 @@ struct entries {
 
 static void add(struct entries *entries, struct commit_checkpoint_entry entry)
 {
-    if (entry.group_id != 0) {
+    if (entry.raft_group_id != 0) {
         array_reserve(entries->items, entries->capacity, entries->count + 1);
         entries->items[entries->count++] = entry;
     }
@@ -168,9 +168,9 @@ static void add_stored(struct entries *entries, const struct buf *content)
 static bool add_named(const char *name, void *context)
 {
     char *end = NULL;
-    uint64_t group_id = strtoull(name, &end, 10);
+    uint64_t raft_group_id = strtoull(name, &end, 10);
     if (*end == '\0') {
-        add(context, (struct commit_checkpoint_entry){.group_id = group_id});
+        add(context, (struct commit_checkpoint_entry){.raft_group_id = raft_group_id});
     }
     return true;
 }
@@ -180,8 +180,8 @@ static int compare_entries(const void *left, const void *right)
 {
     const struct commit_checkpoint_entry *a = left;
     const struct commit_checkpoint_entry *b = right;
-    if (a->group_id != b->group_id) {
-        return a->group_id < b->group_id ? -1 : 1;
+    if (a->raft_group_id != b->raft_group_id) {
+        return a->raft_group_id < b->raft_group_id ? -1 : 1;
     }
     return a->durable.term > b->durable.term ? -1 : a->durable.term < b->durable.term;
 }
@@ -193,12 +193,14 @@ static int doubt(struct entries *entries, const char *directory)
     int result = io_directory_list(path_of(path, directory, "groups"), add_named, entries);
     if (entries->count > 0) {
         /* A controller group that was founded anew would give the ids of these groups again. */
-        add(entries, (struct commit_checkpoint_entry){.group_id = REPLICA_CONTROLLER_GROUP_ID});
+        add(entries,
+            (struct commit_checkpoint_entry){.raft_group_id = REPLICA_CONTROLLER_GROUP_ID});
         qsort(entries->items, entries->count, sizeof entries->items[0], compare_entries);
     }
     size_t kept = 0;
     for (size_t i = 0; i < entries->count; i++) {
-        if (kept == 0 || entries->items[kept - 1].group_id != entries->items[i].group_id) {
+        if (kept == 0 ||
+            entries->items[kept - 1].raft_group_id != entries->items[i].raft_group_id) {
             entries->items[kept] = entries->items[i];
             entries->items[kept++].is_in_doubt = true;
         }
@@ -208,9 +210,9 @@ static int doubt(struct entries *entries, const char *directory)
 }
 
 /* Returns the position of the next entry of the group's shard, and counts the entry. */
-static uint64_t next_position(uint64_t group_id, uint32_t *counts, uint32_t shard_count)
+static uint64_t next_position(uint64_t raft_group_id, uint32_t *counts, uint32_t shard_count)
 {
-    uint32_t shard = replica_shard_of_group(group_id, shard_count);
+    uint32_t shard = replica_shard_of_group(raft_group_id, shard_count);
     uint32_t number = counts[shard]++;
     return commit_checkpoint_page_position(shard, shard_count,
                                            number / COMMIT_CHECKPOINT_PAGE_ENTRIES) +
@@ -224,7 +226,7 @@ static int replace(const char *directory, const uint8_t *first_page, const struc
     uint32_t counts[SHARDS_MAX] = {0};
     size_t length = FILE_BYTES_MIN;
     for (size_t i = 0; i < entries->count; i++) {
-        uint64_t end = next_position(entries->items[i].group_id, counts, shard_count) +
+        uint64_t end = next_position(entries->items[i].raft_group_id, counts, shard_count) +
                        COMMIT_CHECKPOINT_ENTRY_BYTES;
         length = end > length ? (size_t)end : length;
     }
@@ -233,8 +235,8 @@ static int replace(const char *directory, const uint8_t *first_page, const struc
     memset(counts, 0, sizeof counts);
     for (size_t i = 0; i < entries->count; i++) {
         const struct commit_checkpoint_entry *entry = &entries->items[i];
-        commit_checkpoint_entry_encode(entry,
-                                       bytes + next_position(entry->group_id, counts, shard_count));
+        commit_checkpoint_entry_encode(
+            entry, bytes + next_position(entry->raft_group_id, counts, shard_count));
     }
     int result = io_path_replace(path_of(path, directory, COMMIT_CHECKPOINT_NAME), bytes, length);
     memory_free(bytes);
@@ -273,9 +275,9 @@ static bool is_arranged(const struct buf *content, uint32_t shard_count)
 {
     for (uint64_t position = COMMIT_CHECKPOINT_PAGE_BYTES; position < content->length_bytes;
          position += COMMIT_CHECKPOINT_ENTRY_BYTES) {
-        uint64_t group_id = commit_checkpoint_entry_at(content, position).group_id;
+        uint64_t raft_group_id = commit_checkpoint_entry_at(content, position).raft_group_id;
         uint64_t shard = (position / COMMIT_CHECKPOINT_PAGE_BYTES - 1) % shard_count;
-        if (group_id != 0 && replica_shard_of_group(group_id, shard_count) != shard) {
+        if (raft_group_id != 0 && replica_shard_of_group(raft_group_id, shard_count) != shard) {
             return false;
         }
     }

@@ -38,7 +38,7 @@ struct commit_checkpoint_owner {
 };
 
 struct commit_checkpoint_entry {
-    uint64_t group_id; /* 0: unused */
+    uint64_t raft_group_id; /* 0: unused */
     struct log_durable durable;
     uint64_t snapshot_index; /* of the applier's snapshot; no more than the commit index */
     bool is_in_doubt; /* the replica may have lost more than `durable` shows, and must not vote */

@@ -54,7 +54,7 @@ struct replica_snapshot_place {
 };
 
 struct replica_snapshot_chunk {
-    uint64_t group_id;
+    uint64_t raft_group_id;
     uint64_t term; /* of the leader */
     uint64_t transfer_id;
     struct replica_snapshot_place place;
@@ -70,7 +70,7 @@ enum replica_snapshot_status {
 };
 
 struct replica_snapshot_ack {
-    uint64_t group_id;
+    uint64_t raft_group_id;
     uint64_t term; /* same as in the chunk */
     uint64_t transfer_id;
     uint64_t received; /* bytes received without a gap: the leader sends from here */
@@ -122,7 +122,7 @@ enum replica_frame_item_kind {
 
 struct replica_frame_item {
     enum replica_frame_item_kind kind;
-    uint64_t group_id;
+    uint64_t raft_group_id;
     struct raft_message message;         /* for MESSAGE; from and to are 0 */
     uint32_t placement;                  /* for MESSAGE, except APPEND */
     struct replica_snapshot_chunk chunk; /* for CHUNK */

@@ -309,7 +309,7 @@ static void read_item(struct replica_frame_reader *reader, struct replica_frame_
         item->kind = REPLICA_FRAME_MESSAGE;
         item->message.kind = (enum raft_message_kind)kind;
         read_placement(reader, item, tag);
-        item->message.group_id = item->group_id;
+        item->message.raft_group_id = item->raft_group_id;
         read_message_head(reader, &item->message);
         read_quiesce(reader, &item->message, tag);
         if (kind == RAFT_MESSAGE_APPEND && reader->cursor.error == NULL) {
@@ -317,11 +317,11 @@ static void read_item(struct replica_frame_reader *reader, struct replica_frame_
         }
     } else if (tag == FRAME_TAG_CHUNK) {
         item->kind = REPLICA_FRAME_CHUNK;
-        item->chunk.group_id = item->group_id;
+        item->chunk.raft_group_id = item->raft_group_id;
         read_chunk(reader, &item->chunk);
     } else if (tag == FRAME_TAG_ACK) {
         item->kind = REPLICA_FRAME_ACK;
-        item->ack.group_id = item->group_id;
+        item->ack.raft_group_id = item->raft_group_id;
         read_ack(reader, &item->ack);
     } else {
         wire_fail(&reader->cursor, "peer frame: unknown item");
@@ -338,8 +338,8 @@ void replica_frame_reader_next(struct replica_frame_reader *reader, struct repli
     memset(item, 0, sizeof *item);
     reader->damage = NULL;
     uint8_t tag = (uint8_t)wire_read_int8(&reader->cursor);
-    item->group_id = reader->last_group_id + read_number(reader);
-    reader->last_group_id = item->group_id;
+    item->raft_group_id = reader->last_group_id + read_number(reader);
+    reader->last_group_id = item->raft_group_id;
     if (reader->cursor.error == NULL) {
         read_item(reader, item, tag);
     }

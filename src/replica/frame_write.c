@@ -50,12 +50,12 @@ static void write_number(struct replica_frame_writer *frame, uint64_t value)
     wire_write_varlong(&frame->writer, (int64_t)value);
 }
 
-static void write_item_head(struct replica_frame_writer *frame, uint8_t tag, uint64_t group_id)
+static void write_item_head(struct replica_frame_writer *frame, uint8_t tag, uint64_t raft_group_id)
 {
     require(frame->is_open);
     wire_write_int8(&frame->writer, (int8_t)tag);
-    write_number(frame, group_id - frame->last_group_id);
-    frame->last_group_id = group_id;
+    write_number(frame, raft_group_id - frame->last_group_id);
+    frame->last_group_id = raft_group_id;
 }
 
 static uint8_t fields_present(const struct raft_message *message)
@@ -79,7 +79,8 @@ static void write_message_head(struct replica_frame_writer *frame,
     uint8_t fields = fields_present(message);
     uint8_t has_placement = placement != 0 ? FRAME_TAG_HAS_PLACEMENT : 0;
     uint8_t has_quiesce = message->quiesce_ticks != 0 ? FRAME_TAG_HAS_QUIESCE : 0;
-    write_item_head(frame, (uint8_t)message->kind | has_placement | has_quiesce, message->group_id);
+    write_item_head(frame, (uint8_t)message->kind | has_placement | has_quiesce,
+                    message->raft_group_id);
     if (placement != 0) {
         write_number(frame, placement);
     }
@@ -181,7 +182,7 @@ void replica_frame_add_chunk(struct replica_frame_writer *frame,
 {
     require(chunk->data.length_bytes <= REPLICA_SNAPSHOT_CHUNK_BYTES);
     require(chunk->position + chunk->data.length_bytes <= chunk->place.total_bytes);
-    write_item_head(frame, FRAME_TAG_CHUNK, chunk->group_id);
+    write_item_head(frame, FRAME_TAG_CHUNK, chunk->raft_group_id);
     write_number(frame, chunk->term);
     write_number(frame, chunk->transfer_id);
     write_place(frame, &chunk->place);
@@ -194,7 +195,7 @@ void replica_frame_add_ack(struct replica_frame_writer *frame,
                            const struct replica_snapshot_ack *ack)
 {
     require(ack->status < REPLICA_SNAPSHOT_STATUSES);
-    write_item_head(frame, FRAME_TAG_ACK, ack->group_id);
+    write_item_head(frame, FRAME_TAG_ACK, ack->raft_group_id);
     write_number(frame, ack->term);
     write_number(frame, ack->transfer_id);
     write_number(frame, ack->received);

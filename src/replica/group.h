@@ -149,7 +149,7 @@ struct replica_group {
 const char *replica_group_state_name(enum replica_group_state state);
 /* Changes the state.  Asserts that the table of states allows it. */
 void replica_group_move(struct replica_group *group, enum replica_group_state state);
-struct replica_group *replica_group_new(struct replica_manager *manager, uint64_t group_id,
+struct replica_group *replica_group_new(struct replica_manager *manager, uint64_t raft_group_id,
                                         struct applier *applier);
 /* Frees a group to which nothing points any more. */
 void replica_group_free(struct replica_group *group);
@@ -170,7 +170,7 @@ void replica_group_retire(struct replica_group *group);
  * keep the data, else the floor of the tombstone. */
 void replica_group_begin_stop(struct replica_group *group, uint32_t floor);
 /* Has the worker remove a directory that a durable tombstone covers. */
-void replica_group_resume_deletion(struct replica_manager *manager, uint64_t group_id);
+void replica_group_resume_deletion(struct replica_manager *manager, uint64_t raft_group_id);
 /* Closes a STOPPING or DELETING group after its last hold ended. */
 void replica_group_released(struct replica_group *group);
 

@@ -30,12 +30,12 @@
 #define RECORD_MAGIC 0x464c4752 /* "FLGR" */
 #define RECORD_FORMAT 2
 
-char *replica_group_path(const char *data_directory, uint64_t group_id, const char *suffix,
+char *replica_group_path(const char *data_directory, uint64_t raft_group_id, const char *suffix,
                          char *path)
 {
-    require(group_id != 0);
+    require(raft_group_id != 0);
     int length = snprintf(path, REPLICA_PATH_SIZE, "%s/groups/%llu%s", data_directory,
-                          (unsigned long long)group_id, suffix);
+                          (unsigned long long)raft_group_id, suffix);
     ensure(length > 0 && length < REPLICA_PATH_SIZE);
     return path;
 }
@@ -55,7 +55,7 @@ static void encode_record(struct wire_writer *writer, const struct replica_group
     wire_write_int16(writer, RECORD_FORMAT);
     wire_write_uuid(writer, &record->cluster_id);
     wire_write_uint32(writer, record->broker_id);
-    wire_write_int64(writer, (int64_t)record->group_id);
+    wire_write_int64(writer, (int64_t)record->raft_group_id);
     wire_write_uint32(writer, record->placement);
     wire_write_bool(writer, record->join);
     wire_write_int8(writer, (int8_t)name_length);
@@ -73,7 +73,7 @@ static void decode_fields(struct wire_cursor *cursor, int16_t format,
 {
     record->cluster_id = wire_read_uuid(cursor);
     record->broker_id = wire_read_uint32(cursor);
-    record->group_id = (uint64_t)wire_read_int64(cursor);
+    record->raft_group_id = (uint64_t)wire_read_int64(cursor);
     record->placement = format >= 2 ? wire_read_uint32(cursor) : 0;
     record->join = wire_read_bool(cursor);
     size_t length = (uint8_t)wire_read_int8(cursor);
@@ -137,16 +137,17 @@ static bool may_be_torn(const struct buf *content)
 
 /* ---- Files ---- */
 
-enum replica_record_state replica_record_read(const char *data_directory, uint64_t group_id,
+enum replica_record_state replica_record_read(const char *data_directory, uint64_t raft_group_id,
                                               struct replica_group_record *record, int *result)
 {
     char path[REPLICA_PATH_SIZE];
     struct buf *content = NULL;
-    *result = io_path_read(replica_group_path(data_directory, group_id, "/group", path),
+    *result = io_path_read(replica_group_path(data_directory, raft_group_id, "/group", path),
                            REPLICA_RECORD_BYTES_MAX, &content);
     if (*result == -ENOENT) {
         *result = 0;
-        bool has_directory = io_path_exists(replica_group_path(data_directory, group_id, "", path));
+        bool has_directory =
+            io_path_exists(replica_group_path(data_directory, raft_group_id, "", path));
         return has_directory ? RECORD_INCOMPLETE : RECORD_ABSENT;
     }
     if (*result < 0) {
@@ -160,18 +161,20 @@ enum replica_record_state replica_record_read(const char *data_directory, uint64
     return state;
 }
 
-enum replica_record_state replica_record_find(const char *data_directory, uint64_t group_id,
+enum replica_record_state replica_record_find(const char *data_directory, uint64_t raft_group_id,
                                               struct replica_group_record *record, int *result)
 {
     char path[REPLICA_PATH_SIZE];
-    enum replica_record_state state = replica_record_read(data_directory, group_id, record, result);
-    if (state != RECORD_ABSENT || !io_path_exists(replica_group_path(
-                                      data_directory, group_id, REPLICA_JOINING_SUFFIX, path))) {
+    enum replica_record_state state =
+        replica_record_read(data_directory, raft_group_id, record, result);
+    if (state != RECORD_ABSENT ||
+        !io_path_exists(
+            replica_group_path(data_directory, raft_group_id, REPLICA_JOINING_SUFFIX, path))) {
         return state;
     }
-    *result = replica_directory_finish_quarantine(data_directory, group_id);
+    *result = replica_directory_finish_quarantine(data_directory, raft_group_id);
     return *result < 0 ? RECORD_UNREADABLE
-                       : replica_record_read(data_directory, group_id, record, result);
+                       : replica_record_read(data_directory, raft_group_id, record, result);
 }
 
 static int verify_record(const struct io_file *file)
@@ -197,12 +200,13 @@ static int verify_record(const struct io_file *file)
     return result;
 }
 
-int replica_record_verify(const char *data_directory, uint64_t group_id)
+int replica_record_verify(const char *data_directory, uint64_t raft_group_id)
 {
     char path[REPLICA_PATH_SIZE];
     struct io_file *file = NULL;
-    int result = io_file_open(&file, replica_group_path(data_directory, group_id, "/group", path),
-                              IO_OPEN_READ_MEDIUM);
+    int result =
+        io_file_open(&file, replica_group_path(data_directory, raft_group_id, "/group", path),
+                     IO_OPEN_READ_MEDIUM);
     if (result == 0) {
         result = verify_record(file);
         io_file_release(file);
@@ -218,12 +222,12 @@ int replica_record_create_beside(const char *data_directory,
     char path[REPLICA_PATH_SIZE];
     char name[64];
     int result =
-        io_directory_make(replica_group_path(data_directory, record->group_id, suffix, path));
+        io_directory_make(replica_group_path(data_directory, record->raft_group_id, suffix, path));
     if (result < 0) {
         return result;
     }
     snprintf(name, sizeof name, "%s/group", suffix);
-    replica_group_path(data_directory, record->group_id, name, path);
+    replica_group_path(data_directory, record->raft_group_id, name, path);
     result = io_file_open(file, path, IO_OPEN_CREATE_NEW);
     if (result < 0) {
         return result;
@@ -251,33 +255,34 @@ int replica_record_replace(const char *data_directory, const struct replica_grou
     struct wire_writer writer;
     encode_record(&writer, record);
     int result =
-        io_path_replace(replica_group_path(data_directory, record->group_id, "/group", path),
+        io_path_replace(replica_group_path(data_directory, record->raft_group_id, "/group", path),
                         writer.buf->data, wire_writer_length(&writer));
     wire_writer_free(&writer);
     return result;
 }
 
 bool replica_record_is_ours(const struct replica_group_record *record,
-                            const struct uuid *cluster_id, uint32_t broker_id, uint64_t group_id)
+                            const struct uuid *cluster_id, uint32_t broker_id,
+                            uint64_t raft_group_id)
 {
     return uuid_equal(&record->cluster_id, cluster_id) && record->broker_id == broker_id &&
-           record->group_id == group_id;
+           record->raft_group_id == raft_group_id;
 }
 
 enum replica_result replica_directory_remove_incomplete(const char *data_directory,
-                                                        uint64_t group_id,
+                                                        uint64_t raft_group_id,
                                                         struct log_stream *stream,
                                                         const struct log_options *options)
 {
     char path[REPLICA_PATH_SIZE];
     char error[256] = "";
-    replica_group_path(data_directory, group_id, "", path);
+    replica_group_path(data_directory, raft_group_id, "", path);
     struct log *log = NULL;
     struct log_found found = {0};
     int result = log_open(&log, stream, path, options, &found, error, sizeof error);
     if (result < 0) {
         trace_error("group %llu: its file \"group\" is missing, and its log cannot be opened: %s",
-                    (unsigned long long)group_id, error);
+                    (unsigned long long)raft_group_id, error);
         return result == -EBADMSG ? REPLICA_DAMAGED : REPLICA_DISK_FAILED;
     }
     bool promised = found.term != 0 || found.vote != 0 || found.first_index != 1 ||
@@ -287,21 +292,21 @@ enum replica_result replica_directory_remove_incomplete(const char *data_directo
     log_close(log);
     if (promised) {
         trace_error("group %llu: its file \"group\" is missing, but its log holds data",
-                    (unsigned long long)group_id);
+                    (unsigned long long)raft_group_id);
         return REPLICA_DAMAGED;
     }
     trace_info("group %llu: removed a directory that a crash left half created",
-               (unsigned long long)group_id);
+               (unsigned long long)raft_group_id);
     result = log_unmake(path);
     result = result < 0 ? result : io_directory_remove_tree(path);
     return result < 0 ? REPLICA_DISK_FAILED : REPLICA_OK;
 }
 
-int replica_directory_remove_aside(const char *data_directory, uint64_t group_id)
+int replica_directory_remove_aside(const char *data_directory, uint64_t raft_group_id)
 {
     char deleted[REPLICA_PATH_SIZE];
     return io_directory_remove_tree(
-        replica_group_path(data_directory, group_id, ".deleted", deleted));
+        replica_group_path(data_directory, raft_group_id, ".deleted", deleted));
 }
 
 int replica_directories_sync(const char *data_directory)
@@ -311,14 +316,14 @@ int replica_directories_sync(const char *data_directory)
     return io_directory_sync(directory);
 }
 
-int replica_directory_set_aside(const char *data_directory, uint64_t group_id, bool *is_aside)
+int replica_directory_set_aside(const char *data_directory, uint64_t raft_group_id, bool *is_aside)
 {
     char path[REPLICA_PATH_SIZE];
     char deleted[REPLICA_PATH_SIZE];
     char joining[REPLICA_PATH_SIZE];
-    replica_group_path(data_directory, group_id, "", path);
-    replica_group_path(data_directory, group_id, ".deleted", deleted);
-    replica_group_path(data_directory, group_id, REPLICA_JOINING_SUFFIX, joining);
+    replica_group_path(data_directory, raft_group_id, "", path);
+    replica_group_path(data_directory, raft_group_id, ".deleted", deleted);
+    replica_group_path(data_directory, raft_group_id, REPLICA_JOINING_SUFFIX, joining);
     /* Left by a deletion that a crash interrupted. */
     int result = io_directory_remove_tree(deleted);
     result = result < 0 ? result : io_directory_remove_tree(joining);
@@ -330,15 +335,16 @@ int replica_directory_set_aside(const char *data_directory, uint64_t group_id, b
     return result;
 }
 
-int replica_directory_delete(const char *data_directory, uint64_t group_id)
+int replica_directory_delete(const char *data_directory, uint64_t raft_group_id)
 {
     bool is_aside = false;
-    int result = replica_directory_set_aside(data_directory, group_id, &is_aside);
+    int result = replica_directory_set_aside(data_directory, raft_group_id, &is_aside);
     if (is_aside) {
         /* The removal follows the sync.  Otherwise a power cut could bring back the old name with
          * only a part of its files. */
         result = replica_directories_sync(data_directory);
-        result = result < 0 ? result : replica_directory_remove_aside(data_directory, group_id);
+        result =
+            result < 0 ? result : replica_directory_remove_aside(data_directory, raft_group_id);
     }
     return result;
 }

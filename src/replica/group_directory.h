@@ -36,7 +36,7 @@
 struct replica_group_record {
     struct uuid cluster_id;
     uint32_t broker_id;
-    uint64_t group_id;
+    uint64_t raft_group_id;
     uint32_t placement; /* see replica.h */
     bool join; /* the replica was created empty and may have voted before: see may_vote in raft.h */
     struct raft_membership members; /* founding members; empty when join is set */
@@ -46,7 +46,7 @@ struct replica_group_record {
 };
 
 /* Writes "<data>/groups/<id><suffix>" into path (REPLICA_PATH_SIZE bytes) and returns path. */
-char *replica_group_path(const char *data_directory, uint64_t group_id, const char *suffix,
+char *replica_group_path(const char *data_directory, uint64_t raft_group_id, const char *suffix,
                          char *path);
 
 enum replica_record_state {
@@ -58,15 +58,15 @@ enum replica_record_state {
 };
 
 /* Reads groups/<id>/group. */
-enum replica_record_state replica_record_read(const char *data_directory, uint64_t group_id,
+enum replica_record_state replica_record_read(const char *data_directory, uint64_t raft_group_id,
                                               struct replica_group_record *record, int *result);
 /* Reads the record likewise, and finishes a quarantine that a crash left without a directory. */
-enum replica_record_state replica_record_find(const char *data_directory, uint64_t group_id,
+enum replica_record_state replica_record_find(const char *data_directory, uint64_t raft_group_id,
                                               struct replica_group_record *record, int *result);
 
 /* Reads the record of a running group again, from the medium.  Returns 0, -EBADMSG when the record
  * is missing or damaged, or another errno. */
-int replica_record_verify(const char *data_directory, uint64_t group_id);
+int replica_record_verify(const char *data_directory, uint64_t raft_group_id);
 
 /* Creates the directory and its record without a sync.  *file stays open, so that the caller can
  * sync it. */
@@ -81,20 +81,21 @@ int replica_record_replace(const char *data_directory, const struct replica_grou
 
 /* Returns true when the record belongs to this cluster, this broker and this group. */
 bool replica_record_is_ours(const struct replica_group_record *record,
-                            const struct uuid *cluster_id, uint32_t broker_id, uint64_t group_id);
+                            const struct uuid *cluster_id, uint32_t broker_id,
+                            uint64_t raft_group_id);
 
 /* Removes an INCOMPLETE directory if its log proves that the replica never promised anything.
  * Returns REPLICA_DAMAGED otherwise, and changes nothing. */
 enum replica_result replica_directory_remove_incomplete(const char *data_directory,
-                                                        uint64_t group_id,
+                                                        uint64_t raft_group_id,
                                                         struct log_stream *stream,
                                                         const struct log_options *options);
 /* Renames and removes the directory of a deleted group.  Returns 0 also when there is none. */
-int replica_directory_delete(const char *data_directory, uint64_t group_id);
+int replica_directory_delete(const char *data_directory, uint64_t raft_group_id);
 /* These functions delete many directories with one sync of groups/: rename each, sync, then remove
  * each.  *is_aside tells whether there was one to rename. */
-int replica_directory_set_aside(const char *data_directory, uint64_t group_id, bool *is_aside);
+int replica_directory_set_aside(const char *data_directory, uint64_t raft_group_id, bool *is_aside);
 int replica_directories_sync(const char *data_directory);
-int replica_directory_remove_aside(const char *data_directory, uint64_t group_id);
+int replica_directory_remove_aside(const char *data_directory, uint64_t raft_group_id);
 
 #endif

@@ -51,7 +51,7 @@ static void check_record(struct replica_open *open, const struct replica_group_r
     require(open->result == REPLICA_OK);
     const struct replica_manager_options *options = &open->manager->options;
     if (!replica_record_is_ours(found, &options->cluster_id, options->broker_id,
-                                open->record.group_id)) {
+                                open->record.raft_group_id)) {
         fail(open, REPLICA_FOREIGN, "stamped with another cluster, broker or group id");
     } else if (strcmp(found->applier_name, open->record.applier_name) != 0) {
         fail(open, REPLICA_DAMAGED, "the directory is of another kind of group");
@@ -67,7 +67,7 @@ static void check_record(struct replica_open *open, const struct replica_group_r
 static int hold_record(struct replica_open *open, bool has_run)
 {
     char path[REPLICA_PATH_SIZE];
-    replica_group_path(open->manager->options.data_directory, open->record.group_id, "/group",
+    replica_group_path(open->manager->options.data_directory, open->record.raft_group_id, "/group",
                        path);
     struct buf *content = NULL;
     int result = has_run ? 0 : io_path_read(path, REPLICA_RECORD_BYTES_MAX, &content);
@@ -113,7 +113,7 @@ static void open_record(struct replica_open *open)
     struct replica_group_record found;
     int result = 0;
     enum replica_record_state state =
-        replica_record_find(data_directory, open->record.group_id, &found, &result);
+        replica_record_find(data_directory, open->record.raft_group_id, &found, &result);
     if (open->has_run_here && !open->record.join &&
         (state == RECORD_ABSENT || state == RECORD_INCOMPLETE)) {
         fail_lost(open, state);
@@ -126,7 +126,7 @@ static void open_record(struct replica_open *open)
     case RECORD_INCOMPLETE:
         open->log_options.durable = (struct log_durable){0};
         open->result = replica_directory_remove_incomplete(
-            data_directory, open->record.group_id, open->manager->stream, &open->log_options);
+            data_directory, open->record.raft_group_id, open->manager->stream, &open->log_options);
         if (open->result == REPLICA_OK) {
             create(open, data_directory);
         }
@@ -248,7 +248,7 @@ static void open_snapshot(struct replica_open *open, const char *path)
              "the log's beginning is gone, and its snapshot missing or damaged");
     } else if (result == -EBADMSG) {
         trace_warn("group %llu: its snapshot is damaged; the whole log is applied again",
-                   (unsigned long long)open->record.group_id);
+                   (unsigned long long)open->record.raft_group_id);
     }
 }
 
@@ -260,7 +260,7 @@ static bool shares_files(const struct replica_manager *manager)
 static bool are_files_left(const struct replica_open *open)
 {
     bool (*ask)(void) = open->manager->options.are_files_left;
-    return ask == NULL || shares_files(open->manager) || open->record.group_id == 1 || ask();
+    return ask == NULL || shares_files(open->manager) || open->record.raft_group_id == 1 || ask();
 }
 
 static void begin(void *item)
@@ -272,7 +272,7 @@ static void begin(void *item)
         open->result = REPLICA_NO_FILES;
         return;
     }
-    replica_group_path(open->manager->options.data_directory, open->record.group_id, "", path);
+    replica_group_path(open->manager->options.data_directory, open->record.raft_group_id, "", path);
     open_record(open);
     if (open->result == REPLICA_OK) {
         open_log(open, path, open->is_bulk);
@@ -315,7 +315,7 @@ static int sync_in_bulk(struct replica_manager *manager, struct list *opens)
 static void finish(struct replica_open *open, int sync_result)
 {
     char path[REPLICA_PATH_SIZE];
-    replica_group_path(open->manager->options.data_directory, open->record.group_id, "", path);
+    replica_group_path(open->manager->options.data_directory, open->record.raft_group_id, "", path);
     if (open->result == REPLICA_OK && sync_result < 0) {
         fail_system(open, sync_result);
     }

@@ -55,17 +55,17 @@ static enum replica_result refusal(const struct replica_group *group,
 static enum replica_result check(struct replica_manager *manager,
                                  const struct replica_group_spec *spec)
 {
-    if (spec->group_id == 0) {
+    if (spec->raft_group_id == 0) {
         return REPLICA_INVALID_GROUP_ID;
     }
-    if (replica_shard_of_group(spec->group_id, manager->shard_count) != manager->shard ||
+    if (replica_shard_of_group(spec->raft_group_id, manager->shard_count) != manager->shard ||
         !is_spec_sound(spec)) {
         return REPLICA_BAD_REQUEST;
     }
-    if (spec->placement < replica_tombstones_floor(&manager->tombstones, spec->group_id)) {
+    if (spec->placement < replica_tombstones_floor(&manager->tombstones, spec->raft_group_id)) {
         return REPLICA_DELETED;
     }
-    const struct replica_group *group = map_get(&manager->groups, spec->group_id);
+    const struct replica_group *group = map_get(&manager->groups, spec->raft_group_id);
     if (group != NULL) {
         return refusal(group, spec);
     }
@@ -78,7 +78,7 @@ static void fill_record(struct replica_group_record *record, const struct replic
     require(spec->description_length <= REPLICA_DESCRIPTION_BYTES_MAX);
     record->cluster_id = manager->options.cluster_id;
     record->broker_id = manager->options.broker_id;
-    record->group_id = spec->group_id;
+    record->raft_group_id = spec->raft_group_id;
     record->placement = spec->placement;
     record->join = spec->join;
     if (!spec->join) {
@@ -102,7 +102,7 @@ void replica_group_start(struct replica_manager *manager, const struct replica_g
         replica_respond_start(manager, done, context, result, NULL);
         return;
     }
-    struct replica_group *group = replica_group_new(manager, spec->group_id, spec->applier);
+    struct replica_group *group = replica_group_new(manager, spec->raft_group_id, spec->applier);
     group->placement = spec->placement;
     group->snapshot_bytes = spec->snapshot_bytes;
     group->drops_prefix = spec->drop_prefix_after_snapshot;
@@ -112,11 +112,11 @@ void replica_group_start(struct replica_manager *manager, const struct replica_g
     open->done = done;
     open->context = context;
     open->log_options = spec->log;
-    open->floor = replica_tombstones_floor(&manager->tombstones, spec->group_id);
+    open->floor = replica_tombstones_floor(&manager->tombstones, spec->raft_group_id);
     open->first_candidate = spec->first_candidate;
     fill_record(&open->record, manager, spec);
     const struct commit_checkpoint_entry *entry =
-        commit_checkpoint_find(manager->checkpoint, spec->group_id);
+        commit_checkpoint_find(manager->checkpoint, spec->raft_group_id);
     if (entry != NULL) {
         open->has_run_here = true;
         open->snapshot_index_min = entry->snapshot_index;
@@ -192,7 +192,7 @@ static struct raft *new_core(const struct replica_open *open,
     struct replica_manager *manager = open->manager;
     const struct log_found *found = &open->found;
     struct raft_options options = {
-        .group_id = open->record.group_id,
+        .raft_group_id = open->record.raft_group_id,
         .seed = io_random(manager->loop),
         .node_id = manager->options.broker_id,
         .heartbeat_ticks = (uint32_t)(manager->options.heartbeat_ms * 1000000ull / REPLICA_TICK_NS),

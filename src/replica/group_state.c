@@ -63,12 +63,12 @@ void replica_group_move(struct replica_group *group, enum replica_group_state st
     count(group, from, state);
 }
 
-struct replica_group *replica_group_new(struct replica_manager *manager, uint64_t group_id,
+struct replica_group *replica_group_new(struct replica_manager *manager, uint64_t raft_group_id,
                                         struct applier *applier)
 {
-    require(group_id != 0 && map_get(&manager->groups, group_id) == NULL);
+    require(raft_group_id != 0 && map_get(&manager->groups, raft_group_id) == NULL);
     struct replica_group *group = memory_allocate_zeroed(sizeof *group);
-    group->id = group_id;
+    group->id = raft_group_id;
     group->manager = manager;
     group->applier = applier;
     group->applier_type = applier != NULL ? applier->type : NULL;
@@ -80,7 +80,7 @@ struct replica_group *replica_group_new(struct replica_manager *manager, uint64_
     list_node_init(&group->apply_node);
     list_node_init(&group->due_node);
     list_node_init(&group->close_node);
-    map_put(&manager->groups, group_id, group);
+    map_put(&manager->groups, raft_group_id, group);
     return group;
 }
 

@@ -44,14 +44,14 @@ static enum replica_result check_stop(const struct replica_group *group, uint32_
 }
 
 /* floor is 0 to keep the data, else the floor of the tombstone. */
-static void stop(struct replica_manager *manager, uint64_t group_id, uint32_t floor,
+static void stop(struct replica_manager *manager, uint64_t raft_group_id, uint32_t floor,
                  void (*done)(void *context, enum replica_result result), void *context)
 {
     require(done != NULL);
-    struct replica_group *group = map_get(&manager->groups, group_id);
-    uint32_t old_floor = replica_tombstones_floor(&manager->tombstones, group_id);
+    struct replica_group *group = map_get(&manager->groups, raft_group_id);
+    uint32_t old_floor = replica_tombstones_floor(&manager->tombstones, raft_group_id);
     enum replica_result result = group != NULL ? check_stop(group, floor) : REPLICA_OK;
-    if (group_id == 0) {
+    if (raft_group_id == 0) {
         replica_respond_stop(manager, done, context, REPLICA_INVALID_GROUP_ID);
     } else if (result != REPLICA_OK) {
         replica_respond_stop(manager, done, context, result);
@@ -62,30 +62,31 @@ static void stop(struct replica_manager *manager, uint64_t group_id, uint32_t fl
         replica_respond_stop(manager, done, context,
                              old_floor > 0 ? REPLICA_DELETED : REPLICA_NOT_RUNNING);
     } else if (floor <= old_floor) {
-        commit_checkpoint_forget(manager->checkpoint, group_id);
+        commit_checkpoint_forget(manager->checkpoint, raft_group_id);
         replica_respond_stop(manager, done, context,
                              REPLICA_OK); /* deleted before: the same response again */
     } else if (manager->is_stopping && !manager->is_transferring) {
         /* The tombstone's flush would outlast the stop.  The next start removes the replica. */
         replica_respond_stop(manager, done, context, REPLICA_BUSY);
     } else {
-        group = replica_group_new(manager, group_id, NULL);
+        group = replica_group_new(manager, raft_group_id, NULL);
         add_waiter(group, done, context);
         replica_group_begin_stop(group, floor);
     }
 }
 
-void replica_group_stop(struct replica_manager *manager, uint64_t group_id, bool delete_data,
+void replica_group_stop(struct replica_manager *manager, uint64_t raft_group_id, bool delete_data,
                         void (*done)(void *context, enum replica_result result), void *context)
 {
-    stop(manager, group_id, delete_data ? REPLICA_PLACEMENT_NONE : 0, done, context);
+    stop(manager, raft_group_id, delete_data ? REPLICA_PLACEMENT_NONE : 0, done, context);
 }
 
-void replica_group_remove(struct replica_manager *manager, uint64_t group_id, uint32_t placement,
+void replica_group_remove(struct replica_manager *manager, uint64_t raft_group_id,
+                          uint32_t placement,
                           void (*done)(void *context, enum replica_result result), void *context)
 {
     require(placement < REPLICA_PLACEMENT_NONE);
-    stop(manager, group_id, placement + 1, done, context);
+    stop(manager, raft_group_id, placement + 1, done, context);
 }
 
 static void begin_tombstone(struct replica_group *group)
@@ -123,13 +124,13 @@ void replica_group_begin_stop(struct replica_group *group, uint32_t floor)
     }
 }
 
-void replica_group_resume_deletion(struct replica_manager *manager, uint64_t group_id)
+void replica_group_resume_deletion(struct replica_manager *manager, uint64_t raft_group_id)
 {
-    if (map_get(&manager->groups, group_id) != NULL) {
+    if (map_get(&manager->groups, raft_group_id) != NULL) {
         return;
     }
-    struct replica_group *group = replica_group_new(manager, group_id, NULL);
-    group->floor = replica_tombstones_floor(&manager->tombstones, group_id);
+    struct replica_group *group = replica_group_new(manager, raft_group_id, NULL);
+    group->floor = replica_tombstones_floor(&manager->tombstones, raft_group_id);
     require(group->floor > 0);
     replica_group_move(group, GROUP_DELETING);
     replica_group_released(group);
@@ -238,12 +239,12 @@ static void set_aside(struct replica_close *close)
 {
     require(close->is_delete && close->group->floor > 0);
     const struct replica_manager_options *options = &close->manager->options;
-    uint64_t group_id = close->group->id;
+    uint64_t raft_group_id = close->group->id;
     struct replica_group_record record;
     enum replica_record_state state =
-        replica_record_read(options->data_directory, group_id, &record, &close->error);
+        replica_record_read(options->data_directory, raft_group_id, &record, &close->error);
     if (state == RECORD_WHOLE &&
-        !replica_record_is_ours(&record, &options->cluster_id, options->broker_id, group_id)) {
+        !replica_record_is_ours(&record, &options->cluster_id, options->broker_id, raft_group_id)) {
         close->result = REPLICA_FOREIGN;
         return;
     }
@@ -251,7 +252,8 @@ static void set_aside(struct replica_close *close)
         close->result = REPLICA_SUPERSEDED;
         return;
     }
-    close->error = replica_directory_set_aside(options->data_directory, group_id, &close->is_aside);
+    close->error =
+        replica_directory_set_aside(options->data_directory, raft_group_id, &close->is_aside);
     close->result = close->error < 0 ? REPLICA_DISK_FAILED : REPLICA_OK;
 }
 

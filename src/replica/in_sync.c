@@ -28,8 +28,8 @@ void replica_group_note_change(struct replica_group *group)
 struct replica_group *replica_take_changed(struct replica_manager *manager)
 {
     while (manager->changed_count > 0) {
-        uint64_t group_id = manager->changed[--manager->changed_count];
-        struct replica_group *group = map_get(&manager->groups, group_id);
+        uint64_t raft_group_id = manager->changed[--manager->changed_count];
+        struct replica_group *group = map_get(&manager->groups, raft_group_id);
         if (group == NULL) {
             continue; /* the group is gone */
         }

@@ -28,7 +28,7 @@ struct joined_work {
     struct io_work work;
     struct replica_group *group;
     const char *data_directory;
-    uint64_t group_id;
+    uint64_t raft_group_id;
     struct raft_membership membership;
     bool is_record_read;
     int result;
@@ -38,8 +38,8 @@ static void run(struct io_work *work)
 {
     struct joined_work *joined = container_of(work, struct joined_work, work);
     struct replica_group_record record;
-    enum replica_record_state state =
-        replica_record_read(joined->data_directory, joined->group_id, &record, &joined->result);
+    enum replica_record_state state = replica_record_read(
+        joined->data_directory, joined->raft_group_id, &record, &joined->result);
     if (state != RECORD_WHOLE) {
         joined->result = state == RECORD_UNREADABLE ? joined->result : -EBADMSG;
         return;
@@ -94,7 +94,7 @@ static void remember(struct replica_group *group, const struct raft_membership *
     struct joined_work *joined = memory_allocate_zeroed(sizeof *joined);
     joined->group = group;
     joined->data_directory = group->manager->options.data_directory;
-    joined->group_id = group->id;
+    joined->raft_group_id = group->id;
     joined->membership = *membership;
     joined->work.run = run;
     joined->work.done = done;

@@ -162,11 +162,11 @@ void replica_manager_refuse_data(struct replica_manager *manager, bool refuses)
 
 /* ---- Groups ---- */
 
-uint32_t replica_shard_of_group(uint64_t group_id, uint32_t shard_count)
+uint32_t replica_shard_of_group(uint64_t raft_group_id, uint32_t shard_count)
 {
     require(shard_count > 0);
     /* Group ids begin with 1, so group 1, the controller, is always on shard 0. */
-    return (uint32_t)((group_id - 1) % shard_count);
+    return (uint32_t)((raft_group_id - 1) % shard_count);
 }
 
 static struct replica_group *running(struct replica_group *group)
@@ -174,23 +174,24 @@ static struct replica_group *running(struct replica_group *group)
     return group != NULL && group->state == GROUP_RUNNING ? group : NULL;
 }
 
-struct replica_group *replica_group_find(struct replica_manager *manager, uint64_t group_id)
+struct replica_group *replica_group_find(struct replica_manager *manager, uint64_t raft_group_id)
 {
-    return running(map_get(&manager->groups, group_id));
+    return running(map_get(&manager->groups, raft_group_id));
 }
 
-bool replica_group_is_running(struct replica_manager *manager, uint64_t group_id)
+bool replica_group_is_running(struct replica_manager *manager, uint64_t raft_group_id)
 {
-    return replica_group_find(manager, group_id) != NULL;
+    return replica_group_find(manager, raft_group_id) != NULL;
 }
 
-const char *replica_group_state_text(struct replica_manager *manager, uint64_t group_id)
+const char *replica_group_state_text(struct replica_manager *manager, uint64_t raft_group_id)
 {
-    const struct replica_group *group = map_get(&manager->groups, group_id);
+    const struct replica_group *group = map_get(&manager->groups, raft_group_id);
     if (group != NULL) {
         return replica_group_state_name(group->state);
     }
-    return replica_tombstones_floor(&manager->tombstones, group_id) > 0 ? "tombstoned" : "absent";
+    return replica_tombstones_floor(&manager->tombstones, raft_group_id) > 0 ? "tombstoned"
+                                                                             : "absent";
 }
 
 static struct replica_group *next_in(struct replica_manager *manager, size_t *position,
@@ -219,8 +220,8 @@ uint64_t replica_next_unopened(struct replica_manager *manager, size_t *position
 {
     const struct commit_checkpoint_entry *entry;
     while ((entry = commit_checkpoint_next(manager->checkpoint, position)) != NULL) {
-        if (map_get(&manager->groups, entry->group_id) == NULL) {
-            return entry->group_id;
+        if (map_get(&manager->groups, entry->raft_group_id) == NULL) {
+            return entry->raft_group_id;
         }
     }
     return 0;
@@ -259,7 +260,7 @@ static bool note_directory(const char *name, void *context)
 {
     struct scan *scan = context;
     char *end = NULL;
-    uint64_t group_id = strtoull(name, &end, 10);
+    uint64_t raft_group_id = strtoull(name, &end, 10);
     bool is_ours =
         end != name && name[0] >= '1' && name[0] <= '9' &&
         (*end == '\0' || strcmp(end, ".deleted") == 0 || strcmp(end, REPLICA_JOINING_SUFFIX) == 0);
@@ -272,27 +273,27 @@ static bool note_directory(const char *name, void *context)
         trace_warn("groups/%s is not a group's directory and was left alone", name);
         return true;
     }
-    if (replica_shard_of_group(group_id, scan->manager->shard_count) != scan->manager->shard) {
+    if (replica_shard_of_group(raft_group_id, scan->manager->shard_count) != scan->manager->shard) {
         return true;
     }
     array_reserve(scan->ids, scan->capacity, scan->count + 1);
-    scan->ids[scan->count++] = group_id;
+    scan->ids[scan->count++] = raft_group_id;
     return true;
 }
 
 static bool is_ours(const struct replica_manager *manager,
-                    const struct replica_group_record *record, uint64_t group_id)
+                    const struct replica_group_record *record, uint64_t raft_group_id)
 {
     return replica_record_is_ours(record, &manager->options.cluster_id, manager->options.broker_id,
-                                  group_id);
+                                  raft_group_id);
 }
 
 /* Returns true when a tombstone covers the replica in the directory, or the remains of a deletion.
  */
-static bool is_dead(const struct replica_manager *manager, uint64_t group_id,
+static bool is_dead(const struct replica_manager *manager, uint64_t raft_group_id,
                     enum replica_record_state state, const struct replica_group_record *record)
 {
-    uint32_t floor = replica_tombstones_floor(&manager->tombstones, group_id);
+    uint32_t floor = replica_tombstones_floor(&manager->tombstones, raft_group_id);
     if (state == RECORD_WHOLE) {
         return record->placement < floor;
     }
@@ -300,31 +301,31 @@ static bool is_dead(const struct replica_manager *manager, uint64_t group_id,
     return floor == REPLICA_PLACEMENT_NONE || (state == RECORD_ABSENT && floor > 0);
 }
 
-static void finish_deletion(struct replica_manager *manager, uint64_t group_id,
+static void finish_deletion(struct replica_manager *manager, uint64_t raft_group_id,
                             enum replica_record_state state,
                             const struct replica_group_record *record)
 {
-    require(replica_tombstones_floor(&manager->tombstones, group_id) > 0);
-    if (state == RECORD_WHOLE && !is_ours(manager, record, group_id)) {
+    require(replica_tombstones_floor(&manager->tombstones, raft_group_id) > 0);
+    if (state == RECORD_WHOLE && !is_ours(manager, record, raft_group_id)) {
         trace_error(
             "group %llu: deleted here, but its directory belongs to another cluster or broker",
-            (unsigned long long)group_id);
+            (unsigned long long)raft_group_id);
         return;
     }
-    int result = replica_directory_delete(manager->options.data_directory, group_id);
+    int result = replica_directory_delete(manager->options.data_directory, raft_group_id);
     if (result < 0) {
         trace_error("group %llu: its deletion could not be finished: %s",
-                    (unsigned long long)group_id, strerror(-result));
+                    (unsigned long long)raft_group_id, strerror(-result));
     } else {
         trace_info("group %llu: finished a deletion that a crash interrupted",
-                   (unsigned long long)group_id);
+                   (unsigned long long)raft_group_id);
     }
 }
 
 /* The record of one directory.  Many are read side by side, because a cold disk answers slowly. */
 struct scanned {
     const char *data_directory;
-    uint64_t group_id;
+    uint64_t raft_group_id;
     enum replica_record_state state;
     int result;
     struct replica_group_record record;
@@ -333,8 +334,8 @@ struct scanned {
 static void read_record(void *item)
 {
     struct scanned *found = item;
-    found->state =
-        replica_record_find(found->data_directory, found->group_id, &found->record, &found->result);
+    found->state = replica_record_find(found->data_directory, found->raft_group_id, &found->record,
+                                       &found->result);
 }
 
 /* Reads the records of the next ids, each id once, and returns their number. */
@@ -345,7 +346,7 @@ static uint32_t read_records(const struct scan *scan, size_t *next, struct scann
     for (; *next < scan->count && count < SCANNED_AT_ONCE; (*next)++) {
         if (*next == 0 || scan->ids[*next] != scan->ids[*next - 1]) {
             found[count].data_directory = scan->manager->options.data_directory;
-            found[count].group_id = scan->ids[*next];
+            found[count].raft_group_id = scan->ids[*next];
             items[count] = &found[count];
             count++;
         }
@@ -355,46 +356,47 @@ static uint32_t read_records(const struct scan *scan, size_t *next, struct scann
 }
 
 static void scan_group(struct scan *scan, const struct scanned *found,
-                       void (*visit)(uint64_t group_id, const uint8_t *description,
+                       void (*visit)(uint64_t raft_group_id, const uint8_t *description,
                                      size_t description_length, void *context),
                        void *context)
 {
-    uint64_t group_id = found->group_id;
-    require(group_id != 0);
+    uint64_t raft_group_id = found->raft_group_id;
+    require(raft_group_id != 0);
     static const struct log_options log_options = {
         .segment_bytes = 1u << 30, .segment_ms = UINT32_MAX, .index_interval_bytes = 4096};
     struct replica_manager *manager = scan->manager;
     const struct replica_group_record *record = &found->record;
     enum replica_record_state state = found->state;
-    if (is_dead(manager, group_id, state, record)) {
+    if (is_dead(manager, raft_group_id, state, record)) {
         if (scan->deletions++ < REPLICA_OPEN_CLOSE_BATCH) {
-            finish_deletion(manager, group_id, state, record);
+            finish_deletion(manager, raft_group_id, state, record);
         } else {
-            replica_group_resume_deletion(manager, group_id); /* the start does not wait for more */
+            replica_group_resume_deletion(manager,
+                                          raft_group_id); /* the start does not wait for more */
         }
         return;
     }
     switch (state) {
     case RECORD_WHOLE:
-        visit(group_id, record->description, record->description_length, context);
+        visit(raft_group_id, record->description, record->description_length, context);
         break;
     case RECORD_ABSENT: /* <id>.deleted without a tombstone was not created here */
         trace_warn("groups/%llu.deleted has no tombstone and was left alone",
-                   (unsigned long long)group_id);
+                   (unsigned long long)raft_group_id);
         break;
     case RECORD_INCOMPLETE:
-        if (commit_checkpoint_find(manager->checkpoint, group_id) == NULL) {
-            (void)replica_directory_remove_incomplete(manager->options.data_directory, group_id,
-                                                      manager->stream, &log_options);
+        if (commit_checkpoint_find(manager->checkpoint, raft_group_id) == NULL) {
+            (void)replica_directory_remove_incomplete(manager->options.data_directory,
+                                                      raft_group_id, manager->stream, &log_options);
         } /* else the replica has run, and its start reports the damage */
         break;
     case RECORD_DAMAGED:
         trace_error("group %llu: its file \"group\" is damaged; the directory stays",
-                    (unsigned long long)group_id);
+                    (unsigned long long)raft_group_id);
         break;
     case RECORD_UNREADABLE:
         trace_error("group %llu: its file \"group\" cannot be read: %s",
-                    (unsigned long long)group_id, strerror(-found->result));
+                    (unsigned long long)raft_group_id, strerror(-found->result));
         break;
     }
 }
@@ -407,7 +409,7 @@ static int compare_ids(const void *left, const void *right)
 }
 
 void replica_manager_scan(struct replica_manager *manager,
-                          void (*visit)(uint64_t group_id, const uint8_t *description,
+                          void (*visit)(uint64_t raft_group_id, const uint8_t *description,
                                         size_t description_length, void *context),
                           void *context)
 {

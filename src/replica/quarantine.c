@@ -66,42 +66,42 @@ bool replica_read_met_damage(int result)
     return result == -EBADMSG || result == -EIO; /* wrong bytes, or a medium that has lost them */
 }
 
-bool replica_group_is_damaged(struct replica_manager *manager, uint64_t group_id)
+bool replica_group_is_damaged(struct replica_manager *manager, uint64_t raft_group_id)
 {
-    const struct replica_group *group = map_get(&manager->groups, group_id);
+    const struct replica_group *group = map_get(&manager->groups, raft_group_id);
     return group != NULL && ((group->state == GROUP_RUNNING && group->is_damaged) ||
                              (group->state == GROUP_FAILED && group->failure == REPLICA_DAMAGED));
 }
 
-bool replica_group_may_be_quarantined(struct replica_manager *manager, uint64_t group_id)
+bool replica_group_may_be_quarantined(struct replica_manager *manager, uint64_t raft_group_id)
 {
-    return replica_group_is_damaged(manager, group_id) &&
-           map_get(&manager->quarantine_failed, group_id) == NULL;
+    return replica_group_is_damaged(manager, raft_group_id) &&
+           map_get(&manager->quarantine_failed, raft_group_id) == NULL;
 }
 
-void replica_group_quarantine(struct replica_manager *manager, uint64_t group_id,
+void replica_group_quarantine(struct replica_manager *manager, uint64_t raft_group_id,
                               const void *description, size_t description_length,
                               void (*done)(void *context, enum replica_result result),
                               void *context)
 {
     require(description_length <= REPLICA_DESCRIPTION_BYTES_MAX);
-    if (!replica_group_may_be_quarantined(manager, group_id)) {
+    if (!replica_group_may_be_quarantined(manager, raft_group_id)) {
         replica_respond_stop(manager, done, context, REPLICA_NOT_RUNNING);
         return;
     }
-    struct replica_group *group = map_get(&manager->groups, group_id);
+    struct replica_group *group = map_get(&manager->groups, raft_group_id);
     ensure(group->successor == NULL && group->applier_type != NULL);
     struct replica_group_record *record = memory_allocate_zeroed(sizeof *record);
     record->cluster_id = manager->options.cluster_id;
     record->broker_id = manager->options.broker_id;
-    record->group_id = group_id;
+    record->raft_group_id = raft_group_id;
     record->placement = group->placement;
     record->join = true;
     memcpy(record->applier_name, group->applier_type->name, strlen(group->applier_type->name));
     record->description_length = description_length;
     memcpy(record->description, description, description_length);
     group->successor = record;
-    replica_group_stop(manager, group_id, false, done, context);
+    replica_group_stop(manager, raft_group_id, false, done, context);
 }
 
 void replica_quarantine_ended(struct replica_group *group, enum replica_result result,
@@ -124,12 +124,12 @@ void replica_quarantine_ended(struct replica_group *group, enum replica_result r
 /* ---- On disk ---- */
 
 /* Finds the first free name "groups/<id>.damaged-<n>".  Returns false when all are taken. */
-static bool find_free_place(const char *data_directory, uint64_t group_id, char *path)
+static bool find_free_place(const char *data_directory, uint64_t raft_group_id, char *path)
 {
     for (uint32_t n = 1; n <= REPLICA_DAMAGED_KEPT_MAX; n++) {
         char suffix[32];
         snprintf(suffix, sizeof suffix, "%s%u", REPLICA_DAMAGED_SUFFIX, n);
-        if (!io_path_exists(replica_group_path(data_directory, group_id, suffix, path))) {
+        if (!io_path_exists(replica_group_path(data_directory, raft_group_id, suffix, path))) {
             return true;
         }
     }
@@ -147,7 +147,7 @@ static int make_successor(const char *data_directory, const struct replica_group
 {
     require(record->join);
     char path[REPLICA_PATH_SIZE];
-    replica_group_path(data_directory, record->group_id, REPLICA_JOINING_SUFFIX, path);
+    replica_group_path(data_directory, record->raft_group_id, REPLICA_JOINING_SUFFIX, path);
     int result = io_directory_remove_tree(path); /* left by an interrupted attempt */
     struct io_file *file = NULL;
     if (result == 0) {
@@ -168,39 +168,40 @@ static bool is_foreign(const char *data_directory, const struct replica_group_re
     struct replica_group_record found;
     int result;
     enum replica_record_state state =
-        replica_record_read(data_directory, record->group_id, &found, &result);
-    return state == RECORD_WHOLE && !replica_record_is_ours(&found, &record->cluster_id,
-                                                            record->broker_id, record->group_id);
+        replica_record_read(data_directory, record->raft_group_id, &found, &result);
+    return state == RECORD_WHOLE &&
+           !replica_record_is_ours(&found, &record->cluster_id, record->broker_id,
+                                   record->raft_group_id);
 }
 
 enum replica_result replica_directory_quarantine(const char *data_directory,
                                                  const struct replica_group_record *record,
                                                  int *disk_error)
 {
-    require(record->join && record->group_id != 0);
+    require(record->join && record->raft_group_id != 0);
     char path[REPLICA_PATH_SIZE];
     char aside[REPLICA_PATH_SIZE];
     char joining[REPLICA_PATH_SIZE];
-    unsigned long long group_id = record->group_id;
+    unsigned long long raft_group_id = record->raft_group_id;
     *disk_error = 0;
     if (is_foreign(data_directory, record)) {
         return REPLICA_FOREIGN;
     }
-    if (!find_free_place(data_directory, record->group_id, aside)) {
+    if (!find_free_place(data_directory, record->raft_group_id, aside)) {
         trace_error("group %llu: not repaired, because %d damaged directories of it exist already: "
                     "remove one of groups/%llu" REPLICA_DAMAGED_SUFFIX "* and restart the broker",
-                    group_id, REPLICA_DAMAGED_KEPT_MAX, group_id);
+                    raft_group_id, REPLICA_DAMAGED_KEPT_MAX, raft_group_id);
         return REPLICA_DAMAGED;
     }
-    replica_group_path(data_directory, record->group_id, "", path);
-    replica_group_path(data_directory, record->group_id, REPLICA_JOINING_SUFFIX, joining);
+    replica_group_path(data_directory, record->raft_group_id, "", path);
+    replica_group_path(data_directory, record->raft_group_id, REPLICA_JOINING_SUFFIX, joining);
     bool is_there = io_path_exists(path);
     int result = make_successor(data_directory, record);
     result = result < 0 || !is_there ? result : io_path_rename(path, aside);
     result = result < 0 ? result : io_path_rename(joining, path);
     result = result < 0 ? result : sync_groups(data_directory);
     if (result < 0) {
-        trace_error("group %llu: its damaged directory could not be moved aside: %s", group_id,
+        trace_error("group %llu: its damaged directory could not be moved aside: %s", raft_group_id,
                     strerror(-result));
         *disk_error = result;
         return REPLICA_DISK_FAILED;
@@ -208,17 +209,17 @@ enum replica_result replica_directory_quarantine(const char *data_directory,
     if (is_there) {
         trace_warn(
             "group %llu: its damaged directory is now %s; an empty replica joins in its place",
-            group_id, aside);
+            raft_group_id, aside);
     }
     return REPLICA_OK;
 }
 
-int replica_directory_finish_quarantine(const char *data_directory, uint64_t group_id)
+int replica_directory_finish_quarantine(const char *data_directory, uint64_t raft_group_id)
 {
     char path[REPLICA_PATH_SIZE];
     char joining[REPLICA_PATH_SIZE];
-    replica_group_path(data_directory, group_id, "", path);
-    replica_group_path(data_directory, group_id, REPLICA_JOINING_SUFFIX, joining);
+    replica_group_path(data_directory, raft_group_id, "", path);
+    replica_group_path(data_directory, raft_group_id, REPLICA_JOINING_SUFFIX, joining);
     if (io_path_exists(path) || !io_path_exists(joining)) {
         return 0;
     }

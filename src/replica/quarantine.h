@@ -34,6 +34,6 @@ enum replica_result replica_directory_quarantine(const char *data_directory,
                                                  int *disk_error);
 /* Finishes the renames that a crash interrupted.  Must run before any other look at the group's
  * directory. */
-int replica_directory_finish_quarantine(const char *data_directory, uint64_t group_id);
+int replica_directory_finish_quarantine(const char *data_directory, uint64_t raft_group_id);
 
 #endif

@@ -24,7 +24,7 @@ static bool refuses(const struct replica_group *group, const struct raft_message
 {
     const struct replica_manager *manager = group->manager;
     if (!manager->refuses_data || message->kind != RAFT_MESSAGE_APPEND ||
-        message->group_id == REPLICA_CONTROLLER_GROUP_ID || group->applier->is_essential) {
+        message->raft_group_id == REPLICA_CONTROLLER_GROUP_ID || group->applier->is_essential) {
         return false;
     }
     for (uint32_t i = 0; i < message->entry_count; i++) {
@@ -40,7 +40,7 @@ static void deliver(struct replica_manager *manager, uint32_t from, bool is_watc
                     struct replica_frame_item *item)
 {
     require(item->kind != REPLICA_FRAME_BAD && item->kind != REPLICA_FRAME_SKIPPED);
-    struct replica_group *group = replica_group_find(manager, item->group_id);
+    struct replica_group *group = replica_group_find(manager, item->raft_group_id);
     if (group == NULL) {
         counter_add(&manager->stats.messages_dropped, 1);
         return;
@@ -63,7 +63,7 @@ static void deliver(struct replica_manager *manager, uint32_t from, bool is_watc
         }
         replica_group_receive(group, &item->message, manager->reader.payloads);
     } else if (item->kind == REPLICA_FRAME_CHUNK && manager->refuses_data &&
-               item->group_id != REPLICA_CONTROLLER_GROUP_ID) {
+               item->raft_group_id != REPLICA_CONTROLLER_GROUP_ID) {
         counter_add(&manager->stats.messages_dropped, 1);
     } else if (item->kind == REPLICA_FRAME_CHUNK) {
         replica_install_chunk(group, from, &item->chunk);
@@ -80,13 +80,13 @@ static bool take_item(struct replica_manager *manager, uint32_t from, bool is_wa
         trace_warn("broker %u: %s", from, manager->reader.cursor.error);
         return false;
     }
-    if (replica_shard_of_group(item->group_id, manager->shard_count) != manager->shard) {
+    if (replica_shard_of_group(item->raft_group_id, manager->shard_count) != manager->shard) {
         return true;
     }
     counter_add(&manager->stats.messages_received, 1);
     if (item->kind == REPLICA_FRAME_SKIPPED) {
         trace_warn("group %llu: dropped an append from broker %u: %s",
-                   (unsigned long long)item->group_id, from, manager->reader.damage);
+                   (unsigned long long)item->raft_group_id, from, manager->reader.damage);
         counter_add(&manager->stats.messages_dropped, 1);
     } else {
         deliver(manager, from, is_watched, item);

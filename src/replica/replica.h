@@ -96,7 +96,7 @@ const char *replica_result_text(enum replica_result result);
 
 /* Returns the shard that hosts a group: a fixed function of the id, which is > 0.  Shard 0 hosts
  * group 1. */
-uint32_t replica_shard_of_group(uint64_t group_id, uint32_t shard_count);
+uint32_t replica_shard_of_group(uint64_t raft_group_id, uint32_t shard_count);
 
 /* Creates groups/ and tombstones/ and reads the tombstones.  May block.  Returns NULL, with a
  * message in error, on failure. */
@@ -111,7 +111,7 @@ void replica_set_learner_rate(struct replica_manager *manager, uint64_t bytes_pe
 /* Calls visit for every valid group directory of this shard without a tombstone, and finishes
  * deletions that a crash interrupted.  May block; call it before the loop runs. */
 void replica_manager_scan(struct replica_manager *manager,
-                          void (*visit)(uint64_t group_id, const uint8_t *description,
+                          void (*visit)(uint64_t raft_group_id, const uint8_t *description,
                                         size_t description_length, void *context),
                           void *context);
 
@@ -123,7 +123,7 @@ void replica_manager_refuse_data(struct replica_manager *manager, bool refuses);
 /* ---- Starting and stopping groups ---- */
 
 struct replica_group_spec {
-    uint64_t group_id;
+    uint64_t raft_group_id;
     uint32_t placement;             /* of this replica; 0: founding member */
     struct raft_membership members; /* founding voters, the same on every replica (join = false) */
     bool join;                      /* the replica starts empty, and a running group adds it */
@@ -147,22 +147,23 @@ void replica_group_start(struct replica_manager *manager, const struct replica_g
 /* Stops a group; its applier gets a last leadership_changed() and no further call.  With
  * delete_data, the group gets a tombstone and its directory is removed.  An absent group gets a
  * tombstone as well, so that a start that arrives late is refused. */
-void replica_group_stop(struct replica_manager *manager, uint64_t group_id, bool delete_data,
+void replica_group_stop(struct replica_manager *manager, uint64_t raft_group_id, bool delete_data,
                         void (*done)(void *context, enum replica_result result), void *context);
 
 /* Deletes the replica that runs here if its placement is not above the given one.  This
  * placement and all earlier ones can never start again.  The result is SUPERSEDED, and nothing
  * changes, when a later placement runs. */
-void replica_group_remove(struct replica_manager *manager, uint64_t group_id, uint32_t placement,
+void replica_group_remove(struct replica_manager *manager, uint64_t raft_group_id,
+                          uint32_t placement,
                           void (*done)(void *context, enum replica_result result), void *context);
 
 /* ---- Damage ---- */
 
 /* Returns true when the group's data here is damaged: the replica runs and serves what is whole, or
  * it has failed. */
-bool replica_group_is_damaged(struct replica_manager *manager, uint64_t group_id);
+bool replica_group_is_damaged(struct replica_manager *manager, uint64_t raft_group_id);
 /* Returns true when the group is damaged and no quarantine of it has failed before. */
-bool replica_group_may_be_quarantined(struct replica_manager *manager, uint64_t group_id);
+bool replica_group_may_be_quarantined(struct replica_manager *manager, uint64_t raft_group_id);
 /* Returns true when the errno of a failed read means damage, and false when the read may succeed
  * later. */
 bool replica_read_met_damage(int result);
@@ -175,7 +176,7 @@ void replica_group_report_damage(struct replica_group *group, const char *reason
  * counts.  done is called once.  Its result is REPLICA_DAMAGED when too many damaged directories
  * exist already, and nothing was moved; REPLICA_NOT_RUNNING when the replica may not be
  * quarantined; REPLICA_DISK_FAILED when the disk failed, which disk_failed() reports too. */
-void replica_group_quarantine(struct replica_manager *manager, uint64_t group_id,
+void replica_group_quarantine(struct replica_manager *manager, uint64_t raft_group_id,
                               const void *description, size_t description_length,
                               void (*done)(void *context, enum replica_result result),
                               void *context);
@@ -185,10 +186,10 @@ void replica_group_quarantine(struct replica_manager *manager, uint64_t group_id
 void replica_manager_stop(struct replica_manager *manager, void (*done)(void *context),
                           void *context);
 
-struct replica_group *replica_group_find(struct replica_manager *manager, uint64_t group_id);
-bool replica_group_is_running(struct replica_manager *manager, uint64_t group_id);
+struct replica_group *replica_group_find(struct replica_manager *manager, uint64_t raft_group_id);
+bool replica_group_is_running(struct replica_manager *manager, uint64_t raft_group_id);
 /* Returns "absent", "starting", "running", "failed", "stopping", "deleting" or "tombstoned". */
-const char *replica_group_state_text(struct replica_manager *manager, uint64_t group_id);
+const char *replica_group_state_text(struct replica_manager *manager, uint64_t raft_group_id);
 /* Returns the next running group.  Begin with position 0. */
 struct replica_group *replica_group_next(struct replica_manager *manager, size_t *position);
 /* Returns the next failed group.  Only replica_group_view() accepts such groups. */
@@ -261,7 +262,7 @@ struct replica_member_view {
 };
 
 struct replica_group_view {
-    uint64_t group_id;
+    uint64_t raft_group_id;
     const char *applier_name;
     /* "leader", "follower", "candidate", "pre-candidate", "learner", or "failed", where all fields
      * below are 0. */

@@ -54,7 +54,7 @@ static void answer(struct replica_group *group, uint32_t to, uint64_t term, uint
     if (frame == NULL) {
         return; /* the leader asks again */
     }
-    struct replica_snapshot_ack ack = {.group_id = group->id,
+    struct replica_snapshot_ack ack = {.raft_group_id = group->id,
                                        .term = term,
                                        .transfer_id = transfer_id,
                                        .received = received,

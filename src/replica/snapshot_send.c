@@ -78,7 +78,7 @@ static bool send_chunk(struct replica_group *group, struct replica_transfer *tra
     uint64_t length = content->length_bytes - transfer->sent;
     length = length < REPLICA_SNAPSHOT_CHUNK_BYTES ? length : REPLICA_SNAPSHOT_CHUNK_BYTES;
     struct replica_snapshot_chunk chunk = {
-        .group_id = group->id,
+        .raft_group_id = group->id,
         .term = transfer->term,
         .transfer_id = transfer->id,
         .place = transfer->snapshot.place,

@@ -33,7 +33,7 @@
 #define TOMBSTONE_PATH_SIZE 4096
 
 struct tombstone {
-    uint64_t group_id;
+    uint64_t raft_group_id;
     uint32_t floor; /* minimum placement that may live */
 };
 
@@ -53,35 +53,35 @@ static void encode_head(uint8_t *bytes, uint32_t magic,
     put_big_endian(bytes + 24, crc32c(0, bytes, 24), 4);
 }
 
-static void encode_record(uint8_t *bytes, uint64_t group_id, uint32_t floor)
+static void encode_record(uint8_t *bytes, uint64_t raft_group_id, uint32_t floor)
 {
-    put_big_endian(bytes, group_id, 8);
+    put_big_endian(bytes, raft_group_id, 8);
     put_big_endian(bytes + 8, floor, 4);
     put_big_endian(bytes + 12, crc32c(0, bytes, 12), 4);
 }
 
 /* Returns false when the checksum does not match.  No group has id 0, so a record of zeros is
  * invalid. */
-static bool decode_record(const uint8_t *bytes, size_t record_bytes, uint64_t *group_id,
+static bool decode_record(const uint8_t *bytes, size_t record_bytes, uint64_t *raft_group_id,
                           uint32_t *floor)
 {
     struct wire_cursor cursor;
     wire_cursor_init(&cursor, bytes, record_bytes, NULL);
-    *group_id = (uint64_t)wire_read_int64(&cursor);
+    *raft_group_id = (uint64_t)wire_read_int64(&cursor);
     *floor =
         record_bytes == TOMBSTONE_RECORD_BYTES ? wire_read_uint32(&cursor) : REPLICA_PLACEMENT_NONE;
-    return wire_read_uint32(&cursor) == crc32c(0, bytes, record_bytes - 4) && *group_id != 0 &&
+    return wire_read_uint32(&cursor) == crc32c(0, bytes, record_bytes - 4) && *raft_group_id != 0 &&
            *floor != 0;
 }
 
-static void remember(struct replica_tombstones *tombstones, uint64_t group_id, uint32_t floor)
+static void remember(struct replica_tombstones *tombstones, uint64_t raft_group_id, uint32_t floor)
 {
-    require(group_id != 0 && floor > 0);
-    struct tombstone *stone = map_get(&tombstones->stones, group_id);
+    require(raft_group_id != 0 && floor > 0);
+    struct tombstone *stone = map_get(&tombstones->stones, raft_group_id);
     if (stone == NULL) {
         stone = memory_allocate(sizeof *stone);
-        *stone = (struct tombstone){group_id, floor};
-        map_put(&tombstones->stones, group_id, stone);
+        *stone = (struct tombstone){raft_group_id, floor};
+        map_put(&tombstones->stones, raft_group_id, stone);
     } else if (stone->floor < floor) {
         stone->floor = floor;
     }
@@ -95,10 +95,10 @@ static size_t read_records(struct replica_tombstones *tombstones, const struct b
     size_t whole = TOMBSTONE_HEAD_BYTES;
     for (size_t at = TOMBSTONE_HEAD_BYTES; at + record_bytes <= content->length_bytes;
          at += record_bytes) {
-        uint64_t group_id;
+        uint64_t raft_group_id;
         uint32_t floor;
-        if (decode_record(content->data + at, record_bytes, &group_id, &floor)) {
-            remember(tombstones, group_id, floor);
+        if (decode_record(content->data + at, record_bytes, &raft_group_id, &floor)) {
+            remember(tombstones, raft_group_id, floor);
             whole = whole == at ? at + record_bytes : SIZE_MAX;
         }
     }
@@ -179,7 +179,7 @@ static int write_anew(struct replica_tombstones *tombstones,
     encode_head(content->data, TOMBSTONE_MAGIC, options);
     content->length_bytes = TOMBSTONE_HEAD_BYTES;
     while ((stone = map_next(&tombstones->stones, &position)) != NULL) {
-        encode_record(content->data + content->length_bytes, stone->group_id, stone->floor);
+        encode_record(content->data + content->length_bytes, stone->raft_group_id, stone->floor);
         content->length_bytes += TOMBSTONE_RECORD_BYTES;
     }
     *whole = content->length_bytes;
@@ -193,11 +193,11 @@ static int write_anew(struct replica_tombstones *tombstones,
 
 static bool may_forget(const struct replica_tombstones_options *options, const uint8_t *record)
 {
-    uint64_t group_id;
+    uint64_t raft_group_id;
     uint32_t floor;
     char path[REPLICA_PATH_SIZE];
-    bool is_valid = decode_record(record, TOMBSTONE_RECORD_BYTES, &group_id, &floor);
-    replica_group_path(options->data_directory, group_id, "", path);
+    bool is_valid = decode_record(record, TOMBSTONE_RECORD_BYTES, &raft_group_id, &floor);
+    replica_group_path(options->data_directory, raft_group_id, "", path);
     return is_valid && floor == REPLICA_PLACEMENT_NONE && !io_path_exists(path);
 }
 
@@ -344,9 +344,10 @@ void replica_tombstones_close(struct replica_tombstones *tombstones)
     map_free(&tombstones->stones);
 }
 
-uint32_t replica_tombstones_floor(const struct replica_tombstones *tombstones, uint64_t group_id)
+uint32_t replica_tombstones_floor(const struct replica_tombstones *tombstones,
+                                  uint64_t raft_group_id)
 {
-    const struct tombstone *stone = map_get(&tombstones->stones, group_id);
+    const struct tombstone *stone = map_get(&tombstones->stones, raft_group_id);
     return stone != NULL ? stone->floor : 0;
 }
 
@@ -362,18 +363,18 @@ static struct buf *grown(struct buf *content)
     return larger;
 }
 
-void replica_tombstones_add(struct replica_tombstones *tombstones, uint64_t group_id,
+void replica_tombstones_add(struct replica_tombstones *tombstones, uint64_t raft_group_id,
                             uint32_t floor)
 {
-    require(group_id != 0);
-    require(replica_tombstones_floor(tombstones, group_id) < floor);
-    remember(tombstones, group_id, floor);
+    require(raft_group_id != 0);
+    require(replica_tombstones_floor(tombstones, raft_group_id) < floor);
+    remember(tombstones, raft_group_id, floor);
     struct buf *waiting = tombstones->waiting;
     if (waiting == NULL ||
         waiting->length_bytes + TOMBSTONE_RECORD_BYTES > waiting->capacity_bytes) {
         waiting = tombstones->waiting = grown(waiting);
     }
-    encode_record(waiting->data + waiting->length_bytes, group_id, floor);
+    encode_record(waiting->data + waiting->length_bytes, raft_group_id, floor);
     waiting->length_bytes += TOMBSTONE_RECORD_BYTES;
     ensure(waiting->length_bytes <= waiting->capacity_bytes);
 }

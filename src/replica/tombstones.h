@@ -68,10 +68,11 @@ bool replica_tombstones_open(struct replica_tombstones *tombstones,
 void replica_tombstones_close(struct replica_tombstones *tombstones);
 /* Returns the minimum placement of the group that may live here: 0 when none was deleted,
  * REPLICA_PLACEMENT_NONE when all are dead. */
-uint32_t replica_tombstones_floor(const struct replica_tombstones *tombstones, uint64_t group_id);
+uint32_t replica_tombstones_floor(const struct replica_tombstones *tombstones,
+                                  uint64_t raft_group_id);
 /* Raises the floor, which must be lower.  replica_tombstones_floor() returns it at once; saved()
  * reports when it is durable. */
-void replica_tombstones_add(struct replica_tombstones *tombstones, uint64_t group_id,
+void replica_tombstones_add(struct replica_tombstones *tombstones, uint64_t raft_group_id,
                             uint32_t floor);
 /* Starts a flush when records wait and no flush runs.  Returns true when it started one. */
 bool replica_tombstones_submit(struct replica_tombstones *tombstones);

@@ -83,7 +83,7 @@ void replica_group_view(const struct replica_group *group, struct replica_group_
 {
     const struct raft *raft = group->raft;
     memset(view, 0, sizeof *view);
-    view->group_id = group->id;
+    view->raft_group_id = group->id;
     view->applier_name = group->applier_type->name;
     if (group->state == GROUP_FAILED) {
         view->role = "failed";

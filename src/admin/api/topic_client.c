@@ -31,9 +31,9 @@ struct place_call {
     uint32_t coordinator;
 };
 
-static uint32_t leader_or_self(const struct broker_shard *shard, uint64_t group_id)
+static uint32_t leader_or_self(const struct broker_shard *shard, uint64_t raft_group_id)
 {
-    int32_t leader = group_id != 0 ? topic_place_leader(shard, group_id).id : -1;
+    int32_t leader = raft_group_id != 0 ? topic_place_leader(shard, raft_group_id).id : -1;
     return leader > 0 ? (uint32_t)leader : shard->broker_id;
 }
 

@@ -31,7 +31,7 @@ static void copy_group(const struct broker_shard *shard, const struct replica_gr
 {
     const struct cluster_topic *topic;
     replica_group_view(group, &entry->view);
-    if (cluster_group_find(shard->metadata, entry->view.group_id, &topic, &entry->partition)) {
+    if (cluster_group_find(shard->metadata, entry->view.raft_group_id, &topic, &entry->partition)) {
         memcpy(entry->topic, topic->name, topic->name_length);
     }
 }

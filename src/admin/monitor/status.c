@@ -123,7 +123,7 @@ static json_t *format_group(const struct group_report *report)
         json_array_append_new(members, format_member(&view->members[i]));
     }
     json_t *group = json_pack(
-        "{sI ss ss sI sI sI sI sI sI sI}", "group", (json_int_t)view->group_id, "kind",
+        "{sI ss ss sI sI sI sI sI sI sI}", "group", (json_int_t)view->raft_group_id, "kind",
         view->applier_name, "role", view->role, "leader", (json_int_t)view->leader, "term",
         (json_int_t)view->term, "first_index", (json_int_t)view->first_index, "last_index",
         (json_int_t)view->last_index, "saved_index", (json_int_t)view->saved_index, "commit_index",

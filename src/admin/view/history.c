@@ -70,7 +70,7 @@ void history_free(struct history *history)
 static size_t write_key(char key[KEY_BYTES_MAX], const struct view_topic *topic, const char *group)
 {
     int length = snprintf(key, KEY_BYTES_MAX, "%llu %s",
-                          (unsigned long long)topic->partitions[0].group_id, group);
+                          (unsigned long long)topic->partitions[0].raft_group_id, group);
     return length < KEY_BYTES_MAX ? (size_t)length : 0;
 }
 

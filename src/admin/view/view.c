@@ -74,7 +74,7 @@ void view_index(struct cluster_view *view)
         struct view_topic *topic = &view->topics[i];
         for (uint32_t j = 0; j < topic->partition_count; j++) {
             topic->partitions[j].topic = topic;
-            map_put(&view->partitions, topic->partitions[j].group_id, &topic->partitions[j]);
+            map_put(&view->partitions, topic->partitions[j].raft_group_id, &topic->partitions[j]);
         }
     }
 }
@@ -123,7 +123,7 @@ static void take_replica(struct cluster_view *view, struct view_broker *broker,
                          const struct survey_broker_response_replica *told)
 {
     struct view_replica *replica =
-        replica_on(map_get(&view->partitions, (uint64_t)told->group_id), broker->id);
+        replica_on(map_get(&view->partitions, (uint64_t)told->raft_group_id), broker->id);
     add_known(&broker->size_bytes, told->size_bytes);
     if (replica != NULL && told->start_offset >= 0 && told->end_offset >= 0 &&
         told->records_in >= 0 && told->bytes_in >= 0 && told->bytes_out >= 0) {
@@ -230,7 +230,8 @@ static void sum_topic(struct cluster_view *view, struct view_topic *topic,
     topic->records = topic->size_bytes = topic->disk_bytes = UNKNOWN;
     for (uint32_t i = 0; i < topic->partition_count; i++) {
         const struct view_partition *earlier =
-            before != NULL ? map_get(&before->partitions, topic->partitions[i].group_id) : NULL;
+            before != NULL ? map_get(&before->partitions, topic->partitions[i].raft_group_id)
+                           : NULL;
         if (i == 0 && earlier != NULL) {
             memcpy(topic->totals, earlier->topic->totals, sizeof topic->totals);
         }

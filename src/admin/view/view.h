@@ -68,7 +68,7 @@ struct view_replica {
 
 struct view_partition {
     struct view_topic *topic;
-    uint64_t group_id;
+    uint64_t raft_group_id;
     uint32_t leader; /* 0: none */
     uint32_t replica_count;
     struct view_replica *replicas;

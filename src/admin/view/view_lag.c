@@ -47,15 +47,15 @@ static void list_positions(struct cluster_view *view, struct view_group *group,
     struct map earlier; /* Raft group id -> position */
     map_init(&earlier);
     for (size_t i = 0; before != NULL && i < before->position_count; i++) {
-        map_put(&earlier, before->positions[i].partition->group_id, &before->positions[i]);
+        map_put(&earlier, before->positions[i].partition->raft_group_id, &before->positions[i]);
     }
     group->positions =
         view_allocate(view, (size_t)group->told->positions_count, sizeof *group->positions);
     for (int32_t i = 0; i < group->told->positions_count; i++) {
         const struct survey_broker_response_position *told = &group->told->positions[i];
         const struct view_partition *partition =
-            map_get(&view->partitions, (uint64_t)told->group_id);
-        const struct view_position *was = map_get(&earlier, (uint64_t)told->group_id);
+            map_get(&view->partitions, (uint64_t)told->raft_group_id);
+        const struct view_position *was = map_get(&earlier, (uint64_t)told->raft_group_id);
         if (partition == NULL) {
             continue;
         }
@@ -151,7 +151,7 @@ struct buf *lag_question_encode(const struct lag_question *question)
     for (size_t i = 0; i < question->count; i++) {
         const struct view_position *position = question->places[i].position;
         request.places[i] = (struct measure_lag_request_place){
-            .group_id = position->told->group_id,
+            .raft_group_id = position->told->raft_group_id,
             .offset = position->told->offset,
             .wants_time = position->told->offset >= 0 && !has_current_look(position),
         };

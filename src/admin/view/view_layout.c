@@ -78,7 +78,7 @@ static void lay_partition(const struct broker_shard *shard, struct cluster_view 
     struct partition_status told;
     bool fits = partition_status_get(shard, known, &view->arena, &told);
     ensure(fits);
-    partition->group_id = known->raft_group_id;
+    partition->raft_group_id = known->raft_group_id;
     partition->leader = told.leader > 0 ? (uint32_t)told.leader : 0;
     partition->replica_count = known->replica_count;
     partition->replicas = view_allocate(view, known->replica_count, sizeof *partition->replicas);

@@ -28,8 +28,9 @@ void api_announce_leaders(struct request *request, struct announce_leaders_reque
     uint32_t count = 0;
     for (int32_t i = 0; i < body->groups_count; i++) {
         const struct announce_leaders_request_group *group = &body->groups[i];
-        if (group->group_id > 0 && group->term > 0 && group->leader_id == request->peer_broker_id) {
-            news[count] = (struct leader_news){.group_id = (uint64_t)group->group_id,
+        if (group->raft_group_id > 0 && group->term > 0 &&
+            group->leader_id == request->peer_broker_id) {
+            news[count] = (struct leader_news){.raft_group_id = (uint64_t)group->raft_group_id,
                                                .term = (uint64_t)group->term,
                                                .leader = group->leader_id};
             take_in_sync(group, &news[count++].in_sync);

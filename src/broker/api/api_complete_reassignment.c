@@ -12,7 +12,7 @@
 
 void api_complete_reassignment(struct request *request, struct complete_reassignment_request *body)
 {
-    reassignment_record_completion(request->shard, (uint64_t)body->group_id,
+    reassignment_record_completion(request->shard, (uint64_t)body->raft_group_id,
                                    body->assignment_version);
     request_end(request);
 }

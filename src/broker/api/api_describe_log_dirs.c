@@ -92,11 +92,11 @@ static void add_partition(struct log_dirs_work *work, const struct cluster_topic
                           int32_t number)
 {
     uint32_t position = 0;
-    uint64_t group_id = topic_place_group(topic, number);
-    if (group_id == 0 ||
+    uint64_t raft_group_id = topic_place_group(topic, number);
+    if (raft_group_id == 0 ||
         !cluster_partition_find_replica(&topic->partitions[number],
                                         work->scatter.request->shard->broker_id, &position) ||
-        map_put(&work->seen, group_id, work) != NULL) {
+        map_put(&work->seen, raft_group_id, work) != NULL) {
         return;
     }
     struct size_item *item = (struct size_item *)work->scatter.items + work->used++;

@@ -27,7 +27,7 @@ void api_measure_lag(struct request *request, struct measure_lag_request *body)
     }
     struct lag_item *items = scatter->items;
     for (int32_t i = 0; i < body->places_count; i++) {
-        items[i].head.raft_group_id = (uint64_t)body->places[i].group_id;
+        items[i].head.raft_group_id = (uint64_t)body->places[i].raft_group_id;
         items[i].requested = &body->places[i];
         items[i].response = &response->places[i];
     }

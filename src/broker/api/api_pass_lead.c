@@ -12,8 +12,8 @@
 
 void api_pass_lead(struct request *request, struct pass_lead_request *body)
 {
-    if (body->group_id >= CLUSTER_FIRST_PARTITION_GROUP_ID) {
-        leader_transfer_begin(request->shard, (uint64_t)body->group_id, body->broker_id);
+    if (body->raft_group_id >= CLUSTER_FIRST_PARTITION_GROUP_ID) {
+        leader_transfer_begin(request->shard, (uint64_t)body->raft_group_id, body->broker_id);
     }
     request_end(request);
 }

@@ -229,8 +229,8 @@ static void check_partition(struct produce_work *work, const struct cluster_topi
                             const struct produce_request_partition_produce_data *partition,
                             struct produce_item *item)
 {
-    uint64_t group_id = topic_place_group(topic, partition->index);
-    if (group_id == 0) {
+    uint64_t raft_group_id = topic_place_group(topic, partition->index);
+    if (raft_group_id == 0) {
         item->head.error = WIRE_ERROR_UNKNOWN_TOPIC_OR_PARTITION;
         return;
     }
@@ -241,7 +241,7 @@ static void check_partition(struct produce_work *work, const struct cluster_topi
     }
     item->head.error = check_batch(work, topic, &partition->records, item);
     /* Kept also with an error, so that a second batch for the partition is found. */
-    item->head.raft_group_id = group_id;
+    item->head.raft_group_id = raft_group_id;
 }
 
 /* Checks the fields that apply to the whole request.  Each partition gets the error. */

@@ -19,7 +19,7 @@
 #include "wire/readmit_replica.h"
 
 struct readmission {
-    uint64_t group_id;
+    uint64_t raft_group_id;
     uint32_t broker_id;
     uint32_t placement;
     bool may_vote;
@@ -32,7 +32,7 @@ static const struct cluster_partition *wanting_partition(const struct broker_sha
     const struct cluster_topic *topic = NULL;
     uint32_t number = 0;
     uint32_t position = 0;
-    if (!cluster_group_find(shard->metadata, readmission->group_id, &topic, &number)) {
+    if (!cluster_group_find(shard->metadata, readmission->raft_group_id, &topic, &number)) {
         return NULL;
     }
     const struct cluster_partition *partition = &topic->partitions[number];
@@ -64,7 +64,7 @@ static bool next_role(const struct replica_group_view *view, const struct readmi
 static void readmit(struct broker_shard *shard, const void *data)
 {
     const struct readmission *readmission = data;
-    struct replica_group *group = replica_group_find(shard->replicas, readmission->group_id);
+    struct replica_group *group = replica_group_find(shard->replicas, readmission->raft_group_id);
     const struct cluster_partition *partition = wanting_partition(shard, readmission);
     if (group == NULL || !replica_leadership(group).is_leader || partition == NULL) {
         return;
@@ -82,15 +82,15 @@ static void readmit(struct broker_shard *shard, const void *data)
 
 void api_readmit_replica(struct request *request, struct readmit_replica_request *body)
 {
-    if (body->group_id == CLUSTER_CONTROLLER_GROUP_ID) {
+    if (body->raft_group_id == CLUSTER_CONTROLLER_GROUP_ID) {
         controller_maintenance_note_lost(request->shard->controller_maintenance,
                                          request->peer_broker_id);
-    } else if (body->group_id >= CLUSTER_FIRST_PARTITION_GROUP_ID) {
-        const struct readmission readmission = {.group_id = (uint64_t)body->group_id,
+    } else if (body->raft_group_id >= CLUSTER_FIRST_PARTITION_GROUP_ID) {
+        const struct readmission readmission = {.raft_group_id = (uint64_t)body->raft_group_id,
                                                 .broker_id = request->peer_broker_id,
                                                 .placement = body->placement,
                                                 .may_vote = body->may_vote};
-        shard_notify(request->shard, shard_of_raft_group(request->shard, readmission.group_id),
+        shard_notify(request->shard, shard_of_raft_group(request->shard, readmission.raft_group_id),
                      readmit, &readmission, sizeof readmission);
     }
     request_end(request);

@@ -69,7 +69,7 @@ static void start_group_started(void *context, const struct group_order_result *
         respond(request, true, WIRE_ERROR_NONE, text);
     } else {
         trace_warn("Failed to start Raft group %" PRIu64 " for partition %s-%" PRIu32 ": %s",
-                   spec->group_id, spec->topic, spec->partition, text);
+                   spec->raft_group_id, spec->topic, spec->partition, text);
         respond(request, false, replica_error(result->result), text);
     }
     memory_free(work);
@@ -104,7 +104,7 @@ static const char *read_spec(const struct start_partition_raft_group_request *me
                              const struct broker_shard *shard, struct partition_spec *spec)
 {
     memset(spec, 0, sizeof *spec);
-    spec->group_id = (uint64_t)message->group_id;
+    spec->raft_group_id = (uint64_t)message->raft_group_id;
     const char *error =
         cluster_topic_name_error(message->topic_name.data, (size_t)message->topic_name.length);
     if (error != NULL) {
@@ -126,7 +126,7 @@ static void start(struct start_work *work)
 {
     struct broker_shard *shard = work->request->shard;
     require(work->spec.join || reconciler_knows_founding(shard));
-    work->spec.join = work->spec.join || reconciler_must_join(shard, work->spec.group_id);
+    work->spec.join = work->spec.join || reconciler_must_join(shard, work->spec.raft_group_id);
     group_order_start(shard, &work->spec, work->objection, start_group_started, work);
 }
 
@@ -144,17 +144,17 @@ static void start_group_waited(struct delayed_operation *condition, bool in_time
         return;
     }
     const char *error = "whether the group is older than the data directory is not known yet";
-    trace_warn("Failed to start Raft group %" PRIu64 ": %s", work->spec.group_id, error);
+    trace_warn("Failed to start Raft group %" PRIu64 ": %s", work->spec.raft_group_id, error);
     respond(work->request, false, WIRE_ERROR_REPLICA_NOT_AVAILABLE, error);
     memory_free(work);
 }
 
-static const char *group_id_error(int64_t group_id)
+static const char *group_id_error(int64_t raft_group_id)
 {
-    if (group_id <= 0) {
+    if (raft_group_id <= 0) {
         return replica_result_text(REPLICA_INVALID_GROUP_ID);
     }
-    return group_id < CLUSTER_FIRST_PARTITION_GROUP_ID
+    return raft_group_id < CLUSTER_FIRST_PARTITION_GROUP_ID
                ? "the group id does not belong to a partition"
                : NULL;
 }
@@ -164,11 +164,11 @@ void api_start_partition_raft_group(struct request *request,
 {
     trace_info("Received StartPartitionRaftGroup request: GroupID=%" PRId64
                ", Topic=%.*s, Partition=%" PRId32 ", Join=%s",
-               body->group_id, (int)body->topic_name.length, body->topic_name.data, body->partition,
-               join_text(body->join));
-    const char *error = group_id_error(body->group_id);
+               body->raft_group_id, (int)body->topic_name.length, body->topic_name.data,
+               body->partition, join_text(body->join));
+    const char *error = group_id_error(body->raft_group_id);
     if (error != NULL) {
-        trace_warn("Failed to start Raft group %" PRId64 ": %s", body->group_id, error);
+        trace_warn("Failed to start Raft group %" PRId64 ": %s", body->raft_group_id, error);
         respond(request, false, WIRE_ERROR_INVALID_REQUEST, error);
         return;
     }

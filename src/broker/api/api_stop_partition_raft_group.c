@@ -21,7 +21,7 @@
 
 struct stop_work {
     struct request *request;
-    uint64_t group_id;
+    uint64_t raft_group_id;
     uint32_t partition;
     char topic[CLUSTER_TOPIC_NAME_BYTES_MAX + 1];
 };
@@ -45,11 +45,11 @@ static void stop_group_stopped(void *context, const struct group_order_result *r
                    result->result == REPLICA_DELETED;
     if (is_gone) {
         trace_info("Successfully stopped Raft group %" PRIu64 " for partition %s-%" PRIu32,
-                   work->group_id, work->topic, work->partition);
+                   work->raft_group_id, work->topic, work->partition);
         respond(work->request, true, WIRE_ERROR_NONE, result->result == REPLICA_OK ? "" : text);
     } else {
         trace_warn("Failed to stop Raft group %" PRIu64 " for partition %s-%" PRIu32 ": %s",
-                   work->group_id, work->topic, work->partition, text);
+                   work->raft_group_id, work->topic, work->partition, text);
         respond(work->request, false, replica_error(result->result), text);
     }
     memory_free(work);
@@ -57,10 +57,10 @@ static void stop_group_stopped(void *context, const struct group_order_result *r
 
 static const char *objection(const struct stop_partition_raft_group_request *message)
 {
-    if (message->group_id <= 0) {
+    if (message->raft_group_id <= 0) {
         return replica_result_text(REPLICA_INVALID_GROUP_ID);
     }
-    if (message->group_id < CLUSTER_FIRST_PARTITION_GROUP_ID) {
+    if (message->raft_group_id < CLUSTER_FIRST_PARTITION_GROUP_ID) {
         return "the group id does not belong to a partition";
     }
     if (message->partition < 0) {
@@ -74,18 +74,18 @@ void api_stop_partition_raft_group(struct request *request,
 {
     trace_info("Received StopPartitionRaftGroup request: GroupID=%" PRId64
                ", Topic=%.*s, Partition=%" PRId32,
-               body->group_id, (int)body->topic_name.length, body->topic_name.data,
+               body->raft_group_id, (int)body->topic_name.length, body->topic_name.data,
                body->partition);
     const char *error = objection(body);
     if (error != NULL) {
-        trace_warn("Failed to stop Raft group %" PRId64 ": %s", body->group_id, error);
+        trace_warn("Failed to stop Raft group %" PRId64 ": %s", body->raft_group_id, error);
         respond(request, false, WIRE_ERROR_INVALID_REQUEST, error);
         return;
     }
     struct stop_work *work = memory_allocate_zeroed(sizeof *work);
     work->request = request;
-    work->group_id = (uint64_t)body->group_id;
+    work->raft_group_id = (uint64_t)body->raft_group_id;
     work->partition = (uint32_t)body->partition;
     memcpy(work->topic, body->topic_name.data, (size_t)body->topic_name.length);
-    group_order_remove(request->shard, work->group_id, stop_group_stopped, work);
+    group_order_remove(request->shard, work->raft_group_id, stop_group_stopped, work);
 }

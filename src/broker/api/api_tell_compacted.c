@@ -13,11 +13,11 @@ static bool is_sound(const struct tell_compacted_request *body)
 {
     bool is_sound = body->round > 0;
     for (int32_t i = 0; i < body->asks_count; i++) {
-        is_sound = is_sound && body->asks[i].group_id > 0 && body->asks[i].floor >= 0;
+        is_sound = is_sound && body->asks[i].raft_group_id > 0 && body->asks[i].floor >= 0;
     }
     for (int32_t i = 0; i < body->answers_count; i++) {
         const struct tell_compacted_request_answer *copy = &body->answers[i];
-        is_sound = is_sound && copy->group_id > 0 && copy->term >= 0 && copy->copy_id > 0 &&
+        is_sound = is_sound && copy->raft_group_id > 0 && copy->term >= 0 && copy->copy_id > 0 &&
                    copy->offset >= 0;
     }
     return is_sound;

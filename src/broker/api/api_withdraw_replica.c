@@ -18,14 +18,14 @@ static void withdraw(struct broker_shard *shard, const void *message)
 
 void api_withdraw_replica(struct request *request, struct withdraw_replica_request *body)
 {
-    if (body->group_id == CLUSTER_CONTROLLER_GROUP_ID ||
-        body->group_id >= CLUSTER_FIRST_PARTITION_GROUP_ID) {
-        const struct repair_message repair = {.group_id = (uint64_t)body->group_id,
+    if (body->raft_group_id == CLUSTER_CONTROLLER_GROUP_ID ||
+        body->raft_group_id >= CLUSTER_FIRST_PARTITION_GROUP_ID) {
+        const struct repair_message repair = {.raft_group_id = (uint64_t)body->raft_group_id,
                                               .number = body->ask,
                                               .from = request->peer_broker_id,
                                               .is_out = body->is_out};
-        shard_notify(request->shard, shard_of_raft_group(request->shard, repair.group_id), withdraw,
-                     &repair, sizeof repair);
+        shard_notify(request->shard, shard_of_raft_group(request->shard, repair.raft_group_id),
+                     withdraw, &repair, sizeof repair);
     }
     request_end(request);
 }

@@ -8,7 +8,6 @@
  * Locality: the shard of the connection.
  */
 #include "base/assert.h"
-#include "base/big_endian.h"
 #include "base/memory.h"
 #include "broker/connection/connection_internal.h"
 #include "broker/state/broker_shard.h"
@@ -91,6 +90,14 @@ static void queue_fetched(struct connection *connection, const struct log_fetche
     }
 }
 
+static void put_int32(uint8_t *bytes, uint32_t value)
+{
+    bytes[0] = (uint8_t)(value >> 24);
+    bytes[1] = (uint8_t)(value >> 16);
+    bytes[2] = (uint8_t)(value >> 8);
+    bytes[3] = (uint8_t)value;
+}
+
 static void queue_head(struct connection *connection, const struct exchange *exchange)
 {
     const struct request *request = &exchange->request;
@@ -111,8 +118,8 @@ static void queue_head(struct connection *connection, const struct exchange *exc
     size_t size =
         length - 4 + wire_writer_length(&exchange->response) + exchange->response.spliced_bytes;
     ensure(size <= INT32_MAX);
-    big_endian_put(head, (uint32_t)size, 4);
-    big_endian_put(head + 4, (uint32_t)request->correlation_id, 4);
+    put_int32(head, (uint32_t)size);
+    put_int32(head + 4, (uint32_t)request->correlation_id);
     head[8] = 0; /* no tagged fields; not sent with a classic header */
     heads->length_bytes += length;
     queue_slice(connection, heads, head, length);

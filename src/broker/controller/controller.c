@@ -181,7 +181,7 @@ static void start_group(struct broker_shard *shard, bool join)
 {
     struct controller *controller = shard->controller;
     struct replica_group_spec spec = {
-        .group_id = CLUSTER_CONTROLLER_GROUP_ID,
+        .raft_group_id = CLUSTER_CONTROLLER_GROUP_ID,
         .join = join,
         .members = founding_members(shard),
         .applier = &controller->applier,

@@ -191,7 +191,7 @@ static void request_vote(struct broker_shard *shard)
     }
     struct readmit_replica_request request;
     readmit_replica_request_init(&request);
-    request.group_id = CLUSTER_CONTROLLER_GROUP_ID;
+    request.raft_group_id = CLUSTER_CONTROLLER_GROUP_ID;
     /* The next pass asks again if this request gets lost. */
     (void)peer_link_notify(shard->links, leader, READMIT_REPLICA_TYPE,
                            readmit_replica_request_encode, &request);

@@ -87,10 +87,10 @@ enum replica_result membership_propose_step(struct replica_group *group,
     enum replica_result result = replica_propose_membership(group, &members);
     if (result != REPLICA_OK) {
         trace_debug("Broker %" PRIu32 " does not yet change its role in group %" PRIu64 ": %s",
-                    broker_id, view->group_id, replica_result_text(result));
+                    broker_id, view->raft_group_id, replica_result_text(result));
     } else if (role != member_role_of(view, broker_id, NULL)) {
         trace_info("Broker %" PRIu32 " %s group %" PRIu64, broker_id, becomes[role],
-                   view->group_id);
+                   view->raft_group_id);
     }
     return result;
 }

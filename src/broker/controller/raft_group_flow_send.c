@@ -104,7 +104,7 @@ static void encode_start(const struct flow *flow, const struct flow_group *group
     }
     struct start_partition_raft_group_request request;
     start_partition_raft_group_request_init(&request);
-    request.group_id = (int64_t)group->raft_group_id;
+    request.raft_group_id = (int64_t)group->raft_group_id;
     request.topic_name = wire_string_from(flow->topic);
     request.topic_id = flow->topic_id;
     request.partition = (int32_t)group->partition;
@@ -119,7 +119,7 @@ static void encode_stop(const struct flow *flow, const struct flow_group *group,
 {
     struct stop_partition_raft_group_request request;
     stop_partition_raft_group_request_init(&request);
-    request.group_id = (int64_t)group->raft_group_id;
+    request.raft_group_id = (int64_t)group->raft_group_id;
     request.topic_name = wire_string_from(flow->topic);
     request.topic_id = flow->topic_id;
     request.partition = (int32_t)group->partition;

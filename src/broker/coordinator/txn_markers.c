@@ -101,7 +101,7 @@ static void write_marker(const struct leader_call *call, void *context)
     counter_add(&call->shard->stats.txn.marker_retries, call->attempts > 1);
     message->markers[message->markers_count++] = (struct tell_transactions_request_marker){
         .call_id = call->id,
-        .group_id = (int64_t)call->raft_group_id,
+        .raft_group_id = (int64_t)call->raft_group_id,
         .producer_id = state->producer_id,
         .producer_epoch = state->producer_epoch,
         .commits = state->transaction_status == TXN_PREPARE_COMMIT,

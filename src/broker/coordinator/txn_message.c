@@ -55,7 +55,7 @@ static void serve_marker(struct broker_shard *shard, uint32_t from_broker_id,
 {
     struct served_marker *work = memory_allocate_zeroed(sizeof *work);
     work->served = (struct served){.from_broker_id = from_broker_id, .call_id = call->call_id};
-    work->item.head.raft_group_id = (uint64_t)call->group_id;
+    work->item.head.raft_group_id = (uint64_t)call->raft_group_id;
     work->item.transaction_version = call->transaction_version;
     work->item.marker = (struct wire_marker){.producer_id = call->producer_id,
                                              .producer_epoch = call->producer_epoch,
@@ -87,7 +87,7 @@ static void serve_verification(struct broker_shard *shard, uint32_t from_broker_
     work->partition = (struct txn_partition){.topic = {work->names + id_bytes, call->topic.length},
                                              .index = call->partition,
                                              .raft_group_id = call->partition_group_id};
-    work->txn.call.item.head.raft_group_id = (uint64_t)call->group_id;
+    work->txn.call.item.head.raft_group_id = (uint64_t)call->raft_group_id;
     work->txn.request = (struct txn_request){
         .kind = call->adds ? TXN_ADD : TXN_VERIFY,
         .transactional_id = {work->names, call->transactional_id.length},
@@ -113,12 +113,13 @@ static bool read_message(struct tell_transactions_request *message, struct buf_s
                     wire_expect_end(&cursor);
     for (int32_t i = 0; is_valid && i < message->verifications_count; i++) {
         const struct tell_transactions_request_verification *call = &message->verifications[i];
-        is_valid = call->group_id > 0 && call->partition >= 0 && call->partition_group_id > 0 &&
+        is_valid = call->raft_group_id > 0 && call->partition >= 0 &&
+                   call->partition_group_id > 0 &&
                    cluster_topic_name_error(call->topic.data, (size_t)call->topic.length) == NULL;
     }
     for (int32_t i = 0; is_valid && i < message->markers_count; i++) {
         const struct tell_transactions_request_marker *call = &message->markers[i];
-        is_valid = call->group_id > 0 && call->producer_id >= 0 && call->producer_epoch >= 0 &&
+        is_valid = call->raft_group_id > 0 && call->producer_id >= 0 && call->producer_epoch >= 0 &&
                    call->coordinator_epoch >= 0 && call->serial > 0;
     }
     return is_valid;
@@ -144,14 +145,15 @@ static uint32_t serve_own_part(struct broker_shard *shard, uint32_t from_broker_
         }
     }
     for (int32_t i = 0; i < message->markers_count; i++) {
-        uint32_t to = replica_shard_of_group((uint64_t)message->markers[i].group_id, count);
+        uint32_t to = replica_shard_of_group((uint64_t)message->markers[i].raft_group_id, count);
         concerned |= 1u << to;
         if (to == here) {
             serve_marker(shard, from_broker_id, &message->markers[i]);
         }
     }
     for (int32_t i = 0; i < message->verifications_count; i++) {
-        uint32_t to = replica_shard_of_group((uint64_t)message->verifications[i].group_id, count);
+        uint32_t to =
+            replica_shard_of_group((uint64_t)message->verifications[i].raft_group_id, count);
         concerned |= 1u << to;
         if (to == here) {
             serve_verification(shard, from_broker_id, &message->verifications[i]);

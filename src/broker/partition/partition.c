@@ -103,11 +103,11 @@ static void partition_leadership_changed(struct applier *applier,
     /* A replica that has stopped or failed knows no leader.  The other brokers' announcements stay
      * valid. */
     if (leadership->leader != 0 ||
-        replica_group_is_running(partition->shard->replicas, partition->spec.group_id)) {
-        leader_table_publish(partition->shard, partition->spec.group_id, leadership->leader,
+        replica_group_is_running(partition->shard->replicas, partition->spec.raft_group_id)) {
+        leader_table_publish(partition->shard, partition->spec.raft_group_id, leadership->leader,
                              leadership->term);
     } else {
-        leader_table_withdraw(partition->shard, partition->spec.group_id);
+        leader_table_withdraw(partition->shard, partition->spec.raft_group_id);
     }
     partition_append_held(partition);
     partition_wake_fetches(partition);
@@ -271,17 +271,17 @@ static struct partition_rules rules_of(const struct broker_shard *shard,
     return rules;
 }
 
-void partition_configure(struct broker_shard *shard, uint64_t group_id,
+void partition_configure(struct broker_shard *shard, uint64_t raft_group_id,
                          const struct topic_config *config)
 {
-    struct partition *partition = partition_find(shard, group_id);
+    struct partition *partition = partition_find(shard, raft_group_id);
     if (partition == NULL) {
         return;
     }
     partition->rules = rules_of(shard, config);
     /* When the broker stops, groups end before partitions. */
     if (partition->state == PARTITION_RUNNING &&
-        replica_group_is_running(shard->replicas, group_id)) {
+        replica_group_is_running(shard->replicas, raft_group_id)) {
         log_set_options(replica_group_log(partition->group), &partition->rules.log);
     }
 }
@@ -303,7 +303,7 @@ enum partition_stop_kind {
 
 struct partition_stopping {
     struct broker_shard *shard;
-    uint64_t group_id;
+    uint64_t raft_group_id;
     enum partition_stop_kind kind;
     uint32_t placement; /* REMOVE_REPLICA */
     const struct partition_spec
@@ -375,7 +375,7 @@ static void started(void *context, enum replica_result result, struct replica_gr
         partition->state = PARTITION_RUNNING;
         log_set_options(replica_group_log(group), &partition->rules.log);
     } else {
-        map_take(&partition->shard->partitions, partition->spec.group_id);
+        map_take(&partition->shard->partitions, partition->spec.raft_group_id);
         partition_free(partition);
     }
     /* Frees the partition before the response, because the caller may then start the group again.
@@ -390,19 +390,19 @@ static void started(void *context, enum replica_result result, struct replica_gr
 void partition_start(struct broker_shard *shard, const struct partition_spec *spec,
                      void (*done)(void *context, enum replica_result result), void *context)
 {
-    if (partition_find(shard, spec->group_id) != NULL) {
+    if (partition_find(shard, spec->raft_group_id) != NULL) {
         done(context, REPLICA_ALREADY_RUNNING);
         return;
     }
     struct partition *partition = partition_new(shard, spec);
-    map_put(&shard->partitions, spec->group_id, partition);
+    map_put(&shard->partitions, spec->raft_group_id, partition);
 
     struct partition_starting *starting = memory_allocate(sizeof(*starting));
     *starting = (struct partition_starting){partition, done, context};
 
     uint8_t description[REPLICA_DESCRIPTION_BYTES_MAX];
     struct replica_group_spec group = {
-        .group_id = spec->group_id,
+        .raft_group_id = spec->raft_group_id,
         .placement = spec->placement,
         .members = spec->members,
         .join = spec->join,
@@ -420,7 +420,7 @@ void partition_start(struct broker_shard *shard, const struct partition_spec *sp
  * group.  A group can be deleted where no partition runs, and a start may come meanwhile. */
 static struct partition *partition_of_stop(const struct partition_stopping *stopping)
 {
-    struct partition *partition = partition_find(stopping->shard, stopping->group_id);
+    struct partition *partition = partition_find(stopping->shard, stopping->raft_group_id);
     return partition != NULL && partition->stopping == stopping ? partition : NULL;
 }
 
@@ -429,14 +429,14 @@ static void stopped(void *context, enum replica_result result)
     struct partition_stopping *stopping = context;
     struct partition *partition = partition_of_stop(stopping);
     if (partition != NULL) {
-        if (replica_group_find(stopping->shard->replicas, stopping->group_id) == NULL) {
+        if (replica_group_find(stopping->shard->replicas, stopping->raft_group_id) == NULL) {
             partition_fail_produces(partition);
             partition_fail_deletes(partition);
             partition_wake_fetches(partition);
             partition_find_offsets(partition);
-            map_take(&stopping->shard->partitions, stopping->group_id);
+            map_take(&stopping->shard->partitions, stopping->raft_group_id);
             partition_free(partition);
-            leader_table_withdraw(stopping->shard, stopping->group_id);
+            leader_table_withdraw(stopping->shard, stopping->raft_group_id);
         } else {
             partition->state = PARTITION_RUNNING;
             partition->stopping = NULL;
@@ -454,7 +454,7 @@ static void stopped(void *context, enum replica_result result)
 
 static void stop_group(struct partition_stopping *stopping)
 {
-    struct partition *partition = partition_find(stopping->shard, stopping->group_id);
+    struct partition *partition = partition_find(stopping->shard, stopping->raft_group_id);
     if (partition != NULL) {
         partition->state = PARTITION_STOPPING;
         partition->stopping = stopping;
@@ -467,13 +467,14 @@ static void stop_group(struct partition_stopping *stopping)
     if (stopping->kind == PARTITION_QUARANTINE) {
         uint8_t description[REPLICA_DESCRIPTION_BYTES_MAX];
         size_t length = partition_spec_encode(stopping->spec, description);
-        replica_group_quarantine(replicas, stopping->group_id, description, length, stopped,
+        replica_group_quarantine(replicas, stopping->raft_group_id, description, length, stopped,
                                  stopping);
     } else if (stopping->kind == PARTITION_REMOVE_REPLICA) {
-        replica_group_remove(replicas, stopping->group_id, stopping->placement, stopped, stopping);
+        replica_group_remove(replicas, stopping->raft_group_id, stopping->placement, stopped,
+                             stopping);
     } else {
-        replica_group_stop(replicas, stopping->group_id, stopping->kind == PARTITION_DELETE_GROUP,
-                           stopped, stopping);
+        replica_group_stop(replicas, stopping->raft_group_id,
+                           stopping->kind == PARTITION_DELETE_GROUP, stopped, stopping);
     }
 }
 
@@ -492,7 +493,7 @@ static void join_stop(struct partition_stopping *stopping, const struct partitio
 
 static void stop_partition(const struct partition_stopping *order)
 {
-    struct partition *partition = partition_find(order->shard, order->group_id);
+    struct partition *partition = partition_find(order->shard, order->raft_group_id);
     if (partition != NULL && partition->stopping != NULL) {
         join_stop(partition->stopping, order);
         return;
@@ -507,12 +508,12 @@ static void stop_partition(const struct partition_stopping *order)
     stop_group(stopping);
 }
 
-void partition_stop(struct broker_shard *shard, uint64_t group_id, bool delete_data,
+void partition_stop(struct broker_shard *shard, uint64_t raft_group_id, bool delete_data,
                     void (*done)(void *context, enum replica_result result), void *context)
 {
     const struct partition_stopping order = {
         .shard = shard,
-        .group_id = group_id,
+        .raft_group_id = raft_group_id,
         .kind = delete_data ? PARTITION_DELETE_GROUP : PARTITION_KEEP_DATA,
         .done = done,
         .context = context,
@@ -520,12 +521,12 @@ void partition_stop(struct broker_shard *shard, uint64_t group_id, bool delete_d
     stop_partition(&order);
 }
 
-void partition_remove(struct broker_shard *shard, uint64_t group_id, uint32_t placement,
+void partition_remove(struct broker_shard *shard, uint64_t raft_group_id, uint32_t placement,
                       void (*done)(void *context, enum replica_result result), void *context)
 {
     const struct partition_stopping order = {
         .shard = shard,
-        .group_id = group_id,
+        .raft_group_id = raft_group_id,
         .kind = PARTITION_REMOVE_REPLICA,
         .placement = placement,
         .done = done,
@@ -539,7 +540,7 @@ void partition_quarantine(struct broker_shard *shard, const struct partition_spe
 {
     const struct partition_stopping order = {
         .shard = shard,
-        .group_id = spec->group_id,
+        .raft_group_id = spec->raft_group_id,
         .kind = PARTITION_QUARANTINE,
         .spec = spec,
         .done = done,
@@ -548,9 +549,9 @@ void partition_quarantine(struct broker_shard *shard, const struct partition_spe
     stop_partition(&order);
 }
 
-struct partition *partition_find(struct broker_shard *shard, uint64_t group_id)
+struct partition *partition_find(struct broker_shard *shard, uint64_t raft_group_id)
 {
-    return map_get(&shard->partitions, group_id);
+    return map_get(&shard->partitions, raft_group_id);
 }
 
 const struct partition_spec *partition_spec_of(const struct partition *partition)

@@ -27,7 +27,7 @@ struct producer_table;
 /* The description from which a broker starts a partition's group.  The group's directory stores it
  * (partition_spec_encode), so that the group can start again before the metadata is known. */
 struct partition_spec {
-    uint64_t group_id;
+    uint64_t raft_group_id;
     char topic[250];
     struct uuid topic_id;
     uint32_t partition;
@@ -47,10 +47,10 @@ void partition_spec_trace_started(const struct partition_spec *spec);
  * metadata if the topic is known, and are defaults until then (partition_configure). */
 void partition_start(struct broker_shard *shard, const struct partition_spec *spec,
                      void (*done)(void *context, enum replica_result result), void *context);
-void partition_stop(struct broker_shard *shard, uint64_t group_id, bool delete_data,
+void partition_stop(struct broker_shard *shard, uint64_t raft_group_id, bool delete_data,
                     void (*done)(void *context, enum replica_result result), void *context);
 /* Deletes the replica if it has this placement or an earlier one (replica_group_remove). */
-void partition_remove(struct broker_shard *shard, uint64_t group_id, uint32_t placement,
+void partition_remove(struct broker_shard *shard, uint64_t raft_group_id, uint32_t placement,
                       void (*done)(void *context, enum replica_result result), void *context);
 /* Stops a damaged replica and puts an empty one in its place, which spec describes and which must
  * join (replica_group_quarantine()).  spec is borrowed until done; the caller starts the new
@@ -58,9 +58,9 @@ void partition_remove(struct broker_shard *shard, uint64_t group_id, uint32_t pl
 void partition_quarantine(struct broker_shard *shard, const struct partition_spec *spec,
                           void (*done)(void *context, enum replica_result result), void *context);
 /* Takes new values of the topic's configs.  config: the values in force (effective_config.h). */
-void partition_configure(struct broker_shard *shard, uint64_t group_id,
+void partition_configure(struct broker_shard *shard, uint64_t raft_group_id,
                          const struct topic_config *config);
-struct partition *partition_find(struct broker_shard *shard, uint64_t group_id);
+struct partition *partition_find(struct broker_shard *shard, uint64_t raft_group_id);
 const struct partition_spec *partition_spec_of(const struct partition *partition);
 
 /* The traffic of clients since the replica started. */

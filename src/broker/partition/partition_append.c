@@ -146,7 +146,8 @@ static bool has_insync_replicas(const struct partition *partition)
 {
     uint32_t min = partition->rules.insync_replicas_min;
     if (min <= 1 ||
-        leader_table_in_sync(partition->shard->leaders, partition->spec.group_id).count >= min) {
+        leader_table_in_sync(partition->shard->leaders, partition->spec.raft_group_id).count >=
+            min) {
         return true;
     }
     struct replica_group_view view;
@@ -320,7 +321,7 @@ static void complete_refused(struct produce_item *item, enum wire_error error)
 
 struct leader_check {
     struct broker_shard *shard;
-    uint64_t group_id;
+    uint64_t raft_group_id;
     uint64_t number;
     enum wire_error error;
 };
@@ -328,7 +329,7 @@ struct leader_check {
 static void lead_judged(void *context, bool is_leader)
 {
     struct leader_check *check = context;
-    struct partition *partition = partition_find(check->shard, check->group_id);
+    struct partition *partition = partition_find(check->shard, check->raft_group_id);
     struct produce_item *item = partition == NULL ? NULL : first_item(&partition->held);
     bool is_checked = item != NULL && item->leader_check_number == check->number;
     enum wire_error error = check->error;
@@ -354,7 +355,7 @@ static enum append_outcome check_gap(struct partition *partition, struct produce
         hold(partition, item);
     }
     struct leader_check *check = memory_allocate(sizeof *check);
-    *check = (struct leader_check){partition->shard, partition->spec.group_id,
+    *check = (struct leader_check){partition->shard, partition->spec.raft_group_id,
                                    ++partition->leader_checks, error};
     item->leader_check_number = check->number;
     replica_read_barrier(partition->group, lead_judged, check);

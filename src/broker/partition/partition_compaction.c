@@ -38,7 +38,7 @@ static void start_timer(struct partition_compactor *compactor, uint64_t pause_ns
 static bool may_compact(const struct partition *partition)
 {
     return partition->state == PARTITION_RUNNING && partition->rules.compacts &&
-           replica_group_is_running(partition->shard->replicas, partition->spec.group_id) &&
+           replica_group_is_running(partition->shard->replicas, partition->spec.raft_group_id) &&
            io_now_ns(partition->shard->loop) >= partition->compaction_retry_ns;
 }
 
@@ -109,14 +109,15 @@ static void compacted(struct log_compaction *compaction, int result)
         trace_write(compaction->records_removed > 0 ? TRACE_INFO : TRACE_DEBUG,
                     "group %" PRIu64 ": compacted up to offset %" PRIu64 ": %" PRIu64
                     " records and %" PRIu64 " bytes fewer",
-                    partition->spec.group_id, compaction->end_offset, compaction->records_removed,
-                    compaction->bytes_saved);
+                    partition->spec.raft_group_id, compaction->end_offset,
+                    compaction->records_removed, compaction->bytes_saved);
     } else if (result != -ECANCELED) {
-        trace_warn("group %" PRIu64 ": compaction of the log failed: %s", partition->spec.group_id,
-                   strerror(-result));
+        trace_warn("group %" PRIu64 ": compaction of the log failed: %s",
+                   partition->spec.raft_group_id, strerror(-result));
         partition->compaction_retry_ns = io_now_ns(shard->loop) + RETRY_NS;
     }
-    if (result == -EBADMSG && replica_group_is_running(shard->replicas, partition->spec.group_id)) {
+    if (result == -EBADMSG &&
+        replica_group_is_running(shard->replicas, partition->spec.raft_group_id)) {
         replica_group_report_damage(partition->group, "compaction cannot read the log");
     }
     start_timer(compactor,

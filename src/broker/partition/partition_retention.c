@@ -21,7 +21,7 @@ void partition_apply_retention(struct partition *partition, int64_t now_ms)
 {
     /* When the broker stops, groups end before partitions. */
     if (partition->state != PARTITION_RUNNING ||
-        !replica_group_is_running(partition->shard->replicas, partition->spec.group_id)) {
+        !replica_group_is_running(partition->shard->replicas, partition->spec.raft_group_id)) {
         return;
     }
     struct log *log = replica_group_log(partition->group);

@@ -11,7 +11,7 @@
 bool partition_shows_log(const struct partition *partition)
 {
     return partition->state == PARTITION_RUNNING &&
-           replica_group_is_running(partition->shard->replicas, partition->spec.group_id);
+           replica_group_is_running(partition->shard->replicas, partition->spec.raft_group_id);
 }
 
 bool partition_view(const struct partition *partition, struct partition_view *view)

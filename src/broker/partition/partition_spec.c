@@ -52,7 +52,7 @@ size_t partition_spec_encode(const struct partition_spec *spec,
     struct wire_writer writer;
     wire_writer_init(&writer, REPLICA_DESCRIPTION_BYTES_MAX);
     wire_write_int8(&writer, SPEC_VERSION);
-    wire_write_int64(&writer, (int64_t)spec->group_id);
+    wire_write_int64(&writer, (int64_t)spec->raft_group_id);
     wire_write_uint16(&writer, (uint16_t)name_length);
     wire_write_raw(&writer, spec->topic, name_length);
     wire_write_uuid(&writer, &spec->topic_id);
@@ -78,7 +78,7 @@ bool partition_spec_decode(struct partition_spec *spec, const uint8_t *descripti
     if (version < 1 || version > SPEC_VERSION) {
         wire_fail(&cursor, "unknown version");
     }
-    spec->group_id = (uint64_t)wire_read_int64(&cursor);
+    spec->raft_group_id = (uint64_t)wire_read_int64(&cursor);
     uint16_t name_length = wire_read_uint16(&cursor);
     if (name_length == 0 || name_length > CLUSTER_TOPIC_NAME_BYTES_MAX) {
         wire_fail(&cursor, "topic name length");
@@ -93,7 +93,7 @@ bool partition_spec_decode(struct partition_spec *spec, const uint8_t *descripti
     spec->join = wire_read_bool(&cursor);
     spec->members.voter_count = read_ids(&cursor, spec->members.voters);
     spec->members.learner_count = read_ids(&cursor, spec->members.learners);
-    return cursor.error == NULL && wire_remaining(&cursor) == 0 && spec->group_id != 0 &&
+    return cursor.error == NULL && wire_remaining(&cursor) == 0 && spec->raft_group_id != 0 &&
            cluster_topic_name_error(spec->topic, name_length) == NULL &&
            (spec->join || raft_membership_is_valid(&spec->members));
 }
@@ -101,5 +101,5 @@ bool partition_spec_decode(struct partition_spec *spec, const uint8_t *descripti
 void partition_spec_trace_started(const struct partition_spec *spec)
 {
     trace_info("Successfully started Raft group %" PRIu64 " for partition %s-%" PRIu32 " (join=%s)",
-               spec->group_id, spec->topic, spec->partition, spec->join ? "true" : "false");
+               spec->raft_group_id, spec->topic, spec->partition, spec->join ? "true" : "false");
 }

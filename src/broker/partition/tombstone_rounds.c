@@ -47,7 +47,7 @@ static const struct cluster_partition *assignment_of(const struct partition *par
     const struct cluster_topic *topic = NULL;
     uint32_t number = 0;
     if (!partition->shard->metadata_is_loaded ||
-        !cluster_group_find(partition->shard->metadata, partition->spec.group_id, &topic,
+        !cluster_group_find(partition->shard->metadata, partition->spec.raft_group_id, &topic,
                             &number)) {
         return NULL;
     }
@@ -59,7 +59,7 @@ static bool copy_of(const struct partition *partition, struct tombstone_copy *co
 {
     const struct cluster_partition *assignment = assignment_of(partition);
     if (!partition_shows_log(partition) || assignment == NULL ||
-        replica_group_is_damaged(partition->shard->replicas, partition->spec.group_id)) {
+        replica_group_is_damaged(partition->shard->replicas, partition->spec.raft_group_id)) {
         return false;
     }
     struct replica_group_view view;
@@ -101,7 +101,7 @@ static void take_floor(struct partition *partition, uint64_t floor)
 {
     if (floor > partition->tombstone_floor) {
         trace_debug("group %" PRIu64 ": every copy was compacted up to offset %" PRIu64,
-                    partition->spec.group_id, floor);
+                    partition->spec.raft_group_id, floor);
         partition->tombstone_floor = floor;
     }
 }
@@ -114,7 +114,7 @@ static void put_query(struct tombstone_rounds *rounds, uint32_t to,
     array_reserve(rounds->queries, rounds->capacity, rounds->count + 1);
     rounds->queries[rounds->count++] = (struct addressed_query){
         .to = to,
-        .query = {.group_id = (int64_t)partition->spec.group_id,
+        .query = {.raft_group_id = (int64_t)partition->spec.raft_group_id,
                   .floor = (int64_t)partition->tombstone_floor},
     };
 }
@@ -223,7 +223,7 @@ static void respond_to_queries(struct broker_shard *shard, uint32_t from,
     message.answers = memory_allocate((size_t)body->asks_count * sizeof message.answers[0]);
     for (int32_t i = 0; i < body->asks_count; i++) {
         const struct tell_compacted_request_ask *query = &body->asks[i];
-        struct partition *partition = partition_find(shard, (uint64_t)query->group_id);
+        struct partition *partition = partition_find(shard, (uint64_t)query->raft_group_id);
         struct tombstone_copy copy;
         if (partition == NULL) {
             continue;
@@ -231,7 +231,7 @@ static void respond_to_queries(struct broker_shard *shard, uint32_t from,
         take_floor(partition, (uint64_t)query->floor);
         if (copy_of(partition, &copy)) {
             message.answers[message.answers_count++] = (struct tell_compacted_request_answer){
-                .group_id = query->group_id,
+                .raft_group_id = query->raft_group_id,
                 .term = (int64_t)copy.term,
                 .assignment_version = copy.assignment_version,
                 .copy_id = (int64_t)copy.copy_id,
@@ -250,7 +250,7 @@ static void take_copies(struct broker_shard *shard, uint32_t from,
 {
     for (int32_t i = 0; i < body->answers_count; i++) {
         const struct tell_compacted_request_answer *received = &body->answers[i];
-        struct partition *partition = partition_find(shard, (uint64_t)received->group_id);
+        struct partition *partition = partition_find(shard, (uint64_t)received->raft_group_id);
         if (partition == NULL || partition->tombstone_proof == NULL) {
             continue; /* this broker no longer leads */
         }
@@ -287,12 +287,12 @@ static struct tell_compacted_request part_for(const struct broker_shard *shard, 
         .answers = memory_allocate((size_t)body->answers_count * sizeof part.answers[0]),
     };
     for (int32_t i = 0; i < body->asks_count; i++) {
-        if (shard_of_raft_group(shard, (uint64_t)body->asks[i].group_id) == to) {
+        if (shard_of_raft_group(shard, (uint64_t)body->asks[i].raft_group_id) == to) {
             part.asks[part.asks_count++] = body->asks[i];
         }
     }
     for (int32_t i = 0; i < body->answers_count; i++) {
-        if (shard_of_raft_group(shard, (uint64_t)body->answers[i].group_id) == to) {
+        if (shard_of_raft_group(shard, (uint64_t)body->answers[i].raft_group_id) == to) {
             part.answers[part.answers_count++] = body->answers[i];
         }
     }

@@ -54,7 +54,7 @@ static void write_verification(const struct leader_call *call, void *context)
     message->verifications[message->verifications_count++] =
         (struct tell_transactions_request_verification){
             .call_id = call->id,
-            .group_id = (int64_t)call->raft_group_id,
+            .raft_group_id = (int64_t)call->raft_group_id,
             .transactional_id = own->id,
             .producer_id = own->verify->producer_id,
             .producer_epoch = own->verify->producer_epoch,

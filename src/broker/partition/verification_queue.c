@@ -93,7 +93,7 @@ static void verify_with_coordinator(struct verification_queue *queue, struct pen
         .producer_epoch = write->producer_epoch,
         .topic = wire_string_from(partition->spec.topic),
         .partition = (int32_t)partition->spec.partition,
-        .raft_group_id = partition->spec.group_id,
+        .raft_group_id = partition->spec.raft_group_id,
         .adds = write->adds_partition,
         .done = verified,
     };

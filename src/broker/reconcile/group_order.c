@@ -28,7 +28,7 @@ static void report_result(struct broker_shard *shard, const void *data)
 
 static bool runs_the_same(const struct group_order *order)
 {
-    struct partition *partition = partition_find(order->where, order->spec.group_id);
+    struct partition *partition = partition_find(order->where, order->spec.raft_group_id);
     if (partition == NULL) {
         return false;
     }
@@ -52,13 +52,13 @@ static void perform(struct broker_shard *shard, const void *data)
     struct group_order *order = memory_allocate(sizeof *order);
     *order = *(const struct group_order *)data;
     order->where = shard;
-    bool is_running = partition_find(order->where, order->spec.group_id) != NULL;
+    bool is_running = partition_find(order->where, order->spec.raft_group_id) != NULL;
     if (order->is_objectionable && !is_running) {
         worked(order, REPLICA_BAD_REQUEST);
     } else if (order->starts) {
         partition_start(order->where, &order->spec, worked, order);
     } else {
-        partition_stop(order->where, order->spec.group_id, true, worked, order);
+        partition_stop(order->where, order->spec.raft_group_id, true, worked, order);
     }
 }
 
@@ -71,13 +71,14 @@ void group_order_start(struct broker_shard *shard, const struct partition_spec *
                                       .spec = *spec,
                                       .done = done,
                                       .context = context};
-    shard_notify(shard, shard_of_raft_group(shard, spec->group_id), perform, &order, sizeof order);
+    shard_notify(shard, shard_of_raft_group(shard, spec->raft_group_id), perform, &order,
+                 sizeof order);
 }
 
-void group_order_remove(struct broker_shard *shard, uint64_t group_id, group_order_done done,
+void group_order_remove(struct broker_shard *shard, uint64_t raft_group_id, group_order_done done,
                         void *context)
 {
     const struct group_order order = {
-        .origin = shard, .spec.group_id = group_id, .done = done, .context = context};
-    shard_notify(shard, shard_of_raft_group(shard, group_id), perform, &order, sizeof order);
+        .origin = shard, .spec.raft_group_id = raft_group_id, .done = done, .context = context};
+    shard_notify(shard, shard_of_raft_group(shard, raft_group_id), perform, &order, sizeof order);
 }

@@ -26,7 +26,7 @@ typedef void (*group_order_done)(void *context, const struct group_order_result 
 void group_order_start(struct broker_shard *shard, const struct partition_spec *spec,
                        const char *objection, group_order_done done, void *context);
 /* Stops the group and deletes its data for good. */
-void group_order_remove(struct broker_shard *shard, uint64_t group_id, group_order_done done,
+void group_order_remove(struct broker_shard *shard, uint64_t raft_group_id, group_order_done done,
                         void *context);
 
 #endif

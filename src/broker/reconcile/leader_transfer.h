@@ -22,11 +22,12 @@ bool leader_may_transfer_to(const struct replica_group *group, uint32_t broker_i
 
 /* Transfers the leadership of the group to the broker if this broker leads and the other one may
  * lead.  Any shard. */
-void leader_transfer_begin(struct broker_shard *shard, uint64_t group_id, uint32_t to_broker_id);
+void leader_transfer_begin(struct broker_shard *shard, uint64_t raft_group_id,
+                           uint32_t to_broker_id);
 
 /* Asks the leader, which may be this broker, for the transfer (PassLead, 1014).  The request is
  * lost when there is no connection to the leader.  Any shard. */
-void leader_transfer_request(struct broker_shard *shard, uint64_t group_id, uint32_t leader,
+void leader_transfer_request(struct broker_shard *shard, uint64_t raft_group_id, uint32_t leader,
                              uint32_t to_broker_id);
 
 #endif

@@ -39,7 +39,7 @@ static void ask(struct broker_shard *shard, struct replica_group *group)
     uint32_t number = 0;
     struct readmit_replica_request request;
     readmit_replica_request_init(&request);
-    request.group_id = (int64_t)replica_group_id(group);
+    request.raft_group_id = (int64_t)replica_group_id(group);
     request.may_vote = !replica_group_is_joining(group);
     request.placement = replica_group_placement(group);
     if (cluster_group_find(shard->metadata, replica_group_id(group), &topic, &number)) {

@@ -28,7 +28,7 @@ static void recorded(void *context, enum wire_error error, const struct cluster_
     (void)change;
 }
 
-void reassignment_record_completion(struct broker_shard *shard, uint64_t group_id,
+void reassignment_record_completion(struct broker_shard *shard, uint64_t raft_group_id,
                                     uint32_t assignment_version)
 {
     if (!controller_is_leader(shard)) {
@@ -37,7 +37,7 @@ void reassignment_record_completion(struct broker_shard *shard, uint64_t group_i
     struct wire_writer record;
     struct cluster_problem problem;
     wire_writer_init(&record, 32);
-    cluster_plan_complete_reassignment(shard->metadata, group_id, assignment_version, &record,
+    cluster_plan_complete_reassignment(shard->metadata, raft_group_id, assignment_version, &record,
                                        &problem);
     if (problem.error != WIRE_ERROR_NONE) {
         wire_writer_free(&record);
@@ -49,28 +49,29 @@ void reassignment_record_completion(struct broker_shard *shard, uint64_t group_i
 /* ---- Reporting the completion: leader of the group ---- */
 
 struct completion {
-    uint64_t group_id;
+    uint64_t raft_group_id;
     uint32_t assignment_version;
 };
 
 static void record_completion(struct broker_shard *shard, const void *data)
 {
     const struct completion *completion = data;
-    reassignment_record_completion(shard, completion->group_id, completion->assignment_version);
+    reassignment_record_completion(shard, completion->raft_group_id,
+                                   completion->assignment_version);
 }
 
-static void report_completion(struct broker_shard *shard, uint64_t group_id,
+static void report_completion(struct broker_shard *shard, uint64_t raft_group_id,
                               uint32_t assignment_version)
 {
     uint32_t leader = controller_leader(shard);
     if (leader == shard->broker_id) {
-        const struct completion completion = {group_id, assignment_version};
+        const struct completion completion = {raft_group_id, assignment_version};
         shard_notify(shard, 0, record_completion, &completion, sizeof completion);
         return;
     }
     struct complete_reassignment_request request;
     complete_reassignment_request_init(&request);
-    request.group_id = (int64_t)group_id;
+    request.raft_group_id = (int64_t)raft_group_id;
     request.assignment_version = assignment_version;
     /* The next pass reports again if this request gets lost. */
     (void)peer_link_notify(shard->links, leader, COMPLETE_REASSIGNMENT_TYPE,
@@ -149,7 +150,7 @@ static void transfer_leadership(struct move *move)
     if (successor != 0 && replica_transfer_leadership(move->group, successor) == REPLICA_OK) {
         trace_info("Transferring leadership of group %" PRIu64 " to broker %" PRIu32
                    ": the replica on this broker is reassigned",
-                   move->view.group_id, successor);
+                   move->view.raft_group_id, successor);
     }
 }
 
@@ -174,7 +175,7 @@ static void take_step(struct move *move)
         (void)membership_propose_step(move->group, &move->view, own_id, MEMBER_VOTER,
                                       partition->assignment_version);
     } else {
-        report_completion(move->shard, move->view.group_id, partition->assignment_version);
+        report_completion(move->shard, move->view.raft_group_id, partition->assignment_version);
     }
 }
 

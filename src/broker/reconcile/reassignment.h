@@ -26,7 +26,7 @@ bool reassignment_pass(struct broker_shard *shard);
 
 /* Records a reassignment as complete, on shard 0 of the controller leader.  The group's leader has
  * reported that the members are those of this version. */
-void reassignment_record_completion(struct broker_shard *shard, uint64_t group_id,
+void reassignment_record_completion(struct broker_shard *shard, uint64_t raft_group_id,
                                     uint32_t assignment_version);
 
 #endif

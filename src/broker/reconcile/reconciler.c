@@ -55,9 +55,9 @@ bool reconciler_knows_founding(const struct broker_shard *shard)
     return atomic_load(&shard->broker->first_founded_group_id) != DATA_DIRECTORY_NO_LIMIT;
 }
 
-bool reconciler_must_join(const struct broker_shard *shard, uint64_t group_id)
+bool reconciler_must_join(const struct broker_shard *shard, uint64_t raft_group_id)
 {
-    return group_id < atomic_load(&shard->broker->first_founded_group_id);
+    return raft_group_id < atomic_load(&shard->broker->first_founded_group_id);
 }
 
 /* Inserts the brokers in ascending order. */
@@ -79,7 +79,7 @@ void reconciler_spec_of(const struct broker_shard *shard, const struct cluster_t
     require(partition < topic->partition_count);
     const struct cluster_partition *assigned = &topic->partitions[partition];
     memset(spec, 0, sizeof *spec);
-    spec->group_id = assigned->raft_group_id;
+    spec->raft_group_id = assigned->raft_group_id;
     snprintf(spec->topic, sizeof spec->topic, "%s", topic->name);
     spec->topic_id = topic->id;
     spec->partition = partition;
@@ -110,7 +110,7 @@ static void found_or_join(const struct cluster_partition *assigned, struct parti
 
 struct reconciler_action {
     struct reconciler *reconciler;
-    uint64_t group_id;
+    uint64_t raft_group_id;
     bool starts;
 };
 
@@ -123,21 +123,21 @@ static void acted(void *context, enum replica_result result)
                    (!action->starts && result == REPLICA_NOT_RUNNING) || result == REPLICA_NO_FILES;
     reconciler->unserved += result == REPLICA_NO_FILES ? 1 : 0;
     if (!is_fine && reconciler->failures_logged++ < FAILURES_LOGGED_MAX) {
-        trace_warn("group %" PRIu64 " cannot be %s: %s", action->group_id,
+        trace_warn("group %" PRIu64 " cannot be %s: %s", action->raft_group_id,
                    action->starts ? "started" : "removed", replica_result_text(result));
     }
-    const struct partition *partition = partition_find(reconciler->shard, action->group_id);
+    const struct partition *partition = partition_find(reconciler->shard, action->raft_group_id);
     if (action->starts && result == REPLICA_OK && partition != NULL) {
         partition_spec_trace_started(partition_spec_of(partition));
     }
     memory_free(action);
 }
 
-static struct reconciler_action *action_new(struct reconciler *reconciler, uint64_t group_id,
+static struct reconciler_action *action_new(struct reconciler *reconciler, uint64_t raft_group_id,
                                             bool starts)
 {
     struct reconciler_action *action = memory_allocate(sizeof *action);
-    *action = (struct reconciler_action){reconciler, group_id, starts};
+    *action = (struct reconciler_action){reconciler, raft_group_id, starts};
     reconciler->under_way++;
     return action;
 }
@@ -191,8 +191,8 @@ static uint32_t start_missing(struct reconciler *reconciler, uint32_t actions_ma
             found_or_join(&topic->partitions[i], &spec);
             trace_info("Starting Raft group %" PRIu64 " for partition %s-%" PRIu32
                        ", which is assigned to this broker",
-                       spec.group_id, spec.topic, spec.partition);
-            partition_start(shard, &spec, acted, action_new(reconciler, spec.group_id, true));
+                       spec.raft_group_id, spec.topic, spec.partition);
+            partition_start(shard, &spec, acted, action_new(reconciler, spec.raft_group_id, true));
             actions++;
         }
     }
@@ -202,7 +202,7 @@ static uint32_t start_missing(struct reconciler *reconciler, uint32_t actions_ma
 /* A replica that the metadata proves to be deleted: with its topic, or by a reassignment.  A
  * replica that is newer than this shard's metadata is not dead. */
 struct dead_replica {
-    uint64_t group_id;
+    uint64_t raft_group_id;
     uint32_t placement; /* REPLICA_PLACEMENT_NONE: the whole group */
 };
 
@@ -212,14 +212,14 @@ static bool is_dead(const struct broker_shard *shard, const struct replica_group
     const struct cluster_topic *topic = NULL;
     uint32_t number = 0;
     uint32_t position = 0;
-    uint64_t group_id = replica_group_id(group);
+    uint64_t raft_group_id = replica_group_id(group);
     uint32_t placement = replica_group_placement(group);
-    *dead = (struct dead_replica){group_id, REPLICA_PLACEMENT_NONE};
-    if (group_id < CLUSTER_FIRST_PARTITION_GROUP_ID ||
-        group_id >= cluster_next_group_id(shard->metadata)) {
+    *dead = (struct dead_replica){raft_group_id, REPLICA_PLACEMENT_NONE};
+    if (raft_group_id < CLUSTER_FIRST_PARTITION_GROUP_ID ||
+        raft_group_id >= cluster_next_group_id(shard->metadata)) {
         return false;
     }
-    if (!cluster_group_find(shard->metadata, group_id, &topic, &number)) {
+    if (!cluster_group_find(shard->metadata, raft_group_id, &topic, &number)) {
         return true;
     }
     const struct cluster_partition *partition = &topic->partitions[number];
@@ -231,18 +231,18 @@ static bool is_dead(const struct broker_shard *shard, const struct replica_group
 
 /* Judges a replica whose directory is missing or unreadable, so that its placement is unknown.  The
  * replica is older than this start, and so than the loaded metadata. */
-static bool is_unopened_dead(const struct broker_shard *shard, uint64_t group_id,
+static bool is_unopened_dead(const struct broker_shard *shard, uint64_t raft_group_id,
                              struct dead_replica *dead)
 {
     const struct cluster_topic *topic = NULL;
     uint32_t number = 0;
     uint32_t position = 0;
-    *dead = (struct dead_replica){group_id, REPLICA_PLACEMENT_NONE};
-    if (group_id < CLUSTER_FIRST_PARTITION_GROUP_ID ||
-        group_id >= cluster_next_group_id(shard->metadata)) {
+    *dead = (struct dead_replica){raft_group_id, REPLICA_PLACEMENT_NONE};
+    if (raft_group_id < CLUSTER_FIRST_PARTITION_GROUP_ID ||
+        raft_group_id >= cluster_next_group_id(shard->metadata)) {
         return false;
     }
-    if (!cluster_group_find(shard->metadata, group_id, &topic, &number)) {
+    if (!cluster_group_find(shard->metadata, raft_group_id, &topic, &number)) {
         return true;
     }
     dead->placement = topic->partitions[number].assignment_version;
@@ -252,15 +252,15 @@ static bool is_unopened_dead(const struct broker_shard *shard, uint64_t group_id
 static void remove_replica(struct reconciler *reconciler, const struct dead_replica *dead)
 {
     struct broker_shard *shard = reconciler->shard;
-    struct reconciler_action *action = action_new(reconciler, dead->group_id, false);
+    struct reconciler_action *action = action_new(reconciler, dead->raft_group_id, false);
     if (dead->placement == REPLICA_PLACEMENT_NONE) {
-        trace_info("Removing Raft group %" PRIu64 ": its topic was deleted", dead->group_id);
-        partition_stop(shard, dead->group_id, true, acted, action);
+        trace_info("Removing Raft group %" PRIu64 ": its topic was deleted", dead->raft_group_id);
+        partition_stop(shard, dead->raft_group_id, true, acted, action);
     } else {
         trace_info("Removing the replica of Raft group %" PRIu64
                    ": it was reassigned to other brokers",
-                   dead->group_id);
-        partition_remove(shard, dead->group_id, dead->placement, acted, action);
+                   dead->raft_group_id);
+        partition_remove(shard, dead->raft_group_id, dead->placement, acted, action);
     }
 }
 
@@ -282,10 +282,10 @@ static uint32_t find_dead(const struct broker_shard *shard, struct dead_replica 
         count += is_damaged && is_dead(shard, group, &dead[count]) ? 1 : 0;
     }
     position = 0;
-    uint64_t group_id = 0;
+    uint64_t raft_group_id = 0;
     while (count < count_max &&
-           (group_id = replica_next_unopened(shard->replicas, &position)) != 0) {
-        count += is_unopened_dead(shard, group_id, &dead[count]) ? 1 : 0;
+           (raft_group_id = replica_next_unopened(shard->replicas, &position)) != 0) {
+        count += is_unopened_dead(shard, raft_group_id, &dead[count]) ? 1 : 0;
     }
     return count;
 }

@@ -35,7 +35,7 @@ void reconciler_note_unserved(struct reconciler *reconciler);
 bool reconciler_knows_founding(const struct broker_shard *shard);
 /* Returns true when the group may be older than this broker's data directory.  The broker may then
  * have forgotten its votes in the group, so its replica must join (data_directory.h). */
-bool reconciler_must_join(const struct broker_shard *shard, uint64_t group_id);
+bool reconciler_must_join(const struct broker_shard *shard, uint64_t raft_group_id);
 
 /* Fills in the specification of the partition's replica on this broker, which must be assigned to
  * it. */

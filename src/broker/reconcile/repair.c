@@ -29,7 +29,7 @@
 /* The repair of one damaged replica of this broker. */
 struct repair {
     struct repairs *repairs;
-    uint64_t group_id;
+    uint64_t raft_group_id;
     struct partition_spec spec; /* zero for the controller group */
     int64_t number;             /* number of this repair in its requests */
     bool is_moving;             /* the quarantine has begun */
@@ -46,15 +46,15 @@ struct repairs {
 
 static bool is_controller(const struct repair *repair)
 {
-    return repair->group_id == CLUSTER_CONTROLLER_GROUP_ID;
+    return repair->raft_group_id == CLUSTER_CONTROLLER_GROUP_ID;
 }
 
-static struct buf *withdrawal(uint64_t group_id, int64_t ask, bool is_out)
+static struct buf *withdrawal(uint64_t raft_group_id, int64_t ask, bool is_out)
 {
     struct withdraw_replica_request request;
     struct wire_writer writer;
     withdraw_replica_request_init(&request);
-    request.group_id = (int64_t)group_id;
+    request.raft_group_id = (int64_t)raft_group_id;
     request.ask = ask;
     request.is_out = is_out;
     peer_request_frame_begin(&writer, WITHDRAW_REPLICA_TYPE, 0);
@@ -64,30 +64,30 @@ static struct buf *withdrawal(uint64_t group_id, int64_t ask, bool is_out)
 
 /* ---- The broker of the damaged replica ---- */
 
-static void forget(struct repairs *repairs, uint64_t group_id)
+static void forget(struct repairs *repairs, uint64_t raft_group_id)
 {
-    memory_free(map_take(&repairs->by_group, group_id));
+    memory_free(map_take(&repairs->by_group, raft_group_id));
 }
 
 /* Returns the repair of the group's replica here, or NULL when this replica is not damaged. */
-static struct repair *find_repair(struct repairs *repairs, uint64_t group_id)
+static struct repair *find_repair(struct repairs *repairs, uint64_t raft_group_id)
 {
-    struct repair *repair = map_get(&repairs->by_group, group_id);
+    struct repair *repair = map_get(&repairs->by_group, raft_group_id);
     if (repair != NULL && repair->is_moving) {
         return repair;
     }
-    if (!replica_group_is_damaged(repairs->shard->replicas, group_id)) {
+    if (!replica_group_is_damaged(repairs->shard->replicas, raft_group_id)) {
         if (repair != NULL) {
-            forget(repairs, group_id);
+            forget(repairs, raft_group_id);
         }
         return NULL;
     }
     if (repair == NULL) {
         repair = memory_allocate_zeroed(sizeof *repair);
         repair->repairs = repairs;
-        repair->group_id = group_id;
+        repair->raft_group_id = raft_group_id;
         repair->number = (int64_t)(io_random(repairs->shard->loop) >> 1);
-        map_put(&repairs->by_group, group_id, repair);
+        map_put(&repairs->by_group, raft_group_id, repair);
     }
     return repair;
 }
@@ -103,7 +103,7 @@ static void log_damage(struct repair *repair)
         snprintf(partition, sizeof partition, "%s-%" PRIu32, repair->spec.topic,
                  repair->spec.partition);
     }
-    trace_error("group %" PRIu64 " (%s): its replica here is damaged%s", repair->group_id,
+    trace_error("group %" PRIu64 " (%s): its replica here is damaged%s", repair->raft_group_id,
                 partition,
                 repair->spec.members.voter_count == 1
                     ? ", and it is the only one; nothing is moved or deleted"
@@ -116,7 +116,7 @@ static void log_damage(struct repair *repair)
 static bool give_up_leadership(const struct repair *repair)
 {
     struct replica_group *group =
-        replica_group_find(repair->repairs->shard->replicas, repair->group_id);
+        replica_group_find(repair->repairs->shard->replicas, repair->raft_group_id);
     return group != NULL && replica_transfer_leadership(group, 0) != REPLICA_NOT_LEADER;
 }
 
@@ -127,7 +127,7 @@ static void request_removal(struct repair *repair)
 {
     const struct broker_shard *shard = repair->repairs->shard;
     const struct raft_membership *replicas = &repair->spec.members;
-    struct buf *frame = withdrawal(repair->group_id, repair->number, false);
+    struct buf *frame = withdrawal(repair->raft_group_id, repair->number, false);
     if (is_controller(repair)) {
         peer_links_send(shard->links, frame);
     }
@@ -147,7 +147,7 @@ static bool attend(struct repair *repair)
         return false;
     }
     bool gave_up_leadership = give_up_leadership(repair);
-    if (replica_group_may_be_quarantined(repair->repairs->shard->replicas, repair->group_id)) {
+    if (replica_group_may_be_quarantined(repair->repairs->shard->replicas, repair->raft_group_id)) {
         request_removal(repair);
     }
     return gave_up_leadership;
@@ -192,10 +192,10 @@ static void finish(struct repair *repair, enum replica_result result)
     ensure(repairs->moving > 0);
     repairs->moving--;
     if (result != REPLICA_OK && !repairs->is_stopping) {
-        trace_warn("group %" PRIu64 ": its damaged replica was not replaced: %s", repair->group_id,
-                   replica_result_text(result));
+        trace_warn("group %" PRIu64 ": its damaged replica was not replaced: %s",
+                   repair->raft_group_id, replica_result_text(result));
     }
-    forget(repairs, repair->group_id);
+    forget(repairs, repair->raft_group_id);
 }
 
 static void partition_started(void *context, enum replica_result result)
@@ -231,15 +231,15 @@ static void controller_moved(void *context, enum replica_result result)
 
 static void replace(struct repairs *repairs, const struct repair_message *message)
 {
-    struct repair *repair = map_get(&repairs->by_group, message->group_id);
+    struct repair *repair = map_get(&repairs->by_group, message->raft_group_id);
     if (repair == NULL || repair->number != message->number || repair->is_moving ||
         repairs->is_stopping ||
-        !replica_group_may_be_quarantined(repairs->shard->replicas, message->group_id)) {
+        !replica_group_may_be_quarantined(repairs->shard->replicas, message->raft_group_id)) {
         return;
     }
     trace_warn("group %" PRIu64 ": replacing the damaged replica here: the other replicas fill an "
                "empty one",
-               message->group_id);
+               message->raft_group_id);
     repair->is_moving = true;
     repairs->moving++;
     if (is_controller(repair)) {
@@ -289,11 +289,11 @@ static const char *objection(const struct cluster_partition *partition,
 static bool withdraw_from_partition(const struct broker_shard *shard,
                                     const struct repair_message *message)
 {
-    struct replica_group *group = replica_group_find(shard->replicas, message->group_id);
+    struct replica_group *group = replica_group_find(shard->replicas, message->raft_group_id);
     const struct cluster_topic *topic = NULL;
     uint32_t partition = 0;
     if (group == NULL || !replica_leadership(group).is_leader ||
-        !cluster_group_find(shard->metadata, message->group_id, &topic, &partition)) {
+        !cluster_group_find(shard->metadata, message->raft_group_id, &topic, &partition)) {
         return false;
     }
     struct replica_group_view view;
@@ -309,11 +309,11 @@ static bool withdraw_from_partition(const struct broker_shard *shard,
     }
     if (why_not == NULL) {
         trace_warn("group %" PRIu64 ": replacing the damaged replica on broker %" PRIu32,
-                   message->group_id, message->from);
+                   message->raft_group_id, message->from);
     } else {
         trace_warn("group %" PRIu64 ": the damaged replica on broker %" PRIu32
                    " cannot be replaced yet: %s",
-                   message->group_id, message->from, why_not);
+                   message->raft_group_id, message->from, why_not);
     }
     return false;
 }
@@ -322,11 +322,11 @@ static void withdraw(struct repairs *repairs, const struct repair_message *messa
 {
     struct broker_shard *shard = repairs->shard;
     bool is_out =
-        message->group_id == CLUSTER_CONTROLLER_GROUP_ID
+        message->raft_group_id == CLUSTER_CONTROLLER_GROUP_ID
             ? controller_maintenance_withdraw(shard->controller_maintenance, message->from)
             : withdraw_from_partition(shard, message);
     if (is_out) {
-        struct buf *frame = withdrawal(message->group_id, message->number, true);
+        struct buf *frame = withdrawal(message->raft_group_id, message->number, true);
         (void)peer_link_send(shard->links, message->from,
                              frame); /* if lost, the broker asks again */
         buf_release(frame);

@@ -29,7 +29,7 @@ struct repairs;
 
 /* A WithdrawReplica request, as another broker sent it. */
 struct repair_message {
-    uint64_t group_id;
+    uint64_t raft_group_id;
     int64_t number; /* the number that the damaged replica's broker chose; the leader repeats it */
     uint32_t from;  /* broker id */
     bool is_out;    /* from the leader: the damaged replica is no member any more */

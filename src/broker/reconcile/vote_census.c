@@ -33,15 +33,15 @@ static bool is_unheard(const struct broker_shard *shard, const struct replica_gr
     return leader != 0 && leader != shard->broker_id && broker_is_live(shard, leader);
 }
 
-static enum vote_state state_of(const struct broker_shard *shard, uint64_t group_id,
+static enum vote_state state_of(const struct broker_shard *shard, uint64_t raft_group_id,
                                 uint64_t first_new_group_id)
 {
-    const struct replica_group *group = replica_group_find(shard->replicas, group_id);
-    if (group == NULL && reconciler_must_join(shard, group_id)) {
+    const struct replica_group *group = replica_group_find(shard->replicas, raft_group_id);
+    if (group == NULL && reconciler_must_join(shard, raft_group_id)) {
         return IS_FILLING;
     }
     if (group == NULL) {
-        return group_id >= first_new_group_id ? VOTES : IS_CLOSED;
+        return raft_group_id >= first_new_group_id ? VOTES : IS_CLOSED;
     }
     if (!replica_group_is_voter(group) || !replica_group_vote_is_durable(group)) {
         return IS_FILLING;
@@ -53,11 +53,11 @@ static enum vote_state state_of(const struct broker_shard *shard, uint64_t group
  * is being opened.  Waiting does not help a replica that is damaged or may not be opened, and other
  * log lines report it.
  */
-static enum vote_state state_alone(const struct broker_shard *shard, uint64_t group_id,
+static enum vote_state state_alone(const struct broker_shard *shard, uint64_t raft_group_id,
                                    enum vote_state state)
 {
     if (state == IS_CLOSED) {
-        const char *text = replica_group_state_text(shard->replicas, group_id);
+        const char *text = replica_group_state_text(shard->replicas, raft_group_id);
         return strcmp(text, "starting") == 0 ? IS_CLOSED : VOTES;
     }
     return state == IS_FILLING ? IS_LOST : state;

@@ -69,20 +69,20 @@ static position_row *position_of(struct report *report, struct wire_string name,
 {
     enum wire_error error = WIRE_ERROR_NONE;
     const struct cluster_topic *topic = topic_place_by_name(report->shard, name, &error);
-    uint64_t group_id = topic != NULL ? topic_place_group(topic, partition) : 0;
-    if (group_id == 0) {
+    uint64_t raft_group_id = topic != NULL ? topic_place_group(topic, partition) : 0;
+    if (raft_group_id == 0) {
         return NULL;
     }
-    uintptr_t place = (uintptr_t)map_get(&report->places, group_id);
+    uintptr_t place = (uintptr_t)map_get(&report->places, raft_group_id);
     if (place == 0) {
         place = (uintptr_t)++report->group.positions_count;
         array_reserve(report->positions, report->position_capacity, place);
-        report->positions[place - 1] = (position_row){.group_id = (int64_t)group_id,
+        report->positions[place - 1] = (position_row){.raft_group_id = (int64_t)raft_group_id,
                                                       .member = -1,
                                                       .offset = -1,
                                                       .committed_ms = -1,
                                                       .moved_ms = -1};
-        map_put(&report->places, group_id, (void *)place);
+        map_put(&report->places, raft_group_id, (void *)place);
     }
     return &report->positions[place - 1];
 }
@@ -159,10 +159,10 @@ static bool copy_group(struct report *report, const struct consumer_table *table
 
 /* ---- The shard ---- */
 
-static void copy_groups(struct report *report, uint64_t group_id)
+static void copy_groups(struct report *report, uint64_t raft_group_id)
 {
     struct coordinator *coordinator =
-        coordinator_find(report->shard, INTERNAL_TOPIC_OFFSETS, group_id);
+        coordinator_find(report->shard, INTERNAL_TOPIC_OFFSETS, raft_group_id);
     if (coordinator == NULL) {
         return;
     }
@@ -208,7 +208,7 @@ static void copy_replica(struct report *report, const struct partition_view *rep
     struct survey_broker_response_shard *response = &report->part->response;
     const struct log *log = replica_group_log(replica->group);
     response->replicas[response->replicas_count++] = (struct survey_broker_response_replica){
-        .group_id = (int64_t)replica_group_id(replica->group),
+        .raft_group_id = (int64_t)replica_group_id(replica->group),
         .start_offset = (int64_t)log_start_offset(log),
         .end_offset = (int64_t)replica_high_watermark(replica->group),
         .size_bytes = (int64_t)log_size_bytes(log),

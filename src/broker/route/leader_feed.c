@@ -34,12 +34,13 @@ struct leader_news_message {
 
 void leader_feed_take(struct broker_shard *shard, const struct leader_news *news)
 {
-    bool is_new = leader_table_put(shard->leaders, news->group_id, news->leader, news->term);
+    bool is_new = leader_table_put(shard->leaders, news->raft_group_id, news->leader, news->term);
     if (news->in_sync.count > 0) {
-        (void)leader_table_put_in_sync(shard->leaders, news->group_id, news->term, &news->in_sync);
+        (void)leader_table_put_in_sync(shard->leaders, news->raft_group_id, news->term,
+                                       &news->in_sync);
     }
     if (is_new) {
-        shard->hooks->leader_changed(shard, news->group_id, news->leader);
+        shard->hooks->leader_changed(shard, news->raft_group_id, news->leader);
     }
 }
 
@@ -58,12 +59,12 @@ static void receive(struct broker_shard *shard, const struct leader_news *news)
     uint32_t leader = 0;
     uint64_t term = 0;
     uint32_t shard_count = shard->broker->shard_count;
-    bool is_known = leader_table_get(shard->leaders, news->group_id, &leader, &term);
+    bool is_known = leader_table_get(shard->leaders, news->raft_group_id, &leader, &term);
     if (is_known && leader == 0 && news->leader != 0 && term <= news->term && shard_count > 1 &&
         shard->leader_feed != NULL &&
-        replica_shard_of_group(news->group_id, shard_count) == broker_shard_id(shard)) {
+        replica_shard_of_group(news->raft_group_id, shard_count) == broker_shard_id(shard)) {
         /* Without the replicas in sync, which a later announcement may have changed by then. */
-        add(shard->leader_feed, &(struct leader_news){.group_id = news->group_id,
+        add(shard->leader_feed, &(struct leader_news){.raft_group_id = news->raft_group_id,
                                                       .term = news->term,
                                                       .leader = news->leader});
     }
@@ -113,7 +114,7 @@ static struct buf *announcement(struct leader_news *news, uint32_t count)
     request.groups = memory_allocate_zeroed(count * sizeof request.groups[0]);
     request.groups_count = (int32_t)count;
     for (uint32_t i = 0; i < count; i++) {
-        request.groups[i].group_id = (int64_t)news[i].group_id;
+        request.groups[i].raft_group_id = (int64_t)news[i].raft_group_id;
         request.groups[i].leader_id = news[i].leader;
         request.groups[i].term = (int64_t)news[i].term;
         request.groups[i].in_sync = news[i].in_sync.broker_ids;
@@ -158,8 +159,8 @@ static struct leader_in_sync in_sync_now(const struct broker_shard *shard,
 {
     struct leader_in_sync now = {0};
     if (group != NULL) {
-        uint64_t group_id = replica_group_id(group);
-        struct leader_in_sync announced = leader_table_in_sync(shard->leaders, group_id);
+        uint64_t raft_group_id = replica_group_id(group);
+        struct leader_in_sync announced = leader_table_in_sync(shard->leaders, raft_group_id);
         now.count = replica_in_sync(group, announced.broker_ids, announced.count, now.broker_ids);
     }
     return now;
@@ -175,7 +176,7 @@ static void look_later(struct leader_feed *feed)
 
 static bool is_announced(const struct leader_table *table, const struct leader_news *news)
 {
-    struct leader_in_sync announced = leader_table_in_sync(table, news->group_id);
+    struct leader_in_sync announced = leader_table_in_sync(table, news->raft_group_id);
     return announced.count == news->in_sync.count &&
            memcmp(announced.broker_ids, news->in_sync.broker_ids,
                   announced.count * sizeof announced.broker_ids[0]) == 0;
@@ -188,7 +189,7 @@ static void look_due(struct io_timer *timer)
     struct replica_group *group = NULL;
     while ((group = replica_take_changed(shard->replicas)) != NULL) {
         struct applier_leadership leadership = replica_leadership(group);
-        struct leader_news news = {.group_id = replica_group_id(group),
+        struct leader_news news = {.raft_group_id = replica_group_id(group),
                                    .term = leadership.term,
                                    .leader = leadership.leader,
                                    .in_sync = in_sync_now(shard, group)};
@@ -204,25 +205,25 @@ static void look_due(struct io_timer *timer)
 
 /* ---- Who leads ---- */
 
-void leader_table_publish(struct broker_shard *shard, uint64_t group_id, uint32_t leader,
+void leader_table_publish(struct broker_shard *shard, uint64_t raft_group_id, uint32_t leader,
                           uint64_t term)
 {
-    struct leader_news news = {.group_id = group_id, .term = term, .leader = leader};
+    struct leader_news news = {.raft_group_id = raft_group_id, .term = term, .leader = leader};
     if (leader == shard->broker_id) {
-        news.in_sync = in_sync_now(shard, replica_group_find(shard->replicas, group_id));
+        news.in_sync = in_sync_now(shard, replica_group_find(shard->replicas, raft_group_id));
         look_later(shard->leader_feed);
     }
     add(shard->leader_feed, &news);
 }
 
-void leader_table_withdraw(struct broker_shard *shard, uint64_t group_id)
+void leader_table_withdraw(struct broker_shard *shard, uint64_t raft_group_id)
 {
     uint32_t leader;
     uint64_t term;
-    bool is_known = leader_table_get(shard->leaders, group_id, &leader, &term);
-    uint32_t last = leader_table_last(shard->leaders, group_id, &term);
+    bool is_known = leader_table_get(shard->leaders, raft_group_id, &leader, &term);
+    uint32_t last = leader_table_last(shard->leaders, raft_group_id, &term);
     if (is_known && leader == 0 && last != 0 && last != shard->broker_id) {
-        leader_table_publish(shard, group_id, last, term);
+        leader_table_publish(shard, raft_group_id, last, term);
     }
 }
 
@@ -237,12 +238,12 @@ void leader_feed_announce(struct leader_feed *feed, struct io_stream *stream)
         if (group != NULL) {
             struct applier_leadership leadership = replica_leadership(group);
             if (leadership.leader == feed->shard->broker_id) {
-                uint64_t group_id = replica_group_id(group);
+                uint64_t raft_group_id = replica_group_id(group);
                 news[count++] = (struct leader_news){
-                    .group_id = group_id,
+                    .raft_group_id = raft_group_id,
                     .term = leadership.term,
                     .leader = leadership.leader,
-                    .in_sync = leader_table_in_sync(feed->shard->leaders, group_id)};
+                    .in_sync = leader_table_in_sync(feed->shard->leaders, raft_group_id)};
             }
         }
         if (count == ANNOUNCED_AT_ONCE_MAX || (group == NULL && count > 0)) {

@@ -26,7 +26,7 @@ extern const struct shard_service leader_feed_service;
 void leader_feed_announce(struct leader_feed *feed, struct io_stream *stream);
 
 struct leader_news {
-    uint64_t group_id;
+    uint64_t raft_group_id;
     uint64_t term;
     uint32_t leader;
     struct leader_in_sync in_sync; /* count 0: not announced */

@@ -48,30 +48,31 @@ void leader_table_free(struct leader_table *table)
     memory_free(table);
 }
 
-bool leader_table_get(const struct leader_table *table, uint64_t group_id, uint32_t *leader,
+bool leader_table_get(const struct leader_table *table, uint64_t raft_group_id, uint32_t *leader,
                       uint64_t *term)
 {
-    const struct leader_entry *entry = map_get(&table->groups, group_id);
+    const struct leader_entry *entry = map_get(&table->groups, raft_group_id);
     *leader = entry != NULL ? entry->leader : 0;
     *term = entry != NULL ? entry->term : 0;
     return entry != NULL;
 }
 
-uint32_t leader_table_last(const struct leader_table *table, uint64_t group_id, uint64_t *term)
+uint32_t leader_table_last(const struct leader_table *table, uint64_t raft_group_id, uint64_t *term)
 {
-    const struct leader_entry *entry = map_get(&table->groups, group_id);
+    const struct leader_entry *entry = map_get(&table->groups, raft_group_id);
     *term = entry != NULL ? entry->term : 0;
     return entry != NULL ? entry->last : 0;
 }
 
-bool leader_table_put(struct leader_table *table, uint64_t group_id, uint32_t leader, uint64_t term)
+bool leader_table_put(struct leader_table *table, uint64_t raft_group_id, uint32_t leader,
+                      uint64_t term)
 {
-    require(group_id != 0);
-    struct leader_entry *entry = map_get(&table->groups, group_id);
+    require(raft_group_id != 0);
+    struct leader_entry *entry = map_get(&table->groups, raft_group_id);
     bool is_new = entry == NULL;
     if (is_new) {
         entry = memory_allocate_zeroed(sizeof *entry);
-        map_put(&table->groups, group_id, entry);
+        map_put(&table->groups, raft_group_id, entry);
     } else if (term < entry->term) {
         return false;
     }
@@ -88,11 +89,11 @@ bool leader_table_put(struct leader_table *table, uint64_t group_id, uint32_t le
     return is_new;
 }
 
-bool leader_table_put_in_sync(struct leader_table *table, uint64_t group_id, uint64_t term,
+bool leader_table_put_in_sync(struct leader_table *table, uint64_t raft_group_id, uint64_t term,
                               const struct leader_in_sync *in_sync)
 {
     require(in_sync->count > 0 && in_sync->count <= RAFT_MEMBERS_MAX);
-    struct leader_entry *entry = map_get(&table->groups, group_id);
+    struct leader_entry *entry = map_get(&table->groups, raft_group_id);
     size_t bytes = in_sync->count * sizeof entry->in_sync[0];
     if (entry == NULL || term < entry->term ||
         (entry->in_sync_count == in_sync->count &&
@@ -107,9 +108,9 @@ bool leader_table_put_in_sync(struct leader_table *table, uint64_t group_id, uin
     return true;
 }
 
-struct leader_in_sync leader_table_in_sync(const struct leader_table *table, uint64_t group_id)
+struct leader_in_sync leader_table_in_sync(const struct leader_table *table, uint64_t raft_group_id)
 {
-    const struct leader_entry *entry = map_get(&table->groups, group_id);
+    const struct leader_entry *entry = map_get(&table->groups, raft_group_id);
     struct leader_in_sync in_sync = {0};
     if (entry != NULL && entry->in_sync_count > 0) {
         in_sync.count = entry->in_sync_count;
@@ -118,7 +119,7 @@ struct leader_in_sync leader_table_in_sync(const struct leader_table *table, uin
     return in_sync;
 }
 
-void leader_table_remove(struct leader_table *table, uint64_t group_id)
+void leader_table_remove(struct leader_table *table, uint64_t raft_group_id)
 {
-    free_entry(map_take(&table->groups, group_id));
+    free_entry(map_take(&table->groups, raft_group_id));
 }

@@ -36,28 +36,30 @@ void leader_table_free(struct leader_table *table);
 
 /* Gets the leader, and 0 when the group has no known leader; term is the newest one with a leader.
  * Returns false when nothing is known about the group. */
-bool leader_table_get(const struct leader_table *table, uint64_t group_id, uint32_t *leader,
+bool leader_table_get(const struct leader_table *table, uint64_t raft_group_id, uint32_t *leader,
                       uint64_t *term);
 /* Returns the leader of that term, even if a replica here has lost the connection
  * to it; 0: none was known. */
-uint32_t leader_table_last(const struct leader_table *table, uint64_t group_id, uint64_t *term);
+uint32_t leader_table_last(const struct leader_table *table, uint64_t raft_group_id,
+                           uint64_t *term);
 /* Takes a change of leader; older terms are ignored.  Returns true when something changed. */
-bool leader_table_put(struct leader_table *table, uint64_t group_id, uint32_t leader,
+bool leader_table_put(struct leader_table *table, uint64_t raft_group_id, uint32_t leader,
                       uint64_t term);
 /* Takes the replicas in sync as the leader of that term has announced them; older terms are
  * ignored.  Returns true when something changed. */
-bool leader_table_put_in_sync(struct leader_table *table, uint64_t group_id, uint64_t term,
+bool leader_table_put_in_sync(struct leader_table *table, uint64_t raft_group_id, uint64_t term,
                               const struct leader_in_sync *in_sync);
 /* Returns the replicas in sync; count 0: no leader has announced them yet. */
-struct leader_in_sync leader_table_in_sync(const struct leader_table *table, uint64_t group_id);
-void leader_table_remove(struct leader_table *table, uint64_t group_id);
+struct leader_in_sync leader_table_in_sync(const struct leader_table *table,
+                                           uint64_t raft_group_id);
+void leader_table_remove(struct leader_table *table, uint64_t raft_group_id);
 
 /* Takes a change of leader that a replica of this shard has noticed.  Updates this copy and those
  * of the other shards, and tells the other brokers when this broker is the new leader. */
-void leader_table_publish(struct broker_shard *shard, uint64_t group_id, uint32_t leader,
+void leader_table_publish(struct broker_shard *shard, uint64_t raft_group_id, uint32_t leader,
                           uint64_t term);
 /* Call this when a replica of this shard has stopped or was removed.  Its lost connection to the
  * leader no longer counts, and the leader known before does again. */
-void leader_table_withdraw(struct broker_shard *shard, uint64_t group_id);
+void leader_table_withdraw(struct broker_shard *shard, uint64_t raft_group_id);
 
 #endif

@@ -80,11 +80,12 @@ void topic_place_item(struct scatter_item *item, const struct cluster_topic *top
         topic != NULL && item->raft_group_id == 0 ? WIRE_ERROR_UNKNOWN_TOPIC_OR_PARTITION : error;
 }
 
-struct topic_place_leader topic_place_leader(const struct broker_shard *shard, uint64_t group_id)
+struct topic_place_leader topic_place_leader(const struct broker_shard *shard,
+                                             uint64_t raft_group_id)
 {
     uint32_t leader = 0;
     uint64_t term = 0;
-    if (!leader_table_get(shard->leaders, group_id, &leader, &term)) {
+    if (!leader_table_get(shard->leaders, raft_group_id, &leader, &term)) {
         return (struct topic_place_leader){-1, -1};
     }
     /* Reports no leader while the leader's process is down: clients then ask again soon instead of

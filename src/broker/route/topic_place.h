@@ -46,7 +46,8 @@ struct topic_place_leader {
     int32_t epoch; /* the Raft term */
 };
 /* Returns the leader of a partition if it is a registered broker, else id -1. */
-struct topic_place_leader topic_place_leader(const struct broker_shard *shard, uint64_t group_id);
+struct topic_place_leader topic_place_leader(const struct broker_shard *shard,
+                                             uint64_t raft_group_id);
 /* Returns true when every partition has a leader that can be reached.  The search goes round from
  * *awaited on, and leaves the first partition without a leader there.  So a caller that asks in
  * every turn pays one look-up while that partition waits. */

@@ -39,7 +39,7 @@ struct broker_hooks {
     /* A link to another broker is ready to be used. */
     void (*peer_connected)(struct broker_shard *shard, struct io_stream *stream);
     /* A group has a new leader, or a new term.  Called on every shard. */
-    void (*leader_changed)(struct broker_shard *shard, uint64_t group_id, uint32_t leader);
+    void (*leader_changed)(struct broker_shard *shard, uint64_t raft_group_id, uint32_t leader);
     /* This shard's metadata changed by one record, or as a whole by a snapshot (change NULL). */
     void (*metadata_changed)(struct broker_shard *shard, const struct cluster_change *change);
     /* Takes a producer id that was never used. */

@@ -486,10 +486,10 @@ int data_directory_set_founders(struct data_directory *directory,
     return meta_write(directory, directory->format);
 }
 
-int data_directory_set_joined(struct data_directory *directory, uint64_t group_id)
+int data_directory_set_joined(struct data_directory *directory, uint64_t raft_group_id)
 {
-    bool is_known = directory->first_founded_group_id == group_id;
-    directory->first_founded_group_id = group_id;
+    bool is_known = directory->first_founded_group_id == raft_group_id;
+    directory->first_founded_group_id = raft_group_id;
     directory->has_joined = true;
     int result = meta_write(directory, directory->format);
     /* If this write fails, the next start only reports some starts that the cluster already knows.

@@ -94,10 +94,10 @@ bool data_directory_check(const struct broker_config *config, char *error, size_
 int data_directory_set_founders(struct data_directory *directory,
                                 const struct data_directory_founder *founders,
                                 uint32_t founder_count);
-/* Records that the cluster has heard of this start, and that the groups below group_id existed
+/* Records that the cluster has heard of this start, and that the groups below raft_group_id existed
  * before the directory was registered.  Earlier starts are no longer reported, but stay in starts,
  * which other threads read. */
-int data_directory_set_joined(struct data_directory *directory, uint64_t group_id);
+int data_directory_set_joined(struct data_directory *directory, uint64_t raft_group_id);
 
 /* Stores a higher format durably; older builds refuse the directory from then on.  Returns 0 or a
  * negative errno, and then nothing of the new format may be written. */

@@ -317,10 +317,10 @@ void accident_check_alarms(struct accident *accident, uint32_t injured)
 {
     struct cluster_sim *sim = accident->sim;
     for (uint32_t host = 1; host <= sim->swarm.brokers; host++) {
-        uint64_t group_id = host == injured ? 0 : accident_find_damaged_group(sim, host);
-        if (group_id != 0) {
+        uint64_t raft_group_id = host == injured ? 0 : accident_find_damaged_group(sim, host);
+        if (raft_group_id != 0) {
             sim_world_fail(sim->world, "false-alarm: broker %u finds group %lu damaged", host,
-                           (unsigned long)group_id);
+                           (unsigned long)raft_group_id);
         }
         if (!accident->was_hit[host] && is_in_doubt(sim, host)) {
             sim_world_fail(sim->world, "false-alarm: broker %u doubts its replicas", host);

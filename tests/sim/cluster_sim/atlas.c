@@ -396,9 +396,9 @@ static bool is_below_checkpoint(struct atlas *atlas, uint32_t number, const char
     static const struct log_compaction_rules rules = {.max_lag_ms = INT64_MAX};
     struct log_compaction_extent extent;
     struct broker *broker = sim_host_broker(host_at(atlas, number));
-    uint64_t group_id = strtoull(path + strlen(GROUPS_PREFIX), NULL, 10);
+    uint64_t raft_group_id = strtoull(path + strlen(GROUPS_PREFIX), NULL, 10);
     uint64_t base_offset = strtoull(strrchr(path, '/') + 1, NULL, 10);
-    struct replica_group *group = broker == NULL ? NULL : rest_find_group(broker, group_id);
+    struct replica_group *group = broker == NULL ? NULL : rest_find_group(broker, raft_group_id);
     if (group == NULL) {
         return false;
     }

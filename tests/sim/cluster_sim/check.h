@@ -119,7 +119,7 @@ void check_replicas_equal(struct cluster_sim *sim);
 
 /* Checks that replicas hold the same records, except those that a later record of their key
  * replaced. */
-void check_compacted_equal(struct cluster_sim *sim, uint64_t group_id, bool keeps_tombstones);
+void check_compacted_equal(struct cluster_sim *sim, uint64_t raft_group_id, bool keeps_tombstones);
 
 /* ---- check_state.c ---- */
 

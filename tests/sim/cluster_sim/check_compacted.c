@@ -96,7 +96,7 @@ static void take(const struct replica_files *files, const struct wire_batch *bat
     }
     if (wire_record_reader_error(reader) != NULL) {
         sim_world_fail(files->sim->world, "compacted-record: group %lu at %ld on broker %u: %s",
-                       (unsigned long)files->group_id, (long)batch->base_offset, files->host,
+                       (unsigned long)files->raft_group_id, (long)batch->base_offset, files->host,
                        wire_record_reader_error(reader));
     }
     wire_record_reader_close(reader);
@@ -112,7 +112,7 @@ static void content_free(struct content *content)
 
 struct comparison {
     struct cluster_sim *sim;
-    uint64_t group_id;
+    uint64_t raft_group_id;
     int64_t start_offset;
     bool keeps_tombstones;
 };
@@ -140,8 +140,8 @@ static void compare_terms(const struct comparison *comparison, const struct cont
             sim_world_fail(comparison->sim->world,
                            "compacted-term: group %lu at %ld: term %d on broker %u, %d on broker "
                            "%u",
-                           (unsigned long)comparison->group_id, (long)first, one->spans[i].term,
-                           one->host, there->term, other->host);
+                           (unsigned long)comparison->raft_group_id, (long)first,
+                           one->spans[i].term, one->host, there->term, other->host);
         }
     }
 }
@@ -159,7 +159,7 @@ static void compare_records(const struct comparison *comparison, const struct co
             other->records[j].crc != one->records[i].crc) {
             sim_world_fail(comparison->sim->world,
                            "compacted-record: group %lu at %ld: brokers %u and %u differ",
-                           (unsigned long)comparison->group_id, (long)offset, one->host,
+                           (unsigned long)comparison->raft_group_id, (long)offset, one->host,
                            other->host);
         }
     }
@@ -195,24 +195,24 @@ static void compare_keys(const struct comparison *comparison, const struct conte
             sim_world_fail(comparison->sim->world,
                            "compacted-key: group %lu: the newest record of key %u is at %ld on "
                            "broker %u, at %ld on broker %u (-1: none)",
-                           (unsigned long)comparison->group_id, key, (long)here[key].offset,
+                           (unsigned long)comparison->raft_group_id, key, (long)here[key].offset,
                            one->host, (long)there[key].offset, other->host);
         }
     }
 }
 
-void check_compacted_equal(struct cluster_sim *sim, uint64_t group_id, bool keeps_tombstones)
+void check_compacted_equal(struct cluster_sim *sim, uint64_t raft_group_id, bool keeps_tombstones)
 {
     struct content contents[SWARM_BROKERS_MAX + 1];
     memset(contents, 0, sizeof contents);
     for (uint32_t i = 1; i <= sim->swarm.brokers; i++) {
-        (void)replica_files_read(sim, i, group_id, true, take, &contents[i]);
+        (void)replica_files_read(sim, i, raft_group_id, true, take, &contents[i]);
         for (uint32_t j = 1; contents[i].host != 0 && j < i; j++) {
             const struct content *one = &contents[j];
             const struct content *other = &contents[i];
             struct comparison comparison = {
                 .sim = sim,
-                .group_id = group_id,
+                .raft_group_id = raft_group_id,
                 .start_offset = one->start_offset > other->start_offset ? one->start_offset
                                                                         : other->start_offset,
                 .keeps_tombstones = keeps_tombstones,

@@ -69,7 +69,7 @@ struct term_begin {
 
 /* The last known state of a replica; the first members are compared at every look. */
 struct seen {
-    uint64_t group_id;
+    uint64_t raft_group_id;
     uint64_t look;  /* the latest look at which the replica ran */
     uint32_t start; /* the start of the process */
     bool is_leader;
@@ -105,32 +105,32 @@ struct check_raft {
 
 /* ---- What is known of a group ---- */
 
-static struct truth *truth_of(struct check_raft *check, uint64_t group_id)
+static struct truth *truth_of(struct check_raft *check, uint64_t raft_group_id)
 {
-    struct truth *truth = map_get(&check->truths, group_id);
+    struct truth *truth = map_get(&check->truths, raft_group_id);
     if (truth == NULL) {
         truth = memory_allocate_zeroed(sizeof *truth);
-        truth->id = group_id;
+        truth->id = raft_group_id;
         map_init(&truth->leaders);
         map_init(&truth->begins);
-        (void)map_put(&check->truths, group_id, truth);
+        (void)map_put(&check->truths, raft_group_id, truth);
     }
     return truth;
 }
 
 /* Every broker has the same number of shards, so the shard is the same on each. */
-static uint32_t shard_of(const struct check_raft *check, uint64_t group_id)
+static uint32_t shard_of(const struct check_raft *check, uint64_t raft_group_id)
 {
-    return replica_shard_of_group(group_id, check->sim->swarm.shards);
+    return replica_shard_of_group(raft_group_id, check->sim->swarm.shards);
 }
 
-static struct seen *seen_in(struct shard_seen *shard, uint64_t group_id)
+static struct seen *seen_in(struct shard_seen *shard, uint64_t raft_group_id)
 {
-    struct seen *seen = map_get(&shard->seen, group_id);
+    struct seen *seen = map_get(&shard->seen, raft_group_id);
     if (seen == NULL) {
         seen = memory_allocate_zeroed(sizeof *seen);
-        seen->group_id = group_id;
-        (void)map_put(&shard->seen, group_id, seen);
+        seen->raft_group_id = raft_group_id;
+        (void)map_put(&shard->seen, raft_group_id, seen);
     }
     return seen;
 }
@@ -227,13 +227,14 @@ static void check_leader(struct check_raft *check, struct truth *truth, uint32_t
 }
 
 /* Returns the group on a host that runs it now, or NULL. */
-static const struct raft *running_raft(struct check_raft *check, uint32_t host, uint64_t group_id)
+static const struct raft *running_raft(struct check_raft *check, uint32_t host,
+                                       uint64_t raft_group_id)
 {
     struct broker *broker = sim_host_broker(check->sim->hosts[host]);
     if (broker == NULL) {
         return NULL;
     }
-    const struct replica_group *group = rest_find_group(broker, group_id);
+    const struct replica_group *group = rest_find_group(broker, raft_group_id);
     return group == NULL ? NULL : group->raft;
 }
 
@@ -243,7 +244,7 @@ static const struct raft *running_raft(struct check_raft *check, uint32_t host, 
 static bool may_have_saved(const struct check_raft *check, uint32_t host, const struct seen *seen,
                            uint64_t index)
 {
-    uint32_t shard = shard_of(check, seen->group_id);
+    uint32_t shard = shard_of(check, seen->raft_group_id);
     bool is_looked_at = (check->looked_at[host] >> shard & 1) != 0;
     bool ended_unseen =
         is_looked_at && seen->look + 1 == check->shards[host][shard].looks && !check->is_looking_on;
@@ -253,10 +254,11 @@ static bool may_have_saved(const struct check_raft *check, uint32_t host, const 
 
 /* Returns whether the membership of the log is committed.  Until then the previous membership may
  * have committed the entries before it. */
-static bool membership_is_settled(struct check_raft *check, uint32_t host, uint64_t group_id)
+static bool membership_is_settled(struct check_raft *check, uint32_t host, uint64_t raft_group_id)
 {
     struct broker *broker = sim_host_broker(check->sim->hosts[host]);
-    const struct replica_group *group = broker == NULL ? NULL : rest_find_group(broker, group_id);
+    const struct replica_group *group =
+        broker == NULL ? NULL : rest_find_group(broker, raft_group_id);
     return group != NULL && raft_membership_equal(raft_membership(group->raft), &group->membership);
 }
 
@@ -381,7 +383,7 @@ static void check_restart(struct check_raft *check, const struct truth *truth, u
     }
 }
 
-static void check_forward(struct check_raft *check, uint64_t group_id, uint32_t host,
+static void check_forward(struct check_raft *check, uint64_t raft_group_id, uint32_t host,
                           const struct replica_group *group, const struct seen *seen)
 {
     if (raft_term(group->raft) < seen->term || raft_commit_index(group->raft) < seen->commit ||
@@ -389,7 +391,7 @@ static void check_forward(struct check_raft *check, uint64_t group_id, uint32_t 
         sim_world_fail(check->sim->world,
                        "went-back: group %lu, broker %u: term %lu -> %lu, commit %lu -> %lu, "
                        "watermark %lu -> %lu",
-                       (unsigned long)group_id, host, (unsigned long)seen->term,
+                       (unsigned long)raft_group_id, host, (unsigned long)seen->term,
                        (unsigned long)raft_term(group->raft), (unsigned long)seen->commit,
                        (unsigned long)raft_commit_index(group->raft),
                        (unsigned long)seen->high_watermark, (unsigned long)group->high_watermark);
@@ -414,7 +416,7 @@ static void look(struct check_raft *check, uint32_t host, uint32_t start,
     if (seen->placement != group->placement ||
         (replica_group_is_joining(group) && raft_last_index(raft) < seen->last)) {
         /* The broker gave this replica up and got a new one, or found it damaged. */
-        *seen = (struct seen){.group_id = group->id, .look = seen->look};
+        *seen = (struct seen){.raft_group_id = group->id, .look = seen->look};
     }
     bool is_new = seen->start != start;
     if (is_new) {
@@ -457,12 +459,12 @@ static void note_ends(struct check_raft *check, struct shard_seen *shard, size_t
     struct seen *seen;
     while ((seen = map_next(&shard->seen, &position)) != NULL) {
         if (seen->look + 1 == shard->looks && !check->is_looking_on) {
-            seen->saved = truth_of(check, seen->group_id)->last_max;
+            seen->saved = truth_of(check, seen->raft_group_id)->last_max;
         }
     }
 }
 
-static struct seen *seen_at(struct shard_seen *shard, size_t position, uint64_t group_id)
+static struct seen *seen_at(struct shard_seen *shard, size_t position, uint64_t raft_group_id)
 {
     if (position >= shard->place_count) {
         size_t count = position * 2 + 16;
@@ -472,8 +474,8 @@ static struct seen *seen_at(struct shard_seen *shard, size_t position, uint64_t 
         shard->place_count = count;
     }
     struct seen *seen = shard->places[position];
-    if (seen == NULL || seen->group_id != group_id) {
-        seen = seen_in(shard, group_id);
+    if (seen == NULL || seen->raft_group_id != raft_group_id) {
+        seen = seen_in(shard, raft_group_id);
         shard->places[position] = seen;
     }
     return seen;

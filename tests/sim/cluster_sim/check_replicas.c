@@ -39,19 +39,19 @@ static void compare(const struct replica_files *files, const struct wire_batch *
     } else if (held->crc != crc) {
         sim_world_fail(files->sim->world,
                        "replica-divergence: group %lu at offset %ld: brokers %u and %u differ",
-                       (unsigned long)files->group_id, (long)batch->base_offset, held->host,
+                       (unsigned long)files->raft_group_id, (long)batch->base_offset, held->host,
                        files->host);
     }
 }
 
-static void check_group(struct cluster_sim *sim, uint64_t group_id)
+static void check_group(struct cluster_sim *sim, uint64_t raft_group_id)
 {
     struct map batches;
     struct held_batch *held;
     size_t position = 0;
     map_init(&batches);
     for (uint32_t i = 1; i <= sim->swarm.brokers; i++) {
-        (void)replica_files_read(sim, i, group_id, false, compare, &batches);
+        (void)replica_files_read(sim, i, raft_group_id, false, compare, &batches);
     }
     while ((held = map_next(&batches, &position)) != NULL) {
         memory_free(held);
@@ -59,13 +59,14 @@ static void check_group(struct cluster_sim *sim, uint64_t group_id)
     map_free(&batches);
 }
 
-static void check_trimmed_everywhere(struct cluster_sim *sim, uint64_t group_id,
+static void check_trimmed_everywhere(struct cluster_sim *sim, uint64_t raft_group_id,
                                      const struct history_topic *topic, uint32_t partition)
 {
     int64_t trimmed = topic->partitions[partition].trim_acked;
     for (uint32_t i = 1; i <= sim->swarm.brokers; i++) {
         struct broker *broker = sim_host_broker(sim->hosts[i]);
-        struct replica_group *group = broker == NULL ? NULL : rest_find_group(broker, group_id);
+        struct replica_group *group =
+            broker == NULL ? NULL : rest_find_group(broker, raft_group_id);
         if (group != NULL && (int64_t)log_start_offset(replica_group_log(group)) < trimmed) {
             sim_world_fail(sim->world,
                            "trim-lost: %s-%u: broker %u begins at %lu, below %ld, which was told "
@@ -99,18 +100,18 @@ static void check_topic(struct cluster_sim *sim, const struct cluster_topic *top
 {
     const struct history_topic *known = find_history(sim, &topic->id);
     for (uint32_t i = 0; i < topic->partition_count; i++) {
-        uint64_t group_id = topic->partitions[i].raft_group_id;
+        uint64_t raft_group_id = topic->partitions[i].raft_group_id;
         if (known != NULL && known->key_count > 0) {
-            check_compacted_equal(sim, group_id, known->keeps_tombstones);
+            check_compacted_equal(sim, raft_group_id, known->keeps_tombstones);
         } else if (sim->pipeline == NULL || !pipeline_compacts(sim->pipeline, &topic->id)) {
             if (may_be_compacted(sim, topic)) {
-                check_compacted_equal(sim, group_id, false);
+                check_compacted_equal(sim, raft_group_id, false);
             } else {
-                check_group(sim, group_id);
+                check_group(sim, raft_group_id);
             }
         }
         if (known != NULL) {
-            check_trimmed_everywhere(sim, group_id, known, i);
+            check_trimmed_everywhere(sim, raft_group_id, known, i);
         }
     }
 }

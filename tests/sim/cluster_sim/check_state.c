@@ -102,16 +102,17 @@ static uint64_t digest_groups(struct consumer_table *table)
 /* ---- One replica ---- */
 
 /* Returns false when the replica does not run on that host. */
-static bool state_of_partition(struct cluster_sim *sim, uint32_t host, uint64_t group_id,
+static bool state_of_partition(struct cluster_sim *sim, uint32_t host, uint64_t raft_group_id,
                                struct state *state)
 {
     struct broker *broker = sim_host_broker(sim->hosts[host]);
-    struct replica_group *group = broker == NULL ? NULL : rest_find_group(broker, group_id);
+    struct replica_group *group = broker == NULL ? NULL : rest_find_group(broker, raft_group_id);
     if (group == NULL) {
         return false;
     }
-    uint32_t shard = replica_shard_of_group(group_id, broker_shard_count(broker));
-    const struct partition *partition = partition_find(broker_shard_at(broker, shard), group_id);
+    uint32_t shard = replica_shard_of_group(raft_group_id, broker_shard_count(broker));
+    const struct partition *partition =
+        partition_find(broker_shard_at(broker, shard), raft_group_id);
     if (partition == NULL) {
         return false;
     }
@@ -122,7 +123,7 @@ static bool state_of_partition(struct cluster_sim *sim, uint32_t host, uint64_t 
     state->applied_index = group->applied_index;
     state->digest = digest_producers(sim, partition->producers);
     struct coordinator *groups =
-        coordinator_find(partition->shard, INTERNAL_TOPIC_OFFSETS, partition->spec.group_id);
+        coordinator_find(partition->shard, INTERNAL_TOPIC_OFFSETS, partition->spec.raft_group_id);
     if (groups != NULL) {
         state->digest += digest_groups(coordinator_enter(groups));
     } else if (partition->hosted != NULL) {
@@ -132,11 +133,11 @@ static bool state_of_partition(struct cluster_sim *sim, uint32_t host, uint64_t 
     return true;
 }
 
-static bool state_of_metadata(struct cluster_sim *sim, uint32_t host, uint64_t group_id,
+static bool state_of_metadata(struct cluster_sim *sim, uint32_t host, uint64_t raft_group_id,
                               struct state *state)
 {
     struct broker *broker = sim_host_broker(sim->hosts[host]);
-    struct replica_group *group = broker == NULL ? NULL : rest_find_group(broker, group_id);
+    struct replica_group *group = broker == NULL ? NULL : rest_find_group(broker, raft_group_id);
     struct buf *content = NULL;
     if (group == NULL) {
         return false;
@@ -149,21 +150,21 @@ static bool state_of_metadata(struct cluster_sim *sim, uint32_t host, uint64_t g
 
 /* ---- All of a group ---- */
 
-static void compare(struct cluster_sim *sim, uint64_t group_id,
-                    bool (*state_of)(struct cluster_sim *sim, uint32_t host, uint64_t group_id,
+static void compare(struct cluster_sim *sim, uint64_t raft_group_id,
+                    bool (*state_of)(struct cluster_sim *sim, uint32_t host, uint64_t raft_group_id,
                                      struct state *state))
 {
     struct state states[SWARM_BROKERS_MAX + 1];
     bool is_known[SWARM_BROKERS_MAX + 1] = {false};
     for (uint32_t i = 1; i <= sim->swarm.brokers; i++) {
-        is_known[i] = state_of(sim, i, group_id, &states[i]);
+        is_known[i] = state_of(sim, i, raft_group_id, &states[i]);
         for (uint32_t j = 1; is_known[i] && j < i; j++) {
             if (is_known[j] && states[j].applied_index == states[i].applied_index &&
                 states[j].digest != states[i].digest) {
                 sim_world_fail(sim->world,
                                "state-divergence: group %lu at index %lu: brokers %u and %u differ",
-                               (unsigned long)group_id, (unsigned long)states[i].applied_index, j,
-                               i);
+                               (unsigned long)raft_group_id, (unsigned long)states[i].applied_index,
+                               j, i);
             }
         }
     }

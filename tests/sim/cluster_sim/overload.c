@@ -27,7 +27,7 @@ static void shrink_limits(const struct overload *overload, struct broker_shard *
     while ((partition = map_next(&shard->partitions, &position)) != NULL) {
         if (partition->state == PARTITION_RUNNING && partition->hosted == NULL &&
             shard->replicas != NULL &&
-            replica_group_is_running(shard->replicas, partition->spec.group_id)) {
+            replica_group_is_running(shard->replicas, partition->spec.raft_group_id)) {
             partition->held_bytes_max = overload->room_bytes_max;
             partition->group->raft->options.uncommitted_bytes_max = overload->uncommitted_bytes_max;
         }

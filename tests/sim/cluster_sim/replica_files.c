@@ -44,7 +44,7 @@ static void take_batch(struct reading *reading, const struct wire_batch *batch)
     if (!follows) {
         sim_world_fail(files->sim->world,
                        "replica-divergence: group %lu, broker %u: %ld follows on %ld",
-                       (unsigned long)files->group_id, files->host, (long)batch->base_offset,
+                       (unsigned long)files->raft_group_id, files->host, (long)batch->base_offset,
                        (long)reading->next_offset);
     }
     reading->take(files, batch);
@@ -91,18 +91,18 @@ bool replica_files_are_written(struct cluster_sim *sim)
 }
 
 bool replica_files_read(
-    struct cluster_sim *sim, uint32_t host, uint64_t group_id, bool is_compacted,
+    struct cluster_sim *sim, uint32_t host, uint64_t raft_group_id, bool is_compacted,
     void (*take)(const struct replica_files *files, const struct wire_batch *batch), void *context)
 {
     struct broker *broker = sim_host_broker(sim->hosts[host]);
-    struct replica_group *group = broker == NULL ? NULL : rest_find_group(broker, group_id);
+    struct replica_group *group = broker == NULL ? NULL : rest_find_group(broker, raft_group_id);
     if (group == NULL) {
         return false;
     }
     struct reading reading = {
         .files = {.sim = sim,
                   .host = host,
-                  .group_id = group_id,
+                  .raft_group_id = raft_group_id,
                   .start_offset = (int64_t)log_start_offset(replica_group_log(group)),
                   .end_offset = (int64_t)replica_high_watermark(group),
                   .context = context},
@@ -111,12 +111,13 @@ bool replica_files_read(
         .is_compacted = is_compacted,
     };
     const struct replica_files *files = &reading.files;
-    (void)snprintf(reading.prefix, sizeof reading.prefix, "groups/%lu/", (unsigned long)group_id);
+    (void)snprintf(reading.prefix, sizeof reading.prefix, "groups/%lu/",
+                   (unsigned long)raft_group_id);
     sim_disk_list(sim->hosts[host], read_segment, &reading);
     if (files->end_offset > files->start_offset && reading.next_offset < files->end_offset) {
         sim_world_fail(
             sim->world, "replica-divergence: group %lu, broker %u: its files end at %ld, below %ld",
-            (unsigned long)group_id, host, (long)reading.next_offset, (long)files->end_offset);
+            (unsigned long)raft_group_id, host, (long)reading.next_offset, (long)files->end_offset);
     }
     return true;
 }

@@ -19,7 +19,7 @@ struct cluster_sim;
 struct replica_files {
     struct cluster_sim *sim;
     uint32_t host;
-    uint64_t group_id;
+    uint64_t raft_group_id;
     int64_t start_offset; /* start of the log: batches below may be removed at any time */
     int64_t end_offset;   /* the high watermark: only batches below it are read */
     void *context;        /* for the caller */
@@ -32,7 +32,7 @@ bool replica_files_are_written(struct cluster_sim *sim);
  * passes over a segment that starts inside the previous one, because compaction left it and the
  * broker is about to remove it.  Returns false when the group does not run on the host. */
 bool replica_files_read(
-    struct cluster_sim *sim, uint32_t host, uint64_t group_id, bool is_compacted,
+    struct cluster_sim *sim, uint32_t host, uint64_t raft_group_id, bool is_compacted,
     void (*take)(const struct replica_files *files, const struct wire_batch *batch), void *context);
 
 #endif

@@ -32,21 +32,22 @@ static bool no(char *why, size_t why_size, const char *format, ...)
     return false;
 }
 
-struct replica_group *rest_find_group(struct broker *broker, uint64_t group_id)
+struct replica_group *rest_find_group(struct broker *broker, uint64_t raft_group_id)
 {
-    uint32_t shard = replica_shard_of_group(group_id, broker_shard_count(broker));
+    uint32_t shard = replica_shard_of_group(raft_group_id, broker_shard_count(broker));
     struct replica_manager *replicas = broker_shard_at(broker, shard)->replicas;
-    bool runs = replicas != NULL && replica_group_is_running(replicas, group_id);
-    return runs ? replica_group_find(replicas, group_id) : NULL;
+    bool runs = replicas != NULL && replica_group_is_running(replicas, raft_group_id);
+    return runs ? replica_group_find(replicas, raft_group_id) : NULL;
 }
 
-uint32_t rest_find_leader(struct cluster_sim *sim, uint64_t group_id,
+uint32_t rest_find_leader(struct cluster_sim *sim, uint64_t raft_group_id,
                           struct replica_group_view *view)
 {
     uint32_t leader = 0;
     for (uint32_t i = 1; i <= sim->swarm.brokers; i++) {
         struct broker *broker = sim_host_broker(sim->hosts[i]);
-        struct replica_group *group = broker == NULL ? NULL : rest_find_group(broker, group_id);
+        struct replica_group *group =
+            broker == NULL ? NULL : rest_find_group(broker, raft_group_id);
         struct replica_group_view here;
         if (group == NULL) {
             continue;
@@ -78,29 +79,30 @@ static bool is_level(uint32_t host, struct replica_group *group,
                     (unsigned long)leader->last_index, (unsigned long)leader->commit_index);
 }
 
-static bool is_caught_up(struct cluster_sim *sim, uint32_t host, uint64_t group_id, char *why,
+static bool is_caught_up(struct cluster_sim *sim, uint32_t host, uint64_t raft_group_id, char *why,
                          size_t why_size)
 {
     struct broker *broker = sim_host_broker(sim->hosts[host]);
-    struct replica_group *group = broker == NULL ? NULL : rest_find_group(broker, group_id);
+    struct replica_group *group = broker == NULL ? NULL : rest_find_group(broker, raft_group_id);
     struct replica_group_view leader;
     bool votes = false;
     if (group == NULL) {
-        return no(why, why_size, "group %lu does not run on broker %u", (unsigned long)group_id,
-                  host);
+        return no(why, why_size, "group %lu does not run on broker %u",
+                  (unsigned long)raft_group_id, host);
     }
-    if (rest_find_leader(sim, group_id, &leader) == 0) {
-        return no(why, why_size, "group %lu has no leader", (unsigned long)group_id);
+    if (rest_find_leader(sim, raft_group_id, &leader) == 0) {
+        return no(why, why_size, "group %lu has no leader", (unsigned long)raft_group_id);
     }
     /* a damaged replica serves its whole entries until the group has removed it */
     if (group->is_damaged) {
-        return no(why, why_size, "group %lu: broker %u is damaged", (unsigned long)group_id, host);
+        return no(why, why_size, "group %lu: broker %u is damaged", (unsigned long)raft_group_id,
+                  host);
     }
     for (uint32_t i = 0; i < leader.member_count; i++) {
         votes = votes || (leader.members[i].node_id == host && leader.members[i].is_voter);
     }
     if (!votes || replica_group_is_joining(group)) {
-        return no(why, why_size, "group %lu: broker %u does not vote", (unsigned long)group_id,
+        return no(why, why_size, "group %lu: broker %u does not vote", (unsigned long)raft_group_id,
                   host);
     }
     return is_level(host, group, &leader, why, why_size);
@@ -118,10 +120,10 @@ const struct cluster_metadata *rest_metadata(struct cluster_sim *sim)
     return broker_shard_at(sim_host_broker(sim->hosts[leader]), 0)->metadata;
 }
 
-static bool is_led(struct cluster_sim *sim, uint64_t group_id)
+static bool is_led(struct cluster_sim *sim, uint64_t raft_group_id)
 {
     struct replica_group_view view;
-    return rest_find_leader(sim, group_id, &view) != 0 && view.commit_index == view.last_index;
+    return rest_find_leader(sim, raft_group_id, &view) != 0 && view.commit_index == view.last_index;
 }
 
 bool rest_all_are_led(struct cluster_sim *sim)
@@ -343,21 +345,21 @@ static bool nothing_moves(struct cluster_sim *sim, char *why, size_t why_size)
     return true;
 }
 
-static bool tells_the_leader(struct cluster_sim *sim, uint32_t host, uint64_t group_id, char *why,
-                             size_t why_size)
+static bool tells_the_leader(struct cluster_sim *sim, uint32_t host, uint64_t raft_group_id,
+                             char *why, size_t why_size)
 {
     struct broker *broker = sim_host_broker(sim->hosts[host]);
     struct replica_group_view view;
-    uint32_t leader = rest_find_leader(sim, group_id, &view);
+    uint32_t leader = rest_find_leader(sim, raft_group_id, &view);
     require(broker != NULL);
     for (uint32_t i = 0; i < broker_shard_count(broker); i++) {
         uint32_t told;
         uint64_t term;
-        (void)leader_table_get(broker_shard_at(broker, i)->leaders, group_id, &told, &term);
+        (void)leader_table_get(broker_shard_at(broker, i)->leaders, raft_group_id, &told, &term);
         if (told != leader) {
             return no(why, why_size,
                       "broker %u tells that broker %u leads group %lu, broker %u does", host, told,
-                      (unsigned long)group_id, leader);
+                      (unsigned long)raft_group_id, leader);
         }
     }
     return true;

@@ -19,10 +19,10 @@ struct replica_group;
 struct replica_group_view;
 
 /* Returns the group if it runs on the broker, or NULL. */
-struct replica_group *rest_find_group(struct broker *broker, uint64_t group_id);
+struct replica_group *rest_find_group(struct broker *broker, uint64_t raft_group_id);
 
 /* Returns the host that leads a group in the newest term, with its view, or 0. */
-uint32_t rest_find_leader(struct cluster_sim *sim, uint64_t group_id,
+uint32_t rest_find_leader(struct cluster_sim *sim, uint64_t raft_group_id,
                           struct replica_group_view *view);
 
 /* Returns the metadata of the controller's leader, or NULL while the leader has not applied all of

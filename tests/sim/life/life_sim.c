@@ -49,7 +49,7 @@ enum order_kind { ORDER_START, ORDER_STOP, ORDER_REMOVE, ORDER_DELETE, ORDER_KIN
 struct order {
     enum order_kind kind;
     uint32_t host;
-    uint64_t group_id;
+    uint64_t raft_group_id;
     uint32_t placement;
     bool join;
     struct raft_membership founders;
@@ -138,10 +138,10 @@ static bool chance(uint32_t one_in)
     return below(one_in) == 0;
 }
 
-static struct group *group_of(uint64_t group_id)
+static struct group *group_of(uint64_t raft_group_id)
 {
     for (size_t i = 0; i < GROUPS_MAX; i++) {
-        if (life.groups[i].id == group_id) {
+        if (life.groups[i].id == raft_group_id) {
             return &life.groups[i];
         }
     }
@@ -246,7 +246,7 @@ static void requests_forget(uint32_t host)
 static void start_answered(void *context, enum replica_result result, struct replica_group *started)
 {
     struct request *request = context;
-    const struct group *group = group_of(request->order.group_id);
+    const struct group *group = group_of(request->order.raft_group_id);
     EXPECT((result == REPLICA_OK) == (started != NULL));
     if (result == REPLICA_OK) {
         EXPECT(replica_group_placement(started) >= group->floor[request->host]);
@@ -268,7 +268,7 @@ static void stop_answered(void *context, enum replica_result result)
 {
     struct request *request = context;
     const struct order *order = &request->order;
-    struct group *group = group_of(order->group_id);
+    struct group *group = group_of(order->raft_group_id);
     uint32_t floor = 0;
     EXPECT(result == REPLICA_OK || result == REPLICA_NOT_RUNNING || result == REPLICA_DELETED ||
            result == REPLICA_SUPERSEDED || result == REPLICA_BUSY);
@@ -296,7 +296,7 @@ static struct replica_group_spec spec_of(struct group *group, uint32_t host,
                                          const struct order *order)
 {
     return (struct replica_group_spec){
-        .group_id = group->id,
+        .raft_group_id = group->id,
         .placement = order->placement,
         .members = order->founders,
         .join = order->join,
@@ -311,7 +311,7 @@ static void carry_out(uint32_t host, void *context)
 {
     const struct order *order = context;
     struct replica_manager *manager = life.processes[host].manager;
-    struct group *group = group_of(order->group_id);
+    struct group *group = group_of(order->raft_group_id);
     struct request *request = group == NULL ? NULL : request_new(host, order);
     if (request == NULL) {
         return;
@@ -362,7 +362,7 @@ static struct order start_order(const struct group *group, uint32_t host)
     bool is_founder = decision->placement == 0 && raft_membership_has_voter(&group->founders, host);
     return (struct order){.kind = ORDER_START,
                           .host = host,
-                          .group_id = group->id,
+                          .raft_group_id = group->id,
                           .placement = decision->placement,
                           .join = !is_founder,
                           .founders = group->founders};
@@ -393,7 +393,7 @@ static void decide_deletion(struct group *group)
     group->is_deleted = true;
     for (uint32_t host = 1; host <= HOSTS; host++) {
         group->decisions[host].is_assigned = false;
-        send_order(&(struct order){.kind = ORDER_DELETE, .host = host, .group_id = group->id});
+        send_order(&(struct order){.kind = ORDER_DELETE, .host = host, .raft_group_id = group->id});
     }
 }
 
@@ -403,7 +403,7 @@ static void decide_removal(struct group *group, uint32_t host)
     group->decisions[host].may_go = true;
     send_order(&(struct order){.kind = ORDER_REMOVE,
                                .host = host,
-                               .group_id = group->id,
+                               .raft_group_id = group->id,
                                .placement = group->decisions[host].placement});
 }
 
@@ -439,21 +439,21 @@ static uint32_t living_groups(void)
     return count;
 }
 
-static void forget_orders_of(uint64_t group_id)
+static void forget_orders_of(uint64_t raft_group_id)
 {
     uint32_t kept = 0;
     for (uint32_t i = 0; i < life.order_count; i++) {
-        if (life.orders[i].group_id != group_id) {
+        if (life.orders[i].raft_group_id != raft_group_id) {
             life.orders[kept++] = life.orders[i];
         }
     }
     life.order_count = kept;
 }
 
-static bool has_open_request(uint64_t group_id)
+static bool has_open_request(uint64_t raft_group_id)
 {
     for (size_t i = 0; i < REQUESTS_MAX; i++) {
-        if (life.requests[i].is_open && life.requests[i].order.group_id == group_id) {
+        if (life.requests[i].is_open && life.requests[i].order.raft_group_id == raft_group_id) {
             return true;
         }
     }
@@ -500,7 +500,7 @@ static void reconcile(uint32_t host)
         if (group->id == 0) {
             continue;
         }
-        struct order order = {.host = host, .group_id = group->id};
+        struct order order = {.host = host, .raft_group_id = group->id};
         if (group->is_deleted) {
             order.kind = ORDER_DELETE;
         } else if (decision->is_assigned) {
@@ -508,7 +508,7 @@ static void reconcile(uint32_t host)
             if (order.placement > group->floor[host] && order.placement > 0) {
                 struct order removal = {.kind = ORDER_REMOVE,
                                         .host = host,
-                                        .group_id = group->id,
+                                        .raft_group_id = group->id,
                                         .placement = order.placement - 1};
                 on_host(host, carry_out, &removal);
             }
@@ -647,11 +647,11 @@ static void boot(uint32_t host, void *context)
 }
 
 /* A directory that the scan of a boot finds must be of a replica that may live. */
-static void found(uint64_t group_id, const uint8_t *description, size_t description_length,
+static void found(uint64_t raft_group_id, const uint8_t *description, size_t description_length,
                   void *context)
 {
     const uint32_t *host = context;
-    const struct group *group = group_of(group_id);
+    const struct group *group = group_of(raft_group_id);
     (void)description;
     (void)description_length;
     EXPECT(group != NULL && group->floor[*host] < REPLICA_PLACEMENT_NONE);
@@ -800,7 +800,7 @@ static void use(uint32_t host, void *context)
     if (replica == NULL || !replica_group_is_running(manager, group->id)) {
         return;
     }
-    struct order order = {.host = host, .group_id = group->id};
+    struct order order = {.host = host, .raft_group_id = group->id};
     struct request *request;
     switch (below(3)) {
     case 0:

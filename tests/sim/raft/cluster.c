@@ -328,7 +328,7 @@ static void send_snapshot(struct cluster *cluster, struct cluster_node *node, ui
     struct raft_message message = {.kind = RAFT_MESSAGE_APPEND,
                                    .from = node->id,
                                    .to = to,
-                                   .group_id = CLUSTER_GROUP_ID,
+                                   .raft_group_id = CLUSTER_GROUP_ID,
                                    .term = raft_term(node->raft),
                                    .index = node->log.snapshot_index,
                                    .index_term = node->log.snapshot_term};
@@ -397,7 +397,7 @@ static void carry_out_send(struct cluster *cluster, struct cluster_node *node,
         struct raft_message message = {.kind = RAFT_MESSAGE_APPEND,
                                        .from = node->id,
                                        .to = send->to,
-                                       .group_id = CLUSTER_GROUP_ID,
+                                       .raft_group_id = CLUSTER_GROUP_ID,
                                        .term = send->term,
                                        .index = send->index,
                                        .index_term = send->index_term,
@@ -701,7 +701,7 @@ void cluster_start(struct cluster *cluster, uint32_t id)
         oracle_saw_entry(cluster->oracle, &node->log.records[i], term);
         term = node->log.records[i].entry.term;
     }
-    struct raft_options options = {.group_id = CLUSTER_GROUP_ID,
+    struct raft_options options = {.raft_group_id = CLUSTER_GROUP_ID,
                                    .seed = cluster->options.seed * 1000003 + id * 7919 +
                                            cluster->next_sequence,
                                    .node_id = id,
@@ -1016,7 +1016,7 @@ static void receive_snapshot(struct cluster *cluster, struct cluster_node *node,
         flight_add(cluster, &(struct raft_message){.kind = RAFT_MESSAGE_SNAPSHOT_REPLY,
                                                    .from = node->id,
                                                    .to = message->from,
-                                                   .group_id = CLUSTER_GROUP_ID,
+                                                   .raft_group_id = CLUSTER_GROUP_ID,
                                                    .term = message->term,
                                                    .index = message->index,
                                                    .granted = is_wanted || has_it});
@@ -1078,6 +1078,6 @@ void cluster_inject(struct cluster *cluster, const struct raft_message *message,
                     const uint64_t *values)
 {
     struct cluster_flight *flight = flight_add(cluster, message);
-    flight->message.group_id = CLUSTER_GROUP_ID;
+    flight->message.raft_group_id = CLUSTER_GROUP_ID;
     flight_set_entries(flight, message->entries, values, message->entry_count);
 }

@@ -59,9 +59,9 @@ static int begin(void **state)
     };
     for (int i = 0; i < 2; i++) {
         world.replicas[0][i] = world.replicas[1][i] = (struct survey_broker_response_replica){
-            .group_id = FIRST_GROUP_ID + i, .end_offset = 100, .size_bytes = 1000};
+            .raft_group_id = FIRST_GROUP_ID + i, .end_offset = 100, .size_bytes = 1000};
         world.positions[i] = (struct survey_broker_response_position){
-            .group_id = FIRST_GROUP_ID + i, .offset = 100, .moved_ms = START_MS};
+            .raft_group_id = FIRST_GROUP_ID + i, .offset = 100, .moved_ms = START_MS};
         world.shards[i].replicas = world.replicas[i];
         world.shards[i].replicas_count = 2;
     }
@@ -97,7 +97,7 @@ static struct cluster_view *lay_out(void)
         struct view_replica *replicas = view_allocate(view, 2, sizeof *replicas);
         replicas[0] = (struct view_replica){1, true, NULL};
         replicas[1] = (struct view_replica){2, true, NULL};
-        partitions[i] = (struct view_partition){.group_id = FIRST_GROUP_ID + i,
+        partitions[i] = (struct view_partition){.raft_group_id = FIRST_GROUP_ID + i,
                                                 .leader = world.leaders[i],
                                                 .replica_count = 2,
                                                 .replicas = replicas};

@@ -93,7 +93,7 @@ void fixture_close(struct fixture *fixture)
     struct partition *partition;
     while ((partition = map_next(&shard->partitions, &position)) != NULL) {
         enum replica_result result = REPLICA_BUSY;
-        partition_stop(shard, partition_spec_of(partition)->group_id, false, ignore_result,
+        partition_stop(shard, partition_spec_of(partition)->raft_group_id, false, ignore_result,
                        &result);
         fake_groups_turn();
         assert_int_equal(result, REPLICA_OK);
@@ -143,7 +143,7 @@ const struct cluster_topic *fixture_add_topic(struct fixture *fixture, const cha
     apply_record(fixture, &record, &change);
 
     for (uint32_t i = 0; i < change.topic->partition_count; i++) {
-        struct partition_spec spec = {.group_id = change.topic->partitions[i].raft_group_id,
+        struct partition_spec spec = {.raft_group_id = change.topic->partitions[i].raft_group_id,
                                       .topic_id = change.topic->id,
                                       .partition = i};
         snprintf(spec.topic, sizeof(spec.topic), "%s", name);
@@ -158,7 +158,7 @@ void fixture_host(struct fixture *fixture, const struct partition_spec *spec)
     partition_start(&fixture->shard, spec, ignore_result, &result);
     fake_groups_turn();
     assert_int_equal(result, REPLICA_OK);
-    fake_group_lead(fake_group(spec->group_id), FIXTURE_TERM);
+    fake_group_lead(fake_group(spec->raft_group_id), FIXTURE_TERM);
 }
 
 struct replica_group *fixture_group(struct fixture *fixture, const char *topic, uint32_t partition)

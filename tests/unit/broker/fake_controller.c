@@ -33,7 +33,7 @@ static bool is_metadata_held;
 static struct metadata_wait *held_wait;
 
 static struct {
-    uint64_t group_id;
+    uint64_t raft_group_id;
     uint32_t leader;
     uint32_t to_broker_id;
     uint32_t count;
@@ -107,21 +107,22 @@ uint32_t fake_controller_forwarded(void)
     return count;
 }
 
-uint32_t fake_controller_transfers(uint64_t *group_id, uint32_t *leader, uint32_t *to_broker_id)
+uint32_t fake_controller_transfers(uint64_t *raft_group_id, uint32_t *leader,
+                                   uint32_t *to_broker_id)
 {
     uint32_t count = handover.count;
-    *group_id = handover.group_id;
+    *raft_group_id = handover.raft_group_id;
     *leader = handover.leader;
     *to_broker_id = handover.to_broker_id;
     handover.count = 0;
     return count;
 }
 
-void leader_transfer_request(struct broker_shard *shard, uint64_t group_id, uint32_t leader,
+void leader_transfer_request(struct broker_shard *shard, uint64_t raft_group_id, uint32_t leader,
                              uint32_t to_broker_id)
 {
     (void)shard;
-    handover.group_id = group_id;
+    handover.raft_group_id = raft_group_id;
     handover.leader = leader;
     handover.to_broker_id = to_broker_id;
     handover.count++;

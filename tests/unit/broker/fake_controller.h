@@ -30,7 +30,8 @@ void fake_controller_hold_metadata(bool hold);
 void fake_broker_set_live(uint32_t broker_id, bool is_live);
 /* Returns the number of requested transfers of leadership since the last call, and the last of
  * them. */
-uint32_t fake_controller_transfers(uint64_t *group_id, uint32_t *leader, uint32_t *to_broker_id);
+uint32_t fake_controller_transfers(uint64_t *raft_group_id, uint32_t *leader,
+                                   uint32_t *to_broker_id);
 /* Returns the number of forwarded requests.  Each runs the handler of its type on this shard. */
 uint32_t fake_controller_forwarded(void);
 

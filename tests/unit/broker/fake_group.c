@@ -64,10 +64,10 @@ static uint32_t pending_count;
 
 /* ---- What the test does ---- */
 
-struct replica_group *fake_group(uint64_t group_id)
+struct replica_group *fake_group(uint64_t raft_group_id)
 {
     for (size_t i = 0; i < sizeof(groups) / sizeof(groups[0]); i++) {
-        if (groups[i].is_used && groups[i].id == group_id) {
+        if (groups[i].is_used && groups[i].id == raft_group_id) {
             return &groups[i];
         }
     }
@@ -211,9 +211,9 @@ int fake_group_references(void)
 
 /* ---- replica ---- */
 
-uint32_t replica_shard_of_group(uint64_t group_id, uint32_t shard_count)
+uint32_t replica_shard_of_group(uint64_t raft_group_id, uint32_t shard_count)
 {
-    return (uint32_t)(group_id % shard_count);
+    return (uint32_t)(raft_group_id % shard_count);
 }
 
 const char *replica_result_text(enum replica_result result)
@@ -234,7 +234,7 @@ void replica_group_start(struct replica_manager *manager, const struct replica_g
     }
     memset(group, 0, sizeof(*group));
     group->is_used = true;
-    group->id = spec->group_id;
+    group->id = spec->raft_group_id;
     group->applier = spec->applier;
     group->active = 3;
     list_init(&group->log.loading);
@@ -243,12 +243,12 @@ void replica_group_start(struct replica_manager *manager, const struct replica_g
     pending[pending_count++].group = group;
 }
 
-void replica_group_stop(struct replica_manager *manager, uint64_t group_id, bool delete_data,
+void replica_group_stop(struct replica_manager *manager, uint64_t raft_group_id, bool delete_data,
                         void (*done)(void *context, enum replica_result result), void *context)
 {
     (void)manager;
     (void)delete_data;
-    struct replica_group *group = fake_group(group_id);
+    struct replica_group *group = fake_group(raft_group_id);
     if (group != NULL) {
         if (group->leadership.leader != 0) {
             group->leadership = (struct applier_leadership){.term = group->leadership.term};
@@ -264,21 +264,22 @@ void replica_group_stop(struct replica_manager *manager, uint64_t group_id, bool
     pending[pending_count++].context = context;
 }
 
-void replica_group_remove(struct replica_manager *manager, uint64_t group_id, uint32_t placement,
+void replica_group_remove(struct replica_manager *manager, uint64_t raft_group_id,
+                          uint32_t placement,
                           void (*done)(void *context, enum replica_result result), void *context)
 {
     (void)placement;
-    replica_group_stop(manager, group_id, true, done, context);
+    replica_group_stop(manager, raft_group_id, true, done, context);
 }
 
-void replica_group_quarantine(struct replica_manager *manager, uint64_t group_id,
+void replica_group_quarantine(struct replica_manager *manager, uint64_t raft_group_id,
                               const void *description, size_t description_length,
                               void (*done)(void *context, enum replica_result result),
                               void *context)
 {
     (void)description;
     (void)description_length;
-    replica_group_stop(manager, group_id, false, done, context);
+    replica_group_stop(manager, raft_group_id, false, done, context);
 }
 
 void replica_manager_refuse_data(struct replica_manager *manager, bool refuses)
@@ -313,10 +314,10 @@ enum replica_result replica_transfer_leadership(struct replica_group *group, uin
     return REPLICA_NOT_LEADER;
 }
 
-struct replica_group *replica_group_find(struct replica_manager *manager, uint64_t group_id)
+struct replica_group *replica_group_find(struct replica_manager *manager, uint64_t raft_group_id)
 {
     (void)manager;
-    return fake_group(group_id);
+    return fake_group(raft_group_id);
 }
 
 enum replica_result replica_propose_membership(struct replica_group *group,
@@ -327,9 +328,9 @@ enum replica_result replica_propose_membership(struct replica_group *group,
     return REPLICA_NOT_LEADER;
 }
 
-bool replica_group_is_running(struct replica_manager *manager, uint64_t group_id)
+bool replica_group_is_running(struct replica_manager *manager, uint64_t raft_group_id)
 {
-    return replica_group_find(manager, group_id) != NULL;
+    return replica_group_find(manager, raft_group_id) != NULL;
 }
 
 static void store(struct replica_group *group, struct buf *buf, uint8_t *batch, size_t batch_length,
@@ -630,11 +631,11 @@ bool log_apply_retention(struct log *log, const struct log_retention *retention,
 
 /* ---- What the broker's other half does ---- */
 
-bool leader_table_get(const struct leader_table *table, uint64_t group_id, uint32_t *leader,
+bool leader_table_get(const struct leader_table *table, uint64_t raft_group_id, uint32_t *leader,
                       uint64_t *term)
 {
     (void)table;
-    struct replica_group *group = fake_group(group_id);
+    struct replica_group *group = fake_group(raft_group_id);
     if (group == NULL || group->leadership.term == 0) {
         return false;
     }
@@ -650,10 +651,10 @@ void fake_leaders_say_in_sync(uint32_t count)
     in_sync_count = count;
 }
 
-struct leader_in_sync leader_table_in_sync(const struct leader_table *table, uint64_t group_id)
+struct leader_in_sync leader_table_in_sync(const struct leader_table *table, uint64_t raft_group_id)
 {
     (void)table;
-    (void)group_id;
+    (void)raft_group_id;
     struct leader_in_sync in_sync = {.count = in_sync_count};
     for (uint32_t i = 0; i < in_sync_count; i++) {
         in_sync.broker_ids[i] = i + 1;
@@ -661,17 +662,17 @@ struct leader_in_sync leader_table_in_sync(const struct leader_table *table, uin
     return in_sync;
 }
 
-void leader_table_publish(struct broker_shard *shard, uint64_t group_id, uint32_t leader,
+void leader_table_publish(struct broker_shard *shard, uint64_t raft_group_id, uint32_t leader,
                           uint64_t term)
 {
     (void)shard;
-    (void)group_id;
+    (void)raft_group_id;
     (void)leader;
     (void)term;
 }
 
-void leader_table_withdraw(struct broker_shard *shard, uint64_t group_id)
+void leader_table_withdraw(struct broker_shard *shard, uint64_t raft_group_id)
 {
     (void)shard;
-    (void)group_id;
+    (void)raft_group_id;
 }

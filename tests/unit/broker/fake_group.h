@@ -17,7 +17,7 @@
 #define FAKE_BATCHES_MAX 256
 
 /* Returns the group with the id, which must have been started. */
-struct replica_group *fake_group(uint64_t group_id);
+struct replica_group *fake_group(uint64_t raft_group_id);
 /* Calls the done callbacks of starts and stops. */
 void fake_groups_turn(void);
 void fake_group_lead(struct replica_group *group, uint64_t term);

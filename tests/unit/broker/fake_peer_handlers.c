@@ -65,10 +65,11 @@ __attribute__((weak)) bool reconciler_knows_founding(const struct broker_shard *
     unreachable_code();
 }
 
-__attribute__((weak)) bool reconciler_must_join(const struct broker_shard *shard, uint64_t group_id)
+__attribute__((weak)) bool reconciler_must_join(const struct broker_shard *shard,
+                                                uint64_t raft_group_id)
 {
     (void)shard;
-    (void)group_id;
+    (void)raft_group_id;
     unreachable_code();
 }
 

@@ -76,7 +76,7 @@ static void test_damage_never_passes_for_another_format(void **state)
     directory_end(&place);
 }
 
-static bool is_in_doubt(uint64_t group_id)
+static bool is_in_doubt(uint64_t raft_group_id)
 {
     struct buf *content = NULL;
     bool is_so = false;
@@ -84,7 +84,7 @@ static bool is_in_doubt(uint64_t group_id)
     for (uint64_t at = COMMIT_CHECKPOINT_PAGE_BYTES; at < content->length_bytes;
          at += COMMIT_CHECKPOINT_ENTRY_BYTES) {
         struct commit_checkpoint_entry entry = commit_checkpoint_entry_at(content, at);
-        is_so = is_so || (entry.group_id == group_id && entry.is_in_doubt);
+        is_so = is_so || (entry.raft_group_id == raft_group_id && entry.is_in_doubt);
     }
     buf_release(content);
     return is_so;

@@ -114,7 +114,7 @@ static void the_leader_is_asked_until_the_preferred_one_leads(void **state)
     struct fixture fixture;
     struct exchange exchange;
     int32_t partitions[] = {1};
-    uint64_t group_id = 0;
+    uint64_t raft_group_id = 0;
     uint32_t leader = 0;
     uint32_t to = 0;
     begin(&fixture);
@@ -124,8 +124,8 @@ static void the_leader_is_asked_until_the_preferred_one_leads(void **state)
         ask(&fixture, &exchange, version, PREFERRED, "t", partitions, 1, 60000);
         shard_turn(&fixture.shard);
         assert_false(exchange.is_answered);
-        assert_int_equal(fake_controller_transfers(&group_id, &leader, &to), 1);
-        assert_int_equal(group_id, topic->partitions[1].raft_group_id);
+        assert_int_equal(fake_controller_transfers(&raft_group_id, &leader, &to), 1);
+        assert_int_equal(raft_group_id, topic->partitions[1].raft_group_id);
         assert_int_equal(leader, wrong);
         assert_int_equal(to, topic->partitions[1].replicas[0]);
         lead_rightly(&fixture, 1);
@@ -142,7 +142,7 @@ static void a_wish_that_was_lost_is_sent_again(void **state)
     struct fixture fixture;
     struct exchange exchange;
     int32_t partitions[] = {0};
-    uint64_t group_id = 0;
+    uint64_t raft_group_id = 0;
     uint32_t leader = 0;
     uint32_t to = 0;
     begin(&fixture);
@@ -150,7 +150,7 @@ static void a_wish_that_was_lost_is_sent_again(void **state)
     ask(&fixture, &exchange, 2, PREFERRED, "t", partitions, 1, 700);
     shard_turn_until_answered(&fixture.shard, &exchange);
     assert_int_equal(answer_of(&exchange, 0), WIRE_ERROR_REQUEST_TIMED_OUT);
-    assert_true(fake_controller_transfers(&group_id, &leader, &to) >= 2);
+    assert_true(fake_controller_transfers(&raft_group_id, &leader, &to) >= 2);
     exchange_free(&exchange);
     fixture_close(&fixture);
 }
@@ -235,17 +235,17 @@ static void nobody_is_elected_uncleanly(void **state)
 {
     (void)state;
     struct fixture fixture;
-    uint64_t group_id = 0;
+    uint64_t raft_group_id = 0;
     uint32_t leader = 0;
     uint32_t to = 0;
     begin(&fixture);
-    (void)fake_controller_transfers(&group_id, &leader, &to);
+    (void)fake_controller_transfers(&raft_group_id, &leader, &to);
     lead_wrongly(&fixture, 0);
     assert_int_equal(elect(&fixture, 1, UNCLEAN, "t", 0), WIRE_ERROR_ELECTION_NOT_NEEDED);
     fake_group_follow(fixture_group(&fixture, "t", 0), 0, FIXTURE_TERM + 2);
     assert_int_equal(elect(&fixture, 2, UNCLEAN, "t", 0),
                      WIRE_ERROR_ELIGIBLE_LEADERS_NOT_AVAILABLE);
-    assert_int_equal(fake_controller_transfers(&group_id, &leader, &to), 0);
+    assert_int_equal(fake_controller_transfers(&raft_group_id, &leader, &to), 0);
     fixture_close(&fixture);
 }
 

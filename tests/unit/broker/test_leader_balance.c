@@ -72,8 +72,9 @@ enum replica_result replica_transfer_leadership(UNUSED struct replica_group *gro
     return REPLICA_OK;
 }
 
-bool cluster_group_find(UNUSED const struct cluster_metadata *metadata, UNUSED uint64_t group_id,
-                        const struct cluster_topic **topic, uint32_t *partition)
+bool cluster_group_find(UNUSED const struct cluster_metadata *metadata,
+                        UNUSED uint64_t raft_group_id, const struct cluster_topic **topic,
+                        uint32_t *partition)
 {
     static struct cluster_partition only;
     static struct cluster_topic found = {.partitions = &only};

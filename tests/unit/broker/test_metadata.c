@@ -313,8 +313,9 @@ static void a_topic_is_made_on_demand(void **state)
     shard_turn(&fixture.shard);
     assert_false(exchange.is_answered); /* there is no leader yet */
     const struct cluster_topic *topic = cluster_topic_find(fixture.shard.metadata, "wanted", 6);
-    struct partition_spec spec = {
-        .group_id = topic->partitions[0].raft_group_id, .topic = "wanted", .topic_id = topic->id};
+    struct partition_spec spec = {.raft_group_id = topic->partitions[0].raft_group_id,
+                                  .topic = "wanted",
+                                  .topic_id = topic->id};
     fixture_host(&fixture, &spec);
     shard_turn_until_answered(&fixture.shard, &exchange);
     struct metadata_response response = take(&exchange);
@@ -644,7 +645,7 @@ static void the_coordinator_is_the_leader_of_the_groups_partition(void **state)
     assert_int_equal(topic->partition_count, 1);
     assert_int_equal(topic->partitions[0].replica_count, 1);
     assert_true(topic->is_internal);
-    struct partition_spec spec = {.group_id = topic->partitions[0].raft_group_id,
+    struct partition_spec spec = {.raft_group_id = topic->partitions[0].raft_group_id,
                                   .topic = "__consumer_offsets",
                                   .topic_id = topic->id};
     find_coordinator(&exchange, &fixture, 4, 0); /* waits for the election */

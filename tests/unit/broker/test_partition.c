@@ -45,36 +45,36 @@ struct world {
 static uint32_t known_leader;
 static uint64_t known_term;
 
-bool leader_table_get(const struct leader_table *table, uint64_t group_id, uint32_t *leader,
+bool leader_table_get(const struct leader_table *table, uint64_t raft_group_id, uint32_t *leader,
                       uint64_t *term)
 {
     (void)table;
-    (void)group_id;
+    (void)raft_group_id;
     *leader = known_leader;
     *term = known_term;
     return known_term > 0;
 }
 
-struct leader_in_sync leader_table_in_sync(const struct leader_table *table, uint64_t group_id)
+struct leader_in_sync leader_table_in_sync(const struct leader_table *table, uint64_t raft_group_id)
 {
     (void)table;
-    (void)group_id;
+    (void)raft_group_id;
     return (struct leader_in_sync){.count = 1, .broker_ids = {known_leader}};
 }
 
-void leader_table_publish(struct broker_shard *shard, uint64_t group_id, uint32_t leader,
+void leader_table_publish(struct broker_shard *shard, uint64_t raft_group_id, uint32_t leader,
                           uint64_t term)
 {
     (void)shard;
-    (void)group_id;
+    (void)raft_group_id;
     known_leader = leader;
     known_term = term;
 }
 
-void leader_table_withdraw(struct broker_shard *shard, uint64_t group_id)
+void leader_table_withdraw(struct broker_shard *shard, uint64_t raft_group_id)
 {
     (void)shard;
-    (void)group_id;
+    (void)raft_group_id;
 }
 
 /* ---- The world ---- */
@@ -111,11 +111,12 @@ static void make_metadata(struct world *world)
     wire_writer_init(&record, 64);
     cluster_plan_create_topic(world->shard.metadata, &request, &record, &problem);
     apply(world, &record, &change);
-    world->spec = (struct partition_spec){.group_id = change.topic->partitions[0].raft_group_id,
-                                          .topic = "t",
-                                          .topic_id = change.topic->id,
-                                          .members = {.voter_count = 1, .voters = {1}}};
-    assert_int_equal(world->spec.group_id, GROUP_ID);
+    world->spec =
+        (struct partition_spec){.raft_group_id = change.topic->partitions[0].raft_group_id,
+                                .topic = "t",
+                                .topic_id = change.topic->id,
+                                .members = {.voter_count = 1, .voters = {1}}};
+    assert_int_equal(world->spec.raft_group_id, GROUP_ID);
 }
 
 static void world_open(struct world *world)
@@ -666,7 +667,7 @@ static void a_spec_survives_its_description(void **state)
     (void)state;
     uint8_t description[REPLICA_DESCRIPTION_BYTES_MAX];
     struct partition_spec read;
-    struct partition_spec spec = {.group_id = 1234,
+    struct partition_spec spec = {.raft_group_id = 1234,
                                   .topic = "orders.v1",
                                   .topic_id = uuid_from_random(5, 6),
                                   .partition = 7,

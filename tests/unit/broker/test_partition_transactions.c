@@ -66,7 +66,7 @@ static void marked(struct shard_call *call)
 static void mark(struct marking *marking, int8_t protocol)
 {
     *marking = (struct marking){
-        .item = {.head.raft_group_id = hosted->spec.group_id,
+        .item = {.head.raft_group_id = hosted->spec.raft_group_id,
                  .marker = {.producer_id = 1,
                             .producer_epoch = (int16_t)(protocol - 1),
                             .serial = 1},

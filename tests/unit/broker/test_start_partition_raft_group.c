@@ -26,10 +26,10 @@ bool reconciler_knows_founding(const struct broker_shard *shard)
     return is_known;
 }
 
-bool reconciler_must_join(const struct broker_shard *shard, uint64_t group_id)
+bool reconciler_must_join(const struct broker_shard *shard, uint64_t raft_group_id)
 {
     (void)shard;
-    return !is_known || group_id < FIRST_FOUNDED;
+    return !is_known || raft_group_id < FIRST_FOUNDED;
 }
 
 void group_order_start(struct broker_shard *shard, const struct partition_spec *spec,
@@ -50,7 +50,8 @@ static void begin(struct fixture *fixture, bool knows)
     has_joined = false;
 }
 
-static void ask(struct fixture *fixture, struct exchange *exchange, uint64_t group_id, bool join)
+static void ask(struct fixture *fixture, struct exchange *exchange, uint64_t raft_group_id,
+                bool join)
 {
     struct start_partition_raft_group_request_member members[3] = {
         {.broker_id = 1}, {.broker_id = 2}, {.broker_id = 3}};
@@ -59,7 +60,7 @@ static void ask(struct fixture *fixture, struct exchange *exchange, uint64_t gro
     for (int i = 0; i < 3; i++) {
         members[i].host = wire_string_from("h");
     }
-    request.group_id = (int64_t)group_id;
+    request.raft_group_id = (int64_t)raft_group_id;
     request.topic_name = wire_string_from("t");
     request.topic_id = uuid_from_random(1, 2);
     request.join = join;

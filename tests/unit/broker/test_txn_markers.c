@@ -112,8 +112,8 @@ static void invalid_calls_are_refused_and_stray_answers_ignored(void **state)
     (void)state;
     struct sender sender;
     begin(&sender);
-    struct tell_transactions_request_marker marker = {.group_id = 7, .serial = 1};
-    struct tell_transactions_request_verification verification = {.group_id = 7,
+    struct tell_transactions_request_marker marker = {.raft_group_id = 7, .serial = 1};
+    struct tell_transactions_request_verification verification = {.raft_group_id = 7,
                                                                   .transactional_id = {"pay", 3},
                                                                   .topic = {"orders", 6},
                                                                   .partition_group_id = 8};

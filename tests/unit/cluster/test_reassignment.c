@@ -270,7 +270,7 @@ static void test_a_snapshot_of_the_version_before(void **state)
                                        234, 0, 0, 0, 0, 0, 0, 0, 0, 0};
     uint32_t replicas[] = {2, 1};
     struct topic_state_record_partition partition = {
-        .group_id = GROUP, .replicas = replicas, .replicas_count = 2};
+        .raft_group_id = GROUP, .replicas = replicas, .replicas_count = 2};
     struct topic_state_record record = {.topic_id = fixture_id(1),
                                         .name = {"t", 1},
                                         .partitions = &partition,

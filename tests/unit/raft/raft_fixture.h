@@ -18,7 +18,7 @@
 
 static inline struct raft_options fixture_options(uint32_t node_id)
 {
-    return (struct raft_options){.group_id = 1001,
+    return (struct raft_options){.raft_group_id = 1001,
                                  .seed = 1,
                                  .node_id = node_id,
                                  .heartbeat_ticks = 10,
@@ -76,7 +76,7 @@ static inline void fixture_drain(struct raft *raft)
 static inline void fixture_receive(struct raft *raft, struct raft_message message, uint64_t now)
 {
     struct raft_accepted accepted;
-    message.group_id = 1001;
+    message.raft_group_id = 1001;
     raft_receive(raft, &message, now, &accepted);
     raft_check(raft);
 }

@@ -24,11 +24,11 @@ static void a_message_for_others_is_dropped(void **state)
     (void)state;
     struct raft *raft = new_follower();
     const struct raft_message strays[] = {
-        {.kind = RAFT_MESSAGE_VOTE, .from = 1, .to = 3, .group_id = 1001, .term = 9},
-        {.kind = RAFT_MESSAGE_VOTE, .from = 1, .to = 2, .group_id = 1002, .term = 9},
-        {.kind = RAFT_MESSAGE_VOTE, .from = 0, .to = 2, .group_id = 1001, .term = 9},
-        {.kind = RAFT_MESSAGE_VOTE, .from = 2, .to = 2, .group_id = 1001, .term = 9},
-        {.kind = RAFT_MESSAGE_KINDS, .from = 1, .to = 2, .group_id = 1001, .term = 3},
+        {.kind = RAFT_MESSAGE_VOTE, .from = 1, .to = 3, .raft_group_id = 1001, .term = 9},
+        {.kind = RAFT_MESSAGE_VOTE, .from = 1, .to = 2, .raft_group_id = 1002, .term = 9},
+        {.kind = RAFT_MESSAGE_VOTE, .from = 0, .to = 2, .raft_group_id = 1001, .term = 9},
+        {.kind = RAFT_MESSAGE_VOTE, .from = 2, .to = 2, .raft_group_id = 1001, .term = 9},
+        {.kind = RAFT_MESSAGE_KINDS, .from = 1, .to = 2, .raft_group_id = 1001, .term = 3},
     };
     for (size_t i = 0; i < sizeof(strays) / sizeof(strays[0]); i++) {
         raft_receive(raft, &strays[i], 1, NULL);
@@ -57,7 +57,7 @@ static void malformed_entries_are_dropped(void **state)
         struct raft_message message = {.kind = RAFT_MESSAGE_APPEND,
                                        .from = 1,
                                        .to = 2,
-                                       .group_id = 1001,
+                                       .raft_group_id = 1001,
                                        .term = 4,
                                        .index = 10,
                                        .index_term = 3,
@@ -93,7 +93,7 @@ static void append_that_contradicts_committed_entries_is_ignored(void **state)
     struct raft_message message = {.kind = RAFT_MESSAGE_APPEND,
                                    .from = 1,
                                    .to = 2,
-                                   .group_id = 1001,
+                                   .raft_group_id = 1001,
                                    .term = 4,
                                    .index = 9,
                                    .index_term = 3,
@@ -264,7 +264,7 @@ static void follower_survives_any_request(void **state)
         struct raft_message message = {.kind = kinds[prng_below(&prng, 5)],
                                        .from = 1 + 2 * (uint32_t)prng_below(&prng, 2),
                                        .to = 2,
-                                       .group_id = 1001,
+                                       .raft_group_id = 1001,
                                        .term = prng_below(&prng, raft_term(raft) + 3),
                                        .index = wild(&prng, 20),
                                        .index_term = wild(&prng, raft_term(raft) + 1),

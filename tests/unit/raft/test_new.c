@@ -22,7 +22,7 @@ static void contradictory_options_are_refused(void **state)
     for (size_t i = 0; i < 7; i++) {
         options[i] = fixture_options(1);
     }
-    options[0].group_id = 0;
+    options[0].raft_group_id = 0;
     options[1].node_id = 0;
     options[2].heartbeat_ticks = 0;
     options[3].election_ticks = 20;
@@ -112,12 +112,12 @@ static void one_voter_of_a_new_group_begins_at_once(void **state)
 }
 
 /* Returns the voter that campaigns at once when all members start with this first_candidate. */
-static uint32_t who_begins(uint64_t group_id, uint32_t first_candidate)
+static uint32_t who_begins(uint64_t raft_group_id, uint32_t first_candidate)
 {
     uint32_t who = 0;
     for (uint32_t id = 1; id <= 3; id++) {
         struct raft_options options = fixture_options(id);
-        options.group_id = group_id;
+        options.raft_group_id = raft_group_id;
         options.first_candidate = first_candidate;
         struct raft_state new_group = fixture_state(3);
         struct raft *raft = raft_new(&options, &new_group, 1000);
@@ -136,13 +136,13 @@ static uint32_t who_begins(uint64_t group_id, uint32_t first_candidate)
 static void options_choose_the_first_candidate(void **state)
 {
     (void)state;
-    for (uint64_t group_id = 1001; group_id <= 1006; group_id++) {
+    for (uint64_t raft_group_id = 1001; raft_group_id <= 1006; raft_group_id++) {
         for (uint32_t wished = 1; wished <= 3; wished++) {
-            assert_int_equal(who_begins(group_id, wished), wished);
+            assert_int_equal(who_begins(raft_group_id, wished), wished);
         }
         /* A node that is not a voter cannot campaign, so the group id picks a voter. */
-        assert_int_equal(who_begins(group_id, 0), 1 + group_id % 3);
-        assert_int_equal(who_begins(group_id, 4), 1 + group_id % 3);
+        assert_int_equal(who_begins(raft_group_id, 0), 1 + raft_group_id % 3);
+        assert_int_equal(who_begins(raft_group_id, 4), 1 + raft_group_id % 3);
     }
 }
 

@@ -114,15 +114,15 @@ static const struct applier_type counting_type = {
     .reset = counting_reset,
 };
 
-struct counting_applier *nodes_applier(struct nodes *nodes, uint32_t index, uint64_t group_id)
+struct counting_applier *nodes_applier(struct nodes *nodes, uint32_t index, uint64_t raft_group_id)
 {
-    return &nodes->node[index].appliers[group_id % NODE_GROUPS_MAX];
+    return &nodes->node[index].appliers[raft_group_id % NODE_GROUPS_MAX];
 }
 
-struct replica_group *nodes_group(struct nodes *nodes, uint32_t index, uint64_t group_id)
+struct replica_group *nodes_group(struct nodes *nodes, uint32_t index, uint64_t raft_group_id)
 {
     struct replica_manager *manager = nodes->node[index].manager;
-    return manager == NULL ? NULL : replica_group_find(manager, group_id);
+    return manager == NULL ? NULL : replica_group_find(manager, raft_group_id);
 }
 
 /* ---- Links ---- */
@@ -501,14 +501,14 @@ void nodes_fill_disk(bool is_full)
 
 /* ---- Groups ---- */
 
-struct replica_group_spec nodes_spec(struct nodes *nodes, uint32_t index, uint64_t group_id,
+struct replica_group_spec nodes_spec(struct nodes *nodes, uint32_t index, uint64_t raft_group_id,
                                      uint32_t voters)
 {
-    struct counting_applier *counting = nodes_applier(nodes, index, group_id);
+    struct counting_applier *counting = nodes_applier(nodes, index, raft_group_id);
     memset(counting, 0, sizeof *counting);
     counting->applier.type = &counting_type;
     struct replica_group_spec spec = {
-        .group_id = group_id,
+        .raft_group_id = raft_group_id,
         .applier = &counting->applier,
         .log = {.segment_bytes = 1u << 20, .segment_ms = 3600000, .index_interval_bytes = 4096},
         .description = "what it is for",
@@ -561,28 +561,28 @@ enum replica_result nodes_start_group(struct nodes *nodes, uint32_t index,
     return node->start_result;
 }
 
-enum replica_result nodes_join_group(struct nodes *nodes, uint32_t index, uint64_t group_id)
+enum replica_result nodes_join_group(struct nodes *nodes, uint32_t index, uint64_t raft_group_id)
 {
-    struct replica_group_spec spec = nodes_spec(nodes, index, group_id, 0);
+    struct replica_group_spec spec = nodes_spec(nodes, index, raft_group_id, 0);
     spec.join = true;
     return nodes_start_group(nodes, index, &spec);
 }
 
-void nodes_start_everywhere(struct nodes *nodes, uint64_t group_id)
+void nodes_start_everywhere(struct nodes *nodes, uint64_t raft_group_id)
 {
     for (uint32_t i = 0; i < nodes->count; i++) {
-        struct replica_group_spec spec = nodes_spec(nodes, i, group_id, nodes->count);
+        struct replica_group_spec spec = nodes_spec(nodes, i, raft_group_id, nodes->count);
         require(nodes_start_group(nodes, i, &spec) == REPLICA_OK);
     }
-    nodes->group_id = group_id;
+    nodes->raft_group_id = raft_group_id;
 }
 
-enum replica_result nodes_stop_group(struct nodes *nodes, uint32_t index, uint64_t group_id,
+enum replica_result nodes_stop_group(struct nodes *nodes, uint32_t index, uint64_t raft_group_id,
                                      bool delete_data)
 {
     struct node *node = &nodes->node[index];
     node->stops_answered = 0;
-    replica_group_stop(node->manager, group_id, delete_data, stopped, node);
+    replica_group_stop(node->manager, raft_group_id, delete_data, stopped, node);
     require(node->stops_answered == 0);
     uint64_t wanted = nodes->wanted;
     nodes->wanted = index;
@@ -597,7 +597,7 @@ uint32_t nodes_leader(struct nodes *nodes)
     uint32_t leader = NODES_MAX;
     uint64_t term = 0;
     for (uint32_t i = 0; i < nodes->count; i++) {
-        struct replica_group *group = nodes_group(nodes, i, nodes->group_id);
+        struct replica_group *group = nodes_group(nodes, i, nodes->raft_group_id);
         if (group != NULL && !nodes->node[i].is_cut_off && replica_leadership(group).is_leader &&
             replica_leadership(group).term >= term) {
             leader = i;
@@ -615,9 +615,9 @@ bool nodes_have_leader(struct nodes *nodes)
 bool nodes_have_applied(struct nodes *nodes)
 {
     for (uint32_t i = 0; i < nodes->count; i++) {
-        if (nodes_group(nodes, i, nodes->group_id) != NULL && !nodes->node[i].is_cut_off &&
-            (nodes_applier(nodes, i, nodes->group_id)->batches < nodes->wanted ||
-             nodes_applier(nodes, i, nodes->group_id)->high_watermark < nodes->wanted)) {
+        if (nodes_group(nodes, i, nodes->raft_group_id) != NULL && !nodes->node[i].is_cut_off &&
+            (nodes_applier(nodes, i, nodes->raft_group_id)->batches < nodes->wanted ||
+             nodes_applier(nodes, i, nodes->raft_group_id)->high_watermark < nodes->wanted)) {
             return false;
         }
     }
@@ -632,15 +632,16 @@ static bool propose_one(struct nodes *nodes, uint32_t leader, uint64_t number, i
     memcpy(value, &number, sizeof number);
     struct buf *buf = wire_batch_build(NULL, -1, value, size, 1000);
     uint64_t base_offset = 0;
-    enum replica_result result = replica_propose(nodes_group(nodes, leader, nodes->group_id), buf,
-                                                 buf->data, buf->length_bytes, 1, &base_offset);
+    enum replica_result result =
+        replica_propose(nodes_group(nodes, leader, nodes->raft_group_id), buf, buf->data,
+                        buf->length_bytes, 1, &base_offset);
     buf_release(buf);
     return result == REPLICA_OK;
 }
 
-bool nodes_propose(struct nodes *nodes, uint32_t index, uint64_t group_id, int32_t size)
+bool nodes_propose(struct nodes *nodes, uint32_t index, uint64_t raft_group_id, int32_t size)
 {
-    nodes->group_id = group_id;
+    nodes->raft_group_id = raft_group_id;
     return propose_one(nodes, index, 0, size);
 }
 
@@ -650,12 +651,12 @@ static bool at_once(struct nodes *nodes)
     return true;
 }
 
-void nodes_write(struct nodes *nodes, uint64_t group_id, uint64_t batches, int32_t size)
+void nodes_write(struct nodes *nodes, uint64_t raft_group_id, uint64_t batches, int32_t size)
 {
-    nodes->group_id = group_id;
+    nodes->raft_group_id = raft_group_id;
     nodes_run_until(nodes, nodes_have_leader);
     uint32_t leader = nodes_leader(nodes);
-    nodes->wanted = nodes_applier(nodes, leader, group_id)->batches;
+    nodes->wanted = nodes_applier(nodes, leader, raft_group_id)->batches;
     for (uint64_t i = 0; i < batches; i++) {
         while (!propose_one(nodes, leader, i, size)) {
             nodes_run_until(nodes, nodes_have_applied); /* full: until what was taken is through */
@@ -672,14 +673,14 @@ void nodes_write(struct nodes *nodes, uint64_t group_id, uint64_t batches, int32
     nodes_run_until(nodes, nodes_have_applied);
 }
 
-void nodes_assert_equal(struct nodes *nodes, uint64_t group_id)
+void nodes_assert_equal(struct nodes *nodes, uint64_t raft_group_id)
 {
     const struct counting_applier *first = NULL;
     for (uint32_t i = 0; i < nodes->count; i++) {
-        if (nodes_group(nodes, i, group_id) == NULL) {
+        if (nodes_group(nodes, i, raft_group_id) == NULL) {
             continue;
         }
-        const struct counting_applier *counting = nodes_applier(nodes, i, group_id);
+        const struct counting_applier *counting = nodes_applier(nodes, i, raft_group_id);
         first = first == NULL ? counting : first;
         require(counting->batches == first->batches && counting->checksum == first->checksum);
         require(counting->next_offset == first->next_offset);

@@ -78,7 +78,7 @@ struct nodes {
     bool timed_out;
 
     /* Parameters of conditions. */
-    uint64_t group_id;
+    uint64_t raft_group_id;
     uint64_t wanted;
 };
 
@@ -106,34 +106,36 @@ void nodes_cut_off(struct nodes *nodes, uint32_t index);
 void nodes_connect(struct nodes *nodes);
 
 /* Returns a spec whose members are the first `voters` nodes. */
-struct replica_group_spec nodes_spec(struct nodes *nodes, uint32_t index, uint64_t group_id,
+struct replica_group_spec nodes_spec(struct nodes *nodes, uint32_t index, uint64_t raft_group_id,
                                      uint32_t voters);
 /* Starts and waits for the answer. */
 enum replica_result nodes_start_group(struct nodes *nodes, uint32_t index,
                                       const struct replica_group_spec *spec);
 /* Starts an empty replica that must join a running group. */
-enum replica_result nodes_join_group(struct nodes *nodes, uint32_t index, uint64_t group_id);
-/* Starts the group, of which all nodes are voters, on every node; nodes->group_id names it then. */
-void nodes_start_everywhere(struct nodes *nodes, uint64_t group_id);
-enum replica_result nodes_stop_group(struct nodes *nodes, uint32_t index, uint64_t group_id,
+enum replica_result nodes_join_group(struct nodes *nodes, uint32_t index, uint64_t raft_group_id);
+/* Starts the group, of which all nodes are voters, on every node; nodes->raft_group_id names it
+ * then. */
+void nodes_start_everywhere(struct nodes *nodes, uint64_t raft_group_id);
+enum replica_result nodes_stop_group(struct nodes *nodes, uint32_t index, uint64_t raft_group_id,
                                      bool delete_data);
 /* While set, no file of the process can grow, as on a full disk. */
 void nodes_fill_disk(bool is_full);
 
 void nodes_run_until(struct nodes *nodes, bool (*condition)(struct nodes *nodes));
-/* Returns the index of the ready leader of nodes->group_id, or NODES_MAX. */
+/* Returns the index of the ready leader of nodes->raft_group_id, or NODES_MAX. */
 uint32_t nodes_leader(struct nodes *nodes);
 bool nodes_have_leader(struct nodes *nodes);
-/* Returns true when every running replica of nodes->group_id has applied nodes->wanted batches. */
+/* Returns true when every running replica of nodes->raft_group_id has applied nodes->wanted
+ * batches. */
 bool nodes_have_applied(struct nodes *nodes);
 /* Proposes batches of one record of size bytes at the leader, as fast as it takes them, until
  * nodes->wanted are applied everywhere. */
-void nodes_write(struct nodes *nodes, uint64_t group_id, uint64_t batches, int32_t size);
+void nodes_write(struct nodes *nodes, uint64_t raft_group_id, uint64_t batches, int32_t size);
 /* Proposes one batch at the given node.  Returns true when the node accepted it. */
-bool nodes_propose(struct nodes *nodes, uint32_t index, uint64_t group_id, int32_t size);
-struct counting_applier *nodes_applier(struct nodes *nodes, uint32_t index, uint64_t group_id);
-struct replica_group *nodes_group(struct nodes *nodes, uint32_t index, uint64_t group_id);
+bool nodes_propose(struct nodes *nodes, uint32_t index, uint64_t raft_group_id, int32_t size);
+struct counting_applier *nodes_applier(struct nodes *nodes, uint32_t index, uint64_t raft_group_id);
+struct replica_group *nodes_group(struct nodes *nodes, uint32_t index, uint64_t raft_group_id);
 /* Asserts that all running replicas of the group hold the same state. */
-void nodes_assert_equal(struct nodes *nodes, uint64_t group_id);
+void nodes_assert_equal(struct nodes *nodes, uint64_t raft_group_id);
 
 #endif

@@ -59,7 +59,7 @@ static struct log_entry batch_entry(uint64_t index, uint64_t offset, uint64_t te
 }
 
 static const struct raft_message append = {.kind = RAFT_MESSAGE_APPEND,
-                                           .group_id = 1005,
+                                           .raft_group_id = 1005,
                                            .term = 7,
                                            .index = 40,
                                            .index_term = 6,
@@ -73,7 +73,7 @@ static void add_messages(struct replica_frame_writer *frame)
     for (int kind = 0; kind < RAFT_MESSAGE_KINDS; kind++) {
         if (kind != RAFT_MESSAGE_APPEND) {
             struct raft_message message = {.kind = (enum raft_message_kind)kind,
-                                           .group_id = 1001 + (uint64_t)kind,
+                                           .raft_group_id = 1001 + (uint64_t)kind,
                                            .term = 9,
                                            .index = 1000,
                                            .index_term = 8,
@@ -119,7 +119,7 @@ static void add_chunk(struct replica_frame_writer *frame, uint64_t log_offset, u
 {
     static const uint8_t content[1000];
     struct replica_snapshot_chunk chunk = {
-        .group_id = 2000,
+        .raft_group_id = 2000,
         .term = 7,
         .transfer_id = 12,
         .place = {.log_index = 10,
@@ -147,7 +147,7 @@ static struct buf *sample(void)
     add_messages(&frame);
     add_append(&frame);
     add_chunk(&frame, 5, 14);
-    struct replica_snapshot_ack ack = {.group_id = 2001,
+    struct replica_snapshot_ack ack = {.raft_group_id = 2001,
                                        .term = 7,
                                        .transfer_id = 12,
                                        .received = 4000,
@@ -168,7 +168,7 @@ static void check_messages(struct replica_frame_reader *reader)
         replica_frame_reader_next(reader, &item);
         assert_int_equal(item.kind, REPLICA_FRAME_MESSAGE);
         assert_int_equal(item.message.kind, kind);
-        assert_int_equal(item.message.group_id, 1001 + kind);
+        assert_int_equal(item.message.raft_group_id, 1001 + kind);
         assert_int_equal(item.message.term, 9);
         assert_int_equal(item.message.index, 1000);
         assert_int_equal(item.message.index_term, 8);
@@ -238,7 +238,7 @@ static void heartbeats_are_small(void **state)
     size_t before = replica_frame_bytes(&frame);
     for (uint64_t id = 1001; id < 2001; id++) {
         struct raft_message message = {.kind = RAFT_MESSAGE_HEARTBEAT,
-                                       .group_id = id,
+                                       .raft_group_id = id,
                                        .term = 5,
                                        .index = 100000,
                                        .index_term = 5,

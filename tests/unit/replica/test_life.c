@@ -24,7 +24,7 @@
 static int begin(void **state)
 {
     nodes_setup_one(state);
-    cluster->group_id = GROUP;
+    cluster->raft_group_id = GROUP;
     return 0;
 }
 
@@ -33,9 +33,9 @@ static struct replica_manager *manager(void)
     return cluster->node[0].manager;
 }
 
-static enum replica_result start(uint64_t group_id)
+static enum replica_result start(uint64_t raft_group_id)
 {
-    struct replica_group_spec spec = nodes_spec(cluster, 0, group_id, 1);
+    struct replica_group_spec spec = nodes_spec(cluster, 0, raft_group_id, 1);
     return nodes_start_group(cluster, 0, &spec);
 }
 
@@ -52,12 +52,12 @@ struct scanned {
     size_t description_length;
 };
 
-static void visit(uint64_t group_id, const uint8_t *description, size_t description_length,
+static void visit(uint64_t raft_group_id, const uint8_t *description, size_t description_length,
                   void *context)
 {
     struct scanned *scanned = context;
     scanned->count++;
-    scanned->id = group_id;
+    scanned->id = raft_group_id;
     scanned->description_length = description_length;
     assert_memory_equal(description, "what it is for", description_length);
 }
@@ -149,7 +149,7 @@ static struct replica_group_spec spec_with_applier(struct counting_applier *appl
 {
     *applier = *nodes_applier(cluster, 0, GROUP);
     struct replica_group_spec spec = nodes_spec(cluster, 0, GROUP + 1, 1);
-    spec.group_id = GROUP;
+    spec.raft_group_id = GROUP;
     spec.applier = &applier->applier;
     return spec;
 }
@@ -224,7 +224,7 @@ static void start_after_delete_across_restarts(void **state)
     assert_int_equal(scan().count, 0);
     assert_int_equal(start(GROUP), REPLICA_DELETED);
     assert_int_equal(start(GROUP + 1), REPLICA_OK);
-    cluster->group_id = GROUP + 1;
+    cluster->raft_group_id = GROUP + 1;
     nodes_write(cluster, GROUP + 1, 1, 100);
     assert_int_equal(nodes_applier(cluster, 0, GROUP + 1)->batches, 1);
 }
@@ -409,7 +409,7 @@ static void lost_record_is_damage(void **state)
     assert_non_null(failed);
     struct replica_group_view view;
     replica_group_view(failed, &view);
-    assert_int_equal(view.group_id, GROUP);
+    assert_int_equal(view.raft_group_id, GROUP);
     assert_string_equal(view.role, "failed");
     assert_null(replica_group_next_failed(manager(), &position));
     position = 0;
@@ -578,7 +578,7 @@ static void late_messages_start_nothing(void **state)
             for (int kind = 0; kind < RAFT_MESSAGE_KINDS; kind++) {
                 if (kind != RAFT_MESSAGE_APPEND) {
                     struct raft_message message = {.kind = (enum raft_message_kind)kind,
-                                                   .group_id = id,
+                                                   .raft_group_id = id,
                                                    .term = 9,
                                                    .index = 4};
                     send_frame(&message);
@@ -629,7 +629,7 @@ static void many_starts_and_deletes(void **state)
         answers = 0;
     }
     for (uint64_t id = 1; id <= NODE_GROUPS_MAX; id++) {
-        cluster->group_id = id;
+        cluster->raft_group_id = id;
         nodes_run_until(cluster, nodes_have_leader);
     }
     for (uint64_t id = 1; id <= 16; id++) {
@@ -711,7 +711,7 @@ static void random_starts_and_stops(void **state)
             model[id] = DELETED;
         } else if (action < 95) {
             send_frame(&(struct raft_message){
-                .kind = RAFT_MESSAGE_PRE_VOTE, .group_id = id, .term = 3, .index = 1});
+                .kind = RAFT_MESSAGE_PRE_VOTE, .raft_group_id = id, .term = 3, .index = 1});
         } else {
             restart_in_model();
         }

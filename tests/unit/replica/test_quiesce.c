@@ -135,7 +135,7 @@ static uint64_t election_ticks_after_offer(uint32_t follower, uint16_t shard_cou
     struct replica_frame_head head = {.broker_id = cluster->node[leader].broker_id,
                                       .shard_count = shard_count};
     struct raft_message heartbeat = {.kind = RAFT_MESSAGE_HEARTBEAT,
-                                     .group_id = GROUP_ID,
+                                     .raft_group_id = GROUP_ID,
                                      .term = raft_term(raft),
                                      .index = raft_last_index(raft),
                                      .index_term = raft_term(raft),

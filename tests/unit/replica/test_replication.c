@@ -53,7 +53,7 @@ static void only_commit_notices_wait_for_another_frame(void **state)
     manager->options.commit_notice_ms = 5;
     struct replica_peer *peer = manager->peers_all[0];
     struct raft_message notice = {.kind = RAFT_MESSAGE_HEARTBEAT,
-                                  .group_id = 1001,
+                                  .raft_group_id = 1001,
                                   .to = peer->broker_id,
                                   .term = raft_term(group->raft)};
     struct raft_message heartbeat = notice;
@@ -90,7 +90,7 @@ static void leader_lost_and_back(void **state)
 static bool every_start_has_moved(struct nodes *nodes)
 {
     for (uint32_t i = 0; i < nodes->count; i++) {
-        struct replica_group *group = nodes_group(nodes, i, nodes->group_id);
+        struct replica_group *group = nodes_group(nodes, i, nodes->raft_group_id);
         if (group != NULL && log_start_offset(replica_group_log(group)) != nodes->wanted) {
             return false;
         }
@@ -431,7 +431,7 @@ static void no_voter_before_its_vote_is_durable(void **state)
     assert_int_equal(nodes_start_group(cluster, 0, &spec), REPLICA_OK);
     assert_int_equal(nodes_join_group(cluster, 2, 1001), REPLICA_OK);
     nodes_shell("mkdir %s/groups/1001/group.new", cluster->node[2].directory);
-    cluster->group_id = 1001;
+    cluster->raft_group_id = 1001;
     nodes_run_until(cluster, nodes_have_leader);
     change_membership(&learns);
     nodes_run_until(cluster, the_third_ones_disk_has_failed);
@@ -475,7 +475,7 @@ static void epochs_of_memberships_never_fall(void **state)
     (void)state;
     struct replica_group_spec spec = nodes_spec(cluster, 0, 1001, 1);
     assert_int_equal(nodes_start_group(cluster, 0, &spec), REPLICA_OK);
-    cluster->group_id = 1001;
+    cluster->raft_group_id = 1001;
     nodes_run_until(cluster, nodes_have_leader);
     struct raft_membership members = {.voter_count = 1, .voters = {1}, .version = 5};
     struct replica_group_view view;

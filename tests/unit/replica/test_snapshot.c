@@ -25,7 +25,7 @@ static enum replica_result start(uint32_t index, bool drops_prefix)
     spec.snapshot_bytes = drops_prefix ? 200000 : 16 << 20;
     spec.drop_prefix_after_snapshot = drops_prefix;
     spec.log.segment_bytes = 100000;
-    cluster->group_id = GROUP;
+    cluster->raft_group_id = GROUP;
     return nodes_start_group(cluster, index, &spec);
 }
 
