@@ -62,6 +62,9 @@ static bool grow(struct wire_writer *writer, size_t size)
     while (capacity - old->length_bytes < size) {
         capacity *= 2;
     }
+    if (writer->kept_bytes_max > 0 && capacity > writer->kept_bytes_max) {
+        capacity = writer->kept_bytes_max;
+    }
     struct buf *larger = buf_new(capacity);
     memcpy(larger->data, old->data, old->length_bytes);
     larger->length_bytes = old->length_bytes;

@@ -48,7 +48,7 @@ struct wire_writer {
 };
 
 void wire_writer_init(struct wire_writer *writer, size_t capacity_hint);
-/* Lets the writer keep about kept_bytes_max, and only count what does not fit.  A writer with
+/* Lets the writer keep at most kept_bytes_max, and only count what does not fit.  A writer with
  * counted_bytes has no usable contents, but shows the size that the message needs. */
 void wire_writer_limit(struct wire_writer *writer, size_t kept_bytes_max, size_t counted_bytes_max);
 /* Returns true beyond counted_bytes_max.  The encoder of a response then stops early. */

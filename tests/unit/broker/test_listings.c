@@ -155,6 +155,7 @@ static void there_are_no_transactions(void **state)
         wire_writer_init(&writer, 64);
         list_transactions_request_encode(&body, version, &writer);
         exchange_run(&exchange, &fixture.shard, LIST_TRANSACTIONS_TYPE, version, &writer);
+        shard_turn_until_answered(&fixture.shard, &exchange); /* a pattern runs beside the loop */
         struct wire_cursor cursor = exchange_answer(&exchange);
         assert_true(list_transactions_response_decode(&response, version, &cursor));
         assert_true(wire_expect_end(&cursor));
