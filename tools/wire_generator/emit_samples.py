@@ -3,7 +3,7 @@
 and a table of all codecs (tests/unit/wire/samples.h)."""
 
 from c_types import is_nullable_struct, member
-from schema import SCALARS
+from schema import SCALARS, Struct
 from text import Text
 
 
@@ -109,7 +109,7 @@ class SampleEmitter:
             test = f"sample_bytes_equal({left}.data, {left}.length, {right}.data, {right}.length)"
         self.out.add(f"equal = equal && {test};")
 
-    def emit_entry_points(self, root):
+    def emit_entry_points(self, root: Struct) -> None:
         """Writes the same functions with void pointers, for the table."""
         name = root.c_name
         self.begin(f"static bool {name}_decode_any(void *message, int16_t version, "
