@@ -77,7 +77,9 @@ static void begin(struct scatter_item *head)
         enum replica_result result =
             replica_propose_start(partition->group, (uint64_t)item->offset);
         if (result != REPLICA_OK) {
-            refuse(item, replica_error(result));
+            /* A busy leader is handing its leadership over, so the client should look for the next.
+             */
+            refuse(item, replica_error(result == REPLICA_BUSY ? REPLICA_NOT_LEADER : result));
             return;
         }
     }
