@@ -7,7 +7,7 @@
  *     RUNNING -> REQUESTS running requests for the controller leader end; new ones wait
  *             -> GROUPS   leadership is handed over, groups stop
  *             -> FAREWELL clients that ask are told who leads now
- *             -> RESPONSES  no new request; forwarded requests get their responses
+ *             -> RESPONSES  no new request; forwarded and pipelined requests get their responses
  *             -> CLOSING  no new connection; connections and links are closed, partitions let go
  *             -> ENDED    the loop stops
  *
@@ -150,9 +150,8 @@ static bool owes_responses(const struct broker_shard *state)
     uint32_t leader = controller_leader(state);
     bool lacks_successor =
         state->end->led_controller && (leader == 0 || leader == state->broker_id);
-    return another_broker_is_live(state) &&
-           (lacks_successor || state->controller_requests > 0 ||
-            connection_table_awaits_controller(state->connections));
+    return another_broker_is_live(state) && (lacks_successor || state->controller_requests > 0 ||
+                                             connection_table_owes_responses(state->connections));
 }
 
 static void shard_responded(struct broker_shard *state, const void *nothing)

@@ -172,17 +172,17 @@ def test_reading_pauses_at_the_limit_and_a_small_request_ends_the_wait(make_clus
     """The fetches fill the memory and wait for a record, which a broker that reads nothing would never get."""
     broker = make_cluster(size=1, tls=False, requests_bytes_max=2 * MIB, response_stall_ms=LONG_MS).start().brokers[1]
     create(broker, "awaited")
-    pool = stack.enter_context(ThreadPoolExecutor(8))
-    clients = [stack.enter_context(Client(broker.kafka_port)) for _ in range(8)]
+    pool = stack.enter_context(ThreadPoolExecutor(16))
+    clients = [stack.enter_context(Client(broker.kafka_port)) for _ in range(16)]
     for client in clients:
-        pool.submit(client.send, fetch(client, "awaited", 300 * KIB) * 20)
-    wait_for(lambda: broker.metric("flotilla_request_memory_waits_total") >= 8, "all connections wait")
+        pool.submit(client.send, fetch(client, "awaited", 300 * KIB) * 10)
+    wait_for(lambda: broker.metric("flotilla_request_memory_waits_total") >= 8, "the connections beyond the limit wait")
     assert request_memory(broker) < 3 * MIB
     assert not any(map(has_news, clients))
     with Client(broker.kafka_port) as producer:
         assert producer.produce("awaited", batch(["at last"]))["error_code"] == 0
     for client in clients:
-        for _ in range(20):
+        for _ in range(10):
             assert b"at last" in client.read_frame()
     wait_for(lambda: request_memory(broker) == 0, "the memory")
 

@@ -265,6 +265,7 @@ def test_a_full_disk_stops_writes_and_nothing_else(make_faulty_cluster):
         for disk in cluster.disks.values():
             disk.obey("room -1")
         load.wait_for_progress()
+        wait_for(lambda: not any(map(is_short_of_room, cluster.brokers.values())), "every broker has space")
         cluster.create_topic("more")
     finally:
         for disk in cluster.disks.values():

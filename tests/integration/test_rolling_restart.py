@@ -30,6 +30,8 @@ class Burst:
         self.probes = [Probe("api_versions", [], SOFTWARE)]
         for number, absent in enumerate(probes({"absent": bytes([7] * 16)}, "")):
             self.probes.append(absent if absent.api == "delete_topics" else probes(topics, f"g{number}")[number])
+        # The first request ends before a stop begins. An election during the stop would wait for the stopping broker.
+        self.probes.sort(key=lambda probe: probe.api != "elect_leaders")
         newest = {row["api_key"]: row["max_version"] for row in client.ask("api_versions", 0)["api_keys"]}
         assert {schema(api).type for api in LOGINS | {probe.api for probe in self.probes}} >= set(newest)
         self.versions = [min(probe.until, newest.get(schema(probe.api).type, 0)) for probe in self.probes]
@@ -85,7 +87,7 @@ def test_no_api_shows_a_rolling_restart(make_cluster):
     for broker in cluster.brokers.values():
         clients = [burst.post(each) for each in cluster.brokers.values()]
         for client in clients:
-            client.socket.recv(1, socket.MSG_PEEK)  # the broker has begun the requests
+            client.socket.recv(1, socket.MSG_PEEK)  # the broker has received the requests
         broker.is_wanted = False
         broker.process.send_signal(signal.SIGTERM)
         clients += [burst.post(each) for each in cluster.brokers.values() if each is not broker]

@@ -16,7 +16,7 @@ from messages import Client
 from secured import secure
 
 IS_AUTHORITY = [x509.BasicConstraints(True, None)]
-TOOL_COMMANDS = {"librdkafka": "topic create tried --dry-run", "own connection": "topic reassign --list",
+TOOL_COMMANDS = {"librdkafka": "produce tried", "own connection": "topic reassign --list",
                  "libcurl": "cluster status"}
 
 
@@ -197,7 +197,7 @@ def tool_words(way, address, *options):
 def test_every_way_of_the_tool_judges_alike(kinds, way):
     def trusts(issued):
         with listening() as (listener, address), subprocess.Popen(tool_words(way, address, "--tls-ca", kinds.file),
-                                                                  stderr=subprocess.DEVNULL) as tool:
+                                                                  stdin=subprocess.PIPE, stderr=subprocess.DEVNULL) as tool:
             try:
                 request = first_request(listener, issued)
             finally:

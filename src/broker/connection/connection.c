@@ -260,10 +260,22 @@ struct connection_table *connection_table_new(struct broker_shard *shard)
 void connection_table_stop_reading(struct connection_table *table)
 {
     table->ignores_clients = true;
+    list_for_each(&table->connections, node)
+    {
+        struct connection *connection = container_of(node, struct connection, node);
+        connection->has_backlog = connection->waits_for_order && !connection->is_closing;
+        if (connection->has_backlog) {
+            (void)io_stream_input(connection->stream, &connection->backlog_bytes, NULL);
+        }
+    }
 }
 
-static bool awaits_controller(const struct connection *connection)
+static bool is_owed_response(const struct connection *connection)
 {
+    if (connection->has_backlog &&
+        (connection->backlog_bytes > 0 || connection->exchange_count > 0)) {
+        return true;
+    }
     list_for_each(&connection->exchanges, node)
     {
         const struct request *request = container_of(node, struct request, node);
@@ -274,11 +286,11 @@ static bool awaits_controller(const struct connection *connection)
     return false;
 }
 
-bool connection_table_awaits_controller(const struct connection_table *table)
+bool connection_table_owes_responses(const struct connection_table *table)
 {
     list_for_each(&table->connections, node)
     {
-        if (awaits_controller(container_of(node, struct connection, node))) {
+        if (is_owed_response(container_of(node, struct connection, node))) {
             return true;
         }
     }

@@ -28,10 +28,12 @@ struct listener_config;
 struct connection_table *connection_table_new(struct broker_shard *shard);
 /* Requires that every connection is gone. */
 void connection_table_free(struct connection_table *table);
-/* Begins no more requests of clients.  A client can safely repeat a request that has not begun. */
+/* Begins no more requests of clients, except those that wait for their turn on a connection now.  A
+ * client can safely repeat a request that has not begun. */
 void connection_table_stop_reading(struct connection_table *table);
-/* Returns true while a client waits for the response to a request for the controller leader. */
-bool connection_table_awaits_controller(const struct connection_table *table);
+/* Returns true while a client waits for the response to a request for the controller leader, or to
+ * one of these. */
+bool connection_table_owes_responses(const struct connection_table *table);
 /* Begins to close all connections. connection_table_is_empty() tells when they are gone, some turns
  * later. */
 void connection_table_close_all(struct connection_table *table);

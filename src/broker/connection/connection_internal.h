@@ -76,7 +76,7 @@ struct connection_table {
     uint64_t credential_changes; /* cluster_credential_changes() at the last look */
     struct line_limit audit_lines;
     uint32_t relay_count; /* requests that run on shard 0 (peer_shard.h) */
-    bool ignores_clients; /* the broker ends, and begins no request of a client */
+    bool ignores_clients; /* the broker ends, and begins only the backlog of clients */
     bool is_closing;
 };
 
@@ -124,6 +124,8 @@ struct connection {
     bool is_blocked;      /* does not read: see may_read() and connection_memory.c */
     bool waits_for_order; /* its next request may not overlap with the unanswered ones */
     bool is_reading;      /* inside connection_read_frames() */
+    bool has_backlog;     /* requests waited for their turn when the broker began to end */
+    size_t backlog_bytes; /* the part of these that has not begun */
     struct peer_identity peer;
     struct io_timer move_timer; /* see peer_shard.c */
     uint64_t told_heard_ns;     /* when a moved link last told shard 0 that it is heard */

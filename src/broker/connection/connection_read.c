@@ -244,7 +244,8 @@ static bool may_read(const struct connection *connection)
     return !connection->is_closing && !is_muted && connection->session.stage != SESSION_BUSY &&
            connection->session.deleted_ns == 0 &&
            !(connection->waits_for_order && connection->exchange_count > 0) &&
-           (connection->is_peer || !connection->shard->connections->ignores_clients) &&
+           (connection->is_peer || !connection->shard->connections->ignores_clients ||
+            connection->backlog_bytes > 0) &&
            connection->exchange_count < connection->shard->config->requests_in_flight_max &&
            (connection->is_peer || connection->unanswered_bytes < CLIENT_UNANSWERED_BYTES_MAX) &&
            reads_responses;
@@ -423,6 +424,8 @@ void connection_read_frames(struct connection *connection)
         /* consuming the input may release the buffer that holds the frame */
         buf_reference(buf);
         io_stream_consume(connection->stream, 4 + size);
+        connection->backlog_bytes -=
+            connection->backlog_bytes < 4 + size ? connection->backlog_bytes : 4 + size;
         if (connection->session.stage == SESSION_AWAITS_BARE_TOKEN) {
             take_bare_token(connection, buf, input + 4, size);
         } else {
