@@ -29,7 +29,7 @@
 #define CONNECTION_BYTES_MAX (64 * 1024)
 #define CONNECTION_TIMEOUT_S 10
 #define DISMISSED_MAX 8 /* connections that libmicrohttpd has yet to close */
-#define UPKEEP_NS 100000000
+#define MAINTENANCE_NS 100000000
 #define BODY_BYTES_MAX ((size_t)256 * 1024)
 #define SLOW_PAGES_WAITING_MAX                                                                     \
     8 /* so that messages and changes leave connections for monitoring                             \
@@ -59,10 +59,10 @@ struct admin {
     struct page_worker *workers[PAGE_WORKERS];
     struct observer *observer;
     struct admin_stats stats;
-    struct told_readiness told;
+    struct told_readiness reported;
     int connection_count;
-    pthread_t upkeep;
-    _Atomic bool upkeep_runs;
+    pthread_t maintenance;
+    _Atomic bool maintenance_runs;
 };
 
 /* The state of a connection, on a port that limits its clients. */
@@ -165,15 +165,15 @@ static int give_no_certificate(gnutls_session_t session, const gnutls_datum_t *c
     return -1;
 }
 
-static void *keep_up(void *argument)
+static void *maintain(void *argument)
 {
     struct admin *admin = argument;
-    while (admin->upkeep_runs) {
+    while (admin->maintenance_runs) {
         http_clients_expire(admin->http_clients, now_ns());
         if (admin->tls != NULL) {
             admin_tls_refresh(admin->tls);
         }
-        nanosleep(&(struct timespec){.tv_nsec = UPKEEP_NS}, NULL);
+        nanosleep(&(struct timespec){.tv_nsec = MAINTENANCE_NS}, NULL);
     }
     return NULL;
 }
@@ -355,7 +355,7 @@ static enum MHD_Result handle(void *context, struct MHD_Connection *connection, 
             .broker = admin->broker,
             .stats = &admin->stats,
             .observer = admin->observer,
-            .told = &admin->told,
+            .reported = &admin->reported,
             .connection = connection,
             .now_ns = now_ns(),
             .method = read_method(method),
@@ -417,10 +417,10 @@ static bool start_guards(struct admin *admin, const struct broker_config *config
         }
     }
     admin->http_clients = http_clients_new(config);
-    admin->upkeep_runs = true;
-    int result = pthread_create(&admin->upkeep, NULL, keep_up, admin);
+    admin->maintenance_runs = true;
+    int result = pthread_create(&admin->maintenance, NULL, maintain, admin);
     if (result != 0) {
-        admin->upkeep_runs = false;
+        admin->maintenance_runs = false;
         snprintf(error, error_size, "cannot start a thread for the admin port: %s",
                  strerror(result));
     }
@@ -497,8 +497,8 @@ void admin_stop(struct admin *admin)
     if (admin == NULL) {
         return;
     }
-    if (atomic_exchange(&admin->upkeep_runs, false)) {
-        pthread_join(admin->upkeep, NULL);
+    if (atomic_exchange(&admin->maintenance_runs, false)) {
+        pthread_join(admin->maintenance, NULL);
     }
     for (size_t i = 0; i < PAGE_WORKERS; i++) {
         page_worker_stop(admin->workers[i]);

@@ -57,14 +57,15 @@ static struct page serve_health(const struct page_request *request)
  * shard walk all its groups. */
 static struct page serve_bare_readiness(const struct page_request *request)
 {
-    struct told_readiness *told = request->told;
-    if (request->now_ns >= told->stale_ns) {
+    struct told_readiness *reported = request->reported;
+    if (request->now_ns >= reported->stale_ns) {
         struct readiness readiness;
         readiness_look(request->broker, &readiness);
-        *told = (struct told_readiness){readiness.is_ready, request->now_ns + READINESS_FRESH_NS};
+        *reported =
+            (struct told_readiness){readiness.is_ready, request->now_ns + READINESS_FRESH_NS};
     }
-    return told->is_ready ? make_page(strdup("ready\n"), MHD_HTTP_OK)
-                          : make_page(strdup("not ready\n"), MHD_HTTP_SERVICE_UNAVAILABLE);
+    return reported->is_ready ? make_page(strdup("ready\n"), MHD_HTTP_OK)
+                              : make_page(strdup("not ready\n"), MHD_HTTP_SERVICE_UNAVAILABLE);
 }
 
 static struct page serve_readiness(const struct page_request *request)

@@ -26,7 +26,7 @@ struct page_request {
     struct broker *broker;
     const struct admin_stats *stats;
     struct observer *observer;
-    struct told_readiness *told; /* only for the admin thread */
+    struct told_readiness *reported; /* only for the admin thread */
     struct MHD_Connection *connection;
     uint64_t now_ns;
     enum page_method method;

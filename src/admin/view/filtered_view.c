@@ -60,7 +60,7 @@ static void write_name(struct wire_writer *names, const struct cluster_view *vie
 {
     bool is_topic = place < view->topic_count;
     struct wire_string name = is_topic ? wire_string_from(view->topics[place].name)
-                                       : view->groups[place - view->topic_count].told->name;
+                                       : view->groups[place - view->topic_count].reported->name;
     wire_write_int32(names, is_topic ? ACL_RESOURCE_TOPIC : ACL_RESOURCE_GROUP);
     wire_write_int32(names, name.length);
     wire_write_raw(names, name.data, (size_t)name.length);

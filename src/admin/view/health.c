@@ -74,7 +74,7 @@ struct findings {
 };
 
 __attribute__((format(printf, 3, 4))) static void
-report(struct findings *findings, enum problem problem, const char *format, ...)
+add_problem(struct findings *findings, enum problem problem, const char *format, ...)
 {
     const struct problem_row *row = &rows[problem];
     va_list arguments;
@@ -94,49 +94,52 @@ static const char *plural(int64_t count)
     return count == 1 ? "" : "s";
 }
 
-static void check_survey(struct findings *findings, const struct view_broker *broker)
+static void check_report(struct findings *findings, const struct view_broker *broker)
 {
-    const struct survey_broker_response *survey = &broker->survey;
+    const struct survey_broker_response *report = &broker->report;
     if (broker->is_short_of_room) {
-        report(findings, DISK_FULL, "Broker %u takes no new data, because its disk is full.",
-               broker->id);
-    } else if (survey->disk_free_bytes >= 0 &&
-               survey->disk_free_bytes < survey->disk_total_bytes / DISK_FREE_PARTS) {
-        report(findings, DISK_LOW, "The disk of broker %u has only %" PRId64 " MB free.",
-               broker->id, survey->disk_free_bytes / 1000000);
+        add_problem(findings, DISK_FULL, "Broker %u takes no new data, because its disk is full.",
+                    broker->id);
+    } else if (report->disk_free_bytes >= 0 &&
+               report->disk_free_bytes < report->disk_total_bytes / DISK_FREE_PARTS) {
+        add_problem(findings, DISK_LOW, "The disk of broker %u has only %" PRId64 " MB free.",
+                    broker->id, report->disk_free_bytes / 1000000);
     }
     if (broker->failed_replicas > 0) {
-        report(findings, REPLICAS_FAILED,
-               "Broker %u has stopped %" PRId64 " replica%s after an error.", broker->id,
-               broker->failed_replicas, plural(broker->failed_replicas));
+        add_problem(findings, REPLICAS_FAILED,
+                    "Broker %u has stopped %" PRId64 " replica%s after an error.", broker->id,
+                    broker->failed_replicas, plural(broker->failed_replicas));
     }
-    if (survey->lacks_token_keys) {
-        report(findings, NO_TOKEN_KEYS, "Broker %u has no keys for tokens, and refuses them all.",
-               broker->id);
+    if (report->lacks_token_keys) {
+        add_problem(findings, NO_TOKEN_KEYS,
+                    "Broker %u has no keys for tokens, and refuses them all.", broker->id);
     }
-    if (survey->certificate_days < 0) {
-        report(findings, CERTIFICATE_EXPIRED, "A certificate of broker %u has expired.",
-               broker->id);
-    } else if (survey->certificate_days < CERTIFICATE_DAYS_MIN) {
-        report(findings, CERTIFICATE_EXPIRES, "A certificate of broker %u expires in %d day%s.",
-               broker->id, survey->certificate_days, plural(survey->certificate_days));
+    if (report->certificate_days < 0) {
+        add_problem(findings, CERTIFICATE_EXPIRED, "A certificate of broker %u has expired.",
+                    broker->id);
+    } else if (report->certificate_days < CERTIFICATE_DAYS_MIN) {
+        add_problem(findings, CERTIFICATE_EXPIRES,
+                    "A certificate of broker %u expires in %d day%s.", broker->id,
+                    report->certificate_days, plural(report->certificate_days));
     }
 }
 
 static void check_broker(struct findings *findings, const struct view_broker *broker)
 {
     if (!broker->is_live) {
-        report(findings, BROKER_DOWN, "Broker %u is down.", broker->id);
+        add_problem(findings, BROKER_DOWN, "Broker %u is down.", broker->id);
         return;
     }
     if (broker->replicas_without_vote > 0) {
-        report(findings, WITHOUT_VOTE, "Broker %u has %" PRId64 " replica%s without a vote.",
-               broker->id, broker->replicas_without_vote, plural(broker->replicas_without_vote));
+        add_problem(findings, WITHOUT_VOTE, "Broker %u has %" PRId64 " replica%s without a vote.",
+                    broker->id, broker->replicas_without_vote,
+                    plural(broker->replicas_without_vote));
     }
-    if (broker->answer == ANSWER_GIVEN) {
-        check_survey(findings, broker);
-    } else if (broker->answer == ANSWER_SILENT) {
-        report(findings, BROKER_SILENT, "Broker %u has not told its state in time.", broker->id);
+    if (broker->report_state == REPORT_GIVEN) {
+        check_report(findings, broker);
+    } else if (broker->report_state == REPORT_SILENT) {
+        add_problem(findings, BROKER_SILENT, "Broker %u has not told its state in time.",
+                    broker->id);
     }
 }
 
@@ -175,8 +178,8 @@ static void check_partitions(struct findings *findings, const struct filtered_vi
         snprintf(example, sizeof example, "%s %s-%u", count == 1 ? ":" : ", such as",
                  partition->topic->name, view_partition_number(partition));
     }
-    report(findings, problem, "%" PRId64 " %s %s%s.", count,
-           count == 1 ? "partition has" : "partitions have", lack, example);
+    add_problem(findings, problem, "%" PRId64 " %s %s%s.", count,
+                count == 1 ? "partition has" : "partitions have", lack, example);
 }
 
 void health_judge(const struct filtered_view *filtered, json_t *document)
@@ -184,11 +187,11 @@ void health_judge(const struct filtered_view *filtered, json_t *document)
     const struct cluster_view *view = filtered->view;
     struct findings findings = {.problems = json_array()};
     if (view->controller == 0) {
-        report(&findings, NO_CONTROLLER, "The controllers have no leader.");
+        add_problem(&findings, NO_CONTROLLER, "The controllers have no leader.");
     }
     if (!view->has_metadata) {
-        report(&findings, NO_METADATA, "Broker %u has not loaded the metadata of the cluster.",
-               view->own_id);
+        add_problem(&findings, NO_METADATA, "Broker %u has not loaded the metadata of the cluster.",
+                    view->own_id);
     }
     for (size_t i = 0; i < view->broker_count; i++) {
         check_broker(&findings, &view->brokers[i]);

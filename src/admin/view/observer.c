@@ -20,7 +20,7 @@
 #define EARLY_MS 200 /* an HTTP client that comes every refresh_ms always gets a new view */
 
 struct view_cache {
-    bool surveys_all;
+    bool asks_all;
     struct cluster_view *view; /* NULL: none yet */
     bool has_failed;           /* the view is old, and serves only the counters of the next one */
     int64_t stale_ms;
@@ -45,31 +45,32 @@ static int64_t clock_ms(void)
 
 /* ---- Making a view ---- */
 
-static struct broker_call survey_call(const struct view_broker *broker)
+static struct broker_call report_call(const struct view_broker *broker)
 {
     struct survey_broker_request request;
     struct wire_writer body;
     survey_broker_request_init(&request);
     wire_writer_init(&body, 8);
-    survey_broker_request_encode(&request, broker->survey_version, &body);
+    survey_broker_request_encode(&request, broker->report_version, &body);
     return (struct broker_call){
         .broker_id = broker->id,
         .type = SURVEY_BROKER_TYPE,
-        .version = broker->survey_version,
+        .version = broker->report_version,
         .body = wire_writer_take(&body),
     };
 }
 
-static void survey(const struct observer *observer, struct cluster_view *view, bool surveys_all)
+static void collect_reports(const struct observer *observer, struct cluster_view *view,
+                            bool asks_all)
 {
     struct broker_call *calls = view_allocate(view, view->broker_count, sizeof *calls);
     size_t count = 0;
     for (size_t i = 0; i < view->broker_count; i++) {
         struct view_broker *broker = &view->brokers[i];
-        if (broker->id == view->own_id || (surveys_all && broker->is_live && !broker->is_too_old)) {
-            calls[count++] = survey_call(broker);
-        } else if (surveys_all) {
-            broker->answer = broker->is_live ? ANSWER_TOO_OLD : ANSWER_DOWN;
+        if (broker->id == view->own_id || (asks_all && broker->is_live && !broker->is_too_old)) {
+            calls[count++] = report_call(broker);
+        } else if (asks_all) {
+            broker->report_state = broker->is_live ? REPORT_TOO_OLD : REPORT_DOWN;
         }
     }
     if (count > 0) {
@@ -78,9 +79,10 @@ static void survey(const struct observer *observer, struct cluster_view *view, b
     for (size_t i = 0; i < count; i++) {
         struct view_broker *broker = view_broker(view, calls[i].broker_id);
         if (calls[i].outcome == RELAY_RESPONDED) {
-            view_take_survey(view, broker, calls[i].response);
+            view_take_report(view, broker, calls[i].response);
         } else {
-            broker->answer = calls[i].outcome == RELAY_TOO_OLD ? ANSWER_TOO_OLD : ANSWER_SILENT;
+            broker->report_state =
+                calls[i].outcome == RELAY_TOO_OLD ? REPORT_TOO_OLD : REPORT_SILENT;
         }
     }
 }
@@ -120,9 +122,9 @@ static struct cluster_view *make_view(const struct observer *observer,
         return NULL;
     }
     view->clock_ms = clock_ms();
-    survey(observer, view, cache->surveys_all);
+    collect_reports(observer, view, cache->asks_all);
     const struct view_broker *own = view_broker(view, view->own_id);
-    if (!cache->surveys_all && own != NULL && own->answer != ANSWER_GIVEN) {
+    if (!cache->asks_all && own != NULL && own->report_state != REPORT_GIVEN) {
         view_free(view); /* the view behind it would count all traffic once more */
         return NULL;
     }
@@ -203,7 +205,7 @@ struct observer *observer_new(struct broker *broker)
     struct observer *observer = memory_allocate_zeroed(sizeof *observer);
     observer->broker = broker;
     observer->start_time = time(NULL);
-    observer->cluster.surveys_all = true;
+    observer->cluster.asks_all = true;
     observer->history = history_new();
     pthread_mutex_init(&observer->mutex, NULL);
     return observer;

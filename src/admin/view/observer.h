@@ -4,7 +4,7 @@
  * ones.
  *
  * The observer has no thread and no timer, so it costs nothing while nobody looks.  All HTTP
- * clients share a view.  The JSON documents show the surveys of all brokers.  Metrics show only
+ * clients share a view.  The JSON documents show the reports of all brokers.  Metrics show only
  * this broker's, because Prometheus asks every broker.
  *
  * Locality: any thread that may block, for about two seconds at worst.

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * view.c -- puts the surveys of brokers together.
+ * view.c -- puts the reports of brokers together.
  */
 #include "admin/view/view.h"
 
@@ -29,7 +29,7 @@ void view_free(struct cluster_view *view)
         return;
     }
     for (size_t i = 0; i < view->broker_count; i++) {
-        buf_release(view->brokers[i].survey_bytes);
+        buf_release(view->brokers[i].report_bytes);
     }
     map_free(&view->partitions);
     arena_free(&view->arena);
@@ -117,36 +117,36 @@ static struct view_replica *replica_on(const struct view_partition *partition, u
     return NULL;
 }
 
-/* ---- Surveys ---- */
+/* ---- Broker reports ---- */
 
 static void take_replica(struct cluster_view *view, struct view_broker *broker,
-                         const struct survey_broker_response_replica *told)
+                         const struct survey_broker_response_replica *reported)
 {
     struct view_replica *replica =
-        replica_on(map_get(&view->partitions, (uint64_t)told->raft_group_id), broker->id);
-    add_known(&broker->size_bytes, told->size_bytes);
-    if (replica != NULL && told->start_offset >= 0 && told->end_offset >= 0 &&
-        told->records_in >= 0 && told->bytes_in >= 0 && told->bytes_out >= 0) {
-        replica->told = told;
+        replica_on(map_get(&view->partitions, (uint64_t)reported->raft_group_id), broker->id);
+    add_known(&broker->size_bytes, reported->size_bytes);
+    if (replica != NULL && reported->start_offset >= 0 && reported->end_offset >= 0 &&
+        reported->records_in >= 0 && reported->bytes_in >= 0 && reported->bytes_out >= 0) {
+        replica->reported = reported;
     }
 }
 
-void view_take_survey(struct cluster_view *view, struct view_broker *broker, struct buf *body)
+void view_take_report(struct cluster_view *view, struct view_broker *broker, struct buf *body)
 {
     struct wire_cursor cursor;
-    struct survey_broker_response survey;
-    broker->survey_bytes = body;
+    struct survey_broker_response report;
+    broker->report_bytes = body;
     wire_cursor_init(&cursor, body->data, body->length_bytes, &view->arena);
     view->arena.limit_bytes = view->arena.used_bytes + 32 * body->length_bytes + 4096;
-    bool is_read = survey_broker_response_decode(&survey, broker->survey_version, &cursor);
+    bool is_read = survey_broker_response_decode(&report, broker->report_version, &cursor);
     view->arena.limit_bytes = ARENA_BYTES_MAX;
-    broker->answer = is_read ? ANSWER_GIVEN : ANSWER_SILENT;
+    broker->report_state = is_read ? REPORT_GIVEN : REPORT_SILENT;
     if (!is_read) {
         return;
     }
-    broker->survey = survey;
-    for (int32_t i = 0; i < survey.shards_count; i++) {
-        const struct survey_broker_response_shard *shard = &survey.shards[i];
+    broker->report = report;
+    for (int32_t i = 0; i < report.shards_count; i++) {
+        const struct survey_broker_response_shard *shard = &report.shards[i];
         broker->is_short_of_room = broker->is_short_of_room || shard->is_short_of_room;
         add_known(&broker->connections, shard->connections);
         add_known(&broker->failed_replicas, shard->failed_replicas);
@@ -178,9 +178,9 @@ static void sum_replica(struct cluster_view *view, struct view_partition *partit
                         const struct view_replica *replica, const struct view_replica *before)
 {
     static const struct survey_broker_response_replica nothing;
-    const struct survey_broker_response_replica *now = replica->told;
+    const struct survey_broker_response_replica *now = replica->reported;
     const struct survey_broker_response_replica *then =
-        before != NULL && before->told != NULL ? before->told : &nothing;
+        before != NULL && before->reported != NULL ? before->reported : &nothing;
     struct view_broker *broker = view_broker(view, replica->broker_id);
     const struct traffic traffic = {
         .growth = {growth_of(now->records_in, then->records_in),
@@ -194,9 +194,9 @@ static void sum_replica(struct cluster_view *view, struct view_partition *partit
     add_traffic(&partition->traffic, &traffic);
     add_traffic(&broker->traffic, &traffic);
     add_known(&partition->topic->disk_bytes, now->size_bytes);
-    bool stands_in = partition->told == NULL && partition->leader != 0 && replica->is_in_sync;
+    bool stands_in = partition->reported == NULL && partition->leader != 0 && replica->is_in_sync;
     if (replica->broker_id == partition->leader || stands_in) {
-        partition->told = now;
+        partition->reported = now;
     }
 }
 
@@ -206,7 +206,7 @@ static void sum_partition(struct cluster_view *view, struct view_partition *part
     struct view_topic *topic = partition->topic;
     for (uint32_t i = 0; i < partition->replica_count; i++) {
         const struct view_replica *replica = &partition->replicas[i];
-        if (replica->told != NULL) {
+        if (replica->reported != NULL) {
             sum_replica(view, partition, replica, replica_on(before, replica->broker_id));
         }
     }
@@ -215,9 +215,10 @@ static void sum_partition(struct cluster_view *view, struct view_partition *part
         leader->leaders++;
         partition->traffic.is_known = leader->traffic.is_known;
     }
-    if (partition->told != NULL) {
-        add_known(&topic->records, partition->told->end_offset - partition->told->start_offset);
-        add_known(&topic->size_bytes, partition->told->size_bytes);
+    if (partition->reported != NULL) {
+        add_known(&topic->records,
+                  partition->reported->end_offset - partition->reported->start_offset);
+        add_known(&topic->size_bytes, partition->reported->size_bytes);
     }
     add_traffic(&topic->traffic, &partition->traffic);
     topic->leaderless += partition->leader == 0;
@@ -247,7 +248,7 @@ static int compare_groups(const void *left, const void *right)
     const struct view_group *one = left;
     const struct view_group *other = right;
     int order = strcmp(one->name, other->name);
-    return order != 0 ? order : one->told->name.length - other->told->name.length;
+    return order != 0 ? order : one->reported->name.length - other->reported->name.length;
 }
 
 /* The byte 0xFF is shown as "%FF", which may be the true name of another group.  The escaped text
@@ -274,13 +275,13 @@ static void list_groups(struct cluster_view *view)
     size_t count = 0;
     for (size_t i = 0; i < view->broker_count; i++) {
         const struct view_broker *broker = &view->brokers[i];
-        for (int32_t j = 0; j < broker->survey.shards_count; j++) {
-            const struct survey_broker_response_shard *shard = &broker->survey.shards[j];
+        for (int32_t j = 0; j < broker->report.shards_count; j++) {
+            const struct survey_broker_response_shard *shard = &broker->report.shards[j];
             for (int32_t k = 0; k < shard->groups_count; k++) {
                 groups[count++] = (struct view_group){
                     .name = view_text(&view->arena, shard->groups[k].name),
                     .coordinator = broker->id,
-                    .told = &shard->groups[k],
+                    .reported = &shard->groups[k],
                 };
             }
         }
@@ -303,8 +304,8 @@ void view_sum(struct cluster_view *view, const struct cluster_view *before)
     for (size_t i = 0; i < view->broker_count; i++) {
         struct view_broker *broker = &view->brokers[i];
         const struct view_broker *earlier = before != NULL ? view_broker(before, broker->id) : NULL;
-        broker->traffic.is_known =
-            broker->answer == ANSWER_GIVEN && earlier != NULL && earlier->answer == ANSWER_GIVEN;
+        broker->traffic.is_known = broker->report_state == REPORT_GIVEN && earlier != NULL &&
+                                   earlier->report_state == REPORT_GIVEN;
         view->brokers_live += broker->is_live;
     }
     for (size_t i = 0; i < view->topic_count; i++) {
@@ -327,11 +328,11 @@ double view_rate(const struct cluster_view *view, const struct traffic *traffic,
 const char *view_gap(const struct view_broker *broker)
 {
     static const char *const reasons[] = {
-        [ANSWER_DOWN] = "is down",
-        [ANSWER_SILENT] = "does not answer",
-        [ANSWER_TOO_OLD] = "runs an older release",
+        [REPORT_DOWN] = "is down",
+        [REPORT_SILENT] = "does not answer",
+        [REPORT_TOO_OLD] = "runs an older release",
     };
-    return reasons[broker->has_missed_lag ? ANSWER_SILENT : broker->answer];
+    return reasons[broker->has_missed_lag ? REPORT_SILENT : broker->report_state];
 }
 
 bool view_is_complete(const struct cluster_view *view)

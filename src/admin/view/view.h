@@ -5,7 +5,7 @@
  * A view is made in four steps:
  *
  *  1. Shard 0 adds the brokers, topics and leaders that it knows (view_layout.h).
- *  2. view_take_survey() adds the response of each broker, and view_sum() adds them up.
+ *  2. view_take_report() adds the response of each broker, and view_sum() adds them up.
  *  3. The leaders of partitions say what lies behind the committed offsets (view_lag.h).
  *  4. view_sum_lag() adds that up.
  *
@@ -33,7 +33,13 @@ struct traffic {
     bool is_known;
 };
 
-enum view_answer { ANSWER_NOT_ASKED, ANSWER_GIVEN, ANSWER_DOWN, ANSWER_SILENT, ANSWER_TOO_OLD };
+enum view_report_state {
+    REPORT_NOT_ASKED,
+    REPORT_GIVEN,
+    REPORT_DOWN,
+    REPORT_SILENT,
+    REPORT_TOO_OLD
+};
 
 struct view_broker {
     uint32_t id;
@@ -43,16 +49,16 @@ struct view_broker {
     const char *admin;
     bool is_live;
     bool is_leaving;
-    bool is_too_old; /* for surveys */
-    int16_t survey_version;
+    bool is_too_old; /* for reports */
+    int16_t report_version;
     int64_t replicas;
     int64_t leaders;
     int64_t replicas_without_vote;
-    enum view_answer answer;
+    enum view_report_state report_state;
     bool has_missed_lag; /* MeasureLag got no response */
-    /* With ANSWER_GIVEN: */
-    struct buf *survey_bytes; /* a reference */
-    struct survey_broker_response survey;
+    /* With REPORT_GIVEN: */
+    struct buf *report_bytes; /* a reference */
+    struct survey_broker_response report;
     int64_t size_bytes;
     int64_t connections;
     int64_t failed_replicas;
@@ -63,7 +69,7 @@ struct view_broker {
 struct view_replica {
     uint32_t broker_id;
     bool is_in_sync;
-    const struct survey_broker_response_replica *told; /* NULL: by no survey */
+    const struct survey_broker_response_replica *reported; /* NULL: by no report */
 };
 
 struct view_partition {
@@ -74,7 +80,7 @@ struct view_partition {
     struct view_replica *replicas;
     bool is_under_replicated;
     const struct survey_broker_response_replica
-        *told; /* by the leader, else by a replica in sync */
+        *reported; /* by the leader, else by a replica in sync */
     struct traffic traffic;
 };
 
@@ -112,7 +118,7 @@ struct lag {
 
 struct view_position {
     const struct view_partition *partition;
-    const struct survey_broker_response_position *told;
+    const struct survey_broker_response_position *reported;
     int64_t start_offset;
     int64_t end_offset;
     /* The last look at the next unread record, perhaps of an earlier view. */
@@ -136,7 +142,7 @@ struct view_reading {
 struct view_group {
     const char *name; /* see view_text() */
     uint32_t coordinator;
-    const struct survey_broker_response_group *told;
+    const struct survey_broker_response_group *reported;
     struct view_position *positions; /* by topic and partition */
     size_t position_count;
     struct view_reading *readings;
@@ -181,8 +187,8 @@ const char *view_text(struct arena *arena, struct wire_string text);
 void view_index(struct cluster_view *view);
 /* Takes over the reference to the body of a SurveyBroker response.  A malformed one counts as none.
  */
-void view_take_survey(struct cluster_view *view, struct view_broker *broker, struct buf *body);
-/* Adds up the surveys.  before may be NULL. */
+void view_take_report(struct cluster_view *view, struct view_broker *broker, struct buf *body);
+/* Adds up the reports.  before may be NULL. */
 void view_sum(struct cluster_view *view, const struct cluster_view *before);
 
 /* Each returns NULL when the view has no such thing. */

@@ -130,9 +130,9 @@ static void write_health(const struct writing *writing)
     health_judge(writing->filtered, document);
 }
 
-static json_t *surveyed(const struct view_broker *broker, int64_t value)
+static json_t *if_reported(const struct view_broker *broker, int64_t value)
 {
-    return number(broker->answer == ANSWER_GIVEN ? value : UNKNOWN);
+    return number(broker->report_state == REPORT_GIVEN ? value : UNKNOWN);
 }
 
 static void write_brokers(const struct writing *writing)
@@ -149,13 +149,13 @@ static void write_brokers(const struct writing *writing)
         set(row, "leaving", json_boolean(broker->is_leaving));
         set(row, "version", json_pack("s?", broker->version));
         set(row, "admin", json_pack("s?", broker->admin));
-        set(row, "started_ms", surveyed(broker, broker->survey.started_ms));
+        set(row, "started_ms", if_reported(broker, broker->report.started_ms));
         set(row, "replicas", number(broker->replicas));
         set(row, "leaders", number(broker->leaders));
-        set(row, "bytes", surveyed(broker, broker->size_bytes));
-        set(row, "disk_free_bytes", surveyed(broker, broker->survey.disk_free_bytes));
-        set(row, "disk_total_bytes", surveyed(broker, broker->survey.disk_total_bytes));
-        set(row, "connections", surveyed(broker, broker->connections));
+        set(row, "bytes", if_reported(broker, broker->size_bytes));
+        set(row, "disk_free_bytes", if_reported(broker, broker->report.disk_free_bytes));
+        set(row, "disk_total_bytes", if_reported(broker, broker->report.disk_total_bytes));
+        set(row, "connections", if_reported(broker, broker->connections));
         set_rates(writing, row, &broker->traffic);
     }
 }
@@ -219,15 +219,15 @@ static bool write_topic(const struct writing *writing)
     json_t *rows = set(writing->document, "partitions", json_array());
     for (uint32_t i = 0; i < topic->partition_count; i++) {
         const struct view_partition *partition = &topic->partitions[i];
-        const struct survey_broker_response_replica *told = partition->told;
+        const struct survey_broker_response_replica *reported = partition->reported;
         json_t *row = append(rows, json_object());
         set(row, "partition", number(i));
         set(row, "leader", number(partition->leader));
         set(row, "replicas", replica_ids(partition, false));
         set(row, "in_sync", replica_ids(partition, true));
-        set(row, "start_offset", number(told != NULL ? told->start_offset : UNKNOWN));
-        set(row, "end_offset", number(told != NULL ? told->end_offset : UNKNOWN));
-        set(row, "bytes", number(told != NULL ? told->size_bytes : UNKNOWN));
+        set(row, "start_offset", number(reported != NULL ? reported->start_offset : UNKNOWN));
+        set(row, "end_offset", number(reported != NULL ? reported->end_offset : UNKNOWN));
+        set(row, "bytes", number(reported != NULL ? reported->size_bytes : UNKNOWN));
         set_rates(writing, row, &partition->traffic);
     }
     double values[HISTORY_SAMPLES];
@@ -291,9 +291,9 @@ static json_t *group_row(const struct writing *writing, const struct view_group 
 {
     struct lag lag = filtered_view_lag(writing->filtered, group);
     json_t *row = named(group->name);
-    set(row, "state", clients_text(group->told->state));
+    set(row, "state", clients_text(group->reported->state));
     set(row, "coordinator", number(group->coordinator));
-    set(row, "members", number(group->told->members_count));
+    set(row, "members", number(group->reported->members_count));
     set_lag(row, &lag);
     set(row, "progress", json_string(lag_progress(group, &lag)));
     set(row, "moved_ms", number(lag.moved_ms));
@@ -323,14 +323,15 @@ static void write_groups(const struct writing *writing)
 
 static json_t *position_row(const struct view_position *position, const json_t *members)
 {
-    json_t *member = json_object_get(json_array_get(members, (size_t)position->told->member), "id");
+    json_t *member =
+        json_object_get(json_array_get(members, (size_t)position->reported->member), "id");
     json_t *row = json_object();
     set(row, "topic", json_string(position->partition->topic->name));
     set(row, "partition", number(view_partition_number(position->partition)));
     set(row, "member", member != NULL ? json_incref(member) : json_null());
-    set(row, "committed", number(position->told->offset));
-    set(row, "committed_ms", number(position->told->committed_ms));
-    set(row, "moved_ms", number(position->told->moved_ms));
+    set(row, "committed", number(position->reported->offset));
+    set(row, "committed_ms", number(position->reported->committed_ms));
+    set(row, "moved_ms", number(position->reported->moved_ms));
     set(row, "end_offset", number(position->end_offset));
     set_lag(row, &position->lag);
     return row;
@@ -364,8 +365,8 @@ static bool write_group(const struct writing *writing)
     }
     set(writing->document, "group", group_row(writing, group));
     json_t *members = set(writing->document, "members", json_array());
-    for (int32_t i = 0; i < group->told->members_count; i++) {
-        const struct survey_broker_response_member *member = &group->told->members[i];
+    for (int32_t i = 0; i < group->reported->members_count; i++) {
+        const struct survey_broker_response_member *member = &group->reported->members[i];
         json_t *row = append(members, json_object());
         set(row, "id", clients_text(member->id));
         set(row, "client_id", clients_text(member->client_id));

@@ -29,7 +29,7 @@ static int64_t larger(int64_t left, int64_t right)
 /* Retention may have deleted the record at the committed offset. */
 static int64_t next_unread(const struct view_position *position)
 {
-    return larger(position->told->offset, position->start_offset);
+    return larger(position->reported->offset, position->start_offset);
 }
 
 /* ---- Questions ---- */
@@ -50,25 +50,25 @@ static void list_positions(struct cluster_view *view, struct view_group *group,
         map_put(&earlier, before->positions[i].partition->raft_group_id, &before->positions[i]);
     }
     group->positions =
-        view_allocate(view, (size_t)group->told->positions_count, sizeof *group->positions);
-    for (int32_t i = 0; i < group->told->positions_count; i++) {
-        const struct survey_broker_response_position *told = &group->told->positions[i];
+        view_allocate(view, (size_t)group->reported->positions_count, sizeof *group->positions);
+    for (int32_t i = 0; i < group->reported->positions_count; i++) {
+        const struct survey_broker_response_position *reported = &group->reported->positions[i];
         const struct view_partition *partition =
-            map_get(&view->partitions, (uint64_t)told->raft_group_id);
-        const struct view_position *was = map_get(&earlier, (uint64_t)told->raft_group_id);
+            map_get(&view->partitions, (uint64_t)reported->raft_group_id);
+        const struct view_position *was = map_get(&earlier, (uint64_t)reported->raft_group_id);
         if (partition == NULL) {
             continue;
         }
         struct view_position *position = &group->positions[group->position_count++];
-        *position =
-            (struct view_position){.partition = partition, .told = told, .end_offset = UNKNOWN};
+        *position = (struct view_position){
+            .partition = partition, .reported = reported, .end_offset = UNKNOWN};
         if (was != NULL) {
             position->look = was->look;
             position->start_offset = was->start_offset;
         }
-        if (partition->told != NULL) {
-            position->start_offset = partition->told->start_offset;
-            position->end_offset = partition->told->end_offset;
+        if (partition->reported != NULL) {
+            position->start_offset = partition->reported->start_offset;
+            position->end_offset = partition->reported->end_offset;
         }
     }
     map_free(&earlier);
@@ -151,9 +151,9 @@ struct buf *lag_question_encode(const struct lag_question *question)
     for (size_t i = 0; i < question->count; i++) {
         const struct view_position *position = question->places[i].position;
         request.places[i] = (struct measure_lag_request_place){
-            .raft_group_id = position->told->raft_group_id,
-            .offset = position->told->offset,
-            .wants_time = position->told->offset >= 0 && !has_current_look(position),
+            .raft_group_id = position->reported->raft_group_id,
+            .offset = position->reported->offset,
+            .wants_time = position->reported->offset >= 0 && !has_current_look(position),
         };
     }
     struct wire_writer writer;
@@ -207,15 +207,15 @@ static void measure(struct view_position *position, int64_t now_ms)
 {
     struct lag *lag = &position->lag;
     *lag = LAG_NONE;
-    lag->committed_ms = position->told->committed_ms;
-    lag->moved_ms = position->told->moved_ms;
+    lag->committed_ms = position->reported->committed_ms;
+    lag->moved_ms = position->reported->moved_ms;
     lag->has_moved = lag->moved_ms > now_ms - LAG_STILL_MS;
     if (position->end_offset < 0) {
         lag->is_partial = true;
     } else if (next_unread(position) >= position->end_offset) {
         lag->records = lag->age_ms = 0;
         position->look = (struct record_look){now_ms, UNKNOWN, now_ms, UNKNOWN};
-    } else if (position->told->offset < 0) {
+    } else if (position->reported->offset < 0) {
         lag->uncommitted = 1; /* only the consumer knows at which end it has begun */
         lag->uncommitted_records = position->end_offset - next_unread(position);
     } else {
@@ -280,7 +280,7 @@ void view_sum_lag(struct cluster_view *view)
 
 bool lag_is_stalled(const struct view_group *group, const struct lag *lag)
 {
-    return lag->stands_still && group->told->members_count > 0;
+    return lag->stands_still && group->reported->members_count > 0;
 }
 
 const char *lag_progress(const struct view_group *group, const struct lag *lag)
@@ -288,9 +288,9 @@ const char *lag_progress(const struct view_group *group, const struct lag *lag)
     if (lag->records <= 0) {
         return lag->records == 0 && lag->uncommitted == 0 ? "caught_up" : "unknown";
     }
-    if (group->told->members_count > 0) {
+    if (group->reported->members_count > 0) {
         return lag->stands_still ? "stalled" : "moving";
     }
     /* Consumers that assign partitions to themselves commit without being members. */
-    return group->told->has_had_members || !lag->has_moved ? "stopped" : "moving";
+    return group->reported->has_had_members || !lag->has_moved ? "stopped" : "moving";
 }

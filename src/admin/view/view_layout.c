@@ -39,7 +39,7 @@ static void lay_profile(struct cluster_view *view, struct view_broker *broker,
                         ? keep_address(view, profile->admin_host, profile->admin_port)
                         : NULL;
     broker->is_too_old = !peer_profile_serves(profile, SURVEY_BROKER_TYPE, 0);
-    broker->survey_version = peer_profile_serves(profile, SURVEY_BROKER_TYPE, 1) ? 1 : 0;
+    broker->report_version = peer_profile_serves(profile, SURVEY_BROKER_TYPE, 1) ? 1 : 0;
 }
 
 static void lay_broker(struct broker_shard *shard, struct cluster_view *view,
@@ -75,23 +75,24 @@ static void lay_broker(struct broker_shard *shard, struct cluster_view *view,
 static void lay_partition(const struct broker_shard *shard, struct cluster_view *view,
                           const struct cluster_partition *known, struct view_partition *partition)
 {
-    struct partition_status told;
-    bool fits = partition_status_get(shard, known, &view->arena, &told);
+    struct partition_status reported;
+    bool fits = partition_status_get(shard, known, &view->arena, &reported);
     ensure(fits);
     partition->raft_group_id = known->raft_group_id;
-    partition->leader = told.leader > 0 ? (uint32_t)told.leader : 0;
+    partition->leader = reported.leader > 0 ? (uint32_t)reported.leader : 0;
     partition->replica_count = known->replica_count;
     partition->replicas = view_allocate(view, known->replica_count, sizeof *partition->replicas);
     int32_t held = 0;
     int32_t next = 0; /* the replicas in sync have the order of all replicas */
     for (uint32_t i = 0; i < known->replica_count; i++) {
-        bool is_in_sync = next < told.in_sync_count && told.in_sync[next] == told.replicas[i];
+        bool is_in_sync =
+            next < reported.in_sync_count && reported.in_sync[next] == reported.replicas[i];
         partition->replicas[i] = (struct view_replica){known->replicas[i], is_in_sync, NULL};
         next += is_in_sync;
         held += known->states[i] == CLUSTER_REPLICA_SETTLED ||
                 known->states[i] == CLUSTER_REPLICA_REMOVING;
     }
-    partition->is_under_replicated = partition->leader != 0 && told.in_sync_count < held;
+    partition->is_under_replicated = partition->leader != 0 && reported.in_sync_count < held;
 }
 
 static void lay_topic(const struct broker_shard *shard, struct cluster_view *view,

@@ -23,7 +23,7 @@ static const char *const documented_labels[] = {
 };
 
 enum metric {
-    SURVEY_COMPLETE,
+    REPORTS_COMPLETE,
     BROKERS,
     BROKERS_LIVE,
     BROKER_LIVE,
@@ -58,9 +58,9 @@ static const struct view_metric {
     const char *kind;
     const char *text;
 } rows[METRICS] = {
-    [SURVEY_COMPLETE] = {OF_SUMMARY, "flotilla_survey_complete", "gauge",
-                         "1 when the metrics of cluster, disk, topics and groups are whole; 0 "
-                         "without metadata, or when a shard or a live leader has not answered."},
+    [REPORTS_COMPLETE] = {OF_SUMMARY, "flotilla_survey_complete", "gauge",
+                          "1 when the metrics of cluster, disk, topics and groups are whole; 0 "
+                          "without metadata, or when a shard or a live leader has not answered."},
     [BROKERS] = {OF_SUMMARY, "flotilla_cluster_brokers", "gauge",
                  "Brokers that belong to the cluster."},
     [BROKERS_LIVE] = {OF_SUMMARY, "flotilla_cluster_brokers_live", "gauge",
@@ -150,7 +150,7 @@ static struct sample *add_sample(struct samples *samples, enum subject subject)
 static void gather_cluster(struct samples *samples, const struct cluster_view *view)
 {
     int64_t *values = samples->all[0].values;
-    values[SURVEY_COMPLETE] = view_is_complete(view);
+    values[REPORTS_COMPLETE] = view_is_complete(view);
     values[CONTROLLER] = view->controller;
     values[FEATURE_LEVEL_MAX] = view->feature_level_max;
     const struct view_broker *own = view_broker(view, view->own_id);
@@ -164,8 +164,8 @@ static void gather_cluster(struct samples *samples, const struct cluster_view *v
     values[LEADERLESS] = view->leaderless;
     values[UNDER_REPLICATED] = view->under_replicated;
     values[FEATURE_LEVEL] = view->feature_level;
-    values[DISK_TOTAL] = own->survey.disk_total_bytes;
-    values[DISK_FREE] = own->survey.disk_free_bytes;
+    values[DISK_TOTAL] = own->report.disk_total_bytes;
+    values[DISK_FREE] = own->report.disk_free_bytes;
     values[DISK_USED] = own->size_bytes;
     for (size_t i = 0; i < view->broker_count; i++) {
         struct sample *sample = add_sample(samples, OF_BROKERS);
@@ -214,7 +214,7 @@ static void gather_readings(struct samples *samples, const struct filtered_view 
     size_t seen = 0;
     for (size_t i = 0; i < filtered->view->group_count; i++) {
         const struct view_group *group = &filtered->view->groups[i];
-        bool name_fits = group->told->name.length <= METRICS_GROUP_NAME_BYTES_MAX;
+        bool name_fits = group->reported->name.length <= METRICS_GROUP_NAME_BYTES_MAX;
         for (size_t j = 0; j < group->reading_count; j++) {
             bool is_seen = filtered_view_has_reading(filtered, &group->readings[j]);
             seen += is_seen;
@@ -237,7 +237,7 @@ static void gather_readings(struct samples *samples, const struct filtered_view 
         sample->values[STALLED] = lag_is_stalled(reading->group, &reading->lag);
         sample->values[UNCOMMITTED] = reading->lag.uncommitted;
         sample->values[UNCOMMITTED_RECORDS] = reading->lag.uncommitted_records;
-        sample->values[MEMBERS] = reading->group->told->members_count;
+        sample->values[MEMBERS] = reading->group->reported->members_count;
     }
     memory_free(ranks);
 }
@@ -281,7 +281,7 @@ static void print_sample(FILE *out, enum metric metric, const struct sample *sam
 void view_metrics_print(FILE *out, const struct filtered_view *filtered)
 {
     struct samples samples = {0};
-    add_sample(&samples, OF_SUMMARY)->values[SURVEY_COMPLETE] = 0;
+    add_sample(&samples, OF_SUMMARY)->values[REPORTS_COMPLETE] = 0;
     if (filtered != NULL) {
         gather_cluster(&samples, filtered->view);
         gather_topics(&samples, filtered);

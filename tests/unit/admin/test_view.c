@@ -22,10 +22,10 @@
 static struct world {
     int64_t now_ms;
     uint32_t leaders[2];
-    enum view_answer answers[2];
+    enum view_report_state answers[2];
     struct survey_broker_response_replica replicas[2][2]; /* by broker and partition */
     struct survey_broker_response_shard shards[2];
-    struct survey_broker_response survey;
+    struct survey_broker_response report;
     struct survey_broker_response_position positions[2];
     struct survey_broker_response_member member;
     struct survey_broker_response_group group;
@@ -42,8 +42,8 @@ static int begin(void **state)
     world = (struct world){
         .now_ms = START_MS,
         .leaders = {1, 2},
-        .answers = {ANSWER_GIVEN, ANSWER_GIVEN},
-        .survey = {.disk_free_bytes = 50,
+        .answers = {REPORT_GIVEN, REPORT_GIVEN},
+        .report = {.disk_free_bytes = 50,
                    .disk_total_bytes = 100,
                    .certificate_days = 99,
                    .shards_count = 1},
@@ -104,8 +104,8 @@ static struct cluster_view *lay_out(void)
         view->brokers[i] = (struct view_broker){.id = i + 1,
                                                 .address = "",
                                                 .rack = "",
-                                                .is_live = world.answers[i] != ANSWER_DOWN,
-                                                .answer = world.answers[i]};
+                                                .is_live = world.answers[i] != REPORT_DOWN,
+                                                .report_state = world.answers[i]};
     }
     view_index(view);
     return view;
@@ -121,7 +121,7 @@ static void answer_lag(struct cluster_view *view, const struct lag_question *que
     wire_cursor_init(&cursor, body->data, body->length_bytes, &view->arena);
     assert_true(measure_lag_request_decode(&request, 0, &cursor));
     assert_true(measure_lag_response_init_for(&response, &request, &view->arena));
-    assert_int_equal(question->broker->answer, ANSWER_GIVEN);
+    assert_int_equal(question->broker->report_state, REPORT_GIVEN);
     for (int32_t i = 0; i < request.places_count; i++) {
         const struct measure_lag_request_place *asked = &request.places[i];
         struct measure_lag_response_place *place = &response.places[i];
@@ -143,13 +143,13 @@ static void look_after(int64_t ms)
 {
     world.now_ms += ms;
     struct cluster_view *view = lay_out();
-    for (int i = 0; i < 2 && world.answers[i] == ANSWER_GIVEN; i++) {
+    for (int i = 0; i < 2 && world.answers[i] == REPORT_GIVEN; i++) {
         struct wire_writer writer;
         wire_writer_init(&writer, 64);
-        world.survey.shards = &world.shards[i];
-        view->brokers[i].survey_version = (int16_t)i; /* broker 1 runs the release before */
-        survey_broker_response_encode(&world.survey, view->brokers[i].survey_version, &writer);
-        view_take_survey(view, &view->brokers[i], wire_writer_take(&writer));
+        world.report.shards = &world.shards[i];
+        view->brokers[i].report_version = (int16_t)i; /* broker 1 runs the release before */
+        survey_broker_response_encode(&world.report, view->brokers[i].report_version, &writer);
+        view_take_report(view, &view->brokers[i], wire_writer_take(&writer));
     }
     view_sum(view, world.view);
     const struct lag_question *questions = view_ask_lag(view, world.view);
@@ -202,9 +202,9 @@ static void rates_ignore_what_a_missing_broker_did_meanwhile(void **state)
     world.replicas[1][1].records_in = 100;
     look_after(2000);
     expect("/v1/topics", "'records_in_per_second':52.5");
-    world.answers[1] = ANSWER_SILENT;
+    world.answers[1] = REPORT_SILENT;
     look_after(1000);
-    world.answers[1] = ANSWER_GIVEN;
+    world.answers[1] = REPORT_GIVEN;
     look_after(1000);
     expect("/v1/partitions", "[[1,[1,2],[1,2],0],[2,[1,2],[1,2],null]]");
     look_after(VIEW_RATE_MS_MAX + 1);
@@ -278,7 +278,7 @@ static void an_unknown_lag_is_not_zero(void **state)
 static void a_follower_speaks_for_a_leader_of_an_older_release(void **state)
 {
     (void)state;
-    world.answers[1] = ANSWER_TOO_OLD;
+    world.answers[1] = REPORT_TOO_OLD;
     world.positions[1].offset = 93;
     look_after(0);
     expect("/v1/groups", "'lag':7,'lag_seconds':7");
@@ -291,8 +291,8 @@ static void a_follower_speaks_for_a_leader_of_an_older_release(void **state)
 static void a_disk_without_a_size_is_not_low(void **state)
 {
     (void)state;
-    world.survey.disk_free_bytes = -1;
-    world.survey.disk_total_bytes = -1;
+    world.report.disk_free_bytes = -1;
+    world.report.disk_total_bytes = -1;
     look_after(0);
     expect("/v1/health", "'status':'ok'");
 }
@@ -300,8 +300,8 @@ static void a_disk_without_a_size_is_not_low(void **state)
 static void health_names_the_worst_first(void **state)
 {
     (void)state;
-    world.survey.disk_free_bytes = 4;
-    world.survey.certificate_days = 1;
+    world.report.disk_free_bytes = 4;
+    world.report.certificate_days = 1;
     world.shards[0].failed_replicas = 2;
     look_after(0);
     expect("/v1/health", "'status':'warning','problems':[{'code':'disk_low'");
@@ -312,7 +312,7 @@ static void health_names_the_worst_first(void **state)
     look_after(0);
     expect("/v1/health", "'status':'critical','problems':[{'code':'disk_full'");
     expect("/v1/health", "1 partition has no leader: orders-1.");
-    world.survey.lacks_token_keys = true;
+    world.report.lacks_token_keys = true;
     look_after(0);
     expect("/v1/health", "'code':'no_token_keys','severity':'critical','text':'Broker 2 has no");
 }
@@ -363,7 +363,7 @@ static void an_escaped_name_hides_no_other_group(void **state)
     assert_int_equal(world.view->group_count, COUNT - 1);
     for (int i = 0; i < COUNT; i++) {
         const struct view_group *group = view_group(world.view, shown[i]);
-        assert_true(group != NULL && wire_string_equal(group->told->name, names[i]));
+        assert_true(group != NULL && wire_string_equal(group->reported->name, names[i]));
     }
 }
 
