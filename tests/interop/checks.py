@@ -156,7 +156,7 @@ SCENARIO_KINDS = {
 # security.py makes the following checks.
 SECURED_CHECKS = {
     "tls": "a record is produced and read over TLS",
-    "client_certificate": "the same with the rights of the user in the client's certificate",
+    "client_certificate": "the same with the permissions of the user in the client's certificate",
     "plain": "the same with SASL PLAIN",
     "scram_sha_256": "the same with SCRAM-SHA-256",
     "scram_sha_512": "the same with SCRAM-SHA-512",
@@ -164,10 +164,10 @@ SECURED_CHECKS = {
     "wrong_password": "a wrong password: the client reports a failed authentication",
     "foreign_token": "the same for a token signed with a foreign key",
     "expired_broker": "a broker's expired certificate: the client reports a failed verification",
-    "foreign_broker": "the same for a broker's certificate of a foreign authority",
+    "foreign_broker": "the same for a broker's certificate of a foreign CA",
     "expired_client": "a client's expired certificate: the client reports the broker's TLS alert",
-    "foreign_client": "the same for a client's certificate of a foreign authority",
-    "denied_topic": "producing without the right: TOPIC_AUTHORIZATION_FAILED",
+    "foreign_client": "the same for a client's certificate of a foreign CA",
+    "denied_topic": "producing without the permission: TOPIC_AUTHORIZATION_FAILED",
 }
 
 REAUTHENTICATION_CHECKS = {
@@ -179,10 +179,10 @@ SECURED_TOOL_CHECKS = {
     "users_add": "kafka-configs adds and describes a SCRAM credential; the user gets in and sees no topic",
     "acls_add": "kafka-acls --add and --list of a prefix; the user sees these topics alone",
     "acls_deny": "kafka-acls --deny-principal hides one of them again",
-    "acls_refused": "kafka-acls of a user without rights: CLUSTER_AUTHORIZATION_FAILED",
+    "acls_refused": "kafka-acls of a user without permissions: CLUSTER_AUTHORIZATION_FAILED",
     "quotas_user": "kafka-configs sets and describes a user's quota; the user's producer is throttled",
     "quotas_others": "kafka-configs sets, describes and deletes quotas of the default client id and of an address",
-    "acls_remove": "kafka-acls --remove takes the rights away",
+    "acls_remove": "kafka-acls --remove takes the permissions away",
     "users_delete": "kafka-configs deletes the credential; the user is refused",
 }
 

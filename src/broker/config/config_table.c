@@ -117,7 +117,7 @@ static const struct config_row rows[] = {
     UINT("oauth_clock_skew_ms", oauth_clock_skew_ms, "30000", 0, 3600000, "",
          "Time by which the clocks of issuer and broker may differ."),
     WORD("sandbox", sandbox, sandboxes, "basic", "",
-         "Rights that the process gives up (security/sandbox.md). basic: no new privileges, no "
+         "Privileges that the process gives up (security/sandbox.md). basic: no new privileges, no "
          "programs started, no core dumps of secrets. strict: also only the configured files and "
          "known system calls."),
     TEXT("run_as", run_as, "", "",

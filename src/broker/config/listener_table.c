@@ -33,8 +33,8 @@ static const struct config_row rows[] = {
     PATH("tls_key", tls_key, "", "",
          "PEM file with the certificate's private key, readable by its owner and group alone."),
     PATH("tls_ca", tls_ca, "", "",
-         "PEM file with the authorities that sign the certificates of the other side, and their "
-         "revocation lists if there are any."),
+         "PEM file with the CA certificates that sign the certificates of the other side, and "
+         "their revocation lists if there are any."),
     WORD("client_certificates", client_certificates, demands, "none", "ssl.client.auth",
          "Demand for certificates. wanted admits clients without one. Brokers always need one."),
     TEXT("principal_rules", principal_rules, "DEFAULT", "ssl.principal.mapping.rules",

@@ -45,10 +45,10 @@ func must(err error) {
 	}
 }
 
-// secondProtocolOnly ends a load that would silently measure transactions v1.
-type secondProtocolOnly struct{}
+// transactionsV2Only ends a load that would silently measure transactions v1.
+type transactionsV2Only struct{}
 
-func (secondProtocolOnly) OnBrokerE2E(_ kgo.BrokerMetadata, key int16, _ kgo.BrokerE2E) {
+func (transactionsV2Only) OnBrokerE2E(_ kgo.BrokerMetadata, key int16, _ kgo.BrokerE2E) {
 	if kmsg.Key(key) == kmsg.AddPartitionsToTxn {
 		log.Fatal("the cluster does not offer transaction.version 2")
 	}
@@ -88,7 +88,7 @@ func transact() result {
 		clients[number] = connect(kgo.TransactionalID(fmt.Sprint("id-", number)), kgo.ManualFlushing(),
 			kgo.RecordPartitioner(kgo.ManualPartitioner()), kgo.ProducerBatchCompression(kgo.NoCompression()),
 			kgo.MetadataMinAge(retryPause), kgo.RetryBackoffFn(func(int) time.Duration { return retryPause }),
-			kgo.WithHooks(secondProtocolOnly{}))
+			kgo.WithHooks(transactionsV2Only{}))
 		commitOne(clients[number])
 	})
 	fmt.Println("ready")
