@@ -25,23 +25,24 @@
 #define PEER_CONNECTIONS_MAX 4096
 
 /* A shard's socket of a listener for clients. */
-struct door {
+struct acceptor {
     struct broker_shard *shard;
     struct client_listener *listener;
     struct io_listener *socket;
 };
 
 struct listeners {
-    struct door doors[CLIENT_LISTENERS_MAX];
+    struct acceptor acceptors[CLIENT_LISTENERS_MAX];
     struct io_listener *for_brokers; /* shard 0 only */
     struct line_limit handshake_lines;
 };
 
 /* A connection's slot names the counter of its address, and above that the number of its listener
  * for clients, from 1.  Connections of brokers have the number 0. */
-static uint32_t client_slot(const struct door *door, const struct io_address *peer)
+static uint32_t client_slot(const struct acceptor *acceptor, const struct io_address *peer)
 {
-    uint32_t number = (uint32_t)(door->listener - door->shard->broker->client_listeners) + 1;
+    uint32_t number =
+        (uint32_t)(acceptor->listener - acceptor->shard->broker->client_listeners) + 1;
     return number * ADMISSION_SLOTS + admission_slot(peer);
 }
 
@@ -113,15 +114,16 @@ static bool left_by_itself(const char *reason)
            strcmp(reason, "connection reset") == 0;
 }
 
-/* ---- The doors for clients ---- */
+/* ---- The acceptors for clients ---- */
 
 /* Counts the connection as open if it is granted. */
-static enum admission_verdict judge_client(const struct door *door, const struct io_address *peer)
+static enum admission_verdict judge_client(const struct acceptor *acceptor,
+                                           const struct io_address *peer)
 {
-    struct broker_shard *shard = door->shard;
+    struct broker_shard *shard = acceptor->shard;
     struct admission *admission = shard->broker->admission;
     uint32_t slot = admission_slot(peer);
-    if (io_listener_is_scarce(door->socket) &&
+    if (io_listener_is_scarce(acceptor->socket) &&
         !descriptor_room_spares_client(atomic_load(&admission->total))) {
         return ADMISSION_FILES_SHORT;
     }
@@ -139,16 +141,16 @@ static enum admission_verdict judge_client(const struct door *door, const struct
 
 static bool admit_client(struct io_listener *socket, const struct io_address *peer)
 {
-    const struct door *door = io_listener_owner(socket);
-    struct broker_shard *shard = door->shard;
-    enum admission_verdict verdict = judge_client(door, peer);
+    const struct acceptor *acceptor = io_listener_owner(socket);
+    struct broker_shard *shard = acceptor->shard;
+    enum admission_verdict verdict = judge_client(acceptor, peer);
     if (verdict != ADMISSION_GRANTED) {
-        atomic_fetch_add(&door->listener->connections_refused, 1);
+        atomic_fetch_add(&acceptor->listener->connections_refused, 1);
         refuse_connection(shard, peer, verdict);
         return false;
     }
-    atomic_fetch_add(&door->listener->connections_accepted, 1);
-    atomic_fetch_add(&door->listener->connections_open, 1);
+    atomic_fetch_add(&acceptor->listener->connections_accepted, 1);
+    atomic_fetch_add(&acceptor->listener->connections_open, 1);
     /* Refused connections do not count here, or one address could use up the rate of all. */
     uint64_t wait_ns =
         admission_pace(shard->broker->admission, shard->config->connections_per_second_max,
@@ -161,19 +163,19 @@ static bool admit_client(struct io_listener *socket, const struct io_address *pe
 
 static void accept_client(struct io_listener *socket, struct io_stream *stream)
 {
-    const struct door *door = io_listener_owner(socket);
-    connection_accept_client(door->shard, stream, door->listener->config,
-                             client_slot(door, io_stream_peer_address(stream)));
+    const struct acceptor *acceptor = io_listener_owner(socket);
+    connection_accept_client(acceptor->shard, stream, acceptor->listener->config,
+                             client_slot(acceptor, io_stream_peer_address(stream)));
 }
 
-static void report_handshake(const struct door *door, const struct io_address *peer,
+static void report_handshake(const struct acceptor *acceptor, const struct io_address *peer,
                              const char *reason)
 {
-    struct broker_shard *shard = door->shard;
+    struct broker_shard *shard = acceptor->shard;
     uint64_t missed = 0;
     uint64_t source = line_limit_source(LINE_LIMIT_SOURCE, peer->bytes, sizeof peer->bytes);
     source = line_limit_source(source, reason, strlen(reason));
-    atomic_fetch_add(&door->listener->handshakes_failed, 1);
+    atomic_fetch_add(&acceptor->listener->handshakes_failed, 1);
     if (!line_limit_allows_source(&shard->listeners->handshake_lines, io_now_ns(shard->loop),
                                   source, &missed)) {
         return;
@@ -183,20 +185,20 @@ static void report_handshake(const struct door *door, const struct io_address *p
     }
     char address[IO_ADDRESS_TEXT_SIZE];
     trace_warn("TLS handshake with %s on listener %s failed: %s", io_address_format(peer, address),
-               door->listener->config->name, reason);
+               acceptor->listener->config->name, reason);
 }
 
 static void client_refused(struct io_listener *socket, const struct io_address *peer,
                            const char *reason)
 {
-    const struct door *door = io_listener_owner(socket);
-    if (door->listener->tls != NULL && !left_by_itself(reason)) {
-        report_handshake(door, peer, reason);
+    const struct acceptor *acceptor = io_listener_owner(socket);
+    if (acceptor->listener->tls != NULL && !left_by_itself(reason)) {
+        report_handshake(acceptor, peer, reason);
     }
-    listener_release_slot(door->shard, client_slot(door, peer));
+    listener_release_slot(acceptor->shard, client_slot(acceptor, peer));
 }
 
-/* ---- The brokers' door ---- */
+/* ---- The brokers' acceptor ---- */
 
 void listener_report_unauthorized(struct broker_shard *shard, const struct io_address *peer,
                                   const char *check, const char *detail)
@@ -289,23 +291,23 @@ static bool listen_address(struct io_address *address, const char *host, uint16_
     return true;
 }
 
-static bool open_client_door(struct door *door, char *error, size_t error_size)
+static bool open_acceptor(struct acceptor *acceptor, char *error, size_t error_size)
 {
-    struct broker_shard *shard = door->shard;
-    const struct listener_config *config = door->listener->config;
+    struct broker_shard *shard = acceptor->shard;
+    const struct listener_config *config = acceptor->listener->config;
     uint32_t shard_count = shard->broker->shard_count;
     uint32_t timeout_ms = shard->config->authentication_timeout_ms;
     struct io_listener_options options = {
-        .tls = door->listener->tls,
+        .tls = acceptor->listener->tls,
         .share_port = shard_count > 1,
         .handshake_ms = timeout_ms < HANDSHAKE_MS ? timeout_ms : HANDSHAKE_MS,
         .handshakes_max = (shard->config->tls_handshakes_max + shard_count - 1) / shard_count,
         .admit = admit_client,
         .on_accept = accept_client,
         .on_refused = client_refused,
-        .owner = door,
+        .owner = acceptor,
     };
-    if (!listen_address(&options.address, config->host, door->listener->port,
+    if (!listen_address(&options.address, config->host, acceptor->listener->port,
                         config->is_implied ? "kafka_listener" : "listeners", error, error_size)) {
         return false;
     }
@@ -320,11 +322,11 @@ static bool open_client_door(struct door *door, char *error, size_t error_size)
         }
         io_listener_close(probe);
     }
-    door->socket = io_listener_open(shard->loop, &options, error, error_size);
-    if (door->socket == NULL) {
+    acceptor->socket = io_listener_open(shard->loop, &options, error, error_size);
+    if (acceptor->socket == NULL) {
         return false;
     }
-    door->listener->port = io_listener_address(door->socket).port;
+    acceptor->listener->port = io_listener_address(acceptor->socket).port;
     return true;
 }
 
@@ -363,9 +365,10 @@ bool listener_open_all(struct broker_shard *shard, char *error, size_t error_siz
 {
     shard->listeners = memory_allocate_zeroed(sizeof *shard->listeners);
     for (size_t i = 0; i < shard->config->client_listener_count; i++) {
-        struct door *door = &shard->listeners->doors[i];
-        *door = (struct door){.shard = shard, .listener = &shard->broker->client_listeners[i]};
-        if (!open_client_door(door, error, error_size)) {
+        struct acceptor *acceptor = &shard->listeners->acceptors[i];
+        *acceptor =
+            (struct acceptor){.shard = shard, .listener = &shard->broker->client_listeners[i]};
+        if (!open_acceptor(acceptor, error, error_size)) {
             return false;
         }
     }
@@ -378,8 +381,8 @@ void listener_close_all(struct broker_shard *shard)
     if (listeners == NULL) {
         return;
     }
-    for (size_t i = 0; i < CLIENT_LISTENERS_MAX && listeners->doors[i].socket != NULL; i++) {
-        io_listener_close(listeners->doors[i].socket);
+    for (size_t i = 0; i < CLIENT_LISTENERS_MAX && listeners->acceptors[i].socket != NULL; i++) {
+        io_listener_close(listeners->acceptors[i].socket);
     }
     if (listeners->for_brokers != NULL) {
         io_listener_close(listeners->for_brokers);
