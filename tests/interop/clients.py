@@ -6,6 +6,7 @@ there, so that the sources stay clean.  A manifest pins every version.
 import dataclasses
 import os
 import pathlib
+import shutil
 import signal
 import subprocess
 
@@ -170,6 +171,11 @@ TABLE = {
         "segmentio/kafka-go", "kafka_go", "github.com/segmentio/kafka-go", kinds=("client", "compaction", "secured"),
         cannot=dict.fromkeys(["oauthbearer", "foreign_token"], "the client has no OAUTHBEARER")),
 }
+
+
+def copy_sources():
+    """Copies the programs of all clients, which share modules, to the place where they are built."""
+    shutil.copytree(ROOT / "tests" / "interop", CLIENTS, dirs_exist_ok=True, ignore=shutil.ignore_patterns("__pycache__"))
 
 
 def start(command, client, environment=None, **streams):
