@@ -95,8 +95,18 @@ def test_logs_that_hold_the_last_descriptors_still_begin_new_segments(make_clust
         assert producer.flush(PATIENCE_SECONDS) == 0
 
     write_to_all()
-    taken = set(map(int, os.listdir(f"/proc/{broker.process.pid}/fd")))
-    resource.prlimit(broker.process.pid, resource.RLIMIT_NOFILE, (min(set(range(200)) - taken), 200))
+
+    def next_descriptor():
+        """Fills gaps with connections: closing a file above the limit would free nothing that the broker may use."""
+        taken = set(map(int, os.listdir(f"/proc/{broker.process.pid}/fd")))
+        if len(taken) > max(taken):
+            return len(taken)
+        fillers.append(Client(broker.kafka_port))
+        fillers[-1].ask("api_versions", 0)
+        return None
+
+    fillers = []
+    resource.prlimit(broker.process.pid, resource.RLIMIT_NOFILE, (wait_for(next_descriptor, "no free descriptor"), 200))
     write_to_all()
     write_to_all()
     assert errors == [None] * 60
