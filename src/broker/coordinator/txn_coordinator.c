@@ -197,12 +197,33 @@ static void note_refusal(struct broker_shard *shard, struct wire_string id)
     }
 }
 
+/* An addition may have waited while its topic was deleted, and with it the marker of the
+ * transaction before.  Replicas that have not heard of the deletion would join the two
+ * transactions. */
+static bool adds_deleted_partition(const struct broker_shard *shard,
+                                   const struct txn_request *request)
+{
+    for (uint32_t i = 0; request->kind == TXN_ADD && i < request->partition_count; i++) {
+        uint64_t raft_group_id = (uint64_t)request->partitions[i].raft_group_id;
+        const struct cluster_topic *topic = NULL;
+        uint32_t number = 0;
+        if (raft_group_id != 0 && raft_group_id < cluster_next_group_id(shard->metadata) &&
+            !cluster_group_find(shard->metadata, raft_group_id, &topic, &number)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static void decided(struct txn_request *request)
 {
     struct txn_item *txn = container_of(request, struct txn_item, request);
     struct broker_shard *shard = scatter_item_shard(&txn->call.item.head);
     if (request->error == WIRE_ERROR_POLICY_VIOLATION) {
         note_refusal(shard, request->transactional_id);
+    }
+    if (request->error == WIRE_ERROR_NONE && adds_deleted_partition(shard, request)) {
+        request->error = WIRE_ERROR_CONCURRENT_TRANSACTIONS; /* the retry meets the deletion */
     }
     if (request->needs_fresh_id && !request->has_fresh_id) {
         txn->id_wait.done = submit_with_fresh_id;
