@@ -6,3 +6,5 @@ foreach name : ['arena', 'array', 'assert', 'big_endian', 'budget', 'buf', 'crc3
 endforeach
 test('base_hash', executable('test_base_hash', 'test_hash.c',
   dependencies: [base_dependency, cmocka_dependency, dependency('openssl')]), suite: 'unit')
+test('base_murmur2', executable('test_base_murmur2', 'test_murmur2.c',
+  dependencies: [base_dependency, cmocka_dependency, dependency('rdkafka')]), suite: 'unit')
