@@ -15,6 +15,8 @@ const struct cluster_feature_row cluster_feature_table[CLUSTER_FEATURES] = {
                                CLUSTER_LEVEL_TRANSACTIONS},
     [CLUSTER_FEATURE_TRANSACTION] = {"transaction.version", 0, CLUSTER_TRANSACTIONS_V2,
                                      CLUSTER_LEVEL_TRANSACTIONS},
+    [CLUSTER_FEATURE_SHARE] = {"share.version", 0, CLUSTER_SHARE_DEAD_LETTERS,
+                               CLUSTER_LEVEL_QUEUES},
 };
 
 enum cluster_feature cluster_feature_find(struct wire_string name)

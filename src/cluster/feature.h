@@ -17,6 +17,7 @@ enum cluster_feature {
     CLUSTER_FEATURE_FLOTILLA,    /* formats on disk and in the controller log */
     CLUSTER_FEATURE_GROUP,       /* protocols of consumer groups */
     CLUSTER_FEATURE_TRANSACTION, /* protocols of transactions */
+    CLUSTER_FEATURE_SHARE,       /* share groups */
     CLUSTER_FEATURES,
 };
 
@@ -25,12 +26,15 @@ enum cluster_feature {
 #define CLUSTER_LEVEL_WRITE_AHEAD 2
 #define CLUSTER_LEVEL_TRANSACTIONS 2 /* and groups of the consumer protocol */
 #define CLUSTER_LEVEL_LOSS_DETECTION 3
-#define CLUSTER_LEVEL_NEWEST CLUSTER_LEVEL_LOSS_DETECTION
+#define CLUSTER_LEVEL_QUEUES 4 /* share groups, streams groups and delayed messages */
+#define CLUSTER_LEVEL_NEWEST CLUSTER_LEVEL_QUEUES
 
 /* The levels of the other features mean what they mean in Kafka. */
 #define CLUSTER_GROUP_CONSUMER_PROTOCOL 1      /* KIP-848 */
 #define CLUSTER_TRANSACTION_FLEXIBLE_RECORDS 1 /* tagged fields in __transaction_state */
 #define CLUSTER_TRANSACTIONS_V2 2              /* KIP-890: an epoch for each transaction */
+#define CLUSTER_SHARE_GROUPS 1                 /* KIP-932 */
+#define CLUSTER_SHARE_DEAD_LETTERS 2           /* KIP-1191 */
 
 /* A feature and the levels that this build supports.  Level 0 means off, as in Kafka. */
 struct cluster_feature_row {

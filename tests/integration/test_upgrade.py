@@ -94,12 +94,14 @@ def test_a_cluster_under_load_goes_forth_and_back_and_then_up_for_good(make_clus
     cluster = run_with(make_cluster(**{**stored_content.CONFIG, **stored_content.USERS, "tls": True}),
                        before, before, before)
     cluster.create_topic("load", partitions=2)
+    level_before = level_of(cluster.controller())
+    assert level_before < NEWEST
     loads = [Load(cluster, "load", 0), Load(cluster, "load", 1, digits=1000)]
     roll(cluster, loads, NEW)
     stored_content.fill(cluster)
     wait_for(lambda: "nothing was changed" in cluster.tool("cluster", "upgrade", "--dry-run", check=False).stdout,
              "a trial run that succeeds")
-    wait_for_level(cluster, NEWEST - 1)
+    wait_for_level(cluster, level_before)
 
     roll(cluster, loads, before)
     stored_content.check(cluster)
@@ -276,7 +278,8 @@ def test_update_features_changes_all_or_nothing(make_cluster):
     assert json.loads(cluster.tool("cluster", "upgrade", "--output", "json").stdout) == {
         "feature": FEATURE, "from": 1, "to": NEWEST, "dry_run": False,
         "others": [{"feature": "group.version", "from": 0, "to": 1},
-                   {"feature": "transaction.version", "from": 0, "to": 2}]}
+                   {"feature": "transaction.version", "from": 0, "to": 2},
+                   {"feature": "share.version", "from": 0, "to": 2}]}
     assert client.ask("update_features", 0, feature_updates=[good])["results"] == [
         {"feature": FEATURE, "error_code": 0, "error_message": None}]
     wait_for_level(cluster.kill_and_restart(), NEWEST)
