@@ -18,6 +18,7 @@
 #include "broker/disk/alive_mark.h"
 #include "broker/disk/disk_probe.h"
 #include "broker/disk/disk_space.h"
+#include "broker/partition/appender.h"
 #include "broker/partition/partition_compaction.h"
 #include "broker/partition/partition_retention.h"
 #include "broker/partition/partition_scatter.h"
@@ -72,6 +73,7 @@ const struct shard_service *const shard_service_table[] = {
     &connection_service,
     &peer_link_service,
     &producer_id_service,
+    &appender_service,
     &assignor_service,
     &retention_service,
     &compaction_service,

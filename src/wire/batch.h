@@ -109,6 +109,15 @@ struct wire_record {
     struct wire_bytes encoded; /* the whole record, without its length field */
 };
 
+/* A header of a record.  A value of length -1 is null. */
+struct wire_header {
+    struct wire_bytes key;
+    struct wire_bytes value;
+};
+
+/* Takes the first header off a copy of a record's headers.  Returns false when none is left. */
+bool wire_header_take(struct wire_bytes *headers, struct wire_header *header);
+
 /* Limit for a record in compressed data.  A reader holds a whole record in memory, and a few
  * compressed bytes can claim gigabytes. */
 #define WIRE_RECORD_BYTES_MAX ((size_t)128 << 20)
@@ -170,6 +179,9 @@ struct wire_batch_writer {
 void wire_batch_writer_begin(struct wire_batch_writer *batch, int64_t timestamp_ms);
 void wire_batch_writer_add(struct wire_batch_writer *batch, const void *key, int32_t key_length,
                            const void *value, int32_t value_length);
+/* Adds a record with the key, the value and the headers of another, and further headers behind. */
+void wire_batch_writer_add_record(struct wire_batch_writer *batch, const struct wire_record *record,
+                                  const struct wire_header *added, int32_t added_count);
 struct buf *wire_batch_writer_finish(struct wire_batch_writer *batch);
 /* Drops the batch.  Replaces finish. */
 void wire_batch_writer_drop(struct wire_batch_writer *batch);

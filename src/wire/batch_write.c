@@ -14,8 +14,8 @@
 #define PLACE_LENGTH 8
 #define PLACE_LAST_OFFSET_DELTA 23
 #define PLACE_RECORD_COUNT 57
-/* Attributes, timestamp delta and header count of a record, one byte each. */
-#define RECORD_FIXED_BYTES 3
+/* Attributes and timestamp delta of a record, one byte each. */
+#define RECORD_FIXED_BYTES 2
 
 static size_t varint_bytes(int32_t value)
 {
@@ -49,26 +49,50 @@ void wire_batch_writer_begin(struct wire_batch_writer *batch, int64_t timestamp_
     ensure(wire_writer_length(writer) == WIRE_BATCH_HEAD_BYTES);
 }
 
-void wire_batch_writer_add(struct wire_batch_writer *batch, const void *key, int32_t key_length,
-                           const void *value, int32_t value_length)
+static size_t part_bytes(struct wire_bytes part)
 {
-    require(key_length >= -1 && value_length >= -1);
-    require(key_length <= INT32_MAX / 4 && value_length <= INT32_MAX / 4);
+    require(part.length >= -1 && part.length <= INT32_MAX / 4);
+    return varint_bytes(part.length) + (part.length > 0 ? (size_t)part.length : 0);
+}
+
+static void write_part(struct wire_writer *writer, struct wire_bytes part)
+{
+    wire_write_varint(writer, part.length);
+    wire_write_raw(writer, part.data, part.length > 0 ? (size_t)part.length : 0);
+}
+
+void wire_batch_writer_add_record(struct wire_batch_writer *batch, const struct wire_record *record,
+                                  const struct wire_header *added, int32_t added_count)
+{
     struct wire_writer *writer = &batch->writer;
     int32_t offset_delta = batch->record_count++;
-    size_t key_bytes = key_length > 0 ? (size_t)key_length : 0;
-    size_t value_bytes = value_length > 0 ? (size_t)value_length : 0;
-    size_t length = RECORD_FIXED_BYTES + varint_bytes(offset_delta) + varint_bytes(key_length) +
-                    key_bytes + varint_bytes(value_length) + value_bytes;
+    int32_t header_count = record->header_count + added_count;
+    size_t length = RECORD_FIXED_BYTES + varint_bytes(offset_delta) + part_bytes(record->key) +
+                    part_bytes(record->value) + varint_bytes(header_count) +
+                    (size_t)record->headers.length;
+    for (int32_t i = 0; i < added_count; i++) {
+        length += part_bytes(added[i].key) + part_bytes(added[i].value);
+    }
+    require(length <= INT32_MAX);
     wire_write_varint(writer, (int32_t)length);
     wire_write_int8(writer, 0);
     wire_write_varlong(writer, 0); /* the record has the batch's timestamp */
     wire_write_varint(writer, offset_delta);
-    wire_write_varint(writer, key_length);
-    wire_write_raw(writer, key, key_bytes);
-    wire_write_varint(writer, value_length);
-    wire_write_raw(writer, value, value_bytes);
-    wire_write_varint(writer, 0);
+    write_part(writer, record->key);
+    write_part(writer, record->value);
+    wire_write_varint(writer, header_count);
+    wire_write_raw(writer, record->headers.data, (size_t)record->headers.length);
+    for (int32_t i = 0; i < added_count; i++) {
+        write_part(writer, added[i].key);
+        write_part(writer, added[i].value);
+    }
+}
+
+void wire_batch_writer_add(struct wire_batch_writer *batch, const void *key, int32_t key_length,
+                           const void *value, int32_t value_length)
+{
+    const struct wire_record record = {.key = {key, key_length}, .value = {value, value_length}};
+    wire_batch_writer_add_record(batch, &record, NULL, 0);
 }
 
 struct buf *wire_batch_writer_finish(struct wire_batch_writer *batch)

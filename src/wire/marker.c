@@ -39,6 +39,11 @@ static void set_producer(struct buf *batch, uint8_t attributes, int64_t id, int1
     wire_batch_write_crc(batch->data, batch->length_bytes);
 }
 
+void wire_batch_set_producer(struct buf *batch, int64_t producer_id, int16_t producer_epoch)
+{
+    set_producer(batch, 0, producer_id, producer_epoch, 0);
+}
+
 void wire_batch_set_transactional(struct buf *batch, int64_t producer_id, int16_t producer_epoch)
 {
     set_producer(batch, ATTRIBUTE_TRANSACTIONAL, producer_id, producer_epoch, 0);

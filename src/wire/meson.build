@@ -11,6 +11,7 @@ wire_messages = [
   'alter_user_scram_credentials',
   'announce_leaders',
   'api_versions',
+  'append_batch',
   'await_metadata',
   'broker_config_changed',
   'broker_leaving',

@@ -35,6 +35,19 @@ static void read_headers(struct wire_record *record, struct wire_cursor *cursor)
     }
 }
 
+bool wire_header_take(struct wire_bytes *headers, struct wire_header *header)
+{
+    if (headers->length <= 0) {
+        return false;
+    }
+    struct wire_cursor cursor;
+    wire_cursor_init(&cursor, headers->data, (size_t)headers->length, NULL);
+    header->key = read_part(&cursor, false);
+    header->value = read_part(&cursor, true);
+    *headers = (struct wire_bytes){cursor.position, (int32_t)wire_remaining(&cursor)};
+    return cursor.error == NULL;
+}
+
 bool wire_record_read(struct wire_record *record, const struct wire_batch *batch,
                       struct wire_cursor *cursor)
 {

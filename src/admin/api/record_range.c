@@ -61,22 +61,15 @@ static json_t *format_bytes(struct wire_bytes bytes, size_t *room, struct record
     return binary;
 }
 
-static struct wire_bytes read_header_part(struct wire_cursor *cursor)
-{
-    int32_t length = wire_read_varint(cursor);
-    const uint8_t *data = length > 0 ? wire_read_raw(cursor, (size_t)length) : NULL;
-    return (struct wire_bytes){data, cursor->error == NULL ? length : -1};
-}
-
 static json_t *format_headers(const struct wire_record *record, struct record_budget *budget)
 {
     json_t *headers = json_array();
     size_t room = budget->shown_bytes;
-    struct wire_cursor cursor;
-    wire_cursor_init(&cursor, record->headers.data, (size_t)record->headers.length, NULL);
-    for (int32_t i = 0; i < record->header_count && i < HEADERS_MAX; i++) {
-        json_t *key = format_bytes(read_header_part(&cursor), &room, budget);
-        json_t *value = format_bytes(read_header_part(&cursor), &room, budget);
+    struct wire_bytes rest = record->headers;
+    struct wire_header header;
+    for (int32_t i = 0; i < HEADERS_MAX && wire_header_take(&rest, &header); i++) {
+        json_t *key = format_bytes(header.key, &room, budget);
+        json_t *value = format_bytes(header.value, &room, budget);
         json_array_append_new(headers, json_pack("{so so}", "key", key, "value", value));
         budget->kept_bytes -= OBJECT_BYTES;
     }

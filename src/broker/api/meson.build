@@ -16,6 +16,7 @@ broker_sources += files(
   'api_alter_replica_log_dirs.c',
   'api_announce_leaders.c',
   'api_api_versions.c',
+  'api_append_batch.c',
   'api_await_metadata.c',
   'api_client_quotas.c',
   'api_complete_reassignment.c',

@@ -124,8 +124,8 @@ static void marker_responded(struct leader_call *call, enum wire_error error)
 void txn_markers_write(struct txn_markers *markers, struct wire_string id, const txn_state *state,
                        int32_t coordinator_epoch)
 {
-    static const struct leader_call_type type = {route_to_partition, write_marker,
-                                                 marker_responded};
+    static const struct leader_call_type type = {
+        .route = route_to_partition, .write = write_marker, .responded = marker_responded};
     size_t count = 0;
     for (int32_t i = 0; i < state->transaction_partitions_count; i++) {
         count += (size_t)state->transaction_partitions[i].partition_ids_count;

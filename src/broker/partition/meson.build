@@ -1,5 +1,6 @@
 # Partitions on their Raft groups.
 broker_sources += files(
+  'appender.c',
   'hosted_table.c',
   'partition.c',
   'partition_append.c',
@@ -15,6 +16,7 @@ broker_sources += files(
   'partition_spec.c',
   'partition_transactions.c',
   'read_replica.c',
+  'record_read.c',
   'replica_error.c',
   'tombstone_floor.c',
   'tombstone_rounds.c',

@@ -171,11 +171,12 @@ static enum wire_error check(const struct partition *partition, struct produce_i
         *message = "The leader's disk is nearly full.";
         return WIRE_ERROR_KAFKA_STORAGE_ERROR;
     }
-    if (item->batch.total_bytes > rules->message_bytes_max) {
+    bool is_admitted = request_of(item)->is_admitted;
+    if (!is_admitted && item->batch.total_bytes > rules->message_bytes_max) {
         *message = "The batch is larger than max.message.bytes of the topic.";
         return WIRE_ERROR_MESSAGE_TOO_LARGE;
     }
-    if (!rules->log_append_time &&
+    if (!is_admitted && !rules->log_append_time &&
         !timestamps_are_in_bounds(rules, &item->batch, io_wall_ms(partition->shard->loop))) {
         *message = "A timestamp is outside what message.timestamp.before.max.ms and "
                    "message.timestamp.after.max.ms allow.";

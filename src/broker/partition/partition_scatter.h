@@ -57,6 +57,7 @@ struct produce_scatter {
     struct buf *frame;
     struct wire_string transactional_id;
     bool adds_partitions; /* the client speaks transactions v2 */
+    bool is_admitted;     /* see struct append */
     int16_t acks;         /* -1, 0, 1 */
 };
 

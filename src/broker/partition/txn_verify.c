@@ -87,8 +87,9 @@ static void verification_responded(struct leader_call *call, enum wire_error err
 
 void txn_verify_start(struct broker_shard *shard, struct txn_verify *verify)
 {
-    static const struct leader_call_type type = {route_to_coordinator, write_verification,
-                                                 verification_responded};
+    static const struct leader_call_type type = {.route = route_to_coordinator,
+                                                 .write = write_verification,
+                                                 .responded = verification_responded};
     require(verify->raft_group_id != 0 && verify->topic.length > 0);
     struct wire_string id = verify->transactional_id;
     if (id.length <= 0 || id.length > INT16_MAX) {

@@ -72,9 +72,15 @@ static void send_outbox(struct broker_shard *shard, struct outbox *outbox)
             struct leader_call *call =
                 container_of(list_take_first(&outbox->calls), struct leader_call, node);
             call->attempts++;
-            batch.calls[batch.call_count++] = call;
+            if (call->type->send != NULL) {
+                call->type->send(call, outbox->broker_id);
+            } else {
+                batch.calls[batch.call_count++] = call;
+            }
         }
-        shard->hooks->send_leader_calls(shard, &batch);
+        if (batch.call_count + batch.response_count > 0) {
+            shard->hooks->send_leader_calls(shard, &batch);
+        }
     }
     outbox->response_count = 0;
 }

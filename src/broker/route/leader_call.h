@@ -29,6 +29,8 @@ struct leader_call_type {
     void (*write)(const struct leader_call *call, void *message);
     /* Takes the response to any of the attempts, and may end the call. */
     void (*responded)(struct leader_call *call, enum wire_error error);
+    /* Replaces write for a large call, and sends it as a message of its own.  May be NULL. */
+    void (*send)(const struct leader_call *call, uint32_t broker_id);
 };
 
 /* Embedded in its owner. */

@@ -340,7 +340,15 @@ void scatter_send_item(struct scatter_part *part, struct broker_shard *origin,
                        shard_call_function returned)
 {
     require(type->part_bytes == 0);
-    *part = (struct scatter_part){.type = type, .first = item};
+    scatter_send_item_of(NULL, part, origin, type, item, returned);
+}
+
+void scatter_send_item_of(struct scatter *scatter, struct scatter_part *part,
+                          struct broker_shard *origin, const struct scatter_type *type,
+                          struct scatter_item *item, shard_call_function returned)
+{
+    require(scatter == NULL || type->stop_part == NULL);
+    *part = (struct scatter_part){.scatter = scatter, .type = type, .first = item};
     item->part = part;
     item->next = NULL;
     item->is_done = false;

@@ -124,6 +124,11 @@ struct scatter_part *scatter_part_at(const struct scatter *scatter, uint32_t pos
 void scatter_send_item(struct scatter_part *part, struct broker_shard *origin,
                        const struct scatter_type *type, struct scatter_item *item,
                        shard_call_function returned);
+/* Does the same for a type that reads its scatter.  The caller zeroes the scatter but for the
+ * deadline, and the struct that begins with the part. */
+void scatter_send_item_of(struct scatter *scatter, struct scatter_part *part,
+                          struct broker_shard *origin, const struct scatter_type *type,
+                          struct scatter_item *item, shard_call_function returned);
 
 /* The performing shard must not touch an item that is done, nor a part that is done.  While a
  * function of the type runs, the part stays. */

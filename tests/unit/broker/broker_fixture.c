@@ -3,6 +3,7 @@
  * broker_fixture.c -- see broker_fixture.h.
  */
 #include "broker_fixture.h"
+#include "broker/api/producer_ids.h"
 #include "broker/coordinator/coordinator.h"
 #include "broker/coordinator/txn_message.h"
 #include "broker/state/broker_hooks.h"
@@ -54,7 +55,8 @@ void fixture_open(struct fixture *fixture)
     fixture->shards = shards_new(1, 1);
 
     struct broker_shard *shard = &fixture->shard;
-    static const struct broker_hooks hooks = {.new_hosted_table = coordinator_new,
+    static const struct broker_hooks hooks = {.take_producer_id = producer_ids_take,
+                                              .new_hosted_table = coordinator_new,
                                               .send_leader_calls = txn_message_send};
     shard->hooks = &hooks;
     shard->config = &fixture->config;

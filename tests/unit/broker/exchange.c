@@ -9,6 +9,7 @@
 #include "broker/api/producer_ids.h"
 #include "broker/api/request_table.h"
 #include "broker/connection/client.h"
+#include "broker/partition/appender.h"
 #include "broker/partition/partition_compaction.h"
 #include "broker/partition/partition_retention.h"
 #include "broker/partition/partition_scatter.h"
@@ -36,13 +37,9 @@ void shard_turn(struct broker_shard *shard)
 
 void shard_start_partition_services(struct broker_shard *shard)
 {
-    static const struct shard_service *const services[] = {&leader_call_service,
-                                                           &fetch_service,
-                                                           &delayed_operation_service,
-                                                           &producer_id_service,
-                                                           &retention_service,
-                                                           &compaction_service,
-                                                           NULL};
+    static const struct shard_service *const services[] = {
+        &leader_call_service, &appender_service,  &fetch_service,      &delayed_operation_service,
+        &producer_id_service, &retention_service, &compaction_service, NULL};
     age_clock_begin(&shard->age_clock, io_wall_ms(shard->loop), io_now_ns(shard->loop),
                     AGE_CLOCK_NOTHING_KNOWN);
     shard_services_make(shard, services);

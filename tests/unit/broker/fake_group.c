@@ -527,6 +527,24 @@ int log_fetch(struct log *log, uint64_t offset, uint64_t limit_offset, uint64_t 
     return 0;
 }
 
+void log_read(struct log *log, struct log_read *read)
+{
+    struct log_entry entries[FAKE_BATCHES_MAX];
+    size_t count = 0;
+    uint64_t bytes = 0;
+    for (uint32_t i = 0; i < log->count && (count == 0 || bytes < read->bytes_max); i++) {
+        const struct fake_batch *batch = &log->batches[i];
+        if (batch->last_offset >= read->after_index && batch->last_offset < read->last_index) {
+            entries[count++] = (struct log_entry){
+                .kind = LOG_ENTRY_BATCH,
+                .payload = {batch->buf, batch->head.data, batch->head.total_bytes}};
+            bytes += batch->head.total_bytes;
+        }
+    }
+    read->log = log;
+    read->done(read, 0, entries, count);
+}
+
 /* Compaction does nothing here. */
 int log_fetch_records(struct log *log, uint64_t offset, uint64_t limit_offset, uint64_t bytes_max,
                       struct log_fetched *fetched, struct log_wait *wait)
