@@ -40,8 +40,9 @@ def test_clients_are_sent_to_the_next_coordinator(cluster):
         with Client(old.kafka_port):  # fails if the broker refuses connections, which clients take for a crash
             pass
         errors.add(member.ask("heartbeat", 4, group_id="g", generation_id=1, member_id="m")["error_code"])
-    errors.add(member.ask("heartbeat", 4, group_id="g", generation_id=1, member_id="m")["error_code"])
-    assert NOT_COORDINATOR in errors
+    while NOT_COORDINATOR not in errors:  # the other brokers can hear of the next coordinator before the old one does
+        assert time.monotonic() < deadline
+        errors.add(member.ask("heartbeat", 4, group_id="g", generation_id=1, member_id="m")["error_code"])
     assert old.stop() == 0
 
 
