@@ -20,6 +20,8 @@
  *   is_lost              a campaign ends when too few voters are left; a lost leader counts as one
  *                        that refused
  *   may_still_win        late votes of the current term still count
+ *   raft_slow_save_ticks on a slow disk a candidate repeats its vote requests, and a new leader
+ *                        waits longer for its majority
  *
  * A learner never campaigns but answers a candidate.  Only a candidate whose log makes that learner
  * a voter asks it, and the group may need its vote to go on.  For the same reason a voter campaigns
@@ -113,6 +115,14 @@ static void forget_election(struct raft *raft)
     raft->pre_votes_reserved_until_ticks = 0;
     raft->may_still_win = false;
     raft->save_ticks = 0;
+}
+
+uint64_t raft_slow_save_ticks(const struct raft *raft)
+{
+    uint64_t election_ticks = raft->options.election_ticks;
+    return raft->save_ticks < election_ticks
+               ? 0
+               : raft_min(raft->save_ticks, SAVE_WAIT_ELECTIONS_MAX * election_ticks);
 }
 
 /* Draws the time that a candidate gets to win, in ticks.  Slow saves make it longer until a leader
@@ -249,7 +259,9 @@ static void win(struct raft *raft)
     set_role(raft, RAFT_LEADER);
     raft->leader = raft->options.node_id;
     raft_lead(raft); /* needs lost_leader */
+    uint32_t save_ticks = (uint32_t)raft_slow_save_ticks(raft);
     forget_election(raft);
+    raft->save_ticks = save_ticks; /* until the first commit (tick.c) */
 }
 
 static void run_for_term(struct raft *raft)
@@ -350,6 +362,9 @@ void raft_campaign(struct raft *raft, bool forced)
         run_for_term(raft);
         return;
     }
+    if (raft->may_still_win && raft_slow_save_ticks(raft) > 0 && raft_hard_state_is_saved(raft)) {
+        raft_push_vote_requests(raft); /* one may have been lost; a new term costs two more saves */
+    }
     set_role(raft, RAFT_PRE_CANDIDATE);
     raft->leader = 0;
     raft->is_vote_request_due = false;
@@ -383,7 +398,7 @@ void raft_vote_saved(struct raft *raft)
 
 void raft_push_vote_requests(struct raft *raft)
 {
-    require(raft->role == RAFT_CANDIDATE);
+    require(raft->may_still_win);
     ensure(raft_hard_state_is_saved(raft));
     ensure(raft->vote == raft->options.node_id);
     const struct raft_membership *electorate = raft_electorate(raft);

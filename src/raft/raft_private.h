@@ -152,7 +152,7 @@ struct raft {
     bool is_log_changed;          /* since the last raft_collect() */
     uint64_t hard_state_write_id; /* the write that carries the current term and vote */
     uint32_t hard_state_ticks;    /* when that write left, lower 32 bits */
-    uint32_t save_ticks;          /* duration of that write; 0: reset, as a leader was heard */
+    uint32_t save_ticks;          /* duration of that write; 0: reset by a working leader */
 
     /* Role and elections (election.c). */
     uint8_t role;            /* enum raft_role */
@@ -294,6 +294,8 @@ bool raft_is_electable(const struct raft *raft);
 bool raft_can_campaign(const struct raft *raft);
 bool raft_leader_is_alive(const struct raft *raft);
 void raft_draw_deadline(struct raft *raft);
+/* Returns how long saving the last vote took, up to a limit; 0: less than an election timeout. */
+uint64_t raft_slow_save_ticks(const struct raft *raft);
 /* Delays this node's next campaign, so that another candidate has time to win. */
 void raft_defer_campaign(struct raft *raft);
 void raft_become_follower(struct raft *raft, uint64_t term, uint32_t leader);
@@ -325,7 +327,8 @@ void raft_lead(struct raft *raft);
 void raft_stop_leading(struct raft *raft);
 /* Starts a round of heartbeats. */
 void raft_heartbeat(struct raft *raft);
-bool raft_quorum_is_active(const struct raft *raft);
+/* Returns true when a majority has answered within silence_ticks. */
+bool raft_quorum_is_active(const struct raft *raft, uint64_t silence_ticks);
 void raft_advance_commit(struct raft *raft);
 void raft_set_commit(struct raft *raft, uint64_t commit_index);
 void raft_receive_append_reply(struct raft *raft, const struct raft_message *message);

@@ -172,11 +172,11 @@ void raft_advance_commit(struct raft *raft)
     raft_step_down_if_removed(raft);
 }
 
-bool raft_quorum_is_active(const struct raft *raft)
+bool raft_quorum_is_active(const struct raft *raft, uint64_t silence_ticks)
 {
     require(raft->role == RAFT_LEADER);
     uint64_t contact_ticks = raft_quorum_value(raft, raft->now_ticks, contact_of);
-    return raft->now_ticks < contact_ticks + raft->options.election_ticks;
+    return raft->now_ticks < contact_ticks + silence_ticks;
 }
 
 /* ---- Heartbeats ---- */

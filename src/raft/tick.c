@@ -38,7 +38,11 @@ static void tick_leader(struct raft *raft)
     if (raft->now_ticks < raft->heartbeat_due_ticks) {
         return;
     }
-    if (!raft_quorum_is_active(raft)) {
+    /* A new leader on a slow disk waits longer: the next election would take three saves. */
+    if (raft->save_ticks != 0 && raft_is_ready_leader(raft)) {
+        raft->save_ticks = 0;
+    }
+    if (!raft_quorum_is_active(raft, raft->options.election_ticks + raft_slow_save_ticks(raft))) {
         raft_become_follower(raft, raft->term, 0);
         return;
     }

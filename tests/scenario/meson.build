@@ -54,6 +54,8 @@ foreach name : [
   'paper-conflicting-logs-repaired',
   'paper-log-replication',
   'paper-vote-only-up-to-date',
+  'slow-candidate-repeats-its-vote-requests',
+  'slow-leader-outlasts-a-stall',
   'slow-save-delays-one-election-only',
   'prevote-and-stickiness-elect',
   'prevote-no-disruption',
