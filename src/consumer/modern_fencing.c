@@ -46,8 +46,12 @@ enum wire_error modern_commit_check(const struct modern_group *modern,
         !commit->knows_missing_groups) {
         return WIRE_ERROR_UNSUPPORTED_VERSION;
     }
-    bool is_good = commit->generation == member->epoch ||
-                   (commit->generation < member->epoch && has_owned_since(modern, member, commit));
+    /* A member keeps its epoch from one revocation to the next, so until it reaches the target its
+     * epoch does not show what it has given up.  A transaction must not count records twice. */
+    bool is_epoch_enough = commit->generation == member->epoch &&
+                           (!commit->is_transactional || member->epoch == modern->target_epoch);
+    bool is_good = is_epoch_enough ||
+                   (commit->generation <= member->epoch && has_owned_since(modern, member, commit));
     return is_good ? WIRE_ERROR_NONE : wrong_epoch(member);
 }
 

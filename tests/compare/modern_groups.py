@@ -158,6 +158,21 @@ def modern_members_commit(side: Side) -> None:
         group.ask("deleted", "DELETE_GROUPS", 3, groupsNames=[group.name])
 
 
+@case
+def modern_member_commits_between_two_revocations(side: Side) -> None:
+    group = Group(side, "modern-revoked-twice")
+    anna, bert, carl, dora = (Member(group, name) for name in ("anna", "bert", "carl", "dora"))
+    for step in (anna.join, bert.join, anna.beat, carl.join, dora.join, anna.acknowledge):
+        step()
+    producer = transactions.Producer(side, group.name, group.name, 2)
+    producer.init()
+    side.note("commit for partitions given up", producer.ask(
+        "TXN_OFFSET_COMMIT", 5, to=group.to, **producer.identity, groupId=group.name, memberId="anna",
+        generationIdOrMemberEpoch=anna.epoch,
+        topics=[{"name": group.name, "partitions": [{"partitionIndex": index} for index in range(4)]}]))
+    producer.abort()
+
+
 class ClassicMember:
     """An eager static consumer that takes all partitions when it leads."""
 

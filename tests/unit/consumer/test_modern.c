@@ -336,6 +336,30 @@ static void an_old_epoch_commits_only_for_partitions_owned_since(void **state)
     assert_int_equal(commit(anna, 5, moved), WIRE_ERROR_STALE_MEMBER_EPOCH);
 }
 
+static void a_transaction_commits_nothing_that_its_member_gave_up_in_the_same_epoch(void **state)
+{
+    struct stage *stage = *state;
+    struct actor *anna = join(stage, 0, NULL);
+    struct actor *bert = join(stage, 1, NULL);
+    assert_int_equal(actor_ask(anna), WIRE_ERROR_NONE);
+    actor_revoke(anna);
+    uint64_t given_up = ALL & ~anna->owned;
+    (void)join(stage, 2, NULL);
+    (void)join(stage, 3, NULL);
+    assert_int_equal(actor_ask(anna), WIRE_ERROR_NONE); /* the second revocation begins */
+    assert_int_equal(actor_ask(bert), WIRE_ERROR_NONE);
+    assert_int_equal(anna->epoch, 2);
+    assert_int_not_equal(bert->owned & given_up, 0);
+
+    struct consumer_commit request = {
+        .member_id = wire_string_from(anna->id), .generation = 2, .is_transactional = true};
+    for (int32_t partition = 0; partition < 4; partition++) {
+        assert_int_equal(stage_commit(stage, request, partition) == WIRE_ERROR_NONE,
+                         (anna->owned >> partition) & 1);
+    }
+    assert_int_equal(commit(anna, 2, given_up), WIRE_ERROR_NONE); /* as in Kafka */
+}
+
 static void commits_and_fetches_check_their_sender(void **state)
 {
     struct stage *stage = *state;
@@ -599,6 +623,7 @@ int main(void)
         stage_test(a_pattern_follows_topics_and_rights),
         stage_test(partitions_follow_the_racks_of_replicas_and_members),
         stage_test(an_old_epoch_commits_only_for_partitions_owned_since),
+        stage_test(a_transaction_commits_nothing_that_its_member_gave_up_in_the_same_epoch),
         stage_test(commits_and_fetches_check_their_sender),
         stage_test(retention_begins_when_the_last_member_leaves),
         stage_test(only_unused_groups_and_offsets_can_be_deleted),
