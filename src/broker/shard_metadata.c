@@ -101,8 +101,7 @@ static void leave(struct broker_shard *state)
 {
     if (broker_shard_id(state) == 0 && state->metadata_is_loaded) {
         trace_info("This broker has left the cluster and ends; you may delete its data directory");
-        registration_service.stop(
-            state); /* otherwise the broker would register again before it ends */
+        registration_service.stop(state); /* or the broker would register again before it ends */
         broker_request_stop(state->broker);
     }
 }

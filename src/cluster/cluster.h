@@ -165,8 +165,8 @@ struct cluster_change {
                                         * it was; borrowed until the next apply */
     uint32_t first_new_partition;      /* PARTITIONS_ADDED; 0 of a topic just created */
     uint32_t partition;                /* REASSIGNMENT */
-    int64_t
-        producer_id_first; /* PRODUCER_IDS: the block [first, first + count) is the proposer's */
+    /* PRODUCER_IDS: the block [first, first + count) is the proposer's. */
+    int64_t producer_id_first;
     int32_t producer_id_count;
 };
 

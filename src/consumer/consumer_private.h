@@ -117,14 +117,14 @@ struct consumer_group {
     struct list pending_offsets;     /* of open transactions, in log order (pending.h) */
     struct map pending_partitions;   /* key bytes -> struct pending_partition */
     struct list offsets_writes;      /* of consumer_offsets_write.node: commits and deletions */
-    bool
-        is_remembered; /* a client deleted its last offsets; the group stays until the next sweep */
+    /* A client deleted its last offsets; the group stays until the next sweep. */
+    bool is_remembered;
 
     /* Live. */
     struct modern_group *modern; /* NULL: the group is classic */
     struct modern_journal journal;
-    struct consumer_text
-        sent_value; /* the newest metadata value given to the log; null: it is kept */
+    /* The newest metadata value given to the log; null: it is kept. */
+    struct consumer_text sent_value;
     enum consumer_group_state state;
     int32_t generation;
     struct consumer_text protocol_type;

@@ -124,8 +124,8 @@ struct modern_heartbeat {
     int32_t response_epoch;
     int32_t interval_ms;
     struct modern_assignment assignment; /* null: not changed */
-    uint64_t
-        match_version; /* the table's: metadata version at the first match_topics; begins as 0 */
+    /* The table's: metadata version at the first match_topics; begins as 0. */
+    uint64_t match_version;
 };
 void modern_heartbeat(struct consumer_table *table, struct modern_heartbeat *heartbeat);
 

@@ -171,8 +171,8 @@ size_t io_stream_queued_bytes(const struct io_stream *stream);
 /* The progress of sending, in bytes since the connection was made. */
 struct io_stream_way {
     uint64_t arrived; /* confirmed by the peer's kernel, whether or not its process has read them */
-    uint64_t
-        end; /* the value of arrived when everything queued now has arrived; TLS adds a little */
+    /* The value of arrived when everything queued now has arrived; TLS adds a little. */
+    uint64_t end;
 };
 
 /* Asks the kernel, so do not call this for every message.  All 0 where the kernel does not know. */

@@ -73,9 +73,9 @@ struct log_wal {
     uint32_t file_bytes[2];  /* from the position of the generation on */
     uint32_t file_bytes_max; /* size up to which a file may grow */
 
-    uint64_t
-        first_generation; /* oldest live generation.  Invariant: generation or generation - 1 */
-    uint64_t generation;  /* the generation that takes new records */
+    /* Oldest live generation.  Invariant: generation or generation - 1. */
+    uint64_t first_generation;
+    uint64_t generation; /* the generation that takes new records */
     uint32_t generation_bytes;
     uint8_t generation_chance; /* drawn for each generation */
     uint32_t previous_generation_bytes;

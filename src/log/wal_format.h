@@ -52,9 +52,9 @@
 struct wal_state {
     uint32_t version;
     uint64_t salt;
-    uint64_t
-        first_generation; /* this generation and the next one are live; 0: the stream is closed */
-    uint32_t slot;        /* when read: the slot that held the state, 0 or 1 */
+    /* This generation and the next one are live; 0: the stream is closed. */
+    uint64_t first_generation;
+    uint32_t slot; /* when read: the slot that held the state, 0 or 1 */
 };
 
 struct wal_note {

@@ -15,8 +15,8 @@ struct http_clients {
     const struct broker_config *config;
     pthread_mutex_t mutex; /* of the list and its members */
     struct list list;
-    struct admission
-        rates; /* apart from Kafka clients', so that their flood leaves this port open */
+    /* Apart from Kafka clients', so that their flood leaves this port open. */
+    struct admission rates;
     uint64_t closed_until_ns;
 };
 

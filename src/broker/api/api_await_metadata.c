@@ -18,7 +18,7 @@ void api_await_metadata(struct request *request, struct await_metadata_request *
     }
     metadata_waits_take(request->shard->metadata_waits,
                         &(struct metadata_wait_message){.from = request->peer_broker_id,
-                                                        .wait_id = body->ask,
+                                                        .wait_id = body->wait_id,
                                                         .index = (uint64_t)body->index,
                                                         .is_applied = body->is_applied});
     request_end(request);

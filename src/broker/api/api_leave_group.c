@@ -8,9 +8,8 @@
 #include "broker/api/group_request.h"
 #include "wire/leave_group.h"
 
-#define MEMBERS_MIN_VERSION                                                                        \
-    3 /* before it, the error of the request is that of its single member                          \
-       */
+/* Before this version the error of the request is that of its single member. */
+#define MEMBERS_MIN_VERSION 3
 
 struct leave_work {
     struct coordinator_call call; /* first */

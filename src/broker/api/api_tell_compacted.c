@@ -12,11 +12,11 @@
 static bool is_sound(const struct tell_compacted_request *body)
 {
     bool is_sound = body->round > 0;
-    for (int32_t i = 0; i < body->asks_count; i++) {
-        is_sound = is_sound && body->asks[i].raft_group_id > 0 && body->asks[i].floor >= 0;
+    for (int32_t i = 0; i < body->queries_count; i++) {
+        is_sound = is_sound && body->queries[i].raft_group_id > 0 && body->queries[i].floor >= 0;
     }
-    for (int32_t i = 0; i < body->answers_count; i++) {
-        const struct tell_compacted_request_answer *copy = &body->answers[i];
+    for (int32_t i = 0; i < body->replies_count; i++) {
+        const struct tell_compacted_request_reply *copy = &body->replies[i];
         is_sound = is_sound && copy->raft_group_id > 0 && copy->term >= 0 && copy->copy_id > 0 &&
                    copy->offset >= 0;
     }

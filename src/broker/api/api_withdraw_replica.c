@@ -21,7 +21,7 @@ void api_withdraw_replica(struct request *request, struct withdraw_replica_reque
     if (body->raft_group_id == CLUSTER_CONTROLLER_GROUP_ID ||
         body->raft_group_id >= CLUSTER_FIRST_PARTITION_GROUP_ID) {
         const struct repair_message repair = {.raft_group_id = (uint64_t)body->raft_group_id,
-                                              .number = body->ask,
+                                              .number = body->number,
                                               .from = request->peer_broker_id,
                                               .is_out = body->is_out};
         shard_notify(request->shard, shard_of_raft_group(request->shard, repair.raft_group_id),

@@ -52,7 +52,7 @@ static bool send(struct broker_shard *shard, uint32_t to, int64_t wait_id, uint6
 {
     struct await_metadata_request request;
     await_metadata_request_init(&request);
-    request.ask = wait_id;
+    request.wait_id = wait_id;
     request.index = (int64_t)index;
     request.is_applied = is_applied;
     return peer_link_notify(shard->links, to, AWAIT_METADATA_TYPE, await_metadata_request_encode,

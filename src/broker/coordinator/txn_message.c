@@ -135,8 +135,8 @@ static uint32_t serve_own_part(struct broker_shard *shard, uint32_t from_broker_
     uint32_t here = broker_shard_id(shard);
     uint32_t count = shard_count(shard->shard);
     uint32_t concerned = 0;
-    for (int32_t i = 0; i < message->answers_count; i++) {
-        const struct tell_transactions_request_answer *response = &message->answers[i];
+    for (int32_t i = 0; i < message->replies_count; i++) {
+        const struct tell_transactions_request_reply *response = &message->replies[i];
         uint32_t to = leader_call_shard_id(response->call_id);
         concerned |= 1u << to;
         if (to == here) {
@@ -195,11 +195,11 @@ void txn_message_send(struct broker_shard *shard, const struct leader_call_batch
 {
     struct tell_transactions_request_verification verifications[LEADER_CALL_BATCH_MAX];
     struct tell_transactions_request_marker markers[LEADER_CALL_BATCH_MAX];
-    struct tell_transactions_request_answer responses[LEADER_CALL_BATCH_MAX];
+    struct tell_transactions_request_reply responses[LEADER_CALL_BATCH_MAX];
     struct tell_transactions_request message = {
-        .verifications = verifications, .markers = markers, .answers = responses};
+        .verifications = verifications, .markers = markers, .replies = responses};
     for (uint32_t i = 0; i < batch->response_count; i++) {
-        responses[message.answers_count++] = (struct tell_transactions_request_answer){
+        responses[message.replies_count++] = (struct tell_transactions_request_reply){
             batch->responses[i].call_id, (int16_t)batch->responses[i].error};
     }
     for (uint32_t i = 0; i < batch->call_count; i++) {

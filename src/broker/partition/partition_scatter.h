@@ -134,8 +134,8 @@ extern const struct shard_service fetch_service;
 
 struct offset_item {
     struct scatter_item head; /* first */
-    struct list_node
-        node; /* in the partition's list while its leader takes over, or in the part's searches */
+    /* In the partition's list while its leader takes over, or in the part's searches. */
+    struct list_node node;
     int64_t timestamp_ms; /* a timestamp, or one of the above */
     bool is_read_committed;
     int32_t current_leader_epoch;

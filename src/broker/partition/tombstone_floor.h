@@ -63,8 +63,8 @@ struct tombstone_proof {
     struct tombstone_holders holders;
     uint64_t number; /* number of the current round; 0: none */
     bool has_earlier;
-    struct tombstone_round
-        earlier; /* a round that all holders had answered when the current one began */
+    /* A round that all holders had answered when the current one began. */
+    struct tombstone_round earlier;
     struct tombstone_round latest; /* the current round */
 };
 

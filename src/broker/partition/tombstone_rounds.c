@@ -25,10 +25,10 @@
 #define ROUND_MS_MIN 1000u
 #define GROUPS_AT_ONCE_MAX 4096 /* of one message */
 
-/* An ask on its way to a broker. */
+/* A query on its way to a broker. */
 struct addressed_query {
     uint32_t to;
-    struct tell_compacted_request_ask query;
+    struct tell_compacted_request_query query;
 };
 
 struct tombstone_rounds {
@@ -164,17 +164,17 @@ static void send_queries(struct tombstone_rounds *rounds, uint64_t number)
     struct tell_compacted_request message;
     tell_compacted_request_init(&message);
     message.round = (int64_t)number;
-    message.asks = memory_allocate(GROUPS_AT_ONCE_MAX * sizeof message.asks[0]);
+    message.queries = memory_allocate(GROUPS_AT_ONCE_MAX * sizeof message.queries[0]);
     qsort(rounds->queries, rounds->count, sizeof rounds->queries[0], compare_addressees);
     for (uint32_t i = 0; i < rounds->count; i++) {
-        message.asks[message.asks_count++] = rounds->queries[i].query;
+        message.queries[message.queries_count++] = rounds->queries[i].query;
         bool is_last = i + 1 == rounds->count || rounds->queries[i + 1].to != rounds->queries[i].to;
-        if (is_last || message.asks_count == GROUPS_AT_ONCE_MAX) {
+        if (is_last || message.queries_count == GROUPS_AT_ONCE_MAX) {
             send(rounds->shard, rounds->queries[i].to, &message);
-            message.asks_count = 0;
+            message.queries_count = 0;
         }
     }
-    memory_free(message.asks);
+    memory_free(message.queries);
     rounds->count = 0;
 }
 
@@ -220,9 +220,9 @@ static void respond_to_queries(struct broker_shard *shard, uint32_t from,
     struct tell_compacted_request message;
     tell_compacted_request_init(&message);
     message.round = body->round;
-    message.answers = memory_allocate((size_t)body->asks_count * sizeof message.answers[0]);
-    for (int32_t i = 0; i < body->asks_count; i++) {
-        const struct tell_compacted_request_ask *query = &body->asks[i];
+    message.replies = memory_allocate((size_t)body->queries_count * sizeof message.replies[0]);
+    for (int32_t i = 0; i < body->queries_count; i++) {
+        const struct tell_compacted_request_query *query = &body->queries[i];
         struct partition *partition = partition_find(shard, (uint64_t)query->raft_group_id);
         struct tombstone_copy copy;
         if (partition == NULL) {
@@ -230,7 +230,7 @@ static void respond_to_queries(struct broker_shard *shard, uint32_t from,
         }
         take_floor(partition, (uint64_t)query->floor);
         if (copy_of(partition, &copy)) {
-            message.answers[message.answers_count++] = (struct tell_compacted_request_answer){
+            message.replies[message.replies_count++] = (struct tell_compacted_request_reply){
                 .raft_group_id = query->raft_group_id,
                 .term = (int64_t)copy.term,
                 .assignment_version = copy.assignment_version,
@@ -239,17 +239,17 @@ static void respond_to_queries(struct broker_shard *shard, uint32_t from,
             };
         }
     }
-    if (message.answers_count > 0) {
+    if (message.replies_count > 0) {
         send(shard, from, &message);
     }
-    memory_free(message.answers);
+    memory_free(message.replies);
 }
 
 static void take_copies(struct broker_shard *shard, uint32_t from,
                         const struct tell_compacted_request *body)
 {
-    for (int32_t i = 0; i < body->answers_count; i++) {
-        const struct tell_compacted_request_answer *received = &body->answers[i];
+    for (int32_t i = 0; i < body->replies_count; i++) {
+        const struct tell_compacted_request_reply *received = &body->replies[i];
         struct partition *partition = partition_find(shard, (uint64_t)received->raft_group_id);
         if (partition == NULL || partition->tombstone_proof == NULL) {
             continue; /* this broker no longer leads */
@@ -268,12 +268,12 @@ static void take_copies(struct broker_shard *shard, uint32_t from,
 static void take_part(struct broker_shard *shard, const void *data)
 {
     const struct received_part *part = data;
-    if (part->body.asks_count > 0) {
+    if (part->body.queries_count > 0) {
         respond_to_queries(shard, part->from, &part->body);
     }
     take_copies(shard, part->from, &part->body);
-    memory_free(part->body.asks);
-    memory_free(part->body.answers);
+    memory_free(part->body.queries);
+    memory_free(part->body.replies);
 }
 
 /* Returns the part of the message about the Raft groups of one shard.  The caller frees its arrays.
@@ -283,17 +283,17 @@ static struct tell_compacted_request part_for(const struct broker_shard *shard, 
 {
     struct tell_compacted_request part = {
         .round = body->round,
-        .asks = memory_allocate((size_t)body->asks_count * sizeof part.asks[0]),
-        .answers = memory_allocate((size_t)body->answers_count * sizeof part.answers[0]),
+        .queries = memory_allocate((size_t)body->queries_count * sizeof part.queries[0]),
+        .replies = memory_allocate((size_t)body->replies_count * sizeof part.replies[0]),
     };
-    for (int32_t i = 0; i < body->asks_count; i++) {
-        if (shard_of_raft_group(shard, (uint64_t)body->asks[i].raft_group_id) == to) {
-            part.asks[part.asks_count++] = body->asks[i];
+    for (int32_t i = 0; i < body->queries_count; i++) {
+        if (shard_of_raft_group(shard, (uint64_t)body->queries[i].raft_group_id) == to) {
+            part.queries[part.queries_count++] = body->queries[i];
         }
     }
-    for (int32_t i = 0; i < body->answers_count; i++) {
-        if (shard_of_raft_group(shard, (uint64_t)body->answers[i].raft_group_id) == to) {
-            part.answers[part.answers_count++] = body->answers[i];
+    for (int32_t i = 0; i < body->replies_count; i++) {
+        if (shard_of_raft_group(shard, (uint64_t)body->replies[i].raft_group_id) == to) {
+            part.replies[part.replies_count++] = body->replies[i];
         }
     }
     return part;

@@ -55,7 +55,7 @@ static struct buf *withdrawal(uint64_t raft_group_id, int64_t ask, bool is_out)
     struct wire_writer writer;
     withdraw_replica_request_init(&request);
     request.raft_group_id = (int64_t)raft_group_id;
-    request.ask = ask;
+    request.number = ask;
     request.is_out = is_out;
     peer_request_frame_begin(&writer, WITHDRAW_REPLICA_TYPE, 0);
     withdraw_replica_request_encode(&request, 0, &writer);

@@ -106,9 +106,9 @@ struct broker_shard {
     struct line_limit txn_lines;
     struct line_limit expulsion_lines;
     struct line_limit unauthorized_lines;
-    uint64_t
-        creation_logged_ns; /* when the log last explained why a topic was not created; 0: never */
-    struct shard_end *end;  /* only for shard_end.c */
+    /* When the log last explained why a topic was not created; 0: never. */
+    uint64_t creation_logged_ns;
+    struct shard_end *end; /* only for shard_end.c */
     struct uuid cluster_id;
     uint32_t broker_id;
     struct broker_stats stats;

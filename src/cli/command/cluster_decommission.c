@@ -17,7 +17,7 @@
 #define MISSED_POLLS_REPORTED 10 /* longer than an election takes */
 #define TRY_AGAIN (-1)           /* not in enum tool_status */
 
-/* Reports the outcome, or returns ASK_AGAIN while the outcome is unknown. */
+/* Reports the outcome, or returns TRY_AGAIN while the outcome is unknown. */
 static int check_result(long long broker_id, int16_t error, struct wire_string message)
 {
     if (error == WIRE_ERROR_REQUEST_TIMED_OUT || error == WIRE_ERROR_NOT_CONTROLLER) {

@@ -117,7 +117,7 @@ static void invalid_calls_are_refused_and_stray_answers_ignored(void **state)
                                                                   .transactional_id = {"pay", 3},
                                                                   .topic = {"orders", 6},
                                                                   .partition_group_id = 8};
-    struct tell_transactions_request_answer answers[] = {{.call_id = 0}, {.call_id = -1}};
+    struct tell_transactions_request_reply answers[] = {{.call_id = 0}, {.call_id = -1}};
     const struct tell_transactions_request message = {&verification, 1, &marker, 1, answers, 2};
     assert_true(serves(&sender.fixture, &message, 0));
     assert_false(serves(&sender.fixture, &message, 1));
