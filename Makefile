@@ -2,6 +2,7 @@
 #   make          build/flotillad, build/flotilla and the examples
 #   make run      a three-broker cluster in the foreground, data in ./run;  make run PORT=15000  on other ports
 #   make packages Debian packages and a tarball, in build-packages/
+#   make image    the container image, as an archive in build-image/
 #   make test     every test;  make test SUITES="unit sim"  some of them
 BUILD ?= build
 SUITES ?= all
@@ -14,8 +15,10 @@ ROWS ?=
 PORT =
 FROM =
 REF =
+ARCH =
+PROGRAMS =
 
-.PHONY: all build everything run packages package-test test console-test bench interop interop-librdkafka compare race sim bugs soak chaos fuzz cover asan ubsan tsan lint format format-check setup setup-build setup-test clean
+.PHONY: all build everything run packages package-test image container-test test console-test bench interop interop-librdkafka compare race sim bugs soak chaos fuzz cover asan ubsan tsan lint format format-check setup setup-build setup-test clean
 
 all: build
 
@@ -48,6 +51,16 @@ packages:
 package-test:
 	@tools/setup package-test
 	/usr/bin/python3 -m pytest -v --tb=short -p no:cacheprovider tests/package $(ARGS)
+
+# make image ARCH=arm64  cross-compiles;  make image PROGRAMS=DIRECTORY  takes both programs from there as they are.
+image:
+	@tools/setup $(if $(ARCH),image-$(ARCH),build)
+	@tools/build_image $(if $(ARCH),--architecture $(ARCH)) $(if $(PROGRAMS),--programs '$(PROGRAMS)')
+
+# Runs the image with podman, as root;  ARGS="-k python"  some of the tests.
+container-test: image
+	@tools/setup container-test
+	/usr/bin/python3 -m pytest -v --tb=short -p no:cacheprovider tests/container $(ARGS)
 
 test: setup-test
 	tools/run_tests --build $(BUILD) --suites $(SUITES) $(if $(filter all,$(SUITES)),--few-seeds)
@@ -130,4 +143,4 @@ format-check: setup-test
 
 clean:
 	rm -rf $(BUILD) build-asan build-ubsan build-tsan build-instrumented build-interop build-lint build-race build-soak \
-		build-before build-packages build-package-test build-prometheus
+		build-before build-packages build-package-test build-prometheus build-image build-container-test

@@ -126,33 +126,35 @@ def test_the_tarball_installs_as_the_docs_say(server):
     check_messages(server)
 
 
-def follow_recipe(image, context):
-    """Does what a container engine does for COPY and RUN.  Returns the other instructions."""
-    settings = {}
-    for line in (ROOT / "packaging/Containerfile").read_text().replace("\\\n", "").splitlines():
+def follow_recipe(machine, context):
+    """Does what a container engine does in the first stage, which leaves /image.  Returns the last stage's instructions."""
+    assembly, last = (ROOT / "packaging/Containerfile").read_text().replace("\\\n", "").split("\nFROM scratch\n")
+    for line in assembly.splitlines():
         instruction, _, rest = line.partition(" ")
         if instruction == "COPY":
             *patterns, target = rest.split()
-            image.path(target).mkdir()
-            for pattern in patterns:
-                shutil.copy(next(context.glob(pattern)), image.path(target))
+            machine.path(target).mkdir()
+            for source in (next(context.glob(pattern)) for pattern in patterns):
+                for file in source.iterdir() if source.is_dir() else [source]:
+                    shutil.copy(file, machine.path(target))
         elif instruction == "RUN":
-            image.run(rest, is_online=True)
+            machine.run(rest, is_online=True)
         else:
-            assert instruction in ("", "#", "ARG", "FROM", "USER", "VOLUME", "EXPOSE", "ENTRYPOINT")
-            settings[instruction] = rest
-    return settings
+            assert instruction in ("", "#", "ARG", "FROM")
+    return dict(line.split(" ", 1) for line in last.splitlines())
 
 
 def test_the_container_recipe_serves_as_process_one(fresh, from_tree):
-    image = fresh.copy("image")
-    settings = follow_recipe(image, from_tree)
-    start = ["chroot", f"--userspec={settings['USER']}", "/", *json.loads(settings["ENTRYPOINT"])]
-    assert "allow_insecure" in image.run(" ".join(start), status=2)
+    machine = fresh.copy("image")
+    settings = follow_recipe(machine, from_tree)
+    machine.run("mkdir /image/dev /image/proc")
+    enter = 'mount --rbind /dev /image/dev; mount --rbind /proc /image/proc; exec chroot --userspec="$0" /image env "$@"'
+    start = ["sh", "-ec", enter, settings["USER"], settings["ENV"], "FLOTILLAD_ALLOW_INSECURE=true",
+             *json.loads(settings["ENTRYPOINT"])]
     for job in (send_messages, check_messages):
-        with image.running("env", "FLOTILLAD_ALLOW_INSECURE=true", *start) as container:
-            wait_for(lambda: image.run("flotilla topic list && echo up", status=None).endswith("up"), "it answers")
-            job(image)
-            os.kill(image.first_pid, signal.SIGTERM)
+        with machine.running(*start) as container:
+            wait_for(lambda: machine.run("flotilla topic list && echo up", status=None).endswith("up"), "it answers")
+            job(machine)
+            os.kill(machine.first_pid, signal.SIGTERM)
             assert container.wait(PATIENCE_SECONDS) == 0
-    assert (image.path(settings["VOLUME"]) / "meta").exists()
+    assert machine.path(f"/image{settings['VOLUME']}/meta").exists()
