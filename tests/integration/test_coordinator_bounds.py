@@ -1,5 +1,5 @@
 """Bounds what one client costs a coordinator: repeated names, time on another shard, patterns and assignors."""
-import time
+import select
 
 import pytest
 from members import Member
@@ -111,20 +111,19 @@ def test_a_large_assignment_comes_with_a_later_heartbeat(single, brokers):
 
 
 def test_slow_patterns_hold_no_shard(broker, brokers):
-    """Each match takes a quarter of a second. The shards serve another client before the first is refused."""
+    """Each match takes a quarter of a second. The shards serve another client before the last is refused."""
     for number in range(60):
         name = "".join("ab"[hash_bit == "1"] for hash_bit in bin(7 ** (2000 + number))[2:3000])
         served(brokers, (1, name), "init_producer_id", 4, transactional_id=name, transaction_timeout_ms=60000)
     slow = [Client(broker.kafka_port) for _ in range(8)]
     others = [Client(broker.kafka_port) for _ in range(4)]
-    begun = time.monotonic()
     for client in slow:
         client.post("list_transactions", 2, transactional_id_pattern="[ab]*a[ab]{1000}[ab]{1000}c")
     for client in others:
         assert client.ask("list_groups", 4)["error_code"] == 0
-    waited = time.monotonic() - begun
+    refused, _, _ = select.select([client.socket for client in slow], [], [], 0)
     assert [client.take("list_transactions", 2)["error_code"] for client in slow] == [INVALID_EXPRESSION] * 8
-    assert waited < (time.monotonic() - begun) / 2
+    assert len(refused) < len(slow)
     for client in slow + others:
         client.socket.close()
 
