@@ -68,7 +68,7 @@ CODECS = (
           "cluster_replica_state cluster_quota_key cluster_entity_type cluster_mechanism "
           "acl_resource_type acl_pattern_type acl_operation acl_permission",
           r"X\(\w+, \d+, \w+|#define CLUSTER_RECORD\w*_VERSION .*"),
-    Codec("config-names", LEVEL, "cluster/topic_config_table.c cluster/dynamic_config.c cluster/group_config.c",
+    Codec("config-names", LEVEL, "cluster/topic_config_table.c cluster/dynamic_config.c cluster/group_config_table.c",
           rows=r'[({]"[a-z0-9.]+",\s+"[a-z0-9.]*"'),
     Codec("peer-header", LEVEL, "broker/peer/peer_request_frame.c"),
     Codec("raft-frame", "FRAME_VERSION", "replica/frame_write.c", "fields_present",

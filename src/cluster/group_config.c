@@ -1,52 +1,43 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * group_config.c -- keeps the configs of consumer groups, and reads and writes their record.
+ * group_config.c -- keeps the configs of groups, and reads and writes their record.
  */
 #include "cluster/group_config.h"
 
+#include "base/assert.h"
 #include "base/memory.h"
 #include "cluster/metadata.h"
 #include "cluster/name.h"
 #include "cluster/record.h"
 #include "wire/group_config_changed.h"
 
-const struct topic_config_row group_config_rows[GROUP_CONFIG_KEYS] = {
-    {"consumer.assignment.interval.ms", "group.consumer.assignment.interval.ms", TOPIC_CONFIG_INT,
-     "1000", 0, INT32_MAX, "", true, "Least time between two assignments of the group."},
-    {"consumer.heartbeat.interval.ms", "group.consumer.heartbeat.interval.ms", TOPIC_CONFIG_INT,
-     "5000", 1, INT32_MAX, "", true, "Time between the heartbeats of a member."},
-    {"consumer.session.timeout.ms", "group.consumer.session.timeout.ms", TOPIC_CONFIG_INT, "45000",
-     1, INT32_MAX, "", true, "Time without a heartbeat after which a member loses its partitions."},
-};
+#define VALUE_UNSET (-1) /* in records */
 
-static const struct group_config unset = {
-    .values_ms = {GROUP_CONFIG_UNSET, GROUP_CONFIG_UNSET, GROUP_CONFIG_UNSET}};
+static const struct group_config unset;
 
 struct entry {
     struct ordered_node node; /* first */
     struct group_config config;
-    char group_id[];
+    char bytes[]; /* of the group's id and its texts */
 };
 
-enum group_config_key group_config_key_of(struct wire_string name)
+int32_t group_config_number(const struct group_config *config, enum group_config_key key,
+                            const struct group_config_bounds *bounds)
 {
-    enum group_config_key key = 0;
-    while (key < GROUP_CONFIG_KEYS && !wire_string_equal(name, group_config_rows[key].name)) {
-        key++;
+    require((int)key < GROUP_CONFIG_FIRST_TEXT);
+    const struct group_config_bound *bound = &bounds->of[key];
+    if (!config->is_set[key]) {
+        return bound->fallback;
     }
-    return key;
+    int32_t number = config->numbers[key] > bound->min ? config->numbers[key] : bound->min;
+    return number < bound->max ? number : bound->max;
 }
 
-int32_t group_config_value_ms(const struct group_config *config, enum group_config_key key,
-                              const struct group_config_bounds *bounds)
+struct wire_string group_config_text(const struct group_config *config, enum group_config_key key)
 {
-    const struct group_config_bound *bound = &bounds->of[key];
-    int32_t value_ms = config->values_ms[key];
-    if (value_ms == GROUP_CONFIG_UNSET) {
-        return bound->default_ms;
-    }
-    value_ms = value_ms > bound->min_ms ? value_ms : bound->min_ms;
-    return value_ms < bound->max_ms ? value_ms : bound->max_ms;
+    require((int)key >= GROUP_CONFIG_FIRST_TEXT && key < GROUP_CONFIG_KEYS);
+    return config->is_set[key] ? config->texts[key - GROUP_CONFIG_FIRST_TEXT]
+                               : wire_string_from(group_config_rows[key].default_text);
 }
 
 /* ---- The table ---- */
@@ -89,7 +80,7 @@ size_t cluster_group_config_count(const struct cluster_metadata *metadata)
 
 static bool is_empty(const struct group_config *config)
 {
-    return memcmp(config->values_ms, unset.values_ms, sizeof unset.values_ms) == 0;
+    return memcmp(config->is_set, unset.is_set, sizeof unset.is_set) == 0;
 }
 
 bool group_configs_can_add(const struct cluster_metadata *metadata,
@@ -99,15 +90,29 @@ bool group_configs_can_add(const struct cluster_metadata *metadata,
            !is_empty(cluster_group_config(metadata, config->group_id));
 }
 
+static struct entry *entry_new(const struct group_config *config)
+{
+    enum { TEXTS = GROUP_CONFIG_KEYS - GROUP_CONFIG_FIRST_TEXT };
+    size_t bytes = wire_string_bytes(config->group_id);
+    for (size_t i = 0; i < TEXTS; i++) {
+        bytes += wire_string_bytes(config->texts[i]);
+    }
+    struct entry *entry = memory_allocate_zeroed(sizeof *entry + bytes);
+    char *space = entry->bytes;
+    entry->config = *config;
+    entry->config.group_id = name_copy(&space, config->group_id);
+    for (size_t i = 0; i < TEXTS; i++) {
+        entry->config.texts[i] = name_copy(&space, wire_string_or_empty(config->texts[i]));
+    }
+    return entry;
+}
+
+/* The config's texts may lie in the entry that it replaces. */
 static void put(struct cluster_metadata *metadata, const struct group_config *config)
 {
+    struct entry *entry = is_empty(config) ? NULL : entry_new(config);
     (void)ordered_set_remove(&metadata->group_configs, &config->group_id);
-    if (!is_empty(config)) {
-        struct entry *entry =
-            memory_allocate_zeroed(sizeof *entry + wire_string_bytes(config->group_id));
-        char *space = entry->group_id;
-        entry->config = *config;
-        entry->config.group_id = name_copy(&space, config->group_id);
+    if (entry != NULL) {
         ordered_set_add(&metadata->group_configs, &config->group_id, &entry->node);
     }
 }
@@ -119,14 +124,40 @@ void group_config_write(struct wire_writer *writer, const struct group_config *c
 {
     struct group_config_changed_record_change changes[GROUP_CONFIG_KEYS];
     struct group_config_changed_record record = {.group_id = config->group_id, .changes = changes};
+    int16_t version = CLUSTER_RECORD_VERSION;
     for (enum group_config_key key = 0; key < GROUP_CONFIG_KEYS; key++) {
-        if (is_named != NULL ? is_named[key] : config->values_ms[key] != GROUP_CONFIG_UNSET) {
-            changes[record.changes_count++] = (struct group_config_changed_record_change){
-                wire_string_from(group_config_rows[key].name), config->values_ms[key]};
+        if (!(is_named != NULL ? is_named : config->is_set)[key]) {
+            continue;
+        }
+        struct group_config_changed_record_change *change = &changes[record.changes_count++];
+        *change = (struct group_config_changed_record_change){
+            wire_string_from(group_config_rows[key].name), VALUE_UNSET, wire_string_from("")};
+        if (config->is_set[key] && (int)key < GROUP_CONFIG_FIRST_TEXT) {
+            change->value = config->numbers[key];
+        } else if (config->is_set[key]) {
+            change->value = 0;
+            change->text = group_config_text(config, key);
+            version = CLUSTER_RECORD_GROUP_CONFIG_TEXTS_VERSION;
         }
     }
-    cluster_record_begin(writer, CLUSTER_RECORD_GROUP_CONFIG_CHANGED);
-    group_config_changed_record_encode(&record, CLUSTER_RECORD_VERSION, writer);
+    cluster_record_begin_version(writer, CLUSTER_RECORD_GROUP_CONFIG_CHANGED, version);
+    group_config_changed_record_encode(&record, version, writer);
+}
+
+static bool take_change(struct group_config *config,
+                        const struct group_config_changed_record_change *change)
+{
+    enum group_config_key key = group_config_key_of(change->name);
+    if (key == GROUP_CONFIG_KEYS || change->value < VALUE_UNSET) {
+        return false;
+    }
+    config->is_set[key] = change->value != VALUE_UNSET;
+    if ((int)key < GROUP_CONFIG_FIRST_TEXT) {
+        config->numbers[key] = change->value;
+        return true;
+    }
+    config->texts[key - GROUP_CONFIG_FIRST_TEXT] = change->text;
+    return !config->is_set[key] || group_config_text_error(key, change->text) == NULL;
 }
 
 bool group_configs_apply(struct cluster_metadata *metadata, struct wire_cursor *cursor,
@@ -140,11 +171,9 @@ bool group_configs_apply(struct cluster_metadata *metadata, struct wire_cursor *
     struct group_config config = *cluster_group_config(metadata, record.group_id);
     config.group_id = record.group_id;
     for (int32_t i = 0; i < record.changes_count; i++) {
-        enum group_config_key key = group_config_key_of(record.changes[i].name);
-        if (key == GROUP_CONFIG_KEYS || record.changes[i].value < GROUP_CONFIG_UNSET) {
+        if (!take_change(&config, &record.changes[i])) {
             return false;
         }
-        config.values_ms[key] = record.changes[i].value;
     }
     if (group_configs_can_add(metadata, &config)) {
         put(metadata, &config);

@@ -13,6 +13,7 @@ cluster_sources = files(
   'enough_brokers.c',
   'feature.c',
   'group_config.c',
+  'group_config_table.c',
   'internal_topic.c',
   'metadata.c',
   'ordered_set.c',

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * plan_group_config.c -- checks alterations of a consumer group's configs and writes their record.
+ * plan_group_config.c -- checks alterations of a group's configs and writes their record.
  *
  * The record names only the altered configs, so two requests at once do not undo each other.
  */
@@ -9,18 +9,41 @@
 #include "cluster/plan.h"
 
 #include <stdlib.h>
+#include <string.h>
+#include <strings.h>
 
 struct altered {
     struct group_config config;
+    int16_t level;
     bool is_named[GROUP_CONFIG_KEYS];
+    char texts[GROUP_CONFIG_KEYS - GROUP_CONFIG_FIRST_TEXT][GROUP_CONFIG_TEXT_BYTES_MAX];
 };
 
-static bool read_value(const struct topic_config_entry *entry, struct topic_config_row row,
-                       const struct group_config_bound *bound, int32_t *value_ms,
-                       struct cluster_problem *problem)
+static bool take_text(struct altered *altered, enum group_config_key key, struct wire_string text,
+                      struct cluster_problem *problem)
 {
-    row.min = bound->min_ms;
-    row.max = bound->max_ms;
+    const char *error = group_config_text_error(key, text);
+    if (error != NULL) {
+        plan_refuse(problem, WIRE_ERROR_INVALID_CONFIG, "config %s: %s",
+                    group_config_rows[key].name, error);
+        return false;
+    }
+    size_t place = key - GROUP_CONFIG_FIRST_TEXT;
+    memcpy(altered->texts[place], text.data, (size_t)text.length);
+    altered->config.texts[place] = (struct wire_string){altered->texts[place], text.length};
+    return true;
+}
+
+static bool take_value(struct altered *altered, enum group_config_key key,
+                       const struct topic_config_entry *entry,
+                       const struct group_config_bounds *bounds, struct cluster_problem *problem)
+{
+    struct topic_config_row row = group_config_rows[key];
+    bool is_text = (int)key >= GROUP_CONFIG_FIRST_TEXT;
+    if (!is_text) {
+        row.min = bounds->of[key].min;
+        row.max = bounds->of[key].max;
+    }
     if (entry->value_length < 0) {
         plan_refuse(problem, WIRE_ERROR_INVALID_REQUEST, "config %s has no value", row.name);
         return false;
@@ -29,9 +52,14 @@ static bool read_value(const struct topic_config_entry *entry, struct topic_conf
         return false;
     }
     char *text = topic_config_trimmed(&row, entry->value, (size_t)entry->value_length);
-    *value_ms = (int32_t)strtol(text, NULL, 10);
+    bool is_good = !is_text || take_text(altered, key, wire_string_from(text), problem);
+    if (!is_text) {
+        altered->config.numbers[key] = row.type == TOPIC_CONFIG_BOOLEAN
+                                           ? strcasecmp(text, "true") == 0
+                                           : (int32_t)strtol(text, NULL, 10);
+    }
     memory_free(text);
-    return true;
+    return is_good;
 }
 
 static bool alter(struct altered *altered, const struct cluster_config_alteration *alteration,
@@ -41,13 +69,20 @@ static bool alter(struct altered *altered, const struct cluster_config_alteratio
     enum group_config_key key =
         group_config_key_of((struct wire_string){entry->name, entry->name_length});
     bool deletes = alteration->operation == CLUSTER_CONFIG_DELETE;
-    if (key == GROUP_CONFIG_KEYS && deletes) {
+    bool is_storable = key != GROUP_CONFIG_KEYS && group_config_level(key) <= altered->level;
+    if (!is_storable && deletes) {
         return true;
     }
     char name[PLAN_QUOTE_BYTES];
     (void)plan_quote(name, entry->name, (size_t)entry->name_length);
     if (key == GROUP_CONFIG_KEYS) {
         plan_refuse(problem, WIRE_ERROR_INVALID_CONFIG, "there is no group config %s", name);
+        return false;
+    }
+    if (!is_storable) {
+        plan_refuse(problem, WIRE_ERROR_INVALID_CONFIG,
+                    "config %s needs flotilla.version %d: run flotilla cluster upgrade", name,
+                    group_config_level(key));
         return false;
     }
     if (altered->is_named[key]) {
@@ -60,9 +95,21 @@ static bool alter(struct altered *altered, const struct cluster_config_alteratio
         return false;
     }
     altered->is_named[key] = true;
-    altered->config.values_ms[key] = GROUP_CONFIG_UNSET;
-    return deletes || read_value(entry, group_config_rows[key], &bounds->of[key],
-                                 &altered->config.values_ms[key], problem);
+    altered->config.is_set[key] = !deletes;
+    return deletes || take_value(altered, key, entry, bounds, problem);
+}
+
+static bool check_heartbeat(const struct group_config *config, enum group_config_key heartbeat,
+                            enum group_config_key session, const struct group_config_bounds *bounds,
+                            struct cluster_problem *problem)
+{
+    if (group_config_number(config, heartbeat, bounds) <
+        group_config_number(config, session, bounds)) {
+        return true;
+    }
+    plan_refuse(problem, WIRE_ERROR_INVALID_CONFIG, "%s must be below %s",
+                group_config_rows[heartbeat].name, group_config_rows[session].name);
+    return false;
 }
 
 static bool alter_all(struct altered *altered, const struct group_config_request *request,
@@ -74,26 +121,24 @@ static bool alter_all(struct altered *altered, const struct group_config_request
         }
     }
     for (enum group_config_key key = 0; key < GROUP_CONFIG_KEYS; key++) {
-        if (request->replaces && !altered->is_named[key]) {
+        if (request->replaces && !altered->is_named[key] &&
+            group_config_level(key) <= altered->level) {
             altered->is_named[key] = true;
-            altered->config.values_ms[key] = GROUP_CONFIG_UNSET;
+            altered->config.is_set[key] = false;
         }
     }
-    if (group_config_value_ms(&altered->config, GROUP_CONFIG_HEARTBEAT_INTERVAL,
-                              &request->bounds) >=
-        group_config_value_ms(&altered->config, GROUP_CONFIG_SESSION_TIMEOUT, &request->bounds)) {
-        plan_refuse(problem, WIRE_ERROR_INVALID_CONFIG,
-                    "consumer.heartbeat.interval.ms must be below consumer.session.timeout.ms");
-        return false;
-    }
-    return true;
+    return check_heartbeat(&altered->config, GROUP_CONFIG_HEARTBEAT_INTERVAL,
+                           GROUP_CONFIG_SESSION_TIMEOUT, &request->bounds, problem) &&
+           check_heartbeat(&altered->config, GROUP_CONFIG_SHARE_HEARTBEAT_INTERVAL,
+                           GROUP_CONFIG_SHARE_SESSION_TIMEOUT, &request->bounds, problem);
 }
 
 void cluster_plan_alter_group_config(const struct cluster_metadata *metadata,
                                      const struct group_config_request *request,
                                      struct wire_writer *record, struct cluster_problem *problem)
 {
-    if (cluster_feature_level(metadata, CLUSTER_FEATURE_FLOTILLA) < CLUSTER_LEVEL_TRANSACTIONS) {
+    int16_t level = cluster_feature_level(metadata, CLUSTER_FEATURE_FLOTILLA);
+    if (level < CLUSTER_LEVEL_TRANSACTIONS) {
         plan_refuse(problem, WIRE_ERROR_INVALID_REQUEST,
                     "configs of groups need a higher feature level: run flotilla cluster upgrade");
         return;
@@ -103,7 +148,8 @@ void cluster_plan_alter_group_config(const struct cluster_metadata *metadata,
                     "a group with configs needs an id of 1 to %d bytes", GROUP_CONFIG_ID_BYTES_MAX);
         return;
     }
-    struct altered altered = {.config = *cluster_group_config(metadata, request->group_id)};
+    struct altered altered = {.config = *cluster_group_config(metadata, request->group_id),
+                              .level = level};
     altered.config.group_id = request->group_id;
     if (!alter_all(&altered, request, problem)) {
         return;

@@ -56,6 +56,8 @@ enum cluster_record_place {
 #define CLUSTER_RECORD_BROKER_REGISTERED_VERSION 3
 /* Only for brokers with named listeners, so that older brokers can read all other registrations. */
 #define CLUSTER_RECORD_BROKER_ENDPOINTS_VERSION 4
+/* Only for records that set a text, which needs CLUSTER_LEVEL_QUEUES. */
+#define CLUSTER_RECORD_GROUP_CONFIG_TEXTS_VERSION 1
 
 /* Maximum memory for the arrays of a decoded record. */
 #define CLUSTER_RECORD_DECODED_BYTES(length) (4096 + (size_t)(length)*32)

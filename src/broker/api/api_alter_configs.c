@@ -14,9 +14,9 @@
 #include "broker/api/audit.h"
 #include "broker/api/config_resource.h"
 #include "broker/config/config_table.h"
+#include "broker/config/group_bounds.h"
 #include "broker/config/kafka_config_table.h"
 #include "broker/controller/metadata_write.h"
-#include "broker/coordinator/group_host.h"
 #include "broker/route/topic_place.h"
 #include "broker/state/broker_shard.h"
 #include "cluster/dynamic_config.h"
@@ -130,7 +130,7 @@ static void plan_group(const struct broker_shard *shard, const struct resource *
         .alterations = resource->alterations,
         .alteration_count = resource->count,
         .replaces = replaces,
-        .bounds = group_host_bounds(shard->config),
+        .bounds = group_bounds_of(shard->config),
     };
     cluster_plan_alter_group_config(shard->metadata, &request, &plan->record, &plan->problem);
 }

@@ -15,9 +15,9 @@
 #include "broker/api/api.h"
 #include "broker/api/config_resource.h"
 #include "broker/config/config_table.h"
+#include "broker/config/group_bounds.h"
 #include "broker/config/kafka_config_table.h"
 #include "broker/config/kafka_config_value.h"
-#include "broker/coordinator/group_host.h"
 #include "broker/route/topic_place.h"
 #include "broker/state/broker_shard.h"
 #include "broker/state/effective_config.h"
@@ -353,17 +353,40 @@ static const char *number_text(struct description *description, int32_t number)
     return text;
 }
 
+static const char *group_number_text(struct description *description,
+                                     const struct topic_config_row *row, int32_t number)
+{
+    if (row->type == TOPIC_CONFIG_BOOLEAN) {
+        return number != 0 ? "true" : "false";
+    }
+    return number_text(description, number);
+}
+
+static const char *group_text(struct description *description, struct wire_string text)
+{
+    char *copy = allocate(description, (size_t)text.length + 1, 1);
+    if (copy == NULL) {
+        return "";
+    }
+    snprintf(copy, (size_t)text.length + 1, "%.*s", text.length, text.data);
+    return copy;
+}
+
 static void describe_group_key(struct description *description, const struct group_config *config,
                                enum group_config_key key, described_resource *result)
 {
     const struct topic_config_row *row = &group_config_rows[key];
-    struct group_config_bounds bounds = group_host_bounds(description->request->shard->config);
-    const char *value = number_text(description, group_config_value_ms(config, key, &bounds));
-    const char *inherited = number_text(description, bounds.of[key].default_ms);
-    bool is_own = config->values_ms[key] != GROUP_CONFIG_UNSET;
+    struct group_config_bounds bounds = group_bounds_of(description->request->shard->config);
+    bool is_text = (int)key >= GROUP_CONFIG_FIRST_TEXT;
+    const char *value =
+        is_text ? group_text(description, group_config_text(config, key))
+                : group_number_text(description, row, group_config_number(config, key, &bounds));
+    const char *inherited =
+        is_text ? row->default_text : group_number_text(description, row, bounds.of[key].fallback);
+    bool is_own = config->is_set[key];
     bool is_static = strcmp(inherited, row->default_text) != 0;
     enum config_source source = is_static ? CONFIG_SOURCE_STATIC_BROKER : CONFIG_SOURCE_DEFAULT;
-    const struct traits traits = {row->name, KAFKA_CONFIG_INT, row->text, false};
+    const struct traits traits = {row->name, described_type(row->type), row->text, false};
     described_config *entry = add_entry(description, result, &traits);
     set_value(entry, value, is_own ? CONFIG_SOURCE_GROUP : source);
     if (!begin_synonyms(description, entry, 3)) {
@@ -375,7 +398,8 @@ static void describe_group_key(struct description *description, const struct gro
     if (is_static) {
         add_synonym(entry, row->broker_name, inherited, source);
     }
-    add_synonym(entry, row->broker_name, row->default_text, CONFIG_SOURCE_DEFAULT);
+    add_synonym(entry, row->broker_name[0] != '\0' ? row->broker_name : row->name,
+                row->default_text, CONFIG_SOURCE_DEFAULT);
 }
 
 static void describe_group(struct description *description, described_resource *result)

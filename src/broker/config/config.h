@@ -37,6 +37,13 @@ struct config_group_time {
     uint32_t max_ms;
 };
 
+/* The same for a count. */
+struct config_group_count {
+    uint32_t fallback;
+    uint32_t min;
+    uint32_t max;
+};
+
 struct broker_config {
     uint32_t broker_id;
     char *cluster_name; /* every broker derives the cluster id from this name */
@@ -119,6 +126,13 @@ struct broker_config {
     enum config_migration group_consumer_migration_policy;
     char **group_consumer_assignors;
     size_t group_consumer_assignor_count;
+    struct config_group_time share_session;
+    struct config_group_time share_heartbeat;
+    struct config_group_time share_assignment;
+    struct config_group_time share_lock;
+    struct config_group_count share_deliveries;
+    struct config_group_count share_locks;
+    uint32_t group_share_max_size;
     uint32_t producer_id_expiration_ms;
 
     uint32_t transaction_topic_partitions;

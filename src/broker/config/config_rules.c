@@ -145,28 +145,48 @@ static void check_consensus(const struct broker_config *config, struct config_fa
 }
 
 /* The default may lie outside the bounds, which bind only the configs of groups. */
-static void check_group_time(const struct config_group_time *time, const char *name,
-                             struct config_faults *faults)
+static void check_group_bounds(uint32_t min, uint32_t max, const char *kind, const char *name,
+                               struct config_faults *faults)
 {
-    if (time->min_ms > time->max_ms) {
-        config_faults_add(faults,
-                          "group_consumer_min_%s (%u) must not be above group_consumer_max_%s (%u)",
-                          name, time->min_ms, name, time->max_ms);
+    if (min > max) {
+        config_faults_add(faults, "group_%s_min_%s (%u) must not be above group_%s_max_%s (%u)",
+                          kind, name, min, kind, name, max);
     }
+}
+
+static void check_group_times(const char *kind, const struct config_group_time *session,
+                              const struct config_group_time *heartbeat,
+                              const struct config_group_time *assignment,
+                              struct config_faults *faults)
+{
+    check_group_bounds(session->min_ms, session->max_ms, kind, "session_timeout_ms", faults);
+    check_group_bounds(heartbeat->min_ms, heartbeat->max_ms, kind, "heartbeat_interval_ms", faults);
+    check_group_bounds(assignment->min_ms, assignment->max_ms, kind, "assignment_interval_ms",
+                       faults);
+    if (heartbeat->default_ms >= session->default_ms) {
+        config_faults_add(faults,
+                          "group_%s_heartbeat_interval_ms (%u) must be below "
+                          "group_%s_session_timeout_ms (%u)",
+                          kind, heartbeat->default_ms, kind, session->default_ms);
+    }
+}
+
+static void check_share_groups(const struct broker_config *config, struct config_faults *faults)
+{
+    check_group_times("share", &config->share_session, &config->share_heartbeat,
+                      &config->share_assignment, faults);
+    check_group_bounds(config->share_lock.min_ms, config->share_lock.max_ms, "share",
+                       "record_lock_duration_ms", faults);
+    check_group_bounds(config->share_deliveries.min, config->share_deliveries.max, "share",
+                       "delivery_count_limit", faults);
+    check_group_bounds(config->share_locks.min, config->share_locks.max, "share",
+                       "partition_max_record_locks", faults);
 }
 
 static void check_consumer_groups(const struct broker_config *config, struct config_faults *faults)
 {
-    check_group_time(&config->consumer_session, "session_timeout_ms", faults);
-    check_group_time(&config->consumer_heartbeat, "heartbeat_interval_ms", faults);
-    check_group_time(&config->consumer_assignment, "assignment_interval_ms", faults);
-    if (config->consumer_heartbeat.default_ms >= config->consumer_session.default_ms) {
-        config_faults_add(faults,
-                          "group_consumer_heartbeat_interval_ms (%u) must be below "
-                          "group_consumer_session_timeout_ms (%u)",
-                          config->consumer_heartbeat.default_ms,
-                          config->consumer_session.default_ms);
-    }
+    check_group_times("consumer", &config->consumer_session, &config->consumer_heartbeat,
+                      &config->consumer_assignment, faults);
     bool are_known = config->group_consumer_assignor_count > 0;
     for (size_t i = 0; i < config->group_consumer_assignor_count; i++) {
         const char *name = config->group_consumer_assignors[i];
@@ -245,6 +265,7 @@ void broker_config_finish_with_faults(struct broker_config *config, struct confi
     take_first_admin(config, faults);
     check_consensus(config, faults);
     check_consumer_groups(config, faults);
+    check_share_groups(config, faults);
     check_rack(config, faults);
     check_peer_advertised(config, faults);
 }

@@ -4,6 +4,7 @@ config_sources = files(
   'config_rules.c',
   'config_table.c',
   'config_value.c',
+  'group_bounds.c',
   'kafka_config_table.c',
   'kafka_config_value.c',
   'listener_rules.c',

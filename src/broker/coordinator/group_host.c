@@ -6,6 +6,7 @@
 
 #include "base/memory.h"
 #include "base/trace.h"
+#include "broker/config/group_bounds.h"
 #include "broker/state/broker_shard.h"
 #include "cluster/acl.h"
 #include "cluster/feature.h"
@@ -30,33 +31,17 @@ enum wire_error group_host_check_feature(const struct broker_shard *shard)
 
 /* ---- Configs ---- */
 
-static struct group_config_bound bound_of(struct config_group_time time)
-{
-    return (struct group_config_bound){(int32_t)time.default_ms, (int32_t)time.min_ms,
-                                       (int32_t)time.max_ms};
-}
-
-struct group_config_bounds group_host_bounds(const struct broker_config *config)
-{
-    return (struct group_config_bounds){{
-        [GROUP_CONFIG_ASSIGNMENT_INTERVAL] = bound_of(config->consumer_assignment),
-        [GROUP_CONFIG_HEARTBEAT_INTERVAL] = bound_of(config->consumer_heartbeat),
-        [GROUP_CONFIG_SESSION_TIMEOUT] = bound_of(config->consumer_session),
-    }};
-}
-
 static void get_settings(void *owner, struct wire_string group_id, struct modern_settings *settings)
 {
     const struct broker_shard *shard = owner;
     const struct broker_config *config = shard->config;
     const struct group_config *own = cluster_group_config(shard->metadata, group_id);
-    struct group_config_bounds bounds = group_host_bounds(config);
+    struct group_config_bounds bounds = group_bounds_of(config);
     *settings = (struct modern_settings){
-        .session_timeout_ms = group_config_value_ms(own, GROUP_CONFIG_SESSION_TIMEOUT, &bounds),
-        .heartbeat_interval_ms =
-            group_config_value_ms(own, GROUP_CONFIG_HEARTBEAT_INTERVAL, &bounds),
+        .session_timeout_ms = group_config_number(own, GROUP_CONFIG_SESSION_TIMEOUT, &bounds),
+        .heartbeat_interval_ms = group_config_number(own, GROUP_CONFIG_HEARTBEAT_INTERVAL, &bounds),
         .assignment_interval_ms =
-            group_config_value_ms(own, GROUP_CONFIG_ASSIGNMENT_INTERVAL, &bounds),
+            group_config_number(own, GROUP_CONFIG_ASSIGNMENT_INTERVAL, &bounds),
         .members_max = (int32_t)config->group_consumer_max_size,
         .may_upgrade = (config->group_consumer_migration_policy & CONFIG_MIGRATION_UPGRADE) != 0,
         .may_downgrade =

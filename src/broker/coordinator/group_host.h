@@ -9,13 +9,11 @@
 #define BROKER_COORDINATOR_GROUP_HOST_H
 
 #include "broker/state/shard_service.h"
-#include "cluster/group_config.h"
+#include "wire/error.h"
 
-struct broker_config;
 struct consumer_table;
 
 void group_host_attach(struct broker_shard *shard, struct consumer_table *table);
-struct group_config_bounds group_host_bounds(const struct broker_config *config);
 
 #define GROUP_HOST_FEATURE_IS_OFF                                                                  \
     "The feature group.version is off: run flotilla cluster upgrade, or set "                      \

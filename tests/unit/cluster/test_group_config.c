@@ -2,6 +2,7 @@
  *
  * test_group_config.c -- tests how the configs of consumer groups are checked and stored.
  */
+#define _GNU_SOURCE /* memmem */
 #include "cluster_fixture.h"
 
 #include "cluster/feature.h"
@@ -10,18 +11,29 @@
 #define SESSION "consumer.session.timeout.ms"
 #define HEARTBEAT "consumer.heartbeat.interval.ms"
 
-static const struct group_config_bounds bounds = {{{1, 0, 9}, {20, 10, 60}, {70, 50, 90}}};
+#define RESET "share.auto.offset.reset"
+#define DEAD_LETTERS "errors.deadletterqueue.topic.name"
+
+static struct group_config_bounds bounds = {{{1, 0, 9}, {20, 10, 60}, {70, 50, 90}}};
 static struct cluster_metadata *metadata;
+
+static void raise_level(int16_t level)
+{
+    const int16_t levels[CLUSTER_FEATURES] = {level};
+    struct wire_writer record;
+    wire_writer_init(&record, 64);
+    assert_true(cluster_features_write_raise(metadata, levels, &record));
+    fixture_apply(metadata, &record);
+}
 
 static int begin(void **state)
 {
     (void)state;
-    const int16_t levels[CLUSTER_FEATURES] = {CLUSTER_LEVEL_TRANSACTIONS};
-    struct wire_writer record;
-    wire_writer_init(&record, 64);
+    for (int key = GROUP_CONFIG_SESSION_TIMEOUT + 1; key < GROUP_CONFIG_FIRST_TEXT; key++) {
+        bounds.of[key] = group_config_row_bound((enum group_config_key)key);
+    }
     metadata = cluster_metadata_new();
-    assert_true(cluster_features_write_raise(metadata, levels, &record));
-    fixture_apply(metadata, &record);
+    raise_level(CLUSTER_LEVEL_TRANSACTIONS);
     return 0;
 }
 
@@ -61,8 +73,8 @@ static enum wire_error set(const char *group, const char *name, const char *valu
 
 static int32_t value_of(const char *group, enum group_config_key key)
 {
-    return group_config_value_ms(cluster_group_config(metadata, wire_string_from(group)), key,
-                                 &bounds);
+    return group_config_number(cluster_group_config(metadata, wire_string_from(group)), key,
+                               &bounds);
 }
 
 static void test_values_stay_within_their_bounds(void **state)
@@ -74,9 +86,9 @@ static void test_values_stay_within_their_bounds(void **state)
     assert_int_equal(set("a", HEARTBEAT, "50"), WIRE_ERROR_INVALID_CONFIG);
     assert_int_equal(value_of("b", GROUP_CONFIG_SESSION_TIMEOUT), 70);
     struct group_config_bounds later = bounds;
-    later.of[GROUP_CONFIG_SESSION_TIMEOUT].min_ms = 65;
+    later.of[GROUP_CONFIG_SESSION_TIMEOUT].min = 65;
     const struct group_config *config = cluster_group_config_next(metadata, NULL);
-    assert_int_equal(group_config_value_ms(config, GROUP_CONFIG_SESSION_TIMEOUT, &later), 65);
+    assert_int_equal(group_config_number(config, GROUP_CONFIG_SESSION_TIMEOUT, &later), 65);
 }
 
 static void test_two_changes_at_once_both_outlast_a_snapshot(void **state)
@@ -115,6 +127,83 @@ static void test_the_first_level_stores_nothing(void **state)
     assert_int_equal(set("a", SESSION, "80"), WIRE_ERROR_INVALID_REQUEST);
 }
 
+static void test_older_levels_store_no_name_of_share_groups(void **state)
+{
+    (void)state;
+    assert_int_equal(set("a", RESET, "earliest"), WIRE_ERROR_INVALID_CONFIG);
+    const struct cluster_config_alteration deletion = {{RESET, sizeof RESET - 1, NULL, -1},
+                                                       CLUSTER_CONFIG_DELETE};
+    const struct group_config_request request = {wire_string_from("a"), &deletion, 1, true, bounds};
+    struct cluster_problem problem;
+    struct wire_writer record;
+    wire_writer_init(&record, 64);
+    cluster_plan_alter_group_config(metadata, &request, &record, &problem);
+    assert_int_equal(problem.error, WIRE_ERROR_NONE);
+    size_t length = wire_writer_length(&record);
+    assert_non_null(memmem(record.buf->data, length, SESSION, sizeof SESSION - 1));
+    assert_null(memmem(record.buf->data, length, "share", 5));
+    assert_null(memmem(record.buf->data, length, "errors", 6));
+    wire_writer_free(&record);
+}
+
+static void test_texts_and_booleans_outlast_other_changes_and_a_snapshot(void **state)
+{
+    (void)state;
+    raise_level(CLUSTER_LEVEL_QUEUES);
+    assert_int_equal(set("a", DEAD_LETTERS, "__jobs"), WIRE_ERROR_INVALID_CONFIG);
+    assert_int_equal(set("a", DEAD_LETTERS, "no name"), WIRE_ERROR_INVALID_CONFIG);
+    assert_int_equal(set("a", DEAD_LETTERS, " dlq.jobs "), WIRE_ERROR_NONE);
+    assert_int_equal(set("a", "share.isolation.level", "some"), WIRE_ERROR_INVALID_CONFIG);
+    assert_int_equal(set("a", "share.isolation.level", "read_committed"), WIRE_ERROR_NONE);
+    assert_int_equal(set("a", "share.renew.acknowledge.enable", "FALSE"), WIRE_ERROR_NONE);
+    assert_int_equal(set("a", "share.heartbeat.interval.ms", "45000"), WIRE_ERROR_INVALID_CONFIG);
+    struct buf *content = NULL;
+    cluster_snapshot_write(metadata, &content);
+    assert_true(cluster_snapshot_restore(metadata, content->data, content->length_bytes));
+    buf_release(content);
+    const struct group_config *config = cluster_group_config_next(metadata, NULL);
+    assert_true(
+        wire_string_equal(group_config_text(config, GROUP_CONFIG_DEAD_LETTER_TOPIC), "dlq.jobs"));
+    assert_true(group_config_reads_committed(config));
+    assert_int_equal(value_of("a", GROUP_CONFIG_SHARE_RENEW), 0);
+    assert_int_equal(value_of("b", GROUP_CONFIG_SHARE_RENEW), 1);
+    assert_int_equal(set("a", DEAD_LETTERS, NULL), WIRE_ERROR_NONE);
+    config = cluster_group_config_next(metadata, NULL);
+    assert_int_equal(group_config_text(config, GROUP_CONFIG_DEAD_LETTER_TOPIC).length, 0);
+}
+
+static void test_durations_are_read_as_java_reads_them(void **state)
+{
+    (void)state;
+    static const struct {
+        const char *text;
+        int64_t ms; /* -1: refused */
+    } rows[] = {{"P2D", 172800000},
+                {"pt1h30m", 5400000},
+                {"P1DT0.25S", 86400250},
+                {"PT1.0019S", 1001},
+                {"P", -1},
+                {"P1DT", -1},
+                {"PT1M1H", -1},
+                {"-PT1S", -1},
+                {"PT1.5M", -1},
+                {"P99999999999D", -1},
+                {"", -1}};
+    raise_level(CLUSTER_LEVEL_QUEUES);
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        char value[64];
+        int64_t ms = -1;
+        snprintf(value, sizeof value, "by_duration:%s", rows[i].text);
+        if (set("a", RESET, value) == WIRE_ERROR_NONE) {
+            assert_int_equal(
+                group_config_offset_reset(cluster_group_config_next(metadata, NULL), &ms),
+                GROUP_OFFSET_RESET_BY_DURATION);
+        }
+        assert_int_equal(ms, rows[i].ms);
+    }
+    assert_int_equal(set("a", RESET, "none"), WIRE_ERROR_INVALID_CONFIG);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -123,6 +212,11 @@ int main(void)
                                         end),
         cmocka_unit_test_setup_teardown(test_a_full_table_takes_changes_and_deletions, begin, end),
         cmocka_unit_test_setup_teardown(test_the_first_level_stores_nothing, begin, end),
+        cmocka_unit_test_setup_teardown(test_older_levels_store_no_name_of_share_groups, begin,
+                                        end),
+        cmocka_unit_test_setup_teardown(
+            test_texts_and_booleans_outlast_other_changes_and_a_snapshot, begin, end),
+        cmocka_unit_test_setup_teardown(test_durations_are_read_as_java_reads_them, begin, end),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
