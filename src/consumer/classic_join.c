@@ -308,6 +308,10 @@ static void turn_away(struct consumer_group *group, struct consumer_join *join)
 
 static void join_group(struct consumer_group *group, struct consumer_join *join)
 {
+    if (!group->kind->takes_classic_members) {
+        consumer_refuse_join(join, WIRE_ERROR_INCONSISTENT_GROUP_PROTOCOL);
+        return;
+    }
     if (group->modern != NULL && group->state != CONSUMER_GROUP_EMPTY) {
         migration_join(group->modern, join);
         return;
@@ -318,7 +322,7 @@ static void join_group(struct consumer_group *group, struct consumer_join *join)
         return;
     }
     if (group->modern != NULL && join->member_id.length <= 0) {
-        modern_group_delete(group); /* the first member chooses the protocol */
+        consumer_group_delete_kind(group); /* the first member chooses the protocol */
     }
     if (group->state != CONSUMER_GROUP_DEAD && !has_room(group, join)) {
         turn_away(group, join);

@@ -37,7 +37,7 @@ enum wire_error consumer_heartbeat(struct consumer_table *table, struct wire_str
     if (group->state == CONSUMER_GROUP_DEAD) {
         return WIRE_ERROR_COORDINATOR_NOT_AVAILABLE;
     }
-    if (group->modern != NULL) {
+    if (group->kind == &modern_kind) {
         return migration_heartbeat(group->modern, member_id, instance_id, generation);
     }
     struct consumer_member *member = NULL;
@@ -76,7 +76,7 @@ enum wire_error consumer_leave(struct consumer_table *table, struct wire_string 
     if (error != WIRE_ERROR_NONE || group == NULL) {
         return error != WIRE_ERROR_NONE ? error : WIRE_ERROR_UNKNOWN_MEMBER_ID;
     }
-    if (group->modern != NULL) {
+    if (group->kind == &modern_kind) {
         return migration_leave(group->modern, member_id, instance_id);
     }
     struct promised_member *promised = consumer_promised_find(group, member_id);

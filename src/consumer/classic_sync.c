@@ -155,6 +155,9 @@ static enum wire_error check(const struct consumer_group *group, const struct co
     if (group->state == CONSUMER_GROUP_DEAD) {
         return WIRE_ERROR_COORDINATOR_NOT_AVAILABLE;
     }
+    if (!group->kind->takes_classic_members) {
+        return WIRE_ERROR_INCONSISTENT_GROUP_PROTOCOL;
+    }
     enum wire_error error =
         consumer_member_check(group, sync->member_id, sync->instance_id, member);
     if (error != WIRE_ERROR_NONE) {
@@ -180,7 +183,7 @@ void consumer_sync(struct consumer_table *table, struct consumer_sync *sync)
     enum wire_error error = consumer_group_check(table, sync->group_id);
     struct consumer_group *group =
         error == WIRE_ERROR_NONE ? consumer_group_find(table, sync->group_id) : NULL;
-    if (group != NULL && group->modern != NULL) {
+    if (group != NULL && group->kind == &modern_kind) {
         migration_sync(group->modern, sync);
         return;
     }

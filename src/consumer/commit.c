@@ -14,7 +14,6 @@
  * Locality: the shard of the partition.
  */
 #include "consumer/consumer_private.h"
-#include "consumer/modern_private.h"
 #include "consumer/pending.h"
 #include "wire/batch.h"
 #include "wire/marker.h"
@@ -50,30 +49,9 @@ static void kept(struct coordinator_write *write, enum wire_error error)
     respond_all(commit, error);
 }
 
-/* Checks the member.  group is NULL for the first commit of a group without members. */
-static enum wire_error check(struct consumer_group *group, const struct consumer_commit *commit)
+enum wire_error classic_check_commit(struct consumer_group *group,
+                                     const struct consumer_commit *commit)
 {
-    bool is_member =
-        commit->generation >= 0 || commit->member_id.length > 0 || commit->instance_id.length >= 0;
-    if (group == NULL && commit->generation >= 0) {
-        return commit->knows_missing_groups ? WIRE_ERROR_GROUP_ID_NOT_FOUND
-                                            : WIRE_ERROR_ILLEGAL_GENERATION;
-    }
-    if (group == NULL) {
-        return WIRE_ERROR_NONE;
-    }
-    if (group->state == CONSUMER_GROUP_DEAD) {
-        return WIRE_ERROR_COORDINATOR_NOT_AVAILABLE;
-    }
-    if (commit->generation < 0 && group->state == CONSUMER_GROUP_EMPTY) {
-        return WIRE_ERROR_NONE;
-    }
-    if (!is_member) {
-        return commit->is_transactional ? WIRE_ERROR_NONE : WIRE_ERROR_UNKNOWN_MEMBER_ID;
-    }
-    if (group->modern != NULL) {
-        return modern_commit_check(group->modern, commit);
-    }
     struct consumer_member *member = NULL;
     enum wire_error error =
         consumer_member_check(group, commit->member_id, commit->instance_id, &member);
@@ -91,6 +69,33 @@ static enum wire_error check(struct consumer_group *group, const struct consumer
     }
     consumer_member_touch(group, member);
     return WIRE_ERROR_NONE;
+}
+
+/* Checks the member.  group is NULL for the first commit of a group without members. */
+static enum wire_error check(struct consumer_group *group, const struct consumer_commit *commit)
+{
+    bool is_member =
+        commit->generation >= 0 || commit->member_id.length > 0 || commit->instance_id.length >= 0;
+    if (group == NULL && commit->generation >= 0) {
+        return commit->knows_missing_groups ? WIRE_ERROR_GROUP_ID_NOT_FOUND
+                                            : WIRE_ERROR_ILLEGAL_GENERATION;
+    }
+    if (group == NULL) {
+        return WIRE_ERROR_NONE;
+    }
+    if (group->state == CONSUMER_GROUP_DEAD) {
+        return WIRE_ERROR_COORDINATOR_NOT_AVAILABLE;
+    }
+    if (!group->kind->takes_offsets) {
+        return WIRE_ERROR_GROUP_ID_NOT_FOUND;
+    }
+    if (commit->generation < 0 && group->state == CONSUMER_GROUP_EMPTY) {
+        return WIRE_ERROR_NONE;
+    }
+    if (!is_member) {
+        return commit->is_transactional ? WIRE_ERROR_NONE : WIRE_ERROR_UNKNOWN_MEMBER_ID;
+    }
+    return group->kind->check_commit(group, commit);
 }
 
 /* Counts UTF-16 units: a character has two when its UTF-8 has four bytes, else one. */

@@ -260,6 +260,14 @@ void consumer_group_delete(struct consumer_table *table, struct consumer_group_d
 
 /* ---- Looking ---- */
 
+enum consumer_group_type {
+    CONSUMER_TYPE_CLASSIC,
+    CONSUMER_TYPE_CONSUMER, /* modern.h */
+    CONSUMER_GROUP_TYPES,
+};
+/* Returns the name in ListGroups. */
+const char *consumer_group_type_name(enum consumer_group_type type);
+
 struct consumer_member_view {
     struct wire_string id;
     struct wire_string instance_id;
@@ -276,9 +284,9 @@ struct consumer_group_view {
     struct wire_string protocol;
     struct consumer_member_view *members;
     int32_t member_count;
-    /* A group of modern.h, with the states named there.  Its protocol is its assignor, and its
+    /* Each type has its own states.  The protocol of a consumer group is its assignor, and its
      * members' metadata and assignments have the bytes that classic consumers use. */
-    bool is_modern;
+    enum consumer_group_type type;
 };
 /* Describes a group; an unknown one is "Dead".  Copies into arena what view points to.  Returns
  * false when the arena is exhausted. */
@@ -291,7 +299,7 @@ bool consumer_group_next(const struct consumer_table *table, size_t *position,
 
 struct consumer_stats {
     uint64_t groups;
-    uint64_t modern_groups; /* groups that use the consumer protocol */
+    uint64_t groups_of_type[CONSUMER_GROUP_TYPES];
     uint64_t members;
     uint64_t offsets;
     uint64_t rebalances;      /* completed since the table was made */

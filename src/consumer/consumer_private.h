@@ -15,6 +15,7 @@
 
 #include "base/map.h"
 #include "consumer/consumer.h"
+#include "consumer/kind.h"
 #include "consumer/modern.h"
 
 #define CONSUMER_PROTOCOL_TYPE "consumer"
@@ -95,7 +96,8 @@ struct topic_offsets {
     struct list offsets;
 };
 
-/* The writes of a modern group (modern_journal.c).  They may outlast its live layer. */
+/* The writes of a group that is not classic (modern_journal.c).  They may outlast its live layer.
+ */
 struct modern_journal {
     struct coordinator_write write;
     struct list responses; /* held until the present or the next write ends */
@@ -121,7 +123,8 @@ struct consumer_group {
     bool is_remembered;
 
     /* Live. */
-    struct modern_group *modern; /* NULL: the group is classic */
+    const struct group_kind *kind;
+    struct modern_group *modern; /* or NULL */
     struct modern_journal journal;
     /* The newest metadata value given to the log; null: it is kept. */
     struct consumer_text sent_value;
@@ -166,8 +169,8 @@ struct consumer_table {
     bool leads;
     bool doubts_metadata; /* doubt.h */
     uint64_t offset_count;
-    uint64_t member_count; /* of both protocols */
-    uint64_t modern_count; /* modern groups */
+    uint64_t member_count; /* of all kinds */
+    uint64_t type_counts[CONSUMER_GROUP_TYPES];
     uint64_t rebalances;
     uint64_t records_unknown;
 };
@@ -379,7 +382,16 @@ static inline struct wire_string kept_offset_metadata(const struct kept_offset *
 
 /* Returns true when the members use the protocol of Kafka's consumers. */
 bool consumer_group_uses_consumer_protocol(const struct consumer_group *group);
+/* Returns true when the coordinator can tell which topics the members read. */
+bool consumer_group_tells_subscriptions(const struct consumer_group *group);
 /* Returns true when a member may read the topic, or when its subscription cannot be read. */
-bool consumer_group_subscribes(const struct consumer_group *group, struct wire_string topic);
+bool classic_subscribes(const struct consumer_group *group, struct wire_string topic);
+
+/* ---- commit.c, progress.c: more operations of classic groups (kind.h) ---- */
+
+enum wire_error classic_check_commit(struct consumer_group *group,
+                                     const struct consumer_commit *commit);
+bool classic_walk_members(const struct consumer_group *group,
+                          const struct consumer_progress_visitor *visitor, void *context);
 
 #endif

@@ -41,15 +41,19 @@ static enum wire_error check_offset(const struct consumer_group *group,
         CONSUMER_PARTITION_ABSENT) {
         return WIRE_ERROR_UNKNOWN_TOPIC_OR_PARTITION;
     }
-    return !is_free && consumer_group_subscribes(group, offset->topic)
+    return !is_free && group->kind->subscribes(group, offset->topic)
                ? WIRE_ERROR_GROUP_SUBSCRIBED_TO_TOPIC
                : WIRE_ERROR_NONE;
 }
 
 static void delete_offsets(struct consumer_group *group, struct consumer_group_delete *deletion)
 {
-    bool is_free = group->member_count == 0 && group->modern == NULL;
-    if (!is_free && !consumer_group_uses_consumer_protocol(group)) {
+    bool is_free = group->member_count == 0 && group->kind == &classic_kind;
+    if (!group->kind->takes_offsets) {
+        respond(deletion, WIRE_ERROR_GROUP_ID_NOT_FOUND);
+        return;
+    }
+    if (!is_free && !consumer_group_tells_subscriptions(group)) {
         respond(deletion, WIRE_ERROR_NON_EMPTY_GROUP);
         return;
     }
@@ -138,7 +142,7 @@ static void delete_group(struct consumer_group *group, struct consumer_group_del
         consumer_promised_remove(group, container_of(node, struct promised_member, node));
     }
     group->is_remembered = false;
-    modern_group_delete(group);
+    consumer_group_delete_kind(group);
     struct wire_batch_writer batch;
     struct consumer_group_deletion *deletion = memory_allocate_zeroed(sizeof *deletion);
     deletion->write.done = consumer_group_gone;

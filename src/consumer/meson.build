@@ -1,5 +1,6 @@
 consumer_sources = files(
   'classic_join.c',
+  'classic_kind.c',
   'classic_member.c',
   'classic_rebalance.c',
   'classic_sessions.c',
@@ -9,6 +10,7 @@ consumer_sources = files(
   'delete.c',
   'describe.c',
   'doubt.c',
+  'kind.c',
   'migration.c',
   'migration_bytes.c',
   'migration_requests.c',

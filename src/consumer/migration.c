@@ -116,7 +116,7 @@ static void settle_migrants(struct modern_group *modern, struct migrant *migrant
 
 static void become_modern(struct consumer_group *group, struct migrant *migrants, int32_t count)
 {
-    struct modern_group *modern = modern_group_new(group);
+    struct modern_group *modern = modern_group_new(group, &modern_kind);
     if (count > 0 && group->generation > MODERN_EPOCH_FIRST) {
         modern->epoch = group->generation;
         modern->target_epoch = group->generation;
@@ -253,7 +253,7 @@ void migration_downgrade(struct consumer_group *group, struct wire_batch_writer 
     {
         add_classic(group, modern_member_at(node));
     }
-    modern_group_free(group);
+    consumer_group_drop_kind(group);
     group->state = CONSUMER_GROUP_STABLE;
     modern_write_tombstones(group, batch);
     consumer_write_metadata(group, batch);

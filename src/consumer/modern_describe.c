@@ -94,9 +94,11 @@ enum wire_error modern_describe(const struct consumer_table *table, struct wire_
         return error;
     }
     const struct consumer_group *group = consumer_group_find(table, group_id);
-    if (group == NULL || group->modern == NULL) {
-        view->error_message =
-            group == NULL ? "The group does not exist." : "The group uses the classic protocol.";
+    if (group == NULL || group->kind != &modern_kind) {
+        view->error_message = group == NULL ? "The group does not exist."
+                              : group->kind == &classic_kind
+                                  ? "The group uses the classic protocol."
+                                  : MODERN_OTHER_KIND;
         return WIRE_ERROR_GROUP_ID_NOT_FOUND;
     }
     if (modern_metadata_version(table) == 0) {
@@ -111,11 +113,10 @@ enum wire_error modern_describe(const struct consumer_table *table, struct wire_
 
 /* ---- The views of consumer.h ---- */
 
-void modern_view_head(const struct modern_group *modern, struct consumer_group_view *view)
+void modern_view_head(const struct consumer_group *group, struct consumer_group_view *view)
 {
-    view->is_modern = true;
+    const struct modern_group *modern = group->modern;
     view->state = state_name(modern);
-    view->protocol_type = wire_string_from(CONSUMER_PROTOCOL_TYPE);
     view->protocol = wire_string_from(assignor_name(modern_group_assignor(modern)));
     view->member_count = modern->member_count;
 }
@@ -139,9 +140,10 @@ static bool view_member(const struct modern_host *host, const struct modern_memb
            move(arena, migration_write_assignment(host, member), &view->assignment);
 }
 
-bool modern_view_members(const struct modern_group *modern, struct arena *arena,
+bool modern_view_members(const struct consumer_group *group, struct arena *arena,
                          struct consumer_group_view *view)
 {
+    const struct modern_group *modern = group->modern;
     view->members =
         arena_allocate_array(arena, (size_t)modern->member_count, sizeof view->members[0]);
     view->member_count = 0;

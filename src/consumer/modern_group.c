@@ -29,9 +29,9 @@ struct modern_settings modern_settings_of(const struct consumer_group *group)
 
 /* ---- Life ---- */
 
-struct modern_group *modern_group_new(struct consumer_group *group)
+struct modern_group *modern_group_new(struct consumer_group *group, const struct group_kind *kind)
 {
-    require(group->modern == NULL);
+    consumer_group_become(group, kind);
     struct modern_group *modern = memory_allocate_zeroed(sizeof *modern);
     modern->group = group;
     modern->epoch = MODERN_EPOCH_FIRST;
@@ -46,43 +46,63 @@ struct modern_group *modern_group_new(struct consumer_group *group)
     map_init(&modern->names);
     map_init(&modern->patterns);
     group->modern = modern;
-    group->table->modern_count++;
-    group->state = CONSUMER_GROUP_EMPTY;
-    consumer_text_set(&group->protocol_type, CONSUMER_PROTOCOL_TYPE,
-                      sizeof CONSUMER_PROTOCOL_TYPE - 1);
     return modern;
 }
 
 void modern_group_free(struct consumer_group *group)
 {
     struct modern_group *modern = group->modern;
-    if (modern != NULL) {
-        modern_job_drop(modern);
-        list_for_each(&modern->members, node)
-        {
-            modern_member_remove(modern, modern_member_at(node));
-        }
-        ensure(modern->owners.count == 0 && modern->names.count == 0 && modern->bytes == 0);
-        group->journal.has_removals |= !list_is_empty(&modern->departed);
-        modern_journal_forget_departures(modern);
-        map_free(&modern->by_id);
-        map_free(&modern->by_instance);
-        map_free(&modern->owners);
-        map_free(&modern->names);
-        map_free(&modern->patterns);
-        memory_free(modern);
-        group->modern = NULL;
-        group->table->modern_count--;
+    modern_job_drop(modern);
+    list_for_each(&modern->members, node)
+    {
+        modern_member_remove(modern, modern_member_at(node));
     }
-    group->journal.has_changes = false;
+    ensure(modern->owners.count == 0 && modern->names.count == 0 && modern->bytes == 0);
+    group->journal.has_removals |= !list_is_empty(&modern->departed);
+    modern_journal_forget_departures(modern);
+    map_free(&modern->by_id);
+    map_free(&modern->by_instance);
+    map_free(&modern->owners);
+    map_free(&modern->names);
+    map_free(&modern->patterns);
+    memory_free(modern);
+    group->modern = NULL;
 }
 
-void modern_group_delete(struct consumer_group *group)
+/* ---- The kind ---- */
+
+static enum wire_error check_commit(struct consumer_group *group,
+                                    const struct consumer_commit *commit)
 {
-    modern_group_free(group);
-    modern_journal_note_removal(group);
-    modern_journal_write(group);
+    return modern_commit_check(group->modern, commit);
 }
+
+static bool subscribes(const struct consumer_group *group, struct wire_string topic)
+{
+    return map_get_bytes(&group->modern->names, topic.data, (size_t)topic.length) != NULL;
+}
+
+const struct group_kind modern_kind = {
+    .type = CONSUMER_TYPE_CONSUMER,
+    .name = "consumer",
+    .protocol_type = CONSUMER_PROTOCOL_TYPE,
+    .takes_classic_members = true,
+    .takes_offsets = true,
+    .group_keys = 1u << MODERN_RECORD_EPOCH | 1u << MODERN_RECORD_TARGET_EPOCH,
+    .named_keys = 1u << MODERN_RECORD_MEMBER | 1u << MODERN_RECORD_TARGET |
+                  1u << MODERN_RECORD_CURRENT | 1u << MODERN_RECORD_PATTERN,
+    .restore = modern_group_restore,
+    .free = modern_group_free,
+    .check_deadlines = modern_check_deadlines,
+    .check_commit = check_commit,
+    .subscribes = subscribes,
+    .view_head = modern_view_head,
+    .view_members = modern_view_members,
+    .walk_members = modern_walk_members,
+    .write_changes = modern_write_changes,
+    .note_all = modern_journal_note_all,
+    .is_live = modern_is_live,
+};
 
 /* ---- Limits ---- */
 

@@ -128,6 +128,9 @@ static bool find_group(struct consumer_table *table, struct beat *beat)
     if (group != NULL && group->state == CONSUMER_GROUP_DEAD) {
         return refuse(request, WIRE_ERROR_COORDINATOR_NOT_AVAILABLE, NULL);
     }
+    if (group != NULL && !group->kind->takes_classic_members) {
+        return refuse(request, WIRE_ERROR_GROUP_ID_NOT_FOUND, MODERN_OTHER_KIND);
+    }
     if (request->member_epoch != MODERN_EPOCH_JOIN && (group == NULL || group->modern == NULL)) {
         return refuse(request, WIRE_ERROR_GROUP_ID_NOT_FOUND,
                       "No group of the consumer protocol has this id.");

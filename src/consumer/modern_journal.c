@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * modern_journal.c -- brings the changes of a modern group into the log, and holds responses until
- * then.
+ * modern_journal.c -- brings the changes of any but a classic group into the log, and holds
+ * responses until then.
  *
  * Requests change the live layer at once.  A group has at most one batch on its way, which holds
  * the whole difference between the kept and the live layer.  So the log always shows a state that
@@ -84,8 +84,8 @@ void modern_journal_note_all(struct consumer_group *group)
 static void retry_later(struct consumer_group *group)
 {
     group->journal.has_changes = false;
-    if (group->modern != NULL) {
-        modern_journal_note_all(group);
+    if (group->kind != &classic_kind) {
+        group->kind->note_all(group);
         consumer_group_wake_at(group, group->table->now_ms + RETRY_MS);
     }
 }
@@ -93,21 +93,18 @@ static void retry_later(struct consumer_group *group)
 static void fill_batch(struct consumer_group *group, struct wire_batch_writer *batch)
 {
     struct modern_journal *journal = &group->journal;
-    if (group->modern != NULL && migration_may_downgrade(group->modern)) {
+    if (group->kind == &modern_kind && migration_may_downgrade(group->modern)) {
         migration_downgrade(group, batch);
         return;
     }
-    if (group->modern != NULL && (journal->was_classic || group->kept_value.length >= 0)) {
+    if (group->kind != &classic_kind && (journal->was_classic || group->kept_value.length >= 0)) {
         consumer_write_metadata_tombstone(group, batch);
     }
     if (journal->has_removals) {
         modern_write_tombstones(group, batch);
-    } else if (group->modern != NULL) {
-        modern_write_departures(group->modern, batch);
     }
-    if (group->modern != NULL) {
-        modern_journal_forget_departures(group->modern);
-        modern_write_changes(group->modern, batch);
+    if (group->kind != &classic_kind) {
+        group->kind->write_changes(group, batch);
     }
 }
 

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * modern_kept.c -- the kept layer of modern groups: the newest record of each key, as bytes.
+ * modern_kept.c -- the kept layer of all but classic groups: the newest record of each key, as
+ * bytes.
  *
  * Only a new coordinator decodes the values.  So the order of the records does not matter, and a
  * compacted log gives the same groups as the whole one.
@@ -17,22 +18,22 @@
 
 static bool has_group_key(int type)
 {
-    return type == MODERN_RECORD_EPOCH || type == MODERN_RECORD_TARGET_EPOCH;
+    const struct group_kind *kind = group_kind_of_record(type);
+    return kind != NULL && (kind->group_keys >> type & 1) != 0;
 }
 
 static bool has_named_key(int type)
 {
-    return type == MODERN_RECORD_MEMBER || type == MODERN_RECORD_TARGET ||
-           type == MODERN_RECORD_CURRENT || type == MODERN_RECORD_PATTERN;
+    return group_kind_of_record(type) != NULL && !has_group_key(type);
 }
 
-void modern_write_key(const struct consumer_group *group, enum modern_record_type type,
-                      struct wire_string name, struct wire_writer *key)
+void modern_write_key(const struct consumer_group *group, int16_t type, struct wire_string name,
+                      struct wire_writer *key)
 {
     struct wire_string id = consumer_text_view(&group->id);
     wire_writer_init(key, 128);
-    wire_write_int16(key, (int16_t)type);
-    if (has_group_key((int)type)) {
+    wire_write_int16(key, type);
+    if (has_group_key(type)) {
         modern_group_key_record_encode(&(struct modern_group_key_record){id}, 0, key);
     } else {
         modern_named_key_record_encode(&(struct modern_named_key_record){id, name}, 0, key);
@@ -57,7 +58,7 @@ static void keep(struct consumer_group *group, int16_t type, int32_t name_length
     size_t value_length = (size_t)record->value.length;
     struct modern_kept *kept = memory_allocate(sizeof *kept + key_length + value_length);
     uint8_t *value = kept->bytes + key_length;
-    kept->type = (enum modern_record_type)type;
+    kept->type = type;
     kept->name = (struct wire_string){(const char *)value - name_length, name_length};
     kept->value = (struct wire_bytes){value, record->value.length};
     kept->key_length = record->key.length;
@@ -85,8 +86,8 @@ bool modern_kept_apply(struct consumer_table *table, int16_t type, struct wire_c
     return true;
 }
 
-const struct modern_kept *modern_kept_find(const struct consumer_group *group,
-                                           enum modern_record_type type, struct wire_string name)
+const struct modern_kept *modern_kept_find(const struct consumer_group *group, int16_t type,
+                                           struct wire_string name)
 {
     struct wire_writer key;
     modern_write_key(group, type, name, &key);
@@ -99,4 +100,53 @@ const struct modern_kept *modern_kept_find(const struct consumer_group *group,
 void modern_kept_clear(struct consumer_group *group)
 {
     map_free_with_values(&group->modern_kept);
+}
+
+/* ---- Writing the difference to the live layer ---- */
+
+void modern_kept_write(const struct consumer_group *group, int16_t type, struct wire_string name,
+                       struct wire_writer *value, struct wire_batch_writer *batch)
+{
+    size_t length = wire_writer_length(value);
+    struct wire_writer key;
+    modern_write_key(group, type, name, &key);
+    size_t key_length = wire_writer_length(&key);
+    const struct modern_kept *kept = map_get_bytes(&group->modern_kept, key.buf->data, key_length);
+    if (kept == NULL || (size_t)kept->value.length != length ||
+        memcmp(kept->value.data, value->buf->data, length) != 0) {
+        wire_batch_writer_add(batch, key.buf->data, (int32_t)key_length, value->buf->data,
+                              (int32_t)length);
+    }
+    wire_writer_free(&key);
+    wire_writer_free(value);
+}
+
+static void delete_unless_live(const struct consumer_group *group, const struct modern_kept *kept,
+                               struct wire_batch_writer *batch)
+{
+    if (!group_kind_has_record(group->kind, kept->type) || !group->kind->is_live(group, kept)) {
+        wire_batch_writer_add(batch, kept->bytes, kept->key_length, NULL, -1);
+    }
+}
+
+void modern_write_tombstones(const struct consumer_group *group, struct wire_batch_writer *batch)
+{
+    size_t position = 0;
+    const struct modern_kept *kept;
+    while ((kept = map_next(&group->modern_kept, &position)) != NULL) {
+        delete_unless_live(group, kept, batch);
+    }
+}
+
+void modern_write_tombstones_of(const struct consumer_group *group, struct wire_string name,
+                                struct wire_batch_writer *batch)
+{
+    int16_t type = 0;
+    for (uint32_t types = group->kind->named_keys; types != 0; types >>= 1, type++) {
+        const struct modern_kept *kept =
+            (types & 1) != 0 ? modern_kept_find(group, type, name) : NULL;
+        if (kept != NULL) {
+            delete_unless_live(group, kept, batch);
+        }
+    }
 }

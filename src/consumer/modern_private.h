@@ -19,6 +19,7 @@
 #define MODERN_RECORD_VERSION 0
 #define MODERN_DECODED_BYTES_MAX (256u << 20)
 #define MODERN_GROUP_IS_FULL "The group has as many members as the broker allows."
+#define MODERN_OTHER_KIND "The group is not a consumer group."
 
 struct wire_record;
 struct wire_writer;
@@ -161,7 +162,7 @@ struct modern_departure {
 
 /* The newest committed record of a key.  One allocation holds the struct, key and value. */
 struct modern_kept {
-    enum modern_record_type type;
+    int16_t type;
     struct wire_string name; /* member id or pattern, inside the key */
     struct wire_bytes value;
     int32_t key_length;
@@ -255,12 +256,9 @@ void modern_member_remove(struct modern_group *modern, struct modern_member *mem
 
 /* ---- modern_group.c ---- */
 
-/* Gives the group a live layer without members. */
-struct modern_group *modern_group_new(struct consumer_group *group);
-/* Drops the live layer, if there is one, and writes nothing. */
+/* Gives a classic group the kind, and a live layer without members. */
+struct modern_group *modern_group_new(struct consumer_group *group, const struct group_kind *kind);
 void modern_group_free(struct consumer_group *group);
-/* Drops the live layer, if there is one, and deletes all modern records of the group. */
-void modern_group_delete(struct consumer_group *group);
 struct modern_settings modern_settings_of(const struct consumer_group *group);
 /* Returns 0 while the metadata is not loaded. */
 uint64_t modern_metadata_version(const struct consumer_table *table);
@@ -331,31 +329,38 @@ void modern_journal_respond(struct consumer_group *group,
 
 /* ---- modern_kept.c ---- */
 
-/* key stands behind the type.  Returns false when the record is no modern one. */
+/* key stands behind the type.  Returns false when no kind of group has such a record. */
 bool modern_kept_apply(struct consumer_table *table, int16_t type, struct wire_cursor *key,
                        const struct wire_record *record);
 void modern_kept_clear(struct consumer_group *group);
-/* Initializes key and writes it.  Types 3 and 6 ignore the name. */
-void modern_write_key(const struct consumer_group *group, enum modern_record_type type,
-                      struct wire_string name, struct wire_writer *key);
-const struct modern_kept *modern_kept_find(const struct consumer_group *group,
-                                           enum modern_record_type type, struct wire_string name);
-
-/* ---- modern_records.c, modern_restore.c ---- */
-
-/* Writes the noted records that differ from the kept ones, and clears the notes. */
-void modern_write_changes(struct modern_group *modern, struct wire_batch_writer *batch);
+/* Initializes key and writes it.  Types whose key has no name ignore the name. */
+void modern_write_key(const struct consumer_group *group, int16_t type, struct wire_string name,
+                      struct wire_writer *key);
+const struct modern_kept *modern_kept_find(const struct consumer_group *group, int16_t type,
+                                           struct wire_string name);
+/* Adds a record with this value, unless the log has the same.  Frees the value. */
+void modern_kept_write(const struct consumer_group *group, int16_t type, struct wire_string name,
+                       struct wire_writer *value, struct wire_batch_writer *batch);
 /* Writes tombstones for kept records of what is no longer live. */
 void modern_write_tombstones(const struct consumer_group *group, struct wire_batch_writer *batch);
-/* The same for the departed members alone. */
-void modern_write_departures(const struct modern_group *modern, struct wire_batch_writer *batch);
-/* Makes the live layer from the kept records, if any.  Returns false when some are invalid. */
+/* The same for the records with one name. */
+void modern_write_tombstones_of(const struct consumer_group *group, struct wire_string name,
+                                struct wire_batch_writer *batch);
+
+/* ---- modern_records.c, modern_restore.c: operations of kind.h ---- */
+
+void modern_write_changes(struct consumer_group *group, struct wire_batch_writer *batch);
+/* Writes the tombstones of departed members, and forgets these members. */
+void modern_write_departures(struct modern_group *modern, struct wire_batch_writer *batch);
+bool modern_is_live(const struct consumer_group *group, const struct modern_kept *kept);
 bool modern_group_restore(struct consumer_group *group);
 
-/* ---- modern_describe.c ---- */
+/* ---- modern_describe.c, progress.c: operations of kind.h ---- */
 
-void modern_view_head(const struct modern_group *modern, struct consumer_group_view *view);
-bool modern_view_members(const struct modern_group *modern, struct arena *arena,
+void modern_view_head(const struct consumer_group *group, struct consumer_group_view *view);
+bool modern_walk_members(const struct consumer_group *group,
+                         const struct consumer_progress_visitor *visitor, void *context);
+bool modern_view_members(const struct consumer_group *group, struct arena *arena,
                          struct consumer_group_view *view);
 
 /* ---- migration.c ---- */

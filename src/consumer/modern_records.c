@@ -14,8 +14,6 @@
 #include "wire/modern_target.h"
 #include "wire/modern_target_epoch.h"
 
-#include <string.h>
-
 struct encoder {
     const struct modern_group *modern;
     struct wire_batch_writer *batch;
@@ -34,20 +32,8 @@ static struct wire_writer *begin_value(struct encoder *encoder)
 static void add(struct encoder *encoder, enum modern_record_type type,
                 const struct consumer_text *name)
 {
-    const struct consumer_group *group = encoder->modern->group;
-    const uint8_t *value = encoder->value.buf->data;
-    size_t length = wire_writer_length(&encoder->value);
-    struct wire_writer key;
-    modern_write_key(group, type, consumer_text_view(name), &key);
-    size_t key_length = wire_writer_length(&key);
-    const struct modern_kept *kept = map_get_bytes(&group->modern_kept, key.buf->data, key_length);
-    if (kept == NULL || (size_t)kept->value.length != length ||
-        memcmp(kept->value.data, value, length) != 0) {
-        wire_batch_writer_add(encoder->batch, key.buf->data, (int32_t)key_length, value,
-                              (int32_t)length);
-    }
-    wire_writer_free(&key);
-    wire_writer_free(&encoder->value);
+    modern_kept_write(encoder->modern->group, (int16_t)type, consumer_text_view(name),
+                      &encoder->value, encoder->batch);
     arena_reset(&encoder->arena);
 }
 
@@ -177,10 +163,12 @@ static void write_epochs(struct encoder *encoder)
     add(encoder, MODERN_RECORD_TARGET_EPOCH, &nameless);
 }
 
-void modern_write_changes(struct modern_group *modern, struct wire_batch_writer *batch)
+void modern_write_changes(struct consumer_group *group, struct wire_batch_writer *batch)
 {
+    struct modern_group *modern = group->modern;
     struct encoder encoder = {.modern = modern, .batch = batch};
     arena_init(&encoder.arena, SIZE_MAX);
+    modern_write_departures(modern, batch);
     write_epochs(&encoder);
     size_t position = 0;
     struct modern_pattern *pattern;
@@ -199,39 +187,24 @@ void modern_write_changes(struct modern_group *modern, struct wire_batch_writer 
     arena_free(&encoder.arena);
 }
 
-static bool is_live(const struct modern_group *modern, const struct modern_kept *kept)
+bool modern_is_live(const struct consumer_group *group, const struct modern_kept *kept)
 {
-    if (kept->type == MODERN_RECORD_EPOCH || kept->type == MODERN_RECORD_TARGET_EPOCH) {
+    if ((group->kind->group_keys >> kept->type & 1) != 0) {
         return true;
     }
-    return kept->type == MODERN_RECORD_PATTERN ? modern_pattern_find(modern, kept->name) != NULL
-                                               : modern_member_find(modern, kept->name) != NULL;
+    return kept->type == MODERN_RECORD_PATTERN
+               ? modern_pattern_find(group->modern, kept->name) != NULL
+               : modern_member_find(group->modern, kept->name) != NULL;
 }
 
-void modern_write_tombstones(const struct consumer_group *group, struct wire_batch_writer *batch)
+void modern_write_departures(struct modern_group *modern, struct wire_batch_writer *batch)
 {
-    size_t position = 0;
-    const struct modern_kept *kept;
-    while ((kept = map_next(&group->modern_kept, &position)) != NULL) {
-        if (group->modern == NULL || !is_live(group->modern, kept)) {
-            wire_batch_writer_add(batch, kept->bytes, kept->key_length, NULL, -1);
-        }
-    }
-}
-
-void modern_write_departures(const struct modern_group *modern, struct wire_batch_writer *batch)
-{
-    static const enum modern_record_type types[] = {MODERN_RECORD_MEMBER, MODERN_RECORD_TARGET,
-                                                    MODERN_RECORD_CURRENT};
     list_for_each(&modern->departed, node)
     {
         const struct modern_departure *gone = container_of(node, struct modern_departure, node);
-        for (size_t i = 0; i < sizeof types / sizeof types[0]; i++) {
-            const struct modern_kept *kept =
-                modern_kept_find(modern->group, types[i], consumer_text_view(&gone->id));
-            if (kept != NULL && !is_live(modern, kept)) {
-                wire_batch_writer_add(batch, kept->bytes, kept->key_length, NULL, -1);
-            }
+        if (!modern->group->journal.has_removals) { /* otherwise the batch has all tombstones */
+            modern_write_tombstones_of(modern->group, consumer_text_view(&gone->id), batch);
         }
     }
+    modern_journal_forget_departures(modern);
 }

@@ -27,7 +27,7 @@ struct decoder {
 static struct wire_cursor *open_value(struct decoder *decoder, enum modern_record_type type,
                                       struct wire_string name)
 {
-    const struct modern_kept *kept = modern_kept_find(decoder->modern->group, type, name);
+    const struct modern_kept *kept = modern_kept_find(decoder->modern->group, (int16_t)type, name);
     struct wire_bytes value =
         kept != NULL ? kept->value : (struct wire_bytes){(const uint8_t *)"", 0};
     wire_cursor_init(&decoder->value, value.data, (size_t)value.length, &decoder->arena);
@@ -194,10 +194,7 @@ static bool restore_members(struct decoder *decoder)
 
 bool modern_group_restore(struct consumer_group *group)
 {
-    if (group->modern_kept.count == 0 || group->table->modern_host.metadata_version == NULL) {
-        return true;
-    }
-    struct decoder decoder = {.modern = modern_group_new(group)};
+    struct decoder decoder = {.modern = modern_group_new(group, &modern_kind)};
     arena_init(&decoder.arena, MODERN_DECODED_BYTES_MAX);
     bool is_whole = restore_epochs(&decoder) && restore_members(&decoder);
     arena_free(&decoder.arena);

@@ -47,14 +47,28 @@ static bool walk_member(const struct consumer_group *group, const struct consume
         .heard_ms = table->wall_ms - (silent_ms > 0 ? silent_ms : 0),
     };
     return visitor->member(context, &reader) &&
-           (!consumer_group_uses_consumer_protocol(group) ||
+           (!consumer_group_tells_subscriptions(group) ||
             consumer_assignment_walk(consumer_text_bytes(&member->assignment), visitor, context));
 }
 
-static bool walk_modern(const struct modern_group *modern,
-                        const struct consumer_progress_visitor *visitor, void *context)
+bool classic_walk_members(const struct consumer_group *group,
+                          const struct consumer_progress_visitor *visitor, void *context)
 {
-    const struct consumer_table *table = modern->group->table;
+    list_for_each(&group->members, node)
+    {
+        if (!walk_member(group, container_of(node, struct consumer_member, node), visitor,
+                         context)) {
+            return false;
+        }
+    }
+    return true;
+}
+
+bool modern_walk_members(const struct consumer_group *group,
+                         const struct consumer_progress_visitor *visitor, void *context)
+{
+    const struct modern_group *modern = group->modern;
+    const struct consumer_table *table = group->table;
     const struct modern_host *host = modern_host_of(modern);
     list_for_each(&modern->members, node)
     {
@@ -85,15 +99,8 @@ bool consumer_progress_walk(const struct consumer_table *table, struct wire_stri
 {
     const struct consumer_group *group = consumer_group_find(table, group_id);
     require(group != NULL);
-    if (group->modern != NULL && !walk_modern(group->modern, visitor, context)) {
+    if (!group->kind->walk_members(group, visitor, context)) {
         return false;
-    }
-    list_for_each(&group->members, node)
-    {
-        if (!walk_member(group, container_of(node, struct consumer_member, node), visitor,
-                         context)) {
-            return false;
-        }
     }
     size_t place = 0;
     const struct kept_offset *kept = NULL;

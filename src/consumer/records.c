@@ -440,7 +440,7 @@ bool consumer_group_restore(struct consumer_group *group)
 {
     require(group->state == CONSUMER_GROUP_EMPTY && group->member_count == 0);
     if (group->kept_value.length < 0) {
-        return modern_group_restore(group);
+        return true;
     }
     struct arena arena;
     struct group_metadata_value_record record;

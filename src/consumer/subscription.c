@@ -6,7 +6,6 @@
  * Locality: the shard of the partition.
  */
 #include "consumer/consumer_private.h"
-#include "consumer/modern_private.h"
 
 #include <string.h>
 
@@ -28,17 +27,19 @@ static bool reads(const struct consumer_text *metadata, struct wire_string topic
     return cursor.error != NULL;
 }
 
+bool consumer_group_tells_subscriptions(const struct consumer_group *group)
+{
+    return group->kind != &classic_kind || consumer_group_uses_consumer_protocol(group);
+}
+
 bool consumer_group_uses_consumer_protocol(const struct consumer_group *group)
 {
     return consumer_text_equal(&group->protocol_type, CONSUMER_PROTOCOL_TYPE,
                                sizeof CONSUMER_PROTOCOL_TYPE - 1);
 }
 
-bool consumer_group_subscribes(const struct consumer_group *group, struct wire_string topic)
+bool classic_subscribes(const struct consumer_group *group, struct wire_string topic)
 {
-    if (group->modern != NULL) {
-        return map_get_bytes(&group->modern->names, topic.data, (size_t)topic.length) != NULL;
-    }
     list_for_each(&group->members, node)
     {
         const struct consumer_member *member = container_of(node, struct consumer_member, node);

@@ -82,8 +82,8 @@ static bool has_expired(const struct consumer_group *group, const struct kept_of
     int64_t since_ms = kept->commit_ms;
     bool is_in_use = group->state != CONSUMER_GROUP_EMPTY;
     if (is_in_use &&
-        (group->state != CONSUMER_GROUP_STABLE || !consumer_group_uses_consumer_protocol(group) ||
-         consumer_group_subscribes(group, kept_offset_topic(kept)))) {
+        (group->state != CONSUMER_GROUP_STABLE || !consumer_group_tells_subscriptions(group) ||
+         group->kind->subscribes(group, kept_offset_topic(kept)))) {
         return false;
     }
     if (kept->expire_ms >= 0) {
@@ -142,7 +142,7 @@ static void sweep_group(struct consumer_group *group, bool is_by_age)
         }
     }
     if (is_over(&sweep)) {
-        modern_group_delete(group);
+        consumer_group_delete_kind(group);
         consumer_write_metadata_tombstone(group, &sweep.batch);
     }
     close_batch(&sweep);

@@ -11,6 +11,8 @@
 #include "consumer/modern_private.h"
 #include "consumer/pending.h"
 
+#include <string.h>
+
 struct consumer_table *consumer_table_new(const struct consumer_host *host,
                                           const struct consumer_limits *limits)
 {
@@ -75,6 +77,8 @@ struct consumer_group *consumer_group_make(struct consumer_table *table, struct 
     require(id.length >= 0 && consumer_group_find(table, id) == NULL);
     struct consumer_group *group = memory_allocate_zeroed(sizeof *group);
     group->table = table;
+    group->kind = &classic_kind;
+    table->type_counts[CONSUMER_TYPE_CLASSIC]++;
     group->id = consumer_text_of(id);
     group->kept_value.length = -1;
     group->sent_value.length = -1;
@@ -124,7 +128,7 @@ static void end_life(struct consumer_group *group)
 {
     require(!group->journal.is_writing);
     consumer_group_dismiss(group, WIRE_ERROR_NOT_COORDINATOR);
-    modern_group_free(group);
+    consumer_group_drop_kind(group);
     group->state = CONSUMER_GROUP_EMPTY;
     consumer_text_free(&group->protocol_type);
     group->writing = NULL; /* its owner finds the group gone when the write ends */
@@ -140,6 +144,7 @@ static void consumer_group_free(struct consumer_group *group)
     modern_kept_clear(group);
     pending_free(group);
     map_take_bytes(&group->table->groups, group->id.data, (size_t)group->id.length);
+    group->table->type_counts[CONSUMER_TYPE_CLASSIC]--;
     map_free(&group->offsets);
     map_free(&group->by_id);
     map_free(&group->by_instance);
@@ -154,7 +159,7 @@ bool consumer_group_drop_if_idle(struct consumer_group *group)
                    group->offsets.count == 0 && group->member_count == 0 &&
                    group->promised_count == 0 && group->writing == NULL && group->returns == 0 &&
                    list_is_empty(&group->offsets_writes) && group->pending_partitions.count == 0 &&
-                   group->modern == NULL && group->modern_kept.count == 0 &&
+                   group->kind == &classic_kind && group->modern_kept.count == 0 &&
                    !group->journal.is_writing;
     if (is_idle) {
         consumer_group_free(group);
@@ -184,7 +189,7 @@ void consumer_table_reset(struct consumer_table *table)
     require(!table->leads);
     each_group(table, consumer_group_free);
     ensure(table->groups.count == 0 && table->offset_count == 0 && table->transactions.count == 0);
-    ensure(table->topics.count == 0 && table->member_count == 0 && table->modern_count == 0);
+    ensure(table->topics.count == 0 && table->member_count == 0);
 }
 
 void consumer_table_free(struct consumer_table *table)
@@ -211,7 +216,7 @@ bool consumer_table_leads(const struct consumer_table *table)
 static void begin_life(struct consumer_group *group)
 {
     ensure(group->member_count == 0);
-    if (!consumer_group_restore(group)) {
+    if (!consumer_group_restore_kind(group)) {
         group->table->records_unknown++;
     }
     if (group->member_count > group->table->limits.members_max) {
@@ -244,13 +249,8 @@ static void tick(struct consumer_group *group)
     if (group->due_ms != CONSUMER_NEVER_MS) {
         list_append(&group->table->awake, &group->in_awake);
     }
-    if (group->due_ms > group->table->now_ms) {
-        return;
-    }
-    if (group->modern != NULL) {
-        modern_check_deadlines(group);
-    } else {
-        consumer_group_check_deadlines(group);
+    if (group->due_ms <= group->table->now_ms) {
+        group->kind->check_deadlines(group);
     }
 }
 
@@ -283,9 +283,9 @@ void consumer_table_forget_emptied(struct consumer_table *table)
 void consumer_table_stats(const struct consumer_table *table, struct consumer_stats *stats)
 {
     *stats = (struct consumer_stats){.groups = table->groups.count,
-                                     .modern_groups = table->modern_count,
                                      .members = table->member_count,
                                      .offsets = table->offset_count,
                                      .rebalances = table->rebalances,
                                      .records_unknown = table->records_unknown};
+    memcpy(stats->groups_of_type, table->type_counts, sizeof stats->groups_of_type);
 }

@@ -43,9 +43,9 @@ static bool describe(const struct describe_work *work, const struct describe_ite
     group->protocol_data = wire_string_or_empty(view->protocol);
     if (strcmp(view->state, DEAD) == 0 && request->version >= NOT_FOUND_MIN_VERSION) {
         group->error_code = WIRE_ERROR_GROUP_ID_NOT_FOUND;
-        group->error_message =
-            wire_string_from(view->is_modern ? "The group does not use the classic protocol."
-                                             : "The consumer group does not exist.");
+        group->error_message = wire_string_from(view->type != CONSUMER_TYPE_CLASSIC
+                                                    ? "The group does not use the classic protocol."
+                                                    : "The consumer group does not exist.");
     } else if (work->wants_operations) {
         group->authorized_operations = access_group_operations(request, group->group_id);
     }
@@ -94,8 +94,8 @@ static void perform(struct coordinator_item *item, void *table)
         error = WIRE_ERROR_NOT_COORDINATOR;
     } else if (!consumer_group_describe(table, item->key, coordinator_item_arena(item), view)) {
         error = WIRE_ERROR_UNKNOWN_SERVER_ERROR;
-    } else if (view->is_modern) { /* clients then send ConsumerGroupDescribe */
-        *view = (struct consumer_group_view){.state = DEAD, .is_modern = true};
+    } else if (view->type != CONSUMER_TYPE_CLASSIC) { /* each type has its own request */
+        *view = (struct consumer_group_view){.state = DEAD, .type = view->type};
     }
     coordinator_item_done(item, error);
 }

@@ -85,7 +85,7 @@ static void list_table(struct list_part *part, const struct consumer_table *tabl
     size_t position = 0;
     struct consumer_group_view view;
     while (part->groups != NULL && consumer_group_next(table, &position, &view)) {
-        const char *type = view.is_modern ? "consumer" : "classic";
+        const char *type = consumer_group_type_name(view.type);
         if (!passes(body->states_filter, body->states_filter_count, view.state, verdicts) ||
             !passes(body->types_filter, body->types_filter_count, type, verdicts)) {
             continue;

@@ -114,12 +114,16 @@ static void count_groups(struct group_coordinator *coordinator)
     struct consumer_stats before = coordinator->counted;
     struct consumer_stats now;
     consumer_table_stats(coordinator->table, &now);
-    if (!consumer_table_leads(coordinator->table)) {
-        now.groups = now.modern_groups = 0;
+    struct counter *const counters[CONSUMER_GROUP_TYPES] = {
+        [CONSUMER_TYPE_CLASSIC] = &stats->classic_groups,
+        [CONSUMER_TYPE_CONSUMER] = &stats->modern_groups,
+    };
+    for (size_t type = 0; type < CONSUMER_GROUP_TYPES; type++) {
+        if (!consumer_table_leads(coordinator->table)) {
+            now.groups_of_type[type] = 0;
+        }
+        counter_add(counters[type], now.groups_of_type[type] - before.groups_of_type[type]);
     }
-    uint64_t more_modern = now.modern_groups - before.modern_groups;
-    counter_add(&stats->modern_groups, more_modern);
-    counter_add(&stats->classic_groups, now.groups - before.groups - more_modern);
     counter_add(&stats->rebalances, now.rebalances - before.rebalances);
     coordinator->counted = now;
 }

@@ -131,7 +131,7 @@ static void claims_beyond_a_batch_forbid_an_upgrade(void **state)
     assert_int_equal(send_join(old), WIRE_ERROR_NONE);
     wire_writer_free(&writer);
     assert_int_equal(actor_ask(actor_start(stage, 1, ACTOR_MODERN)), WIRE_ERROR_GROUP_ID_NOT_FOUND);
-    assert_false(stage_view(stage).is_modern);
+    assert_false(stage_view(stage).type == CONSUMER_TYPE_CONSUMER);
 }
 
 /* ---- Classic members of a modern group ---- */
@@ -244,7 +244,7 @@ static void the_next_coordinator_finishes_a_downgrade(void **state)
     struct actor *old = settle(stage, 0, ACTOR_COOPERATIVE, NULL);
     actor_close(settle(stage, 1, ACTOR_MODERN, NULL));
     stage_fail_over(stage, 1, STAGE_COMPACTED_LOG);
-    assert_false(stage_view(stage).is_modern);
+    assert_false(stage_view(stage).type == CONSUMER_TYPE_CONSUMER);
     assert_int_equal(actor_ask(old), WIRE_ERROR_REBALANCE_IN_PROGRESS);
     stage_play(stage, 3);
     assert_int_equal(old->owned, ALL);

@@ -48,7 +48,8 @@ static void demand(const struct model *model, bool holds, const char *rule)
     }
     struct consumer_group_view view = stage_view(model->stage);
     printf("seed %" PRIu64 " at %" PRId64 " ms: %s; the %s group is %s\n", model->seed,
-           model->stage->now_ms, rule, view.is_modern ? "modern" : "classic", view.state);
+           model->stage->now_ms, rule, view.type == CONSUMER_TYPE_CONSUMER ? "modern" : "classic",
+           view.state);
     for (int i = 0; i < STAGE_ACTORS; i++) {
         const struct actor *actor = &model->stage->actors[i];
         if (actor->is_running) {
@@ -125,7 +126,7 @@ static void check_calm_fail_over(struct model *model)
     stage_finish_writes(stage);
     stage_pass(stage, 1000);
     stage_finish_writes(stage);
-    if (stage_view(stage).is_modern) {
+    if (stage_view(stage).type == CONSUMER_TYPE_CONSUMER) {
         uint64_t before = digest(stage);
         stage_fail_over(stage, 0, (enum stage_source)pick(model, STAGE_SOURCES));
         demand(model, digest(stage) == before, "the next coordinator shows another group");
@@ -160,7 +161,7 @@ static void check_rest(struct model *model)
     stage->refuses_appends = false;
     stage_hide_topics(stage, 0);
     rest(model);
-    if (!stage_view(stage).is_modern) {
+    if (stage_view(stage).type == CONSUMER_TYPE_CLASSIC) {
         /* In the classic protocol, a restarted static member's subscription waits for the next
          * rebalance.  So the leader begins one. */
         stage->metadata_version++;
@@ -182,7 +183,9 @@ static void check_rest(struct model *model)
     struct consumer_group_view view = stage_view(stage);
     demand(model, view.member_count == running, "the members are not the running consumers");
     demand(model, running == 0 || strcmp(view.state, "Stable") == 0, "the group is not stable");
-    demand(model, running == 0 || view.is_modern == has_modern || !stage->settings.may_downgrade,
+    demand(model,
+           running == 0 || (view.type == CONSUMER_TYPE_CONSUMER) == has_modern ||
+               !stage->settings.may_downgrade,
            "the group has the wrong type");
     size_t log_count = stage->log_count;
     stage_play(stage, 3);
@@ -299,7 +302,7 @@ static void count_migration(struct model *model)
 {
     struct consumer_stats stats;
     consumer_table_stats(model->stage->table, &stats);
-    bool is_modern = stats.modern_groups > 0;
+    bool is_modern = stats.groups_of_type[CONSUMER_TYPE_CONSUMER] > 0;
     if (model->had_members && stats.members > 0) {
         upgrades += is_modern && !model->was_modern;
         downgrades += !is_modern && model->was_modern;

@@ -1,0 +1,88 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * kind.h -- the operations in which the kinds of groups differ.
+ *
+ * All kinds share one name space, and the table, offsets, deletion and expiry around them.  A group
+ * is classic until consumer_group_become() gives it the live layer of another kind.  The other
+ * kinds store themselves through the journal (modern_journal.c) as kept records (modern_kept.c).
+ * While such a group has members, its state is STABLE, and otherwise EMPTY.
+ *
+ * A new kind is a value of enum consumer_group_type, a struct group_kind and its row in kind.c.
+ *
+ * Private: for this folder alone.
+ */
+#ifndef CONSUMER_KIND_H
+#define CONSUMER_KIND_H
+
+#include "consumer/consumer.h"
+#include "consumer/progress.h"
+
+struct modern_kept;
+struct wire_batch_writer;
+
+struct group_kind {
+    enum consumer_group_type type;
+    const char *name;           /* the type in ListGroups */
+    const char *protocol_type;  /* NULL: the members choose it */
+    bool takes_classic_members; /* false: JoinGroup and its siblings are refused */
+    bool takes_offsets;         /* false: OffsetCommit and OffsetDelete are refused */
+
+    /* A bit for each of the kind's record types, by the form of its key. */
+    uint32_t group_keys; /* the group's id */
+    uint32_t named_keys; /* the group's id and a name */
+
+    /* ---- The live layer ---- */
+
+    /* Makes it from the kept records.  Returns false when some are invalid. */
+    bool (*restore)(struct consumer_group *group);
+    /* Frees it and writes nothing.  Only consumer_group_drop_kind() calls this. */
+    void (*free)(struct consumer_group *group);
+    /* Runs when the time of consumer_group_wake_at() has come, and sets group->due_ms anew. */
+    void (*check_deadlines)(struct consumer_group *group);
+    /* Checks the member and its epoch in a commit that names a member. */
+    enum wire_error (*check_commit)(struct consumer_group *group,
+                                    const struct consumer_commit *commit);
+    /* Returns true when a member may read the topic. */
+    bool (*subscribes)(const struct consumer_group *group, struct wire_string topic);
+
+    /* ---- Views ---- */
+
+    /* Fills in state, protocol and member_count, which borrow from the group. */
+    void (*view_head)(const struct consumer_group *group, struct consumer_group_view *view);
+    /* Returns false when the arena is exhausted.  NULL: the view has no members. */
+    bool (*view_members)(const struct consumer_group *group, struct arena *arena,
+                         struct consumer_group_view *view);
+    bool (*walk_members)(const struct consumer_group *group,
+                         const struct consumer_progress_visitor *visitor, void *context);
+
+    /* ---- The journal; NULL for classic groups ---- */
+
+    /* Adds the records and tombstones that have changed since the last write began. */
+    void (*write_changes)(struct consumer_group *group, struct wire_batch_writer *batch);
+    /* Notes that any record may have changed, because a write has failed. */
+    void (*note_all)(struct consumer_group *group);
+    /* Returns false when a kept record of one of the kind's types needs a tombstone. */
+    bool (*is_live)(const struct consumer_group *group, const struct modern_kept *kept);
+};
+
+extern const struct group_kind classic_kind;
+extern const struct group_kind modern_kind;
+
+static inline bool group_kind_has_record(const struct group_kind *kind, int type)
+{
+    return type >= 0 && type < 32 && ((kind->group_keys | kind->named_keys) >> type & 1) != 0;
+}
+
+/* Returns NULL when no kind keeps records of this type. */
+const struct group_kind *group_kind_of_record(int type);
+
+/* Changes the kind of a classic group without members.  The caller makes the live layer. */
+void consumer_group_become(struct consumer_group *group, const struct group_kind *kind);
+/* Frees the live layer of any other kind, and makes the group classic.  Writes nothing. */
+void consumer_group_drop_kind(struct consumer_group *group);
+/* The same, and deletes the kept records of that kind. */
+void consumer_group_delete_kind(struct consumer_group *group);
+/* Makes the live layer for a new coordinator.  Returns false when some records are invalid. */
+bool consumer_group_restore_kind(struct consumer_group *group);
+
+#endif
