@@ -48,7 +48,7 @@ void consumer_group_become(struct consumer_group *group, const struct group_kind
 void consumer_group_drop_kind(struct consumer_group *group)
 {
     if (group->kind != &classic_kind) {
-        group->kind->free(group);
+        group->kind->destroy(group);
         set_kind(group, &classic_kind);
     }
     group->journal.has_changes = false;

@@ -36,7 +36,7 @@ struct group_kind {
     /* Makes it from the kept records.  Returns false when some are invalid. */
     bool (*restore)(struct consumer_group *group);
     /* Frees it and writes nothing.  Only consumer_group_drop_kind() calls this. */
-    void (*free)(struct consumer_group *group);
+    void (*destroy)(struct consumer_group *group);
     /* Runs when the time of consumer_group_wake_at() has come, and sets group->due_ms anew. */
     void (*check_deadlines)(struct consumer_group *group);
     /* Checks the member and its epoch in a commit that names a member. */

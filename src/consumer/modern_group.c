@@ -92,7 +92,7 @@ const struct group_kind modern_kind = {
     .named_keys = 1u << MODERN_RECORD_MEMBER | 1u << MODERN_RECORD_TARGET |
                   1u << MODERN_RECORD_CURRENT | 1u << MODERN_RECORD_PATTERN,
     .restore = modern_group_restore,
-    .free = modern_group_free,
+    .destroy = modern_group_free,
     .check_deadlines = modern_check_deadlines,
     .check_commit = check_commit,
     .subscribes = subscribes,
