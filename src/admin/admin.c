@@ -191,6 +191,9 @@ static enum page_method read_method(const char *method)
     if (strcmp(method, "GET") == 0 || strcmp(method, "HEAD") == 0) {
         return PAGE_GET;
     }
+    if (strcmp(method, "DELETE") == 0) {
+        return PAGE_DELETE;
+    }
     return strcmp(method, "POST") == 0 ? PAGE_POST : PAGE_OTHER_METHOD;
 }
 
@@ -481,8 +484,8 @@ struct admin *admin_start(struct broker *broker, const struct broker_config *con
     admin->observer = observer_new(broker);
     json_object_seed(0); /* before several threads make objects */
     for (size_t i = 0; i < PAGE_WORKERS; i++) {
-        admin->workers[i] =
-            page_worker_new(i == PAGE_ON_STATUS_WORKER ? HTTP_CLIENTS_MAX : SLOW_PAGES_WAITING_MAX);
+        bool takes_all = i == PAGE_ON_STATUS_WORKER || i == PAGE_ON_FAULTS_WORKER;
+        admin->workers[i] = page_worker_new(takes_all ? HTTP_CLIENTS_MAX : SLOW_PAGES_WAITING_MAX);
     }
     if (!start_guards(admin, config, error, error_size) ||
         !start_daemon(admin, config, error, error_size)) {

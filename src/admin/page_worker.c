@@ -7,13 +7,16 @@
 #include "base/memory.h"
 
 #include <pthread.h>
+#include <time.h>
+
+#define AGAIN_NS 2000000
 
 struct page_worker {
     pthread_mutex_t mutex;
     pthread_cond_t changed;
     pthread_t thread;
     struct list waiting;
-    uint32_t room; /* works that may still wait */
+    int64_t room; /* works that may still wait */
     bool has_thread;
     bool is_stopped;
 };
@@ -67,6 +70,13 @@ static void *serve_in_order(void *argument)
         struct page_work *work = container_of(node, struct page_work, node);
         struct MHD_Connection *connection = work->request.connection;
         work->page = is_stopped ? refuse() : work->route->serve(&work->request);
+        if (work->page.status == PAGE_NOT_YET) {
+            nanosleep(&(struct timespec){.tv_nsec = AGAIN_NS}, NULL);
+            pthread_mutex_lock(&worker->mutex);
+            worker->room--;
+            list_append(&worker->waiting, &work->node);
+            continue;
+        }
         work->has_page = true;
         MHD_resume_connection(connection);
         pthread_mutex_lock(&worker->mutex);

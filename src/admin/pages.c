@@ -5,6 +5,8 @@
 #include "admin/pages.h"
 
 #include "admin/api/changes.h"
+#include "admin/api/fault_events.h"
+#include "admin/api/faults.h"
 #include "admin/api/record_page.h"
 #include "admin/console_files.h"
 #include "admin/monitor/metrics.h"
@@ -107,9 +109,10 @@ static struct page serve_session(const struct page_request *request)
     const struct sender *sender = &request->sender;
     json_t *user = sender->kind == SENDER_USER ? json_string(client_user(&request->client)) : NULL;
     return page_of_json(MHD_HTTP_OK,
-                        json_pack("{so? sb ss?}", "user", user, "may_change",
+                        json_pack("{so? sb ss? sb}", "user", user, "may_change",
                                   sender->is_administrator, "messages_refused",
-                                  console_refuses_messages(request->broker->config, sender)));
+                                  console_refuses_messages(request->broker->config, sender),
+                                  "fault_injection", request->broker->config->fault_injection));
 }
 
 /* Only a browser gets the console at "/"; other programs get the list of pages. */
@@ -156,6 +159,26 @@ static const struct route routes[] = {
 };
 #define ROUTE_COUNT (sizeof routes / sizeof routes[0])
 
+/* These routes exist only with fault_injection. */
+static const struct fault_route {
+    enum page_method method;
+    struct route route;
+} fault_routes[] = {
+    {PAGE_GET, {"/v1/faults", faults_list, PAGE_FOR_TESTS, PAGE_ON_FAULTS_WORKER}},
+    {PAGE_POST, {"/v1/faults", faults_add, PAGE_FOR_TESTS, PAGE_ON_FAULTS_WORKER}},
+    {PAGE_DELETE, {"/v1/faults", faults_remove, PAGE_FOR_TESTS, PAGE_ON_FAULTS_WORKER}},
+    {PAGE_POST, {"/v1/faults/clock", faults_advance_clock, PAGE_FOR_TESTS, PAGE_ON_FAULTS_WORKER}},
+    {PAGE_POST,
+     {"/v1/faults/leader", fault_event_move_leader, PAGE_FOR_TESTS, PAGE_ON_CHANGES_WORKER}},
+    {PAGE_POST,
+     {"/v1/faults/member", fault_event_expire_member, PAGE_FOR_TESTS, PAGE_ON_CHANGES_WORKER}},
+    {PAGE_POST,
+     {"/v1/faults/transaction", fault_event_abort_transaction, PAGE_FOR_TESTS,
+      PAGE_ON_CHANGES_WORKER}},
+    {PAGE_POST, {"/v1/faults/clean", fault_event_clean, PAGE_FOR_TESTS, PAGE_ON_CHANGES_WORKER}},
+};
+#define FAULT_ROUTE_COUNT (sizeof fault_routes / sizeof fault_routes[0])
+
 static const struct refusal {
     unsigned int status;
     const char *text;
@@ -178,6 +201,12 @@ static const struct route *find_route(const struct page_request *request)
         if (request->method == method_of(&routes[i]) &&
             strcmp(request->path, routes[i].path) == 0) {
             return &routes[i];
+        }
+    }
+    for (size_t i = 0; request->broker->config->fault_injection && i < FAULT_ROUTE_COUNT; i++) {
+        if (request->method == fault_routes[i].method &&
+            strcmp(request->path, fault_routes[i].route.path) == 0) {
+            return &fault_routes[i].route;
         }
     }
     return request->method == PAGE_GET && find_console_file(request) != NULL ? &console_route
@@ -214,6 +243,8 @@ static const char *judge_sender(const struct page_request *request, const struct
         reason = console_refuses_messages(config, &request->sender);
     } else if (reason == NULL && route->audience == PAGE_FOR_ADMINISTRATORS) {
         reason = console_refuses_change(&request->sender);
+    } else if (reason == NULL && route->audience == PAGE_FOR_TESTS) {
+        reason = console_refuses_faults(config, &request->sender, request->method == PAGE_POST);
     }
     return reason;
 }

@@ -15,6 +15,7 @@ enum page_thread {
     PAGE_ON_STATUS_WORKER,
     PAGE_ON_RECORDS_WORKER,
     PAGE_ON_CHANGES_WORKER,
+    PAGE_ON_FAULTS_WORKER,
     PAGE_ON_ADMIN_THREAD,
 };
 #define PAGE_WORKERS PAGE_ON_ADMIN_THREAD
@@ -23,7 +24,8 @@ enum page_audience {
     PAGE_FOR_ANYONE,
     PAGE_FOR_MONITORS,       /* all that pass the gate */
     PAGE_FOR_READERS,        /* of messages */
-    PAGE_FOR_ADMINISTRATORS, /* by POST; all other pages by GET */
+    PAGE_FOR_ADMINISTRATORS, /* by POST; the pages above by GET */
+    PAGE_FOR_TESTS,          /* fault injection, by the method that the route names */
 };
 
 struct route {

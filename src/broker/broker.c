@@ -11,6 +11,7 @@
 #include "base/assert.h"
 #include "base/memory.h"
 #include "base/trace.h"
+#include "broker/api/fault_dispatch.h"
 #include "broker/api/producer_ids.h"
 #include "broker/api/request_dispatch.h"
 #include "broker/api/request_table.h"
@@ -20,6 +21,7 @@
 #include "broker/controller/first_admin.h"
 #include "broker/coordinator/coordinator.h"
 #include "broker/coordinator/txn_message.h"
+#include "broker/fault/fault_rule.h"
 #include "broker/peer/certificate_watch.h"
 #include "broker/peer/generation_keeper.h"
 #include "broker/peer/given_up_directories.h"
@@ -67,6 +69,7 @@ static void log_listeners(const struct broker *broker)
 static const struct broker_hooks broker_hooks = {
     .find_request = request_configuration_find,
     .dispatch_request = request_dispatch,
+    .run_with_faults = fault_dispatch,
     .peer_connected = broker_shard_peer_connected,
     .leader_changed = broker_shard_leader_changed,
     .metadata_changed = broker_shard_metadata_changed,
@@ -196,7 +199,9 @@ void broker_free(struct broker *broker)
 {
     for (uint32_t i = 0; broker->shard_states != NULL && i < broker->shard_count; i++) {
         broker_shard_free(&broker->shard_states[i]);
+        fault_rules_release(broker->shard_states[i].fault_rules);
     }
+    fault_rules_release(broker->fault_rules);
     if (broker->shards != NULL) {
         shards_free(broker->shards);
     }

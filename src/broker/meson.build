@@ -10,7 +10,7 @@ broker_sources = files(
   'shard_start.c',
   'start_check.c',
 )
-foreach folder : ['config', 'state', 'disk', 'peer', 'quota', 'connection', 'access', 'route', 'partition', 'coordinator', 'report', 'controller',
+foreach folder : ['config', 'state', 'disk', 'peer', 'quota', 'connection', 'fault', 'access', 'route', 'partition', 'coordinator', 'report', 'controller',
                   'reconcile', 'api']
   subdir(folder)
 endforeach

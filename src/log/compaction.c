@@ -137,6 +137,19 @@ void log_compaction_measure(const struct log *log, const struct log_compaction_r
     ensure(extent->end_offset <= log->next_offset);
 }
 
+bool log_compaction_awaits_disk(const struct log *log, uint64_t applied_index)
+{
+    /* A checkpoint needs a batch in the next segment. */
+    for (size_t i = 0; i + 1 < log->segment_count && log->segments[i + 1]->size_bytes > 0; i++) {
+        const struct log_segment *segment = log->segments[i];
+        if (segment->size_bytes > 0 && !is_settled(log, segment, applied_index)) {
+            return log_history_index_of_offset(&log->history, segment->end_offset - 1) <=
+                   applied_index;
+        }
+    }
+    return false;
+}
+
 uint64_t log_compacted_offset(const struct log *log)
 {
     return compact_points_offset(&log->compacted);

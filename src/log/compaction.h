@@ -54,6 +54,10 @@ void log_compaction_measure(const struct log *log, const struct log_compaction_r
                             uint64_t applied_index, int64_t now_ms,
                             struct log_compaction_extent *extent);
 
+/* Returns true when a closed and applied segment cannot be compacted before a checkpoint or a
+ * write-back, which come by themselves. */
+bool log_compaction_awaits_disk(const struct log *log, uint64_t applied_index);
+
 struct log_aborted {
     int64_t producer_id;
     int64_t first_offset;

@@ -330,6 +330,9 @@ bool log_apply_retention(struct log *log, const struct log_retention *retention,
 /* Returns true when retention would drop the first segment if a newer snapshot covered it. */
 bool log_awaits_snapshot(const struct log *log, const struct log_retention *retention,
                          int64_t now_ms);
+/* Returns true when retention would drop the first segment once that is committed, durable and in a
+ * snapshot. */
+bool log_has_unwanted(const struct log *log, const struct log_retention *retention, int64_t now_ms);
 /* Moves the start offset of this replica alone; durable with the next submit. */
 void log_set_start_offset(struct log *log, uint64_t offset);
 

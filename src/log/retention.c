@@ -86,6 +86,15 @@ bool log_awaits_snapshot(const struct log *log, const struct log_retention *rete
            !is_in_snapshot(log, log->segments[0]);
 }
 
+bool log_has_unwanted(const struct log *log, const struct log_retention *retention, int64_t now_ms)
+{
+    require(log->segment_count > 0);
+    const struct log_segment *first = log->segments[0];
+    struct log_retention rules = *retention;
+    rules.retention_bytes = log->segment_count > 1 ? rules.retention_bytes : -1;
+    return first->size_bytes > 0 && is_unwanted(log, first, &rules, now_ms, log_size_bytes(log));
+}
+
 bool log_apply_retention(struct log *log, const struct log_retention *retention, int64_t now_ms)
 {
     size_t count = log->is_swapping ? 0 : count_unwanted(log, retention, now_ms);

@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
 """Writes the broker's side of the requests: the request table, and the typed way into and out of each handler."""
 
-from schema import Message
-from serving import Serving
+from schema import Message, Section
+from serving import CLIENT_CLASSES, Serving
 from text import Text
 from versions import NEWEST
 
@@ -20,6 +20,16 @@ def served(messages: list[tuple[Message, str]]) -> Served:
 
 def has_response(message: Message) -> bool:
     return any(section.kind == "response" for section in message.sections)
+
+
+def refusable_response(message: Message, serving: Serving) -> Section | None:
+    """Returns the response of a client's request if it has one error code, for the whole request."""
+    response = next((section for section in message.sections if section.kind == "response"), None)
+    if response is None or serving.request_class not in CLIENT_CLASSES:
+        return None
+    has_own = any(each.name == "ErrorCode" and each.versions.covers(serving.versions) for each in response.root.fields)
+    has_inner = any(each.name.endswith("ErrorCode") for struct in response.structs for each in struct.fields)
+    return response if has_own and not has_inner else None
 
 
 def respond_signature(name: str) -> str:
@@ -61,6 +71,19 @@ def emit_api_header(messages: list[tuple[Message, str]]) -> str:
     return str(out)
 
 
+def emit_encoder(out: Text, name: str) -> None:
+    add_function(out, f"static void encode_{name}(const void *response, int16_t version, struct wire_writer *writer)",
+                 f"{name}_response_encode(response, version, writer);")
+
+
+def emit_refusal(out: Text, name: str, response: Section) -> None:
+    has_message = any(each.name == "ErrorMessage" for each in response.root.fields)
+    add_function(out, f"static void refuse_{name}(struct request *request, int16_t error, const char *message)",
+                 f"struct {name}_response response;", f"{name}_response_init(&response);", "response.error_code = error;",
+                 "response.error_message = wire_string_from(message);" if has_message else "(void)message;",
+                 f"request_respond_with(request, encode_{name}, &response);")
+
+
 def emit_entry_points(out: Text, message: Message) -> None:
     name = message.c_name
     add_function(out, f"static bool decode_{name}(void *body, int16_t version, struct wire_cursor *cursor)",
@@ -69,8 +92,7 @@ def emit_entry_points(out: Text, message: Message) -> None:
                  f"void *body = request_decode(request, decode_{name}, sizeof(struct {name}_request));",
                  "if (body != NULL) {", f"api_{name}(request, body);", "}")
     if has_response(message):
-        add_function(out, f"static void encode_{name}(const void *response, int16_t version, struct wire_writer *writer)",
-                     f"{name}_response_encode(response, version, writer);")
+        emit_encoder(out, name)
         add_function(out, respond_signature(name), f"request_respond_with(request, encode_{name}, response);")
 
 
@@ -91,17 +113,24 @@ def emit_row(out: Text, message: Message, serving: Serving) -> None:
         on_cluster = f"ACL_OPERATION_{each.or_on_cluster.upper()}" if each.or_on_cluster else "0"
         out.add(f".permissions[ACCESS_{each.target.upper()}] = {{ACL_OPERATION_{each.operation.upper()}, {on_cluster}}},")
     out.add(f".handler = {'api' if serving.is_raw else 'run'}_{message.c_name},")
+    if refusable_response(message, serving):
+        out.add(f".refuse = refuse_{message.c_name},")
     out.add("},")
 
 
 def emit_api_source(messages: list[tuple[Message, str]]) -> str:
     out = begin_file("api.c -- the request table.")
     requests = served(messages)
-    typed = [message for message, serving in requests if not serving.is_raw]
-    for header in ("broker/api/api", "broker/api/request_table", "cluster/acl", *(f"wire/{each.c_name}" for each in typed)):
+    coded = [message for message, serving in requests if not serving.is_raw or refusable_response(message, serving)]
+    for header in ("broker/api/api", "broker/api/request_table", "cluster/acl", *(f"wire/{each.c_name}" for each in coded)):
         out.add(f'#include "{header}.h"')
-    for message in typed:
-        emit_entry_points(out, message)
+    for message, serving in requests:
+        if not serving.is_raw:
+            emit_entry_points(out, message)
+        if response := refusable_response(message, serving):
+            if serving.is_raw:
+                emit_encoder(out, message.c_name)
+            emit_refusal(out, message.c_name, response)
     out.add()
     out.add("const struct request_configuration request_table[] = {")
     for message, serving in requests:

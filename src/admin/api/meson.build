@@ -1,5 +1,8 @@
 admin_sources += files(
   'changes.c',
+  'fault_events.c',
+  'fault_json.c',
+  'faults.c',
   'page.c',
   'record_page.c',
   'record_query.c',

@@ -5,6 +5,7 @@
 #include "admin/api/page.h"
 
 #include <string.h>
+#include <time.h>
 
 const char *page_header(const struct page_request *request, const char *name)
 {
@@ -14,6 +15,13 @@ const char *page_header(const struct page_request *request, const char *name)
 const char *page_parameter(const struct page_request *request, const char *name)
 {
     return MHD_lookup_connection_value(request->connection, MHD_GET_ARGUMENT_KIND, name);
+}
+
+uint64_t page_age_ms(const struct page_request *request)
+{
+    struct timespec now;
+    clock_gettime(CLOCK_MONOTONIC, &now);
+    return ((uint64_t)now.tv_sec * 1000000000 + (uint64_t)now.tv_nsec - request->now_ns) / 1000000;
 }
 
 struct page page_of_json(unsigned int status, json_t *document)

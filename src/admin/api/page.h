@@ -20,7 +20,7 @@ struct told_readiness {
     uint64_t stale_ns;
 };
 
-enum page_method { PAGE_GET /* or HEAD */, PAGE_POST, PAGE_OTHER_METHOD };
+enum page_method { PAGE_GET /* or HEAD */, PAGE_POST, PAGE_DELETE, PAGE_OTHER_METHOD };
 
 struct page_request {
     struct broker *broker;
@@ -38,6 +38,9 @@ struct page_request {
     struct client client; /* the sender as a Kafka client; anonymous unless it is a user */
 };
 
+/* The status of a worker's page that waits for something: the worker calls the route again soon. */
+#define PAGE_NOT_YET 0
+
 struct page {
     char *text; /* the caller frees it with free() */
     size_t length;
@@ -48,6 +51,9 @@ struct page {
 /* Return NULL when the request has no such header, or its query no such parameter. */
 const char *page_header(const struct page_request *request, const char *name);
 const char *page_parameter(const struct page_request *request, const char *name);
+
+/* Returns the time since the request's headers came. */
+uint64_t page_age_ms(const struct page_request *request);
 
 /* Takes over the document. */
 struct page page_of_json(unsigned int status, json_t *document);

@@ -14,6 +14,7 @@ const SECTIONS = [
   {id: "groups", title: "Groups", all: groupsPage, one: groupPage},
 ];
 const HEALTH = {ok: "Healthy", warning: "Needs attention", critical: "Critical"};
+const FAULT_INJECTION = "Fault injection is on: this broker is for tests, and fails on command.";
 const RETRY_MS = 1000;
 const LATE_MS = 4000;
 
@@ -122,6 +123,7 @@ function draw() {
   document.title = `${visit.title} · ${all.health?.cluster ?? "Flotilla"}`;
   patch(find("header"), header(all, isStale));
   patch(find("main"), h("div", {role: "alert"}, isStale && staleNotice(all)),
+    all.session?.fault_injection && h("p.notice", {key: "faults"}, FAULT_INJECTION),
     h("div", {key: visit, "data-stale": isStale}, content(all)));
 }
 

@@ -117,19 +117,45 @@ const char *console_refuses_messages(const struct broker_config *config,
                  "login, or set console_open_messages.";
 }
 
-const char *console_refuses_change(const struct sender *sender)
+static const char *refuses_forgery(const struct sender *sender, bool has_body)
 {
-    if (sender->kind != SENDER_USER || !sender->is_administrator) {
-        return "Changes need an administrator who has logged in at the admin listener.";
-    }
     if (comes_from_another_site(sender)) {
         return "A page of another site may not change the cluster.";
     }
     /* No HTML form has this type, and a foreign script needs a consent that is never given. */
     const char *type = sender->content_type != NULL ? sender->content_type : "";
-    if (strcspn(type, "; ") != strlen(JSON_TYPE) ||
-        strncasecmp(type, JSON_TYPE, strlen(JSON_TYPE)) != 0) {
+    if (has_body && (strcspn(type, "; ") != strlen(JSON_TYPE) ||
+                     strncasecmp(type, JSON_TYPE, strlen(JSON_TYPE)) != 0)) {
         return "A change needs the header Content-Type: " JSON_TYPE ".";
     }
     return NULL;
+}
+
+const char *console_refuses_change(const struct sender *sender)
+{
+    if (sender->kind != SENDER_USER || !sender->is_administrator) {
+        return "Changes need an administrator who has logged in at the admin listener.";
+    }
+    return refuses_forgery(sender, true);
+}
+
+/* Without a login, a caller gets no more power than it has at the listeners for clients.  Tests
+ * call a container under any name, but a browser adds Origin to every change. */
+const char *console_refuses_faults(const struct broker_config *config, const struct sender *sender,
+                                   bool has_body)
+{
+    bool is_open = sender->kind == SENDER_ANONYMOUS && !client_login_is_demanded(config) &&
+                   !config->authorization;
+    if (!is_open && (sender->kind != SENDER_USER || !sender->is_administrator)) {
+        return "On a secured broker, faults need an administrator who has logged in at the admin "
+               "listener.";
+    }
+    char host[HOST_SIZE];
+    read_host(sender->host, host);
+    bool is_browser = sender->origin != NULL || sender->fetch_site != NULL;
+    if (is_open && is_browser && !cannot_be_rebound(config, host)) {
+        return "Without a login, a browser may not cause faults under this host name. Use "
+               "localhost, or add the name to admin_host_names.";
+    }
+    return refuses_forgery(sender, has_body);
 }

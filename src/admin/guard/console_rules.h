@@ -35,5 +35,7 @@ const char *console_refuses_host(const struct broker_config *config, const struc
 const char *console_refuses_messages(const struct broker_config *config,
                                      const struct sender *sender);
 const char *console_refuses_change(const struct sender *sender);
+const char *console_refuses_faults(const struct broker_config *config, const struct sender *sender,
+                                   bool has_body);
 
 #endif

@@ -7,6 +7,7 @@
 #include "broker/access/denial.h"
 #include "broker/connection/client.h"
 #include "broker/connection/request.h"
+#include "broker/fault/request_faults.h"
 #include "broker/state/broker_shard.h"
 #include "cluster/acl.h"
 
@@ -108,7 +109,7 @@ enum wire_error access_check(const struct request *request, enum access_target t
 {
     struct acl_decision decision = decide(request->shard, request, target, name);
     if (decision.is_allowed) {
-        return WIRE_ERROR_NONE;
+        return fault_check(request, target, name);
     }
     struct acl_question question = question_about(request, target, name);
     return denial_report(request, &question, decision.reason);
@@ -131,6 +132,12 @@ enum wire_error access_check_some_topic(const struct request *request)
         return WIRE_ERROR_NONE;
     }
     return access_check_cluster(request);
+}
+
+const char *access_denial_message(const struct request *request)
+{
+    return request->faults != NULL && request->faults->has_error ? FAULT_MESSAGE
+                                                                 : ACCESS_DENIAL_MESSAGE;
 }
 
 /* ---- Authorized operations ---- */

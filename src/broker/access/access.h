@@ -27,7 +27,6 @@ struct broker_config;
 struct broker_shard;
 struct request;
 
-/* For responses that have a message beside the error. */
 #define ACCESS_DENIAL_MESSAGE "Authorization failed: the broker's log names the missing right."
 
 /* Returns true when the config gives the principal every permission.  Any thread may ask. */
@@ -39,12 +38,15 @@ struct acl_decision access_decide(const struct broker_shard *shard,
 bool access_depends_on_acls(const struct request *request);
 
 /* Checks the permission on a target that the request names.  Returns NONE, or the authorization
- * error of the target's type; a denial is counted and logged. */
+ * error of the target's type; a denial is counted and logged.  Under fault injection the
+ * error may be any other, which the handler must pass on (fault/request_faults.h). */
 enum wire_error access_check(const struct request *request, enum access_target target,
                              struct wire_string name);
 enum wire_error access_check_cluster(const struct request *request);
 /* Checks the permission on the cluster, unless the sender has it on at least one topic. */
 enum wire_error access_check_some_topic(const struct request *request);
+/* Returns the text for a response that has a message beside the error of a check. */
+const char *access_denial_message(const struct request *request);
 /* Decides as access_check() does, but neither counts nor logs.  For lists that leave out what the
  * client may not see. */
 bool access_allows(const struct request *request, enum access_target target,

@@ -12,6 +12,7 @@
 #include "broker/api/api.h"
 #include "broker/coordinator/coordinator_kind.h"
 #include "broker/coordinator/txn_coordinator.h"
+#include "broker/fault/request_faults.h"
 #include "broker/route/topic_place.h"
 #include "wire/add_partitions_to_txn.h"
 
@@ -98,6 +99,9 @@ static bool place_topic(struct add_work *work, const request_topic *named, enum 
     for (int32_t i = 0; i < named->partitions_count; i++) {
         struct scatter_item place = {0};
         topic_place_item(&place, topic, error, named->partitions[i]);
+        if (place.error == WIRE_ERROR_NONE) {
+            place.error = fault_check_partition(request, named->name, named->partitions[i]);
+        }
         *work->results++ = (partition_result){named->partitions[i], (int16_t)place.error};
         *work->partitions++ = (struct txn_partition){.topic = named->name,
                                                      .index = named->partitions[i],

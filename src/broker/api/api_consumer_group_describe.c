@@ -30,14 +30,14 @@ struct describe_work {
 
 /* ---- The response; functions that describe return false when the arena is exhausted ---- */
 
-static bool may_see(const struct request *request, const struct modern_assignment *assignment)
+static enum wire_error check_assignment(const struct request *request,
+                                        const struct modern_assignment *assignment)
 {
-    for (int32_t i = 0; i < assignment->topic_count; i++) {
-        if (access_check(request, ACCESS_TOPIC, assignment->topics[i].topic) != WIRE_ERROR_NONE) {
-            return false;
-        }
+    enum wire_error error = WIRE_ERROR_NONE;
+    for (int32_t i = 0; error == WIRE_ERROR_NONE && i < assignment->topic_count; i++) {
+        error = access_check(request, ACCESS_TOPIC, assignment->topics[i].topic);
     }
-    return true;
+    return error;
 }
 
 static void check_topics(const struct request *request, struct group_item *from)
@@ -45,8 +45,10 @@ static void check_topics(const struct request *request, struct group_item *from)
     for (int32_t i = 0; from->item.head.error == WIRE_ERROR_NONE && i < from->view.member_count;
          i++) {
         const struct modern_member_view *member = &from->view.members[i];
-        if (!may_see(request, &member->assignment) || !may_see(request, &member->target)) {
-            from->item.head.error = WIRE_ERROR_TOPIC_AUTHORIZATION_FAILED;
+        enum wire_error error = check_assignment(request, &member->assignment);
+        from->item.head.error =
+            error != WIRE_ERROR_NONE ? error : check_assignment(request, &member->target);
+        if (from->item.head.error == WIRE_ERROR_TOPIC_AUTHORIZATION_FAILED) {
             from->view.error_message = "The group reads a topic that this client may not describe.";
         }
     }

@@ -436,7 +436,7 @@ static void describe_resource(struct description *description, described_resourc
                                                        result->resource_name);
     if (denial != WIRE_ERROR_NONE) {
         result->error_code = (int16_t)denial;
-        result->error_message = wire_string_from(ACCESS_DENIAL_MESSAGE);
+        result->error_message = wire_string_from(access_denial_message(description->request));
     } else if (description->resource->configuration_keys_count > KEYS_MAX) {
         result->error_code = WIRE_ERROR_INVALID_REQUEST;
         result->error_message = wire_string_from("The request names more configs than exist.");

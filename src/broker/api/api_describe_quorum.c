@@ -141,7 +141,7 @@ void api_describe_quorum(struct request *request, struct describe_quorum_request
     enum wire_error denial = access_check_cluster(request);
     if (denial != WIRE_ERROR_NONE) {
         response.error_code = (int16_t)denial;
-        response.error_message = wire_string_from(ACCESS_DENIAL_MESSAGE);
+        response.error_message = wire_string_from(access_denial_message(request));
     } else if (!controller_view(request->shard, &quorum.view)) {
         response.error_code = WIRE_ERROR_NOT_LEADER_OR_FOLLOWER;
         response.error_message =

@@ -60,6 +60,13 @@ static bool is_relayed(int16_t type, const struct client *client)
            type == OFFSET_COMMIT_TYPE;
 }
 
+/* Returns true for the requests by which an admin port causes events (admin/api/fault_events.h). */
+static bool is_fault_event(int16_t type)
+{
+    return type == LEAVE_GROUP_TYPE || type == DESCRIBE_TRANSACTIONS_TYPE ||
+           type == INIT_PRODUCER_ID_TYPE;
+}
+
 static enum wire_error check_forward(struct broker_shard *shard,
                                      const struct request_configuration *configuration,
                                      int16_t version, const struct client *client)
@@ -68,7 +75,8 @@ static enum wire_error check_forward(struct broker_shard *shard,
         version > configuration->version_max) {
         return WIRE_ERROR_UNSUPPORTED_VERSION;
     }
-    if (is_relayed(configuration->type, client)) {
+    if (is_relayed(configuration->type, client) ||
+        (shard->config->fault_injection && is_fault_event(configuration->type))) {
         bool is_anonymous = strcmp(client->principal, CLIENT_ANONYMOUS) == 0;
         return is_anonymous && client_login_is_demanded(shard->config)
                    ? WIRE_ERROR_SASL_AUTHENTICATION_FAILED

@@ -119,7 +119,7 @@ void api_list_partition_reassignments(struct request *request,
         .error_message = wire_string_from(NULL),
     };
     if (response.error_code != WIRE_ERROR_NONE) {
-        response.error_message = wire_string_from(ACCESS_DENIAL_MESSAGE);
+        response.error_message = wire_string_from(access_denial_message(request));
     } else if (!controller_is_leader(request->shard)) {
         response.error_code = WIRE_ERROR_NOT_CONTROLLER;
     } else if (!list_topics(request, body, &response)) {

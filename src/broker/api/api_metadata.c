@@ -25,6 +25,7 @@
 #include "base/assert.h"
 #include "base/list.h"
 #include "base/map.h"
+#include "broker/fault/request_faults.h"
 #include "broker/peer/live_brokers.h"
 
 /* Delays a response while a requested partition has no leader.  An election ends within this time,
@@ -403,7 +404,8 @@ static bool plan_creation(struct metadata_work *work)
             cluster_topic_find(metadata, requested->name.data, (size_t)requested->name.length) !=
                 NULL ||
             find_creation(creation, requested->name) >= 0 ||
-            !may_create(work->request, requested->name)) {
+            !may_create(work->request, requested->name) ||
+            fault_check(work->request, ACCESS_TOPIC, requested->name) != WIRE_ERROR_NONE) {
             continue;
         }
         if (creation->names == NULL) {

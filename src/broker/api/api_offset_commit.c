@@ -62,7 +62,7 @@ static void respond(struct coordinator_call *call)
     for (int32_t i = 0; i < work->response.topics_count; i++) {
         for (int32_t j = 0; j < work->response.topics[i].partitions_count; j++, offset++) {
             work->response.topics[i].partitions[j].error_code =
-                (int16_t)(offset->is_denied          ? WIRE_ERROR_TOPIC_AUTHORIZATION_FAILED
+                (int16_t)(offset->is_denied          ? offset_denial(call->request, offset)
                           : error != WIRE_ERROR_NONE ? error
                                                      : offset->error);
         }
@@ -96,14 +96,16 @@ static void take_offsets(struct request *request, const struct offset_commit_req
                                       : topic->name;
         bool is_denied = checks_topics && offsets_topic_is_denied(request, name);
         for (int32_t k = 0; k < topic->partitions_count; k++) {
+            int32_t index = topic->partitions[k].partition_index;
             commit->offsets[commit->offset_count++] = (struct consumer_offset){
                 .topic = name,
                 .topic_id = topic->topic_id,
-                .partition = topic->partitions[k].partition_index,
+                .partition = index,
                 .offset = topic->partitions[k].committed_offset,
                 .leader_epoch = topic->partitions[k].committed_leader_epoch,
                 .metadata = topic->partitions[k].committed_metadata,
-                .is_denied = is_denied};
+                .is_denied =
+                    is_denied || (checks_topics && offset_is_struck(request, name, index))};
         }
     }
 }

@@ -9,6 +9,7 @@
 #include "broker/api/api.h"
 #include "broker/api/audit.h"
 #include "broker/api/group_request.h"
+#include "broker/fault/request_faults.h"
 #include "wire/offset_delete.h"
 
 struct offset_delete_work {
@@ -29,7 +30,8 @@ static void respond(struct coordinator_call *call)
     for (int32_t i = 0; i < response->topics_count; i++) {
         bool is_changed = false;
         for (int32_t j = 0; j < response->topics[i].partitions_count; j++, offset++) {
-            response->topics[i].partitions[j].error_code = (int16_t)offset->error;
+            response->topics[i].partitions[j].error_code =
+                (int16_t)(offset->is_denied ? offset_denial(call->request, offset) : offset->error);
             is_changed = is_changed || offset->error == WIRE_ERROR_NONE;
         }
         if (is_changed) {
@@ -70,14 +72,17 @@ void api_offset_delete(struct request *request, struct offset_delete_request *bo
                                                     .offsets = offsets,
                                                     .done = deleted,
                                                     .context = &work->call.item};
-    bool is_allowed = access_allows(request, ACCESS_GROUP, body->group_id);
+    bool is_allowed = access_allows(request, ACCESS_GROUP, body->group_id) &&
+                      fault_check(request, ACCESS_GROUP, body->group_id) == WIRE_ERROR_NONE;
     for (int32_t i = 0; is_allowed && i < body->topics_count; i++) {
-        bool is_denied = offsets_topic_is_denied(request, body->topics[i].name);
+        struct wire_string name = body->topics[i].name;
+        bool is_denied = offsets_topic_is_denied(request, name);
         for (int32_t k = 0; k < body->topics[i].partitions_count; k++) {
-            offsets[work->deletion.offset_count++] =
-                (struct consumer_offset){.topic = body->topics[i].name,
-                                         .partition = body->topics[i].partitions[k].partition_index,
-                                         .is_denied = is_denied};
+            int32_t index = body->topics[i].partitions[k].partition_index;
+            offsets[work->deletion.offset_count++] = (struct consumer_offset){
+                .topic = name,
+                .partition = index,
+                .is_denied = is_denied || offset_is_struck(request, name, index)};
         }
     }
     group_member_send(&work->call, &operation, body->group_id, respond);

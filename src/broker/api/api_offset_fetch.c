@@ -63,8 +63,8 @@ static void hide_denied(const struct request *request, struct fetch_item *group)
                                    ? !access_allows(request, ACCESS_TOPIC, offset.topic)
                                    : offsets_topic_is_denied(request, offset.topic);
         }
-        if (offset.is_denied) {
-            offset.error = WIRE_ERROR_TOPIC_AUTHORIZATION_FAILED;
+        if (offset.is_denied || offset_is_struck(request, offset.topic, offset.partition)) {
+            offset.error = offset_denial(request, &offset);
         }
         if (!offset.is_denied || !group->wants_all) {
             group->offsets[kept++] = offset;

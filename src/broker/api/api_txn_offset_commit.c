@@ -13,6 +13,7 @@
 #include "broker/api/api.h"
 #include "broker/api/group_request.h"
 #include "broker/coordinator/coordinator.h"
+#include "broker/fault/request_faults.h"
 #include "broker/partition/partition.h"
 #include "broker/partition/verification_queue.h"
 #include "broker/route/topic_place.h"
@@ -129,8 +130,10 @@ static void take_topic(struct txn_commit_work *work, const request_topic *named,
     const struct cluster_topic *topic = topic_place_by_name(request->shard, name, &why_absent);
     for (int32_t i = 0; i < named->partitions_count; i++) {
         int32_t index = named->partitions[i].partition_index;
-        if (error != WIRE_ERROR_NONE) {
-            result->partitions[i].error_code = (int16_t)error;
+        enum wire_error refusal =
+            error != WIRE_ERROR_NONE ? error : fault_check_partition(request, name, index);
+        if (refusal != WIRE_ERROR_NONE) {
+            result->partitions[i].error_code = (int16_t)refusal;
         } else if (topic == NULL || topic_place_group(topic, index) == 0) {
             result->partitions[i].error_code = WIRE_ERROR_UNKNOWN_TOPIC_OR_PARTITION;
         } else {

@@ -7,6 +7,7 @@
 #include "broker/access/access.h"
 #include "broker/connection/client.h"
 #include "broker/connection/request.h"
+#include "broker/fault/request_faults.h"
 #include "broker/state/broker_shard.h"
 
 #include <stdio.h>
@@ -65,4 +66,15 @@ bool offsets_topic_is_denied(const struct request *request, struct wire_string t
 {
     bool is_unknown_id = request->version >= OFFSETS_BY_TOPIC_ID_MIN_VERSION && topic.length <= 0;
     return !is_unknown_id && access_check(request, ACCESS_TOPIC, topic) != WIRE_ERROR_NONE;
+}
+
+bool offset_is_struck(const struct request *request, struct wire_string topic, int32_t partition)
+{
+    return fault_check_partition(request, topic, partition) != WIRE_ERROR_NONE;
+}
+
+enum wire_error offset_denial(const struct request *request, const struct consumer_offset *offset)
+{
+    enum wire_error fault = fault_check_partition(request, offset->topic, offset->partition);
+    return fault != WIRE_ERROR_NONE ? fault : WIRE_ERROR_TOPIC_AUTHORIZATION_FAILED;
 }

@@ -38,5 +38,9 @@ struct wire_string offsets_topic_name(struct request *request, const struct uuid
 /* Returns true when the client lacks the permission on the topic of an offset.  An id that no topic
  * has is unknown rather than denied. */
 bool offsets_topic_is_denied(const struct request *request, struct wire_string topic);
+/* Returns true when a rule of fault injection strikes the offset, which then counts as denied. */
+bool offset_is_struck(const struct request *request, struct wire_string topic, int32_t partition);
+/* Returns the error of a denied offset. */
+enum wire_error offset_denial(const struct request *request, const struct consumer_offset *offset);
 
 #endif

@@ -80,6 +80,7 @@ broker_sources += files(
   'api_withdraw_replica.c',
   'api_write_txn_markers.c',
   'audit.c',
+  'fault_dispatch.c',
   'fetch_result.c',
   'fetch_session.c',
   'group_request.c',

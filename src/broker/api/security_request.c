@@ -28,7 +28,7 @@ void security_request_describe(const struct request *request, bool needs_acls,
 {
     struct security_outcome refusal = {access_check_cluster(request), NULL};
     if (refusal.error != WIRE_ERROR_NONE) {
-        refusal.message = ACCESS_DENIAL_MESSAGE;
+        refusal.message = access_denial_message(request);
     } else if (needs_acls && !request->shard->config->authorization) {
         refusal = (struct security_outcome){WIRE_ERROR_SECURITY_DISABLED, ACLS_OFF_MESSAGE};
     } else if (!request->shard->metadata_is_loaded) {

@@ -94,6 +94,7 @@ struct broker_config {
     char **admin_host_names;
     size_t admin_host_name_count;
     bool console_open_messages;
+    bool fault_injection;
     uint32_t authentication_timeout_ms;
     uint32_t reauthentication_ms; /* 0: only the end of a token ends a session */
     char *oauth_jwks;             /* a path, or an address that begins with https:// or http:// */

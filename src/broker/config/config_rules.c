@@ -333,6 +333,10 @@ void broker_config_warn(const struct broker_config *config)
                    config->displaced_key);
     }
     warn_of_idle_guards(config);
+    if (config->fault_injection) {
+        trace_warn("Fault injection is on, so callers of the admin port can make requests fail and "
+                   "data expire: remove fault_injection unless this broker serves tests");
+    }
     if (config->authorization && *config->peer_tls_ca == 0) {
         trace_warn("Authorization is on, but brokers use no TLS, so every process at an address of "
                    "peer_allow can act as a broker: set peer_tls_ca, peer_tls_certificate and "

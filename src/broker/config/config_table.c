@@ -95,6 +95,9 @@ static const struct config_row rows[] = {
     BOOLEAN("console_open_messages", console_open_messages, "false", "",
             "Lets the console show messages to other machines without a login, if clients need "
             "none either."),
+    BOOLEAN("fault_injection", fault_injection, "false", "",
+            "Lets callers of the admin port make requests fail and data expire. Only for tests "
+            "(TESTING_WITH_FLOTILLA.md)."),
     UINT("authentication_timeout_ms", authentication_timeout_ms, "10000", 100, INT32_MAX, "",
          "Time that a new connection has for SASL. Its TLS handshake has as long, but at most five "
          "seconds."),

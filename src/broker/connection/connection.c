@@ -211,7 +211,7 @@ void connection_accept_client(struct broker_shard *shard, struct io_stream *stre
 
 struct connection *connection_of(const struct request *request)
 {
-    if (request->finish != exchange_finish) {
+    if (!request->came_by_listener && request->finish != exchange_finish) {
         return NULL;
     }
     return container_of(request, struct exchange, request)->connection;

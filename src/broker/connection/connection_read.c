@@ -157,7 +157,7 @@ static void serve(struct connection *connection, struct exchange *exchange)
         note_peer_request(connection, request);
         connection->shard->hooks->dispatch_request(request);
     } else if (type == SASL_HANDSHAKE_TYPE || type == SASL_AUTHENTICATE_TYPE) {
-        request->configuration->handler(request); /* at once: the next frame depends on it */
+        request_run(request); /* at once: the next frame depends on it */
     } else if (connection_is_unauthenticated(connection)) {
         connection->shard->hooks->dispatch_request(request); /* no principal, so no quota */
     } else {
@@ -294,6 +294,14 @@ void connection_mute(struct connection *connection, uint32_t duration_ms)
 
 /* ---- Frames ---- */
 
+/* No requests overlap while there are rules of fault injection.  Otherwise a request could take
+ * effect behind one that a rule has dropped together with the connection. */
+static bool must_wait_for_faults(const struct connection *connection)
+{
+    return connection->shard->fault_rules != NULL && connection->exchange_count > 0 &&
+           !connection->is_peer;
+}
+
 static size_t frame_bytes_max(const struct connection *connection)
 {
     if (connection->session.stage != SESSION_OPEN) {
@@ -411,7 +419,8 @@ void connection_read_frames(struct connection *connection)
         if (length == 0) {
             break; /* a paused stream would not notice that the client leaves */
         }
-        connection->waits_for_order = must_wait_for_order(connection, input, length);
+        connection->waits_for_order =
+            must_wait_for_order(connection, input, length) || must_wait_for_faults(connection);
         if (!may_read(connection)) {
             block(connection);
             break;

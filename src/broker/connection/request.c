@@ -8,6 +8,7 @@
 
 #include "base/assert.h"
 #include "broker/connection/client.h"
+#include "broker/state/broker_hooks.h"
 #include "broker/state/broker_shard.h"
 #include "log/log.h"
 #include "wire/field.h"
@@ -113,7 +114,11 @@ void request_run(struct request *request)
         request->is_counted = true;
         request->shard->controller_requests++;
     }
-    request->configuration->handler(request);
+    if (request->shard->fault_rules != NULL) {
+        request->shard->hooks->run_with_faults(request);
+    } else {
+        request->configuration->handler(request);
+    }
 }
 
 /* ---- The end ---- */

@@ -57,9 +57,10 @@ struct request {
     /* Set by a handler that waits long.  Called when the connection is gone; the handler must still
      * respond. */
     void (*abandoned)(struct request *request);
-    const char *drop_reason; /* why request_drop() ended the request */
-    bool is_malformed;       /* the sender is at fault */
-    bool is_counted;         /* among the shard's controller_requests */
+    struct request_faults *faults; /* NULL: the request runs under no rules (broker/fault) */
+    const char *drop_reason;       /* why request_drop() ended the request */
+    bool is_malformed;             /* the sender is at fault */
+    bool is_counted;               /* among the shard's controller_requests */
 
     /* Set by the maker of the request (connection, nested request).  Takes over the response and
      * frees the request. body NULL: there is no response; close_connection: there cannot be one. */

@@ -45,7 +45,7 @@ bool metadata_write_init(struct metadata_write *write, const struct metadata_wri
                                  ? access_check_cluster(request)
                                  : WIRE_ERROR_NONE;
     if (denial != WIRE_ERROR_NONE) {
-        metadata_write_refuse(write, denial, ACCESS_DENIAL_MESSAGE);
+        metadata_write_refuse(write, denial, access_denial_message(write->request));
     }
     return true;
 }
@@ -204,7 +204,7 @@ static bool plan_item(struct metadata_write *write, uint32_t item, struct metada
     enum wire_error denial =
         type->authorize != NULL ? type->authorize(write, item) : WIRE_ERROR_NONE;
     if (denial != WIRE_ERROR_NONE) {
-        metadata_write_fail(write, item, denial, ACCESS_DENIAL_MESSAGE);
+        metadata_write_fail(write, item, denial, access_denial_message(write->request));
         return false;
     }
     type->plan(write, item, plan);

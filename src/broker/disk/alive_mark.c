@@ -33,7 +33,8 @@ static void write_mark(struct broker_shard *shard)
     struct alive_mark *mark = shard->alive_mark;
     if (!mark->is_writing) {
         mark->is_writing = true;
-        mark->alive_ms = data_age_deletion_time_ms(shard);
+        int64_t time_ms = data_age_deletion_time_ms(shard);
+        mark->alive_ms = time_ms != 0 ? time_ms - shard->age_lead_ms : 0;
         mark->work = (struct io_work){.run = run, .done = done};
         list_node_init(&mark->work.node);
         io_work_submit(shard->loop, &mark->work);

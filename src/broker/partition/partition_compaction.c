@@ -191,6 +191,28 @@ static void due(struct io_timer *timer)
     }
 }
 
+bool partition_compact_now(struct partition *partition)
+{
+    if (!may_compact(partition)) {
+        return true;
+    }
+    struct broker_shard *shard = partition->shard;
+    struct log *log = replica_group_log(partition->group);
+    struct log_compaction_extent extent;
+    if (shard->compactor->partition != NULL ||
+        log_compaction_awaits_disk(log, applied_index(partition))) {
+        return false;
+    }
+    log_compaction_measure(log, &partition->rules.compaction, applied_index(partition),
+                           data_age_time_ms(shard), &extent);
+    if (extent.end_offset <= extent.dirty_offset) {
+        return true;
+    }
+    io_timer_stop(shard->loop, &shard->compactor->timer);
+    begin(shard->compactor, partition);
+    return false;
+}
+
 /* ---- Life ---- */
 
 static void make(struct broker_shard *shard)

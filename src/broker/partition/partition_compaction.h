@@ -13,6 +13,12 @@
 
 #include "broker/state/shard_service.h"
 
+struct partition;
+
 extern const struct shard_service compaction_service;
+
+/* Compacts the closed segments out of turn, however small their uncompacted part is.  Returns false
+ * while work is left, for which the caller calls again in a later turn. */
+bool partition_compact_now(struct partition *partition);
 
 #endif

@@ -17,21 +17,33 @@
 #define PARTITIONS_A_TURN 64
 #define NEXT_TURN_NS 1000000u
 
+/* When the broker stops, groups end before partitions. */
+static bool is_running(const struct partition *partition)
+{
+    return partition->state == PARTITION_RUNNING &&
+           replica_group_is_running(partition->shard->replicas, partition->spec.raft_group_id);
+}
+
+static struct log_retention retention_of(const struct partition *partition)
+{
+    struct log_retention retention = partition->rules.retention;
+    if (producer_open_count(partition->producers) > 0) {
+        retention.kept_offsets = log_next_offset(replica_group_log(partition->group)) -
+                                 partition_stable_offset(partition);
+    }
+    return retention;
+}
+
 void partition_apply_retention(struct partition *partition, int64_t now_ms)
 {
-    /* When the broker stops, groups end before partitions. */
-    if (partition->state != PARTITION_RUNNING ||
-        !replica_group_is_running(partition->shard->replicas, partition->spec.raft_group_id)) {
+    if (!is_running(partition)) {
         return;
     }
     struct log *log = replica_group_log(partition->group);
     /* Until the metadata has caught up with the moment of the start, the topic's configs may have
      * changed.  So nothing is deleted before that. */
     if (partition->rules.deletes_old && partition->shard->metadata_is_loaded) {
-        struct log_retention retention = partition->rules.retention;
-        if (producer_open_count(partition->producers) > 0) {
-            retention.kept_offsets = log_next_offset(log) - partition_stable_offset(partition);
-        }
+        struct log_retention retention = retention_of(partition);
         if (log_apply_retention(log, &retention, now_ms)) {
             replica_log_changed(partition->group);
         }
@@ -42,6 +54,17 @@ void partition_apply_retention(struct partition *partition, int64_t now_ms)
     producer_forget_aborts(partition->producers, (int64_t)log_start_offset(log),
                            (int64_t)partition->tombstone_floor);
     partition_expire_producers(partition, now_ms);
+}
+
+bool partition_retain_now(struct partition *partition)
+{
+    int64_t now_ms = data_age_deletion_time_ms(partition->shard);
+    partition_apply_retention(partition, now_ms);
+    if (!is_running(partition) || !partition->rules.deletes_old) {
+        return true;
+    }
+    struct log_retention retention = retention_of(partition);
+    return !log_has_unwanted(replica_group_log(partition->group), &retention, now_ms);
 }
 
 static void visit_partitions(struct broker_shard *shard)

@@ -16,5 +16,7 @@ extern const struct shard_service retention_service;
 
 /* Drops what the topic's configs no longer keep. */
 void partition_apply_retention(struct partition *partition, int64_t now_ms);
+/* Does the same out of turn.  Returns false while a later call would drop more. */
+bool partition_retain_now(struct partition *partition);
 
 #endif

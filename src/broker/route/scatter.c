@@ -9,6 +9,7 @@
 
 #include "base/assert.h"
 #include "broker/connection/request.h"
+#include "broker/fault/request_faults.h"
 #include "broker/state/broker_shard.h"
 
 #include <stdlib.h>
@@ -244,6 +245,26 @@ static bool refuse_duplicates(const struct scatter *scatter)
     return true;
 }
 
+/* Gives its error to each partition that a rule of fault injection selects. */
+static void strike_partitions(struct scatter *scatter, const struct scatter_type *type)
+{
+    const struct request *request = scatter->request;
+    for (uint32_t i = 0; i < scatter->count; i++) {
+        struct scatter_item *item = item_at(scatter, i);
+        const struct cluster_topic *topic = NULL;
+        uint32_t number = 0;
+        if (item->error != WIRE_ERROR_NONE || item->raft_group_id == 0 ||
+            !cluster_group_find(request->shard->metadata, item->raft_group_id, &topic, &number)) {
+            continue;
+        }
+        item->error =
+            fault_check_partition(request, wire_string_from(topic->name), (int32_t)number);
+        if (item->error != WIRE_ERROR_NONE && type->stops_with_first_part) {
+            scatter->deadline_ns = request->received_ns; /* the errors of a fetch do not wait */
+        }
+    }
+}
+
 static void send_part(struct scatter_part *part)
 {
     part->is_away = true;
@@ -309,6 +330,9 @@ void scatter_send(struct scatter *scatter, const struct scatter_type *type,
 {
     if (type->refuses_duplicates && scatter->count > 1 && !refuse_duplicates(scatter)) {
         return;
+    }
+    if (scatter->request->faults != NULL) {
+        strike_partitions(scatter, type);
     }
     struct scatter_item *firsts[SHARDS_MAX] = {0};
     uint32_t part_count = 0;

@@ -36,6 +36,8 @@ struct broker_hooks {
     const struct request_configuration *(*find_request)(int16_t type);
     /* A request is complete: run it. */
     void (*dispatch_request)(struct request *request);
+    /* The shard has rules of fault injection: call the handler under them. */
+    void (*run_with_faults)(struct request *request);
     /* A link to another broker is ready to be used. */
     void (*peer_connected)(struct broker_shard *shard, struct io_stream *stream);
     /* A group has a new leader, or a new term.  Called on every shard. */

@@ -55,6 +55,11 @@ struct broker {
     _Atomic uint64_t generation; /* of the data directory, durable; shard 0 writes this */
     _Atomic uint32_t shards_with_hung_disk; /* disk_probe.h */
 
+    /* The admin port's worker for faults owns these, and gives each shard the first two: */
+    struct fault_rules *fault_rules;
+    int64_t age_lead_ms;
+    uint64_t fault_names; /* given to rules so far */
+
     struct shard_message stop; /* from broker_request_stop() to shard 0 */
     bool has_joined;           /* shard 0's: the metadata contains this start, or did once */
     bool is_raising_format;    /* shard 0's: the new format is being written */

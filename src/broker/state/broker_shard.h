@@ -100,6 +100,10 @@ struct broker_shard {
     struct raft_group_flows *flows;
     struct registration *registration;
 
+    /* Fault injection; the admin port sets both (admin/api/faults.h): */
+    struct fault_rules *fault_rules; /* a reference; NULL: none */
+    int64_t age_lead_ms;             /* by which the clock of ages was advanced */
+
     struct quota_stopwatch quota_stopwatch;
     struct line_limit denial_lines;
     struct line_limit rewind_lines;

@@ -8,7 +8,8 @@
 
 int64_t data_age_time_ms(struct broker_shard *shard)
 {
-    return age_clock_ms(&shard->age_clock, io_wall_ms(shard->loop), io_now_ns(shard->loop));
+    return age_clock_ms(&shard->age_clock, io_wall_ms(shard->loop), io_now_ns(shard->loop)) +
+           shard->age_lead_ms;
 }
 
 int64_t data_age_deletion_time_ms(struct broker_shard *shard)

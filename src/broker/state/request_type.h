@@ -48,6 +48,8 @@ struct access_permission {
 struct request_configuration {
     const char *name;
     void (*handler)(struct request *request); /* decodes the body, and calls api_<name>() */
+    /* Responds with an error and nothing else.  NULL: the response has errors for its parts. */
+    void (*refuse)(struct request *request, int16_t error, const char *message);
     enum request_class class;
     int16_t type;
     int16_t version_min; /* lowest version served */

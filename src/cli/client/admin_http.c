@@ -24,6 +24,8 @@
 struct call {
     const struct tool_options *options;
     const char *address; /* without the scheme */
+    const char *method;  /* NULL: GET */
+    const char *sent;    /* JSON; NULL: the request has no body */
     bool uses_tls;
     CURLcode result;
     long status;
@@ -123,6 +125,13 @@ static void perform(struct call *call, const char *path, struct body *body)
     curl_easy_setopt(curl, CURLOPT_ERRORBUFFER, call->detail);
     curl_easy_setopt(curl, CURLOPT_WRITEFUNCTION, take_bytes);
     curl_easy_setopt(curl, CURLOPT_WRITEDATA, body);
+    curl_easy_setopt(curl, CURLOPT_CUSTOMREQUEST, call->method);
+    struct curl_slist *headers = NULL;
+    if (call->sent != NULL) {
+        headers = curl_slist_append(NULL, "Content-Type: application/json");
+        curl_easy_setopt(curl, CURLOPT_HTTPHEADER, headers);
+        curl_easy_setopt(curl, CURLOPT_POSTFIELDS, call->sent);
+    }
     call->result = call->uses_tls ? set_tls(curl, call) : CURLE_OK;
     if (may_send_secret(call)) {
         set_credentials(curl, call->options->security);
@@ -133,6 +142,7 @@ static void perform(struct call *call, const char *path, struct body *body)
     }
     curl_easy_getinfo(curl, CURLINFO_RESPONSE_CODE, &call->status);
     curl_easy_cleanup(curl);
+    curl_slist_free_all(headers);
     signal(SIGPIPE, handler);
     if (call->result == CURLE_SSL_CERTPROBLEM) {
         client_tls_explain_identity(call->options->security, call->detail, sizeof call->detail);
@@ -245,6 +255,41 @@ json_t *admin_http_get_text(const struct tool_options *options, const char *addr
     json_t *text = get(options, address, path, &body, error) ? tool_json_text(body.data) : NULL;
     free(body.data);
     return text;
+}
+
+json_t *admin_http_send(const struct tool_options *options, const char *address, const char *method,
+                        const char *path, const json_t *document, struct admin_http_error *error)
+{
+    char *sent = document != NULL ? json_dumps(document, JSON_COMPACT) : NULL;
+    struct call call = {.options = options,
+                        .address = address,
+                        .method = method,
+                        .sent = sent,
+                        .uses_tls = options->security->uses_tls};
+    struct body body = {NULL, 0};
+    take_scheme(&call, "http://", false);
+    take_scheme(&call, "https://", true);
+    perform(&call, path, &body);
+    json_t *response = call.result == CURLE_OK ? json_loadb(body.data, body.length, 0, NULL) : NULL;
+    free(body.data);
+    free(sent);
+    if (response != NULL && call.status / 100 == 2) {
+        return response;
+    }
+    const char *reason = json_string_value(json_object_get(response, "error"));
+    if (response == NULL && (call.status == 404 || call.status == 405)) {
+        reason = "the broker runs without fault_injection";
+    } else if (response == NULL && call.status == 403) {
+        reason = "you are not authorized: faults need the right to alter the cluster";
+    }
+    if (reason != NULL) {
+        snprintf(error->text, sizeof error->text, "%s: %s", call.address, reason);
+        error->is_refusal = true;
+    } else {
+        explain(&call, error);
+    }
+    json_decref(response);
+    return NULL;
 }
 
 bool admin_http_is_plain(const struct tool_options *options, const char *address)

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * admin_http.h -- reads from the admin ports of the brokers.
+ * admin_http.h -- reads from and sends to the admin ports of the brokers.
  *
  * Locality: main thread; blocks.
  */
@@ -21,6 +21,10 @@ json_t *admin_http_get(const struct tool_options *options, const char *address, 
 /* Does the same for a page of text, which becomes a JSON string. */
 json_t *admin_http_get_text(const struct tool_options *options, const char *address,
                             const char *path, struct admin_http_error *error);
+/* Sends a request to a route of fault injection, with a body unless that is NULL.  Returns the
+ * response, or NULL with an error; is_refusal then tells that the broker has responded. */
+json_t *admin_http_send(const struct tool_options *options, const char *address, const char *method,
+                        const char *path, const json_t *document, struct admin_http_error *error);
 /* Returns whether a server without TLS answers at "host:port".  Sends no credentials. */
 bool admin_http_is_plain(const struct tool_options *options, const char *address);
 /* Calls visit for every address that addresses_of_admin() gives. */

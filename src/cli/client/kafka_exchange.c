@@ -23,18 +23,24 @@ void kafka_body_free(struct wire_writer *writer)
     wire_writer_free(writer);
 }
 
+static const char *client_id = "flotilla";
+
+void kafka_exchange_use_client_id(const char *id)
+{
+    client_id = id;
+}
+
 static bool send_frame(struct channel *channel, int16_t type, int16_t version,
                        struct wire_writer *body)
 {
-    static const char client_id[] = "flotilla";
     struct wire_writer writer;
     wire_writer_init(&writer, 64 + wire_writer_length(body));
     wire_write_int32(&writer, 0); /* the size, written at the end */
     wire_write_int16(&writer, type);
     wire_write_int16(&writer, version);
     wire_write_int32(&writer, CORRELATION_ID);
-    wire_write_int16(&writer, sizeof client_id - 1);
-    wire_write_raw(&writer, client_id, sizeof client_id - 1);
+    wire_write_int16(&writer, (int16_t)strlen(client_id));
+    wire_write_raw(&writer, client_id, strlen(client_id));
     if (is_flexible(type)) {
         wire_write_int8(&writer, 0); /* no tagged fields */
     }

@@ -28,6 +28,8 @@ struct kafka_response {
  * Returns false with the channel's error. */
 bool kafka_exchange(struct channel *channel, int16_t type, int16_t version,
                     struct wire_writer *body, struct kafka_response *response);
+/* Replaces the client id "flotilla" in all later requests.  Borrows the text. */
+void kafka_exchange_use_client_id(const char *id);
 /* A second call does nothing. */
 void kafka_response_free(struct kafka_response *response);
 /* Wipes and frees the body of a request, which may hold a password. */

@@ -21,6 +21,7 @@ cli_command_sources = files(
   'consume.c',
   'consume_group.c',
   'consume_partitions.c',
+  'fault.c',
   'group.c',
   'group_reset.c',
   'manual.c',

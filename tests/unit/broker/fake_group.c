@@ -594,6 +594,18 @@ uint64_t log_size_bytes(const struct log *log)
     return log->next_offset;
 }
 
+bool log_has_unwanted(const struct log *log, const struct log_retention *retention, int64_t now_ms)
+{
+    return log_awaits_snapshot(log, retention, now_ms);
+}
+
+bool log_compaction_awaits_disk(const struct log *log, uint64_t applied_index)
+{
+    (void)log;
+    (void)applied_index;
+    return false;
+}
+
 bool log_awaits_snapshot(const struct log *log, const struct log_retention *retention,
                          int64_t now_ms)
 {
