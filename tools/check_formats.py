@@ -63,6 +63,8 @@ CODECS = (
           enums="modern_record_type modern_member_state"),
     Codec("transaction-snapshot", "SNAPSHOT_VERSION", "txn/snapshot.c"),
     Codec("transaction-records", "(KEY|VALUE)_VERSION", "txn/records.c", enums="txn_status"),
+    Codec("share-snapshot", "SNAPSHOT_VERSION", "share/table.c"),
+    Codec("share-records", "(KEY|VALUE)_VERSION", "share/records.c", enums="stored_state"),
     Codec("controller-snapshot", f"FORMAT_VERSION|{LEVEL}", "cluster/snapshot.c"),
     Codec("controller-records", LEVEL, "cluster/record.[ch]", "has_named_listeners",
           "cluster_replica_state cluster_quota_key cluster_entity_type cluster_mechanism "

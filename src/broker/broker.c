@@ -15,11 +15,13 @@
 #include "broker/api/producer_ids.h"
 #include "broker/api/request_dispatch.h"
 #include "broker/api/request_table.h"
+#include "broker/api/topic_creation.h"
 #include "broker/config/config_table.h"
 #include "broker/connection/admission.h"
 #include "broker/connection/listener_address.h"
 #include "broker/controller/first_admin.h"
 #include "broker/coordinator/coordinator.h"
+#include "broker/coordinator/share_coordinator.h"
 #include "broker/coordinator/txn_message.h"
 #include "broker/fault/fault_rule.h"
 #include "broker/peer/certificate_watch.h"
@@ -77,6 +79,8 @@ static const struct broker_hooks broker_hooks = {
     .await_producer_ids = producer_ids_await_block,
     .new_hosted_table = coordinator_new,
     .send_leader_calls = txn_message_send,
+    .store_share_state = share_coordinator_store,
+    .create_internal_topic = topic_creation_start_internal,
 };
 
 static void deliver_stop(struct shard *shard, struct shard_message *message)

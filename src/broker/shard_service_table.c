@@ -34,6 +34,7 @@
 #include "broker/route/leader_call.h"
 #include "broker/route/leader_feed.h"
 #include "broker/shard_parts.h"
+#include "broker/share/share_fetch.h"
 #include "broker/state/data_age.h"
 
 static void start_connections(struct broker_shard *shard)
@@ -71,6 +72,7 @@ const struct shard_service *const shard_service_table[] = {
     &fetch_service,
     &delayed_operation_service, /* after all whose end of a turn may fulfil a condition */
     &connection_service,
+    &share_service,
     &peer_link_service,
     &producer_id_service,
     &appender_service,

@@ -211,6 +211,8 @@ size_t cluster_topic_count(const struct cluster_metadata *metadata);
 bool cluster_group_find(const struct cluster_metadata *metadata, uint64_t raft_group_id,
                         const struct cluster_topic **topic, uint32_t *partition);
 uint64_t cluster_next_group_id(const struct cluster_metadata *metadata);
+/* Returns true when the metadata proves the partition of a Raft group deleted. */
+bool cluster_group_is_deleted(const struct cluster_metadata *metadata, uint64_t raft_group_id);
 
 /* Returns the number of replicas on a broker, including those that are being added or removed. */
 uint64_t cluster_broker_replica_count(const struct cluster_metadata *metadata, uint32_t id);

@@ -31,7 +31,7 @@ const struct internal_topic *internal_topic_find(struct wire_string name)
 const struct internal_topic *internal_topic_of_coordinator(int8_t coordinator_type)
 {
     for (size_t i = 0; i < ROWS; i++) {
-        if (internal_topics[i].coordinator_type == coordinator_type) {
+        if (coordinator_type >= 0 && internal_topics[i].coordinator_type == coordinator_type) {
             return &internal_topics[i];
         }
     }

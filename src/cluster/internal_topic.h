@@ -24,7 +24,7 @@ enum internal_topic_id {
 struct internal_topic {
     enum internal_topic_id id;
     struct wire_string name;
-    int8_t coordinator_type; /* the key type of FindCoordinator */
+    int8_t coordinator_type; /* the key type of FindCoordinator; -1: only brokers call it */
     int16_t level;           /* of flotilla.version, from which on its coordinators serve */
 };
 

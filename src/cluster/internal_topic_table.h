@@ -31,4 +31,11 @@ INTERNAL_TOPIC(INTERNAL_TOPIC_TRANSACTIONS, "__transaction_state", 1, CLUSTER_LE
                .feature = "transactions",
                .level_message = "Transactions need flotilla.version 2: run `flotilla cluster upgrade`.",
                .is_essential = true)
+
+INTERNAL_TOPIC(INTERNAL_TOPIC_SHARES, "__share_group_state", -1, CLUSTER_LEVEL_QUEUES, share_machine,
+               .partitions = CONFIG_FIELD(share_topic_partitions),
+               .replicas = CONFIG_FIELD(share_topic_replication_factor),
+               .configs = CONFIGS(CONFIG("cleanup.policy", "compact"),
+                                  CONFIG("segment.bytes", "104857600")),
+               .is_essential = true)
 /* clang-format on */

@@ -290,6 +290,12 @@ size_t cluster_topic_count(const struct cluster_metadata *metadata)
     return metadata->topic_count;
 }
 
+bool cluster_group_is_deleted(const struct cluster_metadata *metadata, uint64_t raft_group_id)
+{
+    return raft_group_id < cluster_next_group_id(metadata) &&
+           map_get(&metadata->groups, raft_group_id) == NULL;
+}
+
 bool cluster_group_find(const struct cluster_metadata *metadata, uint64_t raft_group_id,
                         const struct cluster_topic **topic, uint32_t *partition)
 {

@@ -55,9 +55,8 @@ static const struct topic_config_row rows[] = {
         "Compression level when compression.type is zstd."),
     LONG("delete.retention.ms", "log.cleaner.delete.retention.ms", "86400000", 0, MAX, true,
          "Shortest time for which compaction keeps tombstones, for consumers that are behind."),
-    BOOLEAN("errors.deadletterqueue.group.enable", "", "false", false,
-            "Lets share groups write records that they could not deliver into this topic. No "
-            "effect: there are no share groups."),
+    BOOLEAN("errors.deadletterqueue.group.enable", "", "false", true,
+            "Lets share groups write records that they could not deliver into this topic."),
     LONG("file.delete.delay.ms", "log.segment.delete.delay.ms", "60000", 0, MAX, false,
          "Time before the file of a dropped segment is deleted. No effect: consumers that read a "
          "file keep it open."),

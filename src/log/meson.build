@@ -1,7 +1,7 @@
 log_sources = files('cache.c', 'check.c', 'checked.c',
   'compact_aborted.c', 'compact_pass.c', 'compact_points.c', 'compact_prefix.c', 'compaction.c',
   'control_log.c', 'control_log_replay.c', 'create.c',
-  'fetch.c', 'fetch_records.c', 'find_time.c', 'flush.c', 'history.c', 'index.c', 'key_table.c',
+  'fetch.c', 'fetch_records.c', 'fetched.c', 'find_time.c', 'flush.c', 'history.c', 'index.c', 'key_table.c',
   'load.c', 'log.c', 'positions.c', 'read.c', 'recovery.c', 'retention.c',
   'save_index.c', 'scan.c', 'scrub.c', 'segment.c',
   'snapshot.c', 'stream.c', 'submit.c', 'tail.c', 'term_spans.c', 'verify.c',

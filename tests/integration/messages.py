@@ -238,7 +238,7 @@ def crc32c(data):
 
 
 def batch(values, key=None, first_timestamp=None, step_ms=0, base_offset=0, leader_epoch=-1, compress=False,
-          producer=(-1, -1, -1), transactional=False):
+          producer=(-1, -1, -1), transactional=False, headers=None):
     """Builds a record batch; producer is (id, epoch, first sequence)."""
     now = int(time.time() * 1000) if first_timestamp is None else first_timestamp
     records = b""
@@ -246,7 +246,8 @@ def batch(values, key=None, first_timestamp=None, step_ms=0, base_offset=0, lead
         data = value.encode() if isinstance(value, str) else value
         body = b"\0" + varint(step_ms * i) + varint(i)
         body += varint(-1) if key is None else varint(len(key)) + key
-        body += (varint(-1) if data is None else varint(len(data)) + data) + varint(0)
+        body += (varint(-1) if data is None else varint(len(data)) + data) + varint(len(headers or {}))
+        body += b"".join(varint(len(text)) + text.encode() for header in (headers or {}).items() for text in header)
         records += varint(len(body)) + body
     if compress:
         packer = zlib.compressobj(wbits=31)

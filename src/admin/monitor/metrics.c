@@ -53,6 +53,7 @@
 enum metric_source {
     FROM_BROKER,
     FROM_BROKER_MS,
+    FROM_BROKER_MS_MAX,
     FROM_REPLICAS,
     FROM_LOG,
     FROM_ADMIN,
@@ -77,6 +78,11 @@ struct metric_row {
 #define BROKER_MS(name, labels, kind, member, text)                                                \
     {                                                                                              \
         name, labels, kind, text, FROM_BROKER_MS, offsetof(struct broker_stats, member)            \
+    }
+/* Does the same for the highest gauge of all shards. */
+#define BROKER_MS_MAX(name, member, text)                                                          \
+    {                                                                                              \
+        name, "", "gauge", text, FROM_BROKER_MS_MAX, offsetof(struct broker_stats, member)         \
     }
 #define AUTHENTICATIONS(mechanism, member, text)                                                   \
     BROKER("flotilla_authentications_total", "mechanism=\"" mechanism "\",result=\"accepted\"",    \
@@ -291,6 +297,37 @@ static const struct metric_row rows[] = {
            "(clean)."),
     BROKER("flotilla_compacted_topics_bytes", "part=\"clean\"", "gauge", compaction_clean_bytes,
            ""),
+    BROKER("flotilla_share_sessions", "", "gauge", share.sessions,
+           "Share sessions of share consumers at this broker."),
+    BROKER("flotilla_share_partitions", "", "gauge", share.partitions,
+           "Pairs of a share group and a partition that this broker leads."),
+    BROKER("flotilla_share_lag_records", "", "gauge", share.lag,
+           "Records of these partitions that their share groups have not finished."),
+    BROKER_MS_MAX("flotilla_share_oldest_record_age_seconds", share.oldest_age_ms,
+                  "Age of the oldest of these records, by its timestamp."),
+    BROKER("flotilla_share_records", "state=\"acquired\"", "gauge", share.acquired,
+           "Delivered and unfinished records: held by a member, or waiting for another attempt or "
+           "for the dead-letter topic."),
+    BROKER("flotilla_share_records", "state=\"retrying\"", "gauge", share.retrying, ""),
+    BROKER("flotilla_share_records", "state=\"archiving\"", "gauge", share.archiving, ""),
+    BROKER("flotilla_share_deliveries_total", "", "counter", share.delivered,
+           "Records that share consumers have acquired."),
+    BROKER("flotilla_share_redeliveries_total", "", "counter", share.redelivered,
+           "Deliveries after a failed attempt."),
+    BROKER("flotilla_share_attempts_total", "result=\"accepted\"", "counter", share.accepted,
+           "Deliveries by their end. A closed share session releases its records."),
+    BROKER("flotilla_share_attempts_total", "result=\"released\"", "counter", share.released, ""),
+    BROKER("flotilla_share_attempts_total", "result=\"rejected\"", "counter", share.rejected, ""),
+    BROKER("flotilla_share_attempts_total", "result=\"timed_out\"", "counter", share.timed_out, ""),
+    BROKER("flotilla_share_dead_letters_total", "", "counter", share.dead_letters,
+           "Records that share groups have written to their dead-letter topics."),
+    BROKER("flotilla_share_dropped_records_total", "reason=\"given_up\"", "counter", share.dropped,
+           "Records that ended neither accepted nor as dead letters: given up by a group without a "
+           "dead-letter topic, or deleted from the log first."),
+    BROKER("flotilla_share_dropped_records_total", "reason=\"deleted\"", "counter", share.overtaken,
+           ""),
+    BROKER("flotilla_share_state_writes_total", "", "counter", share.state_writes,
+           "Writes of this broker's leaders to __share_group_state."),
     BROKER("flotilla_transactional_ids", "", "gauge", txn.ids,
            "Transactional ids that this broker coordinates."),
     BROKER("flotilla_transactions", "state=\"open\"", "gauge", txn.open,
@@ -366,6 +403,7 @@ static const void *stats_of(const struct broker_shard *shard, enum metric_source
     switch (source) {
     case FROM_BROKER:
     case FROM_BROKER_MS:
+    case FROM_BROKER_MS_MAX:
         return &shard->stats;
     case FROM_REPLICAS:
         return replica_stats(shard->replicas);
@@ -388,7 +426,9 @@ static uint64_t sum_row(struct broker *broker, const struct metric_row *row)
 {
     uint64_t sum = 0;
     for (uint32_t i = 0; i < broker_shard_count(broker); i++) {
-        sum += counter_read(counter_in(stats_of(broker_shard_at(broker, i), row->source), row));
+        uint64_t value =
+            counter_read(counter_in(stats_of(broker_shard_at(broker, i), row->source), row));
+        sum = row->source != FROM_BROKER_MS_MAX ? sum + value : value > sum ? value : sum;
     }
     return sum;
 }
@@ -413,7 +453,7 @@ static void print_value(FILE *out, const struct metric_row *row, uint64_t value)
 {
     bool has_labels = *row->labels != 0;
     fprintf(out, "%s%s%s%s ", row->name, has_labels ? "{" : "", row->labels, has_labels ? "}" : "");
-    if (row->source == FROM_BROKER_MS) {
+    if (row->source == FROM_BROKER_MS || row->source == FROM_BROKER_MS_MAX) {
         fprintf(out, "%.3f\n", (double)value / 1e3);
     } else {
         fprintf(out, "%" PRIu64 "\n", value);

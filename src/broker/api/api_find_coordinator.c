@@ -110,7 +110,7 @@ static void find(const struct find_work *work, struct wire_string key, found_coo
         find_coordinator(work, key, found);
     } else if (work->key_type == KEY_TYPE_SHARE) {
         set_unavailable(found, WIRE_ERROR_COORDINATOR_NOT_AVAILABLE,
-                        "No broker coordinates share groups.");
+                        "Only brokers read and write the state of share groups.");
     } else {
         set_unavailable(found, WIRE_ERROR_INVALID_REQUEST, "The key type is unknown.");
     }

@@ -10,6 +10,7 @@
 #include "broker/api/topic_creation.h"
 
 #include "base/assert.h"
+#include "base/memory.h"
 #include "base/trace.h"
 #include "broker/api/audit.h"
 #include "broker/connection/request.h"
@@ -23,6 +24,7 @@
 
 #define CREATE_TOPICS_VERSION 7
 #define WAIT_MS 2000
+#define INTERNAL_ARENA_BYTES 65536
 #define LOG_PAUSE_NS 60000000000ull
 
 /* ---- Waiting until they are here ---- */
@@ -165,4 +167,39 @@ void topic_creation_start(struct topic_creation *creation)
     create_topics_request_encode(&request, CREATE_TOPICS_VERSION, &body);
     forward_to_controller(creation->shard, CREATE_TOPICS_TYPE, CREATE_TOPICS_VERSION, &body,
                           WAIT_MS, topic_creation_responded, creation);
+}
+
+/* ---- Without a request ---- */
+
+struct internal_creation {
+    struct topic_creation creation;
+    struct arena arena;
+    struct wire_string name;
+    enum wire_error error;
+    void (*done)(struct broker_shard *shard);
+};
+
+static void internal_topic_created(struct topic_creation *creation)
+{
+    struct internal_creation *own = creation->context;
+    own->done(creation->shard);
+    arena_free(&own->arena);
+    memory_free(own);
+}
+
+void topic_creation_start_internal(struct broker_shard *shard, const char *name,
+                                   void (*done)(struct broker_shard *shard))
+{
+    struct internal_creation *own = memory_allocate(sizeof *own);
+    *own = (struct internal_creation){.creation = {.shard = shard,
+                                                   .arena = &own->arena,
+                                                   .names = &own->name,
+                                                   .errors = &own->error,
+                                                   .count = 1,
+                                                   .done = internal_topic_created,
+                                                   .context = own},
+                                      .name = wire_string_from(name),
+                                      .done = done};
+    arena_init(&own->arena, INTERNAL_ARENA_BYTES);
+    topic_creation_start(&own->creation);
 }

@@ -37,5 +37,8 @@ struct topic_creation {
 };
 
 void topic_creation_start(struct topic_creation *creation);
+/* Does the same for an internal topic that the broker needs without a request.  name is static. */
+void topic_creation_start_internal(struct broker_shard *shard, const char *name,
+                                   void (*done)(struct broker_shard *shard));
 
 #endif

@@ -142,6 +142,11 @@ struct broker_config {
     uint32_t transactional_id_expiration_ms;
     uint64_t transaction_state_bytes_max;
 
+    uint32_t share_topic_partitions;
+    uint32_t share_topic_replication_factor;
+    uint32_t share_sessions_max; /* of all shards */
+    uint64_t share_state_bytes_max;
+
     uint32_t heartbeat_ms;
     uint32_t election_ms;
     bool leader_balance;

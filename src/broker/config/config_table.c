@@ -327,6 +327,20 @@ static const struct config_row rows[] = {
          "bytes each. Beyond it the coordinator refuses new ids. Partitions of open transactions "
          "may take as much again."),
 
+    UINT("share_topic_partitions", share_topic_partitions, "50", 1, 10000,
+         "share.coordinator.state.topic.num.partitions",
+         "Partitions of __share_group_state, a topic that the first share consumer creates."),
+    UINT("share_topic_replication_factor", share_topic_replication_factor, "3", 1, 15,
+         "share.coordinator.state.topic.replication.factor",
+         "Replicas of each partition of __share_group_state. A cluster of fewer brokers creates "
+         "one on each broker."),
+    UINT("share_sessions_max", share_sessions_max, "2000", 1, 1000000,
+         "group.share.max.share.sessions",
+         "Share sessions that the broker keeps. Each share consumer needs one."),
+    UINT("share_state_bytes_max", share_state_bytes_max, "33554432", 1024, 268435456, "",
+         "Memory for the states in one partition of __share_group_state, about 300 bytes for each "
+         "partition of a share group. Beyond it the coordinator refuses new ones."),
+
     UINT("heartbeat_ms", heartbeat_ms, "150", 20, 10000, "",
          "Time between two heartbeats from a leader to its followers."),
     UINT("election_ms", election_ms, "1000", 100, 60000, "",
@@ -379,6 +393,7 @@ static const struct {
     {"auto_create_topics", "Topics"},
     {"offsets_topic_partitions", "Consumer groups and producers"},
     {"transaction_topic_partitions", "Transactions"},
+    {"share_topic_partitions", "Share groups"},
     {"heartbeat_ms", "Leaders and replicas"},
     {"disk_reserve_bytes", "Disk"},
 };

@@ -141,6 +141,11 @@ static void on_close(struct io_stream *stream, const char *reason)
             exchange->request.abandoned(&exchange->request);
         }
     }
+    while ((node = list_take_first(&connection->attachments)) != NULL) {
+        struct connection_attachment *attachment =
+            container_of(node, struct connection_attachment, node);
+        attachment->closed(attachment);
+    }
     login_end(connection);
     connection_unauthenticated_end(connection);
     connection_memory_end(connection);
@@ -176,6 +181,7 @@ static struct connection *connection_new(struct broker_shard *shard, struct io_s
     connection->opened_ns = io_now_ns(shard->loop);
     connection->active_ns = connection->opened_ns;
     list_init(&connection->exchanges);
+    list_init(&connection->attachments);
     list_node_init(&connection->resuming);
     list_node_init(&connection->partial);
     list_node_init(&connection->in_queue);
@@ -215,6 +221,11 @@ struct connection *connection_of(const struct request *request)
         return NULL;
     }
     return container_of(request, struct exchange, request)->connection;
+}
+
+struct list *connection_attachments(struct connection *connection)
+{
+    return &connection->attachments;
 }
 
 const struct peer_identity *connection_peer(const struct connection *connection)

@@ -46,6 +46,15 @@ void connection_accept_client(struct broker_shard *shard, struct io_stream *stre
                               const struct listener_config *listener, uint32_t slot);
 void connection_accept_peer(struct broker_shard *shard, struct io_stream *stream, uint32_t slot);
 
+/* State that a handler keeps for a connection.  Embedded in its owner, which appends the node to
+ * connection_attachments() and may remove it again. */
+struct connection_attachment {
+    struct list_node node;
+    void (*closed)(struct connection_attachment *attachment); /* the node is removed already */
+};
+
+struct list *connection_attachments(struct connection *connection);
+
 /* Returns NULL when the request came by no connection, or when its connection is gone. */
 struct connection *connection_of(const struct request *request);
 const struct peer_identity *connection_peer(const struct connection *connection);

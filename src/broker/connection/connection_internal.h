@@ -142,6 +142,7 @@ struct connection {
     uint64_t sent_seen;        /* how many of them had been sent at the last look */
     uint64_t sent_seen_ns;
     struct buf *heads; /* buffer that holds response headers, one after another */
+    struct list attachments;
     struct session session;
     struct fair_entry unauthenticated; /* in the table's queue until the first login succeeds */
     uint64_t muted_until_ns;           /* does not read before: the client is above a quota */

@@ -7,6 +7,7 @@ broker_sources += files(
   'group_host.c',
   'metadata_proof.c',
   'pattern_job.c',
+  'share_coordinator.c',
   'txn_coordinator.c',
   'txn_markers.c',
   'txn_message.c',

@@ -205,10 +205,7 @@ static bool adds_deleted_partition(const struct broker_shard *shard,
 {
     for (uint32_t i = 0; request->kind == TXN_ADD && i < request->partition_count; i++) {
         uint64_t raft_group_id = (uint64_t)request->partitions[i].raft_group_id;
-        const struct cluster_topic *topic = NULL;
-        uint32_t number = 0;
-        if (raft_group_id != 0 && raft_group_id < cluster_next_group_id(shard->metadata) &&
-            !cluster_group_find(shard->metadata, raft_group_id, &topic, &number)) {
+        if (raft_group_id != 0 && cluster_group_is_deleted(shard->metadata, raft_group_id)) {
             return true;
         }
     }

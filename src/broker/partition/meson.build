@@ -8,6 +8,7 @@ broker_sources += files(
   'partition_compression.c',
   'partition_delete.c',
   'partition_markers.c',
+  'partition_observer.c',
   'partition_offsets.c',
   'partition_producers.c',
   'partition_read.c',

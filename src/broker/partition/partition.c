@@ -339,6 +339,7 @@ static struct partition *partition_new(struct broker_shard *shard,
     list_init(&partition->fetches);
     list_init(&partition->offsets);
     list_init(&partition->deletes);
+    list_init(&partition->observers);
 
     const struct cluster_topic *topic = cluster_topic_find_id(shard->metadata, &spec->topic_id);
     struct topic_config config;
@@ -352,7 +353,7 @@ static void partition_free(struct partition *partition)
 {
     ensure(list_is_empty(&partition->commits) && list_is_empty(&partition->saves));
     ensure(list_is_empty(&partition->held) && list_is_empty(&partition->fetches));
-    ensure(list_is_empty(&partition->offsets));
+    ensure(list_is_empty(&partition->offsets) && list_is_empty(&partition->observers));
     partition_transactions_free(&partition->transactions);
     producer_table_free(partition->producers);
     if (partition->hosted != NULL) {

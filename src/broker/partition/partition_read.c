@@ -24,6 +24,7 @@
 #include "broker/partition/read_replica.h"
 #include "broker/state/broker_shard.h"
 #include "log/compact_prefix.h"
+#include "log/fetched.h"
 #include "wire/fetch.h"
 
 #include <errno.h>
@@ -171,20 +172,6 @@ static enum wire_error check(const struct partition *partition, struct fetch_ite
     return error;
 }
 
-/* Copies the result into the part's arena, without unused slices. */
-static struct log_fetched *keep(struct scatter_part *part, struct log_fetched *fetched)
-{
-    size_t size =
-        offsetof(struct log_fetched, slices) + fetched->slice_count * sizeof(struct buf_slice);
-    struct log_fetched *kept = arena_allocate(&part->arena, size);
-    if (kept == NULL) {
-        log_fetched_release(fetched);
-        return NULL;
-    }
-    memcpy(kept, fetched, size);
-    return kept;
-}
-
 /* Lists the aborted transactions in the data.  Returns false when that is impossible now; the data
  * must not be sent then. */
 static bool list_aborted(const struct partition *partition, struct fetch_item *item,
@@ -255,7 +242,7 @@ static void read_item(const struct partition *partition, struct fetch_item *item
          * adds nothing when the log has stopped before the end, as at the end of a segment. */
         item->is_full =
             fetched.length_bytes >= limit / 2 || fetched.end_offset < (uint64_t)end_offset;
-        item->fetched = keep(item->head.part, &fetched);
+        item->fetched = log_fetched_move(&fetched, &item->head.part->arena);
     }
 }
 
@@ -417,6 +404,7 @@ void partition_wake_fetches(struct partition *partition)
             io_loop_again(partition->shard->loop);
         }
     }
+    partition_notify_observers(partition);
 }
 
 /* Parts that become due meanwhile wait for the next turn. */

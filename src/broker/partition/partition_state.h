@@ -83,6 +83,7 @@ struct partition {
     uint32_t fetch_pass_items; /* items of that pass that name this partition */
     struct list offsets;       /* offset items that wait for a leader that takes over */
     struct list deletes;       /* delete items that wait for the log's start to move */
+    struct list observers;     /* partition_observer.h */
     struct partition_traffic traffic;
 };
 
@@ -125,6 +126,8 @@ void partition_fail_deletes(struct partition *partition);
 void partition_complete_deletes(struct partition *partition);
 /* Call this when the high watermark or the leadership has changed. */
 void partition_wake_fetches(struct partition *partition);
+/* partition_wake_fetches() ends with this. */
+void partition_notify_observers(struct partition *partition);
 /* Call this when the leadership has changed.  Finds the offsets for waiting requests, or answers
  * with the leader. */
 void partition_find_offsets(struct partition *partition);

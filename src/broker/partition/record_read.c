@@ -4,28 +4,17 @@
  */
 #include "broker/partition/record_read.h"
 
+#include "broker/partition/partition_observer.h"
 #include "broker/partition/partition_state.h"
 #include "broker/state/broker_shard.h"
 
 #include <errno.h>
 
-static bool is_aborted(const struct partition *partition, const struct wire_batch *batch)
-{
-    struct producer_abort_walk walk = producer_aborts_within(
-        producer_aborts(partition->producers), batch->base_offset, batch->base_offset + 1);
-    const struct producer_abort *entry;
-    while ((entry = producer_abort_next(&walk)) != NULL &&
-           entry->producer_id != batch->producer_id) {
-    }
-    return entry != NULL;
-}
-
 /* Returns false when a wanted record cannot be read. */
 static bool visit_batch(struct record_read *read, const struct wire_batch *batch)
 {
     if (wire_batch_is_control(batch) ||
-        (read->skips_aborted && wire_batch_is_transactional(batch) &&
-         is_aborted(read->partition, batch))) {
+        (read->skips_aborted && partition_has_aborted(read->partition, batch))) {
         return true;
     }
     struct wire_record record;

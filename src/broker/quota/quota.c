@@ -151,7 +151,7 @@ uint32_t quota_request_begin(struct broker_shard *shard, struct quota_use *use, 
     }
     struct wire_string user = user_of_principal(principal);
     use->time = meter_of_client(shard, CLUSTER_QUOTA_REQUEST_PERCENTAGE, user, client_id);
-    if (type == FETCH_TYPE) {
+    if (type == FETCH_TYPE || type == SHARE_FETCH_TYPE) {
         use->bytes_kind = QUOTA_FETCH;
         use->bytes = meter_of_client(shard, CLUSTER_QUOTA_CONSUMER_BYTE_RATE, user, client_id);
     } else if (type == PRODUCE_TYPE) {

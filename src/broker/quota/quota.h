@@ -27,7 +27,7 @@ struct io_address;
 /* The quotas of one request.  All zero: none applies. */
 struct quota_use {
     enum quota_kind bytes_kind;
-    struct quota_meter bytes; /* Produce and Fetch only */
+    struct quota_meter bytes; /* Produce, Fetch and ShareFetch only */
     struct quota_meter time;
     uint32_t bytes_delay_ms; /* the delay that was found before the response */
 };

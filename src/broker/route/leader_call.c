@@ -180,11 +180,19 @@ void leader_calls_respond(struct broker_shard *shard, uint32_t broker_id, int64_
     depart_soon(calls);
 }
 
-void leader_calls_take_response(struct broker_shard *shard, int64_t call_id, enum wire_error error)
+struct leader_call *leader_calls_pause(struct broker_shard *shard, int64_t call_id)
 {
     struct leader_call *call = map_get(&shard->leader_calls->by_id, (uint64_t)call_id);
     if (call != NULL) {
         pause_call(call);
+    }
+    return call;
+}
+
+void leader_calls_take_response(struct broker_shard *shard, int64_t call_id, enum wire_error error)
+{
+    struct leader_call *call = leader_calls_pause(shard, call_id);
+    if (call != NULL) {
         call->type->responded(call, error);
     }
 }

@@ -80,5 +80,8 @@ static inline uint32_t leader_call_shard_id(int64_t call_id)
 void leader_calls_respond(struct broker_shard *shard, uint32_t broker_id, int64_t call_id,
                           enum wire_error error);
 void leader_calls_take_response(struct broker_shard *shard, int64_t call_id, enum wire_error error);
+/* Does the same for a response with content, which the caller passes to the call's owner.  Returns
+ * NULL when the call has ended. */
+struct leader_call *leader_calls_pause(struct broker_shard *shard, int64_t call_id);
 
 #endif

@@ -23,6 +23,7 @@ struct leader_call_batch;
 struct partition;
 struct request;
 struct request_configuration;
+struct share_message;
 
 /* Embedded in its owner, which may end the wait by removing the node from its list. */
 struct producer_id_wait {
@@ -53,6 +54,11 @@ struct broker_hooks {
                                              struct partition *partition);
     /* Sends calls and responses of this turn to one broker, which may be this one. */
     void (*send_leader_calls)(struct broker_shard *shard, const struct leader_call_batch *batch);
+    /* Passes a store to the coordinator of share state, on the shard of its partition. */
+    void (*store_share_state)(struct broker_shard *shard, const struct share_message *message);
+    /* Asks the controller for an internal topic.  Calls done once, also after a failure. */
+    void (*create_internal_topic)(struct broker_shard *shard, const char *name,
+                                  void (*done)(struct broker_shard *shard));
 };
 
 #endif

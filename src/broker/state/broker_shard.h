@@ -77,9 +77,11 @@ struct broker_shard {
     struct peer_links *links;        /* connections to the other brokers */
     struct leader_feed *leader_feed; /* leader changes to announce */
     struct leader_calls *leader_calls;
-    struct appender *appender; /* NULL until it has lent a producer */
-    struct list due_fetches;   /* parts of fetches to read again at the end of this turn */
-    uint64_t fetch_pass;       /* numbers the readings of such parts */
+    struct appender *appender;  /* NULL until it has lent a producer */
+    struct list due_fetches;    /* parts of fetches to read again at the end of this turn */
+    uint64_t fetch_pass;        /* numbers the readings of such parts */
+    struct share_shard *shares; /* NULL until it has led a share-partition */
+    uint64_t share_sessions_opened;
     struct list delayed_operations;
     size_t retention_position; /* in partitions */
     struct partition_compactor *compactor;

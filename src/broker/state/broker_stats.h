@@ -12,6 +12,7 @@
 #include "broker/state/connection_stats.h"
 #include "broker/state/quota_state.h"
 #include "broker/state/request_type.h"
+#include "broker/state/share_stats.h"
 #include "broker/state/txn_stats.h"
 
 /* Requests of one type to other brokers. */
@@ -64,6 +65,7 @@ struct broker_stats {
     struct access_stats access;
     struct quota_stats quota;
     struct txn_stats txn;
+    struct share_stats share;
     struct broker_peer_request_stats inter_broker_requests[REQUEST_PEER_TYPES]; /* by type */
     struct histogram request_us[BROKER_TIMED_TYPES]; /* clients' requests, by type */
 };

@@ -1,0 +1,457 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * share_fetch.c -- see share_fetch.h.
+ *
+ * A response holds stored batches by reference, and names the acquired offsets among them.  A
+ * leader that was replaced without noticing could deliver a record whose acceptance its successor
+ * has answered.  So records leave only when a majority has confirmed the leader, or when the
+ * request's own acknowledgements were stored, which a replaced leader cannot do.
+ */
+#include "broker/share/share_fetch.h"
+
+#include "base/assert.h"
+#include "broker/partition/partition.h"
+#include "broker/share/share_partition.h"
+#include "broker/state/broker_shard.h"
+#include "log/fetched.h"
+
+#include <errno.h>
+
+/* Outlasts the election of a share coordinator. */
+#define SAVE_WAIT_NS (10 * NS_PER_SECOND)
+
+struct share_part {
+    struct scatter_part part; /* first */
+    struct share_item *next;  /* with which the next search begins */
+    struct log_wait waits[2]; /* for the last batch of an offer, and for all */
+    int64_t records_left;
+    uint64_t bytes;
+    uint32_t pending_count; /* of saves, confirmations, a load, and running functions */
+    bool is_loading;
+    bool is_acquiring;
+    bool has_error;
+};
+
+static struct share_item *item_of(struct scatter_item *head)
+{
+    return container_of(head, struct share_item, head);
+}
+
+static struct share_part *part_of(const struct share_item *item)
+{
+    return container_of(item->head.part, struct share_part, part);
+}
+
+static struct share_scatter *request_of(const struct share_part *part)
+{
+    return container_of(part->part.scatter, struct share_scatter, scatter);
+}
+
+static bool may_wait(const struct share_part *part)
+{
+    return part->part.type == &share_second_round && !part->part.is_stopped &&
+           io_now_ns(part->part.call.shard->loop) < part->part.scatter->deadline_ns;
+}
+
+/* Returns the part when it waits for nothing more. */
+static void release(struct share_part *part)
+{
+    ensure(part->pending_count > 0);
+    if (--part->pending_count == 0 && !part->is_acquiring) {
+        counter_add(&part->part.call.shard->stats.fetch_bytes, part->bytes);
+        scatter_part_done(&part->part);
+    }
+}
+
+void share_item_withhold(struct share_item *item, enum wire_error error)
+{
+    if (item->fetched != NULL) {
+        log_fetched_release(item->fetched);
+    }
+    item->fetched = NULL;
+    item->acquired_count = 0;
+    item->head.error = error;
+}
+
+/* ---- The leadership ---- */
+
+static void lead_judged(void *context, bool is_confirmed)
+{
+    struct share_item *item = context;
+    if (!is_confirmed) {
+        share_item_withhold(item, WIRE_ERROR_NOT_LEADER_OR_FOLLOWER);
+    }
+    release(part_of(item));
+}
+
+static void confirm_lead(struct share_item *item)
+{
+    struct partition_lead lead;
+    part_of(item)->pending_count++;
+    if (partition_lead(partition_find(scatter_item_shard(&item->head), item->head.raft_group_id),
+                       &lead)) {
+        replica_read_barrier(lead.group, lead_judged, item);
+    } else {
+        lead_judged(item, false);
+    }
+}
+
+/* ---- Acknowledgements ---- */
+
+static void saved(struct share_wait *wait, enum wire_error error)
+{
+    struct share_item *item = container_of(wait, struct share_item, save);
+    item->acknowledge_error = error;
+    if (error != WIRE_ERROR_NONE && item->save_proves_lead && item->fetched != NULL) {
+        confirm_lead(item);
+    }
+    item->save_proves_lead = item->save_proves_lead && error == WIRE_ERROR_NONE;
+    release(part_of(item));
+}
+
+static void acknowledge(struct share_part *part, struct share_item *item)
+{
+    struct broker_shard *shard = part->part.call.shard;
+    const struct share_scatter *request = request_of(part);
+    struct share_partition *share =
+        share_partition_find(shard, request->group_id, item->head.raft_group_id);
+    struct partition_lead lead;
+    if (share == NULL || share->phase != SHARE_READY) {
+        bool leads = partition_lead(partition_find(shard, item->head.raft_group_id), &lead);
+        item->acknowledge_error =
+            leads ? WIRE_ERROR_INVALID_RECORD_STATE : WIRE_ERROR_NOT_LEADER_OR_FOLLOWER;
+        return;
+    }
+    share_partition_refresh(share);
+    share_partition_mark_due(share);
+    uint64_t version = share->window.version;
+    item->acknowledge_error = share_window_acknowledge(
+        &share->window, request->owner, item->acknowledgements, item->acknowledgement_count);
+    if (item->acknowledge_error == WIRE_ERROR_NONE &&
+        !share_partition_await_save(share, &item->save)) {
+        item->save_proves_lead = share->window.version > version;
+        part->pending_count++;
+    }
+}
+
+/* ---- Acquiring from one partition ---- */
+
+/* Gathers neighbouring batches that members get, or that they do not get. */
+struct sifting {
+    struct share_partition *share;
+    struct share_claim *claim;
+    struct share_span stretch;
+    bool is_skipped;
+};
+
+static void end_stretch(struct sifting *sifting)
+{
+    if (sifting->is_skipped) {
+        share_window_skip(&sifting->share->window, sifting->stretch);
+    } else {
+        share_window_acquire(&sifting->share->window, sifting->claim, sifting->stretch);
+    }
+    sifting->stretch.first_offset = sifting->stretch.end_offset;
+}
+
+static void extend(struct sifting *sifting, int64_t end_offset, bool is_skipped)
+{
+    if (end_offset <= sifting->stretch.end_offset) {
+        return;
+    }
+    if (is_skipped != sifting->is_skipped &&
+        sifting->stretch.first_offset < sifting->stretch.end_offset) {
+        end_stretch(sifting);
+    }
+    sifting->is_skipped = is_skipped;
+    sifting->stretch.end_offset = end_offset;
+}
+
+static bool sift(const struct wire_batch *batch, void *context)
+{
+    struct sifting *sifting = context;
+    const struct share_partition *share = sifting->share;
+    extend(sifting, batch->base_offset, true); /* the log has passed over empty batches */
+    extend(sifting, batch->base_offset + batch->last_offset_delta + 1,
+           batch->record_count == 0 || wire_batch_is_control(batch) ||
+               (share->reads_committed && partition_has_aborted(share->partition, batch)));
+    return true;
+}
+
+/* Takes over the references.  Without memory the request is dropped, which releases the records. */
+static void keep(struct share_item *item, struct log_fetched *fetched,
+                 const struct share_claim *claim)
+{
+    struct arena *arena = &item->head.part->arena;
+    item->acquired = arena_allocate_array(arena, claim->count, sizeof *item->acquired);
+    item->fetched = log_fetched_move(fetched, arena);
+    if (item->acquired == NULL || item->fetched == NULL) {
+        share_item_withhold(item, WIRE_ERROR_KAFKA_STORAGE_ERROR);
+        return;
+    }
+    for (uint32_t i = 0; i < claim->count; i++) {
+        const struct share_acquired *range = &claim->acquired[i];
+        item->acquired[item->acquired_count++] = (struct share_fetch_response_acquired_records){
+            range->first_offset, range->last_offset, range->delivery_count};
+    }
+    part_of(item)->bytes += item->fetched->length_bytes;
+    if (!item->save_proves_lead) {
+        confirm_lead(item);
+    }
+}
+
+static void acquire(struct share_item *item, struct share_partition *share, int64_t first_offset,
+                    struct log_fetched *fetched)
+{
+    struct share_part *part = part_of(item);
+    struct share_claim *claim = &share->shard->shares->claim;
+    *claim = (struct share_claim){.owner = request_of(part)->owner,
+                                  .records_left = part->records_left,
+                                  .is_exact = request_of(part)->is_exact,
+                                  .acquired = claim->acquired,
+                                  .capacity = claim->capacity};
+    struct sifting sifting = {share, claim, {first_offset, first_offset}, true};
+    if (log_fetched_walk(fetched, sift, &sifting) != 0 && claim->count == 0) {
+        item->head.error = WIRE_ERROR_KAFKA_STORAGE_ERROR;
+    } else {
+        end_stretch(&sifting);
+    }
+    share_partition_mark_due(share);
+    if (claim->count == 0) {
+        log_fetched_release(fetched);
+        return;
+    }
+    share->record_bytes =
+        (int64_t)fetched->length_bytes / ((int64_t)fetched->end_offset - first_offset);
+    part->records_left = claim->is_closed ? 0 : claim->records_left;
+    partition_count_read(share->partition, fetched->length_bytes);
+    keep(item, fetched, claim);
+}
+
+/* Reads the whole batches that hold an offer.  The log takes only a limit that cuts no batch. */
+static int read_offer(struct share_part *part, const struct share_partition *share,
+                      struct share_span offer, struct log_fetched *fetched)
+{
+    struct log *log = replica_group_log(share->lead.group);
+    uint64_t end_offset = (uint64_t)share_partition_visible_end(share);
+    if ((uint64_t)offer.end_offset < end_offset) {
+        int result =
+            log_fetch(log, (uint64_t)offer.end_offset - 1, end_offset, 1, fetched, &part->waits[0]);
+        if (result != 0) {
+            return result;
+        }
+        end_offset = fetched->length_bytes > 0 ? fetched->end_offset : end_offset;
+        log_fetched_release(fetched);
+    }
+    return log_fetch_records(log, (uint64_t)offer.first_offset, end_offset,
+                             request_of(part)->bytes_max - part->bytes, fetched, &part->waits[1]);
+}
+
+/* Returns true when the response may have these batches now. */
+static bool wants(struct share_part *part, const struct share_partition *share,
+                  struct share_span offer, const struct log_fetched *fetched)
+{
+    struct share_scatter *request = request_of(part);
+    if (part->bytes > 0) {
+        return fetched->length_bytes > 0 &&
+               part->bytes + fetched->length_bytes <= request->bytes_max;
+    }
+    bool may_grow = (int64_t)fetched->end_offset >= share_partition_visible_end(share) &&
+                    offer.end_offset - offer.first_offset < part->records_left &&
+                    io_now_ns(share->shard->loop) < request->scatter.deadline_ns;
+    if (fetched->length_bytes == 0 || (fetched->length_bytes < request->bytes_min && may_grow)) {
+        return false;
+    }
+    const struct scatter_part *acquirer = NULL;
+    if (atomic_compare_exchange_strong(&request->acquirer, &acquirer, &part->part) ||
+        acquirer == &part->part) {
+        return true;
+    }
+    part->records_left = 0;
+    return false;
+}
+
+static void read_item(struct share_part *part, struct share_item *item,
+                      struct share_partition *share)
+{
+    share_partition_refresh(share);
+    struct share_span offer = share_partition_offer(share, part->records_left);
+    if (offer.end_offset == 0) {
+        return;
+    }
+    struct log_fetched fetched;
+    int result = read_offer(part, share, offer, &fetched);
+    if (result == -EAGAIN) {
+        part->is_loading = true;
+        part->pending_count++;
+    } else if (result != 0) {
+        if (replica_read_met_damage(result)) {
+            replica_group_report_damage(share->lead.group, "a consumer has asked for damaged data");
+        }
+        item->head.error = WIRE_ERROR_KAFKA_STORAGE_ERROR;
+    } else if (wants(part, share, offer, &fetched)) {
+        acquire(item, share, offer.first_offset, &fetched);
+    } else {
+        log_fetched_release(&fetched);
+    }
+}
+
+/* ---- The part ---- */
+
+static void end_acquiring(struct share_part *part)
+{
+    part->is_acquiring = false;
+    scatter_for_each_item(&part->part, head)
+    {
+        list_remove(&item_of(head)->watch.node);
+    }
+}
+
+/* A fetch that has not waited yet overtakes none that does.  woken: its turn has come here. */
+static void look_at_item(struct share_part *part, struct share_item *item, bool is_woken)
+{
+    struct share_partition *share = share_partition_open(
+        part->part.call.shard, request_of(part)->group_id, item->head.raft_group_id);
+    if (share == NULL) {
+        item->head.error = WIRE_ERROR_NOT_LEADER_OR_FOLLOWER;
+        return;
+    }
+    share->is_wanted = true;
+    const struct list_node *longest = list_first(&share->fetches);
+    bool is_last_look = part->part.type == &share_second_round && !may_wait(part);
+    if (is_woken || is_last_look || longest == NULL || longest == &item->watch.node) {
+        read_item(part, item, share);
+    }
+    if (may_wait(part) && !list_is_linked(&item->watch.node)) {
+        list_append(&share->fetches, &item->watch.node);
+        if (share_partition_offer(share, 1).end_offset > 0) {
+            share_partition_mark_due(share);
+        }
+    }
+}
+
+static bool has_room(const struct share_part *part)
+{
+    return part->records_left > 0 && part->bytes < request_of(part)->bytes_max;
+}
+
+/* Looks at all items, from part->next on.  The caller holds the part. */
+static void search(struct share_part *part, bool is_woken)
+{
+    struct share_item *first = part->next;
+    do {
+        struct share_item *item = part->next;
+        if (item->fetches && item->fetched == NULL && item->head.error == WIRE_ERROR_NONE) {
+            look_at_item(part, item, is_woken && item == first);
+            part->has_error = part->has_error || item->head.error != WIRE_ERROR_NONE;
+        }
+        if (part->is_loading) {
+            return;
+        }
+        part->next = item_of(item->head.next != NULL ? item->head.next : part->part.first);
+    } while (part->next != first && has_room(part));
+    if (part->bytes > 0 || !has_room(part) || part->has_error || !may_wait(part)) {
+        end_acquiring(part);
+    }
+}
+
+static void woken(struct share_wait *wait, enum wire_error error)
+{
+    struct share_item *item = container_of(wait, struct share_item, watch);
+    struct share_part *part = part_of(item);
+    part->pending_count++;
+    if (error != WIRE_ERROR_NONE) {
+        share_item_withhold(item, error);
+        end_acquiring(part);
+    } else if (!part->is_loading) {
+        part->next = item;
+        search(part, true);
+    }
+    release(part);
+}
+
+static void loaded(struct share_part *part)
+{
+    part->is_loading = false;
+    if (part->is_acquiring) {
+        search(part, true);
+    }
+    release(part);
+}
+
+static void last_batch_loaded(struct log_wait *wait)
+{
+    loaded(container_of(wait, struct share_part, waits[0]));
+}
+
+static void batches_loaded(struct log_wait *wait)
+{
+    loaded(container_of(wait, struct share_part, waits[1]));
+}
+
+static void perform(struct scatter_part *base)
+{
+    struct share_part *part = container_of(base, struct share_part, part);
+    const struct share_scatter *request = request_of(part);
+    bool is_first_round = base->type == &share_first_round;
+    part->pending_count = 1;
+    part->records_left = request->records_max;
+    part->waits[0].resume = last_batch_loaded;
+    part->waits[1].resume = batches_loaded;
+    part->next = is_first_round || base->is_stopped ? NULL : item_of(base->first);
+    scatter_for_each_item(base, head)
+    {
+        struct share_item *item = item_of(head);
+        item->save.wake = saved;
+        item->watch.wake = woken;
+        item->save_proves_lead = false;
+        list_node_init(&item->save.node);
+        list_node_init(&item->watch.node);
+        if (is_first_round && item->acknowledgement_count > 0) {
+            acknowledge(part, item);
+        }
+        part->next = item == request->first && !base->is_stopped ? item : part->next;
+    }
+    part->is_acquiring = part->next != NULL;
+    if (part->is_acquiring) {
+        search(part, false);
+    }
+    release(part);
+}
+
+/* Only the deadline of the second round leaves time for a last look. */
+static void stop(struct scatter_part *base)
+{
+    struct share_part *part = container_of(base, struct share_part, part);
+    bool is_due = base->type == &share_second_round &&
+                  io_now_ns(base->call.shard->loop) >= base->scatter->deadline_ns;
+    part->pending_count++;
+    if (!is_due) {
+        end_acquiring(part);
+    } else if (part->is_acquiring && !part->is_loading) {
+        search(part, false);
+    }
+    scatter_for_each_item(base, head)
+    {
+        struct share_wait *save = &item_of(head)->save;
+        if (list_is_linked(&save->node)) {
+            list_remove(&save->node);
+            saved(save, WIRE_ERROR_REQUEST_TIMED_OUT);
+        }
+    }
+    release(part);
+}
+
+const struct scatter_type share_first_round = {
+    .perform_part = perform,
+    .stop_part = stop,
+    .timeout_ns = SAVE_WAIT_NS,
+    .part_bytes = sizeof(struct share_part),
+};
+
+const struct scatter_type share_second_round = {
+    .perform_part = perform,
+    .stop_part = stop,
+    .stops_with_first_part = true,
+    .part_bytes = sizeof(struct share_part),
+};

@@ -1,0 +1,142 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * share_partition.h -- a share-partition at the leader of its partition: joins the window of one
+ * share group (share/window.h) to the log and to __share_group_state.
+ *
+ *     LOADING -> READY -> DELETING -> gone
+ *           `-> ABSENT -^ (a fetch or an order has asked for a state)
+ *                     `-> DELETING
+ *
+ * A share-partition lives for one term of its leader.  Events only mark it as due.  At the end of
+ * the turn it then serves orders and waiting fetches, and begins one write for all changes.
+ *
+ * Locality: the shard of the partition.
+ *
+ * Private: other folders use share_fetch.h and share_offset_call.h.
+ */
+#ifndef BROKER_SHARE_SHARE_PARTITION_H
+#define BROKER_SHARE_SHARE_PARTITION_H
+
+#include "broker/partition/partition_observer.h"
+#include "broker/partition/record_read.h"
+#include "broker/share/share_fetch.h"
+#include "broker/share/share_offset_call.h"
+#include "broker/state/line_limit.h"
+#include "share/table.h"
+
+enum share_phase { SHARE_LOADING, SHARE_ABSENT, SHARE_READY, SHARE_DELETING, SHARE_GONE };
+
+/* The share-partitions of a shard.  Made with the first one. */
+struct share_shard {
+    struct broker_shard *shard;
+    struct map groups; /* id -> struct share_group */
+    struct list partitions;
+    struct list due;
+    struct io_timer gauges_timer;
+    struct line_limit lines;
+    struct share_claim claim; /* for the fetch that is being served */
+    int64_t sequence;         /* of the newest store */
+    uint32_t pending_count;   /* share-partitions that are not freed, and a creation of the topic */
+    bool is_creating_topic;
+};
+
+struct share_group {
+    struct wire_string id;
+    struct map partitions; /* Raft group id -> struct share_partition */
+    char id_bytes[];
+};
+
+struct share_partition {
+    struct list_node node;
+    struct list_node due;
+    struct partition_observer observer;
+    struct broker_shard *shard;
+    struct share_group *group; /* NULL when gone, as is partition */
+    struct partition *partition;
+    uint64_t raft_group_id;
+    struct partition_lead lead;
+    enum share_phase phase;
+    bool is_wanted;  /* a fetch or an order needs a state */
+    bool is_placing; /* the log is searched for the first start offset */
+    bool reads_committed;
+    uint32_t read_count; /* reads of the log, which keep a share-partition that is gone */
+    struct share_window window;
+    uint64_t first_version; /* fixes the start offset; nothing is delivered until it is saved */
+    int32_t state_epoch;    /* 0: no state; changes with each reset */
+    int64_t created_ms;
+    int64_t record_bytes; /* mean size of the records that were read last */
+    struct io_timer timer;
+    struct list saves;   /* struct share_wait, by ascending version */
+    struct list fetches; /* struct share_wait, longest waiting first */
+    struct list orders;  /* share_orders.c */
+    struct log_find_time find;
+    struct share_store {
+        struct share_call call;
+        enum share_store_action action;
+        struct buf *record; /* key and value; NULL: no store is in flight */
+        int32_t key_bytes;
+        uint64_t version;
+    } store;
+    struct share_oldest {
+        struct record_read read;
+        int64_t start_offset; /* for which the search runs or ran */
+        int64_t timestamp_ms; /* -1: none */
+        bool is_reading;
+        bool is_found;
+    } oldest;
+    struct dead_letters *dead_letters; /* NULL: none are being written */
+    int64_t dead_letters_retry_ms;
+};
+
+/* ---- share_partition.c ---- */
+
+/* Returns NULL unless the share-partition exists on this shard. */
+struct share_partition *share_partition_find(struct broker_shard *shard,
+                                             struct wire_string group_id, uint64_t raft_group_id);
+/* Also makes a missing one.  Returns NULL unless this broker leads the partition. */
+struct share_partition *share_partition_open(struct broker_shard *shard,
+                                             struct wire_string group_id, uint64_t raft_group_id);
+/* Brings share->lead up to date.  Returns false when the term has ended. */
+bool share_partition_leads(struct share_partition *share);
+/* Gives the window the time, the configs and the log's start.  Call this before the window is used,
+ * and share_partition_mark_due() after it has changed. */
+void share_partition_refresh(struct share_partition *share);
+void share_partition_mark_due(struct share_partition *share);
+/* Begins a new state at the offset. */
+void share_partition_begin(struct share_partition *share, int64_t start_offset);
+/* Ends all waits with the error, and frees the share-partition. */
+void share_partition_drop(struct share_partition *share, enum wire_error error);
+/* Ends a read of the log.  Returns false when the share-partition is gone, and may then free it. */
+bool share_partition_end_read(struct share_partition *share);
+/* Returns the end of the offsets that the group's isolation level shows. */
+int64_t share_partition_visible_end(const struct share_partition *share);
+/* Returns the offsets to read for a fetch, or an empty span. */
+struct share_span share_partition_offer(const struct share_partition *share, int64_t records_max);
+/* Returns true when all changes are saved.  Otherwise wakes the wait when they are. */
+bool share_partition_await_save(struct share_partition *share, struct share_wait *wait);
+
+/* ---- share_store.c ---- */
+
+/* Replaces the store in flight, if there is one. */
+void share_store_start(struct share_partition *share, enum share_store_action action);
+void share_store_cancel(struct share_partition *share);
+
+/* ---- share_orders.c ---- */
+
+void share_orders_take(struct broker_shard *shard, const struct share_message *message);
+void share_orders_serve(struct share_partition *share);
+/* has_no_state: the state is deleted or was never made, which fulfils some orders. */
+void share_orders_end(struct share_partition *share, enum wire_error error, bool has_no_state);
+
+/* ---- share_gauges.c ---- */
+
+void share_gauges_start(struct share_shard *shares);
+/* Moves the window's totals into the shard's counters. */
+void share_gauges_add_totals(struct share_partition *share);
+
+/* ---- dead_letters.c ---- */
+
+void dead_letters_write(struct share_partition *share);
+void dead_letters_cancel(struct share_partition *share);
+
+#endif

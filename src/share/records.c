@@ -1,0 +1,126 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * records.c -- see records.h.
+ *
+ * As in Kafka, an offset that no batch of a state names is available and was never delivered.
+ */
+#include "share/records.h"
+
+#include "base/memory.h"
+
+#define KEY_VERSION 0
+#define VALUE_VERSION 0
+
+enum stored_state { STORED_AVAILABLE = 0, STORED_ACKNOWLEDGED = 2, STORED_ARCHIVING = 3 };
+
+typedef struct share_snapshot_value_record_state_batch state_batch;
+
+/* ---- Writing ---- */
+
+void share_key_encode(const share_key *key, struct wire_writer *writer)
+{
+    wire_write_int16(writer, KEY_VERSION);
+    share_snapshot_key_record_encode(key, KEY_VERSION, writer);
+}
+
+void share_state_encode(const share_state *state, struct wire_writer *writer)
+{
+    wire_write_int16(writer, VALUE_VERSION);
+    share_snapshot_value_record_encode(state, VALUE_VERSION, writer);
+}
+
+static void add_batch(share_state *state, int64_t first_offset, int64_t end_offset,
+                      enum stored_state stored, int delivery_count)
+{
+    if (first_offset == end_offset || (stored == STORED_AVAILABLE && delivery_count == 0)) {
+        return;
+    }
+    state->state_batches[state->state_batches_count++] =
+        (state_batch){.first_offset = first_offset,
+                      .last_offset = end_offset - 1,
+                      .delivery_state = (int8_t)stored,
+                      .delivery_count = (int16_t)delivery_count};
+}
+
+void share_state_encode_window(share_state state, const struct share_window *window,
+                               struct wire_writer *writer)
+{
+    int64_t offset = share_window_start_offset(window);
+    state.start_offset = offset;
+    state.state_batches = memory_allocate(2 * (size_t)window->ranges.count * sizeof(state_batch));
+    state.state_batches_count = 0;
+    for (uint32_t i = 0; i < window->ranges.count; i++) {
+        const struct share_range *range = &window->ranges.at[i];
+        add_batch(&state, offset, range->first_offset, STORED_ACKNOWLEDGED, 0);
+        add_batch(&state, range->first_offset, range->end_offset,
+                  range->state == SHARE_ARCHIVING ? STORED_ARCHIVING : STORED_AVAILABLE,
+                  range->delivery_count - (range->state == SHARE_ACQUIRED));
+        offset = range->end_offset;
+    }
+    add_batch(&state, offset, window->end_offset, STORED_ACKNOWLEDGED, 0);
+    share_state_encode(&state, writer);
+    memory_free(state.state_batches);
+}
+
+/* ---- Reading ---- */
+
+bool share_key_decode(share_key *key, struct wire_bytes bytes)
+{
+    struct wire_cursor cursor;
+    wire_cursor_init(&cursor, bytes.data, bytes.length > 0 ? (size_t)bytes.length : 0, NULL);
+    return wire_read_int16(&cursor) == KEY_VERSION &&
+           share_snapshot_key_record_decode(key, KEY_VERSION, &cursor) &&
+           wire_expect_end(&cursor) && key->group_id.length > 0 && key->partition >= 0;
+}
+
+static bool has_valid_batches(const share_state *state)
+{
+    int64_t offset = state->start_offset;
+    int64_t unfinished = 0;
+    for (int32_t i = 0; i < state->state_batches_count; i++) {
+        const state_batch *batch = &state->state_batches[i];
+        bool is_finished = batch->delivery_state == STORED_ACKNOWLEDGED;
+        if (offset < 0 || batch->first_offset < offset ||
+            batch->last_offset < batch->first_offset || batch->last_offset == INT64_MAX ||
+            batch->delivery_count < 0 ||
+            (!is_finished && batch->delivery_state != STORED_AVAILABLE &&
+             batch->delivery_state != STORED_ARCHIVING)) {
+            return false;
+        }
+        unfinished += (is_finished ? batch->first_offset : batch->last_offset + 1) - offset;
+        offset = batch->last_offset + 1;
+    }
+    return unfinished <= SHARE_UNFINISHED_MAX;
+}
+
+/* A record that was copied from a Kafka cluster names no Raft group. */
+bool share_state_decode(share_state *state, struct wire_bytes bytes, struct arena *arena)
+{
+    struct wire_cursor cursor;
+    wire_cursor_init(&cursor, bytes.data, bytes.length > 0 ? (size_t)bytes.length : 0, arena);
+    return wire_read_int16(&cursor) == VALUE_VERSION &&
+           share_snapshot_value_record_decode(state, VALUE_VERSION, &cursor) &&
+           wire_expect_end(&cursor) && state->raft_group_id > 0 && state->state_epoch >= 0 &&
+           has_valid_batches(state);
+}
+
+void share_state_restore(const share_state *state, struct share_window *window)
+{
+    share_window_reset(window, state->start_offset);
+    for (int32_t i = 0; i < state->state_batches_count; i++) {
+        const state_batch *batch = &state->state_batches[i];
+        struct share_range range = {.first_offset = window->end_offset,
+                                    .end_offset = batch->first_offset};
+        share_window_restore(window, range);
+        range.end_offset = batch->last_offset + 1;
+        range.first_offset =
+            batch->delivery_state == STORED_ACKNOWLEDGED ? range.end_offset : batch->first_offset;
+        range.delivery_count = batch->delivery_count;
+        if (batch->delivery_state == STORED_ARCHIVING) {
+            range.state = SHARE_ARCHIVING;
+            range.is_rejected = batch->delivery_count < window->rules.delivery_count_limit;
+        }
+        share_window_restore(window, range);
+    }
+    window->saved_version = window->version;
+}

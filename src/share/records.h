@@ -1,0 +1,37 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * records.h -- the records of __share_group_state: Kafka's ShareSnapshot, one key for each
+ * share-partition.
+ *
+ * Every value is the whole state, so plain compaction suffices.  Locks are not stored: an acquired
+ * record counts as available, with the delivery count that it had before.
+ *
+ * Locality: plain data.
+ */
+#ifndef SHARE_RECORDS_H
+#define SHARE_RECORDS_H
+
+#include "share/window.h"
+#include "wire/share_snapshot_key.h"
+#include "wire/share_snapshot_value.h"
+
+typedef struct share_snapshot_key_record share_key;
+/* With a negative start_offset there is no state yet, and the value only fences earlier leaders. */
+typedef struct share_snapshot_value_record share_state;
+
+/* Enough for the arena of share_state_decode(). */
+#define SHARE_STATE_DECODED_BYTES_MAX (4u << 20)
+
+void share_key_encode(const share_key *key, struct wire_writer *writer);
+void share_state_encode(const share_state *state, struct wire_writer *writer);
+/* Encodes a state with the start offset and the records of a window. */
+void share_state_encode_window(share_state state, const struct share_window *window,
+                               struct wire_writer *writer);
+
+/* Both return false for bytes that no broker of this cluster has written. */
+bool share_key_decode(share_key *key, struct wire_bytes bytes);
+bool share_state_decode(share_state *state, struct wire_bytes bytes, struct arena *arena);
+/* Replaces the records of a window by those of a decoded state that has a start offset. */
+void share_state_restore(const share_state *state, struct share_window *window);
+
+#endif

@@ -1,0 +1,172 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * window.h -- the unfinished records of one share group in one partition: their owners, locks,
+ * delivery counts and back-off (docs/design/queues.md).
+ *
+ *     new --> ACQUIRED --> finished
+ *              ^    | \
+ *              |    v  `--> ARCHIVING --> finished
+ *            AVAILABLE
+ *
+ * The window lists unfinished records alone.  Every other offset below end_offset is finished, so a
+ * slow record costs one range and stops nobody.
+ *
+ * Each change that must be stored raises the version.  A record that has failed moves on only when
+ * this version is saved, so no later leader gives it a lower delivery count.
+ *
+ * Locality: its owner, which also gives it the time.
+ */
+#ifndef SHARE_WINDOW_H
+#define SHARE_WINDOW_H
+
+#include "wire/error.h"
+
+#include <stdbool.h>
+#include <stdint.h>
+
+/* Bounds the memory and the stored state, also when a large batch passes rules.unfinished_max. */
+#define SHARE_UNFINISHED_MAX 16384
+
+struct share_rules {
+    int32_t lock_ms;
+    int32_t delivery_count_limit;
+    int32_t unfinished_max;
+    int32_t backoff_ms; /* before the second attempt; 0: none */
+    int32_t backoff_max_ms;
+    bool has_dead_letters;
+};
+
+enum share_record_state { SHARE_AVAILABLE, SHARE_ACQUIRED, SHARE_ARCHIVING };
+
+struct share_range {
+    int64_t first_offset;
+    int64_t end_offset;
+    int64_t due_ms;   /* end of the lock or of the back-off; 0: none */
+    uint64_t owner;   /* with SHARE_ACQUIRED */
+    uint64_t version; /* must be saved before the records move on; 0: it is */
+    enum share_record_state state;
+    int16_t delivery_count;
+    bool is_rejected; /* with SHARE_ARCHIVING; otherwise the attempts are used up */
+};
+
+struct share_ranges {
+    struct share_range *at; /* ascending, without overlap */
+    uint32_t count;
+    uint32_t capacity;
+};
+
+struct share_counts {
+    int64_t unfinished;
+    int64_t acquired; /* among them, as are the next two */
+    int64_t retrying;
+    int64_t archiving;
+};
+
+/* Numbers of records.  The owner may set them back to zero. */
+struct share_totals {
+    int64_t delivered;
+    int64_t redelivered; /* among them */
+    int64_t accepted;
+    int64_t released;
+    int64_t rejected;
+    int64_t timed_out;
+    int64_t dropped;   /* rejected or out of attempts, without a dead-letter topic */
+    int64_t overtaken; /* unfinished when the log's start passed them */
+};
+
+/* Begins zeroed.  The owner writes rules and saved_version, and reads the rest. */
+struct share_window {
+    struct share_rules rules;
+    uint64_t saved_version;
+    uint64_t version;
+    int64_t end_offset; /* the first record that was never delivered */
+    int64_t now_ms;
+    int64_t due_ms; /* the next end of a lock or a back-off; INT64_MAX: none */
+    struct share_ranges ranges;
+    struct share_ranges spare;
+    struct share_counts counts;
+    struct share_totals totals;
+};
+
+void share_window_free(struct share_window *window);
+/* Forgets all records, and begins at the offset. */
+void share_window_reset(struct share_window *window, int64_t start_offset);
+/* Adds stored records at the end of the window.  Offsets between the ranges are finished. */
+void share_window_restore(struct share_window *window, struct share_range range);
+/* Sets the monotonic time, and ends the locks that have run out. */
+void share_window_set_time(struct share_window *window, int64_t now_ms);
+/* Forgets the records before the start of the log. */
+void share_window_follow_start(struct share_window *window, int64_t log_start_offset);
+/* Forgets the offsets from here on, which a log has lost and will assign again. */
+void share_window_truncate(struct share_window *window, int64_t end_offset);
+
+int64_t share_window_start_offset(const struct share_window *window);
+int64_t share_window_lag(const struct share_window *window, int64_t high_watermark);
+
+/* ---- Acquiring ---- */
+
+struct share_span {
+    int64_t first_offset;
+    int64_t end_offset;
+};
+
+/* Returns the offsets to read for a fetch, or an empty span.  The span begins at the oldest record
+ * that may be acquired, and holds at most records_max of them.  It ends before more than gap_max
+ * other offsets in a row, which would be sent in vain. */
+struct share_span share_window_offer(const struct share_window *window, int64_t visible_end,
+                                     int64_t records_max, int64_t gap_max);
+
+struct share_acquired {
+    int64_t first_offset;
+    int64_t last_offset;
+    int16_t delivery_count;
+};
+
+/* The records that one fetch takes from one window.  Its owner frees acquired. */
+struct share_claim {
+    uint64_t owner;       /* not 0 */
+    int64_t records_left; /* falls below 0 unless is_exact */
+    bool is_exact;        /* otherwise the fetch takes whole batches */
+    bool is_closed;       /* it has met a record that may be poison, and takes no more */
+    struct share_acquired *acquired;
+    uint32_t count;
+    uint32_t capacity;
+};
+
+/* The owner reads the batches of an offer, and passes each stretch of them to one of these two, in
+ * ascending order.  Skipping finishes offsets that hold nothing for members, such as markers. */
+void share_window_acquire(struct share_window *window, struct share_claim *claim,
+                          struct share_span batches);
+void share_window_skip(struct share_window *window, struct share_span batches);
+
+/* ---- Acknowledging ---- */
+
+/* The numbers are Kafka's. */
+enum share_acknowledge_type { SHARE_GAP, SHARE_ACCEPT, SHARE_RELEASE, SHARE_REJECT, SHARE_RENEW };
+
+struct share_acknowledgement {
+    int64_t first_offset;
+    int64_t last_offset;
+    const int8_t *types; /* one for all offsets, or one for each */
+    int32_t type_count;
+};
+
+/* Returns the highest type, or -1 when the client's acknowledgements are malformed. */
+int share_acknowledgements_check(const struct share_acknowledgement *list, int32_t count);
+/* Applies all of the checked acknowledgements, or none.  Ignores offsets before the start.  Returns
+ * INVALID_REQUEST for a record that was never delivered, and INVALID_RECORD_STATE for one that the
+ * owner does not hold. */
+enum wire_error share_window_acknowledge(struct share_window *window, uint64_t owner,
+                                         const struct share_acknowledgement *list, int32_t count);
+/* Releases the records of an owner that has left.  The attempt counts, because the record may have
+ * crashed the owner. */
+void share_window_release(struct share_window *window, uint64_t owner);
+
+/* ---- Dead letters ---- */
+
+/* Returns true when the range waits for the dead-letter topic, and this state is saved. */
+bool share_range_is_dead(const struct share_window *window, const struct share_range *range);
+/* Finishes such ranges within the span. */
+void share_window_archive(struct share_window *window, struct share_span span);
+
+#endif

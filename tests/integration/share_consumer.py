@@ -1,0 +1,93 @@
+"""Speaks ShareFetch and ShareAcknowledge by the raw protocol, so that a test decides every step. Leaders do not ask
+for membership, so a worker here joins no group."""
+import uuid
+
+from cluster import wait_for
+from messages import Client, Reader, batch
+from transactional import first_error, nullable_bytes, signed, succeed
+
+GAP, ACCEPT, RELEASE, REJECT, RENEW = range(5)
+GROUP_RESOURCE = 32
+
+
+class Queue:
+    """A topic and a share group of the same name."""
+
+    def __init__(self, brokers, name, partitions=1, **configs):
+        self.brokers, self.name, self.partitions = brokers, name, partitions
+        self.id = create_topic(brokers, name, partitions)
+        self.configure(**{"share_auto_offset_reset": "earliest", **configs})
+
+    def configure(self, **configs):
+        """Returns when every live broker has the configs, as metadata writes do."""
+        succeed(first_error(self.brokers.ask((self.name, 0), "incremental_alter_configs", 1, resources=[
+            {"resource_type": GROUP_RESOURCE, "resource_name": self.name,
+             "configs": [{"name": key.replace("_", "."), "value": str(value)} for key, value in configs.items()]}])))
+
+    def send(self, records, partition=0):
+        """Appends a batch, or makes one of so many records."""
+        records = batch([f"job {i}" for i in range(records)]) if isinstance(records, int) else records
+        succeed(first_error(self.brokers.ask((self.name, partition), "produce", 9, acks=-1, timeout_ms=10000, topic_data=[
+            {"name": self.name, "partition_data": [{"index": partition, "records": records}]}])))
+
+    def worker(self):
+        return Worker(self, self.brokers.port_of((self.name, 0)))
+
+
+def create_topic(brokers, name, partitions=1, configs=None):
+    """Returns the id of a new topic."""
+    made = brokers.ask_port(brokers.ports[0], "create_topics", 7, timeout_ms=20000, topics=[
+        {"name": name, "num_partitions": partitions, "replication_factor": -1,
+         "configs": [{"name": key, "value": value} for key, value in (configs or {}).items()]}])
+    succeed(first_error(made))
+    return made["topics"][0]["topic_id"]
+
+
+class Worker:
+    """One share session. An acknowledgement is (first offset, last offset, type or list of types)."""
+
+    def __init__(self, queue, port):
+        self.queue, self.client, self.epoch, self.member = queue, Client(port), 0, str(uuid.uuid4())
+
+    def topics(self, acknowledgements):
+        batches = [{"first_offset": first, "last_offset": last, "acknowledge_types": types if isinstance(types, list) else [types]}
+                   for first, last, types in acknowledgements]
+        return [{"topic_id": self.queue.id, "partitions": [
+            {"partition_index": index, "acknowledgement_batches": [] if index else batches} for index in range(self.queue.partitions)]}]
+
+    def ask(self, name, version=2, **fields):
+        answer = self.client.ask(name, version, **{"group_id": self.queue.name, "member_id": self.member,
+                                                   "share_session_epoch": self.epoch, **fields})
+        self.epoch += answer["error_code"] == 0
+        return answer
+
+    def fetch(self, *acknowledgements, **fields):
+        """Returns the partitions of one answer."""
+        answer = self.ask("share_fetch", topics=self.topics(acknowledgements), **{"max_records": 500, "min_bytes": 1, **fields})
+        succeed(answer["error_code"])
+        return [each for topic in answer["responses"] for each in topic["partitions"]]
+
+    def take(self, **fields):
+        """Waits for records, and returns (first offset, last offset, delivery count) of each range."""
+        return wait_for(lambda: ranges(self.fetch(max_wait_ms=500, **fields)), "records to acquire")
+
+    def acknowledge(self, *acknowledgements, **fields):
+        """Returns the error."""
+        return first_error(self.ask("share_acknowledge", topics=self.topics(acknowledgements), **fields))
+
+
+def ranges(partitions):
+    return [(each["first_offset"], each["last_offset"], each["delivery_count"])
+            for partition in partitions for each in partition["acquired_records"]]
+
+
+def letters(data):
+    """Returns (key, value, headers) of the records in uncompressed batches."""
+    found, reader = [], Reader(data)
+    while reader.at < len(data):
+        for _ in range(int.from_bytes(reader.raw(61)[57:], "big")):
+            record = Reader(nullable_bytes(reader)[1:])
+            signed(record), signed(record)
+            found.append((nullable_bytes(record), nullable_bytes(record),
+                          {nullable_bytes(record).decode(): nullable_bytes(record).decode() for _ in range(signed(record))}))
+    return found

@@ -1,0 +1,173 @@
+"""Checks the data path of share groups: acquiring, acknowledging, retries and dead letters, also across a crash."""
+import time
+
+import pytest
+
+from cluster import Cluster, wait_for
+from conftest import show_logs
+from messages import batch
+from share_consumer import ACCEPT, REJECT, RELEASE, RENEW, Queue, Worker, create_topic, letters, ranges
+from transactional import Brokers, Producer, decode, first_error, succeed
+
+NOT_LEADER, INVALID_REQUEST, UNKNOWN_TOPIC_ID, INVALID_RECORD_STATE, NO_SESSION, WRONG_EPOCH = 6, 42, 100, 121, 122, 123
+KEYS = {"share_topic_partitions": 1, "transaction_topic_partitions": 1, "group_share_min_record_lock_duration_ms": 1,
+        "group_share_min_partition_max_record_locks": 1, "leader_balance": "false"}
+CONSENT = {"errors.deadletterqueue.group.enable": "true"}
+
+
+@pytest.fixture(scope="module")
+def cluster(tmp_path_factory):
+    made = Cluster(tmp_path_factory.mktemp("share_fetch"), size=1, tls=False, **KEYS)
+    try:
+        yield made.start()
+    finally:
+        show_logs(made)
+        made.end()
+
+
+@pytest.fixture
+def make_queue(cluster, topic_name):
+    return lambda **configs: Queue(Brokers.of(cluster), topic_name, **configs)
+
+
+def test_a_fetch_takes_whole_batches_or_exactly_its_limit(make_queue):
+    queue = make_queue()
+    for _ in range(4):
+        queue.send(10)
+    first, second = queue.worker(), queue.worker()
+    assert first.take(max_records=15, version=1) == [(0, 19, 1)]
+    fetched = second.fetch(max_records=3, share_acquire_mode=1)
+    assert ranges(fetched) == [(20, 22, 1)]
+    assert [each.offset for each in decode(fetched[0]["records"])] == [20]
+    fetched = first.fetch((0, 19, ACCEPT), max_bytes=1)
+    assert (fetched[0]["acknowledge_error_code"], ranges(fetched)) == (0, [(23, 29, 1)])
+
+
+def test_wrong_acknowledgements_change_nothing(make_queue):
+    queue = make_queue()
+    queue.send(10)
+    worker, other = queue.worker(), queue.worker()
+    assert worker.take(max_records=5, share_acquire_mode=1) == [(0, 4, 1)]
+    assert other.take() == [(5, 9, 1)]
+    assert worker.acknowledge((0, 0, ACCEPT), (5, 5, ACCEPT)) == INVALID_RECORD_STATE
+    for wrong in ([(0, 10, ACCEPT)], [(1, 1, ACCEPT), (0, 0, ACCEPT)], [(0, 0, 5)], [(0, 2, [ACCEPT] * 2)], [(0, 0, RENEW)]):
+        assert worker.acknowledge(*wrong) == INVALID_REQUEST
+    assert worker.acknowledge((0, 4, [RELEASE, ACCEPT, RENEW, REJECT, ACCEPT]), is_renew_ack=True) == 0
+    assert worker.acknowledge((1, 1, ACCEPT)) == INVALID_RECORD_STATE
+    assert other.take() == [(0, 0, 2)]
+    queue.configure(share_renew_acknowledge_enable="false")
+    assert worker.acknowledge((2, 2, RENEW), is_renew_ack=True) == INVALID_RECORD_STATE
+
+
+def test_a_session_counts_its_requests_and_releases_its_records_at_the_end(make_queue):
+    queue = make_queue()
+    queue.send(3)
+    worker = queue.worker()
+    assert worker.acknowledge() == WRONG_EPOCH
+    assert worker.acknowledge(share_session_epoch=1) == NO_SESSION
+    assert worker.ask("share_fetch", topics=worker.topics([(0, 0, ACCEPT)]))["error_code"] == INVALID_REQUEST
+    assert worker.take() == [(0, 2, 1)]
+    assert worker.acknowledge(share_session_epoch=worker.epoch + 1) == WRONG_EPOCH
+    assert worker.ask("share_fetch", is_renew_ack=True, max_records=1)["error_code"] == INVALID_REQUEST
+    assert worker.acknowledge((0, 0, ACCEPT), share_session_epoch=-1) == 0
+    assert worker.acknowledge() == NO_SESSION
+    crashing = queue.worker()
+    with crashing.client:
+        assert crashing.take() == [(1, 2, 2)]
+    assert queue.worker().take() == [(1, 2, 3)]
+
+
+def test_a_slow_record_stops_no_other_and_comes_again_after_its_lock(make_queue):
+    queue = make_queue(share_partition_max_record_locks=3, share_record_lock_duration_ms=60000)
+    queue.send(21)
+    slow, quick = queue.worker(), queue.worker()
+    assert slow.take(max_records=1, share_acquire_mode=1) == [(0, 0, 1)]
+    for offset in range(1, 21, 2):
+        assert quick.take(share_acquire_mode=1) == [(offset, offset + 1, 1)]
+        assert quick.acknowledge((offset, offset + 1, ACCEPT)) == 0
+    queue.configure(share_record_lock_duration_ms=1)
+    assert slow.acknowledge((0, 0, RENEW), is_renew_ack=True) == 0
+    assert quick.take() == [(0, 0, 2)]
+
+
+def test_every_partition_gets_its_turn(make_queue):
+    queue = make_queue(partitions=4)
+    for partition in range(4):
+        queue.send(100, partition)
+    worker, served = queue.worker(), set()
+
+    def all_are_served():
+        fetched = worker.fetch(max_records=1, share_acquire_mode=1, max_wait_ms=500)
+        assert sum(last - first + 1 for first, last, _ in ranges(fetched)) <= 1
+        served.update(each["partition_index"] for each in fetched if each["acquired_records"])
+        return len(served) == 4
+    wait_for(all_are_served, "records of every partition")
+    assert worker.epoch < 100  # before any partition is empty
+
+
+def test_read_committed_gets_neither_aborted_records_nor_open_ones(make_queue):
+    queue = make_queue(share_isolation_level="read_committed")
+    producer = Producer(queue.brokers, queue.name, protocol=2).init()
+    for end in (producer.abort, producer.commit):
+        producer.send(queue.name, ["a", "b"])
+        end()
+    producer.send(queue.name, ["open"])
+    worker = queue.worker()
+    assert worker.take() == [(3, 4, 1)]
+    assert ranges(worker.fetch()) == []
+    producer.commit()
+    assert worker.take() == [(6, 6, 1)]
+
+
+def test_a_group_begins_by_its_config_and_follows_deletions(make_queue):
+    queue = make_queue(share_auto_offset_reset="by_duration:PT1H")
+    now_ms = int(time.time() * 1000)
+    queue.send(batch(["old", "old", "new", "new", "new"], first_timestamp=now_ms - 4 * 1800_000 - 900_000, step_ms=1800_000))
+    worker = queue.worker()
+    assert worker.take(max_records=1, share_acquire_mode=1) == [(3, 3, 1)]
+    queue.send(5)
+    succeed(first_error(queue.brokers.ask((queue.name, 0), "delete_records", 2, timeout_ms=10000, topics=[
+        {"name": queue.name, "partitions": [{"offset": 7}]}])))
+    assert worker.take() == [(7, 9, 1)]
+    assert worker.acknowledge((3, 3, RELEASE)) == 0
+    succeed(first_error(queue.brokers.ask((queue.name, 0), "delete_topics", 5, timeout_ms=10000, topic_names=[queue.name])))
+    wait_for(lambda: worker.acknowledge((7, 9, ACCEPT)) == UNKNOWN_TOPIC_ID, "the topic to be gone")
+
+
+def test_dead_letters_wait_for_their_topic(cluster, make_queue, topic_name):
+    dead, broker = f"dlq.{topic_name}", cluster.brokers[1]
+    queue = make_queue(errors_deadletterqueue_topic_name=dead, errors_deadletterqueue_copy_record_enable="true",
+                       share_delivery_count_limit=2, share_retry_backoff_ms=20)
+    queue.send(batch(["a", "b", "c"], key=b"k", compress=True, headers={"trace": "t"}))
+    worker = queue.worker()
+    assert worker.take() == [(0, 2, 1)]
+    assert worker.acknowledge((0, 2, [REJECT, ACCEPT, RELEASE])) == 0
+    assert worker.take() == [(2, 2, 2)]
+    assert worker.acknowledge((2, 2, RELEASE)) == 0
+    broker.wait_for_log(f"because topic {dead} does not take them: create it")
+    wait_for(lambda: broker.metric("flotilla_share_records", 'state="archiving"') == 2, "two records to wait")
+    assert broker.metric("flotilla_share_oldest_record_age_seconds") > 0
+    create_topic(queue.brokers, dead, configs=CONSENT)
+    wait_for(lambda: queue.brokers.end_offset(dead) == 2, "the dead letters")
+    origin = {"topic": queue.name, "partition": "0", "group": queue.name}
+    expected = [(b"a", {"offset": "0", "delivery.count": "1", "message": "Offset rejected by client."}),
+                (b"c", {"offset": "2", "delivery.count": "2", "message": "Offset delivery count exceeded the threshold."})]
+    assert letters(queue.brokers.fetch(dead)["records"]) == [
+        (b"k", value, {"trace": "t", **{f"__dlq.errors.{name}": text for name, text in {**origin, **more}.items()}})
+        for value, more in expected]
+
+
+def test_the_next_leader_knows_what_was_acknowledged(make_cluster):
+    cluster = make_cluster(tls=False, **KEYS).start()
+    queue = Queue(Brokers.of(cluster), "jobs")
+    queue.send(4)
+    worker = queue.worker()
+    assert worker.take() == [(0, 3, 1)]
+    assert worker.acknowledge((1, 3, [ACCEPT, RELEASE, ACCEPT])) == 0
+    port = queue.brokers.port_of(("jobs", 0))
+    leader, *others = sorted(cluster.brokers.values(), key=lambda broker: broker.kafka_port != port)
+    refused = Worker(queue, others[0].kafka_port).fetch()[0]
+    assert (refused["error_code"], refused["current_leader"]["leader_id"]) == (NOT_LEADER, leader.number)
+    leader.kill()
+    wait_for(lambda: sum(broker.metric("flotilla_share_lag_records") for broker in others) == 2, "the lag without a worker")
+    assert queue.worker().take() == [(0, 0, 1), (2, 2, 2)]
