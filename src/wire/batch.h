@@ -182,6 +182,9 @@ void wire_batch_writer_add(struct wire_batch_writer *batch, const void *key, int
 /* Adds a record with the key, the value and the headers of another, and further headers behind. */
 void wire_batch_writer_add_record(struct wire_batch_writer *batch, const struct wire_record *record,
                                   const struct wire_header *added, int32_t added_count);
+/* Makes the batch one of an idempotent producer.  sequence: of the first record. */
+void wire_batch_writer_set_producer(struct wire_batch_writer *batch, int64_t id, int16_t epoch,
+                                    int32_t sequence);
 struct buf *wire_batch_writer_finish(struct wire_batch_writer *batch);
 /* Drops the batch.  Replaces finish. */
 void wire_batch_writer_drop(struct wire_batch_writer *batch);

@@ -8,11 +8,15 @@
  * Locality: plain data.
  */
 #include "base/assert.h"
+#include "base/big_endian.h"
 #include "wire/batch.h"
 
 #define MAGIC 2
 #define PLACE_LENGTH 8
 #define PLACE_LAST_OFFSET_DELTA 23
+#define PLACE_PRODUCER_ID 43
+#define PLACE_PRODUCER_EPOCH 51
+#define PLACE_BASE_SEQUENCE 53
 #define PLACE_RECORD_COUNT 57
 /* Attributes and timestamp delta of a record, one byte each. */
 #define RECORD_FIXED_BYTES 2
@@ -93,6 +97,15 @@ void wire_batch_writer_add(struct wire_batch_writer *batch, const void *key, int
 {
     const struct wire_record record = {.key = {key, key_length}, .value = {value, value_length}};
     wire_batch_writer_add_record(batch, &record, NULL, 0);
+}
+
+void wire_batch_writer_set_producer(struct wire_batch_writer *batch, int64_t id, int16_t epoch,
+                                    int32_t sequence)
+{
+    uint8_t *head = batch->writer.buf->data;
+    big_endian_put(head + PLACE_PRODUCER_ID, (uint64_t)id, sizeof id);
+    big_endian_put(head + PLACE_PRODUCER_EPOCH, (uint16_t)epoch, sizeof epoch);
+    big_endian_put(head + PLACE_BASE_SEQUENCE, (uint32_t)sequence, sizeof sequence);
 }
 
 struct buf *wire_batch_writer_finish(struct wire_batch_writer *batch)

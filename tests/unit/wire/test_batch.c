@@ -90,6 +90,23 @@ static void records_are_written_one_after_another(void **state)
     wire_batch_writer_drop(&writer);
 }
 
+static void a_written_batch_names_its_producer(void **state)
+{
+    (void)state;
+    struct wire_batch_writer writer;
+    struct wire_batch batch;
+    wire_batch_writer_begin(&writer, 0);
+    wire_batch_writer_add(&writer, NULL, -1, "v", 1);
+    wire_batch_writer_set_producer(&writer, 1LL << 40, 300, 70000);
+    struct buf *buf = wire_batch_writer_finish(&writer);
+    assert_true(wire_batch_read(&batch, buf->data, buf->length_bytes));
+    assert_true(wire_batch_crc_matches(&batch));
+    assert_int_equal(batch.producer_id, 1LL << 40);
+    assert_int_equal(batch.producer_epoch, 300);
+    assert_int_equal(batch.base_sequence, 70000);
+    buf_release(buf);
+}
+
 static void nulls_are_kept(void **state)
 {
     (void)state;
@@ -438,6 +455,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_built_batch_is_valid_and_read_back),
         cmocka_unit_test(records_are_written_one_after_another),
+        cmocka_unit_test(a_written_batch_names_its_producer),
         cmocka_unit_test(nulls_are_kept),
         cmocka_unit_test(bytes_of_a_batch_known_from_elsewhere),
         cmocka_unit_test(stamping_does_not_touch_the_checksum),
