@@ -5,6 +5,7 @@
 #include "auth/token_list.h"
 
 #include "auth/byte_order_mark.h"
+#include "auth/secret_line.h"
 #include "auth/span.h"
 #include "base/assert.h"
 
@@ -39,8 +40,7 @@ bool token_list_parse(struct token_list *list, const char *text, size_t length, 
     for (size_t number = 1; rest.length > 0; number++) {
         struct span line;
         span_cut(&rest, '\n', &line);
-        span_trim(&line);
-        if (line.length == 0 || span_skip(&line, "#")) {
+        if (!secret_line_holds_token(&line.data, &line.length)) {
             continue;
         }
         if (line.length < TOKEN_LIST_TOKEN_BYTES_MIN ||

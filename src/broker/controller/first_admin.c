@@ -6,6 +6,7 @@
 
 #include "auth/secret_line.h"
 #include "base/memory.h"
+#include "base/trace.h"
 #include "broker/config/config.h"
 #include "io/file.h"
 
@@ -52,6 +53,9 @@ bool first_admin_load(struct first_admin **admin, const struct broker_config *co
     size_t length = file->length_bytes;
     if (secret_line_find(&password, &length)) {
         *admin = derive(loop, (const uint8_t *)password, length);
+        if (secret_line_has_outer_blank(password, length)) {
+            trace_warn("The password of first_admin begins or ends with a blank");
+        }
     } else {
         snprintf(error, error_size,
                  "first_admin_password_file: %s must hold the password as one line of UTF-8", path);
