@@ -96,6 +96,32 @@ def test_a_group_shows_its_lag_over_time_and_catches_up(browser, cluster, broker
     browser.sees("caught up")
 
 
+def test_records_without_a_commit_and_the_hosts_of_members_are_shown(browser, cluster, broker):
+    with consumer(cluster, "new") as member:
+        member.subscribe(["orders"])
+        wait_for(lambda: member.poll(0.1) or member.assignment(), "an assignment")
+        for page in ("groups", "topics", "groups?name=new"):
+            browser.open(broker, page, "+ 120 uncommitted")
+        browser.sees("+ 120 uncommitted", ".figures")
+        assert browser.texts("[aria-label=Members] td")[1] == "127.0.0.1"
+
+
+def test_a_stalled_partition_and_groups_without_a_coordinator_are_told(browser, broker):
+    """The page gets the broker's real answers with other figures in them."""
+    browser.open(broker, "groups", "billing")
+    browser.run("""const real = fetch;
+        window.fetch = async (path, options) => {
+            const answer = await (await real(path, options)).json();
+            const stall = {progress: "stalled", partitions: 12, stalled_partitions: 1, stalled_ms: Date.UTC(2020, 5, 15)};
+            if (path === "v1/groups") answer.groups = window.isDown ? [] : [{...answer.groups[0], ...stall}];
+            if (path === "v1/health" && window.isDown) answer.status = "critical";
+            return Response.json(answer);
+        }""")
+    browser.sees("1 of 12 partitions stands still since 2020-06")
+    browser.run("window.isDown = true")
+    browser.sees("The groups are not known")
+
+
 def test_messages_arrive_live_and_wait_while_one_is_open(browser, cluster, broker):
     browser.open(broker, "topics?name=news", "No messages here.")
     produce(cluster, "news", [{"value": "first", "partition": 0}])

@@ -10,6 +10,7 @@ import urllib.parse
 
 import confluent_kafka
 import pytest
+from kafka.partitioner import murmur2
 from certificate_authority import replace_file
 from cluster import PATIENCE_SECONDS, Cluster, wait_for
 from secured import SASL_WITHOUT_TLS, SaslClient, secure
@@ -272,6 +273,19 @@ def test_an_administrator_creates_sends_and_rewinds_through_every_broker(guarded
         wait_for(is_rewound, f"the group at {target}")
         assert ask(broker, "/v1/topics", {"name": "made"}, basic()).status == 409
     wait_for(lambda: 'offsets of a group" principal="User:admin"' in guarded.all_logs(), "the audit line")
+
+
+def test_a_message_goes_to_the_partition_of_its_key_on_demand(guarded):
+    def partition(**fields):
+        return ask(broker, "/v1/records", {"topic": "keyed", "value": "v", **fields}, basic()).json.get("partition")
+
+    broker = guarded.brokers[1]
+    assert ask(broker, "/v1/topics", {"name": "keyed", "replication_factor": 1, "partitions": 5}, basic()).status == 201
+    read(broker, "keyed", basic())
+    keys = ["a", "user-7", "käse", ""]
+    assert [partition(key=key, partition="by_key") for key in keys] == [
+        (murmur2(key.encode()) & 0x7fffffff) % 5 for key in keys]
+    assert [partition(key="a"), partition(partition="by_key"), partition(partition="3")] == [0, 0, None]
 
 
 def test_the_acls_of_the_topic_hold_on_every_broker(guarded):

@@ -7,6 +7,7 @@
 
 #include "admin/api/topic_client.h"
 #include "base/memory.h"
+#include "base/murmur2.h"
 #include "base/trace.h"
 #include "broker/partition/partition_scatter.h"
 #include "broker/state/broker_process.h"
@@ -196,21 +197,46 @@ static void write_produce(struct wire_writer *writer, const struct topic_client 
     buf_release(batch);
 }
 
+/* Returns the partition that Java's producer would choose, or -1 when the shard does not respond.
+ * A missing topic gives 0, so the produce names the error. */
+static int32_t partition_of_key(const struct change *change, const char *topic, const json_t *key)
+{
+    struct topic_client client;
+    if (json_is_null(key)) {
+        return 0;
+    }
+    topic_client_open(&client, change->request, topic, NULL, 0, UINT32_MAX);
+    int32_t partition = client.errors[0] != WIRE_ERROR_NONE
+                            ? -1
+                            : murmur2_partition(json_string_value(key), json_string_length(key),
+                                                (int32_t)client.count);
+    topic_client_close(&client);
+    return partition;
+}
+
 static struct page send_record(struct change *change)
 {
     const char *topic = NULL;
-    json_int_t partition = 0;
+    json_t *place = NULL;
     json_t *key = json_null();
     json_t *value = NULL;
-    if (json_unpack_ex(change->body, &change->problem, JSON_STRICT, "{ss s?I s?o so}", "topic",
-                       &topic, "partition", &partition, "key", &key, "value", &value) != 0) {
+    if (json_unpack_ex(change->body, &change->problem, JSON_STRICT, "{ss s?o s?o so}", "topic",
+                       &topic, "partition", &place, "key", &key, "value", &value) != 0) {
         return refuse(change->problem.text);
     }
     if (!is_text_or_null(key) || !is_text_or_null(value)) {
         return refuse("Key and value must be strings or null.");
     }
+    bool is_by_key = wire_string_equal(wire_string_from(json_string_value(place)), "by_key");
+    json_int_t partition = json_integer_value(place);
+    if (place != NULL && !json_is_integer(place) && !is_by_key) {
+        return refuse("The partition must be a number or by_key.");
+    }
     if (!fits_protocol(topic) || partition < 0 || partition > INT32_MAX) {
         return fail(WIRE_ERROR_UNKNOWN_TOPIC_OR_PARTITION);
+    }
+    if (is_by_key && (partition = partition_of_key(change, topic, key)) < 0) {
+        return fail(WIRE_ERROR_LEADER_NOT_AVAILABLE);
     }
     struct topic_client client;
     topic_client_open(&client, change->request, topic, NULL, (int32_t)partition, 1);

@@ -92,7 +92,8 @@ function header({health, session}, isStale) {
       "aria-current": section === visit.section && "page"}, section.title))),
     h("p", {role: "status"}, words && badge(tone, words)),
     h("div.tools.quiet",
-      session && h("span.wide", [session.user, !session.may_change && "read-only"].filter(Boolean).join(", ")),
+      session && h("span.wide", {title: !session.may_change && "Changes need an administrator's login."},
+        [session.user, !session.may_change && "read-only"].filter(Boolean).join(", ")),
       session && button(isPaused ? "Resume" : "Pause", togglePause), button("Theme", toggleTheme),
       hasLogin() && !needsLogin && button("Log out", () => location.reload())),
   ];

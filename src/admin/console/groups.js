@@ -6,13 +6,15 @@ import * as parts from "./parts.js";
 
 const {badge, card, field, heading, lag, line, link, option, table} = parts;
 
-function progress({progress: word, moved_ms: ms}) {
-  const since = ms > 0 && h("span.quiet", ` since ${clock(ms)}`);
+function progress({progress: word, moved_ms, stalled_ms, stalled_partitions: still, partitions}) {
+  const since = ms => ms > 0 && h("span.quiet", ` since ${clock(ms)}`);
+  const isPart = still < partitions;
   return h("span", {
     caught_up: badge("ok", "caught up"),
     moving: badge("accent", "moves"),
-    stalled: [badge("critical", "stands still"), since],
-    stopped: [badge("warning", "stopped"), since],
+    stalled: [isPart && `${exact(still)} of ${exact(partitions)} partitions `,
+      badge("critical", isPart && still > 1 ? "stand still" : "stands still"), since(stalled_ms)],
+    stopped: [badge("warning", "stopped"), since(moved_ms)],
   }[word] ?? badge("quiet", "unknown"));
 }
 
@@ -42,20 +44,20 @@ function chart(history) {
 export const groupsPage = {
   paths: () => ({list: "groups", history: "history"}),
 
-  view({list, history}, state) {
+  view({list, history, health}, state) {
     const lags = new Map(history.groups.map(group => [group.name, group.lag]));
     const trend = name => line("Lag", history.times_ms.map((ms, i) => [ms, lags.get(name)?.[i]]));
     return [
       heading("Groups", parts.search(state, "Filter groups")),
-      h("div.card", table(state, "Groups", [
+      h("div.card", parts.mayLackGroups(list.groups, health) || table(state, "Groups", [
         ["Group", "name", name => link("groups", name)],
         ["Progress", "progress", (_, group) => progress(group)],
         ["Reads", null, (_, {topics}) =>
           (topics.length === 1 ? link("topics", topics[0].name) : plural(topics.length, "topic")), ".wide"],
         ["Members", "members", exact, ".number.wide"],
-        ["Lag", "lag", (_, group) => lag(group), ".number"],
+        ["Lag", "unread", (_, group) => lag(group), ".number"],
         ["Lag in the last minutes", null, (_, {name}) => trend(name), ".wide"],
-      ], list.groups.filter(({name}) => parts.matches(name, state.filter)))),
+      ], parts.withUnread(list.groups).filter(({name}) => parts.matches(name, state.filter)))),
       list.omitted_groups > 0 && h("p.empty", `The list lacks ${plural(list.omitted_groups, "group")}.`),
     ];
   },
@@ -68,7 +70,8 @@ export const groupPage = {
     const clients = new Map(members.map(member => [member.id, member.client_id]));
     return [
       heading(group.name, progress(group), session.may_change && group.topics[0] && rewind(group)),
-      parts.figures(["Unread messages", count(group.lag)], ["Age of the oldest", span(group.lag_seconds)],
+      parts.figures(["Unread messages", count(group.lag), parts.uncommitted(group)],
+        ["Age of the oldest", span(group.lag_seconds)],
         ["Members", exact(group.members), h("span.quiet", group.state)]),
       card("Lag", chart(history)),
       card("Partitions", table(state, "Partitions", [
@@ -77,10 +80,11 @@ export const groupPage = {
         ["Client", "member", id => clients.get(id) ?? "–", ".wide"],
         ["Committed", "committed", exact, ".number.wide"],
         ["Next offset", "end_offset", exact, ".number.wide"],
-        ["Lag", "lag", (_, partition) => lag(partition), ".number"],
-      ], partitions)),
+        ["Lag", "unread", (_, partition) => lag(partition), ".number"],
+      ], parts.withUnread(partitions))),
       card("Members", table(state, "Members", [
-        ["Client", "client_id", String], ["Host", "host", String], ["Member id", "id", String, ".wide"],
+        ["Client", "client_id", String], ["Host", "host", host => host.replace(/^\//, "")],
+        ["Member id", "id", String, ".wide"],
       ], members)),
     ];
   },

@@ -151,6 +151,7 @@ export function messages(topic, state) {
     h("div.columns.quiet.wide", {"aria-hidden": "true"},
       ["Time", "Partition @ offset", "Key", "Value"].map(title => h("span", title))),
     h("div.messages", shown.map(record => row(state, record)),
-      !shown.length && !list.error && h("p.empty", list.partitions ? "No messages here." : "Reading…")),
+      !shown.length && !list.error && h("p.empty", !list.partitions ? "Reading…" : !list.records.length
+        ? "No messages here." : "No loaded message matches. flotilla consume --contains searches the whole topic.")),
     footer(state, list));
 }

@@ -19,8 +19,17 @@ export const card = (title, ...content) => h("section.card", h("div.bar", h("h2"
 export const figures = (...list) => h("dl.figures", list.map(([label, value, more]) =>
   h("div.card", h("dt", label), h("dd", h("b", value), more))));
 
-export const lag = ({lag: records, lag_seconds: seconds}) =>
-  [count(records), records > 0 && seconds >= 1 && h("span.quiet", ` · ${span(seconds)}`)];
+export const uncommitted = ({uncommitted_records: records}) => records > 0 &&
+  h("span.warning", {title: "In partitions without a commit"}, ` + ${count(records)} uncommitted`);
+export const lag = ({lag: records, lag_seconds: seconds, ...rest}) =>
+  [count(records), records > 0 && seconds >= 1 && h("span.quiet", ` · ${span(seconds)}`), uncommitted(rest)];
+
+// Gives groups or partitions the sum by which tables sort them.
+export const withUnread = rows => rows.map(row => ({...row, unread: row.lag + row.uncommitted_records}));
+
+// Without a leader, no broker speaks for the groups of a partition.
+export const mayLackGroups = (rows, health) => !rows.length && health.status === "critical" &&
+  h("p.empty", "The groups are not known while the cluster is critical.");
 
 export const search = (state, label) => h("input", {
   type: "search", placeholder: label, "aria-label": label, "aria-keyshortcuts": "/",

@@ -23,10 +23,11 @@ const sendMessage = topic => action("Send message", () => [
   field("Key", h("input", {name: "key", placeholder: "none"})),
   field("Value", h("textarea", {name: "value", rows: 6})),
   field("Partition",
-    h("input", {name: "partition", type: "number", value: 0, min: 0, max: topic.partitions - 1})),
+    h("input", {name: "partition", type: "number", min: 0, max: topic.partitions - 1,
+      placeholder: "by the key, as Java's clients"})),
 ], async ({key, value, partition}) => {
   const sent = await ask("records",
-    {topic: topic.name, partition: +partition, key: key || null, value});
+    {topic: topic.name, partition: partition ? +partition : "by_key", key: key || null, value});
   return `Sent to partition ${sent.partition} at offset ${sent.offset}.`;
 });
 
@@ -42,7 +43,7 @@ function trouble({leaderless_partitions: leaderless, under_replicated_partitions
 }
 
 const readers = ({groups}) => [
-  groups.toSorted((a, b) => b.lag - a.lag).slice(0, GROUPS_SHOWN)
+  parts.withUnread(groups).sort((a, b) => b.unread - a.unread).slice(0, GROUPS_SHOWN)
     .map(group => h("div.reader", link("groups", group.name), h("span", lag(group)))),
   groups.length > GROUPS_SHOWN && h("span.quiet", `and ${groups.length - GROUPS_SHOWN} more`),
 ];
@@ -70,7 +71,7 @@ export const topicPage = {
   paths: name => ({one: withQuery("topics", {name})}),
   poll: followMessages,
 
-  view: ({one: {topic, partitions, history}, session}, state) => [
+  view: ({one: {topic, partitions, history}, session, health}, state) => [
     heading(topic.name, trouble(topic), session.may_change && !topic.internal && sendMessage(topic)),
     parts.figures(
       ["Messages per second", count(topic.records_in_per_second), parts.line("Rate", history)],
@@ -78,15 +79,15 @@ export const topicPage = {
       ["Size", bytes(topic.bytes), h("span.quiet", `${bytes(topic.disk_bytes)} with replicas`)]),
     session.messages_refused ? card("Messages", h("p.empty", session.messages_refused))
       : messages(topic, state),
-    card("Groups", table(state, "Groups", [
+    card("Groups", parts.mayLackGroups(topic.groups, health) || table(state, "Groups", [
       ["Group", "name", name => link("groups", name)],
-      ["Lag", "lag", (_, group) => lag(group), ".number"],
-    ], topic.groups)),
+      ["Lag", "unread", (_, group) => lag(group), ".number"],
+    ], parts.withUnread(topic.groups))),
     card("Partitions", table(state, "Partitions", [
       ["Partition", "partition", String],
       ["Leader", "leader", id => id || badge("critical", "none")],
       ["Replicas", null, (_, {replicas, in_sync: inSync}) =>
-        replicas.map(id => [inSync.includes(id) ? id : badge("warning", `${id} behind`), " "])],
+        replicas.map((id, i) => [i > 0 && ", ", inSync.includes(id) ? id : badge("warning", `broker ${id} is behind`)])],
       ["First offset", "start_offset", exact, ".number.wide"],
       ["Next offset", "end_offset", exact, ".number.wide"],
       ["Size", "bytes", bytes, ".number"],

@@ -111,9 +111,11 @@ struct lag {
     int64_t moved_ms;
     int64_t uncommitted;         /* assigned partitions that have records and no commit */
     int64_t uncommitted_records; /* in those partitions */
-    bool is_partial;             /* the end of some partition is unknown */
-    bool has_moved;              /* some position, lately */
-    bool stands_still;           /* some position (LAG_STILL_MS) */
+    int64_t partitions;
+    int64_t still_partitions; /* with a position that stands still (LAG_STILL_MS) */
+    int64_t still_ms;         /* the time at which the first of those stopped */
+    bool is_partial;          /* the end of some partition is unknown */
+    bool has_moved;           /* some position, lately */
 };
 
 struct view_position {

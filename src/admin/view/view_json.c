@@ -81,6 +81,13 @@ static void set_lag(json_t *row, const struct lag *lag)
     set(row, "lag_seconds", fraction((double)lag_age_ms(lag) / 1e3));
 }
 
+/* For the row of a topic or partition in a group. */
+static void set_unread(json_t *row, const struct lag *lag)
+{
+    set_lag(row, lag);
+    set(row, "uncommitted_records", number(lag->uncommitted_records));
+}
+
 static json_t *named(const char *name)
 {
     return json_pack("{ss}", "name", name);
@@ -181,7 +188,7 @@ static json_t *topic_row(const struct writing *writing, const struct view_topic 
     json_t *groups = set(row, "groups", json_array());
     for (const struct view_reading *each = topic->readings; each != NULL; each = each->next) {
         if (filtered_view_has_reading(writing->filtered, each)) {
-            set_lag(append(groups, named(each->group->name)), &each->lag);
+            set_unread(append(groups, named(each->group->name)), &each->lag);
         }
     }
     return row;
@@ -300,11 +307,15 @@ static json_t *group_row(const struct writing *writing, const struct view_group 
     set(row, "committed_ms", number(lag.committed_ms));
     set(row, "uncommitted_partitions", number(lag.uncommitted));
     set(row, "uncommitted_records", number(lag.uncommitted_records));
+    bool is_stalled = lag_is_stalled(group, &lag);
+    set(row, "partitions", number(lag.partitions));
+    set(row, "stalled_partitions", number(is_stalled ? lag.still_partitions : 0));
+    set(row, "stalled_ms", number(is_stalled ? lag.still_ms : UNKNOWN));
     json_t *topics = set(row, "topics", json_array());
     for (size_t i = 0; i < group->reading_count; i++) {
         const struct view_reading *reading = &group->readings[i];
         if (filtered_view_has_reading(writing->filtered, reading)) {
-            set_lag(append(topics, named(reading->topic->name)), &reading->lag);
+            set_unread(append(topics, named(reading->topic->name)), &reading->lag);
         }
     }
     return row;
@@ -333,7 +344,7 @@ static json_t *position_row(const struct view_position *position, const json_t *
     set(row, "committed_ms", number(position->reported->committed_ms));
     set(row, "moved_ms", number(position->reported->moved_ms));
     set(row, "end_offset", number(position->end_offset));
-    set_lag(row, &position->lag);
+    set_unread(row, &position->lag);
     return row;
 }
 

@@ -207,6 +207,7 @@ static void measure(struct view_position *position, int64_t now_ms)
 {
     struct lag *lag = &position->lag;
     *lag = LAG_NONE;
+    lag->partitions = 1;
     lag->committed_ms = position->reported->committed_ms;
     lag->moved_ms = position->reported->moved_ms;
     lag->has_moved = lag->moved_ms > now_ms - LAG_STILL_MS;
@@ -221,7 +222,10 @@ static void measure(struct view_position *position, int64_t now_ms)
     } else {
         lag->records = position->end_offset - next_unread(position);
         lag->age_ms = age_of(position, now_ms);
-        lag->stands_still = lag->age_ms >= LAG_STILL_MS && !lag->has_moved;
+        if (lag->age_ms >= LAG_STILL_MS && !lag->has_moved) {
+            lag->still_partitions = 1;
+            lag->still_ms = larger(lag->moved_ms, now_ms - lag->age_ms);
+        }
     }
 }
 
@@ -235,7 +239,12 @@ void lag_add(struct lag *sum, const struct lag *part)
     sum->uncommitted += part->uncommitted;
     sum->is_partial = sum->is_partial || part->is_partial;
     sum->has_moved = sum->has_moved || part->has_moved;
-    sum->stands_still = sum->stands_still || part->stands_still;
+    if (part->still_partitions > 0 &&
+        (sum->still_partitions == 0 || part->still_ms < sum->still_ms)) {
+        sum->still_ms = part->still_ms;
+    }
+    sum->still_partitions += part->still_partitions;
+    sum->partitions += part->partitions;
     if (sum->is_partial && sum->records == 0) {
         sum->records = UNKNOWN; /* a part may prove a lag, but never that there is none */
     }
@@ -280,7 +289,7 @@ void view_sum_lag(struct cluster_view *view)
 
 bool lag_is_stalled(const struct view_group *group, const struct lag *lag)
 {
-    return lag->stands_still && group->reported->members_count > 0;
+    return lag->still_partitions > 0 && group->reported->members_count > 0;
 }
 
 const char *lag_progress(const struct view_group *group, const struct lag *lag)
@@ -289,7 +298,7 @@ const char *lag_progress(const struct view_group *group, const struct lag *lag)
         return lag->records == 0 && lag->uncommitted == 0 ? "caught_up" : "unknown";
     }
     if (group->reported->members_count > 0) {
-        return lag->stands_still ? "stalled" : "moving";
+        return lag->still_partitions > 0 ? "stalled" : "moving";
     }
     /* Consumers that assign partitions to themselves commit without being members. */
     return group->reported->has_had_members || !lag->has_moved ? "stopped" : "moving";

@@ -16,8 +16,11 @@
 #define LAG_STILL_MS 60000
 
 #define LAG_NONE                                                                                   \
-    ((struct lag){                                                                                 \
-        .records = UNKNOWN, .age_ms = UNKNOWN, .committed_ms = UNKNOWN, .moved_ms = UNKNOWN})
+    ((struct lag){.records = UNKNOWN,                                                              \
+                  .age_ms = UNKNOWN,                                                               \
+                  .committed_ms = UNKNOWN,                                                         \
+                  .moved_ms = UNKNOWN,                                                             \
+                  .still_ms = UNKNOWN})
 
 /* The positions that one broker is asked about. */
 struct lag_question {
