@@ -153,7 +153,7 @@ def test_top_prints_a_frame_for_scripts_and_fills_a_terminal(cluster, client):
     commit(cluster, "\x1b[2Jwipes", "topmost", 0)
     shown(cluster.brokers[1], "group", "\x1b[2Jwipes", has_lag(1234))
     text = cluster.tool("top").stdout
-    assert re.search(r"PROGRESS\n\\x1b\[2Jwipes +0 +1,234 ", text) and "\x1b" not in text, text
+    assert re.search(r"PROGRESS +UNCOMMITTED\n\\x1b\[2Jwipes +0 +1,234 ", text) and "\x1b" not in text, text
     frame = json.loads(cluster.tool("top", "-o", "json").stdout)
     assert [row["id"] for row in frame["brokers"]] == [1, 2, 3, 4, 5]
 

@@ -68,11 +68,11 @@ def test_other_lines_stay_values_with_json_output(sh):
 
 
 @pytest.mark.parametrize(("content", "message"), [
-    (f"{RECORD}\n{RECORD[:-2]}".encode(), ":2: each line"),
-    (RECORD[:20].encode(), ":1: each line"),
+    (f"{RECORD}\n{RECORD[:-2]}".encode(), ":2: each record"),
+    (RECORD[:20].encode(), ":1: each record"),
     (RECORD.encode("utf-16"), "UTF-16"),
     (f'{RECORD}\n{{"partition":4,"value":""}}'.encode(), "--total 5"),
-    (f'{RECORD}\n{{"timestamp":0,"value":""}}'.encode(), "timestamp 0")], ids=range(5))
+    (f"[{RECORD},\n".encode(), "cut off")], ids=range(5))
 def test_a_damaged_file_restores_nothing(sh, topic_name, content, message):
     (sh.directory / "damaged").write_bytes(content)
     sh(f"flotilla topic create {topic_name}")
@@ -86,11 +86,51 @@ def test_a_refused_record_fails_the_restore(sh):
     assert "max.message.bytes" in sh.refusal(f"echo '{RECORD}' | flotilla produce small -o json")
 
 
-def test_a_header_that_cannot_be_read_whole_fails_the_backup(sh):
-    sh("flotilla topic create zero")
-    with contextlib.closing(KafkaProducer(bootstrap_servers=sh.cluster.bootstrap, api_version=(2, 1))) as producer:
-        producer.send("zero", b"v", headers=[("a\0b", b"")]).get(PATIENCE_SECONDS)
-    assert "headers at offset 0" in sh.refusal("flotilla consume zero -e -o json")
+def test_the_timestamp_0_and_zero_bytes_in_keys_of_headers_come_back(sh):
+    """librdkafka carries neither."""
+    sh("flotilla topic create zero zero.copy -p 2 -c retention.ms=-1")
+    headers = [[("a\0b", b"")], [("a", b"1"), ("a\0", b"2")], [], [("k", b"v")] * 150 + [("\0", b"")]]
+    with contextlib.closing(KafkaProducer(bootstrap_servers=sh.cluster.bootstrap, api_version=(2, 1), linger_ms=1000,
+                                          compression_type="gzip")) as producer:
+        for number in range(16):
+            producer.send("zero", b"%d" % number, None, headers[number % 4], number // 9, 0 if number % 3 else 5)
+        producer.flush(PATIENCE_SECONDS)
+    sh("flotilla consume zero -e -o json | flotilla produce zero.copy -i json")
+    records = read(sh, "zero", 2, 16)
+    assert {record[0] for record in records.values()} == {0, 5}
+    assert read(sh, "zero.copy", 2, 16) == records
+    assert "no such topic" in sh.refusal("""echo '{"value":"","timestamp":0}' | flotilla produce zero.none -i json""")
+
+
+def test_a_backup_that_was_indented_or_made_an_array_is_restored(sh):
+    record = {"key": "k", "value": "]}", "topic": "t", "timestamp": -1, "headers": []}
+    sh("flotilla topic create shapes")
+    for text in (2 * json.dumps(record, indent=2), json.dumps([record, record], indent=2), json.dumps([record])):
+        sh("flotilla produce shapes -o json", text)
+    sh("flotilla produce shapes -i json", '{"value": {"price": 1.10,\n "tags": ["a b"]}}')
+    assert sh("flotilla consume shapes -e") == 5 * "]}\n" + '{"price":1.10,"tags":["a b"]}\n'
+
+
+def test_a_restore_warns_of_retention_and_of_lost_bytes(sh):
+    def warnings(topic, record, source="< old"):
+        (sh.directory / "old").write_text(json.dumps(record))
+        result = sh.run(f"{source} flotilla produce {topic} -i json")
+        assert result.returncode == 0
+        return result.stderr
+
+    old = {"value": "v", "timestamp": 1000}
+    sh("flotilla topic create expiring; flotilla topic create lasting -c retention.ms=-1")
+    assert warnings("expiring", old).count("topic configure expiring retention.ms=-1") == 1
+    assert "retention.ms" in warnings("made.by.the.restore", old, "cat old |")
+    assert warnings("lasting", old | {"key": "(not UTF-8)"}) == "1 message acknowledged\n"
+    assert "has lost" in warnings("lasting", {"value": "(not UTF-8)"})
+
+
+def test_a_restore_compresses(sh):
+    sh("flotilla topic create tight -c max.message.bytes=2000")
+    (sh.directory / "large").write_text(json.dumps({"value": 50000 * "a"}))
+    sh("flotilla produce tight -i json < large")
+    assert "max.message.bytes" in sh.refusal("flotilla produce tight -i json -z none < large")
 
 
 def test_the_last_records_are_found_across_the_gaps_of_compaction(sh):

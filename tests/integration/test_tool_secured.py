@@ -165,6 +165,10 @@ def test_broker_and_tool_read_files_as_editors_save_them(tmp_path, start, end):
         for identity in (PASSWORD, f"--user {ADMIN} --password-file typed", "--token-file good.token"):
             site.run(BY_LIBRDKAFKA, f"{TRUST} {identity}")
         site.run(BY_ADMIN_PORT, f"{TRUST} --admin-token-file admin.token")
+        site.write("listed", "# for the tool\n\n " + (tmp_path / "admin.token").read_text("utf-8-sig"))
+        site.run(BY_ADMIN_PORT, f"{TRUST} --admin-token-file listed")
+        site.write("typed", ADMIN_PASSWORD + " ")
+        assert "ends with a blank" in site.refusal(BY_METADATA, f"{TRUST} --user {ADMIN} --password-file typed")
     finally:
         site.cluster.end()
 

@@ -5,6 +5,7 @@ import re
 import signal
 import socket
 import socketserver
+import sys
 import threading
 import time
 
@@ -67,6 +68,15 @@ def test_02_several_topics(sh):
     assert sh("flotilla topic rm s.c bus.a") == "deleted bus.a\ndeleted s.c\n"
 
 
+def test_02_a_script_that_provisions_may_run_twice(sh):
+    assert sh("flotilla topic create p.a; flotilla topic create p.a p.b -p 2 --if-not-exists") == (
+        "created p.a\nkept p.a\ncreated p.b\n")
+    assert "  cleanup.policy=delete  (default)\n" in sh("flotilla topic describe p.a --all-configs")
+    assert sh("flotilla topic delete p.a p.c p.b --if-exists") == "deleted p.a\nskipped p.c\ndeleted p.b\n"
+    assert sh("flotilla topic delete -r 'p[.]z' --yes --if-exists") == ""
+    sh.refusal("flotilla topic create 'p a' --if-not-exists")
+
+
 def test_03_add_partitions(sh):
     sh("flotilla topic create grown -p 1; flotilla topic add-partitions grown --total 9 --dry-run")
     assert sh("flotilla topic add-partitions grown -n 2") == "grown has 3 partitions\n"
@@ -110,6 +120,26 @@ def test_10_11_14_keys_headers_tombstones(sh):
            flotilla produce parts -k k --tombstone""")
     assert sh("flotilla consume parts -eF '%o %k %V %v|%h'") == "0 --help 3 one|a=1,a=,b\n1 k 3 two|\n2 empty -1 |\n3 k -1 |\n"
     assert sh("flotilla consume parts -vn1") == "parts-0@0 2020-02-29T11:00:00.500Z key=--help headers=a=1,a=,b value=one\n"
+
+
+def test_11_a_key_finds_the_partition_of_javas_clients(sh):
+    keys = "".join(f"user-{number}:v\n" for number in range(12))
+    sh("flotilla topic create users -p 6 -r 1 -c cleanup.policy=compact")
+    sh("kcat -P -b $FLOTILLA_BROKERS -t users -K : -X partitioner=murmur2_random", keys)
+    sh("flotilla profile set java -b $FLOTILLA_BROKERS --partitioner murmur2")
+    assert sh.run("flotilla -P java produce users -K : -Z", keys.replace("v", "")).stderr == "12 messages acknowledged\n"
+    sh("flotilla -P java produce users -i json", '{"key": "user-5", "value": "early", "timestamp": 0}')
+    assert len(set(sh("flotilla consume users -eF '%k %p'").splitlines())) == 12
+    assert [row[4:] for row in rows(sh("flotilla consume users -ev --key user-1"))] == [["value=v"], ["tombstone", "value="]]
+    assert "--partitioner murmur2" in sh.run("flotilla produce users -k k --tombstone").stderr
+    assert "needs a key" in sh.refusal("flotilla produce users -v keyless")
+
+
+def test_12_filters(sh):
+    sh("flotilla topic create found -r 1; (echo a:first; echo hat:b; seq -f n:%g 99) | flotilla produce found -K :")
+    assert sh("flotilla consume found --key 61 --key-encoding hex --last 1") == "first\n"
+    assert sh("flotilla consume found --contains a -n 2 -F %k") == "a\nhat\n"
+    assert sh("flotilla consume found --contains 99 -e") == "99\n"
 
 
 def test_13_follow(sh):
@@ -158,6 +188,10 @@ def test_19_20_lag_of_a_stuck_group(sh):
         assert [[*row[:5], row[6][:4]] for row in rows(text)[2:4]] == [
             ["ten", "0", "-", "5", "-", "slow"], ["ten", "1", "2", "5", "3", "slow"]]
         assert "total lag 3, and 5 more" in text
+        assert [(row["lag"], row["uncommitted"]) for row in sh.json("flotilla group describe stuck")["offsets"]] == [
+            (0, 5), (3, 0)]
+        wait_for(lambda: re.search(r"^stuck +1 +3 .* 5$", sh("flotilla top"), re.M), "the uncommitted records in top")
+        assert "stop it first" in sh.refusal("flotilla group delete-offsets stuck -t ten")
         assert sh.refusal("flotilla group reset-offsets stuck -t ten --to end").count("stop them first") == 1
 
 
@@ -175,6 +209,14 @@ def test_21_rewind(sh):
         assert message in sh.refusal(f"printf 'ten,0,0\\n{second}' | flotilla group reset-offsets back --from-file -")
     assert after("--from-file -", '\ufeffTopic;Partition;Offset\r\n"ten";1;0\r\n;;\r\n') == [2, 0]
     assert after("--from-file saved.csv") == [4, 3]
+
+
+def test_21_a_group_forgets_one_topic(sh):
+    sh("flotilla topic create left -r 1; flotilla group seek former -t ten,left --to 0")
+    assert sh("flotilla group delete-offsets former -t ten -p 1 --dry-run") == "would delete offset 0 of former in ten-1\n"
+    assert sh("flotilla group delete-offsets former -t ten").count("deleted offset 0") == 2
+    assert sh("flotilla group describe former --csv") == "left,0,0\n"
+    assert "has no offsets" in sh.refusal("flotilla group delete-offsets former -t ten")
 
 
 def test_21_a_wrong_name_deletes_no_group(sh):
@@ -208,6 +250,9 @@ def test_22_23_24_a_broker_comes_fails_and_goes(make_cluster):
 def test_25_move_a_topic(sh):
     sh("flotilla topic create moved -r 1; flotilla topic reassign moved --replicas 2,3 --wait")
     wait_for(lambda: "replicas 2,3 " in sh("flotilla topic describe moved"), "the new replicas")
+    assert "the cluster has 3" in sh.refusal("flotilla topic reassign moved -r 4")
+    sh("flotilla topic reassign moved -r 3 --wait")
+    wait_for(lambda: "replicas 2,3,1 " in sh("flotilla topic describe moved"), "a third replica")
 
 
 def test_26_broker_configs(sh):
@@ -269,6 +314,22 @@ def test_28_only_a_default_admin_address_goes_with_the_default_brokers(sh):
     assert "add --brokers" in sh.refusal(f"{line} http://localhost:19644")
 
 
+def test_28_the_default_admin_ports_speak_for_a_broker_that_is_down(sh):
+    """A server in a network of its own stands for a broker whose cluster has one more."""
+    if sh.run("unshare -rn true").returncode != 0:
+        pytest.skip("no network namespaces")
+    (sh.directory / "v1").mkdir()
+    (sh.directory / "v1/cluster").write_text(json.dumps({"brokers": [{"kafka": "127.0.0.1:9093"}]}))
+    (sh.directory / "ask.py").write_text("""
+import http.server, subprocess, threading
+server = http.server.HTTPServer(("127.0.0.1", 9644), http.server.SimpleHTTPRequestHandler)
+threading.Thread(target=server.serve_forever, daemon=True).start()
+for words in ("-b localhost:9093", "-b localhost:19093", "-b localhost:9093 --admin-token-file ask.py"):
+    print(subprocess.run(f"flotilla cluster status {words} >&2", shell=True).returncode)
+""")
+    assert sh(f"unshare -rn sh -c 'ip link set lo up; {sys.executable} -S ask.py'").split() == ["0", "1", "1"]
+
+
 def test_29_completion(sh):
     assert sh("""set +e; source <(flotilla completion bash); read -a spec < <(complete -p flotilla)
                  COMP_LINE='flotilla topic tr' COMP_POINT=17 COMP_WORDS=(flotilla topic tr) COMP_CWORD=2
@@ -308,6 +369,9 @@ def test_32_bundle(sh):
     ("consume tne", 1, "tne: there is no such topic; did you mean 'ten'?"),
     ("topic delete nosuch", 1, "no such topic"),
     ("produce ten -p 7 -v x", 1, "no such partition"),
+    ("topic consume ten", 2, "did you mean 'consume'?"),
+    ("consume ten --bootstrap-server a:1", 2, "did you mean '--brokers'?"),
+    ("consume ten -g g --key k", 2, "--group does not go with --key"),
     ("topic crate a", 2, "did you mean 'topic create'?"),
     ("consume ten --sinse=1h", 2, "did you mean '--since'?"),
     ("consume ten --since 01/02/2026", 2, "is not a time"),

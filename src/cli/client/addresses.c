@@ -92,6 +92,53 @@ static bool find_admin_address(struct admin_client *admin, struct admin_broker *
     return is_found;
 }
 
+static bool is_same_address(const char *left, const char *right)
+{
+    char hosts[2][CHANNEL_HOST_BYTES];
+    return strcmp(channel_split_address(left, hosts[0]), channel_split_address(right, hosts[1])) ==
+               0 &&
+           (strcmp(hosts[0], hosts[1]) == 0 ||
+            (channel_host_is_loopback(hosts[0]) && channel_host_is_loopback(hosts[1])));
+}
+
+static bool lists_any(const json_t *view, const struct names *addresses)
+{
+    FOR_EACH_ITEM (broker, json_object_get(view, "brokers")) {
+        for (size_t i = 0; i < addresses->count; i++) {
+            if (is_same_address(member_text(broker, "kafka"), addresses->items[i])) {
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
+/* Returns the default admin addresses whose cluster has one of the named brokers, or NULL.  Anybody
+ * on this machine may listen there, so a tool with credentials does not ask. */
+static char *find_default_admin(const struct tool_options *options)
+{
+    const struct security *security = options->security;
+    struct names defaults = {0};
+    struct names named = {0};
+    char *list = NULL;
+    if (security->uses_tls || security->mechanism != NULL || security->admin_token_file != NULL) {
+        return NULL;
+    }
+    names_add_list(&defaults, DEFAULT_ADMIN);
+    names_add_list(&named, options->brokers);
+    for (size_t i = 0; i < defaults.count; i++) {
+        struct admin_http_error error;
+        json_t *view = admin_http_get(options, defaults.items[i], "/v1/cluster", &error);
+        if (lists_any(view, &named)) {
+            append(&list, defaults.items[i]);
+        }
+        json_decref(view);
+    }
+    names_free(&named);
+    names_free(&defaults);
+    return list;
+}
+
 static char *find_admin_addresses(const struct tool_options *options,
                                   struct admin_http_error *error)
 {
@@ -106,6 +153,10 @@ static char *find_admin_addresses(const struct tool_options *options,
                  admin.is_refused
                      ? ""
                      : "; a broker that waits for its cluster answers only with --admin HOST:PORT");
+        list = options->has_default_brokers ? NULL : find_default_admin(&impatient);
+    }
+    if (list != NULL) {
+        snprintf(error->text, sizeof error->text, "%.300s", options->brokers);
     }
     for (int32_t i = 0; i < admin.broker_count; i++) {
         char address[ADDRESS_BYTES];

@@ -2,8 +2,8 @@
  *
  * admin_apis.h -- the APIs that the admin client calls, each in one version.
  *
- * The client does not negotiate versions.  A row names a flexible version that Apache Kafka and
- * older Flotilla brokers also serve.
+ * The client does not negotiate versions.  A row names a version that Apache Kafka and older
+ * Flotilla brokers also serve, and a flexible one if the API has any.
  */
 #ifndef CLI_CLIENT_ADMIN_APIS_H
 #define CLI_CLIENT_ADMIN_APIS_H
@@ -35,6 +35,7 @@
     X(describe_transactions, DESCRIBE_TRANSACTIONS_TYPE, 0) \
     X(describe_user_scram_credentials, DESCRIBE_USER_SCRAM_CREDENTIALS_TYPE, 0) \
     X(elect_leaders, ELECT_LEADERS_TYPE, 2) \
+    X(fetch, FETCH_TYPE, 12) \
     X(find_coordinator, FIND_COORDINATOR_TYPE, 3) \
     X(incremental_alter_configs, INCREMENTAL_ALTER_CONFIGS_TYPE, 1) \
     X(init_producer_id, INIT_PRODUCER_ID_TYPE, 4) \
@@ -44,7 +45,9 @@
     X(list_transactions, LIST_TRANSACTIONS_TYPE, 0) \
     X(metadata, METADATA_TYPE, 9) \
     X(offset_commit, OFFSET_COMMIT_TYPE, 8) \
+    X(offset_delete, OFFSET_DELETE_TYPE, 0) \
     X(offset_fetch, OFFSET_FETCH_TYPE, 7) \
+    X(produce, PRODUCE_TYPE, 9) \
     X(recommission_broker, RECOMMISSION_BROKER_TYPE, 0) \
     X(unregister_broker, UNREGISTER_BROKER_TYPE, 0) \
     X(update_features, UPDATE_FEATURES_TYPE, 1) \

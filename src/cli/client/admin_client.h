@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * admin_client.h -- the tool's client for every Kafka request but producing and consuming.
+ * admin_client.h -- the tool's client for every Kafka request that librdkafka does not send.
  *
  * The client holds the brokers, topics and partitions of the cluster, and one connection to each
  * broker.  It never sends a request twice by itself, because the first may have had an effect.
@@ -21,6 +21,7 @@
 struct admin_broker {
     int32_t id;
     char address[272];
+    const char *rack;       /* "" for none; NULL in the bootstrap broker */
     struct channel channel; /* opened by the first request */
 };
 

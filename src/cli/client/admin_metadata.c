@@ -63,7 +63,9 @@ static void take_brokers(struct admin_client *admin, struct metadata_response *r
         const listed_broker *listed = &response->brokers[i];
         struct admin_broker *known = admin_find_broker(admin, listed->node_id);
         const struct channel closed = {.descriptor = -1};
-        brokers[i] = (struct admin_broker){.id = listed->node_id, .channel = closed};
+        brokers[i] = (struct admin_broker){.id = listed->node_id,
+                                           .rack = admin_copy_string(admin, listed->rack),
+                                           .channel = closed};
         channel_write_address(brokers[i].address, sizeof brokers[i].address,
                               admin_copy_string(admin, listed->host), listed->port);
         if (known != NULL) {

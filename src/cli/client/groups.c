@@ -96,8 +96,9 @@ static json_t *row_of(json_t *rows, json_t *topic, int64_t partition)
     json_t *key = json_sprintf("%s %010lld", json_string_value(topic), (long long)partition);
     json_t *row = json_object_get(rows, json_string_value(key));
     if (row == NULL) {
-        row = json_pack("{sO sI sn sn sn sn sn}", "topic", topic, "partition",
-                        (json_int_t)partition, "offset", "end", "lag", "member", "host");
+        row = json_pack("{sO sI sn sn sn sn sn sn}", "topic", topic, "partition",
+                        (json_int_t)partition, "offset", "end", "lag", "member", "host",
+                        "uncommitted");
         json_object_set_new(rows, json_string_value(key), row);
     }
     json_decref(key);
@@ -311,16 +312,17 @@ static void add_lag(const struct admin_client *admin, json_t *document)
     int64_t uncommitted = 0;
     FOR_EACH_ITEM (row, rows) {
         const struct admin_partition *partition = groups_partition(admin, row);
+        int64_t offset = member_number(row, "offset");
+        json_object_set_new(row, offset >= 0 ? "uncommitted" : "lag", json_integer(0));
         if (partition == NULL || partition->offsets[OFFSET_END] < 0) {
             is_known = is_known && partition == NULL;
             continue;
         }
-        int64_t offset = member_number(row, "offset");
         int64_t next =
             MAX(offset, partition->offsets[OFFSET_START]); /* deleted records are no lag */
         int64_t unread = MAX(partition->offsets[OFFSET_END] - next, 0);
         json_object_set_new(row, "end", json_integer(partition->offsets[OFFSET_END]));
-        json_object_set_new(row, "lag", tool_json_number(offset >= 0 ? unread : -1));
+        json_object_set_new(row, offset >= 0 ? "lag" : "uncommitted", json_integer(unread));
         *(offset >= 0 ? &lag : &uncommitted) += unread;
     }
     json_object_set_new(document, "lag", tool_json_number(is_known ? lag : -1));

@@ -32,8 +32,9 @@ bool groups_list(struct admin_client *admin, struct groups *groups);
  * member, host}] for every committed or assigned partition.  The consumer protocol also has an
  * assignor, epochs and targets.  Returns false after a message. */
 bool groups_describe(struct admin_client *admin, struct groups *groups);
-/* Adds end and lag to the offsets.  Adds the sums lag and uncommitted, which counts the records in
- * assigned partitions without an offset.  Changes the admin client's choice of partitions. */
+/* Adds end, lag and uncommitted to the offsets, and the sums of the last two.  The records of a
+ * partition without an offset count as uncommitted, and its lag is 0.  Changes the admin client's
+ * choice of partitions. */
 void groups_add_lag(struct admin_client *admin, struct groups *groups);
 void groups_free(struct groups *groups);
 

@@ -14,7 +14,7 @@
 
 static bool is_flexible(int16_t type)
 {
-    return type != SASL_HANDSHAKE_TYPE;
+    return type != SASL_HANDSHAKE_TYPE && type != OFFSET_DELETE_TYPE;
 }
 
 void kafka_body_free(struct wire_writer *writer)

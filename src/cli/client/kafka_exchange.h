@@ -24,8 +24,8 @@ struct kafka_response {
 };
 
 /* Sends the request and waits for the response, which the caller frees.  The version must be a
- * flexible one, except for SaslHandshake, which has none.  Takes over the contents of the body.
- * Returns false with the channel's error. */
+ * flexible one, except for SaslHandshake and OffsetDelete, which have none.  Takes over the
+ * contents of the body. Returns false with the channel's error. */
 bool kafka_exchange(struct channel *channel, int16_t type, int16_t version,
                     struct wire_writer *body, struct kafka_response *response);
 /* Replaces the client id "flotilla" in all later requests.  Borrows the text. */

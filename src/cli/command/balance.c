@@ -186,3 +186,63 @@ size_t balance_plan(struct balance_partition *partitions, size_t partition_count
     ensure(planned <= partition_count);
     return planned;
 }
+
+/* ---- The replication factor ---- */
+
+/* Returns how little the broker suits the partition, apart from its replica at position. */
+static uint64_t cost_of(const struct plan *plan, const struct balance_partition *partition,
+                        int32_t position, const struct balance_broker *broker)
+{
+    return (uint64_t)has_rack(plan, partition, position, broker->rack) << 32 |
+           broker->replica_count;
+}
+
+static void add_replica(const struct plan *plan, struct balance_partition *partition)
+{
+    struct balance_broker *best = NULL;
+    for (size_t i = 0; i < plan->broker_count; i++) {
+        struct balance_broker *broker = &plan->brokers[i];
+        if (position_of(partition, broker->id) < 0 &&
+            (best == NULL ||
+             cost_of(plan, partition, -1, broker) < cost_of(plan, partition, -1, best))) {
+            best = broker;
+        }
+    }
+    require(best != NULL);
+    best->replica_count++;
+    partition->replicas[partition->replica_count++] = best->id;
+}
+
+static void remove_replica(const struct plan *plan, struct balance_partition *partition)
+{
+    int32_t worst = partition->replica_count - 1;
+    uint64_t worst_cost = 0;
+    for (int32_t i = worst; i >= 0; i--) {
+        const struct balance_broker *broker = find(plan, partition->replicas[i]);
+        uint64_t cost = broker != NULL ? cost_of(plan, partition, i, broker) : UINT64_MAX;
+        if (cost > worst_cost && (i > 0 || broker == NULL)) {
+            worst = i;
+            worst_cost = cost;
+        }
+    }
+    struct balance_broker *broker = find(plan, partition->replicas[worst]);
+    if (broker != NULL) {
+        broker->replica_count--;
+    }
+    partition->replica_count--;
+    memmove(&partition->replicas[worst], &partition->replicas[worst + 1],
+            (size_t)(partition->replica_count - worst) * sizeof *partition->replicas);
+}
+
+void balance_resize(struct balance_partition *partition, int32_t factor,
+                    struct balance_broker *brokers, size_t broker_count)
+{
+    const struct plan plan = {.brokers = brokers, .broker_count = broker_count};
+    require(factor > 0 && factor <= BALANCE_REPLICAS_MAX);
+    while (partition->replica_count < factor) {
+        add_replica(&plan, partition);
+    }
+    while (partition->replica_count > factor) {
+        remove_replica(&plan, partition);
+    }
+}

@@ -1,10 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * balance.h -- plans which replicas move to a broker that was added.
+ * balance.h -- plans which replicas move to a broker that was added, and where a partition gains or
+ * loses replicas.
  *
- * The plan never puts two replicas of a partition on one broker, never lets a partition span fewer
- * racks than before, and never takes a broker below the average.  So a second plan after the
- * moves is empty.
+ * The plan for a new broker never puts two replicas of a partition on one broker, never lets a
+ * partition span fewer racks than before, and never takes a broker below the average.  So a second
+ * plan after the moves is empty.
  *
  * Locality: plain data.
  */
@@ -37,5 +38,12 @@ struct balance_partition {
  * preferred leaders in proportion.  Returns how many partitions will move. */
 size_t balance_plan(struct balance_partition *partitions, size_t partition_count,
                     struct balance_broker *brokers, size_t broker_count, int32_t newcomer);
+
+/* Gives a partition factor replicas, and moves none.  New ones go to further racks first, and then
+ * to the brokers with the fewest.  Replicas on brokers that are not listed go first, and the
+ * preferred leader last.  All brokers take part, and must be at least factor if the partition
+ * grows. Follows and updates their replica_count. */
+void balance_resize(struct balance_partition *partition, int32_t factor,
+                    struct balance_broker *brokers, size_t broker_count);
 
 #endif

@@ -64,11 +64,12 @@ static bool choose_matches(struct admin_client *admin, const char *pattern)
         }
     }
     regfree(&expression);
-    if (!is_any) {
+    if (!is_any && !tool_has_flag(admin->options, "--if-exists")) {
         tool_fail("no topic matches '%s'; a pattern covers the whole name, as in 'logs.*'",
                   pattern);
+        return false;
     }
-    return is_any;
+    return true;
 }
 
 static bool choose_topics(struct admin_client *admin, const char *option)
@@ -86,10 +87,11 @@ static bool choose_topics(struct admin_client *admin, const char *option)
     }
     names_add_arguments(&names, options, option);
     for (size_t i = 0; i < names.count; i++) {
-        struct admin_topic *topic = choice_find_topic(admin, names.items[i]);
+        struct admin_topic *topic = admin_find_topic(admin, wire_string_from(names.items[i]));
         if (topic != NULL) {
             topic->is_chosen = true;
-        } else {
+        } else if (!tool_has_flag(options, "--if-exists")) {
+            choice_find_topic(admin, names.items[i]); /* for its message */
             is_good = false;
         }
     }

@@ -20,7 +20,8 @@
 /* Checks --partition, and with --regex the values of the option, before anything connects. */
 bool choice_check(const struct tool_options *options, const char *option);
 /* Chooses the topics that an option names, or all when it names none, and their partitions. Follows
- * --regex and --partition.  The option NULL stands for the arguments that are no options. */
+ * --regex, --partition and --if-exists.  The option NULL stands for the arguments that are no
+ * options. */
 bool choice_take(struct admin_client *admin, const char *option);
 /* Returns the chosen partition after this one, the first for NULL, and NULL after the last. */
 struct admin_partition *choice_next(const struct admin_client *admin,

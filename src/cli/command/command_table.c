@@ -20,6 +20,7 @@ const struct tool_command *const command_table[] = {
     &command_group_list,
     &command_group_describe,
     &command_group_reset_offsets,
+    &command_group_delete_offsets,
     &command_group_delete,
     &command_transaction_list,
     &command_transaction_describe,

@@ -24,6 +24,7 @@ extern const struct tool_command command_consume;
 extern const struct tool_command command_group_list;
 extern const struct tool_command command_group_describe;
 extern const struct tool_command command_group_reset_offsets;
+extern const struct tool_command command_group_delete_offsets;
 extern const struct tool_command command_group_delete;
 extern const struct tool_command command_transaction_list;
 extern const struct tool_command command_transaction_describe;

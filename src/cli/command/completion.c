@@ -66,6 +66,18 @@ static void offer_options(const struct completion *completion, const struct tool
     }
 }
 
+/* --partitioner would stand in the way of --partition where it has no effect. */
+static void offer_shared_options(const struct completion *completion,
+                                 const struct tool_command *command)
+{
+    for (int i = 0; i < SHARED_COUNT; i++) {
+        if (i != SHARED_PARTITIONER || command == &command_produce ||
+            command == &command_profile_set) {
+            completion_offer(completion, shared_options[i].name, shared_options[i].text);
+        }
+    }
+}
+
 static void offer_groups(const struct completion *completion)
 {
     const char *before = "";
@@ -100,7 +112,7 @@ static int response(void)
         completion_offer_choices(&completion, position.open_option->value);
     } else if (completion.current[0] == '-') {
         offer_options(&completion, own_options(&position));
-        offer_options(&completion, shared_options);
+        offer_shared_options(&completion, position.command);
     } else if (position.word_count == 0) {
         offer_groups(&completion);
     } else if (position.command == &command_completion) {

@@ -12,34 +12,22 @@
 #include <string.h>
 
 #define VERBOSE_PATTERN "%t-%p@%o %d key=%k headers=%h value=%v"
-#define LAST_COUNT_MAX 1000000   /* these messages wait in memory */
-#define CHECKED_HEADERS_MAX 1000 /* each check searches the headers */
+#define VERBOSE_TOMBSTONE_PATTERN "%t-%p@%o %d key=%k headers=%h tombstone value="
+#define LAST_COUNT_MAX 1000000 /* these messages wait in memory */
 
-/* Returns false when librdkafka cannot give the headers whole. */
-static bool take_headers(const rd_kafka_message_t *source, struct message *message,
-                         struct arena *arena)
+static bool holds(const void *data, size_t length, struct message_bytes text)
 {
-    rd_kafka_headers_t *headers;
-    rd_kafka_resp_err_t error = rd_kafka_message_headers(source, &headers);
-    if (error != RD_KAFKA_RESP_ERR_NO_ERROR) {
-        return error == RD_KAFKA_RESP_ERR__NOENT;
-    }
-    bool is_whole = true;
-    message->header_count = rd_kafka_header_cnt(headers);
-    message->headers = arena_allocate_array(arena, message->header_count, sizeof *message->headers);
-    for (size_t i = 0; i < message->header_count; i++) {
-        const char *key;
-        const void *value;
-        size_t length;
-        rd_kafka_header_get_all(headers, i, &key, &value, &length);
-        message->headers[i] = (struct message_header){{key, strlen(key)}, {value, length}};
-        /* A key that holds a 0 arrives cut off, and no header is found under the rest. */
-        if (i < CHECKED_HEADERS_MAX &&
-            rd_kafka_header_get(headers, 0, key, &value, &length) != RD_KAFKA_RESP_ERR_NO_ERROR) {
-            is_whole = false;
-        }
-    }
-    return is_whole;
+    return data != NULL && memmem(data, length, text.data, text.length) != NULL;
+}
+
+bool consume_wants(const struct consumption *consumption, const rd_kafka_message_t *message)
+{
+    const struct message_bytes key = consumption->wanted_key;
+    const struct message_bytes text = consumption->wanted_text;
+    return (key.data == NULL ||
+            (message->key_len == key.length && holds(message->key, key.length, key))) &&
+           (text.data == NULL || holds(message->key, message->key_len, text) ||
+            holds(message->payload, message->len, text));
 }
 
 bool consume_print(struct consumption *consumption, const rd_kafka_message_t *message)
@@ -53,7 +41,8 @@ bool consume_print(struct consumption *consumption, const rd_kafka_message_t *me
     bool needs_headers =
         consumption->options->json || strstr(consumption->format.pattern, "%h") != NULL;
     arena_reset(&consumption->arena);
-    if (needs_headers && !take_headers(message, &shown, &consumption->arena)) {
+    if (needs_headers && !headers_take(&consumption->headers, consumption->options, message, &shown,
+                                       &consumption->arena)) {
         tool_fail("%s-%d: the headers at offset %lld cannot be shown whole", shown.topic,
                   shown.partition, (long long)shown.offset);
         consumption->has_lost_headers = true;
@@ -64,7 +53,11 @@ bool consume_print(struct consumption *consumption, const rd_kafka_message_t *me
         json_decref(row);
         putchar('\n');
     } else {
-        message_format_print(&consumption->format, &shown, &consumption->arena);
+        struct message_format format = consumption->format;
+        if (shown.value.data == NULL && tool_has_flag(consumption->options, "--verbose")) {
+            format.pattern = VERBOSE_TOMBSTONE_PATTERN;
+        }
+        message_format_print(&format, &shown, &consumption->arena);
     }
     consumption->count_left -= consumption->count_left > 0;
     return ferror(stdout) == 0 || tool_output_is_good();
@@ -116,6 +109,23 @@ static bool read_range(const struct tool_options *options, struct consumption *c
            tool_take_number(options, "--count", 1, INT64_MAX, &consumption->count_left);
 }
 
+/* A group would commit the messages that a filter has left out. */
+static bool read_filters(const struct tool_options *options, struct consumption *consumption)
+{
+    const char *key = tool_take_option(options, "--key");
+    const char *text = tool_take_option(options, "--contains");
+    consumption->wanted_key = (struct message_bytes){key, key != NULL ? strlen(key) : 0};
+    consumption->wanted_text = (struct message_bytes){text, text != NULL ? strlen(text) : 0};
+    if (!message_decode(&consumption->wanted_key, consumption->format.key_encoding,
+                        &options->admin->arena)) {
+        tool_usage("--key does not fit --key-encoding");
+        return false;
+    }
+    return tool_check_once(options, "--key --contains") &&
+           tool_check_exclusive(options, "--group --key") &&
+           tool_check_exclusive(options, "--group --contains");
+}
+
 static int check_group(const struct tool_options *options, struct position start)
 {
     const char *group = tool_take_option(options, "--group");
@@ -145,6 +155,7 @@ static int consume(struct admin_client *admin, struct consumption *consumption)
     message_arena_init(&consumption->arena);
     int status = group != NULL ? consume_as_member(consumption, admin, group)
                                : consume_partitions(consumption, admin);
+    headers_source_free(&consumption->headers);
     arena_free(&consumption->arena);
     if (status == TOOL_DONE && consumption->exits && progress_is_interrupted()) {
         return tool_fail("interrupted before the end; the output is not complete");
@@ -161,10 +172,11 @@ static int run_consume(const struct tool_options *options)
     if (tool_positional(options, 0) == NULL) {
         return tool_usage("consume needs a topic");
     }
-    bool is_good =
-        choice_check(options, NULL) && tool_check_exclusive(options, "--format --verbose") &&
-        read_format(options, &consumption.format) == TOOL_DONE &&
-        read_range(options, &consumption) && check_group(options, consumption.start) == TOOL_DONE;
+    bool is_good = choice_check(options, NULL) &&
+                   tool_check_exclusive(options, "--format --verbose") &&
+                   read_format(options, &consumption.format) == TOOL_DONE &&
+                   read_range(options, &consumption) && read_filters(options, &consumption) &&
+                   check_group(options, consumption.start) == TOOL_DONE;
     if (!is_good) {
         return TOOL_USAGE;
     }
@@ -189,6 +201,8 @@ const struct tool_command command_consume = {
         {"--since", 's', "TIME", "begin at this time"}, {"--until", 0, "TIME", "stop at this time"},
         {"--last", 'l', "N", "print the newest N of all partitions together, and stop"},
         {"--follow", 'f', NULL, "print new messages as they come; also after --last or --since"},
+        {"--key", 'k', "TEXT", "print only messages with this key"},
+        {"--contains", 0, "TEXT", "print only messages with this text in key or value"},
         {"--count", 'n', "N", "stop after N messages"},
         {"--exit", 'e', NULL, "stop at the present end"},
         {"--uncommitted", 0, NULL, "also print messages of open and aborted transactions"},
@@ -200,5 +214,6 @@ const struct tool_command command_consume = {
         "flotilla consume orders --last 10 -v", "flotilla consume orders --since 1h -F '%d %k %v'",
         "flotilla consume -r 'logs.*' -f", "flotilla consume orders -e -o json > orders.jsonl"),
     .positionals_max = TOOL_ANY_COUNT,
+    .name_stand_ins = "",
     .run = run_consume,
 };

@@ -160,7 +160,8 @@ static bool take(struct reading *reading, rd_kafka_message_t *message)
         return false;
     }
     struct range *range = range_of(reading, partition);
-    bool is_wanted = is_record && range->is_running && message->offset < range->to;
+    bool is_in_range = is_record && range->is_running && message->offset < range->to;
+    bool is_wanted = is_in_range && consume_wants(reading->consumption, message);
     if (message->offset + is_record >= range->to) {
         stop(reading, partition);
     }
@@ -171,7 +172,7 @@ static bool take(struct reading *reading, rd_kafka_message_t *message)
     }
     bool is_good = !is_wanted || consume_print(reading->consumption, message);
     rd_kafka_message_destroy(message);
-    if (is_wanted && reading->expected_count > 0 && ++reading->read_count % 256 == 0) {
+    if (is_in_range && reading->expected_count > 0 && ++reading->read_count % 256 == 0) {
         progress_show("%s of %s records", units_count(reading->read_count).text,
                       units_count(reading->expected_count).text);
     }
@@ -248,8 +249,9 @@ static bool read_ranges(struct reading *reading)
     return is_good;
 }
 
-/* Reads the newest messages of each partition.  Compaction and transactions leave gaps between
- * offsets, so a range with too few messages is widened.  Returns false after an error message. */
+/* Reads the newest messages of each partition.  Compaction, transactions and filters leave gaps
+ * between offsets, so a range with too few messages is widened.  Returns false after an error
+ * message. */
 static bool find_last(struct reading *reading)
 {
     int64_t wanted = reading->consumption->last_count;

@@ -7,6 +7,7 @@
 #ifndef CLI_COMMAND_CONSUMPTION_H
 #define CLI_COMMAND_CONSUMPTION_H
 
+#include "cli/client/headers.h"
 #include "cli/client/kafka_client.h"
 #include "cli/command/choice.h"
 #include "cli/tool/message_format.h"
@@ -14,16 +15,21 @@
 struct consumption {
     const struct tool_options *options;
     struct message_format format;
-    struct position start;  /* with a group: for partitions without a committed offset */
-    int64_t until_ms;       /* -1: no limit */
-    int64_t last_count;     /* of --last, or 0 */
-    int64_t count_left;     /* -1: no limit */
-    bool exits;             /* at the end of the partitions */
-    bool reads_uncommitted; /* also records of open and aborted transactions */
+    struct message_bytes wanted_key;  /* of --key, or null */
+    struct message_bytes wanted_text; /* of --contains, or null */
+    struct position start;            /* with a group: for partitions without a committed offset */
+    int64_t until_ms;                 /* -1: no limit */
+    int64_t last_count;               /* of --last, or 0 */
+    int64_t count_left;               /* -1: no limit */
+    bool exits;                       /* at the end of the partitions */
+    bool reads_uncommitted;           /* also records of open and aborted transactions */
     bool has_lost_headers;
+    struct headers_source headers;
     struct arena arena; /* for one message at a time */
 };
 
+/* Returns whether a message passes --key and --contains. */
+bool consume_wants(const struct consumption *consumption, const rd_kafka_message_t *message);
 /* Prints and counts a message.  Returns false after an error message. */
 bool consume_print(struct consumption *consumption, const rd_kafka_message_t *message);
 

@@ -128,16 +128,20 @@ static void print_lines(const json_t *group)
     }
 }
 
+/* A reader would take the lag 0 of a partition without a commit for good news. */
+static struct table_cell lag_cell(const json_t *row)
+{
+    long long lag = member_number(row, "offset") >= 0 ? member_number(row, "lag") : -1;
+    return table_cell(lag_colour(row), "%s", units_count(lag).text);
+}
+
 static void print_table(const json_t *group)
 {
-    static const struct table_column columns[] = {{"TOPIC", .text = "topic"},
-                                                  {">PARTITION", .number = "partition"},
-                                                  {">OFFSET", .number = "offset"},
-                                                  {">END", .number = "end"},
-                                                  {">LAG", .count = "lag", .colour = lag_colour},
-                                                  {"HOST", .text = "host"},
-                                                  {"MEMBER", .text = "member"},
-                                                  {0}};
+    static const struct table_column columns[] = {
+        {"TOPIC", .text = "topic"},      {">PARTITION", .number = "partition"},
+        {">OFFSET", .number = "offset"}, {">END", .number = "end"},
+        {">LAG", .cell = lag_cell},      {"HOST", .text = "host"},
+        {"MEMBER", .text = "member"},    {0}};
     long long uncommitted = member_number(group, "uncommitted");
     print_state(group);
     table_print(json_object_get(group, "offsets"), columns);
@@ -301,6 +305,7 @@ const struct tool_command command_group_describe = {
     .examples = TOOL_EXAMPLES("flotilla group describe billing",
                               "flotilla group describe billing --csv > offsets.csv"),
     .positionals_max = TOOL_ANY_COUNT,
+    .name_stand_ins = "",
     .run = run_group_describe,
 };
 
@@ -312,5 +317,6 @@ const struct tool_command command_group_delete = {
     .text = "Deletes groups without members, and their committed offsets.",
     .examples = TOOL_EXAMPLES("flotilla group delete billing"),
     .positionals_max = TOOL_ANY_COUNT,
+    .name_stand_ins = "",
     .run = run_group_delete,
 };

@@ -7,6 +7,8 @@
 #include "cli/client/admin_client.h"
 #include "cli/client/delivery.h"
 #include "cli/command/command_table.h"
+#include "cli/command/produce_advice.h"
+#include "cli/tool/json_stream.h"
 #include "cli/tool/message_json.h"
 #include "cli/tool/output.h"
 #include "cli/tool/progress.h"
@@ -16,6 +18,7 @@
 #include <string.h>
 
 #define TOPIC_BYTES_MAX 249
+#define RECORDS_CODEC "gzip" /* the only one that every client reads without a further library */
 
 enum input { INPUT_LINES, INPUT_JSON, INPUT_WHOLE, INPUT_NONE };
 
@@ -32,10 +35,13 @@ struct production {
     bool makes_tombstones;
     bool drops_partitions;
     bool drops_timestamps;
+    bool has_noted_loss;
+    bool has_noted_separator;
     struct arena model_arena;
     struct arena arena; /* for one message at a time */
     struct line_reader reader;
     struct delivery delivery;
+    struct produce_advice advice;
 };
 
 static int fail_line(const struct production *production, const char *problem)
@@ -43,7 +49,25 @@ static int fail_line(const struct production *production, const char *problem)
     return tool_fail("%s:%llu: %s", production->reader.name, production->reader.number, problem);
 }
 
+static void send_message(struct production *production, const struct message *message)
+{
+    produce_advice_note(&production->advice, message);
+    delivery_send(&production->delivery, message);
+}
+
 /* ---- Lines and whole files ---- */
+
+/* An earlier release took the backslashes of a separator as they are. */
+static void note_typed_separator(struct production *production, struct line text)
+{
+    const char *typed = tool_take_option(production->options, "--key-separator");
+    if (!production->has_noted_separator &&
+        memmem(text.data, text.length, typed, strlen(typed)) != NULL) {
+        production->has_noted_separator = true;
+        fail_line(production, "the line is sent without a key, as a backslash in --key-separator "
+                              "begins an escape; write two for the backslash itself");
+    }
+}
 
 /* Returns false for a key or value that is not in its encoding. */
 static bool send_text(struct production *production, struct line text)
@@ -57,6 +81,8 @@ static bool send_text(struct production *production, struct line text)
         message.key = (struct message_bytes){text.data, (size_t)(at - text.data)};
         text = (struct line){at + separator.length,
                              text.length - message.key.length - separator.length};
+    } else if (separator.data != NULL) {
+        note_typed_separator(production, text);
     }
     text = production->value_encoding != ENCODING_TEXT ? line_trimmed(text) : text;
     if (text.length > 0 || !production->makes_tombstones) {
@@ -67,7 +93,7 @@ static bool send_text(struct production *production, struct line text)
         !message_decode(&message.value, production->value_encoding, &production->arena)) {
         return false;
     }
-    delivery_send(&production->delivery, &message);
+    send_message(production, &message);
     return true;
 }
 
@@ -117,6 +143,11 @@ static int read_record(struct production *production, struct line line, struct m
     if (!message_from_json(message, line, &production->arena, error)) {
         return fail_line(production, error);
     }
+    if (!production->has_noted_loss && message_json_lacks_bytes(message)) {
+        production->has_noted_loss = true;
+        fail_line(production, "the text \"(not UTF-8)\" is sent as it is: an earlier release wrote "
+                              "it in place of binary keys and values, which the backup has lost");
+    }
     message->topic = model->topic != NULL ? model->topic : message->topic;
     if (production->drops_partitions) {
         message->partition = model->partition;
@@ -128,10 +159,7 @@ static int read_record(struct production *production, struct line line, struct m
         strlen(message->topic) > TOPIC_BYTES_MAX) {
         return fail_line(production, "the record names no topic; name one on the command line");
     }
-    return message->timestamp_ms != 0
-               ? TOOL_DONE
-               : fail_line(production,
-                           "the tool cannot send the timestamp 0; write 1, or add --timestamp now");
+    return TOOL_DONE;
 }
 
 /* A missing topic passes for partition 0, because the cluster may create it. */
@@ -151,11 +179,15 @@ static int check_partitions(const struct admin_client *admin, const char *name, 
 static int check_records(struct production *production, const struct admin_client *admin)
 {
     json_t *needs = json_object(); /* the number of partitions, by topic */
+    struct json_stream stream = {.reader = &production->reader};
     struct message message;
     struct line line;
     int status = TOOL_DONE;
-    while (status == TOOL_DONE && line_reader_next_text(&production->reader, &line)) {
+    while (status == TOOL_DONE && json_stream_next(&stream, &line)) {
         status = read_record(production, line, &message);
+        if (status == TOOL_DONE) {
+            produce_advice_note(&production->advice, &message);
+        }
         if (status == TOOL_DONE && message.partition >= member_number(needs, message.topic)) {
             json_object_set_new(needs, message.topic, json_integer(message.partition + 1LL));
         }
@@ -167,16 +199,21 @@ static int check_records(struct production *production, const struct admin_clien
                                   json_integer_value(json_object_iter_value(at)));
     }
     json_decref(needs);
+    if (status != TOOL_DONE || production->reader.error != NULL) {
+        return TOOL_FAILED;
+    }
+    produce_advice_check_retention(&production->advice);
     line_reader_rewind(&production->reader);
-    return status;
+    return TOOL_DONE;
 }
 
 static int send_records(struct admin_client *admin, struct production *production)
 {
+    struct json_stream stream = {.reader = &production->reader};
     struct message message;
     struct line line;
     int status = production->reader.origin >= 0 ? check_records(production, admin) : TOOL_DONE;
-    while (status == TOOL_DONE && line_reader_next_text(&production->reader, &line)) {
+    while (status == TOOL_DONE && json_stream_next(&stream, &line)) {
         if (production->delivery.failed > 0) {
             return fail_line(production,
                              "this line and the rest were not sent, as an earlier one has failed");
@@ -186,7 +223,7 @@ static int send_records(struct admin_client *admin, struct production *productio
             status = check_partitions(admin, message.topic, message.partition + 1LL);
         }
         if (status == TOOL_DONE) {
-            delivery_send(&production->delivery, &message);
+            send_message(production, &message);
         }
     }
     return status;
@@ -300,8 +337,8 @@ static int read_options(struct production *production)
 
 /* ---- The command ---- */
 
-/* With -o json, the output of consume is taken for records.  Any other line is a value, JSON or
- * not. */
+/* With -o json, the output of consume is taken for records, also when it was indented or made an
+ * array.  Any other line is a value, JSON or not. */
 static void recognize_input(struct production *production)
 {
     struct line line;
@@ -312,13 +349,24 @@ static void recognize_input(struct production *production)
         return;
     }
     production->is_input_guessed = true;
-    if (message_json_is_backup(line)) {
+    bool may_go_on = *line.data == '[' || (*line.data == '{' && line.length == 1);
+    if (may_go_on ? json_stream_peek(&production->reader, &line) && message_json_is_backup(line)
+                  : message_json_is_backup(line)) {
         production->input = INPUT_JSON;
-    } else if (*line.data == '[' || (*line.data == '{' && line.length == 1) ||
-               message_from_json(&message, line, &production->arena, error)) {
+    } else if (may_go_on || message_from_json(&message, line, &production->arena, error)) {
         tool_fail("each line is sent as a value, as the first is no record of consume -o json; "
                   "--input json or --input lines decides");
     }
+}
+
+static const char *cause_of_loss(const struct production *production)
+{
+    const struct delivery *delivery = &production->delivery;
+    if (*delivery->invalid_topic != 0 && delivery->lacks_keys &&
+        produce_advice_needs_keys(production->options->admin, delivery->invalid_topic)) {
+        return "the topic is compacted, so every message needs a key (--key, --key-separator)";
+    }
+    return *delivery->first_error != 0 ? delivery->first_error : "no answer in time";
 }
 
 static int report(const struct production *production)
@@ -336,7 +384,7 @@ static int report(const struct production *production)
     }
     if (lost != 0) {
         tool_fail("%lld of %lld messages were not acknowledged: %s", lost, delivery->sent,
-                  *delivery->first_error != 0 ? delivery->first_error : "no answer in time");
+                  cause_of_loss(production));
     }
     if (production->reader.error != NULL) {
         return tool_fail("%s cannot be read to its end: %s", production->reader.name,
@@ -349,7 +397,6 @@ static int send_input(struct production *production)
 {
     static const char *const for_texts[] = {"--key",           "--key-separator", "--header",
                                             "--empty-as-null", "--encoding",      "--key-encoding"};
-    recognize_input(production);
     if (production->input != INPUT_JSON) {
         return send_texts(production);
     }
@@ -368,18 +415,26 @@ static int produce(struct production *production)
     if (production->reader.error != NULL) {
         return tool_fail("%s: %s", production->reader.name, production->reader.error);
     }
+    recognize_input(production);
+    if (production->input == INPUT_JSON && !tool_has_flag(production->options, "--compression")) {
+        production->codec = RECORDS_CODEC;
+    }
     if (!delivery_begin(&production->delivery, production->options, production->acks,
                         production->codec)) {
         return TOOL_FAILED;
     }
     int status = send_input(production);
     delivery_end(&production->delivery, production->options->timeout_ms);
-    return report(production) == TOOL_DONE ? status : TOOL_FAILED;
+    status = report(production) == TOOL_DONE ? status : TOOL_FAILED;
+    produce_advice_end(&production->advice, production->delivery.acknowledged > 0);
+    return status;
 }
 
 static int run_produce(const struct tool_options *options)
 {
-    struct production production = {.options = options};
+    struct production production = {
+        .options = options,
+        .advice = {.admin = options->admin, .watches_all_keys = tool_shows_progress(options)}};
     const char *path = tool_take_option(options, "--file");
     message_arena_init(&production.model_arena);
     message_arena_init(&production.arena);
@@ -399,8 +454,9 @@ const struct tool_command command_produce = {
     .name = "",
     .usage = "TOPIC",
     .text = "Sends lines, a whole file, or a backup as messages.",
-    .details = "With -o json, the output of consume -o json is recognized and restored; without\n"
-               "TOPIC, each record returns to its own topic.\n"
+    .details = "-i json restores the output of consume -o json; without TOPIC, each record\n"
+               "returns to its own topic.  If Java's clients write the topic too, add\n"
+               "--partitioner murmur2, so that a key goes to the same partition.\n"
                "TIME: 1h (ago), 2026-03-01T14:30 (local), 2026-03-01T14:30:00Z, or\n"
                "@MILLISECONDS.",
     .options = TOOL_OPTIONS(
@@ -420,12 +476,14 @@ const struct tool_command command_produce = {
         {"--key-encoding", 0, "text|hex|base64", "how keys are written"},
         {"--repartition", 0, NULL, "ignore the partitions of JSON records"},
         {"--acks", 0, "all|1|0", "wait for a majority (default), the leader, or nobody"},
-        {"--compression", 'z', "none|gzip|snappy|lz4|zstd", "compress the messages"}),
+        {"--compression", 'z', "none|gzip|snappy|lz4|zstd",
+         "compress the messages (default: none, and gzip for -i json)"}),
     .examples =
         TOOL_EXAMPLES("flotilla produce orders -k customer-7 -H source=shop -v 'two apples'",
                       "flotilla produce orders -K '\\t' < orders.tsv",
                       "flotilla produce pictures -i whole -f cat.png",
-                      "flotilla produce orders -o json < orders.jsonl"),
+                      "flotilla produce orders -i json < orders.jsonl"),
     .positionals_max = 1,
+    .name_stand_ins = "--input --output",
     .run = run_produce,
 };

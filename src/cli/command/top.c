@@ -115,7 +115,8 @@ static const struct table_column topic_columns[] = {
     RATE_COLUMNS, {">SIZE", .size = "bytes"}, {0}};
 static const struct table_column group_columns[] = {
     {"GROUP", .text = "name"}, {">MEMBERS", .count = "members"}, {">LAG", .count = "lag"},
-    {">BEHIND", .cell = behind_cell}, {"PROGRESS", .cell = progress_cell}, {0}};
+    {">BEHIND", .cell = behind_cell}, {"PROGRESS", .cell = progress_cell},
+    {">UNCOMMITTED", .count = "uncommitted_records"}, {0}};
 /* clang-format on */
 
 static double weigh_broker(const json_t *row)
@@ -133,7 +134,7 @@ static double weigh_topic(const json_t *row)
 
 static double weigh_group(const json_t *row)
 {
-    return value_of(row, "lag");
+    return value_of(row, "lag") + (double)member_or_zero(row, "uncommitted_records");
 }
 
 static const struct section {

@@ -28,6 +28,17 @@ struct result {
     struct wire_string message;
 };
 
+/* Returns the result of an error that the command line accepts, or NULL. */
+static const char *accepted_as(const struct tool_options *options, int16_t error)
+{
+    if (error == WIRE_ERROR_TOPIC_ALREADY_EXISTS && tool_has_flag(options, "--if-not-exists")) {
+        return "kept";
+    }
+    return error == WIRE_ERROR_UNKNOWN_TOPIC_OR_PARTITION && tool_has_flag(options, "--if-exists")
+               ? "skipped"
+               : NULL;
+}
+
 /* Prints the results in the order of the names, which Kafka's responses do not keep.  done NULL:
  * only errors. */
 static int report_results(struct admin_client *admin, const struct names *names,
@@ -45,6 +56,8 @@ static int report_results(struct admin_client *admin, const struct names *names,
         const struct result *result = map_get_bytes(&by_name, name, strlen(name) + 1);
         if (result == NULL) {
             status = tool_fail("%s: " KAFKA_RESPONSE_UNREADABLE, name);
+        } else if (accepted_as(admin->options, result->error) != NULL) {
+            report(admin->options, name, accepted_as(admin->options, result->error));
         } else if (result->error != WIRE_ERROR_NONE) {
             status = admin_check_error(name, result->error, result->message);
         } else if (done != NULL) {
@@ -225,11 +238,13 @@ static int run_topic_delete(const struct tool_options *options)
         return tool_usage("topic delete needs a name");
     }
     /* All of several names must exist, since one of them may be a mistyped --dry-run. */
-    if (has_patterns || is_dry_run || tool_positional(options, 1) != NULL ||
-        strchr(tool_positional(options, 0), ',') != NULL) {
+    bool has_several =
+        tool_positional(options, 1) != NULL || strchr(tool_positional(options, 0), ',') != NULL;
+    if (has_patterns || is_dry_run || (has_several && !tool_has_flag(options, "--if-exists"))) {
         status = choice_check(options, NULL) ? find_names(options->admin, &names) : TOOL_USAGE;
     } else {
         names_add_arguments(&names, options, NULL);
+        names_drop_repeated(&names);
     }
     if (status == TOOL_DONE && (is_dry_run || (has_patterns && !tool_has_flag(options, "--yes")))) {
         for (size_t i = 0; i < names.count; i++) {
@@ -237,7 +252,7 @@ static int run_topic_delete(const struct tool_options *options)
         }
         status = is_dry_run ? TOOL_DONE
                             : tool_usage("nothing was deleted: add --yes to delete by a pattern");
-    } else if (status == TOOL_DONE) {
+    } else if (status == TOOL_DONE && names.count > 0) {
         status = delete_named(options->admin, &names, "deleted");
     }
     names_free(&names);
@@ -253,10 +268,12 @@ const struct tool_command command_topic_create = {
         {"--partitions", 'p', "N", "number of partitions (default: the broker's)"},
         {"--replication-factor", 'r', "N", "replicas of each partition (default: the broker's)"},
         {"--config", 'c', "KEY=VALUE", "a topic config; repeat it, or join several by commas"},
+        {"--if-not-exists", 0, NULL, "keep a topic that exists as it is, and succeed"},
         {"--dry-run", 0, NULL, "show what would happen, and change nothing"}),
     .examples = TOOL_EXAMPLES("flotilla topic create orders -p 3 -r 3 -c retention.ms=7d",
                               "flotilla topic create logs.web logs.mail"),
     .positionals_max = TOOL_ANY_COUNT,
+    .name_stand_ins = "",
     .run = run_topic_create,
 };
 
@@ -268,9 +285,11 @@ const struct tool_command command_topic_delete = {
     .text = "Deletes topics and their data.",
     .options =
         TOOL_OPTIONS(CHOICE_REGEX_OPTION, {"--yes", 0, NULL, "confirm a deletion by --regex"},
+                     {"--if-exists", 0, NULL, "skip a topic that does not exist, and succeed"},
                      {"--dry-run", 0, NULL, "show what would happen, and change nothing"}),
     .examples =
         TOOL_EXAMPLES("flotilla topic delete orders", "flotilla topic delete -r 'test-.*' --yes"),
     .positionals_max = TOOL_ANY_COUNT,
+    .name_stand_ins = "",
     .run = run_topic_delete,
 };

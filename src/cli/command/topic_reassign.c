@@ -4,6 +4,7 @@
  * the moves, and cancels them.
  */
 #include "cli/client/reassignment.h"
+#include "cli/command/balance.h"
 #include "cli/command/choice.h"
 #include "cli/command/command_table.h"
 #include "cli/tool/output.h"
@@ -13,7 +14,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#define REPLICAS_MAX 15
+#define REPLICAS_MAX BALANCE_REPLICAS_MAX
 #define WAIT_POLL_US 500000
 
 struct reassign_request {
@@ -21,7 +22,7 @@ struct reassign_request {
     int64_t partition; /* -1: all */
     bool is_cancel;
     int32_t brokers[REPLICAS_MAX];
-    int32_t broker_count;
+    int32_t broker_count; /* 0: the tool chooses the brokers */
     int64_t replication_factor;
 };
 
@@ -107,6 +108,72 @@ static void choose_replicas(const struct reassign_request *request, int32_t numb
     }
 }
 
+/* Returns the running brokers with the numbers of their replicas. */
+static struct balance_broker *weigh_brokers(struct admin_client *admin)
+{
+    struct balance_broker *brokers =
+        admin_allocate(admin, (size_t)admin->broker_count, sizeof *brokers);
+    for (int32_t i = 0; i < admin->broker_count; i++) {
+        brokers[i] = (struct balance_broker){
+            .id = admin->brokers[i].id, .takes_part = true, .rack = admin->brokers[i].rack};
+    }
+    for (int32_t i = 0; i < admin->partition_count; i++) {
+        const struct admin_ids *replicas = &admin->partitions[i].replicas;
+        for (int32_t j = 0; j < replicas->count; j++) {
+            const struct admin_broker *broker = admin_find_broker(admin, replicas->ids[j]);
+            if (broker != NULL) {
+                brokers[broker - admin->brokers].replica_count++;
+            }
+        }
+    }
+    return brokers;
+}
+
+/* The metadata of a moving partition lists its old and its new replicas, so no plan can start from
+ * there.  Returns false after a message. */
+static bool check_at_rest(struct admin_client *admin, const char *topic)
+{
+    json_t *rows = reassignment_list(admin, topic);
+    bool is_at_rest = rows != NULL && json_array_size(rows) == 0;
+    if (rows != NULL && !is_at_rest) {
+        tool_fail("%s is being moved: wait for the end, or add --cancel", topic);
+    }
+    json_decref(rows);
+    return is_at_rest;
+}
+
+/* Adds to or takes from the present replicas of each partition.  Returns false after a message. */
+static bool resize(struct admin_client *admin, const char *topic,
+                   struct reassignment_partition *partitions, int count)
+{
+    if (!check_at_rest(admin, topic) || choice_count_partitions(admin, topic) < 1) {
+        return false;
+    }
+    struct balance_broker *brokers = weigh_brokers(admin);
+    for (int i = 0; i < count; i++) {
+        const int32_t factor = partitions[i].replicas_count;
+        const struct admin_partition *now =
+            admin_find_partition(admin, wire_string_from(topic), partitions[i].partition_index);
+        if (now == NULL || now->replicas.count < 1 || now->replicas.count > REPLICAS_MAX) {
+            tool_fail("%s-%d: %s", topic, partitions[i].partition_index,
+                      now == NULL ? "there is no such partition"
+                                  : "name the brokers by --replicas");
+            return false;
+        }
+        if (factor > now->replicas.count && factor > admin->broker_count) {
+            tool_fail("%d replicas need as many running brokers, and the cluster has %d", factor,
+                      admin->broker_count);
+            return false;
+        }
+        struct balance_partition plan = {.replica_count = now->replicas.count};
+        memcpy(plan.replicas, now->replicas.ids,
+               (size_t)plan.replica_count * sizeof *plan.replicas);
+        balance_resize(&plan, factor, brokers, (size_t)admin->broker_count);
+        memcpy(partitions[i].replicas, plan.replicas, (size_t)factor * sizeof *plan.replicas);
+    }
+    return true;
+}
+
 /* Checks the response of every partition.  A partition that was not being moved fails a
  * cancellation only if no other partition was. */
 static int check_response(const struct alter_partition_reassignments_response *response,
@@ -155,9 +222,13 @@ static int move_partitions(struct admin_client *admin, const struct reassign_req
         partitions[i].replicas = &replicas[(size_t)i * REPLICAS_MAX];
         partitions[i].replicas_count =
             request->is_cancel ? -1 : (int32_t)request->replication_factor;
-        if (!request->is_cancel) {
+        if (request->broker_count > 0) {
             choose_replicas(request, number, partitions[i].replicas);
         }
+    }
+    if (!request->is_cancel && request->broker_count == 0 &&
+        !resize(admin, request->topic, partitions, total)) {
+        return TOOL_FAILED;
     }
     return reassignment_alter(admin, request->topic, partitions, total, &response)
                ? check_response(&response, request)
@@ -172,16 +243,24 @@ static bool read_request(const struct tool_options *options, struct reassign_req
     const char *replicas = tool_take_option(options, "--replicas");
     request->partition = -1;
     request->is_cancel = tool_has_flag(options, "--cancel");
-    if (request->topic == NULL || request->is_cancel == (replicas != NULL)) {
-        tool_usage("topic reassign needs a topic, and --replicas, --cancel or --list");
+    bool has_target = replicas != NULL || tool_has_flag(options, "--replication-factor");
+    if (request->topic == NULL || request->is_cancel == has_target) {
+        tool_usage(
+            "topic reassign needs a topic, and --replicas, --replication-factor, --cancel or "
+            "--list");
         return false;
     }
     if (!tool_take_number(options, "--partition", 0, 99999, &request->partition) ||
         (replicas != NULL && !read_brokers(request, replicas))) {
         return false;
     }
+    if (replicas != NULL && request->broker_count == 0) {
+        tool_usage("--replicas names no broker");
+        return false;
+    }
     request->replication_factor = request->broker_count;
-    return tool_take_number(options, "--replication-factor", 1, request->broker_count,
+    return tool_take_number(options, "--replication-factor", 1,
+                            replicas != NULL ? request->broker_count : REPLICAS_MAX,
                             &request->replication_factor);
 }
 
@@ -211,16 +290,20 @@ static int run_topic_reassign(const struct tool_options *options)
 const struct tool_command command_topic_reassign = {
     .group = "topic",
     .name = "reassign",
-    .usage = "NAME --replicas 1,2,3 | NAME --cancel | [NAME] --list",
+    .usage = "NAME --replicas 1,2,3 | NAME -r N | NAME --cancel | [NAME] --list",
     .text = "Moves the partitions of a topic to other brokers.",
+    .details = "-r without --replicas keeps the present replicas, and adds or removes some.  New\n"
+               "ones go to further racks, and to the running brokers that hold the fewest.",
     .options = TOOL_OPTIONS(
         {"--replicas", 0, "LIST", "the brokers, which take turns as preferred leaders"},
         {"--partition", 'p', "N", "only this partition"},
-        {"--replication-factor", 'r', "N", "replicas of each partition, out of these brokers"},
+        {"--replication-factor", 'r', "N", "replicas of each partition"},
         {"--wait", 'w', NULL, "wait until the partitions have moved"},
         {"--cancel", 0, NULL, "stop the moves"}, {"--list", 0, NULL, "show the moves under way"}),
     .examples = TOOL_EXAMPLES("flotilla topic reassign orders --replicas 2,3,4 --wait",
+                              "flotilla topic reassign orders -r 3 --wait",
                               "flotilla topic reassign --list"),
     .positionals_max = 1,
+    .name_stand_ins = "--list",
     .run = run_topic_reassign,
 };

@@ -205,14 +205,15 @@ static const struct table_column partition_columns[] = {
     {">SIZE", .size = "bytes"},
     {0}};
 
-static void print_topic(const struct admin_topic *topic, json_t *configs, bool is_table)
+static void print_topic(const struct tool_options *options, const struct admin_topic *topic,
+                        json_t *configs)
 {
     json_t *rows = topic_view_partitions(topic);
     const char *name;
     json_t *config;
     printf("%s: %d partition%s\n", tool_shown(topic->name), topic->partition_count,
            topic->partition_count == 1 ? "" : "s");
-    if (is_table) {
+    if (options->prefers_tables) {
         table_print(rows, partition_columns);
     } else {
         FOR_EACH_ITEM (row, rows) {
@@ -223,7 +224,7 @@ static void print_topic(const struct admin_topic *topic, json_t *configs, bool i
     json_object_foreach(configs, name, config)
     {
         const char *source = member_text(config, "source");
-        if (strcmp(source, "default") != 0) {
+        if (strcmp(source, "default") != 0 || tool_has_flag(options, "--all-configs")) {
             printf("  %s=%s  (%s)\n", tool_shown(name), member_text(config, "value"), source);
         }
     }
@@ -243,7 +244,7 @@ static int describe_topic(struct admin_client *admin, const struct admin_topic *
         tool_print_json(json_pack("{so so sO}", "topic", tool_json_text(topic->name), "partitions",
                                   topic_view_partitions(topic), "configs", configs));
     } else {
-        print_topic(topic, configs, admin->options->prefers_tables);
+        print_topic(admin->options, topic, configs);
     }
     json_decref(configs);
     return TOOL_DONE;
@@ -317,11 +318,13 @@ const struct tool_command command_topic_describe = {
     .text = "Shows partitions, leaders, replicas, offsets and configs.",
     .options = TOOL_OPTIONS(
         CHOICE_REGEX_OPTION, CHOICE_PARTITION_OPTION,
+        {"--all-configs", 'a', NULL, "also the configs that have their default"},
         {"--under-replicated", 'u', NULL, "only partitions that lack a replica; needs no NAME"},
         {"--leaderless", 0, NULL, "only partitions without a leader; needs no NAME"},
         TOOL_WATCH_OPTION),
     .examples = TOOL_EXAMPLES("flotilla topic describe orders",
                               "flotilla topic describe --under-replicated"),
     .positionals_max = TOOL_ANY_COUNT,
+    .name_stand_ins = "--under-replicated --leaderless",
     .run = run_topic_describe,
 };

@@ -149,8 +149,12 @@ static int take_new_password(const struct tool_options *options, const char *nam
     const char *path = tool_take_option(options, "--new-password-file");
     const char *problem =
         path != NULL ? secret_read(password, path) : secret_ask(password, "New password", name);
+    if (path != NULL && problem != NULL) {
+        return tool_usage("--new-password-file: %s", problem);
+    }
     if (path != NULL) {
-        return problem == NULL ? TOOL_DONE : tool_usage("--new-password-file: %s", problem);
+        secret_note_blanks(password, "--new-password-file");
+        return TOOL_DONE;
     }
     if (problem != NULL) {
         return tool_usage("%s: add --new-password-file FILE", problem);

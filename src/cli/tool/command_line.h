@@ -4,6 +4,9 @@
  *
  * An option is written as --name VALUE, --name=VALUE, -n VALUE or -nVALUE, and letters may be
  * joined, as in -en5.  Shared options may stand before the command.  No option follows "--".
+ *
+ * The name of a topic or group may begin with a hyphen.  A word such as -orders is that name when
+ * the line makes no sense with the word as options.
  */
 #ifndef CLI_TOOL_COMMAND_LINE_H
 #define CLI_TOOL_COMMAND_LINE_H

@@ -48,8 +48,7 @@ void line_reader_rewind(struct line_reader *reader)
     reader->has_ended = false;
 }
 
-/* Adds to the unread bytes, which may move.  Returns false when there are no more. */
-static bool read_more(struct line_reader *reader)
+bool line_reader_fill(struct line_reader *reader)
 {
     ssize_t count;
     if (reader->end - reader->start > LINE_BYTES_MAX) {
@@ -85,7 +84,7 @@ static bool find_line(struct line_reader *reader, size_t *passed, struct line *l
         size_t unread = reader->end - reader->start;
         end = memchr(reader->buffer + reader->start + searched, '\n', unread - searched);
         searched = unread;
-    } while (end == NULL && read_more(reader));
+    } while (end == NULL && line_reader_fill(reader));
     line->data = reader->buffer + reader->start + *passed;
     line->length = end != NULL ? (size_t)(end - line->data) : searched - *passed;
     *passed += line->length + (end != NULL);
@@ -129,7 +128,7 @@ bool line_reader_peek_text(struct line_reader *reader, struct line *line)
 
 bool line_reader_rest(struct line_reader *reader, struct line *line)
 {
-    while (read_more(reader)) {
+    while (line_reader_fill(reader)) {
     }
     *line = (struct line){reader->buffer + reader->start, reader->end - reader->start};
     reader->start = reader->end;

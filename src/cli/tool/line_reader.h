@@ -45,6 +45,8 @@ bool line_reader_next_text(struct line_reader *reader, struct line *line);
 bool line_reader_peek_text(struct line_reader *reader, struct line *line);
 /* Gives all remaining bytes, even none. */
 bool line_reader_rest(struct line_reader *reader, struct line *line);
+/* Adds to the unread bytes, which may move. */
+bool line_reader_fill(struct line_reader *reader);
 /* Returns to the origin. */
 void line_reader_rewind(struct line_reader *reader);
 

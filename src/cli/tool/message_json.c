@@ -4,6 +4,8 @@
  */
 #include "cli/tool/message_json.h"
 
+#include "cli/tool/json_stream.h"
+
 #include <stdio.h>
 #include <string.h>
 
@@ -52,6 +54,7 @@ json_t *message_to_json(const struct message *message, struct arena *arena)
 /* ---- Reading ---- */
 
 struct reading {
+    struct line text;
     struct arena *arena;
     char *error;
 };
@@ -101,6 +104,20 @@ static bool take_bytes(const struct reading *reading, json_t *row, struct field 
     *bytes = encoded;
     return message_decode(bytes, ENCODING_BASE64, reading->arena) ||
            refuse(reading, field.base64_name, "is not base64");
+}
+
+/* The key and the value of a record may also be documents, which are sent as their text. */
+static bool take_content(const struct reading *reading, json_t *row, struct field field,
+                         struct message_bytes *bytes)
+{
+    const json_t *given = json_object_get(row, field.name);
+    struct line text = json_is_object(given) || json_is_array(given)
+                           ? json_stream_member(reading->text, field.name, reading->arena)
+                           : (struct line){0};
+    if (text.data != NULL) {
+        json_object_set_new(row, field.name, json_stringn_nocheck(text.data, text.length));
+    }
+    return take_bytes(reading, row, field, bytes);
 }
 
 static bool take_number(const struct reading *reading, json_t *row, const char *name,
@@ -169,8 +186,8 @@ static bool take_message(const struct reading *reading, json_t *row, struct mess
     }
     message->topic = topic.data;
     message->partition = (int32_t)partition;
-    return take_bytes(reading, row, key_field, &message->key) &&
-           take_bytes(reading, row, value_field, &message->value) &&
+    return take_content(reading, row, key_field, &message->key) &&
+           take_content(reading, row, value_field, &message->value) &&
            take_headers(reading, row, message) && check_all_taken(reading, row);
 }
 
@@ -182,9 +199,9 @@ bool message_from_json(struct message *message, struct line line, struct arena *
         json_loadb(line.data, line.length, JSON_ALLOW_NUL | JSON_REJECT_DUPLICATES, &problem);
     bool is_good = json_is_object(row);
     if (is_good) {
-        is_good = take_message(&(struct reading){arena, error}, row, message);
+        is_good = take_message(&(struct reading){line, arena, error}, row, message);
     } else {
-        snprintf(error, MESSAGE_ERROR_BYTES, "each line must be one JSON object: %s",
+        snprintf(error, MESSAGE_ERROR_BYTES, "each record must be a JSON object: %s",
                  row == NULL ? problem.text : "this is a list");
     }
     json_decref(row);
@@ -199,9 +216,25 @@ bool message_json_is_backup(struct line line)
         return line_is_utf16(line) ||
                (line.length >= strlen(start) && memcmp(line.data, start, strlen(start)) == 0);
     }
-    bool is_backup = json_object_get(row, "partition") != NULL &&
-                     json_object_get(row, "offset") != NULL && has_field(row, key_field) &&
-                     has_field(row, value_field);
+    bool has_place =
+        json_object_get(row, "partition") != NULL && json_object_get(row, "offset") != NULL;
+    bool has_rest = json_object_get(row, "topic") != NULL &&
+                    json_object_get(row, "timestamp") != NULL &&
+                    json_is_array(json_object_get(row, "headers"));
+    bool is_backup =
+        (has_place || has_rest) && has_field(row, key_field) && has_field(row, value_field);
     json_decref(row);
     return is_backup;
+}
+
+static bool is_placeholder(struct message_bytes bytes)
+{
+    return bytes.length == strlen(PLACEHOLDER) &&
+           memcmp(bytes.data, PLACEHOLDER, bytes.length) == 0;
+}
+
+bool message_json_lacks_bytes(const struct message *message)
+{
+    return message->timestamp_ms == MESSAGE_NOW &&
+           (is_placeholder(message->key) || is_placeholder(message->value));
 }

@@ -17,11 +17,15 @@
 
 /* The caller releases the result.  The arena is for temporary memory. */
 json_t *message_to_json(const struct message *message, struct arena *arena);
-/* Reads a line, in which only the value is required.  The message borrows from the arena.  Returns
- * false with an error. */
+/* Reads an object, in which only the value is required.  Key and value may be objects or arrays.
+ * The message borrows from the arena.  Returns false with an error. */
 bool message_from_json(struct message *message, struct line line, struct arena *arena,
                        char error[MESSAGE_ERROR_BYTES]);
-/* Returns whether a line looks like one of message_to_json(), even a damaged one. */
+/* Returns whether a text looks like one of message_to_json(), even a damaged one, or one without
+ * partition and offset. */
 bool message_json_is_backup(struct line line);
+/* Returns whether a record comes from a release that wrote no timestamp, and a placeholder alone
+ * for bytes that are not UTF-8. */
+bool message_json_lacks_bytes(const struct message *message);
 
 #endif

@@ -6,6 +6,7 @@
 
 #include "auth/secret_line.h"
 #include "cli/tool/output.h"
+#include "cli/tool/tool.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -16,12 +17,32 @@
 
 #define TYPED_BYTES_MAX 1024
 
+/* Narrows a list to its first token. */
+static bool find_token(const char **text, size_t *length)
+{
+    byte_order_mark_skip(text, length);
+    const char *const end = *text + *length;
+    for (const char *next = *text; next < end;) {
+        const char *line_end = memchr(next, '\n', (size_t)(end - next));
+        *text = next;
+        next = line_end != NULL ? line_end + 1 : end;
+        *length = (size_t)(next - *text);
+        if (secret_line_holds_token(text, length)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* Leaves only the secret in the text.  Returns NULL, or why the text holds none. */
-static const char *take_line(char *text, size_t length)
+static const char *take_line(char *text, size_t length, bool is_list)
 {
     const char *line = text;
     if (length > SECRET_BYTES_MAX) {
         return "the file is larger than 16 KiB";
+    }
+    if (is_list && !find_token(&line, &length)) {
+        return "the file holds no token";
     }
     if (!secret_line_find(&line, &length)) {
         return length == 0 ? "the file is empty" : "the file must hold one line of UTF-8";
@@ -31,7 +52,7 @@ static const char *take_line(char *text, size_t length)
     return NULL;
 }
 
-const char *secret_read(struct secret *secret, const char *path)
+static const char *read_file(struct secret *secret, const char *path, bool is_list)
 {
     FILE *file = fopen(path, "re");
     if (file == NULL) {
@@ -39,12 +60,31 @@ const char *secret_read(struct secret *secret, const char *path)
     }
     (void)setvbuf(file, NULL, _IONBF, 0); /* a buffer would keep a copy */
     size_t length = fread(secret->text, 1, sizeof secret->text, file);
-    const char *problem = ferror(file) != 0 ? strerror(errno) : take_line(secret->text, length);
+    const char *problem =
+        ferror(file) != 0 ? strerror(errno) : take_line(secret->text, length, is_list);
     fclose(file);
     if (problem != NULL) {
         secret_wipe(secret);
     }
     return problem;
+}
+
+const char *secret_read(struct secret *secret, const char *path)
+{
+    return read_file(secret, path, false);
+}
+
+const char *secret_read_listed(struct secret *secret, const char *path)
+{
+    return read_file(secret, path, true);
+}
+
+void secret_note_blanks(const struct secret *password, const char *option)
+{
+    if (secret_line_has_outer_blank(password->text, strlen(password->text))) {
+        tool_fail("%s: the password begins or ends with a blank, which counts as a part of it",
+                  option);
+    }
 }
 
 const char *secret_ask(struct secret *secret, const char *what, const char *user)

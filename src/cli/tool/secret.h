@@ -18,6 +18,11 @@ struct secret {
 /* Reads a file of one line, without its line break.  Returns NULL, or what is wrong with the file.
  * Locality: any thread. */
 const char *secret_read(struct secret *secret, const char *path);
+/* Reads the first token of a file in the form of a broker's admin_tokens_file, which may have
+ * comments.  Returns the same. */
+const char *secret_read_listed(struct secret *secret, const char *path);
+/* Warns if a password begins or ends with a blank, which no editor shows. */
+void secret_note_blanks(const struct secret *password, const char *option);
 /* Asks "<what> of <user>: " on the terminal, without echo.  Returns NULL, or what went wrong.
  * Locality: main thread; blocks. */
 const char *secret_ask(struct secret *secret, const char *what, const char *user);

@@ -69,9 +69,10 @@ static bool check_readable(const char *option, const char *path)
 }
 
 /* The message leaves the path out, in case the secret itself was given for it. */
-static bool read_secret(struct secret *secret, const char *option, const char *path)
+static bool read_secret(struct secret *secret, const char *option, const char *path,
+                        const char *(*read)(struct secret *secret, const char *path))
 {
-    const char *problem = path != NULL ? secret_read(secret, path) : NULL;
+    const char *problem = path != NULL ? read(secret, path) : NULL;
     if (problem != NULL) {
         tool_usage("%s: %s", option, problem);
     }
@@ -80,8 +81,14 @@ static bool read_secret(struct secret *secret, const char *option, const char *p
 
 static bool take_password(struct security *security)
 {
-    if (security->user == NULL || security->password_file != NULL) {
-        return read_secret(&security->secret, "--password-file", security->password_file);
+    if (security->user == NULL) {
+        return true;
+    }
+    if (security->password_file != NULL) {
+        bool is_read =
+            read_secret(&security->secret, "--password-file", security->password_file, secret_read);
+        secret_note_blanks(&security->secret, "--password-file");
+        return is_read;
     }
     const char *problem = secret_ask(&security->secret, "Password", security->user);
     if (problem != NULL) {
@@ -100,8 +107,9 @@ bool security_prepare(struct security *security)
     return check_readable("--tls-ca", security->tls_ca) &&
            check_readable("--tls-certificate", security->tls_certificate) &&
            check_readable("--tls-key", security->tls_key) &&
-           read_secret(&security->secret, "--token-file", security->token_file) &&
-           read_secret(&security->admin_token, "--admin-token-file", security->admin_token_file) &&
+           read_secret(&security->secret, "--token-file", security->token_file, secret_read) &&
+           read_secret(&security->admin_token, "--admin-token-file", security->admin_token_file,
+                       secret_read_listed) &&
            take_password(security);
 }
 

@@ -32,6 +32,8 @@ const struct tool_option shared_options[SHARED_COUNT + 1] = {
                                  "a token for the admin addresses alone"},
     [SHARED_ALLOW_PLAIN] = {"--allow-plain-without-tls", 0, NULL,
                             "send a password or token although the network can read it"},
+    [SHARED_PARTITIONER] = {"--partitioner", 0, "crc32|murmur2",
+                            "the hash of keys: librdkafka's (default), or Java's"},
     [SHARED_PROFILE] = {"--profile", 'P', "NAME", "take the options above from this profile"},
     [SHARED_TIMEOUT] = {"--timeout-ms", 0, "N",
                         "longest wait for an answer (default 30000; 5000 for the first)"},
@@ -55,6 +57,7 @@ const char *shared_options_variable(int option)
         [SHARED_TOKEN_FILE] = "FLOTILLA_TOKEN_FILE",
         [SHARED_ADMIN_TOKEN_FILE] = "FLOTILLA_ADMIN_TOKEN_FILE",
         [SHARED_ALLOW_PLAIN] = "FLOTILLA_ALLOW_PLAIN_WITHOUT_TLS",
+        [SHARED_PARTITIONER] = "FLOTILLA_PARTITIONER",
         [SHARED_PROFILE] = "FLOTILLA_PROFILE",
     };
     return variables[option];
@@ -156,6 +159,21 @@ static bool read_output(const char *form, struct tool_options *options)
     return true;
 }
 
+static bool read_partitioner(const char *name, enum partitioner *partitioner)
+{
+    static const char *const names[] = {[PARTITIONER_DEFAULT] = "",
+                                        [PARTITIONER_CRC32] = "crc32",
+                                        [PARTITIONER_MURMUR2] = "murmur2"};
+    for (size_t i = 0; i < sizeof names / sizeof names[0]; i++) {
+        if (name == NULL || strcmp(name, names[i]) == 0) {
+            *partitioner = (enum partitioner)i;
+            return true;
+        }
+    }
+    tool_usage("--partitioner takes crc32 or murmur2, not '%s'", name);
+    return false;
+}
+
 bool shared_options_take(struct tool_options *options, bool uses_profiles)
 {
     const char *values[SHARED_COUNT];
@@ -176,5 +194,7 @@ bool shared_options_take(struct tool_options *options, bool uses_profiles)
     options->has_default_brokers = values[SHARED_BROKERS] == NULL;
     options->timeout_ms = (int)timeout_ms;
     options->reach_ms = values[SHARED_TIMEOUT] != NULL ? (int)timeout_ms : DEFAULT_REACH_MS;
-    return read_output(values[SHARED_OUTPUT], options) && read_security(values, options->security);
+    return read_output(values[SHARED_OUTPUT], options) &&
+           read_partitioner(values[SHARED_PARTITIONER], &options->partitioner) &&
+           read_security(values, options->security);
 }

@@ -23,6 +23,7 @@ enum shared_option {
     SHARED_TOKEN_FILE,
     SHARED_ADMIN_TOKEN_FILE,
     SHARED_ALLOW_PLAIN,
+    SHARED_PARTITIONER,
     SHARED_PROFILE, /* a profile holds the options above */
     SHARED_TIMEOUT,
     SHARED_OUTPUT,

@@ -40,6 +40,13 @@ struct tool_argument {
     const char *value;  /* "true" for an option that takes none */
 };
 
+/* The hash that chooses the partition of a key. */
+enum partitioner {
+    PARTITIONER_DEFAULT, /* CRC-32, as the user has chosen none */
+    PARTITIONER_CRC32,
+    PARTITIONER_MURMUR2,
+};
+
 struct tool_options {
     const char *brokers;         /* bootstrap list */
     const char *admin_addresses; /* separated by commas; NULL: the brokers name them */
@@ -49,7 +56,8 @@ struct tool_options {
     int timeout_ms;      /* longest wait for a response */
     int reach_ms;        /* longest wait for the first broker that responds */
     bool tries_once;     /* an address without a broker is not tried again */
-    json_t *profiles;    /* the file of profiles, which owns some of these texts; or NULL */
+    enum partitioner partitioner;
+    json_t *profiles; /* the file of profiles, which owns some of these texts; or NULL */
     struct security *security;
     struct tool_problem *problem;
     struct admin_client *admin; /* for one run of the command, without connections at first */
@@ -86,6 +94,9 @@ struct tool_command {
     const struct tool_option *options; /* TOOL_OPTIONS(), or NULL */
     const char *const *examples;       /* TOOL_EXAMPLES(), or NULL */
     int positionals_max;
+    /* For a command that needs the name of a topic or group: the options with which it needs none,
+     * separated by blanks, or "".  NULL for other commands. */
+    const char *name_stand_ins;
     bool is_local; /* works on files alone, so it must not ask for a password */
     int (*run)(const struct tool_options *options);
 };

@@ -7,6 +7,7 @@
 #include "base/memory.h"
 #include "cli/tool/assignment.h"
 #include "cli/tool/command_line.h"
+#include "cli/tool/json_stream.h"
 #include "cli/tool/message_format.h"
 #include "cli/tool/message_json.h"
 #include "cli/tool/offset_file.h"
@@ -53,6 +54,19 @@ static void try_record(struct line line, struct arena *arena)
     json_decref(row);
 }
 
+static void try_stream(char *text, size_t length, struct arena *arena)
+{
+    struct line_reader reader = {.buffer = text, .end = length, .has_ended = true};
+    struct json_stream stream = {.reader = &reader};
+    struct line piece;
+    bool has_any = json_stream_peek(&reader, &piece);
+    while (json_stream_next(&stream, &piece)) {
+        ensure(has_any && piece.length > 0 && piece.data + piece.length == text + reader.start);
+        ensure(json_stream_member(piece, "value", arena).length <= piece.length);
+    }
+    ensure(reader.error != NULL || reader.start == length);
+}
+
 static void try_word(const char *word, struct arena *arena)
 {
     int64_t number;
@@ -74,6 +88,7 @@ static void try_command_line(char *text, struct arena *arena)
         .alias = "ls",
         .usage = "",
         .positionals_max = 4,
+        .name_stand_ins = "--yes",
         .options = TOOL_OPTIONS({"--key", 'k', "K", ""}, {"--yes", 'y', NULL, ""})};
     const struct tool_command *const commands[] = {&command, NULL};
     const char *words[WORDS_MAX];
@@ -96,6 +111,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t length)
     struct arena arena;
     message_arena_init(&arena);
     try_record(line, &arena);
+    try_stream(text, length, &arena);
     try_command_line(text, &arena);
     ensure(offset_file_read_line(line_trimmed(line), &row) != OFFSET_LINE_ROW ||
            (row.partition >= 0 && row.offset >= 0));

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * test_balance.c -- tests which replicas move to a broker that was added.
+ * test_balance.c -- tests which replicas move to a broker that was added, and where a partition
+ * gains or loses replicas.
  */
 #include "cli/command/balance.h"
 
@@ -174,6 +175,32 @@ static void test_an_empty_cluster(void **state)
     assert_int_equal(plan(&cluster, 1), 0);
 }
 
+static void expect_resized(struct cluster *cluster, const char *before, const char *after)
+{
+    struct balance_partition *partition = add_partition(cluster, 0, before);
+    balance_resize(partition, (int32_t)strlen(after), cluster->brokers, cluster->broker_count);
+    assert_int_equal(partition->replica_count, strlen(after));
+    for (int32_t i = 0; i < partition->replica_count; i++) {
+        assert_int_equal(partition->replicas[i], after[i] - '0');
+    }
+}
+
+static void test_a_new_factor_spans_racks_and_spreads_the_load(void **state)
+{
+    (void)state;
+    struct cluster cluster = {0};
+    for (int32_t id = 1; id <= 4; id++) {
+        add_broker(&cluster, id, id <= 2 ? "a" : "b");
+        cluster.brokers[id - 1].replica_count = id == 2 ? 5 : 10;
+    }
+    expect_resized(&cluster, "1", "13");
+    expect_resized(&cluster, "1", "14");
+    expect_resized(&cluster, "13", "132");
+    expect_resized(&cluster, "132", "13"); /* the rack has another replica */
+    expect_resized(&cluster, "324", "3");
+    expect_resized(&cluster, "913", "13"); /* broker 9 does not run */
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -183,6 +210,7 @@ int main(void)
         cmocka_unit_test(test_who_is_dead_keeps_its_own),
         cmocka_unit_test(test_the_rack_of_a_dead_replica_counts),
         cmocka_unit_test(test_an_empty_cluster),
+        cmocka_unit_test(test_a_new_factor_spans_racks_and_spreads_the_load),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -5,6 +5,7 @@
  */
 #include "cli/tool/assignment.h"
 #include "cli/tool/command_line.h"
+#include "cli/tool/json_stream.h"
 #include "cli/tool/message_json.h"
 #include "cli/tool/offset_file.h"
 #include "cli/tool/profile.h"
@@ -140,6 +141,51 @@ static void records_keep_null_empty_and_binary_apart(void **state)
     arena_free(&arena);
 }
 
+static struct line_reader reader_of(char *text)
+{
+    return (struct line_reader){.buffer = text, .end = strlen(text), .has_ended = true};
+}
+
+static void objects_are_found_in_any_layout(void **state)
+{
+    (void)state;
+    char text[] = "\xef\xbb\xbf{\"a\":\"}\\\"\"}\r\n\n[{\n\"b\":[{}]\n},{}] x y\n{\"cut\n[{}";
+    static const struct sample pieces[] = {{"{\"a\":\"}\\\"\"}", 1},
+                                           {"{\n\"b\":[{}]\n}", 3},
+                                           {"{}", 5},
+                                           {"x y", 5},
+                                           {"{\"cut", 6},
+                                           {"{}", 7}};
+    struct line_reader reader = reader_of(text);
+    struct json_stream stream = {.reader = &reader};
+    struct line piece;
+    assert_true(json_stream_peek(&reader, &piece));
+    assert_int_equal(piece.length, strlen(pieces[0].text));
+    for (size_t i = 0; i < COUNT(pieces); i++) {
+        assert_true(json_stream_next(&stream, &piece));
+        assert_int_equal(piece.length, strlen(pieces[i].text));
+        assert_memory_equal(piece.data, pieces[i].text, piece.length);
+        assert_int_equal(reader.number, pieces[i].number);
+    }
+    assert_false(json_stream_next(&stream, &piece));
+    assert_non_null(strstr(reader.error, "cut off"));
+}
+
+static void a_document_as_value_keeps_its_digits(void **state)
+{
+    (void)state;
+    static const char text[] =
+        "{\"topic\":\"value\", \"key\": {\"value\": [2]}, \"value\" : [ 1.10, \"a ]\" ] }";
+    char error[MESSAGE_ERROR_BYTES];
+    struct message message;
+    struct arena arena;
+    message_arena_init(&arena);
+    assert_true(message_from_json(&message, line_of(text), &arena, error));
+    assert_string_equal(message.key.data, "{\"value\":[2]}");
+    assert_string_equal(message.value.data, "[1.10,\"a ]\"]");
+    arena_free(&arena);
+}
+
 static void a_mistyped_profile_is_refused(void **state)
 {
     (void)state;
@@ -193,15 +239,50 @@ static void values_are_not_taken_for_options(void **state)
     }
 }
 
+static void a_word_is_a_name_where_it_makes_no_sense_as_options(void **state)
+{
+    (void)state;
+    const struct tool_command command = {.group = "do",
+                                         .name = "",
+                                         .usage = "",
+                                         .positionals_max = 1,
+                                         .name_stand_ins = "--all --output",
+                                         .options = TOOL_OPTIONS({"--part", 'p', "N", ""},
+                                                                 {"--all", 'a', NULL, ""},
+                                                                 {"--file", 'f', "FILE", ""})};
+    const struct tool_command *const commands[] = {&command, NULL};
+    static const struct {
+        const char *words[3];
+        const char *name;
+    } lines[] = {{{"do", "-prod", "-ojson"}, "-prod"}, {{"do", "-orders", "-p3"}, "-orders"},
+                 {{"do", "-foo", "-p3"}, "-foo"},      {{"do", "-x", "-p3"}, "-x"},
+                 {{"do", "-hello", "-p3"}, "-hello"},  {{"do", "-foo", "name"}, "name"},
+                 {{"do", "-foo", "-ojson"}, NULL},     {{"do", "-foo", "-a"}, NULL},
+                 {{"do", "-p3", "-bhost:1"}, NULL}};
+    for (size_t i = 0; i < COUNT(lines); i++) {
+        struct command_line line;
+        assert_true(command_line_read(&line, commands, 3, lines[i].words));
+        const char *name =
+            tool_positional(&(struct tool_options){.arguments = line.arguments,
+                                                   .argument_count = line.argument_count},
+                            0);
+        assert_string_equal(name != NULL ? name : "", lines[i].name != NULL ? lines[i].name : "");
+        command_line_free(&line);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(units_are_exact),
         cmocka_unit_test(offsets_are_never_guessed),
         cmocka_unit_test(records_keep_null_empty_and_binary_apart),
+        cmocka_unit_test(objects_are_found_in_any_layout),
+        cmocka_unit_test(a_document_as_value_keeps_its_digits),
         cmocka_unit_test(a_mistyped_profile_is_refused),
         cmocka_unit_test(a_cut_assignment_has_no_partitions),
         cmocka_unit_test(values_are_not_taken_for_options),
+        cmocka_unit_test(a_word_is_a_name_where_it_makes_no_sense_as_options),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
