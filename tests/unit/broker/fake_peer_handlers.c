@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * fake_peer_handlers.c -- replaces the handlers of requests between brokers, and of SASL.  The
- * request table needs them, but these tests never call them.
+ * fake_peer_handlers.c -- replaces the handlers of requests between brokers and of SASL, and the
+ * connections of share sessions.  The request table needs them, but these tests never call them.
  */
 #include "base/assert.h"
 #include "broker/peer/peer_link.h"
@@ -16,6 +16,8 @@
     }
 
 NOT_RUN(peer_shard_relay)
+NOT_RUN(connection_attachments)
+NOT_RUN(connection_of)
 NOT_RUN(api_peer_hello)
 NOT_RUN(api_raft_frame)
 NOT_RUN(api_forward)
