@@ -360,8 +360,10 @@ void cluster_plan_alter_broker_config(const struct cluster_metadata *metadata, u
                                       const struct cluster_config_alteration *alterations,
                                       size_t alteration_count, bool replace,
                                       struct wire_writer *record, struct cluster_problem *problem);
+/* The first registration sets the cluster id: founding_id, or a random one for NULL and zero. */
 void cluster_plan_register_broker(const struct cluster_metadata *metadata,
-                                  const struct cluster_broker *broker, struct wire_writer *record,
+                                  const struct cluster_broker *broker,
+                                  const struct uuid *founding_id, struct wire_writer *record,
                                   struct cluster_problem *problem);
 /* Marks a broker as leaving.  Fails when too few brokers would remain for the replicas of some
  * topic.  Changes nothing when the broker is leaving already. */

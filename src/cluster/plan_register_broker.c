@@ -8,7 +8,8 @@
 #include "cluster/record.h"
 
 void cluster_plan_register_broker(const struct cluster_metadata *metadata,
-                                  const struct cluster_broker *broker, struct wire_writer *record,
+                                  const struct cluster_broker *broker,
+                                  const struct uuid *founding_id, struct wire_writer *record,
                                   struct cluster_problem *problem)
 {
     if (broker->id < 1 || broker->id > INT32_MAX) {
@@ -35,9 +36,11 @@ void cluster_plan_register_broker(const struct cluster_metadata *metadata,
                     cluster_directory_text(verdict));
         return;
     }
-    /* The incarnation of the first registered process becomes the cluster id: it is random. */
-    struct uuid cluster_id =
-        cluster_broker_count(metadata) == 0 ? broker->incarnation : cluster_metadata_id(metadata);
+    struct uuid cluster_id = cluster_metadata_id(metadata);
+    if (cluster_broker_count(metadata) == 0) {
+        bool is_chosen = founding_id != NULL && !uuid_is_zero(founding_id);
+        cluster_id = is_chosen ? *founding_id : broker->incarnation; /* which is random */
+    }
     cluster_record_write_broker(record, broker, &cluster_id);
     plan_accept(problem);
 }

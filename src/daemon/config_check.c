@@ -55,17 +55,23 @@ static void become_owner_of_data(const char *directory, const char *path,
     }
 }
 
-/* The broker makes a missing directory, so the nearest one that exists must be writable. */
+/* The broker makes a missing data directory, but not its parent: that may be a disk which is not
+ * mounted. */
 static void check_data_access(const char *directory, struct config_faults *faults)
 {
     char copy[PATH_MAX];
     char *path = copy;
-    struct stat status = {0};
+    struct stat status;
     snprintf(copy, sizeof copy, "%s", directory);
-    while (stat(path, &status) != 0 && errno == ENOENT && strcmp(path, ".") != 0) {
+    if (lstat(path, &status) != 0 && errno == ENOENT) {
         path = dirname(path);
     }
-    if (status.st_mode != 0 && !S_ISDIR(status.st_mode)) {
+    bool exists = stat(path, &status) == 0;
+    if (!exists && errno == ENOENT) {
+        config_faults_add(faults, "data_directory: %s does not exist: %s", path,
+                          *path == '~' ? "write the whole path, because only a shell knows ~"
+                                       : "make that directory, or choose another path");
+    } else if (exists && !S_ISDIR(status.st_mode)) {
         config_faults_add(faults, "data_directory: %s is no directory: choose another path", path);
     } else if (access(path, W_OK | X_OK) != 0) {
         config_faults_add(

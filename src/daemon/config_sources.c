@@ -6,9 +6,11 @@
 
 #include "base/text.h"
 #include "daemon/config_file.h"
+#include "daemon/kafka_variables.h"
 #include "help/suggestion.h"
 
 #include <ctype.h>
+#include <netdb.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -62,14 +64,6 @@ static struct suggestion advise(const char *key, const char *prefix, int (*conve
 
 /* ---- The environment ---- */
 
-/* Kubernetes sets variables with the same prefix for every service whose name begins with
- * flotillad. */
-static bool describes_a_service(const struct setting *variable)
-{
-    return strstr(variable->name, "_SERVICE_") != NULL || strstr(variable->name, "_TCP_") != NULL ||
-           text_begins_with(variable->value, "tcp://");
-}
-
 /* An unknown variable is a fault, because a misspelled one could leave a guard off. */
 static void read_variable(const struct setting *variable, struct broker_config *config,
                           struct config_faults *faults)
@@ -79,7 +73,7 @@ static void read_variable(const struct setting *variable, struct broker_config *
     const struct config_row *row = config_row_find(key);
     if (row != NULL) {
         config_text_read(config, row, variable->name, variable->value, faults);
-    } else if (!describes_a_service(variable)) {
+    } else if (!variable_describes_a_service(variable->name, variable->value)) {
         config_faults_add(faults, "unknown variable %s%s", variable->name,
                           advise(key, CONFIG_VARIABLE_PREFIX, toupper).text);
     }
@@ -93,6 +87,23 @@ static void read_environment(struct broker_config *config, struct config_faults 
             read_variable(&variable, config, faults);
         }
     }
+}
+
+/* Takes an IPv4 address if the host has one, as Java does. */
+static bool resolve_host(const char *host, char *address, size_t size)
+{
+    struct addrinfo *found = NULL;
+    if (getaddrinfo(host, NULL, &(struct addrinfo){.ai_socktype = SOCK_STREAM}, &found) != 0) {
+        return false;
+    }
+    const struct addrinfo *best = found;
+    for (const struct addrinfo *other = found; other != NULL; other = other->ai_next) {
+        best = best->ai_family != AF_INET && other->ai_family == AF_INET ? other : best;
+    }
+    int result = getnameinfo(best->ai_addr, best->ai_addrlen, address, (socklen_t)size, NULL, 0,
+                             NI_NUMERICHOST);
+    freeaddrinfo(found);
+    return result == 0;
 }
 
 /* ---- Flags ---- */
@@ -109,6 +120,7 @@ static struct setting take_flag(char *const **next)
     const char *following = **next;
     bool is_complete = flag.value != NULL || following == NULL || flag.name[0] != '-' ||
                        is_named(&flag, "--dev") || is_named(&flag, "--environment") ||
+                       is_named(&flag, "--kafka-environment") ||
                        (is_named(&flag, "--check") && following[0] == '-');
     if (!is_complete) {
         flag.value = *(*next)++;
@@ -123,6 +135,8 @@ static bool note_source(struct config_sources *sources, const struct setting *fl
         sources->is_dev = true;
     } else if (is_named(flag, "--environment") && flag->value == NULL) {
         sources->reads_environment = true;
+    } else if (is_named(flag, "--kafka-environment") && flag->value == NULL) {
+        sources->reads_kafka_environment = true;
     } else if (is_named(flag, "--config") && flag->value != NULL) {
         sources->path = flag->value;
     } else if (is_named(flag, "--check")) {
@@ -162,10 +176,11 @@ static bool find_sources(struct config_sources *sources, char *const *arguments)
     if (sources->is_dev) {
         return sources->path == NULL;
     }
-    if (sources->is_check && sources->path == NULL && !sources->reads_environment) {
+    bool reads_variables = sources->reads_environment || sources->reads_kafka_environment;
+    if (sources->is_check && sources->path == NULL && !reads_variables) {
         sources->path = CONFIG_SERVICE_PATH;
     }
-    return sources->path != NULL || sources->reads_environment;
+    return sources->path != NULL || reads_variables;
 }
 
 bool config_sources_read(struct config_sources *sources, char *const *arguments,
@@ -177,6 +192,9 @@ bool config_sources_read(struct config_sources *sources, char *const *arguments,
     }
     if (sources->path != NULL && !config_file_read(config, sources->path, faults)) {
         return false;
+    }
+    if (sources->reads_kafka_environment) {
+        kafka_environment_read(environ, resolve_host, config, &sources->kafka_notes, faults);
     }
     if (sources->reads_environment) {
         read_environment(config, faults);

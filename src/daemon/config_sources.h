@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * config_sources.h -- makes the broker's config from its sources.  Flags win over the environment,
- * and the environment wins over the file.
+ * config_sources.h -- makes the broker's config from its sources.  Each wins over those before it:
+ * the file, Kafka's variables, Flotilla's variables, the flags.
  *
  * Locality: main thread.
  */
@@ -9,6 +9,7 @@
 #define DAEMON_CONFIG_SOURCES_H
 
 #include "broker/config/config_table.h"
+#include "daemon/kafka_environment.h"
 
 #define CONFIG_SERVICE_PATH "/etc/flotilla/flotilla.yaml"
 #define CONFIG_VARIABLE_PREFIX "FLOTILLAD_"
@@ -18,7 +19,9 @@ struct config_sources {
     const char *path; /* NULL: no file */
     bool is_dev;
     bool reads_environment;
+    bool reads_kafka_environment;
     bool is_check;
+    struct kafka_environment_notes kafka_notes;
 };
 
 /* Fills sources and config from the arguments after the program's name, which end with NULL.

@@ -17,6 +17,7 @@
 #include "daemon/confinement.h"
 #include "daemon/flotillad_help.h"
 #include "daemon/log_sink.h"
+#include "daemon/ready_line.h"
 #include "daemon/service_manager.h"
 
 #include <errno.h>
@@ -131,7 +132,8 @@ static int refuse_start(struct log_sink *sink, const char *error)
     return EXIT_REFUSED;
 }
 
-static int run(const struct broker_config *config, struct log_sink *sink)
+static int run(const struct broker_config *config, const struct config_sources *sources,
+               struct log_sink *sink)
 {
     char error[512];
     struct broker *broker = broker_start(config, error, sizeof error);
@@ -151,6 +153,8 @@ static int run(const struct broker_config *config, struct log_sink *sink)
     trace_info("Flotilla %s listens", version_text());
     /* Waiting for the cluster would block the start of its first broker; /readyz tells of that. */
     service_manager_notify("READY=1");
+    struct ready_line *ready_line =
+        sources->reads_kafka_environment ? ready_line_start(broker, config->broker_id) : NULL;
     pthread_t signal_thread;
     struct signal_wait wait = {broker, sink};
     int result = pthread_create(&signal_thread, NULL, wait_for_signal, &wait);
@@ -162,6 +166,7 @@ static int run(const struct broker_config *config, struct log_sink *sink)
         pthread_cancel(signal_thread);
         pthread_join(signal_thread, NULL);
     }
+    ready_line_stop(ready_line);
     admin_stop(admin);
     broker_free(broker);
     trace_info("stopped");
@@ -173,7 +178,7 @@ static int run(const struct broker_config *config, struct log_sink *sink)
     return status;
 }
 
-static int confine_and_run(const struct broker_config *config)
+static int confine_and_run(const struct broker_config *config, const struct config_sources *sources)
 {
     char error[512];
     raise_descriptor_limit();
@@ -191,7 +196,8 @@ static int confine_and_run(const struct broker_config *config)
     if (confinement == CONFINEMENT_PARTIAL) {
         trace_warn("the broker runs without a part of its sandbox (%s)", error);
     }
-    int status = run(config, sink);
+    kafka_environment_warn(&sources->kafka_notes);
+    int status = run(config, sources, sink);
     log_sink_drain(sink);
     return status;
 }
@@ -245,6 +251,7 @@ int main(int count, char **arguments)
     if (config_sources_read(&sources, arguments + (count > 0), &config, &faults) &&
         sources.is_check) {
         config_check(&config, sources.path, &faults);
+        kafka_environment_warn(&sources.kafka_notes);
     }
     int status = 0;
     if (faults.count > 0) {
@@ -255,7 +262,7 @@ int main(int count, char **arguments)
     } else if (lacks_address(&config)) {
         status = EXIT_TRY_AGAIN;
     } else {
-        status = confine_and_run(&config);
+        status = confine_and_run(&config, &sources);
     }
     config_faults_free(&faults);
     broker_config_free(&config);

@@ -18,6 +18,7 @@
 static const char *const usages[] = {
     "flotillad --config FILE [--environment] [--KEY VALUE ...]",
     "flotillad --environment [--KEY VALUE ...]",
+    "flotillad --kafka-environment [--environment] [--KEY VALUE ...]",
     "flotillad --dev [--KEY VALUE ...]",
     "flotillad --check [FILE]",
 };
@@ -30,6 +31,8 @@ static const struct {
     {"--config", "FILE", "read keys from a YAML file"},
     {"--environment", "",
      "read keys from variables: " CONFIG_VARIABLE_PREFIX "BROKER_ID sets broker_id"},
+    {"--kafka-environment", "",
+     "read the variables of Kafka's images: KAFKA_NODE_ID, KAFKA_LISTENERS, ..."},
     {"--dev", "", "one broker on 127.0.0.1:9092, data in ./flotilla-data"},
     {"--check", "[FILE]", "list the faults of a config (default: " CONFIG_SERVICE_PATH ")"},
     {"--completion", "SHELL", "print the completion script for bash, zsh or fish"},
@@ -48,7 +51,7 @@ static void print_help(void)
     }
     putchar('\n');
     for (size_t i = 0; i < sizeof flags / sizeof flags[0]; i++) {
-        printf("  %s %-*s %s\n", flags[i].name, 18 - (int)strlen(flags[i].name), flags[i].value,
+        printf("  %s %-*s %s\n", flags[i].name, 20 - (int)strlen(flags[i].name), flags[i].value,
                flags[i].text);
     }
     puts("\n" KEYS_AS_FLAGS "\n");
@@ -88,6 +91,9 @@ static void print_markdown(void)
         "Relative paths start at the working directory. The broker reads its config when it "
         "starts; [some configs](KAFKA_CONFIGS.md)\nof topics and brokers can be changed while it "
         "runs.\n\n"
+        "A key in milliseconds, minutes or bytes also takes a unit, as in `30s`, `7d`, `500MB` or "
+        "`1GiB`; so do the values of\n`topic_defaults`. `yes`, `no`, `on` and `off` stand for true "
+        "and false.\n\n"
         "With `--environment`, the variable `FLOTILLAD_BROKER_ID` sets `broker_id`, and so on for "
         "every key. A variable wins over\n"
         "the file, and a flag over both. `flotillad --check FILE` [lists the faults of a "

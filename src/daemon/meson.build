@@ -1,5 +1,6 @@
 # The broker's program; meson.build at the top links it so that it lands in build/ itself.
-flotillad_sources = help_sources + files(
+kafka_environment_sources = files('kafka_environment.c', 'kafka_listeners.c', 'kafka_variables.c')
+flotillad_sources = help_sources + kafka_environment_sources + files(
   'config_check.c',
   'config_file.c',
   'config_sources.c',
@@ -8,5 +9,6 @@ flotillad_sources = help_sources + files(
   'flotillad_help.c',
   'kafka_config_page.c',
   'log_sink.c',
+  'ready_line.c',
   'service_manager.c',
 )

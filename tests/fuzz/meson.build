@@ -35,6 +35,7 @@ fuzz_targets = [
   ['daemon', 'config_file', [broker_dependency, dependency('yaml-0.1')],
    {'sources': ['../../src/daemon/config_file.c', suggestion_sources],
     'corpus': meson.project_source_root() / 'configs', 'prefix': ''}],
+  ['daemon', 'kafka_environment', broker_dependency, {'sources': kafka_environment_sources}],
   ['log', 'recovery', log_fixture_dependency, {'prefix': 'log'}],
   ['log', 'wal', [log_dependency, wire_dependency, base_dependency], {}],
   ['producer', 'producers', producer_dependency, {}],

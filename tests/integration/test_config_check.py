@@ -1,6 +1,7 @@
 """flotillad --check, config from the environment, and what the broker tells a service manager."""
 import os
 import pathlib
+import select
 import shutil
 import socket
 import subprocess
@@ -105,3 +106,33 @@ def test_a_broker_notifies_its_manager_and_can_be_checked_while_it_runs(tmp_path
                 assert broker.wait(PATIENCE_SECONDS) == 0
             finally:
                 broker.kill()
+
+
+@pytest.mark.parametrize(("path", "fault"), [("missing/data", "missing does not exist"), ("~/data", "only a shell knows ~"),
+                                             ("link", "link does not exist")])
+def test_the_check_refuses_a_data_directory_that_the_start_cannot_make(tmp_path, path, fault):
+    (tmp_path / "link").symlink_to("nowhere")
+    assert fault in faults(tmp_path, f"data_directory: {path}")
+    assert check(tmp_path, "data_directory: new/").returncode == 0
+
+
+def test_a_peer_listener_that_the_other_brokers_cannot_reach_is_named(tmp_path):
+    controllers = "controllers: [1@one.invalid:19093]\nallow_insecure: true\npeer_allow: [127.0.0.0/8]\n"
+    assert "set peer_listener to 0.0.0.0:19093" in check(tmp_path, controllers).stderr
+    assert "peer_listener" not in check(tmp_path, controllers + "peer_listener: 0.0.0.0:19093").stderr
+
+
+def test_kafkas_variables_start_a_broker_that_says_when_it_is_ready(tmp_path):
+    variables = {"KAFKA_NODE_ID": "0", "KAFKA_LISTENERS": "PLAINTEXT://127.0.0.1:0", "KAFKA_LOG_DIRS": "data",
+                 "KAFKA_HEAP_OPTS": "-Xmx1g", "FLOTILLAD_SHARDS": "1", "FLOTILLAD_LOG_LEVEL": "WARNING"}
+    with subprocess.Popen([BUILD / "flotillad", "--kafka-environment", "--environment"], cwd=tmp_path, text=True,
+                          env=os.environ | FREE_PORTS | variables, stdout=subprocess.PIPE, stderr=subprocess.PIPE) as broker:
+        try:
+            assert select.select([broker.stdout], [], [], PATIENCE_SECONDS)[0]
+            assert "[KafkaServer id=1000] started" in broker.stdout.readline()
+            broker.terminate()
+            _, log = broker.communicate(timeout=PATIENCE_SECONDS)
+        finally:
+            broker.kill()
+    assert broker.returncode == 0 and (tmp_path / "data/meta").exists()
+    assert "no effect in Flotilla: KAFKA_HEAP_OPTS" in log and "has no broker 0" in log and "level=info" not in log

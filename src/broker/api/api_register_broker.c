@@ -127,7 +127,8 @@ static void plan_step(struct metadata_write *write, uint32_t item, struct metada
             return;
         }
     }
-    cluster_plan_register_broker(shard->metadata, &registration->broker, &plan->record,
+    cluster_plan_register_broker(shard->metadata, &registration->broker,
+                                 &shard->config->founding_cluster_id, &plan->record,
                                  &plan->problem);
     if (plan->problem.error == WIRE_ERROR_NONE && body->first_admin.length > 0 &&
         !cluster_had_first_admin(shard->metadata, body->first_admin)) {

@@ -8,6 +8,7 @@
 #ifndef BROKER_CONFIG_CONFIG_H
 #define BROKER_CONFIG_CONFIG_H
 
+#include "base/uuid.h"
 #include "broker/config/listener_config.h"
 #include "cluster/topic_config.h"
 
@@ -74,6 +75,8 @@ struct broker_config {
     size_t controller_count;
     uint32_t founding_level; /* highest feature level of a new cluster; 0: the newest */
     uint32_t founding_transaction_version;
+    char *founding_cluster_id_text;
+    struct uuid founding_cluster_id; /* the parsed text; zero: a random one */
 
     char *peer_tls_ca; /* "": no TLS between brokers */
     char *peer_tls_certificate;

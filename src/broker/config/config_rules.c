@@ -6,12 +6,15 @@
 
 #include "base/memory.h"
 #include "base/trace.h"
+#include "base/units.h"
+#include "broker/config/config_value.h"
 #include "broker/config/identity.h"
 #include "broker/config/listener_rules.h"
 #include "cluster/cluster.h"
 
 #include <stdio.h>
 #include <string.h>
+#include <strings.h>
 
 /* Other brokers reach this broker at the address that the controllers list states. */
 static void derive_peer_advertised(struct broker_config *config)
@@ -55,11 +58,13 @@ static void check_tls(const struct broker_config *config, struct config_faults *
     }
 }
 
-static void check_levels(const struct broker_config *config, struct config_faults *faults)
+static void take_log_level(struct broker_config *config, struct config_faults *faults)
 {
     static const char *const levels[] = {"debug", "info", "warn", "error"};
+    const char *name = strcasecmp(config->log_level, "warning") == 0 ? "warn" : config->log_level;
     for (size_t i = 0; i < sizeof levels / sizeof levels[0]; i++) {
-        if (strcmp(config->log_level, levels[i]) == 0) {
+        if (strcasecmp(name, levels[i]) == 0) {
+            config_text_set(&config->log_level, levels[i]);
             return;
         }
     }
@@ -221,13 +226,15 @@ static size_t take_topic_default(struct broker_config *config, size_t position,
     for (; count < rest && strchr(texts[count], '=') == NULL && length < sizeof value; count++) {
         length += (size_t)snprintf(value + length, sizeof value - length, ",%s", texts[count]);
     }
+    struct units_text number;
+    const char *plain = units_config_value(row->name, strlen(row->name), value, &number);
     if (length >= sizeof value) {
         config_faults_add(faults, "topic_defaults: the value of %s is too long", row->name);
-    } else if (topic_config_check(row, value, length, reason, sizeof reason) != NULL) {
+    } else if (topic_config_check(row, plain, strlen(plain), reason, sizeof reason) != NULL) {
         config_faults_add(faults, "topic_defaults: %s: the value '%.100s' %s", row->name, value,
                           reason);
     } else {
-        topic_config_set(&config->topic_defaults, row, value, length);
+        topic_config_set(&config->topic_defaults, row, plain, strlen(plain));
     }
     return count;
 }
@@ -253,15 +260,27 @@ static void check_names(const struct broker_config *config, struct config_faults
     }
 }
 
+static void take_cluster_id(struct broker_config *config, struct config_faults *faults)
+{
+    const char *text = config->founding_cluster_id_text;
+    if (*text != 0 && !uuid_parse(&config->founding_cluster_id, text, strlen(text))) {
+        config_faults_add(faults,
+                          "founding_cluster_id: '%.80s' is not allowed; it takes 22 characters of "
+                          "URL-safe base64, as `kafka-storage random-uuid` prints them",
+                          text);
+    }
+}
+
 void broker_config_finish_with_faults(struct broker_config *config, struct config_faults *faults)
 {
     check_names(config, faults);
+    take_cluster_id(config, faults);
     check_tls(config, faults);
     listener_rules_finish(config, faults);
     check_controllers(config, faults);
     derive(config);
     take_topic_defaults(config, faults);
-    check_levels(config, faults);
+    take_log_level(config, faults);
     take_first_admin(config, faults);
     check_consensus(config, faults);
     check_consumer_groups(config, faults);
@@ -317,9 +336,21 @@ static void warn_of_loopback(const char *who, const char *host, const char *key)
     }
 }
 
+/* Only warns: a proxy may lead from the advertised address to the listener. */
+static void warn_of_hidden_peer_listener(const struct broker_config *config)
+{
+    if (listener_host_is_loopback(config->peer_host) &&
+        !listener_host_is_loopback(config->peer_advertised_host)) {
+        trace_warn("Other brokers look for this one at %s, but it listens for them only on %s, a "
+                   "loopback address: set peer_listener to 0.0.0.0:%u",
+                   config->peer_advertised_host, config->peer_host, config->peer_advertised_port);
+    }
+}
+
 /* Only warns: the brokers of one machine may have several addresses on purpose. */
 void broker_config_warn(const struct broker_config *config)
 {
+    warn_of_hidden_peer_listener(config);
     if (spans_machines(config)) {
         warn_of_loopback("brokers", config->peer_advertised_host, "peer_advertised");
         if (config->client_listener_count == 1) {

@@ -35,6 +35,10 @@ static const struct config_row rows[] = {
     UINT("founding_transaction_version", founding_transaction_version, "2", 0, 2, "",
          "Highest level of transaction.version at which this broker founds a new cluster. Below 2, "
          "clients use transactions v1. No effect on a cluster that exists."),
+    TEXT(
+        "founding_cluster_id", founding_cluster_id_text, "", "",
+        "Cluster id that a new cluster tells its clients, in Kafka's form of 22 characters. Empty: "
+        "a random one. Set the same value on every founder. No effect on a cluster that exists."),
     TEXT("rack", rack, "", "broker.rack",
          "Rack or zone of this broker. The replicas of a partition are spread over racks."),
     PATH("data_directory", data_directory, "./flotilla-data", "log.dirs",

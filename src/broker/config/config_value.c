@@ -6,6 +6,7 @@
 
 #include "base/assert.h"
 #include "base/memory.h"
+#include "base/units.h"
 
 #include <inttypes.h>
 #include <stdarg.h>
@@ -125,10 +126,24 @@ static bool parse_number(const char *text, uint64_t min, uint64_t max, uint64_t 
     return *number >= min && *number <= max;
 }
 
+/* Reads a size or a duration for a key whose name has such a unit. */
+static bool parse_with_unit(const struct config_row *row, const char *text, uint64_t *number)
+{
+    const char *last_word = strrchr(row->name, '_');
+    int64_t amount = 0;
+    int64_t factor = last_word != NULL && strcmp(last_word, "_minutes") == 0 ? 60000 : 1;
+    bool is_duration = factor > 1 || (last_word != NULL && strcmp(last_word, "_ms") == 0);
+    bool is_read = is_duration
+                       ? units_parse_duration(text, &amount)
+                       : strstr(row->name, "_bytes") != NULL && units_parse_size(text, &amount);
+    *number = (uint64_t)(amount / factor);
+    return is_read && amount % factor == 0 && *number >= row->min && *number <= row->max;
+}
+
 static bool set_uint(void *object, const struct config_row *row, const char *text)
 {
     uint64_t number;
-    if (!parse_number(text, row->min, row->max, &number)) {
+    if (!parse_number(text, row->min, row->max, &number) && !parse_with_unit(row, text, &number)) {
         return false;
     }
     void *target = field(object, row->offset);
@@ -143,9 +158,14 @@ static bool set_uint(void *object, const struct config_row *row, const char *tex
 
 static bool set_boolean(void *object, const struct config_row *row, const char *text)
 {
-    bool *target = field(object, row->offset);
-    *target = strcasecmp(text, "true") == 0;
-    return *target || strcasecmp(text, "false") == 0;
+    static const char *const words[] = {"false", "true", "no", "yes", "off", "on"};
+    for (size_t i = 0; i < sizeof words / sizeof words[0]; i++) {
+        if (strcasecmp(text, words[i]) == 0) {
+            *(bool *)field(object, row->offset) = i % 2 == 1;
+            return true;
+        }
+    }
+    return false;
 }
 
 /* Parses "host:port" or "[ipv6]:port" into a new string and a number. */

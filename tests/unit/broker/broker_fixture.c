@@ -41,7 +41,7 @@ static void register_broker(struct fixture *fixture, uint32_t id, const char *ra
     snprintf(broker.peer_host, sizeof(broker.peer_host), "peer%u", id);
     snprintf(broker.rack, sizeof(broker.rack), "%s", rack);
     wire_writer_init(&record, 64);
-    cluster_plan_register_broker(fixture->shard.metadata, &broker, &record, &problem);
+    cluster_plan_register_broker(fixture->shard.metadata, &broker, NULL, &record, &problem);
     apply_record(fixture, &record, &change);
 }
 

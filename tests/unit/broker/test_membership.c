@@ -81,7 +81,7 @@ static void add_broker(struct world *world, uint32_t id)
     snprintf(broker.kafka_host, sizeof broker.kafka_host, "k");
     snprintf(broker.peer_host, sizeof broker.peer_host, "p");
     wire_writer_init(&record, 64);
-    cluster_plan_register_broker(world->metadata, &broker, &record, &problem);
+    cluster_plan_register_broker(world->metadata, &broker, NULL, &record, &problem);
     apply(world->metadata, &record);
 }
 

@@ -96,7 +96,7 @@ static void make_metadata(struct world *world)
         .id = 1, .kafka_host = "host1", .peer_host = "peer1", .kafka_port = 9092, .peer_port = 1};
     broker.incarnation.bytes[0] = 1;
     wire_writer_init(&record, 64);
-    cluster_plan_register_broker(world->shard.metadata, &broker, &record, &problem);
+    cluster_plan_register_broker(world->shard.metadata, &broker, NULL, &record, &problem);
     apply(world, &record, &change);
 
     struct cluster_topic_request request = {.name = "t",

@@ -29,7 +29,7 @@ static inline void fixture_register_broker(struct cluster_metadata *metadata, ui
     snprintf(broker.peer_host, sizeof broker.peer_host, "peer%u", id);
     snprintf(broker.rack, sizeof broker.rack, "%s", rack);
     wire_writer_init(&writer, 64);
-    cluster_plan_register_broker(metadata, &broker, &writer, &problem);
+    cluster_plan_register_broker(metadata, &broker, NULL, &writer, &problem);
     assert_int_equal(problem.error, WIRE_ERROR_NONE);
     assert_true(cluster_apply(metadata, writer.buf->data, wire_writer_length(&writer), change));
     wire_writer_free(&writer);

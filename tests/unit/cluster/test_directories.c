@@ -35,7 +35,7 @@ static enum wire_error plan(const struct cluster_metadata *metadata,
 {
     struct cluster_problem problem;
     wire_writer_init(record, 64);
-    cluster_plan_register_broker(metadata, broker, record, &problem);
+    cluster_plan_register_broker(metadata, broker, NULL, record, &problem);
     if (problem.error != WIRE_ERROR_NONE) {
         assert_string_equal(problem.message, cluster_directory_text(judge(metadata, broker)));
         wire_writer_free(record);

@@ -301,7 +301,7 @@ static struct cluster_problem try_register(const struct cluster_metadata *metada
     struct wire_writer writer;
     struct cluster_problem problem;
     wire_writer_init(&writer, 64);
-    cluster_plan_register_broker(metadata, broker, &writer, &problem);
+    cluster_plan_register_broker(metadata, broker, NULL, &writer, &problem);
     wire_writer_free(&writer);
     return problem;
 }

@@ -385,7 +385,7 @@ static int register_again(struct cluster_metadata *metadata, const struct cluste
     struct wire_writer record;
     struct cluster_problem problem;
     wire_writer_init(&record, 256);
-    cluster_plan_register_broker(metadata, broker, &record, &problem);
+    cluster_plan_register_broker(metadata, broker, NULL, &record, &problem);
     int version = record.buf->data[3];
     assert_int_equal(fixture_apply(metadata, &record).error, WIRE_ERROR_NONE);
     return version;
