@@ -15,8 +15,14 @@ import sys
 
 HERE = pathlib.Path(__file__).resolve().parent
 USER_ID = 9092  # stays the same, so that the next image can use the volumes
-USER_FOLDERS = ("var/lib/flotilla",)
-SCRIPTS = {"usr/local/bin/flotilla-start": "flotilla-start", "usr/local/bin/flotilla-health": "flotilla-health"}
+# Compose files for Kafka mount their volumes at the last two, and a new volume gets the owner of its folder.
+USER_FOLDERS = ("var/lib/flotilla", "var/lib/kafka/data", "bitnami/kafka")
+SCRIPTS = {
+    "usr/local/bin/flotilla-start": "flotilla-start", "usr/local/bin/flotilla-health": "flotilla-health",
+    "etc/kafka/docker/run": "kafka-run", "etc/confluent/docker/run": "kafka-run", "etc/confluent/docker/launch": "kafka-run",
+    # Testcontainers calls or edits these.  Flotilla has nothing to prepare.
+    **{f"etc/confluent/docker/{name}": "kafka-prepare" for name in ("bash-config", "configure", "ensure")},
+}
 # Testcontainers starts its scripts with bash, and health checks in compose files call `nc -z`.
 DEBIAN_PROGRAMS = {"bash": "bash", "busybox": "busybox", "nc": "nc.traditional"}
 BUSYBOX_COMMANDS = """[ awk base64 basename cat chmod chown cmp cp cut date df dirname du echo env expr false find grep

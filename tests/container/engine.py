@@ -12,6 +12,7 @@ import resource
 import signal
 import subprocess
 import tempfile
+import threading
 import time
 
 IMAGE = "flotilla:latest"
@@ -149,6 +150,22 @@ class Engine:
             finally:
                 enter_network(own)
 
+    @contextlib.contextmanager
+    def health_timer(self):
+        """Runs the health checks of starting containers, as systemd's timers do for podman on other machines."""
+        def check():
+            while not done.wait(0.5):
+                for name in self.podman("ps", "--quiet", "--filter=health=starting", status=None).split():
+                    Container(self, name).is_healthy()
+        done = threading.Event()
+        timer = threading.Thread(target=check)
+        timer.start()
+        try:
+            yield
+        finally:
+            done.set()
+            timer.join()
+
     def docker_variables(self):
         """Starts Docker's API if need be.  Returns the variables that lead Testcontainers and compose to it."""
         socket = self.folder / "docker.sock"
@@ -157,7 +174,8 @@ class Engine:
             wait_for(lambda: self.call("podman", f"--url=unix://{socket}", "version").returncode == 0, "the API answers")
         # No registry serves the image of Ryuk, which would remove the containers.
         return {"DOCKER_HOST": f"unix://{socket}", "TESTCONTAINERS_RYUK_DISABLED": "true",
-                "TESTCONTAINERS_HOST_OVERRIDE": "localhost", "TESTCONTAINERS_CHECKS_DISABLE": "true"}
+                "TESTCONTAINERS_HOST_OVERRIDE": "localhost", "TESTCONTAINERS_CONNECTION_MODE": "docker_host",
+                "TESTCONTAINERS_CHECKS_DISABLE": "true"}
 
 
 @contextlib.contextmanager
