@@ -131,6 +131,19 @@ groups:
         annotations:
           summary: "A transaction blocks consumers at {{ $labels.instance }} beyond its timeout."
 
+      - alert: FlotillaDelayedRecordsStalled
+        expr: flotilla_delayed_partitions_stalled > 0
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "Delayed records at {{ $labels.instance }} are due, and their target does not take them."
+
+      - alert: FlotillaDelayedRecordsRefused
+        expr: increase(flotilla_delayed_limit_refusals_total[10m]) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} refuses delayed records, because too many wait."
+
       - alert: FlotillaGroupStalled
         expr: max by (job, group, topic) (flotilla_consumer_group_stalled) == 1
         for: 5m

@@ -250,6 +250,24 @@ tests:
 
   - interval: 1m
     input_series:
+      - {series: 'flotilla_delayed_partitions_stalled{job="flotilla",instance="a"}', values: 1x90}
+      - {series: 'flotilla_delayed_partitions_stalled{job="flotilla",instance="b"}', values: 0x90}
+      - {series: 'flotilla_delayed_limit_refusals_total{job="flotilla",instance="a"}', values: 5x90}
+      - {series: 'flotilla_delayed_limit_refusals_total{job="flotilla",instance="b"}', values: 0+1x90}
+    alert_rule_test:
+      - alertname: FlotillaDelayedRecordsStalled
+        eval_time: 2m
+        exp_alerts:
+          - exp_labels: {job: flotilla, severity: warning, instance: "a"}
+            exp_annotations: {summary: "Delayed records at a are due, and their target does not take them."}
+      - alertname: FlotillaDelayedRecordsRefused
+        eval_time: 5m
+        exp_alerts:
+          - exp_labels: {job: flotilla, severity: warning, instance: "b"}
+            exp_annotations: {summary: "b refuses delayed records, because too many wait."}
+
+  - interval: 1m
+    input_series:
       - {series: 'flotilla_consumer_group_stalled{job="flotilla",instance="a",group="billing",topic="orders"}', values: 1x3 stale}
       - {series: 'flotilla_consumer_group_stalled{job="flotilla",instance="b",group="billing",topic="orders"}', values: _x4 1x90}
       - {series: 'flotilla_consumer_group_stalled{job="flotilla",instance="a",group="audit",topic="orders"}', values: 0x90}

@@ -57,6 +57,7 @@ CODECS = (
     Codec("snapshot-envelope", "ENVELOPE_VERSION", "replica/snapshots.c"),
     Codec("partition-snapshot", LEVEL, "broker/partition/partition.c"),
     Codec("producer-snapshot", "SNAPSHOT_VERSION", "producer/snapshot.c"),
+    Codec("delay-progress", "PROGRESS_VERSION", "delay/progress.c", rows=r"control_key\[\] = .*"),
     Codec("consumer-snapshot", "FORMAT", "consumer/snapshot.c"),
     Codec("consumer-records", r"\w+_(KEY|VALUE)_VERSION", "consumer/records.c", "version_of"),
     Codec("modern-records", "MODERN_RECORD_VERSION", "consumer/modern_kept.c consumer/modern_records.c",

@@ -206,6 +206,10 @@ const struct cluster_topic *cluster_topic_find_id(const struct cluster_metadata 
                                                   const struct uuid *id);
 const struct cluster_topic *cluster_topic_next(const struct cluster_metadata *metadata,
                                                size_t *position); /* by name, ascending */
+/* Returns the topic that the config delay.target of this one names.  Returns NULL when there is
+ * none, or when the targets form a loop. */
+const struct cluster_topic *cluster_delay_target(const struct cluster_metadata *metadata,
+                                                 const struct uuid *topic_id);
 size_t cluster_topic_count(const struct cluster_metadata *metadata);
 /* Finds the partition of a group.  Returns false when no partition has this group. */
 bool cluster_group_find(const struct cluster_metadata *metadata, uint64_t raft_group_id,

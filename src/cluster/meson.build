@@ -26,6 +26,7 @@ cluster_sources = files(
   'plan_create_partitions.c',
   'plan_create_topic.c',
   'plan_credentials.c',
+  'plan_delay.c',
   'plan_delete_topic.c',
   'plan_features.c',
   'plan_group_config.c',

@@ -66,6 +66,11 @@ bool plan_check_value(const struct topic_config_row *row, const struct topic_con
 /* Checks that the values do not contradict each other.  Returns false when refused. */
 bool plan_check_together(const struct topic_config *config, struct cluster_problem *problem);
 
+/* Checks delay.target and delay.ms among all configs of the topic with this name.  Returns false
+ * when refused. */
+bool plan_check_delay(const struct cluster_metadata *metadata, struct wire_string name,
+                      const struct topic_config *config, struct cluster_problem *problem);
+
 /* Finds the row of a config by its name.  Returns NULL when refused. */
 const struct topic_config_row *plan_find_config(const struct topic_config_entry *entry,
                                                 struct cluster_problem *problem);

@@ -79,11 +79,15 @@ static bool take_configs(const struct cluster_topic_request *request, struct top
     return true;
 }
 
-static bool check_configs(const struct cluster_topic_request *request,
+static bool check_configs(const struct cluster_metadata *metadata,
+                          const struct cluster_topic_request *request,
                           struct cluster_problem *problem)
 {
     struct topic_config config = {0};
-    bool is_good = take_configs(request, &config, problem) && plan_check_together(&config, problem);
+    const struct wire_string name = {request->name, (int32_t)request->name_length};
+    bool is_good = take_configs(request, &config, problem) &&
+                   plan_check_together(&config, problem) &&
+                   plan_check_delay(metadata, name, &config, problem);
     topic_config_clear(&config);
     return is_good;
 }
@@ -211,7 +215,7 @@ void cluster_plan_create_topic(const struct cluster_metadata *metadata,
 {
     uint32_t count = 0;
     if (!check_name(metadata, request, problem) || !check_id(metadata, request, problem) ||
-        !check_configs(request, problem)) {
+        !check_configs(metadata, request, problem)) {
         return;
     }
     struct cluster_assignment *partitions =

@@ -380,6 +380,12 @@ const char *topic_config_override(const struct topic_config *config, const char 
     return topic_config_override_of(config, known_row(name));
 }
 
+bool topic_config_is_listed(const struct topic_config *config, const struct topic_config_row *row)
+{
+    return strncmp(row->name, "delay.", strlen("delay.")) != 0 ||
+           topic_config_override_of(config, row) != NULL;
+}
+
 int64_t topic_config_number(const struct topic_config *config, const char *name)
 {
     const struct topic_config_row *row = known_row(name);

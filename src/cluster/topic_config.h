@@ -92,6 +92,9 @@ void topic_config_clear(struct topic_config *config);
 const char *topic_config_override_of(const struct topic_config *config,
                                      const struct topic_config_row *row);
 const char *topic_config_override(const struct topic_config *config, const char *name);
+/* Returns false for a config that Kafka lacks and the topic does not set.  Responses leave such a
+ * config out, because tools write all that they have read to other clusters. */
+bool topic_config_is_listed(const struct topic_config *config, const struct topic_config_row *row);
 /* Returns NULL, or how the values contradict each other although each is valid by itself. */
 const char *topic_config_contradiction(const struct topic_config *config);
 /* Return the effective value: the override or the default. */

@@ -53,6 +53,13 @@ static const struct topic_config_row rows[] = {
            "other type the leader recompresses batches that arrive in another one."),
     INT("compression.zstd.level", "compression.zstd.level", "3", -131072, 22, true,
         "Compression level when compression.type is zstd."),
+    LONG("delay.ms", "", "0", 0, 31622400000, true,
+         "Delay of the records without the header deliver-at or deliver-after in a topic with "
+         "delay.target. A change holds for the records that are appended after it."),
+    STRING("delay.target", "", "", "", true,
+           "Topic to which the brokers forward each record of this one when it is due. Empty: "
+           "none. Kafka has neither this config nor delay.ms, so a topic shows them only when they "
+           "are set."),
     LONG("delete.retention.ms", "log.cleaner.delete.retention.ms", "86400000", 0, MAX, true,
          "Shortest time for which compaction keeps tombstones, for consumers that are behind."),
     BOOLEAN("errors.deadletterqueue.group.enable", "", "false", true,

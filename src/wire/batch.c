@@ -157,6 +157,11 @@ void wire_batch_write_crc(uint8_t *data, size_t length)
                    4);
 }
 
+void wire_batch_set_base_time(uint8_t *data, int64_t timestamp_ms)
+{
+    big_endian_put(data + PLACE_BASE_TIMESTAMP, (uint64_t)timestamp_ms, 8);
+}
+
 void wire_batch_set_append_time(uint8_t *data, size_t length, int64_t timestamp_ms)
 {
     require(data != NULL && length >= WIRE_BATCH_HEAD_BYTES);

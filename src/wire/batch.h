@@ -84,6 +84,8 @@ enum wire_error wire_batch_validate(struct wire_batch *batch, const uint8_t *dat
 
 /* Writes base offset and leader epoch into the batch at data. */
 void wire_batch_stamp(uint8_t *data, int64_t base_offset, int32_t leader_epoch);
+/* Sets the base timestamp.  wire_batch_set_append_time() must follow, for the checksum. */
+void wire_batch_set_base_time(uint8_t *data, int64_t timestamp_ms);
 /* Sets timestamp type LogAppendTime and the max timestamp, and updates the checksum. */
 void wire_batch_set_append_time(uint8_t *data, size_t length, int64_t timestamp_ms);
 /* Sets timestamp type CreateTime, and updates the checksum. */

@@ -39,6 +39,13 @@ static void set_producer(struct buf *batch, uint8_t attributes, int64_t id, int1
     wire_batch_write_crc(batch->data, batch->length_bytes);
 }
 
+void wire_batch_set_control(struct buf *batch)
+{
+    require(batch->length_bytes >= WIRE_BATCH_HEAD_BYTES);
+    batch->data[PLACE_ATTRIBUTES + 1] |= ATTRIBUTE_CONTROL;
+    wire_batch_write_crc(batch->data, batch->length_bytes);
+}
+
 void wire_batch_set_producer(struct buf *batch, int64_t producer_id, int16_t producer_epoch)
 {
     set_producer(batch, 0, producer_id, producer_epoch, 0);

@@ -29,6 +29,9 @@ struct buf *wire_marker_build(const struct wire_marker *marker, int64_t timestam
 /* Reads a whole batch.  Returns false when the batch is no marker. */
 bool wire_marker_read(struct wire_marker *marker, const struct wire_batch *batch);
 
+/* Makes a batch from wire_batch_writer_finish() a control batch without a producer, which consumers
+ * skip.  Updates the checksum. */
+void wire_batch_set_control(struct buf *batch);
 /* Gives a batch from wire_batch_writer_finish() a producer and the sequence 0.  Updates the
  * checksum. */
 void wire_batch_set_producer(struct buf *batch, int64_t producer_id, int16_t producer_epoch);

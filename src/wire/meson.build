@@ -28,6 +28,7 @@ wire_messages = [
   'create_partitions',
   'create_topics',
   'credentials_changed',
+  'delay_progress',
   'delete_acls',
   'delete_groups',
   'delete_records',

@@ -36,6 +36,7 @@ fuzz_targets = [
    {'sources': ['../../src/daemon/config_file.c', suggestion_sources],
     'corpus': meson.project_source_root() / 'configs', 'prefix': ''}],
   ['daemon', 'kafka_environment', broker_dependency, {'sources': kafka_environment_sources}],
+  ['delay', 'due', delay_dependency, {}],
   ['log', 'recovery', log_fixture_dependency, {'prefix': 'log'}],
   ['log', 'wal', [log_dependency, wire_dependency, base_dependency], {}],
   ['producer', 'producers', producer_dependency, {}],

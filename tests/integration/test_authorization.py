@@ -9,12 +9,14 @@ from messages import ROOT, Client, batch, batches, schema
 from protocol import frame, request
 from rights import (
     ALL,
+    ALTER_CONFIGS,
     CLUSTER,
     CREATE,
     DELETE,
     DENIAL,
     DENY,
     DESCRIBE,
+    DESCRIBE_CONFIGS,
     EVERY_ACL,
     GROUP,
     PREFIXED,
@@ -283,6 +285,27 @@ def test_a_creator_learns_no_configs_without_the_right(site):
     (topic,) = site.user.ask("create_topics", 7, topics=[{"name": "blind", "num_partitions": 1, "replication_factor": 1}])["topics"]
     assert (topic["error_code"], topic["topic_config_error_code"], topic["num_partitions"]) == (0, 29, -1)
     assert not topic["configs"]
+
+
+def test_a_delay_target_needs_the_rights_of_a_client_that_copies_the_records(site):
+    def create():
+        return errors_in(site.user.ask("create_topics", 7, topics=[{"name": "source", "num_partitions": 1, "replication_factor": 1,
+                                                                    "configs": [{"name": "delay.target", "value": " sink "}]}]))
+
+    def alter(target):
+        return errors_in(site.user.ask("alter_configs", 2, resources=[
+            {"resource_type": 2, "resource_name": "source", "configs": [{"name": "delay.target", "value": target}]}]))
+
+    own = [acl(USER, TOPIC, CREATE, "source"), acl(USER, TOPIC, ALTER_CONFIGS, "source"), acl(USER, TOPIC, DESCRIBE_CONFIGS, "source")]
+    site.grant(*own)
+    assert create() == {DENIAL[TOPIC]}
+    site.grant(*own, acl(USER, TOPIC, WRITE, "sink"), acl(USER, TOPIC, WRITE, "leak"))
+    assert not create()
+    assert alter("leak") == {DENIAL[TOPIC]}
+    site.grant(*own, acl(USER, TOPIC, READ, "source"), acl(USER, TOPIC, WRITE, "leak"))
+    assert not alter("sink")  # no change
+    assert alter("other") == {DENIAL[TOPIC]}
+    assert not alter("leak")
 
 
 def test_a_writer_is_idempotent_but_a_transactional_flag_needs_its_own_right(site):

@@ -120,6 +120,19 @@ enum wire_error access_check_cluster(const struct request *request)
     return access_check(request, ACCESS_CLUSTER, cluster_name);
 }
 
+enum wire_error access_check_topic(const struct request *request, enum acl_operation operation,
+                                   struct wire_string name)
+{
+    if (has_every_permission(request)) {
+        return WIRE_ERROR_NONE;
+    }
+    struct acl_question question = question_about(request, ACCESS_TOPIC, name);
+    question.operation = operation;
+    struct acl_decision decision = access_decide(request->shard, &question);
+    return decision.is_allowed ? WIRE_ERROR_NONE
+                               : denial_report(request, &question, decision.reason);
+}
+
 enum wire_error access_check_some_topic(const struct request *request)
 {
     if (access_allows(request, ACCESS_CLUSTER, cluster_name)) {

@@ -43,6 +43,9 @@ bool access_depends_on_acls(const struct request *request);
 enum wire_error access_check(const struct request *request, enum access_target target,
                              struct wire_string name);
 enum wire_error access_check_cluster(const struct request *request);
+/* Checks an operation on a topic that a value of the request names, such as a config. */
+enum wire_error access_check_topic(const struct request *request, enum acl_operation operation,
+                                   struct wire_string name);
 /* Checks the permission on the cluster, unless the sender has it on at least one topic. */
 enum wire_error access_check_some_topic(const struct request *request);
 /* Returns the text for a response that has a message beside the error of a check. */

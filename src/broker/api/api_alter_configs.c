@@ -13,6 +13,7 @@
 #include "broker/api/api.h"
 #include "broker/api/audit.h"
 #include "broker/api/config_resource.h"
+#include "broker/api/delay_access.h"
 #include "broker/config/config_table.h"
 #include "broker/config/group_bounds.h"
 #include "broker/config/kafka_config_table.h"
@@ -45,12 +46,20 @@ static struct resource *resource_at(struct metadata_write *write, uint32_t posit
 
 /* ---- Plans ---- */
 
-static void plan_topic(const struct broker_shard *shard, const struct resource *resource,
+static void plan_topic(const struct request *request, const struct resource *resource,
                        bool replaces, struct metadata_plan *plan)
 {
+    const struct broker_shard *shard = request->shard;
     enum wire_error error = WIRE_ERROR_NONE;
     struct wire_string name = resource->name;
     const struct cluster_topic *topic = topic_place_by_name(shard, name, &error);
+    for (uint32_t i = 0; topic != NULL && i < resource->count; i++) {
+        const struct cluster_config_alteration *alteration = &resource->alterations[i];
+        if (alteration->operation != CLUSTER_CONFIG_DELETE &&
+            !delay_access_check(request, topic, &alteration->entry, &plan->problem)) {
+            return;
+        }
+    }
     if (topic != NULL) {
         cluster_plan_alter_topic_config(shard->metadata, &topic->id, resource->alterations,
                                         resource->count, replaces, &plan->record, &plan->problem);
@@ -149,7 +158,7 @@ static void plan_resource(struct metadata_write *write, uint32_t position,
     const struct resource *resource = resource_at(write, position);
     bool replaces = container_of(write, struct config_write, write)->replaces;
     if (resource->type == CONFIG_RESOURCE_TOPIC) {
-        plan_topic(write->request->shard, resource, replaces, plan);
+        plan_topic(write->request, resource, replaces, plan);
     } else if (resource->type == CONFIG_RESOURCE_BROKER) {
         plan_broker(write->request->shard, resource, replaces, plan);
     } else if (resource->type == CONFIG_RESOURCE_GROUP) {

@@ -7,6 +7,7 @@
  */
 #include "broker/access/access.h"
 #include "broker/api/api.h"
+#include "broker/api/delay_access.h"
 #include "broker/api/topic_growth.h"
 #include "broker/controller/controller.h"
 #include "broker/state/broker_shard.h"
@@ -85,6 +86,9 @@ static void create_topics_plan(struct metadata_write *write, uint32_t position,
         configs[i] = (struct topic_config_entry){
             topic->configs[i].name.data, topic->configs[i].name.length,
             topic->configs[i].value.data, topic->configs[i].value.length};
+        if (!delay_access_check(write->request, NULL, &configs[i], &plan->problem)) {
+            return;
+        }
     }
     uint32_t live[CLUSTER_BROKERS_MAX];
     struct cluster_topic_request request = {
@@ -114,19 +118,23 @@ static void describe_configs(struct request *request, const struct topic_config 
 {
     size_t count = topic_config_row_count();
     result->configs = arena_allocate_array(&request->arena, count, sizeof *result->configs);
-    result->configs_count = result->configs != NULL ? (int32_t)count : -1;
-    for (int32_t i = 0; i < result->configs_count; i++) {
-        const struct topic_config_row *row = topic_config_row((size_t)i);
+    result->configs_count = result->configs != NULL ? 0 : -1;
+    for (size_t i = 0; i < count && result->configs_count >= 0; i++) {
+        const struct topic_config_row *row = topic_config_row(i);
+        if (!topic_config_is_listed(overrides, row)) {
+            continue;
+        }
         struct config_value values[CONFIG_VALUES_MAX];
         (void)effective_config_values(request->shard, overrides, row, values);
         const char *text = values[0].source == CONFIG_SOURCE_TOPIC
                                ? arena_copy_text(&request->arena, values[0].text)
                                : values[0].text;
-        result->configs[i] = (struct create_topics_response_creatable_topic_configs){
-            .name = wire_string_from(row->name),
-            .value = wire_string_from(text),
-            .config_source = (int8_t)values[0].source,
-        };
+        result->configs[result->configs_count++] =
+            (struct create_topics_response_creatable_topic_configs){
+                .name = wire_string_from(row->name),
+                .value = wire_string_from(text),
+                .config_source = (int8_t)values[0].source,
+            };
         if (text == NULL) {
             result->configs_count = -1;
         }

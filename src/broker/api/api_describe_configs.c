@@ -173,7 +173,7 @@ static void describe_topic(struct description *description, described_resource *
     result->configs = allocate(description, topic_config_row_count(), sizeof(*result->configs));
     for (size_t i = 0; description->is_complete && i < topic_config_row_count(); i++) {
         const struct topic_config_row *row = topic_config_row(i);
-        if (is_requested(description, row->name)) {
+        if (is_requested(description, row->name) && topic_config_is_listed(&topic->config, row)) {
             describe_row(description, &topic->config, row, result);
         }
     }

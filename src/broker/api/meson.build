@@ -83,6 +83,7 @@ broker_sources += files(
   'api_withdraw_replica.c',
   'api_write_txn_markers.c',
   'audit.c',
+  'delay_access.c',
   'fault_dispatch.c',
   'fetch_result.c',
   'fetch_session.c',

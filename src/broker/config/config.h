@@ -144,6 +144,7 @@ struct broker_config {
     uint32_t transaction_max_timeout_ms;
     uint32_t transactional_id_expiration_ms;
     uint64_t transaction_state_bytes_max;
+    uint32_t delayed_records_max;
 
     uint32_t share_topic_partitions;
     uint32_t share_topic_replication_factor;

@@ -318,6 +318,9 @@ static const struct config_row rows[] = {
          "transaction.state.log.replication.factor",
          "Replicas of each partition of __transaction_state. A cluster of fewer brokers creates "
          "one on each broker."),
+    UINT("delayed_records_max", delayed_records_max, "20000000", 1, INT32_MAX, "",
+         "Waiting records, of 16 bytes of memory each, at which the partitions of delay topics "
+         "that this broker leads refuse more."),
     UINT("transaction_max_timeout_ms", transaction_max_timeout_ms, "900000", 1, INT32_MAX,
          "transaction.max.timeout.ms",
          "Longest transaction timeout that a producer may request. An open transaction holds back "

@@ -1,11 +1,14 @@
 # Partitions on their Raft groups.
 broker_sources += files(
   'appender.c',
+  'delay_forwarder.c',
+  'delay_round.c',
   'hosted_table.c',
   'partition.c',
   'partition_append.c',
   'partition_compaction.c',
   'partition_compression.c',
+  'partition_delay.c',
   'partition_delete.c',
   'partition_markers.c',
   'partition_observer.c',

@@ -3,7 +3,8 @@
  * partition.c -- starts and stops partitions, and applies the entries of their Raft groups.
  *
  * The applied state is the table of idempotent producers, and for an internal topic also its
- * hosted table.  The records themselves are in the group's log, which is the Kafka log.
+ * hosted table, for a delay topic its progress.  The records themselves are in the group's log,
+ * which is the Kafka log.
  *
  * Locality: the shard of the group.
  */
@@ -12,7 +13,7 @@
 #include "base/assert.h"
 #include "base/memory.h"
 #include "broker/partition/hosted_table.h"
-#include "broker/partition/partition_state.h"
+#include "broker/partition/partition_delay.h"
 #include "broker/route/leader_table.h"
 #include "broker/state/broker_hooks.h"
 #include "broker/state/broker_shard.h"
@@ -41,6 +42,9 @@ static void partition_apply(struct applier *applier, const struct log_entry *ent
     ensure(is_batch);
     struct partition *partition = of(applier);
     producer_committed(partition->producers, &batch, (int64_t)base_offset);
+    if (wire_batch_is_control(&batch)) {
+        partition_delay_apply(partition, &batch);
+    }
     if (partition->hosted != NULL) {
         partition->hosted->type->apply(partition->hosted, entry->payload.data,
                                        entry->payload.length_bytes);
@@ -51,6 +55,7 @@ static void partition_committed(struct applier *applier, uint64_t high_watermark
 {
     struct partition *partition = of(applier);
     partition_hide_forgotten(partition);
+    delay_forwarder_wake(partition->delay_forwarder);
     partition_complete_committed(partition, high_watermark);
     partition_wake_fetches(partition);
     if (partition->hosted != NULL) {
@@ -61,6 +66,7 @@ static void partition_committed(struct applier *applier, uint64_t high_watermark
 static void partition_start_moved(struct applier *applier)
 {
     struct partition *partition = of(applier);
+    delay_forwarder_wake(partition->delay_forwarder);
     partition_complete_deletes(partition);
     partition_wake_fetches(partition); /* some of them ask for deleted records */
 }
@@ -100,6 +106,7 @@ static void partition_leadership_changed(struct applier *applier,
     if (partition->hosted != NULL) {
         partition->hosted->type->leadership_changed(partition->hosted, has_lost, leadership);
     }
+    delay_forwarder_follow(partition);
     /* A replica that has stopped or failed knows no leader.  The other brokers' announcements stay
      * valid. */
     if (leadership->leader != 0 ||
@@ -120,13 +127,16 @@ static void begin_copy(struct partition *partition)
 }
 
 /* Content: the producers; with a hosted table the length of their part (4 bytes), the producers,
- * and the table. */
+ * and the table.  The progress of a delay topic takes the place of a table. */
 static void partition_snapshot_write(struct applier *applier, struct buf **content)
 {
     struct partition *partition = of(applier);
     producer_snapshot_write(partition->producers, content);
     struct hosted_table *hosted = partition->hosted;
     struct buf *table = hosted != NULL ? hosted->type->snapshot_write(hosted) : NULL;
+    if (partition->delay_progress != NULL && hosted == NULL) {
+        table = delay_progress_encode(partition->delay_progress);
+    }
     if (table == NULL) {
         return;
     }
@@ -145,6 +155,7 @@ static void partition_reset(struct applier *applier)
     struct partition *partition = of(applier);
     begin_copy(partition);
     producer_table_reset(partition->producers);
+    partition_delay_reset(partition);
     if (partition->hosted != NULL) {
         partition->hosted->type->reset(partition->hosted);
     }
@@ -156,10 +167,12 @@ static bool partition_snapshot_restore(struct applier *applier, const uint8_t *c
     struct partition *partition = of(applier);
     begin_copy(partition);
     struct hosted_table *hosted = partition->hosted;
-    if (hosted == NULL) {
-        return producer_snapshot_restore(partition->producers, content, length);
+    partition_delay_reset(partition);
+    if (hosted == NULL && producer_snapshot_restore(partition->producers, content, length)) {
+        return true;
     }
-    if (hosted->is_optional && producer_snapshot_restore(partition->producers, content, length)) {
+    if (hosted != NULL && hosted->is_optional &&
+        producer_snapshot_restore(partition->producers, content, length)) {
         hosted->type->reset(hosted);
         return true;
     }
@@ -171,7 +184,9 @@ static bool partition_snapshot_restore(struct applier *applier, const uint8_t *c
     bool is_good =
         producers != NULL &&
         producer_snapshot_restore(partition->producers, producers, (size_t)producers_length) &&
-        hosted->type->snapshot_restore(hosted, cursor.position, wire_remaining(&cursor));
+        (hosted != NULL
+             ? hosted->type->snapshot_restore(hosted, cursor.position, wire_remaining(&cursor))
+             : partition_delay_restore(partition, cursor.position, wire_remaining(&cursor)));
     if (!is_good) {
         partition_reset(applier);
     }
@@ -237,12 +252,16 @@ static struct partition_rules rules_of(const struct broker_shard *shard,
 {
     const char *timestamp_type = topic_config_text(config, "message.timestamp.type");
     const char *policy = topic_config_text(config, "cleanup.policy");
-    bool compacts = list_has(policy, "compact");
-    bool has_limits = list_has(policy, "delete");
+    /* A delay topic is not compacted even where the brokers' default says so. */
+    bool delays = *topic_config_text(config, "delay.target") != '\0';
+    bool compacts = list_has(policy, "compact") && !delays;
+    bool has_limits = list_has(policy, "delete") || (delays && *policy != '\0');
     int64_t segment_ms = topic_config_number(config, "segment.ms");
     int64_t max_lag_ms = topic_config_number(config, "max.compaction.lag.ms");
     struct partition_rules rules = {
-        .log_append_time = strcmp(timestamp_type, "LogAppendTime") == 0,
+        .log_append_time = strcmp(timestamp_type, "LogAppendTime") == 0 || delays,
+        .delays = delays,
+        .delay_ms = topic_config_number(config, "delay.ms"),
         .deletes_old =
             has_limits || !compacts, /* without limits only records that a client has deleted */
         .compacts = compacts,
@@ -279,6 +298,7 @@ void partition_configure(struct broker_shard *shard, uint64_t raft_group_id,
         return;
     }
     partition->rules = rules_of(shard, config);
+    delay_forwarder_follow(partition);
     /* When the broker stops, groups end before partitions. */
     if (partition->state == PARTITION_RUNNING &&
         replica_group_is_running(shard->replicas, raft_group_id)) {
@@ -354,6 +374,8 @@ static void partition_free(struct partition *partition)
     ensure(list_is_empty(&partition->commits) && list_is_empty(&partition->saves));
     ensure(list_is_empty(&partition->held) && list_is_empty(&partition->fetches));
     ensure(list_is_empty(&partition->offsets) && list_is_empty(&partition->observers));
+    delay_forwarder_end(partition->delay_forwarder);
+    partition_delay_reset(partition);
     partition_transactions_free(&partition->transactions);
     producer_table_free(partition->producers);
     if (partition->hosted != NULL) {

@@ -32,6 +32,7 @@
 #include "base/assert.h"
 #include "base/memory.h"
 #include "broker/partition/partition_compression.h"
+#include "broker/partition/partition_delay.h"
 #include "broker/partition/replica_error.h"
 #include "broker/route/leader_table.h"
 #include "broker/state/broker_shard.h"
@@ -159,6 +160,13 @@ static bool has_insync_replicas(const struct partition *partition)
     return min <= voters / 2 + 1;
 }
 
+/* A client's request has found the topic in this broker's metadata; an appender's batch has not. */
+static bool knows_rules(const struct partition *partition)
+{
+    return partition->shard->metadata_is_loaded &&
+           cluster_topic_find_id(partition->shard->metadata, &partition->spec.topic_id) != NULL;
+}
+
 static enum wire_error check(const struct partition *partition, struct produce_item *item,
                              const char **message)
 {
@@ -166,6 +174,9 @@ static enum wire_error check(const struct partition *partition, struct produce_i
     enum wire_error error = partition_leads(partition, &item->head);
     if (error != WIRE_ERROR_NONE) {
         return error;
+    }
+    if (request_of(item)->scatter.request == NULL && !knows_rules(partition)) {
+        return WIRE_ERROR_LEADER_NOT_AVAILABLE;
     }
     if (partition->shard->is_short_of_space) {
         *message = "The leader's disk is nearly full.";
@@ -241,7 +252,15 @@ static enum append_outcome propose(struct partition *partition, struct produce_i
 {
     struct broker_shard *shard = partition->shard;
     struct wire_batch *batch = &item->batch;
-    if (partition->rules.log_append_time) {
+    if (partition->rules.delays) {
+        const char *message = NULL;
+        enum wire_error error =
+            partition_delay_admit(partition, item, request_of(item)->is_admitted, &message);
+        if (error != WIRE_ERROR_NONE) {
+            complete(item, error, message);
+            return APPEND_DONE;
+        }
+    } else if (partition->rules.log_append_time) {
         item->append_time_ms = io_wall_ms(shard->loop);
         wire_batch_set_append_time(item->data, batch->total_bytes, item->append_time_ms);
         (void)wire_batch_read(batch, item->data, batch->total_bytes);

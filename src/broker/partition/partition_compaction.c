@@ -35,9 +35,11 @@ static void start_timer(struct partition_compactor *compactor, uint64_t pause_ns
     io_timer_start(loop, &compactor->timer, io_now_ns(loop) + pause_ns);
 }
 
+/* Until the metadata is loaded, the topic may have become one that must not be compacted. */
 static bool may_compact(const struct partition *partition)
 {
     return partition->state == PARTITION_RUNNING && partition->rules.compacts &&
+           partition->shard->metadata_is_loaded &&
            replica_group_is_running(partition->shard->replicas, partition->spec.raft_group_id) &&
            io_now_ns(partition->shard->loop) >= partition->compaction_retry_ns;
 }

@@ -2,13 +2,14 @@
  *
  * partition_retention.c -- removes what has become too old in a partition: segments, their aborted
  * transactions, and producers that are no longer active.  The records of an open transaction stay,
- * and so do all later ones, because read_committed has not shown them yet.
+ * and so do all later ones, because read_committed has not shown them yet.  A delay topic keeps
+ * its oldest waiting record and all later ones.
  *
  * Locality: the shard of the group.
  */
 #include "broker/partition/partition_retention.h"
 
-#include "broker/partition/partition_state.h"
+#include "broker/partition/partition_delay.h"
 #include "broker/state/broker_shard.h"
 #include "broker/state/data_age.h"
 
@@ -30,6 +31,13 @@ static struct log_retention retention_of(const struct partition *partition)
     if (producer_open_count(partition->producers) > 0) {
         retention.kept_offsets = log_next_offset(replica_group_log(partition->group)) -
                                  partition_stable_offset(partition);
+    }
+    if (partition->rules.delays) {
+        const struct delay_progress *progress = partition->delay_progress;
+        uint64_t waiting = log_next_offset(replica_group_log(partition->group)) -
+                           (progress != NULL ? (uint64_t)progress->oldest_offset : 0);
+        retention.kept_offsets =
+            waiting > retention.kept_offsets ? waiting : retention.kept_offsets;
     }
     return retention;
 }

@@ -48,6 +48,7 @@ struct produce_item {
      * made because the batch does not follow the producer's last one. 0: not checked. */
     uint64_t leader_check_number;
     struct pending_write pending; /* of a transactional batch */
+    bool has_valid_delays;        /* its records have passed the checks of a delay topic */
     bool is_verified;             /* a marker for its transaction is still to come */
 };
 
@@ -65,6 +66,7 @@ struct produce_part {
     struct scatter_part part; /* first */
     size_t unpacked_bytes;    /* size of its compressed batches when decompressed for the check */
     size_t repacked_bytes;    /* the same for those that got another compression */
+    size_t delayed_bytes;     /* the same for those of delay topics */
 };
 
 extern const struct scatter_type produce_scatter_type;

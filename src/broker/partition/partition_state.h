@@ -30,6 +30,8 @@ enum partition_state { PARTITION_STARTING, PARTITION_RUNNING, PARTITION_STOPPING
 /* The topic's configs as numbers, looked up once for each change. */
 struct partition_rules {
     bool log_append_time;
+    bool delays; /* the topic has a delay.target */
+    int64_t delay_ms;
     int compression; /* enum wire_compression; -1: as the producer chose */
     int compression_level;
     bool deletes_old; /* retention deletes whole segments; false where only compaction may delete */
@@ -44,6 +46,8 @@ struct partition_rules {
     struct log_options log;
 };
 
+struct delay_forwarder;
+struct delay_progress;
 struct hosted_table;
 struct partition_stopping;
 struct tombstone_proof;
@@ -85,6 +89,8 @@ struct partition {
     struct list deletes;       /* delete items that wait for the log's start to move */
     struct list observers;     /* partition_observer.h */
     struct partition_traffic traffic;
+    struct delay_progress *delay_progress;   /* the newest applied one; NULL: none */
+    struct delay_forwarder *delay_forwarder; /* on the leader of a delay topic, else NULL */
 };
 
 /* Returns the partition that an item names, or NULL when no replica of it runs here. */

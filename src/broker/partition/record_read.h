@@ -21,7 +21,7 @@ struct record_read {
     uint64_t bytes_max;  /* of stored batches; a read takes at least one batch */
     bool skips_aborted;  /* end_offset must then not exceed the last stable offset */
     /* Takes each record in order, without control records.  The record is borrowed for the call.
-     * Its offset is batch->base_offset + record->offset_delta. */
+     * Its offset is batch->base_offset + record->offset_delta.  visit may lower end_offset. */
     void (*visit)(struct record_read *read, const struct wire_batch *batch,
                   const struct wire_record *record);
     /* Called once, perhaps from inside record_read_start().  NONE: offset has moved, unless nothing
@@ -29,9 +29,8 @@ struct record_read {
      * producer's batch cannot be decompressed, and offset lies behind it.  KAFKA_STORAGE_ERROR: the
      * disk has failed to read. */
     void (*done)(struct record_read *read, enum wire_error error);
-    /* Private: */
-    const struct partition *partition;
-    struct log_read log_read;
+    const struct partition *partition; /* set by record_read_start() */
+    struct log_read log_read;          /* private */
 };
 
 /* The partition must run (partition_view()). */

@@ -2,6 +2,7 @@
 broker_sources += files(
   'certificate_watch.c',
   'cidr.c',
+  'cluster_time.c',
   'generation_keeper.c',
   'given_up_directories.c',
   'given_up_judgement.c',

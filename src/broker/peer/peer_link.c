@@ -48,6 +48,8 @@ struct peer_link {
     bool has_reported_votes;
     int32_t replicas_without_vote;
     uint64_t responded_ns;
+    bool has_time;
+    struct time_range lead; /* of the broker's time over the monotonic clock here */
     char introduced_host[CLUSTER_HOST_BYTES_MAX + 1]; /* "": nobody said */
     uint16_t introduced_port;
 };
@@ -118,7 +120,24 @@ static void link_closed(struct peer_dial *dial, const char *reason, bool process
 
 static int16_t ping_version(const struct peer_link *link)
 {
-    return peer_profile_serves(&link->dial.profile, PEER_PING_TYPE, 1) ? 1 : 0;
+    int16_t version = PEER_PING_VERSION_MAX;
+    while (version > 0 && !peer_profile_serves(&link->dial.profile, PEER_PING_TYPE, version)) {
+        version--;
+    }
+    return version;
+}
+
+/* The broker has read its clock at some moment between the ping and its answer. */
+static void note_time(struct peer_link *link, const struct peer_ping_response *response)
+{
+    link->has_time = response->earliest_ms > 0 && response->earliest_ms <= response->latest_ms &&
+                     response->latest_ms <= INT64_MAX / 4;
+    if (link->has_time) {
+        int64_t sent_ms = (int64_t)(link->ping_sent_ns / AGE_CLOCK_NS_A_MS);
+        int64_t now_ms = (int64_t)(io_clock_ns(link->links->shard->loop) / AGE_CLOCK_NS_A_MS);
+        link->lead = (struct time_range){response->earliest_ms - now_ms - 1,
+                                         response->latest_ms - sent_ms + 1};
+    }
 }
 
 static bool link_responded(struct peer_dial *dial, const uint8_t *frame, size_t length)
@@ -134,6 +153,7 @@ static bool link_responded(struct peer_dial *dial, const uint8_t *frame, size_t 
         return false;
     }
     peer_request_count(link->links->shard, PEER_PING_TYPE, true, link->ping_sent_ns);
+    note_time(link, &response);
     link->ping_sent_ns = 0;
     link->responded_ns = io_now_ns(link->links->shard->loop);
     link->disk_answers = response.disk_answers;
@@ -418,6 +438,17 @@ bool peer_link_votes(const struct peer_links *links, uint32_t broker_id, int32_t
     bool is_reported = link != NULL && link->is_attached && link->has_reported_votes;
     *without = is_reported ? link->replicas_without_vote : 0;
     return is_reported;
+}
+
+bool peer_link_time(const struct peer_links *links, uint32_t broker_id, struct time_range *time)
+{
+    const struct peer_link *link = map_get(&links->links, broker_id);
+    if (link == NULL || !link->has_time) {
+        return false;
+    }
+    int64_t now_ms = (int64_t)(io_now_ns(links->shard->loop) / AGE_CLOCK_NS_A_MS);
+    *time = (struct time_range){now_ms + link->lead.earliest_ms, now_ms + link->lead.latest_ms};
+    return true;
 }
 
 bool peer_link_is_attached(const struct peer_links *links, uint32_t broker_id)

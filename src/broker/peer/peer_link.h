@@ -27,6 +27,7 @@
 #include "base/uuid.h"
 #include "broker/peer/peer_request_frame.h"
 #include "broker/state/shard_service.h"
+#include "broker/state/steady_clock.h"
 #include "cluster/cluster.h"
 #include "io/stream.h"
 #include "wire/cursor.h"
@@ -68,6 +69,8 @@ bool peer_link_has_held(const struct peer_links *links, uint32_t broker_id, uint
  * answer.  VOTES_UNKNOWN (vote_watch.h): the broker has no metadata.  Returns false when the broker
  * is not connected or has not answered. */
 bool peer_link_votes(const struct peer_links *links, uint32_t broker_id, int32_t *without);
+/* Gets the broker's time now, from its last answer, however old.  Returns false without one. */
+bool peer_link_time(const struct peer_links *links, uint32_t broker_id, struct time_range *time);
 bool peer_link_is_attached(const struct peer_links *links, uint32_t broker_id);
 /* Returns the profile from the broker's last hello, also while the broker is down; NULL: the broker
  * was never reached.  Borrowed for this turn. */

@@ -20,6 +20,7 @@
 #include "broker/state/effective_config.h"
 #include "broker/state/generations.h"
 #include "broker/state/line_limit.h"
+#include "broker/state/steady_clock.h"
 #include "cluster/cluster.h"
 #include "io/shard.h"
 #include "io/stream.h"
@@ -73,6 +74,7 @@ struct broker_shard {
     /* The state of the services (shard_service.h): */
     struct service_slot *services;
     struct age_clock age_clock;
+    struct steady_clock steady_clock;
     struct disk_space *disk_space;
     struct peer_links *links;        /* connections to the other brokers */
     struct leader_feed *leader_feed; /* leader changes to announce */

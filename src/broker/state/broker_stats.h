@@ -22,6 +22,14 @@ struct broker_peer_request_stats {
     struct histogram duration_us; /* from sending to the response, or the failure */
 };
 
+/* Counters of the partitions of delay topics that the shard leads. */
+struct delay_stats {
+    struct counter waiting; /* records now; every shard reads this gauge */
+    struct counter stalled; /* partitions now */
+    struct counter forwarded;
+    struct counter refused;
+};
+
 /* Above the highest of Kafka's API keys. */
 #define BROKER_TIMED_TYPES 96
 
@@ -66,6 +74,7 @@ struct broker_stats {
     struct quota_stats quota;
     struct txn_stats txn;
     struct share_stats share;
+    struct delay_stats delay;
     struct broker_peer_request_stats inter_broker_requests[REQUEST_PEER_TYPES]; /* by type */
     struct histogram request_us[BROKER_TIMED_TYPES]; /* clients' requests, by type */
 };

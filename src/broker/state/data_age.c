@@ -21,6 +21,11 @@ int64_t data_age_deletion_time_ms(struct broker_shard *shard)
     return came_later && !is_proven ? 0 : time_ms;
 }
 
+struct time_range data_age_steady_time(struct broker_shard *shard)
+{
+    return steady_clock_read(&shard->steady_clock, io_wall_ms(shard->loop), io_now_ns(shard->loop));
+}
+
 static void start(struct broker_shard *shard)
 {
     age_clock_begin(&shard->age_clock, io_wall_ms(shard->loop), io_now_ns(shard->loop),
@@ -30,6 +35,7 @@ static void start(struct broker_shard *shard)
 static void notice_clock_jumps(struct broker_shard *shard)
 {
     (void)data_age_time_ms(shard);
+    (void)data_age_steady_time(shard);
 }
 
 const struct shard_service data_age_service = {.start = start, .end_turn = notice_clock_jumps};

@@ -60,6 +60,12 @@ const char *effective_config_text(const struct broker_shard *shard,
     return values[0].text;
 }
 
+int64_t effective_config_number(const struct broker_shard *shard, const struct topic_config *topic,
+                                const char *name)
+{
+    return strtoll(effective_config_text(shard, topic, name), NULL, 10);
+}
+
 void effective_config_merge(const struct broker_shard *shard, const struct topic_config *topic,
                             struct topic_config *merged)
 {

@@ -41,6 +41,8 @@ size_t effective_config_values(const struct broker_shard *shard, const struct to
 /* Returns the value in force, by a name of the topic table. */
 const char *effective_config_text(const struct broker_shard *shard,
                                   const struct topic_config *topic, const char *name);
+int64_t effective_config_number(const struct broker_shard *shard, const struct topic_config *topic,
+                                const char *name);
 /* Merges the values of all sources, as if each were set for the topic.  The caller clears merged.
  */
 void effective_config_merge(const struct broker_shard *shard, const struct topic_config *topic,

@@ -5,6 +5,7 @@
  * The command succeeds only if all input was read and every message was acknowledged.
  */
 #include "cli/client/admin_client.h"
+#include "cli/client/configs.h"
 #include "cli/client/delivery.h"
 #include "cli/command/command_table.h"
 #include "cli/command/produce_advice.h"
@@ -13,6 +14,7 @@
 #include "cli/tool/output.h"
 #include "cli/tool/progress.h"
 #include "cli/tool/units.h"
+#include "delay/due.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -29,6 +31,7 @@ struct production {
     enum input input;
     struct message model; /* the parts of a message that the command line gives */
     struct message_bytes separator;
+    char delay[32]; /* the value of the header deliver-after; empty: none */
     enum encoding key_encoding;
     enum encoding value_encoding;
     bool is_input_guessed; /* from the first line */
@@ -298,6 +301,43 @@ static void read_texts(struct production *production)
     }
 }
 
+static bool read_delay(struct production *production)
+{
+    int64_t delay_ms = -1;
+    if (!tool_take_duration(production->options, "--after", 0, DELAY_MS_MAX, &delay_ms)) {
+        return false;
+    }
+    if (delay_ms >= 0) {
+        struct message *model = &production->model;
+        snprintf(production->delay, sizeof production->delay, "%lldms", (long long)delay_ms);
+        model->headers[model->header_count++] =
+            (struct message_header){bytes_of(DELAY_HEADER_AFTER), bytes_of(production->delay)};
+    }
+    return true;
+}
+
+/* An ordinary topic would show the messages at once.  A user who may not read configs is trusted.
+ */
+static bool check_delay_topic(const struct production *production)
+{
+    struct admin_client *admin = production->options->admin;
+    const char *topic = production->model.topic;
+    if (!admin_connect(admin)) {
+        return false;
+    }
+    json_t *configs = configs_of_topic(admin, topic);
+    json_t *target = json_object_get(json_object_get(configs, "delay.target"), "value");
+    bool delays = json_is_null(configs) || json_string_length(target) > 0;
+    if (configs != NULL && !delays) {
+        tool_fail(
+            "%s has no delay.target, so --after would delay nothing; send to a topic made with "
+            "`flotilla topic create %s.later --config delay.target=%s`",
+            topic, topic, topic);
+    }
+    json_decref(configs);
+    return delays;
+}
+
 static int read_options(struct production *production)
 {
     const struct tool_options *options = production->options;
@@ -313,6 +353,9 @@ static int read_options(struct production *production)
         return TOOL_USAGE;
     }
     read_texts(production);
+    if (!read_delay(production)) {
+        return TOOL_USAGE;
+    }
     model->partition = (int32_t)partition;
     bool is_tombstone = tool_has_flag(options, "--tombstone");
     production->makes_tombstones = is_tombstone || tool_has_flag(options, "--empty-as-null");
@@ -396,9 +439,11 @@ static int report(const struct production *production)
 static int send_input(struct production *production)
 {
     static const char *const for_texts[] = {"--key",           "--key-separator", "--header",
-                                            "--empty-as-null", "--encoding",      "--key-encoding"};
+                                            "--empty-as-null", "--encoding",      "--key-encoding",
+                                            "--after"};
     if (production->input != INPUT_JSON) {
-        return send_texts(production);
+        return production->delay[0] == 0 || check_delay_topic(production) ? send_texts(production)
+                                                                          : TOOL_FAILED;
     }
     for (size_t i = 0; i < sizeof for_texts / sizeof for_texts[0]; i++) {
         if (tool_has_flag(production->options, for_texts[i])) {
@@ -466,6 +511,7 @@ const struct tool_command command_produce = {
         {"--header", 'H', "KEY=VALUE", "a header, null without =VALUE; repeat it for more"},
         {"--partition", 'p', "N", "send to this partition"},
         {"--timestamp", 0, "TIME", "the time of every message"},
+        {"--after", 0, "DURATION", "let a delay topic forward the messages after this time"},
         {"--value", 'v', "TEXT", "send this one message, and read no input"},
         {"--tombstone", 0, NULL, "send one null value for --key, and read no input"},
         {"--empty-as-null", 'Z', NULL, "send empty values as tombstones"},
@@ -481,6 +527,7 @@ const struct tool_command command_produce = {
     .examples =
         TOOL_EXAMPLES("flotilla produce orders -k customer-7 -H source=shop -v 'two apples'",
                       "flotilla produce orders -K '\\t' < orders.tsv",
+                      "flotilla produce orders.later --after 10m -v 'remind me'",
                       "flotilla produce pictures -i whole -f cat.png",
                       "flotilla produce orders -i json < orders.jsonl"),
     .positionals_max = 1,

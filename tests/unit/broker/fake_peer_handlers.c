@@ -54,6 +54,12 @@ bool peer_link_is_attached(const struct peer_links *links, uint32_t broker_id)
     return false;
 }
 
+bool peer_link_time(const struct peer_links *links, uint32_t broker_id, struct time_range *time)
+{
+    (void)time;
+    return peer_link_is_attached(links, broker_id);
+}
+
 bool peer_link_send_written(struct peer_links *links, uint32_t broker_id,
                             struct wire_writer *writer)
 {

@@ -4,6 +4,7 @@
  * is corrected: no record is deleted too early.
  */
 #include "broker/state/age_clock.h"
+#include "broker/state/steady_clock.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -104,9 +105,30 @@ static void test_a_clock_is_proven_by_data_or_patience(void **state)
     assert_true(age_clock_is_proven(&ages, (uint64_t)true_ms * AGE_CLOCK_NS_A_MS));
 }
 
+static void the_steady_clock_follows_only_jumps_that_last(void **state)
+{
+    (void)state;
+    const int64_t begin_ms = 1800000000000;
+    const int64_t patience_ms = AGE_CLOCK_PATIENCE_NS / AGE_CLOCK_NS_A_MS;
+    static const int64_t jumps_ms[] = {3600000, -3600000};
+    for (size_t i = 0; i < 2; i++) {
+        struct steady_clock clock = {0};
+        for (int64_t ms = 0; ms < 4 * patience_ms; ms += 1000) {
+            bool has_jumped = (ms > 5000 && ms < patience_ms) || ms > 2 * patience_ms;
+            int64_t wall_ms = begin_ms + ms + (has_jumped ? jumps_ms[i] : 0);
+            int64_t steady_ms = ms >= 3 * patience_ms ? wall_ms : begin_ms + ms;
+            struct time_range time =
+                steady_clock_read(&clock, wall_ms, (uint64_t)ms * AGE_CLOCK_NS_A_MS);
+            assert_int_equal(time.earliest_ms, wall_ms < steady_ms ? wall_ms : steady_ms);
+            assert_int_equal(time.latest_ms, steady_ms + 1);
+        }
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(the_steady_clock_follows_only_jumps_that_last),
         cmocka_unit_test(test_a_jump_of_minutes_is_not_followed),
         cmocka_unit_test(test_a_clock_that_was_set_is_followed),
         cmocka_unit_test(test_a_clock_that_wanders),

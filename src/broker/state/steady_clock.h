@@ -1,0 +1,44 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * steady_clock.h -- this broker's opinion of the time for delayed records: the wall clock, whose
+ * jumps count only when they have lasted for AGE_CLOCK_PATIENCE_NS.
+ *
+ * The age clock would not do.  It lags after every start, and follows a jump backward at once,
+ * which would shorten the delay of the records that are appended then.
+ *
+ * Locality: plain data.
+ */
+#ifndef BROKER_STATE_STEADY_CLOCK_H
+#define BROKER_STATE_STEADY_CLOCK_H
+
+#include "broker/state/age_clock.h"
+
+#define STEADY_CLOCK_JUMP_MS_MIN 10
+
+/* Milliseconds since 1970, between which the time lies. */
+struct time_range {
+    int64_t earliest_ms;
+    int64_t latest_ms;
+};
+
+/* All zero when new. */
+struct steady_clock {
+    int64_t lead_ms;     /* how far this clock is ahead of the monotonic one */
+    uint64_t follows_ns; /* time from which a jump of the wall clock counts */
+};
+
+/* The caller asks at least every few seconds. */
+static inline struct time_range steady_clock_read(struct steady_clock *clock, int64_t wall_ms,
+                                                  uint64_t now_ns)
+{
+    int64_t monotonic_ms = (int64_t)(now_ns / AGE_CLOCK_NS_A_MS);
+    int64_t jump_ms = wall_ms - monotonic_ms - clock->lead_ms;
+    if (now_ns >= clock->follows_ns ||
+        (jump_ms > -STEADY_CLOCK_JUMP_MS_MIN && jump_ms < STEADY_CLOCK_JUMP_MS_MIN)) {
+        *clock = (struct steady_clock){wall_ms - monotonic_ms, now_ns + AGE_CLOCK_PATIENCE_NS};
+    }
+    int64_t steady_ms = monotonic_ms + clock->lead_ms;
+    return (struct time_range){steady_ms < wall_ms ? steady_ms : wall_ms, steady_ms + 1};
+}
+
+#endif

@@ -1,0 +1,179 @@
+"""A delay topic forwards each committed record to its target once, and not before it is due."""
+import datetime
+import time
+
+import confluent_kafka
+import pytest
+
+from cluster import PATIENCE_SECONDS, Cluster, wait_for
+from conftest import show_logs
+from transactional import Brokers, Producer
+
+MESSAGE_TOO_LARGE, POLICY_VIOLATION, INVALID_RECORD = 10, 44, 87
+WAITING_MAX = 3000
+
+
+@pytest.fixture(scope="module")
+def cluster(tmp_path_factory):
+    made = Cluster(tmp_path_factory.mktemp("delay"), retention_check_ms=100, transaction_topic_partitions=1,
+                   delayed_records_max=WAITING_MAX)
+    try:
+        yield made.start()
+    finally:
+        show_logs(made)
+        made.end()
+
+
+def now_ms():
+    return int(time.time() * 1000)
+
+
+def make(cluster, name, *configs, partitions=1):
+    cluster.tool("topic", "create", name, "--partitions", partitions, *(f"--config={each}" for each in configs))
+
+
+def refusal(cluster, *arguments):
+    result = cluster.tool(*arguments, check=False)
+    assert result.returncode != 0
+    return result.stderr
+
+
+def send(cluster, topic, records, **options):
+    """Sends the records, which are arguments of produce(). Returns the error code of each."""
+    producer = confluent_kafka.Producer({"bootstrap.servers": cluster.bootstrap, "enable.idempotence": True, **options})
+    errors = []
+    for record in records:
+        producer.produce(topic, **record, on_delivery=lambda error, _: errors.append(error.code() if error else 0))
+    assert producer.flush(PATIENCE_SECONDS) == 0
+    return errors
+
+
+def read(cluster, topic, count, partitions=1):
+    consumer = confluent_kafka.Consumer({"bootstrap.servers": cluster.bootstrap, "group.id": "unused",
+                                         "enable.auto.commit": False, "fetch.wait.max.ms": 20})
+    try:
+        consumer.assign([confluent_kafka.TopicPartition(topic, number, confluent_kafka.OFFSET_BEGINNING)
+                         for number in range(partitions)])
+        messages = []
+        wait_for(lambda: messages.extend(consumer.consume(count, 0.05)) or len(messages) >= count, f"{count} records in {topic}")
+        return messages
+    finally:
+        consumer.close()
+
+
+def waiting(cluster):
+    return sum(broker.metric("flotilla_delayed_records") for broker in cluster.brokers.values() if broker.is_running())
+
+
+def purge(cluster, topic):
+    answer = Brokers.of(cluster).ask((topic, 0), "delete_records", 1, timeout_ms=10000, topics=[
+        {"name": topic, "partitions": [{"offset": -1}]}])
+    assert answer["topics"][0]["partitions"][0]["error_code"] == 0
+
+
+def test_records_arrive_whole_in_the_partition_of_their_key_and_not_early(cluster):
+    make(cluster, "jobs", partitions=5)
+    make(cluster, "jobs.direct", "retention.ms=-1", partitions=5)
+    make(cluster, "jobs.later", "delay.target=jobs", "delay.ms=700", partitions=2)
+    begin = now_ms()
+    stamp = datetime.datetime.fromtimestamp((begin + 900) / 1000, datetime.timezone(datetime.timedelta(hours=-7)))
+    kinds = [([("deliver-after", b"500ms")], 500), ([("deliver-at", b"%d" % (begin + 1100))], 1100),
+             ([("deliver-at", stamp.isoformat().encode())], 900), ([], 700), ([("deliver-at", b"0")], 0)]
+    records = [{"key": b"key-%d" % i, "value": b"%d" % i if i else None, "timestamp": 1,
+                "headers": [("trace", None), *kinds[i % 5][0]]} for i in range(50)]
+    assert not any(send(cluster, "jobs.later", records, **{"compression.type": "zstd"}))
+    assert not any(send(cluster, "jobs.direct", records, partitioner="murmur2"))
+    partitions = {message.key(): message.partition() for message in read(cluster, "jobs.direct", 50, 5)}
+    stored = {f"jobs.later-{each.partition()}@{each.offset()}".encode(): each for each in read(cluster, "jobs.later", 50, 2)}
+    arrived = {message.key(): message for message in read(cluster, "jobs", 50, 5)}
+    for i, record in enumerate(records):
+        message = arrived[record["key"]]
+        *headers, (name, origin) = message.headers()
+        assert (message.value(), headers, message.partition()) == (record["value"], record["headers"], partitions[record["key"]])
+        assert (name, stored[origin].key()) == ("delayed-from", record["key"])
+        assert message.timestamp()[1] >= begin + kinds[i % 5][1]
+
+
+def test_a_produce_is_refused_with_the_reason(cluster):
+    make(cluster, "strict", "cleanup.policy=compact", "max.message.bytes=1000")
+    make(cluster, "strict.later", "delay.target=strict")
+    for record, error in [({"headers": [("deliver-at", b"tomorrow")]}, INVALID_RECORD), ({"key": None}, INVALID_RECORD),
+                          ({"headers": [("deliver-after", b"367d")]}, INVALID_RECORD), ({"value": b"x" * 2000}, MESSAGE_TOO_LARGE)]:
+        assert send(cluster, "strict.later", [{"key": b"k", **record}], **{"compression.type": "gzip"}) == [error]
+    assert "no delay.target" in refusal(cluster, "produce", "strict", "-k", "k", "-v", "v", "--after", "1s")
+    begin = now_ms()
+    cluster.tool("produce", "strict.later", "-k", "k", "-v", "v", "--after", "0.3s")
+    (message,) = read(cluster, "strict", 1)
+    assert message.headers()[0] == ("deliver-after", b"300ms") and message.timestamp()[1] >= begin + 300
+
+
+def test_configs_that_would_lose_or_circle_records_are_refused(cluster):
+    make(cluster, "first", "delay.target=second")
+    make(cluster, "second", "delay.target=third")
+    for configs, reason in [(["delay.target=first"], "leads back"), (["delay.target=third"], "leads back"),
+                            (["delay.target=__consumer_offsets"], "internal"), (["delay.target=a b"], "no valid name"),
+                            (["delay.target=other", "cleanup.policy=compact"], "compacted"), (["delay.ms=1"], "needs a delay.target")]:
+        assert reason in refusal(cluster, "topic", "create", "third", *(f"--config={each}" for each in configs))
+    assert "leads back" in refusal(cluster, "topic", "configure", "second", "delay.target=first")
+
+
+def test_only_committed_records_pass_a_chain(cluster):
+    make(cluster, "paid")
+    make(cluster, "paid.soon", "delay.target=paid", "delay.ms=200")
+    make(cluster, "paid.later", "delay.target=paid.soon", "delay.ms=200")
+    brokers = Brokers.of(cluster)
+    producer = Producer(brokers, "payer").init()
+    producer.send("paid.later", ["aborted"])
+    producer.abort()
+    begin = now_ms()
+    producer.send("paid.later", ["committed"], compress=True)
+    producer.commit()
+    assert read(cluster, "paid", 1)[0].timestamp()[1] >= begin + 400
+    assert brokers.read("paid") == ["committed"]
+
+
+def test_records_outlast_retention_and_a_missing_target(cluster):
+    brokers = Brokers.of(cluster)
+    make(cluster, "gone.later", "delay.target=gone", "retention.ms=1", "segment.bytes=200")
+    make(cluster, "witness", "retention.ms=1", "segment.bytes=200")
+    for turn in range(2):
+        values = [f"{turn}-{i}" for i in range(10)]
+        for topic in ("gone.later", "witness"):
+            assert not any(send(cluster, topic, [{"value": value} for value in values], **{"batch.num.messages": 1}))
+        wait_for(lambda: all(row["start_offset"] == row["end_offset"] for row in cluster.groups("witness")[0].values()), "retention runs")
+        make(cluster, "gone")
+        read(cluster, "gone", 10)
+        assert brokers.read("gone") == values
+        wait_for(lambda: all(row["start_offset"] == row["end_offset"] for row in cluster.groups("gone.later")[0].values()),
+                 "retention takes what has been forwarded")
+        cluster.tool("topic", "delete", "gone", "--yes")
+
+
+def test_a_full_leader_refuses_until_records_are_deleted(cluster):
+    make(cluster, "full.later", "delay.target=jobs", "delay.ms=3600000")
+    assert not any(send(cluster, "full.later", [{"value": "v"}] * WAITING_MAX, **{"linger.ms": 1000}))
+    wait_for(lambda: waiting(cluster) == WAITING_MAX, "the records wait")
+    assert send(cluster, "full.later", [{"value": "v"}]) == [POLICY_VIOLATION]
+    purge(cluster, "full.later")
+    wait_for(lambda: waiting(cluster) == 0, "no record waits")
+
+
+def test_each_record_arrives_once_through_stops_and_kills(cluster):
+    make(cluster, "once", partitions=3)
+    make(cluster, "once.later", "delay.target=once")
+    brokers = Brokers.of(cluster)
+    dues = []
+    for end in ("stop", "kill"):
+        begin, first = now_ms(), len(dues)
+        dues += [begin + i * 7919 % 1500 for i in range(1000)]
+        assert not any(send(cluster, "once.later", [
+            {"key": b"%d" % i, "headers": [("deliver-at", b"%d" % dues[i])]} for i in range(first, len(dues))]))
+        leader = cluster.leader_of("once.later")
+        getattr(leader, end)()
+        arrived = read(cluster, "once", len(dues), 3)
+        leader.start()
+        cluster.wait_until_ready()
+    wait_for(lambda: waiting(cluster) == 0, "no record waits")
+    assert sorted(int(message.key()) for message in arrived) == list(range(len(dues)))
+    assert sum(brokers.end_offset("once", partition) for partition in range(3)) == len(dues)
+    assert all(message.timestamp()[1] >= dues[int(message.key())] for message in arrived)

@@ -1,0 +1,5 @@
+foreach name : ['due', 'schedule']
+  test('delay_' + name,
+    executable('test_delay_' + name, 'test_' + name + '.c', dependencies: [delay_dependency, cmocka_dependency]),
+    suite: 'unit')
+endforeach

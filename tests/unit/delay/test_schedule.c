@@ -1,0 +1,218 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * test_schedule.c -- plays seeded histories of a partition against the schedule: records with any
+ * due time, a clock that jumps both ways, deletions, and leaders that end at any moment.
+ *
+ * Rules: no record leaves early; each leaves in exactly one announced round; a later leader finds
+ * the same round; nothing that waits lies below the stored oldest offset; all leave in the end.
+ */
+#include "base/prng.h"
+#include "delay/schedule.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+
+#include <cmocka.h>
+
+#define RECORDS 300
+#define SEEDS 400
+#define RECORD_BYTES 100
+
+struct history {
+    struct prng prng;
+    int64_t now_ms;
+    int64_t due_ms[RECORDS];
+    uint32_t round_of[RECORDS]; /* 0: not announced */
+    int64_t start_offset;
+    int64_t end_offset;
+    uint32_t round; /* the newest announced one */
+    struct delay_progress stored;
+    struct delay_schedule schedule;
+    uint32_t steps_max;
+};
+
+static uint64_t draw(struct history *history, uint64_t bound)
+{
+    return prng_below(&history->prng, bound);
+}
+
+static void store(struct history *history)
+{
+    history->schedule.progress.route = (struct delay_route){.partition_count = 1};
+    struct buf *bytes = delay_progress_encode(&history->schedule.progress);
+    assert_true(delay_progress_decode(&history->stored, bytes->data, bytes->length_bytes));
+    buf_release(bytes);
+    for (int64_t i = history->start_offset; i < history->stored.oldest_offset; i++) {
+        assert_true(history->round_of[i] != 0);
+        assert_true(history->round_of[i] != history->round || !history->stored.is_open);
+    }
+}
+
+static void scan(struct history *history)
+{
+    struct delay_schedule *schedule = &history->schedule;
+    int64_t end = delay_schedule_scan_end(schedule, history->end_offset);
+    int64_t offset = schedule->scanned_offset;
+    for (uint64_t left = 1 + draw(history, 40); left > 0 && offset < end; left--, offset++) {
+        delay_schedule_add(schedule, offset, history->due_ms[offset], RECORD_BYTES);
+    }
+    delay_schedule_scanned(schedule, offset);
+}
+
+static void begin_round(struct history *history, size_t bytes_max)
+{
+    struct delay_schedule *schedule = &history->schedule;
+    if (!delay_schedule_begin_round(schedule, history->now_ms, bytes_max)) {
+        assert_true(delay_schedule_next_ms(schedule) > history->now_ms);
+        if (draw(history, 2) == 0) {
+            store(history);
+        }
+        return;
+    }
+    assert_true(schedule->round.count == 1 || schedule->round.count * RECORD_BYTES <= bytes_max);
+    history->round++;
+    for (size_t i = 0; i < schedule->round.count; i++) {
+        int64_t offset = schedule->round.at[i].offset;
+        assert_true(offset >= history->start_offset);
+        assert_true(history->due_ms[offset] <= history->now_ms);
+        assert_true(history->due_ms[offset] <= delay_schedule_next_ms(schedule));
+        assert_int_equal(history->round_of[offset], 0);
+        history->round_of[offset] = history->round;
+    }
+    store(history);
+}
+
+static void end_round(struct history *history)
+{
+    struct delay_schedule *schedule = &history->schedule;
+    int64_t missing = 0;
+    for (int64_t i = history->start_offset; i < history->end_offset; i++) {
+        missing += history->round_of[i] == history->round;
+    }
+    for (size_t i = 0; i < schedule->round.count; i++) {
+        assert_int_equal(history->round_of[schedule->round.at[i].offset], history->round);
+        missing -= schedule->round.at[i].offset >= history->start_offset;
+    }
+    assert_int_equal(missing, 0);
+    delay_schedule_end_round(schedule);
+    if (schedule->progress.step_count > history->steps_max) {
+        history->steps_max = schedule->progress.step_count;
+    }
+}
+
+static void lead(struct history *history, size_t bytes_max)
+{
+    struct delay_schedule *schedule = &history->schedule;
+    delay_schedule_forget(schedule, history->start_offset);
+    if (!delay_schedule_is_loaded(schedule) || draw(history, 2) == 0) {
+        scan(history);
+    } else if (schedule->progress.is_open) {
+        end_round(history);
+    } else {
+        begin_round(history, bytes_max);
+    }
+}
+
+/* With falls, the clock and the due times mostly go back, which makes many steps. */
+static void happen(struct history *history, bool falls)
+{
+    uint64_t chance = draw(history, 1000);
+    if (chance < 300) {
+        int64_t spread_ms = draw(history, 8) == 0 ? 3000 : 6;
+        history->due_ms[history->end_offset++] =
+            history->now_ms + (int64_t)draw(history, (uint64_t)spread_ms) - spread_ms / 2;
+    } else if (chance < 400) {
+        history->now_ms += (int64_t)draw(history, 20) - (falls ? 17 : 3);
+    } else if (chance < 420) {
+        delay_schedule_free(&history->schedule);
+        delay_schedule_init(&history->schedule, &history->stored);
+    } else if (chance < 422) {
+        history->start_offset +=
+            (int64_t)draw(history, (uint64_t)(history->end_offset - history->start_offset + 1));
+    } else {
+        lead(history, draw(history, 20 * RECORD_BYTES));
+    }
+}
+
+static void every_record_leaves_once_and_never_early(void **state)
+{
+    (void)state;
+    uint32_t steps_max = 0;
+    for (uint64_t seed = 1; seed <= SEEDS; seed++) {
+        struct history history = {.now_ms = 1000000, .stored = DELAY_PROGRESS_NONE};
+        prng_init(&history.prng, seed);
+        delay_schedule_init(&history.schedule, &history.stored);
+        while (history.end_offset < RECORDS) {
+            happen(&history, seed % 2 == 0);
+        }
+        history.now_ms = 2000000;
+        for (int i = 0; i < 400; i++) {
+            lead(&history, 50 * RECORD_BYTES);
+        }
+        for (int64_t i = history.start_offset; i < RECORDS; i++) {
+            assert_true(history.round_of[i] != 0);
+        }
+        assert_int_equal(history.stored.oldest_offset, RECORDS);
+        assert_int_equal(history.schedule.heap.capacity + history.schedule.round.capacity, 0);
+        steps_max = history.steps_max > steps_max ? history.steps_max : steps_max;
+        delay_schedule_free(&history.schedule);
+    }
+    assert_int_equal(steps_max, DELAY_STEPS_MAX); /* the histories reach the limit */
+}
+
+static void a_million_records_take_sixteen_megabytes(void **state)
+{
+    (void)state;
+    struct delay_schedule schedule;
+    delay_schedule_init(&schedule, &DELAY_PROGRESS_NONE);
+    for (int64_t offset = 0; offset < 1000000; offset++) {
+        delay_schedule_add(&schedule, offset, offset, RECORD_BYTES);
+    }
+    assert_true(schedule.heap.capacity * sizeof *schedule.heap.at <= 16 << 20);
+    delay_schedule_forget(&schedule, 999000);
+    assert_int_equal(schedule.heap.capacity, 2000);
+    delay_schedule_free(&schedule);
+}
+
+static bool is_progress(struct buf *buf, int64_t base_offset, struct delay_progress *progress)
+{
+    struct wire_batch batch;
+    wire_batch_stamp(buf->data, base_offset, 1);
+    assert_true(wire_batch_read(&batch, buf->data, buf->length_bytes));
+    assert_true(wire_batch_crc_matches(&batch));
+    bool is_valid = delay_progress_of_batch(progress, &batch);
+    buf_release(buf);
+    return is_valid;
+}
+
+static void only_a_valid_control_batch_is_a_progress(void **state)
+{
+    (void)state;
+    struct delay_progress written = {.oldest_offset = 5};
+    struct delay_progress read;
+    assert_true(is_progress(delay_progress_batch(&written, 0), 9, &read));
+    assert_int_equal(read.oldest_offset, 5);
+    assert_true(is_progress(delay_progress_batch(&written, 0), 5, &read));
+    assert_int_equal(read.oldest_offset, 6);
+
+    struct buf *value = delay_progress_encode(&written);
+    assert_false(is_progress(
+        wire_batch_build("\0\0FD", 4, value->data, (int32_t)value->length_bytes, 0), 9, &read));
+    for (size_t length = 0; length < value->length_bytes; length++) {
+        assert_false(delay_progress_decode(&read, value->data, length));
+    }
+    buf_release(value);
+    written.is_open = true; /* without a route */
+    assert_false(is_progress(delay_progress_batch(&written, 0), 9, &read));
+    assert_int_equal(read.oldest_offset, 6);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(every_record_leaves_once_and_never_early),
+        cmocka_unit_test(a_million_records_take_sixteen_megabytes),
+        cmocka_unit_test(only_a_valid_control_batch_is_a_progress),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
