@@ -3,6 +3,7 @@ import json
 import os
 import pathlib
 import signal
+import socket
 import subprocess
 
 import pytest
@@ -120,6 +121,18 @@ def test_an_unreachable_cluster_is_reported(words):
     ports.release()
     assert result.returncode == 1
     assert "no broker answered within 500 ms" in result.stderr and address in result.stderr
+
+
+def test_a_producer_dials_a_silent_address_again_before_its_timeout():
+    with socket.create_server(("127.0.0.1", 0)) as server:
+        server.settimeout(PATIENCE_SECONDS)
+        words = ["produce", "x", "-v", "x", "--tls", "--timeout-ms", "25000", "-b", f"127.0.0.1:{server.getsockname()[1]}"]
+        with subprocess.Popen([BUILD / "flotilla", *words]) as tool:
+            try:
+                with server.accept()[0], server.accept()[0]:
+                    assert tool.poll() is None
+            finally:
+                tool.kill()
 
 
 @pytest.fixture

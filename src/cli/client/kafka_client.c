@@ -12,6 +12,7 @@
 
 #define ERROR_BYTES 512
 #define FIRST_TRY_MS 250
+#define SETUP_MIN_MS 5000
 /* The lifetime that librdkafka is told; it asks for the token again before the end. */
 #define TOKEN_LIFETIME_S 5
 
@@ -91,6 +92,14 @@ static const char *protocol_of(const struct security *security)
     return security->uses_tls ? "SSL" : "PLAINTEXT";
 }
 
+/* Returns the time for one attempt to connect.  A broker's name may still lead to the address of a
+ * container that is gone, where nothing answers.  The client resolves the name again only for its
+ * next attempt, which must come well before the messages time out. */
+static int setup_timeout_ms(const struct tool_options *options)
+{
+    return options->timeout_ms / 6 > SETUP_MIN_MS ? options->timeout_ms / 6 : SETUP_MIN_MS;
+}
+
 static bool set_connection(rd_kafka_conf_t *config, const struct tool_options *options,
                            char error[ERROR_BYTES])
 {
@@ -107,9 +116,12 @@ static bool set_connection(rd_kafka_conf_t *config, const struct tool_options *o
         }
         rd_kafka_conf_set_ssl_cert_verify_cb(config, verify_certificate);
     }
+    char setup_timeout[16];
+    snprintf(setup_timeout, sizeof setup_timeout, "%d", setup_timeout_ms(options));
     /* clang-format off */
     const char *const set[] = {
         "bootstrap.servers", brokers,
+        "socket.connection.setup.timeout.ms", setup_timeout,
         "security.protocol", protocol_of(security),
         "ssl.endpoint.identification.algorithm", "https",
         "ssl.ca.location", security->tls_ca,
