@@ -156,3 +156,32 @@ def test_a_strict_broker_downloads_keys_and_renews_certificates_from_known_direc
     link(second)
     broker.process.send_signal(signal.SIGHUP)
     wait_for(lambda: served_serial() == second.serial, "the renewed certificate")
+
+
+def test_a_strict_broker_follows_a_secret_that_kubernetes_replaces(make_cluster):
+    """The kubelet writes each version into a new directory, turns the link ..data to it, and deletes the old one."""
+    def project(version):
+        issued = authority.issue(version)
+        (mount / f"..{version}").mkdir(parents=True)
+        for name, source in ("tls.crt", issued.certificate), ("tls.key", issued.key):
+            shutil.copy(source, mount / f"..{version}" / name).chmod(0o440)
+        (mount / "..data_tmp").symlink_to(f"..{version}")
+        (mount / "..data_tmp").replace(mount / "..data")
+        return issued.serial
+
+    def served_serial():
+        with SaslClient(cluster.brokers[1].kafka_port, authority.context()) as client:
+            return int(client.socket.getpeercert()["serialNumber"], 16)
+
+    cluster = make_cluster(size=1, tls=False)
+    mount, authority = cluster.directory / "mount", CertificateAuthority(cluster.directory / "ca")
+    first = project("first")
+    for name in ("tls.crt", "tls.key"):
+        (mount / name).symlink_to(f"..data/{name}")
+    start_strictly(secure(cluster, outside={"tls_certificate": mount / "tls.crt", "tls_key": mount / "tls.key",
+                                            "sasl": ["PLAIN"]}))
+    assert served_serial() == first
+    second = project("second")
+    shutil.rmtree(mount / "..first")
+    cluster.brokers[1].process.send_signal(signal.SIGHUP)
+    wait_for(lambda: served_serial() == second, "the renewed certificate")
