@@ -2,17 +2,9 @@
 
 FLOTILLA_IMAGE names the archive; the default is the one of `make image`.
 """
-import os
-import pathlib
-import subprocess
-
 import pytest
 
-from engine import running_engine
-
-ROOT = pathlib.Path(__file__).resolve().parents[2]
-ARCHITECTURE = subprocess.check_output(["dpkg", "--print-architecture"], text=True).strip()
-ARCHIVE = pathlib.Path(os.environ.get("FLOTILLA_IMAGE", ROOT / f"build-image/flotilla-{ARCHITECTURE}.tar"))
+from engine import ARCHIVE, running_engine
 
 
 def pytest_unconfigure(config):

@@ -15,6 +15,9 @@ import tempfile
 import threading
 import time
 
+ROOT = pathlib.Path(__file__).resolve().parents[2]
+ARCHITECTURE = subprocess.check_output(["dpkg", "--print-architecture"], text=True).strip()
+ARCHIVE = pathlib.Path(os.environ.get("FLOTILLA_IMAGE", ROOT / f"build-image/flotilla-{ARCHITECTURE}.tar"))
 IMAGE = "flotilla:latest"
 PATIENCE_SECONDS = int(os.environ.get("FLOTILLA_TEST_PATIENCE", "120"))
 CLONE_NEWNET = 0x40000000
