@@ -18,7 +18,7 @@ REF =
 ARCH =
 PROGRAMS =
 
-.PHONY: all build everything run packages package-test image container-test test console-test bench interop interop-librdkafka compare race sim bugs soak chaos fuzz cover asan ubsan tsan lint format format-check setup setup-build setup-test clean
+.PHONY: all build everything run packages package-test image container-test kubernetes-test test console-test bench interop interop-librdkafka compare race sim bugs soak chaos fuzz cover asan ubsan tsan lint format format-check setup setup-build setup-test clean
 
 all: build
 
@@ -61,6 +61,11 @@ image:
 container-test: image
 	@tools/setup container-test
 	/usr/bin/python3 -m pytest -v --tb=short -p no:cacheprovider tests/container $(ARGS)
+
+# Installs the Helm chart with a real control plane, and runs its pods with podman, as root.
+kubernetes-test: build image
+	@tools/setup kubernetes-test
+	FLOTILLA_BUILD=$(abspath $(BUILD)) /usr/bin/python3 -m pytest -v --tb=short -p no:cacheprovider tests/kubernetes $(ARGS)
 
 test: setup-test
 	tools/run_tests --build $(BUILD) --suites $(SUITES) $(if $(filter all,$(SUITES)),--few-seeds)
@@ -143,4 +148,5 @@ format-check: setup-test
 
 clean:
 	rm -rf $(BUILD) build-asan build-ubsan build-tsan build-instrumented build-interop build-lint build-race build-soak \
-		build-before build-packages build-package-test build-prometheus build-image build-container-test
+		build-before build-packages build-package-test build-prometheus build-image build-container-test \
+		build-compose build-kubernetes

@@ -1,0 +1,64 @@
+{{/* The config file, which is the same for all brokers. */}}
+{{- define "flotilla.config" -}}
+{{- $name := include "flotilla.name" . }}
+{{- $founders := min .Values.replicas 3 | int }}
+{{- $controllers := list }}
+{{- range $id := untilStep 1 (add1 $founders | int) 1 }}
+  {{- $controllers = append $controllers (printf "%d@%s-%d.%s:19092" $id $name $id (include "flotilla.podDomain" $)) }}
+{{- end }}
+{{- /* Brokers recognize their cluster by its name, and a pod can get an address that a pod of another release had. */}}
+{{- $config := dict
+  "cluster_name" (printf "%s.%s" .Release.Namespace $name)
+  "data_directory" "/var/lib/flotilla"
+  "controllers" $controllers
+  "default_replication_factor" $founders
+  "peer_allow" (list "0.0.0.0/0" "::/0") }}
+{{- if .Values.insecure }}
+  {{- $_ := set $config "allow_insecure" true }}
+{{- else }}
+  {{- $_ := set $config "authorization" true }}
+  {{- $_ := set $config "first_admin" "admin" }}
+  {{- $_ := set $config "first_admin_password_file" "/etc/flotilla/admin/password" }}
+  {{- $_ := set $config "admin_tokens_file" "/etc/flotilla/admin/token" }}
+{{- end }}
+{{- range $key, $value := .Values.config }}
+  {{- $_ := set $config $key $value }}
+{{- end }}
+{{- toYaml $config }}
+{{- end }}
+
+{{/* The value of --listeners. The kubelet replaces $(POD_NAME) and $(BROKER_ID). */}}
+{{- define "flotilla.listeners" -}}
+{{- $host := printf "$(POD_NAME).%s" (include "flotilla.podDomain" .) -}}
+- name: clients
+  address: 0.0.0.0:9092
+  advertised: {{ $host }}:9092
+  {{- include "flotilla.listenerSecurity" . }}
+{{- with .Values.external.domain }}
+- name: external
+  address: 0.0.0.0:9094
+  advertised: $(POD_NAME).{{ . }}:9094
+  {{- include "flotilla.listenerSecurity" $ }}
+{{- end }}
+- name: admin
+  for: admin
+  address: 0.0.0.0:9644
+  {{- include "flotilla.listenerSecurity" . }}
+- name: brokers
+  for: brokers
+  address: 0.0.0.0:19092
+  advertised: {{ $host }}:19092
+  {{- if not .Values.insecure }}
+  tls_ca: /etc/flotilla/brokers/ca.pem
+  tls_certificate: /etc/flotilla/brokers/broker$(BROKER_ID).pem
+  tls_key: /etc/flotilla/brokers/broker$(BROKER_ID).key
+  {{- end }}
+{{- end }}
+
+{{- define "flotilla.listenerSecurity" }}
+  {{- if not .Values.insecure }}
+  tls_certificate: /etc/flotilla/listener/tls.crt
+  tls_key: /etc/flotilla/listener/tls.key
+  sasl: {{ toJson .Values.sasl }}
+  {{- end }}
+{{- end }}

@@ -1,0 +1,26 @@
+{{- /* Refuses values with which no broker would start. */}}
+{{- if not .Values.image }}
+  {{- fail "set image to the image of `make image`, in a registry that the nodes reach" }}
+{{- end }}
+{{- range $key := list "brokers" "listener" "admin" }}
+  {{- $secret := get $.Values.secrets $key }}
+  {{- if and $.Values.insecure $secret }}
+    {{- fail (printf "insecure=true turns TLS and logins off, but secrets.%s is set; remove one of them" $key) }}
+  {{- else if not (or $.Values.insecure $secret) }}
+    {{- fail (printf "set secrets.%s to the name of a Secret (docs/KUBERNETES.md), or insecure=true for a trial" $key) }}
+  {{- end }}
+{{- end }}
+{{- range $key := list "broker_id" "controllers" "data_directory" "listeners" "kafka_listener" "kafka_advertised"
+  "peer_listener" "peer_advertised" "peer_tls_ca" "peer_tls_certificate" "peer_tls_key" "admin_listener" }}
+  {{- if hasKey $.Values.config $key }}
+    {{- fail (printf "the chart sets config.%s itself; remove the key" $key) }}
+  {{- end }}
+{{- end }}
+{{- /* Labels have up to 63 characters, and a pod's revision label adds 11 to this name. */}}
+{{- if gt (include "flotilla.name" . | len) 51 }}
+  {{- fail (printf "the name %s has over 51 characters; choose a shorter release name" (include "flotilla.name" .)) }}
+{{- end }}
+{{- $cluster := (include "flotilla.config" . | fromYaml).cluster_name | toString }}
+{{- if gt (len $cluster) 64 }}
+  {{- fail (printf "the cluster's name %s has over 64 characters; set config.cluster_name" $cluster) }}
+{{- end }}

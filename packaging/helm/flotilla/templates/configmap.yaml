@@ -1,0 +1,10 @@
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: {{ include "flotilla.name" . }}
+  namespace: {{ .Release.Namespace | quote }}
+  labels:
+    {{- include "flotilla.labels" . | nindent 4 }}
+data:
+  flotilla.yaml: |
+    {{- include "flotilla.config" . | nindent 4 }}

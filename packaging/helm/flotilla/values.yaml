@@ -1,0 +1,62 @@
+# docs/KUBERNETES.md explains how to install, grow, shrink and upgrade a cluster.
+
+# The image of `make image`, in a registry that the nodes reach: registry.example.com/flotilla:1.2.0. Required.
+image: ""
+imagePullPolicy: IfNotPresent
+imagePullSecrets: []
+
+# Brokers. Run `flotilla cluster decommission` for the highest ids before you lower this number.
+replicas: 3
+
+# Names of three Secrets in the release's namespace. All are required, unless insecure is true.
+secrets:
+  # TLS between brokers: ca.pem, and brokerN.pem and brokerN.key of every broker, from `flotilla cert`.
+  brokers: ""
+  # TLS for clients and the admin port: tls.crt, tls.key and ca.crt.
+  listener: ""
+  # password: the first password of the user admin. token: bearer tokens for monitoring.
+  admin: ""
+
+# Runs without TLS and logins. Every pod that reaches a broker may then read, write and delete everything.
+insecure: false
+
+# Mechanisms by which clients log in.
+sasl: [SCRAM-SHA-512, SCRAM-SHA-256]
+
+# Keys of the broker's config file (docs/CONFIG.md). They win over these defaults of the chart:
+#   cluster_name: NAMESPACE.NAME; it cannot change later
+#   default_replication_factor: 3, or replicas if that is less
+#   peer_allow: every address, because pods get new ones
+#   authorization: true and first_admin: admin, unless insecure is true
+config:
+  # A broker without a CPU limit would start a shard for every processor of its node.
+  shards: 2
+
+# The volume of each broker. Kubernetes lets no upgrade change these values.
+storage:
+  size: 20Gi
+  # Empty: the cluster's default class.
+  className: ""
+
+resources:
+  requests:
+    cpu: "1"
+    memory: 1Gi
+
+# A Service for each broker, for clients outside Kubernetes.
+external:
+  # Brokers advertise POD.DOMAIN:9094 to these clients. Empty: no such Services.
+  domain: ""
+  type: LoadBalancer
+  annotations: {}
+
+# false lets brokers share a node, whose loss can then stop the cluster.
+oneBrokerPerNode: true
+nodeSelector: {}
+tolerations: []
+priorityClassName: ""
+podAnnotations: {}
+podLabels: {}
+
+# The DNS domain of the Kubernetes cluster.
+clusterDomain: cluster.local

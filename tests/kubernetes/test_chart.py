@@ -1,0 +1,75 @@
+"""Lets Helm and the API server judge the chart's objects, without running a pod."""
+import json
+
+import pytest
+
+CHART = "packaging/helm/flotilla"
+TRIAL = "--set image=flotilla,insecure=true"
+SECURED = "--set image=flotilla,secrets.brokers=a,secrets.listener=b,secrets.admin=c"
+EVERY_VALUE = {
+    "replicas": 16, "imagePullSecrets": [{"name": "registry"}], "sasl": ["OAUTHBEARER", "PLAIN"],
+    "config": {"disk_reserve_bytes": 10737418240, "super_users": ["User:CN=a,O=b"], "authorization": False},
+    "storage": {"size": "1Ti", "className": "fast"}, "resources": {"limits": {"memory": "4Gi"}},
+    "external": {"domain": "kafka.example.com", "annotations": {"example.com/internal": "true"}},
+    "oneBrokerPerNode": False, "nodeSelector": {"disk": "ssd"}, "tolerations": [{"key": "kafka", "operator": "Exists"}],
+    "priorityClassName": "system-cluster-critical", "podAnnotations": {"example.com/scrape": "true"},
+    "podLabels": {"team": "shop", "app.kubernetes.io/name": "other"}, "clusterDomain": "k8s.example"}
+
+
+@pytest.fixture(scope="module")
+def submit(plane):
+    """Returns the objects as the API server would store them, by kind, and the server's warnings."""
+    plane.run("kubectl create namespace judged; kubectl label namespace judged pod-security.kubernetes.io/warn=restricted")
+    (plane.directory / "every.json").write_text(json.dumps(EVERY_VALUE))
+
+    def submit(values, edit="cat"):
+        done = plane.attempt(f"helm template ships {CHART} -n judged {values} | {edit} |"
+                             "kubectl apply --server-side --dry-run=server --validate=strict -o json -f -")
+        assert done.returncode == 0, done.stderr
+        return {item["kind"]: item for item in json.loads(done.stdout)["items"]}, done.stderr
+
+    return submit
+
+
+@pytest.mark.parametrize("values", [TRIAL, SECURED, f"{SECURED} -f every.json"], ids=["trial", "secured", "every_value"])
+def test_the_objects_are_valid_at_the_level_restricted(plane, submit, values):
+    plane.run(f"helm lint --strict {CHART} --kube-version 1.28.0 {values}")
+    objects, warnings = submit(values)
+    assert set(objects) == {"ConfigMap", "PodDisruptionBudget", "Service", "StatefulSet"}
+    assert warnings == ""
+
+
+def test_the_server_would_warn_of_a_pod_below_that_level(submit):
+    _, warnings = submit(TRIAL, edit="sed /runAsNonRoot/d")
+    assert "runAsNonRoot != true" in warnings
+
+
+def test_values_reach_the_objects(submit):
+    objects, _ = submit(f"{SECURED} -f every.json")
+    config = objects["ConfigMap"]["data"]["flotilla.yaml"].splitlines()
+    assert {"disk_reserve_bytes: 10737418240", "authorization: false", "- User:CN=a,O=b"} <= set(config)
+    assert [line for line in config if "@" in line] == [
+        f"- {number}@ships-flotilla-{number}.ships-flotilla-brokers.judged.svc.k8s.example:19092" for number in (1, 2, 3)]
+    template = objects["StatefulSet"]["spec"]["template"]
+    assert template["metadata"]["labels"]["team"] == "shop"
+    assert "affinity" not in template["spec"]
+    for key in ("imagePullSecrets", "nodeSelector", "tolerations", "priorityClassName"):
+        assert template["spec"][key] == EVERY_VALUE[key]
+
+
+@pytest.mark.parametrize(("arguments", "reason"), [
+    ("ships --set insecure=true", "set image to"),
+    ("ships --set image=flotilla", "set secrets.brokers to the name of a Secret"),
+    (f"ships {SECURED},secrets.admin=", "set secrets.admin to the name of a Secret"),
+    (f"ships {SECURED},insecure=true", "insecure=true turns TLS and logins off"),
+    (f"ships {TRIAL},config.broker_id=7", "the chart sets config.broker_id itself"),
+    (f"ships {TRIAL},replicas=17", "replicas"),
+    (f"ships {TRIAL},replica=5", "replica"),
+    (f"ships {TRIAL} --kube-version 1.27.0", "requires kubeVersion"),
+    (f"{'s' * 43} {TRIAL}", "choose a shorter release name"),
+    (f"{'s' * 42} {TRIAL} -n {'n' * 13}", "set config.cluster_name")])
+def test_wrong_values_are_refused_with_the_reason(plane, arguments, reason):
+    name, values = arguments.split(" ", 1)
+    done = plane.attempt(f"helm template {name} {CHART} {values}")
+    assert done.returncode == 1
+    assert reason in done.stderr
