@@ -112,7 +112,7 @@ def test_a_stalled_partition_and_groups_without_a_coordinator_are_told(browser, 
     browser.run("""const real = fetch;
         window.fetch = async (path, options) => {
             const answer = await (await real(path, options)).json();
-            const stall = {progress: "stalled", partitions: 12, stalled_partitions: 1, stalled_ms: Date.UTC(2020, 5, 15)};
+            const stall = {progress: "stalled", partitions: 12, still_partitions: 1, still_ms: Date.UTC(2020, 5, 15)};
             if (path === "v1/groups") answer.groups = window.isDown ? [] : [{...answer.groups[0], ...stall}];
             if (path === "v1/health" && window.isDown) answer.status = "critical";
             return Response.json(answer);

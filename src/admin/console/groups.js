@@ -6,14 +6,14 @@ import * as parts from "./parts.js";
 
 const {badge, card, field, heading, lag, line, link, option, table} = parts;
 
-function progress({progress: word, moved_ms, stalled_ms, stalled_partitions: still, partitions}) {
+function progress({progress: word, moved_ms, still_ms, still_partitions: still, partitions}) {
   const since = ms => ms > 0 && h("span.quiet", ` since ${clock(ms)}`);
   const isPart = still < partitions;
   return h("span", {
     caught_up: badge("ok", "caught up"),
     moving: badge("accent", "moves"),
     stalled: [isPart && `${exact(still)} of ${exact(partitions)} partitions `,
-      badge("critical", isPart && still > 1 ? "stand still" : "stands still"), since(stalled_ms)],
+      badge("critical", isPart && still > 1 ? "stand still" : "stands still"), since(still_ms)],
     stopped: [badge("warning", "stopped"), since(moved_ms)],
   }[word] ?? badge("quiet", "unknown"));
 }

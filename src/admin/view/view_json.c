@@ -309,8 +309,8 @@ static json_t *group_row(const struct writing *writing, const struct view_group 
     set(row, "uncommitted_records", number(lag.uncommitted_records));
     bool is_stalled = lag_is_stalled(group, &lag);
     set(row, "partitions", number(lag.partitions));
-    set(row, "stalled_partitions", number(is_stalled ? lag.still_partitions : 0));
-    set(row, "stalled_ms", number(is_stalled ? lag.still_ms : UNKNOWN));
+    set(row, "still_partitions", number(is_stalled ? lag.still_partitions : 0));
+    set(row, "still_ms", number(is_stalled ? lag.still_ms : UNKNOWN));
     json_t *topics = set(row, "topics", json_array());
     for (size_t i = 0; i < group->reading_count; i++) {
         const struct view_reading *reading = &group->readings[i];

@@ -237,7 +237,7 @@ static void one_partition_that_stands_still_stalls_its_group(void **state)
     look_after(LAG_STILL_MS);
     expect("/v1/groups", "'lag_seconds':191,'progress':'stalled'");
     char since[100]; /* the last move of that partition, although the other has just moved */
-    snprintf(since, sizeof since, "'partitions':2,'stalled_partitions':1,'stalled_ms':%lld,",
+    snprintf(since, sizeof since, "'partitions':2,'still_partitions':1,'still_ms':%lld,",
              (long long)world.positions[0].moved_ms);
     expect("/v1/groups", since);
     expect("/metrics", "stalled{group='billing',topic='orders'} 1");
