@@ -2,6 +2,7 @@
 import contextlib
 import json
 import pathlib
+import re
 import time
 import urllib.parse
 
@@ -139,6 +140,7 @@ def test_messages_are_found_by_offset_time_page_and_filter(browser, broker):
         wait_for(lambda: browser.texts(VALUES)[:1] == [f"order {number}"], f"order {number} at the top")
 
     browser.open(broker, "topics?name=orders", "order 119")
+    wait_for(lambda: re.search(r"\d, \d, \d", browser.texts("[aria-label=Partitions]")[0]), "a list of replicas")
     browser.click("Older")
     begins_with(20)
     browser.click("an offset")

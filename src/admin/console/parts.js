@@ -19,10 +19,10 @@ export const card = (title, ...content) => h("section.card", h("div.bar", h("h2"
 export const figures = (...list) => h("dl.figures", list.map(([label, value, more]) =>
   h("div.card", h("dt", label), h("dd", h("b", value), more))));
 
-export const uncommitted = ({uncommitted_records: records}) => records > 0 &&
-  h("span.warning", {title: "In partitions without a commit"}, ` + ${count(records)} uncommitted`);
-export const lag = ({lag: records, lag_seconds: seconds, ...rest}) =>
-  [count(records), records > 0 && seconds >= 1 && h("span.quiet", ` · ${span(seconds)}`), uncommitted(rest)];
+export const uncommitted = row => row.uncommitted_records > 0 && h("div.warning",
+  {title: "In partitions without a commit"}, row.lag != null && "+ ", `${count(row.uncommitted_records)} uncommitted`);
+export const lag = row => [(row.lag != null || !row.uncommitted_records) && count(row.lag),
+  row.lag > 0 && row.lag_seconds >= 1 && h("span.quiet", ` · ${span(row.lag_seconds)}`), uncommitted(row)];
 
 // Gives groups or partitions the sum by which tables sort them.
 export const withUnread = rows => rows.map(row => ({...row, unread: row.lag + row.uncommitted_records}));
