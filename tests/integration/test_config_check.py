@@ -63,6 +63,12 @@ def test_the_list_of_faults_has_an_end_and_steers_no_terminal(tmp_path):
     assert told.count("\n") == 51 and told.endswith("50 faults or more\n") and told.replace("\n", "").isprintable()
 
 
+def test_a_blank_after_the_first_password_gets_a_warning(tmp_path):
+    (tmp_path / "p").write_text("a long password \n")
+    result = check(tmp_path, "data_directory: .\nfirst_admin: a\nfirst_admin_password_file: p")
+    assert result.returncode == 0 and "ends with a blank" in result.stderr
+
+
 def test_root_checks_as_the_owner_of_the_data():
     if os.geteuid() != 0 or os.environ.get("FLOTILLA_TEST_SANITIZER"):
         pytest.skip("needs root, and a sanitizer cannot trace a process that has changed its user")

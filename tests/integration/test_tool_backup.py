@@ -126,6 +126,10 @@ def test_a_restore_warns_of_retention_and_of_lost_bytes(sh):
     assert "has lost" in warnings("lasting", {"value": "(not UTF-8)"})
 
 
+def test_a_separator_that_stands_in_a_line_as_it_was_typed_gets_a_note(sh):
+    assert "without a key" in sh.run(r"flotilla produce separated -K '\t' --acks 1", r"a\tb").stderr
+
+
 def test_a_restore_compresses(sh):
     sh("flotilla topic create tight -c max.message.bytes=2000")
     (sh.directory / "large").write_text(json.dumps({"value": 50000 * "a"}))
