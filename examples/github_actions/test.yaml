@@ -15,14 +15,12 @@ jobs:
       flotilla:
         image: ${{ vars.FLOTILLA_IMAGE }}
         env:
-          FLOTILLAD_ALLOW_INSECURE: "true"
-          # For a job with `container:`, remove this line and the ports, and connect to flotilla:9092.
-          FLOTILLAD_KAFKA_ADVERTISED: 127.0.0.1:9092
           # The first member of a consumer group would wait three seconds for others.
           FLOTILLAD_GROUP_INITIAL_REBALANCE_DELAY_MS: 0
         ports:
           - 127.0.0.1:9092:9092
     env:
+      # A job with `container:` connects to flotilla:29092, and needs no ports.
       BOOTSTRAP_SERVERS: 127.0.0.1:9092
     steps:
       - name: Install a client

@@ -26,13 +26,8 @@ class Project:
         return self.engine.run(*self.words, *arguments, variables=self.variables)
 
     def up(self):
-        """Runs the health checks for which Compose waits, because podman leaves them to systemd's timers."""
-        with subprocess.Popen(self.engine.inside(*self.words, "up", "--wait", "--wait-timeout=120"), stderr=subprocess.PIPE,
-                              env=self.engine.environment | self.variables, text=True) as compose:
-            while compose.poll() is None:
-                for container in self.engine.containers():
-                    container.is_healthy()
-            assert compose.returncode == 0, compose.stderr.read()
+        with self.engine.health_timer():
+            self.compose("up", "--wait")
 
     def send_from_host(self, *values):
         for partition, value in enumerate(values):
@@ -82,3 +77,4 @@ def test_the_steps_of_the_workflow_pass_with_its_service(engine):
                  variables=service["env"] | {"GITHUB_ACTIONS": "true", "CI": "true"}).wait_until_healthy()
     for step in job["steps"]:
         engine.run("bash", "-e", "-c", step["run"], variables=job["env"])
+    assert "orders" in engine.podman("run", "--rm", "--network=job", IMAGE, "flotilla", "topic", "list", "-b", f"{name}:29092")
