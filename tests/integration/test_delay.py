@@ -177,3 +177,10 @@ def test_each_record_arrives_once_through_stops_and_kills(cluster):
     assert sorted(int(message.key()) for message in arrived) == list(range(len(dues)))
     assert sum(brokers.end_offset("once", partition) for partition in range(3)) == len(dues)
     assert all(message.timestamp()[1] >= dues[int(message.key())] for message in arrived)
+
+    # The snapshot of a clean stop is all that the next leader knows of the progress.
+    assert not cluster.stop_all()
+    cluster.start()
+    assert not any(send(cluster, "once.later", [{"key": b"last", "headers": [("deliver-after", b"1s")]}]))
+    wait_for(lambda: any(record.key == b"last" for number in range(3) for record in brokers.records("once", number)), "the last record")
+    assert sum(brokers.end_offset("once", partition) for partition in range(3)) == len(dues) + 1

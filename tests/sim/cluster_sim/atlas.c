@@ -541,6 +541,12 @@ static void fault_wipe(struct atlas *atlas)
     check_raft_injured(atlas->sim->raft, host);
 }
 
+/* Delayed records are on time only while most clocks are right. */
+static uint32_t draw_clock_host(struct atlas *atlas)
+{
+    return atlas->sim->swarm.has[SWARM_DELAY] ? 1 : draw_host(atlas);
+}
+
 static void set_back(struct atlas *atlas, uint32_t host, uint32_t unused)
 {
     (void)unused;
@@ -561,7 +567,7 @@ static void put_ahead(struct atlas *atlas, uint32_t host, uint64_t span_ns)
 /* Moves a wall clock far ahead, as a broken time server does, or a person who sets a clock. */
 static void fault_clock_ahead(struct atlas *atlas)
 {
-    uint32_t host = draw_host(atlas);
+    uint32_t host = draw_clock_host(atlas);
     put_ahead(atlas, host, draw_span_ns(atlas));
 }
 
@@ -569,7 +575,8 @@ static void fault_clock_ahead(struct atlas *atlas)
  * it. */
 static void start_clock_anew(struct atlas *atlas, uint32_t host)
 {
-    if (atlas->sim->swarm.has[SWARM_CLOCK_AHEAD] && draw(atlas, 2) == 0) {
+    if (atlas->sim->swarm.has[SWARM_CLOCK_AHEAD] && draw(atlas, 2) == 0 &&
+        (host == 1 || !atlas->sim->swarm.has[SWARM_DELAY])) {
         put_ahead(atlas, host, (5000 + draw(atlas, 15000)) * MS);
     }
 }
@@ -728,7 +735,7 @@ static void watch_accident(struct atlas *atlas)
 static void fault_wall_jump(struct atlas *atlas)
 {
     int64_t by_ms = (int64_t)draw(atlas, 120000) - 60000;
-    sim_host_jump_wall(host_at(atlas, draw_host(atlas)), by_ms);
+    sim_host_jump_wall(host_at(atlas, draw_clock_host(atlas)), by_ms);
 }
 
 /* ---- The atlas ---- */

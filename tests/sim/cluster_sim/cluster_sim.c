@@ -36,6 +36,7 @@
 #define SLOW_VOTES_NS (60000 * MS)
 #define HUNG_SYNC_NS (20000 * MS)
 #define PIPELINE_NS (60000 * MS)
+#define DELAYED_NS (400000 * MS) /* a clock that was wrong may count for five minutes */
 #define FETCH_LEADER_ONLY_VERSION 10
 #define MEMBER_BEAT_MS 400
 #define WATCH_NS (50 * MS)
@@ -351,6 +352,7 @@ static bool stuck(struct cluster_sim *sim, const char *what)
 static bool topics_are_made(struct cluster_sim *sim)
 {
     return sim_admin_is_ready(sim->admin) &&
+           (sim->delayer == NULL || sim_delayer_has_topics(sim->delayer)) &&
            (sim->pipeline == NULL || pipeline_has_topics(sim->pipeline));
 }
 
@@ -499,6 +501,7 @@ static bool set_up(struct cluster_sim *sim)
     make_hosts(sim);
     sim->admin = sim_admin_new(add_client(sim), &sim->swarm);
     sim->pipeline = swarm_has_pipeline(&sim->swarm) ? pipeline_new(sim) : NULL;
+    sim->delayer = sim->swarm.has[SWARM_DELAY] ? sim_delayer_new(sim) : NULL;
     if (!run_until(sim, SETUP_NS, topics_are_made)) {
         return stuck(sim, "the topics are not made");
     }
@@ -644,6 +647,11 @@ static bool pipeline_has_ended(struct cluster_sim *sim)
     return sim->pipeline == NULL || pipeline_finish(sim->pipeline) == NULL;
 }
 
+static bool delayed_have_arrived(struct cluster_sim *sim)
+{
+    return sim_delayer_is_done(sim->delayer);
+}
+
 static bool prober_is_ready(struct cluster_sim *sim)
 {
     return sim_producer_is_ready(sim->prober);
@@ -726,6 +734,9 @@ static bool make_progress(struct cluster_sim *sim)
     check_nothing_lost(&sim->history);
     if (!run_until(sim, READ_NS, group_has_caught_up)) {
         return stuck(sim, "group-lag: the members of the group do not catch up");
+    }
+    if (sim->delayer != NULL && !run_until(sim, DELAYED_NS, delayed_have_arrived)) {
+        return stuck(sim, "delayed-lost: an acknowledged record does not reach its target");
     }
     if (!pipeline_has_ended(sim) && !run_until(sim, PIPELINE_NS, pipeline_has_ended)) {
         const char *awaited = pipeline_finish(sim->pipeline);
@@ -836,6 +847,9 @@ static void free_all(struct cluster_sim *sim)
     if (sim->pipeline != NULL) {
         pipeline_free(sim->pipeline);
     }
+    if (sim->delayer != NULL) {
+        sim_delayer_free(sim->delayer);
+    }
     if (sim->crowd != NULL) {
         sim_crowd_free(sim->crowd);
     }
@@ -903,6 +917,7 @@ bool cluster_sim_run(uint64_t seed, const char *with, bool is_verbose, const cha
     totals->commits += check_raft_commits(sim->raft);
     totals->group_commits += check_commits_acked(sim->groups);
     totals->compacted += sim->compacted;
+    totals->delayed += sim->delayer != NULL ? sim_delayer_arrived(sim->delayer) : 0;
     if (sim->curator != NULL) {
         totals->altered += sim_curator_altered(sim->curator);
         totals->trimmed += sim_curator_trimmed(sim->curator);

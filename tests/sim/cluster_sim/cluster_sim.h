@@ -23,6 +23,7 @@
 #include "cluster_sim/crew.h"
 #include "cluster_sim/crowd.h"
 #include "cluster_sim/curator.h"
+#include "cluster_sim/delayer.h"
 #include "cluster_sim/expiry.h"
 #include "cluster_sim/history.h"
 #include "cluster_sim/keeper.h"
@@ -38,8 +39,8 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-/* At most 3 producers, 2 consumers, 3 members of the group, and one each of 8 other kinds. */
-#define CLUSTER_SIM_CLIENTS_MAX (17 + PIPELINE_CLIENTS_MAX)
+/* At most 3 producers, 2 consumers, 3 members of the group, and one each of 9 other kinds. */
+#define CLUSTER_SIM_CLIENTS_MAX (18 + PIPELINE_CLIENTS_MAX)
 #define CLUSTER_SIM_FIRST_CLIENT_HOST 20
 
 enum cluster_sim_phase {
@@ -82,6 +83,7 @@ struct cluster_sim {
     struct sim_mover *mover;     /* NULL: no replicas move in this world */
     struct sim_curator *curator; /* NULL: no configs change and no records are deleted */
     struct sim_crew *crew;       /* NULL: no brokers join or leave */
+    struct sim_delayer *delayer; /* NULL: the world has no delay topic */
     struct sim_crowd *crowd;     /* NULL: no topic has hundreds of partitions */
     struct sim_keeper *keeper;   /* NULL: no group commits offsets of topics that come and go */
     struct pipeline *pipeline;   /* NULL: the world has neither txn nor groups */
@@ -109,6 +111,7 @@ struct cluster_sim_totals {
     uint64_t compacted; /* records that compaction removed, as running brokers report at the end */
     uint64_t altered;   /* acknowledged changes of configs */
     uint64_t trimmed;   /* acknowledged deletions of records */
+    uint64_t delayed;   /* records that have arrived through a delay topic */
     uint64_t joined;    /* brokers that joined */
     uint64_t left;      /* brokers that left */
     uint64_t transactions; /* committed ones */

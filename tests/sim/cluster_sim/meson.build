@@ -10,6 +10,7 @@ broker_sim = executable('broker_sim',
   'pipeline/ledger.c', 'pipeline/pipeline.c', 'pipeline/reading.c', 'pipeline/sharer.c',
   'pipeline/sharer_classic.c', 'pipeline/sharer_consumer.c', 'pipeline/transactor.c', 'pipeline/transactor_calls.c',
   'accident.c', 'segment_damage.c',
+  'delayer.c',
   sim_last_words,
   include_directories: cluster_sim_include,
   dependencies: sim_world_dependency)
@@ -21,6 +22,7 @@ test('broker_sim_producers', broker_sim, args: ['--with', 'overload,expiry', '--
   suite: 'sim', timeout: 300)
 test('broker_sim_transactions', broker_sim, args: ['--with', 'reuse,idexpiry,epochs,txnchurn', '--seed', '1', '--seeds', '6'],
   suite: 'sim', timeout: 300)
+test('broker_sim_delay', broker_sim, args: ['--with', 'delay', '--seed', '1', '--seeds', '6'], suite: 'sim', timeout: 300)
 test('broker_sim_accidents', broker_sim, args: ['--with', 'accident', '--seed', '1000', '--seeds', '20'],
   suite: 'sim', timeout: 300)
 test('broker_sim_sweep', broker_sim, args: ['--with', 'sweep', '--seed', '0', '--seeds', '1000'],

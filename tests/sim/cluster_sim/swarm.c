@@ -371,6 +371,16 @@ static void settle_producers(struct swarm *swarm)
     swarm->topics[0].key_count = between(&prng, 2, SWARM_KEYS_MAX);
 }
 
+/* Delay topics need the newest level, and the right time on all hosts but the first (atlas.c). */
+static void settle_delay(struct swarm *swarm)
+{
+    if (swarm->has[SWARM_DELAY]) {
+        swarm->has[SWARM_LEVEL_1] = false;
+        swarm->world.clock.wall_off_max_ms = 20;
+        swarm->world.clock.wall_jump_mean_ns = 0;
+    }
+}
+
 /* Makes a small world without other faults, and without a replica that could hide a loss. */
 static void settle_sweep(struct swarm *swarm)
 {
@@ -421,6 +431,7 @@ void swarm_draw(struct swarm *swarm, uint64_t seed, const char *names)
     settle_requested_transactions(swarm);
     settle_pipeline(swarm);
     settle_producers(swarm);
+    settle_delay(swarm);
     if (swarm->has[SWARM_SWEEP]) {
         settle_sweep(swarm);
     }

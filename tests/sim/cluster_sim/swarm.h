@@ -74,6 +74,7 @@
     X(SWARM_ID_EXPIRY, "idexpiry", 35)   /* txn: transactional ids expire */                       \
     X(SWARM_EPOCHS, "epochs", 35)        /* txn: producer ids run out of epochs */                 \
     X(SWARM_TXN_CHURN, "txnchurn", 35)   /* txn: a topic is deleted inside transactions */         \
+    X(SWARM_DELAY, "delay", 0)           /* records pass a delay topic */                          \
     X(SWARM_SWEEP, "sweep", 0)           /* one broker, and a power cut at the seed's operation */
 /* First of the kinds that were added later.  Half of all seeds have none of the first group, half
  * none of the second, and half none of the newest; those seeds keep their old worlds.  haste is
