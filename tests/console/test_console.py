@@ -289,6 +289,12 @@ def test_an_administrator_logs_in_creates_sends_and_rewinds(browser, make_cluste
     browser.sees("Password")
 
 
+def test_a_broker_with_fault_injection_says_so(browser, make_cluster):
+    testing = make_cluster(size=1, tls=False, fault_injection="true").start()
+    browser.open(testing.brokers[1], "fleet", "Fault injection is on")
+    assert browser.run((HERE / "contrast.js").read_text()) == []
+
+
 def test_a_group_that_reads_nothing_is_marked(browser, broker):
     browser.open(broker, "groups?name=billing", "Unread")
     wait_for(lambda: "stopped since" in browser.texts(".title")[0], "a minute without progress", 60 + PATIENCE_SECONDS)

@@ -116,6 +116,35 @@ static void changes_come_only_from_the_own_page_or_from_no_browser(void **state)
         console_refuses_change(&(struct sender){.kind = SENDER_USER, .content_type = json}));
 }
 
+static bool causes_faults(const struct broker_config *config, struct sender sender)
+{
+    sender.content_type = "application/json";
+    return console_refuses_faults(config, &sender, true) == NULL;
+}
+
+static void faults_need_an_administrator_unless_the_broker_is_open(void **state)
+{
+    (void)state;
+    const struct broker_config open = {0};
+    const struct broker_config authorizing = {.authorization = true};
+    const struct broker_config authenticating = {
+        .listeners = {{.client_certificates = LISTENER_CERTIFICATES_REQUIRED}},
+        .client_listener_count = 1};
+    const struct sender script = {.host = "kafka:9644"};
+    assert_true(causes_faults(&open, script));
+    assert_false(causes_faults(&authorizing, script));
+    assert_false(causes_faults(&authenticating, script));
+    assert_false(causes_faults(&open, (struct sender){.kind = SENDER_LISTED_TOKEN}));
+    assert_false(causes_faults(&open, (struct sender){.kind = SENDER_USER}));
+    assert_true(causes_faults(&authorizing,
+                              (struct sender){.kind = SENDER_USER, .is_administrator = true}));
+    /* A browser, whose page may have come from another server of that name. */
+    assert_false(
+        causes_faults(&open, (struct sender){.host = "kafka:9644", .origin = "http://kafka:9644"}));
+    assert_true(causes_faults(
+        &open, (struct sender){.host = "localhost:9644", .origin = "http://localhost:9644"}));
+}
+
 static void a_spent_budget_skips_no_record_and_an_unreadable_batch_is_named(void **state)
 {
     (void)state;
@@ -149,6 +178,7 @@ int main(void)
         cmocka_unit_test(an_open_port_on_loopback_answers_only_under_known_names),
         cmocka_unit_test(open_messages_need_a_known_name_and_clients_without_a_login),
         cmocka_unit_test(changes_come_only_from_the_own_page_or_from_no_browser),
+        cmocka_unit_test(faults_need_an_administrator_unless_the_broker_is_open),
         cmocka_unit_test(a_spent_budget_skips_no_record_and_an_unreadable_batch_is_named),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
