@@ -400,6 +400,13 @@ def test_the_clock_makes_records_expire_and_a_cleaning_removes_them_at_once(lab)
     assert call(lab.broker, "POST", "/clean", {"topic": "absent"})[0] == 404
 
 
+def test_the_clock_makes_committed_offsets_expire(lab):
+    lab.prepare("forgetful", "forgetful")
+    assert succeed(lab.broker, "POST", "/clock", {"advance_ms": 8 * DAY_MS}) == {"clock_ahead_ms": 8 * DAY_MS}
+    wait_for(lambda: lab.brokers.group_offset("forgetful", "forgetful") == -1, "the end of the offset")
+    assert call(lab.broker, "POST", "/clock", {"advance_ms": -1})[0] == 400
+
+
 def test_a_cleaning_compacts_all_closed_segments(lab):
     lab.create("keyed", 1, cleanup_policy="compact", min_cleanable_dirty_ratio="1", segment_bytes=str(1 << 20))
     for value in ("a", "b", "c" * 900000, "d" * 900000):

@@ -41,6 +41,7 @@ struct group_coordinator {
     int64_t forget_topics_ms;      /* time of the next search for commits of deleted topics */
     int64_t count_ms;              /* time of the next count for the metrics */
     uint64_t topic_deletions;      /* the shard's count at this coordinator's last search */
+    int64_t age_lead_ms;           /* the shard's at the last search for expired offsets */
     struct consumer_stats counted; /* this coordinator's part of the shard's counters */
 };
 
@@ -100,7 +101,8 @@ static void forget_if_due(struct group_coordinator *coordinator)
         coordinator->forget_topics_ms = INT64_MAX;
         consumer_table_forget_topics(coordinator->table);
     }
-    if (now_ms >= coordinator->expire_ms) {
+    if (now_ms >= coordinator->expire_ms || coordinator->age_lead_ms != shard->age_lead_ms) {
+        coordinator->age_lead_ms = shard->age_lead_ms;
         coordinator->expire_ms = now_ms + EXPIRE_MS;
         consumer_table_set_time(coordinator->table, now_ms, data_age_deletion_time_ms(shard));
         consumer_table_expire(coordinator->table);
