@@ -216,7 +216,7 @@ def test_an_error_for_one_partition_spares_the_others_in_every_api_that_takes_it
     }
     accepted = {api for api in {probe.api for probe in probes({}, "")} if call(lab.broker, "POST", body={
         "api": schema(api).name, "client_id": "victim", "topic": "parts", "partition": 1, "error": ERROR})[0] == 201}
-    assert accepted == set(requests)
+    assert accepted == {*requests, "share_fetch", "share_acknowledge"}  # the next test has these two
     for api, (version, fields) in requests.items():
         not_attempted = 55 if api == "add_partitions_to_txn" else 0  # adds all partitions or none
         assert partition_errors(lab.victim.ask(api, version, **fields)) == [not_attempted, ERROR], api
@@ -224,6 +224,20 @@ def test_an_error_for_one_partition_spares_the_others_in_every_api_that_takes_it
             assert [lab.brokers.group_offset("parts", "parts", index) for index in (0, 1)] == [1, -1]
     assert lab.ends("parts") == [2, 1]
     assert [lab.brokers.fetch("parts", index, 1)["log_start_offset"] for index in (0, 1)] == [1, 0]
+
+
+def test_an_error_for_one_partition_of_a_share_session_spares_the_other(lab):
+    topic_id = lab.create("queue")
+    for api in ("ShareFetch", "ShareAcknowledge"):
+        lab.add(api=api, group="queue", topic="queue", partition=1, error=ERROR)
+
+    def errors(api, epoch, **partition):
+        answer = lab.victim.ask(api, 1, group_id="queue", member_id="member", share_session_epoch=epoch, topics=[
+            {"topic_id": topic_id, "partitions": [{"partition_index": index, **partition} for index in (0, 1)]}])
+        return [each["partition_index"] for topic in answer["responses"] for each in topic["partitions"] if each["error_code"] == ERROR]
+
+    assert errors("share_fetch", 0) == [1]
+    assert errors("share_acknowledge", 1, acknowledgement_batches=[{"acknowledge_types": [1]}]) == [1]
 
 
 def test_several_rules_share_a_request_and_each_counts_it_once(lab):

@@ -139,7 +139,8 @@ static bool checks_partitions(int16_t type)
            type == OFFSET_FOR_LEADER_EPOCH_TYPE || type == DELETE_RECORDS_TYPE ||
            type == DESCRIBE_PRODUCERS_TYPE || type == OFFSET_COMMIT_TYPE ||
            type == OFFSET_FETCH_TYPE || type == OFFSET_DELETE_TYPE ||
-           type == TXN_OFFSET_COMMIT_TYPE || type == ADD_PARTITIONS_TO_TXN_TYPE;
+           type == TXN_OFFSET_COMMIT_TYPE || type == ADD_PARTITIONS_TO_TXN_TYPE ||
+           type == SHARE_FETCH_TYPE || type == SHARE_ACKNOWLEDGE_TYPE;
 }
 
 /* Returns a selector of the rule that cannot match a request of its API, or NULL.  A list has its

@@ -5,6 +5,7 @@
 #include "broker/api/share_request.h"
 
 #include "broker/access/access.h"
+#include "broker/fault/request_faults.h"
 #include "broker/state/broker_shard.h"
 #include "cluster/feature.h"
 
@@ -158,6 +159,10 @@ static void place_rows(struct share_request *work)
         }
         struct scatter_item placed = {0};
         topic_place_item(&placed, topic, topic_error, row->place.partition);
+        if (topic != NULL && placed.error == WIRE_ERROR_NONE) {
+            placed.error =
+                fault_check_partition(work->request, topic_place_name(topic), row->place.partition);
+        }
         row->raft_group_id = placed.raft_group_id;
         if (placed.error != WIRE_ERROR_NONE) {
             bool is_early = placed.error == WIRE_ERROR_LEADER_NOT_AVAILABLE;
