@@ -20,7 +20,7 @@ EXAMPLES = {
                "test_orders.py", ('"enable.idempotence": True', '"enable.idempotence": False')),
     "java": ([[*MAVEN, "-q", "test", "-Dgroups=no-test-has-this-tag"]], [*MAVEN, "--offline", "test"],
              "src/test/java/OrdersTest.java", ('"enable.idempotence", true', '"enable.idempotence", false')),
-    "go": ([["go", "mod", "download"]], ["go", "test", "-v", "-count=1", "-vet=off"],
+    "go": ([["go", "test", "-vet=off", "-run=^$"]], ["go", "test", "-v", "-count=1", "-vet=off"],
            "orders_test.go", ("kgo.AllowAutoTopicCreation()", "kgo.AllowAutoTopicCreation(), kgo.DisableIdempotentWrite()")),
 }
 PASSED = {"python": "2 passed", "java": "Tests run: 2, Failures: 0, Errors: 0, Skipped: 0", "go": "--- PASS: TestARefusedOrder"}

@@ -471,7 +471,7 @@ def test_a_rule_stays_on_its_broker_and_the_tool_reaches_all(trio):
         succeed(trio.brokers[2], "POST", body={"api": "ListGroups", "error": ERROR})
         assert [ERROR in errors_in(victim.ask("list_groups", 0)) for victim in victims] == [False, True, False]
 
-        name = trio.tool("fault", "add", "--api", "CreateTopics", "-t", "refused", "--error", "POLICY_VIOLATION").stdout.strip()
+        name = trio.tool("fault", "add", "--api", "CreateTopics", "-t", "refused", "-n", 9, "--error", "POLICY_VIOLATION").stdout.strip()
         assert trio.tool("fault", "wait", name, "--timeout-ms", 200, check=False).returncode == 1
         for victim in victims:  # two of them forward the request
             assert errors_in(serve([victim], "create_topics", 7, timeout_ms=60000, topics=[
