@@ -473,18 +473,43 @@ static struct forward *forward_new(struct broker_shard *shard, int16_t type, int
     return forward;
 }
 
-void forward_to_controller(struct broker_shard *shard, int16_t type, int16_t version,
-                           struct wire_writer *body, uint32_t timeout_ms, forward_done done,
-                           void *context)
+static struct forward *forward_of_body(struct broker_shard *shard, int16_t type, int16_t version,
+                                       struct wire_writer *body, uint32_t timeout_ms)
 {
     struct buf *buf = wire_writer_take(body);
     struct buf_slice slice = {.buf = buf, .data = buf->data, .length_bytes = buf->length_bytes};
     struct forward *forward = forward_new(shard, type, version, slice, timeout_ms);
     forward->client_id = wire_string_from(NULL);
+    return forward;
+}
+
+static void post_for_client(struct forward *forward, const struct request *request)
+{
+    forward->client = *request->client;
+    forward->client.needs_acls = access_depends_on_acls(request);
+    forward->client_id = request->client_id;
+    shard_post(request->shard->shard, 0, &forward->message);
+}
+
+void forward_to_controller(struct broker_shard *shard, int16_t type, int16_t version,
+                           struct wire_writer *body, uint32_t timeout_ms, forward_done done,
+                           void *context)
+{
+    struct forward *forward = forward_of_body(shard, type, version, body, timeout_ms);
     forward->client.is_broker = true;
     forward->done = done;
     forward->context = context;
     shard_post(shard->shard, 0, &forward->message);
+}
+
+void forward_for_client(const struct request *request, int16_t type, int16_t version,
+                        struct wire_writer *body, uint32_t timeout_ms, forward_done done,
+                        void *context)
+{
+    struct forward *forward = forward_of_body(request->shard, type, version, body, timeout_ms);
+    forward->done = done;
+    forward->context = context;
+    post_for_client(forward, request);
 }
 
 void forward_request(struct request *request, uint32_t timeout_ms,
@@ -497,12 +522,9 @@ void forward_request(struct request *request, uint32_t timeout_ms,
                              .length_bytes = request->body_length};
     struct forward *forward =
         forward_new(shard, request->configuration->type, request->version, body, timeout_ms);
-    forward->client = *request->client;
-    forward->client.needs_acls = access_depends_on_acls(request);
     forward->request_done = done;
     forward->context = request;
-    forward->client_id = request->client_id;
-    shard_post(shard->shard, 0, &forward->message);
+    post_for_client(forward, request);
 }
 
 static void forwarder_new(struct broker_shard *shard)

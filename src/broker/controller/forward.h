@@ -49,6 +49,12 @@ void forward_to_controller(struct broker_shard *shard, int16_t type, int16_t ver
                            struct wire_writer *body, uint32_t timeout_ms, forward_done done,
                            void *context);
 
+/* Does the same in the name of the request's client, whose permissions and quota then apply.  The
+ * timeout only limits the search for a leader.  The request must wait until done. */
+void forward_for_client(const struct request *request, int16_t type, int16_t version,
+                        struct wire_writer *body, uint32_t timeout_ms, forward_done done,
+                        void *context);
+
 /* Forwards a client's metadata write, with two differences to the above.  Without a leader that
  * serves it, the request is run here, so that its own handler responds with NOT_CONTROLLER in the
  * form of this request. And the timeout only limits the search for a leader, because the request
