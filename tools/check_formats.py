@@ -62,6 +62,8 @@ CODECS = (
     Codec("consumer-records", r"\w+_(KEY|VALUE)_VERSION", "consumer/records.c", "version_of"),
     Codec("modern-records", "MODERN_RECORD_VERSION", "consumer/modern_kept.c consumer/modern_records.c",
           enums="modern_record_type modern_member_state"),
+    Codec("streams-records", "MODERN_RECORD_VERSION", "consumer/streams_records.c consumer/streams_topology.c",
+          enums="streams_record_type"),
     Codec("transaction-snapshot", "SNAPSHOT_VERSION", "txn/snapshot.c"),
     Codec("transaction-records", "(KEY|VALUE)_VERSION", "txn/records.c", enums="txn_status"),
     Codec("share-snapshot", "SNAPSHOT_VERSION", "share/table.c"),

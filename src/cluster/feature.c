@@ -17,6 +17,8 @@ const struct cluster_feature_row cluster_feature_table[CLUSTER_FEATURES] = {
                                      CLUSTER_LEVEL_TRANSACTIONS},
     [CLUSTER_FEATURE_SHARE] = {"share.version", 0, CLUSTER_SHARE_DEAD_LETTERS,
                                CLUSTER_LEVEL_QUEUES},
+    [CLUSTER_FEATURE_STREAMS] = {"streams.version", 0, CLUSTER_STREAMS_GROUPS,
+                                 CLUSTER_LEVEL_QUEUES},
 };
 
 enum cluster_feature cluster_feature_find(struct wire_string name)

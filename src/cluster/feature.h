@@ -18,6 +18,7 @@ enum cluster_feature {
     CLUSTER_FEATURE_GROUP,       /* protocols of consumer groups */
     CLUSTER_FEATURE_TRANSACTION, /* protocols of transactions */
     CLUSTER_FEATURE_SHARE,       /* share groups */
+    CLUSTER_FEATURE_STREAMS,     /* groups of Kafka Streams */
     CLUSTER_FEATURES,
 };
 
@@ -35,6 +36,7 @@ enum cluster_feature {
 #define CLUSTER_TRANSACTIONS_V2 2              /* KIP-890: an epoch for each transaction */
 #define CLUSTER_SHARE_GROUPS 1                 /* KIP-932 */
 #define CLUSTER_SHARE_DEAD_LETTERS 2           /* KIP-1191 */
+#define CLUSTER_STREAMS_GROUPS 1               /* KIP-1071 */
 
 /* A feature and the levels that this build supports.  Level 0 means off, as in Kafka. */
 struct cluster_feature_row {

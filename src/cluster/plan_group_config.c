@@ -130,7 +130,9 @@ static bool alter_all(struct altered *altered, const struct group_config_request
     return check_heartbeat(&altered->config, GROUP_CONFIG_HEARTBEAT_INTERVAL,
                            GROUP_CONFIG_SESSION_TIMEOUT, &request->bounds, problem) &&
            check_heartbeat(&altered->config, GROUP_CONFIG_SHARE_HEARTBEAT_INTERVAL,
-                           GROUP_CONFIG_SHARE_SESSION_TIMEOUT, &request->bounds, problem);
+                           GROUP_CONFIG_SHARE_SESSION_TIMEOUT, &request->bounds, problem) &&
+           check_heartbeat(&altered->config, GROUP_CONFIG_STREAMS_HEARTBEAT_INTERVAL,
+                           GROUP_CONFIG_STREAMS_SESSION_TIMEOUT, &request->bounds, problem);
 }
 
 void cluster_plan_alter_group_config(const struct cluster_metadata *metadata,

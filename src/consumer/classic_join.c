@@ -308,7 +308,8 @@ static void turn_away(struct consumer_group *group, struct consumer_join *join)
 
 static void join_group(struct consumer_group *group, struct consumer_join *join)
 {
-    if (!group->kind->takes_classic_members) {
+    bool is_free = group->kind->takes_offsets && group->state == CONSUMER_GROUP_EMPTY;
+    if (!group->kind->takes_classic_members && !is_free) {
         consumer_refuse_join(join, WIRE_ERROR_INCONSISTENT_GROUP_PROTOCOL);
         return;
     }

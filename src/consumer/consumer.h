@@ -263,6 +263,7 @@ void consumer_group_delete(struct consumer_table *table, struct consumer_group_d
 enum consumer_group_type {
     CONSUMER_TYPE_CLASSIC,
     CONSUMER_TYPE_CONSUMER, /* modern.h */
+    CONSUMER_TYPE_STREAMS,  /* streams.h */
     CONSUMER_GROUP_TYPES,
 };
 /* Returns the name in ListGroups. */

@@ -67,6 +67,7 @@ struct group_kind {
 
 extern const struct group_kind classic_kind;
 extern const struct group_kind modern_kind;
+extern const struct group_kind streams_kind;
 
 static inline bool group_kind_has_record(const struct group_kind *kind, int type)
 {

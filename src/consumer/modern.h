@@ -37,6 +37,8 @@ struct modern_settings {
     enum assignor default_assignor; /* wins unless more members name another */
     bool may_upgrade;               /* a classic group with members may become modern */
     bool may_downgrade;             /* a modern group with only classic members becomes classic */
+    int32_t initial_delay_ms;       /* streams: time that an empty group waits for more members */
+    int32_t standby_count;          /* streams: standby tasks for each stateful task */
 };
 
 /* A run of the assignor. */
@@ -52,7 +54,7 @@ struct modern_host {
      * change of topics, replicas, racks or permissions.  Every heartbeat calls this and
      * get_settings. */
     uint64_t (*metadata_version)(void *owner);
-    void (*get_settings)(void *owner, struct wire_string group_id,
+    void (*get_settings)(void *owner, struct wire_string group_id, enum consumer_group_type type,
                          struct modern_settings *settings);
     /* Both return false when there is no such topic. */
     bool (*topic_by_name)(void *owner, struct wire_string name, struct modern_topic *topic);

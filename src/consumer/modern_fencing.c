@@ -4,7 +4,7 @@
  *
  * Locality: the shard of the partition.
  */
-#include "consumer/modern_private.h"
+#include "consumer/streams_private.h"
 
 static enum wire_error wrong_epoch(const struct modern_member *member)
 {
@@ -26,7 +26,10 @@ static bool has_owned_since(const struct modern_group *modern, const struct mode
                                  &partition.topic_id) != CONSUMER_PARTITION_PRESENT) {
             continue; /* gets an error of its own */
         }
-        const struct modern_partition *held = modern_member_holds(member, &partition);
+        const struct modern_partition *held =
+            modern->streams != NULL
+                ? streams_task_reading(modern, member, offset->topic, offset->partition)
+                : modern_member_holds(member, &partition);
         if (held == NULL || held->epoch > commit->generation) {
             return false;
         }

@@ -6,7 +6,7 @@
  */
 #include "base/assert.h"
 #include "base/memory.h"
-#include "consumer/modern_private.h"
+#include "consumer/streams_private.h"
 
 void modern_set_host(struct consumer_table *table, const struct modern_host *host)
 {
@@ -23,7 +23,7 @@ struct modern_settings modern_settings_of(const struct consumer_group *group)
 {
     const struct modern_host *host = &group->table->modern_host;
     struct modern_settings settings;
-    host->get_settings(host->owner, consumer_text_view(&group->id), &settings);
+    host->get_settings(host->owner, consumer_text_view(&group->id), group->kind->type, &settings);
     return settings;
 }
 
@@ -57,6 +57,7 @@ void modern_group_free(struct consumer_group *group)
     {
         modern_member_remove(modern, modern_member_at(node));
     }
+    streams_group_free(modern);
     ensure(modern->owners.count == 0 && modern->names.count == 0 && modern->bytes == 0);
     group->journal.has_removals |= !list_is_empty(&modern->departed);
     modern_journal_forget_departures(modern);

@@ -10,14 +10,13 @@
 #include "base/array.h"
 #include "consumer/modern_private.h"
 
-/* A member that waits for partitions or for the next target asks again after this time. */
-#define WAITING_INTERVAL_MS 500
 /* Least time between two matches of a pattern against all topics. */
 #define MATCH_INTERVAL_MS 1000
 
 /* One heartbeat on its way through this file. */
 struct beat {
     struct modern_heartbeat *request;
+    const struct modern_variant *variant; /* NULL: a consumer */
     struct consumer_group *group;
     struct modern_member *member; /* NULL: new */
     struct modern_settings settings;
@@ -128,12 +127,14 @@ static bool find_group(struct consumer_table *table, struct beat *beat)
     if (group != NULL && group->state == CONSUMER_GROUP_DEAD) {
         return refuse(request, WIRE_ERROR_COORDINATOR_NOT_AVAILABLE, NULL);
     }
-    if (group != NULL && !group->kind->takes_classic_members) {
-        return refuse(request, WIRE_ERROR_GROUP_ID_NOT_FOUND, MODERN_OTHER_KIND);
+    const struct group_kind *kind = beat->variant != NULL ? beat->variant->kind : &modern_kind;
+    if (group != NULL && group->kind != kind && group->kind != &classic_kind) {
+        return refuse(request, WIRE_ERROR_GROUP_ID_NOT_FOUND,
+                      kind == &modern_kind ? MODERN_OTHER_KIND : "The group has another type.");
     }
     if (request->member_epoch != MODERN_EPOCH_JOIN && (group == NULL || group->modern == NULL)) {
         return refuse(request, WIRE_ERROR_GROUP_ID_NOT_FOUND,
-                      "No group of the consumer protocol has this id.");
+                      "No group of this protocol has this id.");
     }
     if (group == NULL) {
         beat->group = consumer_group_make(table, request->group_id);
@@ -307,12 +308,25 @@ static bool check_profile(struct beat *beat)
     if (!match_if_due(beat, beat->profile.pattern) || !check_match_count(beat)) {
         return false;
     }
-    const char *lack = modern_group_lacks_room(beat->group->modern, beat->member, &beat->profile,
-                                               growth_by_matches(beat));
+    size_t growth = beat->variant != NULL ? beat->variant->growth(beat->request, beat->member)
+                                          : growth_by_matches(beat);
+    const char *lack =
+        modern_group_lacks_room(beat->group->modern, beat->member, &beat->profile, growth);
     return lack == NULL || refuse(beat->request, WIRE_ERROR_GROUP_MAX_SIZE_REACHED, lack);
 }
 
-static void fill_response(const struct beat *beat, bool sends_assignment)
+static bool fill_assignment(const struct beat *beat, bool has_changed, bool sends_assignment)
+{
+    struct modern_heartbeat *request = beat->request;
+    if (beat->variant != NULL) {
+        return beat->variant->respond(request, beat->group->modern, beat->member, has_changed,
+                                      sends_assignment);
+    }
+    return !sends_assignment ||
+           modern_partitions_list(&beat->member->assigned, request->arena, &request->assignment);
+}
+
+static void fill_response(const struct beat *beat, bool has_changed, bool sends_assignment)
 {
     struct modern_heartbeat *request = beat->request;
     const struct modern_group *modern = beat->group->modern;
@@ -320,13 +334,12 @@ static void fill_response(const struct beat *beat, bool sends_assignment)
     bool waits = member->state == MODERN_MEMBER_UNRELEASED || modern->target_epoch != modern->epoch;
     request->response_epoch = member->epoch;
     request->interval_ms = beat->settings.heartbeat_interval_ms;
-    if (waits && request->interval_ms > WAITING_INTERVAL_MS) {
-        request->interval_ms = WAITING_INTERVAL_MS;
+    if (waits && request->interval_ms > MODERN_WAITING_INTERVAL_MS) {
+        request->interval_ms = MODERN_WAITING_INTERVAL_MS;
     }
     if ((request->member_id.length <= 0 &&
          !consumer_string_export(request->arena, beat->profile.id, &request->response_member_id)) ||
-        (sends_assignment &&
-         !modern_partitions_list(&member->assigned, request->arena, &request->assignment))) {
+        !fill_assignment(beat, has_changed, sends_assignment)) {
         (void)refuse(request, WIRE_ERROR_UNKNOWN_SERVER_ERROR, "The assignment is too large.");
     }
 }
@@ -339,6 +352,9 @@ static void advance(struct beat *beat)
     bool has_new_subscription = modern_member_update(modern, member, &beat->profile);
     if (beat->has_matched) {
         keep_matches(beat, member->pattern);
+    }
+    if (beat->variant != NULL) {
+        beat->variant->update(beat->request, modern, member);
     }
     modern_update_target(modern);
 
@@ -353,7 +369,7 @@ static void advance(struct beat *beat)
     }
     /* Clients tell everything again after an error, which may have hidden an assignment. */
     bool is_full = request->rebalance_timeout_ms >= 0 && has_subscription(request) && owned != NULL;
-    fill_response(beat, has_changed || is_full || request->member_epoch != old_epoch);
+    fill_response(beat, has_changed, has_changed || is_full || request->member_epoch != old_epoch);
 }
 
 static bool upgrade(const struct beat *beat)
@@ -366,14 +382,23 @@ static bool upgrade(const struct beat *beat)
     return obstacle == NULL || refuse(beat->request, WIRE_ERROR_GROUP_ID_NOT_FOUND, obstacle);
 }
 
+static bool prepare(struct beat *beat)
+{
+    if (beat->variant == NULL) {
+        return beat->group->modern != NULL || upgrade(beat);
+    }
+    bool is_prepared = beat->variant->prepare(beat->request, beat->group);
+    beat->settings = modern_settings_of(beat->group); /* the group may have been classic */
+    return is_prepared;
+}
+
 static void join(struct beat *beat)
 {
     struct modern_heartbeat *request = beat->request;
     if (!match_if_due(beat, request->pattern)) {
         return;
     }
-    if ((beat->group->modern != NULL || upgrade(beat)) && find_predecessor(beat) &&
-        check_profile(beat)) {
+    if (prepare(beat) && find_predecessor(beat) && check_profile(beat)) {
         beat->member =
             modern_member_admit(beat->group->modern, beat->profile.id, request->instance_id);
         advance(beat);
@@ -388,6 +413,10 @@ static void stay(struct beat *beat)
         modern_partitions_add_topic(&beat->owned, &topic->topic_id, topic->partitions,
                                     topic->partition_count);
     }
+    if (beat->variant != NULL && !beat->variant->read_owned(beat->request, beat->group->modern,
+                                                            beat->member, &beat->owned)) {
+        return;
+    }
     modern_partitions_sort(&beat->owned);
     if (check_epoch(beat) && check_profile(beat)) {
         advance(beat);
@@ -401,6 +430,9 @@ static void leave(const struct beat *beat)
     struct modern_group *modern = beat->group->modern;
     struct modern_member *member = beat->member;
     beat->request->response_epoch = beat->request->member_epoch;
+    if (beat->variant != NULL) {
+        beat->variant->leave(beat->request, modern);
+    }
     if (beat->request->member_epoch == MODERN_EPOCH_LEAVE) {
         modern_member_remove(modern, member);
         modern_update_epoch(modern);
@@ -429,7 +461,13 @@ static void serve(struct beat *beat)
 
 void modern_heartbeat(struct consumer_table *table, struct modern_heartbeat *heartbeat)
 {
-    struct beat beat = {.request = heartbeat};
+    modern_heartbeat_as(table, heartbeat, NULL);
+}
+
+void modern_heartbeat_as(struct consumer_table *table, struct modern_heartbeat *heartbeat,
+                         const struct modern_variant *variant)
+{
+    struct beat beat = {.request = heartbeat, .variant = variant};
     heartbeat->error = WIRE_ERROR_NONE;
     heartbeat->error_message = NULL;
     heartbeat->response_member_id = heartbeat->member_id;

@@ -10,7 +10,7 @@
  */
 #include "base/assert.h"
 #include "base/memory.h"
-#include "consumer/modern_private.h"
+#include "consumer/streams_private.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -38,7 +38,8 @@ struct modern_job {
     int32_t topic_count;
     struct modern_partitions *targets; /* the result, for each member of input */
     size_t size;                       /* partitions plus subscriptions */
-    struct map by_pattern; /* text -> an assignor_member that subscribes to nothing else */
+    struct map by_pattern;       /* text -> an assignor_member that subscribes to nothing else */
+    struct streams_job *streams; /* runs in place of assignor; or NULL */
 };
 
 /* ---- The input ---- */
@@ -198,6 +199,9 @@ static struct modern_job *make_job(struct modern_group *modern)
                                        .topic_count = job->topic_count,
                                        .is_in_rack = modern->ignores_racks ? NULL : is_in_rack,
                                        .context = job};
+    if (modern->streams != NULL) {
+        job->streams = streams_job_new(modern, &job->arena, &job->size);
+    }
     return job;
 }
 
@@ -205,6 +209,10 @@ static struct modern_job *make_job(struct modern_group *modern)
 
 void modern_job_run(struct modern_job *job)
 {
+    if (job->streams != NULL) {
+        streams_job_run(job->streams, job->targets);
+        return;
+    }
     assignor_run(job->assignor, &job->input);
     for (int32_t i = 0; i < job->topic_count; i++) {
         for (int32_t j = 0; j < job->topics[i].partition_count; j++) {
@@ -270,6 +278,9 @@ bool modern_job_finish(struct modern_group *modern)
         const struct assignor_member *described = &job->input.members[i];
         struct modern_member *member =
             modern_member_predecessor(modern, described->id, described->instance_id);
+        if (member != NULL && job->streams != NULL) {
+            streams_job_adapt(job->streams, i, member, &job->targets[i]);
+        }
         if (member != NULL && !modern_partitions_equal(&member->target, &job->targets[i])) {
             modern_journal_note(modern, member, MODERN_RECORD_TARGET);
             modern_partitions_free(&member->target);

@@ -104,6 +104,18 @@ void modern_kept_clear(struct consumer_group *group)
 
 /* ---- Writing the difference to the live layer ---- */
 
+void modern_kept_open(const struct consumer_group *group, int16_t type, struct wire_string name,
+                      struct arena *arena, struct wire_cursor *cursor)
+{
+    const struct modern_kept *kept = modern_kept_find(group, type, name);
+    struct wire_bytes value =
+        kept != NULL ? kept->value : (struct wire_bytes){(const uint8_t *)"", 0};
+    wire_cursor_init(cursor, value.data, (size_t)value.length, arena);
+    if (wire_read_int16(cursor) != MODERN_RECORD_VERSION) {
+        wire_fail(cursor, "a version that is not known");
+    }
+}
+
 void modern_kept_write(const struct consumer_group *group, int16_t type, struct wire_string name,
                        struct wire_writer *value, struct wire_batch_writer *batch)
 {

@@ -16,6 +16,8 @@
 #include "consumer/consumer_private.h"
 
 #define MODERN_EPOCH_FIRST 1 /* of a group that never had a member */
+/* A member that waits for partitions or for the next target asks again after this time. */
+#define MODERN_WAITING_INTERVAL_MS 500
 #define MODERN_RECORD_VERSION 0
 #define MODERN_DECODED_BYTES_MAX (256u << 20)
 #define MODERN_GROUP_IS_FULL "The group has as many members as the broker allows."
@@ -108,6 +110,7 @@ struct modern_member {
     int64_t heard_ms;
     int64_t rebalance_deadline_ms; /* for revoking; of a classic member, for its join or sync */
     bool awaits_sync; /* a classic member has joined, and has not asked for its assignment */
+    struct streams_member *streams; /* NULL outside streams groups */
 };
 
 /* The statements of a member about itself, borrowed from a request, a record or the member. */
@@ -129,6 +132,7 @@ struct modern_profile {
 
 struct modern_group {
     struct consumer_group *group;
+    struct streams_group *streams; /* NULL: no streams group */
     int32_t epoch;
     int32_t target_epoch;
     int64_t target_ms;      /* wall clock: the last assignment, or the leave of the last member */
@@ -270,6 +274,30 @@ const char *modern_group_lacks_room(const struct modern_group *modern,
                                     const struct modern_member *member,
                                     const struct modern_profile *profile, size_t more_bytes);
 
+/* ---- modern_heartbeat.c ---- */
+
+/* The steps that another kind of group adds to a heartbeat.  A step that returns false has set the
+ * heartbeat's error. */
+struct modern_variant {
+    const struct group_kind *kind;
+    /* Readies a group of this kind or a classic one for a joining member. */
+    bool (*prepare)(struct modern_heartbeat *heartbeat, struct consumer_group *group);
+    /* Adds the partitions that a staying member says it owns. */
+    bool (*read_owned)(struct modern_heartbeat *heartbeat, const struct modern_group *modern,
+                       const struct modern_member *member, struct modern_partitions *owned);
+    /* Returns the bytes by which update makes the records grow.  member is NULL for a new one. */
+    size_t (*growth)(struct modern_heartbeat *heartbeat, const struct modern_member *member);
+    void (*update)(struct modern_heartbeat *heartbeat, struct modern_group *modern,
+                   struct modern_member *member);
+    void (*leave)(struct modern_heartbeat *heartbeat, struct modern_group *modern);
+    /* Takes the place of the assignment in the response.  Returns false when memory is short. */
+    bool (*respond)(struct modern_heartbeat *heartbeat, struct modern_group *modern,
+                    const struct modern_member *member, bool has_changed, bool sends_assignment);
+};
+/* variant: NULL for a consumer group. */
+void modern_heartbeat_as(struct consumer_table *table, struct modern_heartbeat *heartbeat,
+                         const struct modern_variant *variant);
+
 /* ---- modern_sessions.c ---- */
 
 void modern_member_touch(struct modern_group *modern, struct modern_member *member);
@@ -338,6 +366,10 @@ void modern_write_key(const struct consumer_group *group, int16_t type, struct w
                       struct wire_writer *key);
 const struct modern_kept *modern_kept_find(const struct consumer_group *group, int16_t type,
                                            struct wire_string name);
+/* Puts the cursor behind the version of a kept value.  The cursor has failed when there is no such
+ * record, or when its version is unknown. */
+void modern_kept_open(const struct consumer_group *group, int16_t type, struct wire_string name,
+                      struct arena *arena, struct wire_cursor *cursor);
 /* Adds a record with this value, unless the log has the same.  Frees the value. */
 void modern_kept_write(const struct consumer_group *group, int16_t type, struct wire_string name,
                        struct wire_writer *value, struct wire_batch_writer *batch);
@@ -354,10 +386,14 @@ void modern_write_changes(struct consumer_group *group, struct wire_batch_writer
 void modern_write_departures(struct modern_group *modern, struct wire_batch_writer *batch);
 bool modern_is_live(const struct consumer_group *group, const struct modern_kept *kept);
 bool modern_group_restore(struct consumer_group *group);
+/* The last step of a restore.  A group that is not whole gets a new epoch. */
+void modern_group_end_restore(struct consumer_group *group, bool is_whole);
 
 /* ---- modern_describe.c, progress.c: operations of kind.h ---- */
 
 void modern_view_head(const struct consumer_group *group, struct consumer_group_view *view);
+struct consumer_reader modern_member_reader(const struct consumer_table *table,
+                                            const struct modern_member *member);
 bool modern_walk_members(const struct consumer_group *group,
                          const struct consumer_progress_visitor *visitor, void *context);
 bool modern_view_members(const struct consumer_group *group, struct arena *arena,

@@ -8,7 +8,7 @@
  *
  * Locality: the shard of the partition.
  */
-#include "consumer/modern_private.h"
+#include "consumer/streams_private.h"
 
 /* A client that says nothing still owns what it owned. */
 static bool owns_any(const struct modern_partitions *owned, const struct modern_partitions *set)
@@ -27,7 +27,7 @@ static bool is_wanted(const struct modern_group *modern, const struct modern_mem
 {
     const struct modern_host *host = modern_host_of(modern);
     struct modern_topic topic;
-    return modern->target_epoch == modern->epoch ||
+    return modern->target_epoch == modern->epoch || modern->streams != NULL ||
            (host->topic_by_id(host->owner, &partition->topic_id, &topic) &&
             modern_member_subscribes(member, topic.name));
 }
@@ -35,6 +35,9 @@ static bool is_wanted(const struct modern_group *modern, const struct modern_mem
 static bool is_taken(const struct modern_group *modern, const struct modern_member *member,
                      const struct modern_partition *partition)
 {
+    if (modern->streams != NULL) {
+        return streams_task_is_taken(modern, member, partition);
+    }
     const void *owner = map_get_bytes(&modern->owners, partition, MODERN_PARTITION_KEY_BYTES);
     const struct modern_host *host = modern_host_of(modern);
     struct modern_topic topic;
@@ -65,6 +68,7 @@ static void split(const struct modern_group *modern, const struct modern_member 
         const struct modern_partition *partition = &member->assigned.items[i];
         bool stays = modern_partitions_find(&member->target, partition) != NULL &&
                      is_wanted(modern, member, partition);
+        stays |= modern->streams != NULL && streams_task_is_promoted(partition, &member->target);
         modern_partitions_add(stays ? staying : going, *partition);
     }
     modern_partitions_sort(going);
@@ -114,6 +118,9 @@ bool modern_reconcile(struct modern_group *modern, struct modern_member *member,
         modern_partitions_free(&revoking);
         is_complete = add_missing(modern, member, &assigned);
         member->epoch = modern->target_epoch;
+    }
+    if (modern->streams != NULL) {
+        streams_change_roles(member, &assigned, &revoking);
     }
     bool has_changed = !modern_partitions_equal(&member->assigned, &assigned);
     modern_member_hold(modern, member, assigned, revoking);

@@ -22,18 +22,10 @@ struct decoder {
     struct wire_cursor value;
 };
 
-/* Returns a cursor behind the version of a kept value.  The cursor has failed when there is no such
- * record, or when its version is unknown. */
 static struct wire_cursor *open_value(struct decoder *decoder, enum modern_record_type type,
                                       struct wire_string name)
 {
-    const struct modern_kept *kept = modern_kept_find(decoder->modern->group, (int16_t)type, name);
-    struct wire_bytes value =
-        kept != NULL ? kept->value : (struct wire_bytes){(const uint8_t *)"", 0};
-    wire_cursor_init(&decoder->value, value.data, (size_t)value.length, &decoder->arena);
-    if (wire_read_int16(&decoder->value) != MODERN_RECORD_VERSION) {
-        wire_fail(&decoder->value, "a version that is not known");
-    }
+    modern_kept_open(decoder->modern->group, (int16_t)type, name, &decoder->arena, &decoder->value);
     return &decoder->value;
 }
 
@@ -192,17 +184,22 @@ static bool restore_members(struct decoder *decoder)
     return is_whole;
 }
 
+void modern_group_end_restore(struct consumer_group *group, bool is_whole)
+{
+    group->modern->is_outdated = !is_whole;
+    group->journal.has_changes = false;
+    group->journal.has_removals = !is_whole;
+    group->journal.was_classic = false;
+    consumer_group_wake_at(group,
+                           group->table->now_ms); /* the metadata may differ, or be missing */
+}
+
 bool modern_group_restore(struct consumer_group *group)
 {
     struct decoder decoder = {.modern = modern_group_new(group, &modern_kind)};
     arena_init(&decoder.arena, MODERN_DECODED_BYTES_MAX);
     bool is_whole = restore_epochs(&decoder) && restore_members(&decoder);
     arena_free(&decoder.arena);
-    decoder.modern->is_outdated = !is_whole;
-    group->journal.has_changes = false;
-    group->journal.has_removals = !is_whole;
-    group->journal.was_classic = false;
-    consumer_group_wake_at(group,
-                           group->table->now_ms); /* the metadata may differ, or be missing */
+    modern_group_end_restore(group, is_whole);
     return is_whole;
 }

@@ -7,7 +7,7 @@
  *
  * Locality: the shard of the partition.
  */
-#include "consumer/modern_private.h"
+#include "consumer/streams_private.h"
 
 /* ---- The epoch ---- */
 
@@ -74,6 +74,9 @@ void modern_update_epoch(struct modern_group *modern)
     uint64_t version = modern_metadata_version(modern->group->table);
     if (version != 0 && (modern->is_outdated || version != modern->metadata_version)) {
         uint64_t hash = hash_topics(modern);
+        if (modern->streams != NULL) {
+            streams_follow_topics(modern, hash);
+        }
         modern->is_outdated |= hash != modern->metadata_hash;
         modern->metadata_hash = hash;
         modern->metadata_version = version;

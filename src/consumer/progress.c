@@ -64,21 +64,26 @@ bool classic_walk_members(const struct consumer_group *group,
     return true;
 }
 
+struct consumer_reader modern_member_reader(const struct consumer_table *table,
+                                            const struct modern_member *member)
+{
+    return (struct consumer_reader){
+        .id = consumer_text_view(&member->id),
+        .client_id = consumer_text_view(&member->client_id),
+        .client_host = consumer_text_view(&member->client_host),
+        .heard_ms = table->wall_ms - (table->now_ms - member->heard_ms),
+    };
+}
+
 bool modern_walk_members(const struct consumer_group *group,
                          const struct consumer_progress_visitor *visitor, void *context)
 {
     const struct modern_group *modern = group->modern;
-    const struct consumer_table *table = group->table;
     const struct modern_host *host = modern_host_of(modern);
     list_for_each(&modern->members, node)
     {
         const struct modern_member *member = modern_member_at(node);
-        const struct consumer_reader reader = {
-            .id = consumer_text_view(&member->id),
-            .client_id = consumer_text_view(&member->client_id),
-            .client_host = consumer_text_view(&member->client_host),
-            .heard_ms = table->wall_ms - (table->now_ms - member->heard_ms),
-        };
+        const struct consumer_reader reader = modern_member_reader(group->table, member);
         if (!visitor->member(context, &reader)) {
             return false;
         }

@@ -19,7 +19,7 @@
 #include <stdint.h>
 #include <string.h>
 
-#define WIRE_REQUEST_ARRAYS_MAX 8
+#define WIRE_REQUEST_ARRAYS_MAX 20
 
 struct wire_cursor {
     const uint8_t *position;

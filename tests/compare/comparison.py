@@ -12,6 +12,7 @@ import manual
 import modern_groups  # noqa: F401 (adds its cases)
 import security
 import side
+import streams_groups  # noqa: F401 (adds its cases)
 import sweep
 import transactions  # noqa: F401 (adds its cases)
 from secured import secure
@@ -29,7 +30,8 @@ NAMES = {0: "PRODUCE", 1: "FETCH", 2: "LIST_OFFSETS", 3: "METADATA", 8: "OFFSET_
          61: "DESCRIBE_PRODUCERS", 64: "UNREGISTER_BROKER", 65: "DESCRIBE_TRANSACTIONS", 66: "LIST_TRANSACTIONS", 74: "LIST_CONFIG_RESOURCES",
          75: "DESCRIBE_TOPIC_PARTITIONS", 17: "SASL_HANDSHAKE", 36: "SASL_AUTHENTICATE", 29: "DESCRIBE_ACLS", 30: "CREATE_ACLS",
          31: "DELETE_ACLS", 57: "UPDATE_FEATURES", 24: "ADD_PARTITIONS_TO_TXN", 25: "ADD_OFFSETS_TO_TXN", 26: "END_TXN",
-         27: "WRITE_TXN_MARKERS", 28: "TXN_OFFSET_COMMIT", 68: "CONSUMER_GROUP_HEARTBEAT", 69: "CONSUMER_GROUP_DESCRIBE"}
+         27: "WRITE_TXN_MARKERS", 28: "TXN_OFFSET_COMMIT", 68: "CONSUMER_GROUP_HEARTBEAT", 69: "CONSUMER_GROUP_DESCRIBE",
+         88: "STREAMS_GROUP_HEARTBEAT", 89: "STREAMS_GROUP_DESCRIBE"}
 
 
 @dataclasses.dataclass
@@ -91,7 +93,8 @@ def run_open(directory: pathlib.Path, libraries: pathlib.Path, only: re.Pattern[
         (directory / name).mkdir()
     judge = kafka.Kafka(directory / "kafka", libraries)
     flotilla = Cluster(directory / "flotilla", group_initial_rebalance_delay_ms=0, offsets_topic_partitions=3,
-                       retention_check_ms=1000, transaction_topic_partitions=3, group_consumer_assignment_interval_ms=0)
+                       retention_check_ms=1000, transaction_topic_partitions=3, group_consumer_assignment_interval_ms=0,
+                       group_streams_assignment_interval_ms=0, group_streams_initial_rebalance_delay_ms=0)
     wire = side.Wire(f"{libraries.parent}/classes:{libraries}/*")
     try:
         judge.start()

@@ -19,6 +19,9 @@ CONFIGS = {
     "transaction.abort.timed.out.transaction.cleanup.interval.ms": 500,
     "group.consumer.assignment.interval.ms": 0,
     "group.consumer.assignor.offload.enable": "false",
+    "group.streams.assignment.interval.ms": 0,
+    "group.streams.assignor.offload.enable": "false",
+    "group.streams.initial.rebalance.delay.ms": 0,
     "num.partitions": 1,
     "log.retention.check.interval.ms": 1000,
 }

@@ -95,6 +95,7 @@ REQUESTS: dict[str, dict[str, Any]] = {
                                  "rackId": "r", "rebalanceTimeoutMs": 10000, "subscribedTopicNames": [TOPIC],
                                  "serverAssignor": "range", "topicPartitions": []},
     "CONSUMER_GROUP_DESCRIBE": {"of": "group", "groupIds": ["swept-{n}"], "includeAuthorizedOperations": False},
+    "STREAMS_GROUP_DESCRIBE": {"of": "group", "groupIds": ["swept-{n}"], "includeAuthorizedOperations": False},
     "LIST_TRANSACTIONS": {"stateFilters": ["Dead"], "producerIdFilters": [10**9]},
     "DESCRIBE_CLUSTER": {"includeClusterAuthorizedOperations": False},
     "DESCRIBE_QUORUM": {"topics": [{"topicName": "__cluster_metadata", "partitions": partitions()}]},

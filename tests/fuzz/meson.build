@@ -32,6 +32,8 @@ fuzz_targets = [
   ['cluster', 'records', cluster_dependency, {'prefix': 'cluster'}],
   ['consumer', 'assignment', consumer_dependency, {}],
   ['consumer', 'groups', consumer_dependency, {'sources': ['../unit/consumer/actor.c', '../unit/consumer/stage.c']}],
+  ['consumer', 'streams', consumer_dependency,
+   {'sources': ['../unit/consumer/stage.c', '../unit/consumer/stream_thread.c']}],
   ['daemon', 'config_file', [broker_dependency, dependency('yaml-0.1')],
    {'sources': ['../../src/daemon/config_file.c', suggestion_sources],
     'corpus': meson.project_source_root() / 'configs', 'prefix': ''}],

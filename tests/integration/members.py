@@ -47,6 +47,39 @@ class Member:
             topics=[{"name": topic, "partitions": [{"partition_index": 0, "committed_offset": offset}]}]))
 
 
+class StreamThread:
+    """A member of a streams group (KIP-1071) in a process of its own. Its one subtopology has a source and a changelog."""
+
+    def __init__(self, brokers, group, source, changelog):
+        self.brokers, self.group, self.place = brokers, group, (GROUP, group)
+        self.id, self.epoch, self.status = uuid.uuid4().hex, 0, []
+        self.tasks = {"active_tasks": [], "standby_tasks": [], "warmup_tasks": []}
+        changelogs = [{"name": changelog, "topic_configs": [{"key": "cleanup.policy", "value": "compact"}]}]
+        self.joining = {"rebalance_timeout_ms": 600000, "process_id": self.id, "topology": {"subtopologies": [
+            {"subtopology_id": "0", "source_topics": [source], "state_changelog_topics": changelogs}]}}
+
+    @property
+    def active(self):
+        return tuple(number for tasks in self.tasks["active_tasks"] for number in tasks["partitions"])
+
+    @property
+    def standby(self):
+        return tuple(number for tasks in self.tasks["standby_tasks"] for number in tasks["partitions"])
+
+    def ask(self, **fields):
+        fields = {"member_id": self.id, "member_epoch": self.epoch, **self.tasks, **(self.joining if self.epoch == 0 else {}), **fields}
+        return self.brokers.ask(self.place, "streams_group_heartbeat", 1, group_id=self.group, **fields)
+
+    def beat(self):
+        """Reports its tasks, and takes over those of the answer."""
+        answer = self.ask()
+        assert answer["error_code"] == 0, answer
+        self.epoch, self.status = answer["member_epoch"], [each["status_detail"] for each in answer["status"]]
+        if answer["active_tasks"] is not None:
+            self.tasks = {role: answer[role] for role in self.tasks}
+        return self
+
+
 class ClassicMember:
     """Speaks the classic protocol, and gives up all partitions when it joins. As the leader it takes them all."""
 

@@ -125,6 +125,9 @@ def group_probes(topics, group):
         Probe("share_fetch", [(GROUP, READ), (TOPIC, READ)], {**member, "topics": [
             {"topic_id": topic_id, "partitions": [{}]} for topic_id in topics.values()]}, since=1),
         Probe("share_acknowledge", [(GROUP, READ)], {**member, "share_session_epoch": 1}, since=1),
+        Probe("streams_group_heartbeat", [(GROUP, READ), (TOPIC, DESCRIBE)],
+              {**member, "member_epoch": 1, "topology": {"subtopologies": [{"source_topics": list(topics)}]}}),
+        Probe("streams_group_describe", [(GROUP, DESCRIBE)], {"group_ids": [group]}),
         Probe("leave_group", [(GROUP, READ)], {**member, "members": [{"member_id": "unknown"}]}),
         Probe("offset_delete", [(GROUP, DELETE), (TOPIC, READ)],
               {"group_id": group, "topics": [{"name": name, "partitions": [{}]} for name in topics]}),

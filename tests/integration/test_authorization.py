@@ -4,7 +4,7 @@ import types
 import uuid
 
 import pytest
-from members import Member, describe, settle
+from members import Member, StreamThread, describe, settle
 from messages import ROOT, Client, batch, batches, schema
 from protocol import frame, request
 from rights import (
@@ -213,10 +213,25 @@ def test_not_even_a_super_user_may_act_as_a_broker(site):
 
 # ---- Some rights ----
 
-def test_a_regular_expression_finds_only_topics_that_the_member_may_describe(site):
-    def through(clients):
-        return types.SimpleNamespace(ask=lambda _place, api, version, **body: serve(clients, api, version, **body))
+def through(clients):
+    return types.SimpleNamespace(ask=lambda _place, api, version, **body: serve(clients, api, version, **body))
 
+
+def test_a_stream_thread_creates_internal_topics_with_its_own_rights(site):
+    site.prepare("app", "app-lines")
+    narrow = acl(USER, GROUP, READ), acl(USER, TOPIC, DESCRIBE, "app-lines")
+    site.grant(*narrow, acl(USER, TOPIC, DESCRIBE, "app-changelog"))
+    thread = StreamThread(through(site.users), "app", "app-lines", "app-changelog")
+    wait_for(lambda: "creation of app-changelog failed: Authorization failed" in str(thread.beat().status), "the refusal")
+    site.grant(*narrow, acl(USER, TOPIC, CREATE, "app-changelog"), acl(USER, TOPIC, DESCRIBE, "app-changelog"))
+    wait_for(lambda: "missing" not in str(thread.beat().status), "the changelog topic")
+    site.grant(*narrow)
+    (hidden,) = serve(site.users, "streams_group_describe", 1, group_ids=["app"])["groups"]
+    assert (hidden["error_code"], hidden["members"], hidden["topology"]) == (DENIAL[TOPIC], [], None)
+    assert thread.ask(member_epoch=-1)["error_code"] == 0
+
+
+def test_a_regular_expression_finds_only_topics_that_the_member_may_describe(site):
     ids = site.prepare("matching", "match-open", "match-closed")
     narrow = acl(USER, GROUP, READ), acl(USER, TOPIC, DESCRIBE, "match-open")
     site.grant(*narrow)

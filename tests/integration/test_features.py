@@ -4,7 +4,7 @@ from levels import NEWEST
 from messages import Client
 
 FORMATS, GROUPS, TRANSACTIONS = "flotilla.version", "group.version", "transaction.version"
-SHARE = "share.version"
+SHARE, STREAMS = "share.version", "streams.version"
 
 
 def wait_for_levels(cluster, wanted):
@@ -18,9 +18,9 @@ def wait_for_levels(cluster, wanted):
 def test_the_lowest_wish_of_a_founder_holds_until_the_upgrade(make_cluster):
     cluster = make_cluster(tls=False)
     cluster.brokers[2].extra["founding_transaction_version"] = 0
-    wait_for_levels(cluster.start(), {FORMATS: NEWEST, GROUPS: 1, SHARE: 2})
+    wait_for_levels(cluster.start(), {FORMATS: NEWEST, GROUPS: 1, SHARE: 2, STREAMS: 1})
     wait_for(lambda: cluster.tool("cluster", "upgrade", check=False).returncode == 0, "the upgrade")
-    wait_for_levels(cluster, {FORMATS: NEWEST, GROUPS: 1, TRANSACTIONS: 2, SHARE: 2})
+    wait_for_levels(cluster, {FORMATS: NEWEST, GROUPS: 1, TRANSACTIONS: 2, SHARE: 2, STREAMS: 1})
 
 
 def test_features_rise_one_by_one_after_the_formats(make_cluster):
@@ -32,7 +32,7 @@ def test_features_rise_one_by_one_after_the_formats(make_cluster):
 
     assert f"{GROUPS} needs {FORMATS} 2" in upgrade("--feature", GROUPS)
     assert "--feature takes" in upgrade("--feature", "metadata.version")
-    assert upgrade("--dry-run").count("can be raised") == 4
+    assert upgrade("--dry-run").count("can be raised") == 5
     wait_for_levels(cluster, {FORMATS: 1})
     assert upgrade("--level", 2) == f"{FORMATS} was raised from level 1 to 2\n"
     assert f"{SHARE} needs {FORMATS} 4" in upgrade("--feature", SHARE)

@@ -279,7 +279,8 @@ def test_update_features_changes_all_or_nothing(make_cluster):
         "feature": FEATURE, "from": 1, "to": NEWEST, "dry_run": False,
         "others": [{"feature": "group.version", "from": 0, "to": 1},
                    {"feature": "transaction.version", "from": 0, "to": 2},
-                   {"feature": "share.version", "from": 0, "to": 2}]}
+                   {"feature": "share.version", "from": 0, "to": 2},
+                   {"feature": "streams.version", "from": 0, "to": 1}]}
     assert client.ask("update_features", 0, feature_updates=[good])["results"] == [
         {"feature": FEATURE, "error_code": 0, "error_message": None}]
     wait_for_level(cluster.kill_and_restart(), NEWEST)

@@ -141,6 +141,12 @@ SCENARIO_KINDS = {
     "streams_once": ("Kafka Streams, exactly once", {
         "runs": "a word count with exactly_once_v2 gives each count once, in order",
         "upgraded": "the same while transaction.version is raised from 0 to 2", **FAULT_CHECKS}),
+    "streams_groups": ("Streams groups (KIP-1071)", {
+        "runs": "a word count with group.protocol=streams and exactly_once_v2 gives each count once, in order", **FAULT_CHECKS,
+        "shown": "kafka-streams-groups lists the group, and shows its members and offsets",
+        "standby": "a second process gets active and standby tasks, and counts on alone after kill -9 of the first",
+        "migrated": "the stopped application counts on with the classic protocol, and then with streams again",
+        "deleted": "kafka-streams-groups deletes the empty group with its internal topics"}),
     "connect": ("Kafka Connect", {
         "runs": "a distributed worker's exactly-once source gives each line of a file once, in order", **FAULT_CHECKS,
         "sink": "a sink with the consumer protocol and read_committed writes the same file"}),

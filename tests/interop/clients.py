@@ -158,7 +158,7 @@ TABLE = {
         [[*MAVEN, "package"]],
         [*STREAMS_JAVA, "Conformance"],
         ["sh", "-c", "ls target/libraries | sed -n 's/kafka-streams-\\([0-9.]*\\)\\.jar/\\1/p'"],
-        [*STREAMS_JAVA, "Secured"], "java", ("streams", "streams_once", "secured"), STREAMS_JAVA),
+        [*STREAMS_JAVA, "Secured"], "java", ("streams", "streams_once", "streams_groups", "secured"), STREAMS_JAVA),
     "kafka-connect": application("Kafka Connect", "connect", "libraries", "connect-runtime", ("connect", "mirror")),
     "flink": application("Flink", "flink", "target/libraries", "flink-clients", ("flink",)),
     "kafka-tools": Client(

@@ -19,7 +19,7 @@ SCALAR_BYTES = {"bool": 1, "int8": 1, "int16": 2, "uint16": 2, "int32": 4, "uint
                 "float64": 8, "uuid": 16}
 SECTIONS = ("request", "response", "record", "header")
 ARRAY_ELEMENTS_MAX = 100000  # of one array field in a client's request, summed over the elements of its parent
-REQUEST_ARRAYS_MAX = 8  # WIRE_REQUEST_ARRAYS_MAX in wire/cursor.h
+REQUEST_ARRAYS_MAX = 20  # WIRE_REQUEST_ARRAYS_MAX in wire/cursor.h
 HEAD_KEYS = {"message", "type", "versions", "flexible"}
 ELEMENT = "element"  # "from element" repeats the element itself, where the request has an array of numbers or strings
 

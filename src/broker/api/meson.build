@@ -71,6 +71,8 @@ broker_sources += files(
   'api_share_fetch.c',
   'api_start_partition_raft_group.c',
   'api_stop_partition_raft_group.c',
+  'api_streams_group_describe.c',
+  'api_streams_group_heartbeat.c',
   'api_survey_broker.c',
   'api_sync_group.c',
   'api_tell_compacted.c',

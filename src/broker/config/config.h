@@ -137,6 +137,12 @@ struct broker_config {
     struct config_group_count share_deliveries;
     struct config_group_count share_locks;
     uint32_t group_share_max_size;
+    struct config_group_time streams_session;
+    struct config_group_time streams_heartbeat;
+    struct config_group_time streams_assignment;
+    struct config_group_count streams_standbys;
+    uint32_t group_streams_initial_delay_ms;
+    uint32_t group_streams_max_size;
     uint32_t producer_id_expiration_ms;
 
     uint32_t transaction_topic_partitions;

@@ -285,6 +285,8 @@ void broker_config_finish_with_faults(struct broker_config *config, struct confi
     check_consensus(config, faults);
     check_consumer_groups(config, faults);
     check_share_groups(config, faults);
+    check_group_times("streams", &config->streams_session, &config->streams_heartbeat,
+                      &config->streams_assignment, faults);
     check_rack(config, faults);
     check_peer_advertised(config, faults);
 }

@@ -30,6 +30,12 @@ struct group_config_bounds group_bounds_of(const struct broker_config *config)
         [GROUP_CONFIG_SHARE_LOCK_DURATION] = of_time(config->share_lock),
         [GROUP_CONFIG_SHARE_DELIVERY_LIMIT] = of_count(config->share_deliveries),
         [GROUP_CONFIG_SHARE_LOCKS_MAX] = of_count(config->share_locks),
+        [GROUP_CONFIG_STREAMS_ASSIGNMENT_INTERVAL] = of_time(config->streams_assignment),
+        [GROUP_CONFIG_STREAMS_HEARTBEAT_INTERVAL] = of_time(config->streams_heartbeat),
+        [GROUP_CONFIG_STREAMS_SESSION_TIMEOUT] = of_time(config->streams_session),
+        [GROUP_CONFIG_STREAMS_INITIAL_DELAY] = {(int32_t)config->group_streams_initial_delay_ms, 0,
+                                                INT32_MAX},
+        [GROUP_CONFIG_STREAMS_STANDBYS] = of_count(config->streams_standbys),
     }};
     for (enum group_config_key key = 0; (int)key < GROUP_CONFIG_FIRST_TEXT; key++) {
         if (group_config_rows[key].broker_name[0] == '\0') {

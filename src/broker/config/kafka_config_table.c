@@ -69,24 +69,11 @@ static const struct kafka_config_row rows[] = {
     ROW("group.coordinator.append.linger.ms", INT, "-1", GROUPS),
     ROW("group.coordinator.background.threads", INT, "2", THREADS),
     ROW("group.coordinator.cached.buffer.max.bytes", INT, "1048588", GROUPS),
-    ROW("group.coordinator.rebalance.protocols", LIST, "classic,consumer", FIXED),
+    ROW("group.coordinator.rebalance.protocols", LIST, "classic,consumer,streams", FIXED),
     ROW("group.coordinator.threads", INT, "4", THREADS),
     ROW("group.share.assignors", LIST, "simple", GROUPS),
-    ROW("group.streams.assignment.interval.ms", INT, "1000", GROUPS),
     ROW("group.streams.assignors", LIST, "sticky", GROUPS),
-    ROW("group.streams.heartbeat.interval.ms", INT, "5000", GROUPS),
-    ROW("group.streams.initial.rebalance.delay.ms", INT, "3000", GROUPS),
-    ROW("group.streams.max.assignment.interval.ms", INT, "15000", GROUPS),
-    ROW("group.streams.max.heartbeat.interval.ms", INT, "15000", GROUPS),
-    ROW("group.streams.max.session.timeout.ms", INT, "60000", GROUPS),
-    ROW("group.streams.max.size", INT, "2147483647", GROUPS),
-    ROW("group.streams.max.standby.replicas", INT, "2", GROUPS),
-    ROW("group.streams.min.assignment.interval.ms", INT, "0", GROUPS),
-    ROW("group.streams.min.heartbeat.interval.ms", INT, "5000", GROUPS),
-    ROW("group.streams.min.session.timeout.ms", INT, "45000", GROUPS),
-    ROW("group.streams.num.standby.replicas", INT, "0", GROUPS),
     ROW("group.streams.rack.aware.assignment.tags", LIST, "", GROUPS),
-    ROW("group.streams.session.timeout.ms", INT, "45000", GROUPS),
     ROW("group.streams.topology.description.plugin.class", CLASS, NULL, PLUGINS),
     ROW("initial.broker.registration.timeout.ms", INT, "60000", CONTROLLER),
     ROW("inter.broker.listener.name", STRING, NULL, SECURITY),
@@ -296,8 +283,7 @@ static const char *const texts[] = {
     [KAFKA_CONFIG_CLEANER] = "No effect: the broker has no threads of their own for compaction. "
                              "The keys compaction_... tune it.",
     [KAFKA_CONFIG_GROUPS] =
-        "No effect: Flotilla has neither share groups nor streams groups, and its "
-        "coordinator does not need this tuning.",
+        "No effect: the group coordinator does not have this choice, or does not need this tuning.",
     [KAFKA_CONFIG_TRANSACTIONS] =
         "No effect: the transaction coordinator does not need this tuning.",
     [KAFKA_CONFIG_QUOTAS] =

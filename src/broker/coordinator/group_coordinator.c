@@ -119,6 +119,7 @@ static void count_groups(struct group_coordinator *coordinator)
     struct counter *const counters[CONSUMER_GROUP_TYPES] = {
         [CONSUMER_TYPE_CLASSIC] = &stats->classic_groups,
         [CONSUMER_TYPE_CONSUMER] = &stats->modern_groups,
+        [CONSUMER_TYPE_STREAMS] = &stats->streams_groups,
     };
     for (size_t type = 0; type < CONSUMER_GROUP_TYPES; type++) {
         if (!consumer_table_leads(coordinator->table)) {

@@ -19,19 +19,48 @@ enum { QUOTED_BYTES = 200 };
 /* The shard itself runs an assignor on so many partitions plus subscriptions: a few ms at most. */
 enum { JOB_SIZE_ON_SHARD_MAX = 10000 };
 
-enum wire_error group_host_check_feature(const struct broker_shard *shard)
+static enum wire_error check_level(const struct broker_shard *shard, enum cluster_feature feature,
+                                   int16_t needed)
 {
     if (!shard->metadata_is_loaded) {
         return WIRE_ERROR_COORDINATOR_LOAD_IN_PROGRESS;
     }
-    int16_t level = cluster_feature_level(shard->metadata, CLUSTER_FEATURE_GROUP);
-    return level >= CLUSTER_GROUP_CONSUMER_PROTOCOL ? WIRE_ERROR_NONE
-                                                    : WIRE_ERROR_UNSUPPORTED_VERSION;
+    return cluster_feature_level(shard->metadata, feature) >= needed
+               ? WIRE_ERROR_NONE
+               : WIRE_ERROR_UNSUPPORTED_VERSION;
+}
+
+enum wire_error group_host_check_feature(const struct broker_shard *shard)
+{
+    return check_level(shard, CLUSTER_FEATURE_GROUP, CLUSTER_GROUP_CONSUMER_PROTOCOL);
+}
+
+enum wire_error group_host_check_streams(const struct broker_shard *shard)
+{
+    return check_level(shard, CLUSTER_FEATURE_STREAMS, CLUSTER_STREAMS_GROUPS);
 }
 
 /* ---- Configs ---- */
 
-static void get_settings(void *owner, struct wire_string group_id, struct modern_settings *settings)
+static struct modern_settings streams_settings(const struct broker_config *config,
+                                               const struct group_config *own,
+                                               const struct group_config_bounds *bounds)
+{
+    return (struct modern_settings){
+        .session_timeout_ms =
+            group_config_number(own, GROUP_CONFIG_STREAMS_SESSION_TIMEOUT, bounds),
+        .heartbeat_interval_ms =
+            group_config_number(own, GROUP_CONFIG_STREAMS_HEARTBEAT_INTERVAL, bounds),
+        .assignment_interval_ms =
+            group_config_number(own, GROUP_CONFIG_STREAMS_ASSIGNMENT_INTERVAL, bounds),
+        .members_max = (int32_t)config->group_streams_max_size,
+        .initial_delay_ms = group_config_number(own, GROUP_CONFIG_STREAMS_INITIAL_DELAY, bounds),
+        .standby_count = group_config_number(own, GROUP_CONFIG_STREAMS_STANDBYS, bounds),
+    };
+}
+
+static void get_settings(void *owner, struct wire_string group_id, enum consumer_group_type type,
+                         struct modern_settings *settings)
 {
     const struct broker_shard *shard = owner;
     const struct broker_config *config = shard->config;
@@ -47,6 +76,9 @@ static void get_settings(void *owner, struct wire_string group_id, struct modern
         .may_downgrade =
             (config->group_consumer_migration_policy & CONFIG_MIGRATION_DOWNGRADE) != 0,
     };
+    if (type == CONSUMER_TYPE_STREAMS) {
+        *settings = streams_settings(config, own, &bounds);
+    }
     /* A changed config file can contradict the group's own value.  Members must still stay. */
     if (settings->heartbeat_interval_ms >= settings->session_timeout_ms) {
         settings->heartbeat_interval_ms = settings->session_timeout_ms / 3 + 1;

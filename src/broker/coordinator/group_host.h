@@ -22,6 +22,12 @@ void group_host_attach(struct broker_shard *shard, struct consumer_table *table)
  * not.  Returns COORDINATOR_LOAD_IN_PROGRESS while the metadata is unknown. */
 enum wire_error group_host_check_feature(const struct broker_shard *shard);
 
+#define GROUP_HOST_STREAMS_ARE_OFF                                                                 \
+    "The feature streams.version is off: run flotilla cluster upgrade, or set "                    \
+    "group.protocol=classic."
+/* Does the same for streams groups. */
+enum wire_error group_host_check_streams(const struct broker_shard *shard);
+
 /* Keeps a closing shard until its assignors have returned. */
 extern const struct shard_service assignor_service;
 

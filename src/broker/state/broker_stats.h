@@ -67,6 +67,7 @@ struct broker_stats {
     struct counter compaction_dirty_bytes;
     struct counter classic_groups; /* consumer groups that the shard coordinates now */
     struct counter modern_groups;
+    struct counter streams_groups;
     struct counter rebalances;
     struct counter members_expelled;
     struct connection_stats connection;

@@ -49,6 +49,7 @@
     X(offset_fetch, OFFSET_FETCH_TYPE, 7) \
     X(produce, PRODUCE_TYPE, 9) \
     X(recommission_broker, RECOMMISSION_BROKER_TYPE, 0) \
+    X(streams_group_describe, STREAMS_GROUP_DESCRIBE_TYPE, 1) \
     X(unregister_broker, UNREGISTER_BROKER_TYPE, 0) \
     X(update_features, UPDATE_FEATURES_TYPE, 1) \
     X(write_txn_markers, WRITE_TXN_MARKERS_TYPE, 1)

@@ -14,6 +14,7 @@
 #include "wire/describe_groups.h"
 #include "wire/list_groups.h"
 #include "wire/offset_fetch.h"
+#include "wire/streams_group_describe.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -55,7 +56,8 @@ static int16_t list_at(struct admin_client *admin, struct admin_broker *broker, 
     for (int32_t i = 0; i < response.groups_count; i++) {
         const struct list_groups_response_listed_group *listed = &response.groups[i];
         if (listed->protocol_type.length == 0 ||
-            wire_string_equal(listed->protocol_type, "consumer")) {
+            wire_string_equal(listed->protocol_type, "consumer") ||
+            wire_string_equal(listed->protocol_type, "streams")) {
             struct group *group =
                 groups_add(groups, (struct wire_string){admin_copy_string(admin, listed->group_id),
                                                         listed->group_id.length});
@@ -156,8 +158,67 @@ static void take_modern(const struct consumer_group_describe_response_described_
                                      described->group_epoch, "members", members));
 }
 
-/* An older broker would close the connection at ConsumerGroupDescribe. */
-static int16_t check_serves_modern(struct admin_client *admin, struct admin_broker *broker)
+static void add_inputs(const struct admin_client *admin, struct wire_string topic,
+                       const struct streams_group_describe_response_task_ids *tasks, json_t *list)
+{
+    for (int32_t i = 0; i < tasks->partitions_count; i++) {
+        if (admin_find_partition(admin, topic, tasks->partitions[i]) != NULL) {
+            json_array_append_new(list, json_pack("{so si}", "topic", tool_json_view(topic),
+                                                  "partition", tasks->partitions[i]));
+        }
+    }
+}
+
+/* Lists the partitions that the active tasks read. */
+static json_t *list_inputs(const struct admin_client *admin,
+                           const struct streams_group_describe_response_topology *topology,
+                           const struct streams_group_describe_response_assignment *assignment)
+{
+    json_t *list = json_array();
+    for (int32_t i = 0; i < topology->subtopologies_count; i++) {
+        const struct streams_group_describe_response_subtopology *of = &topology->subtopologies[i];
+        for (int32_t j = 0; j < assignment->active_tasks_count; j++) {
+            const struct streams_group_describe_response_task_ids *tasks =
+                &assignment->active_tasks[j];
+            if (!wire_string_same(tasks->subtopology_id, of->subtopology_id)) {
+                continue;
+            }
+            for (int32_t k = 0; k < of->source_topics_count; k++) {
+                add_inputs(admin, of->source_topics[k], tasks, list);
+            }
+            for (int32_t k = 0; k < of->repartition_source_topics_count; k++) {
+                add_inputs(admin, of->repartition_source_topics[k].name, tasks, list);
+            }
+        }
+    }
+    return list;
+}
+
+static void take_streams(const struct admin_client *admin,
+                         const struct streams_group_describe_response_described_group *described,
+                         struct group *group, json_t *rows)
+{
+    const struct streams_group_describe_response_topology *topology = &described->topology;
+    json_t *members = json_array();
+    for (int32_t i = 0; i < described->members_count; i++) {
+        const struct streams_group_describe_response_member *from = &described->members[i];
+        json_t *member = make_member(from->member_id, from->client_id, from->client_host,
+                                     list_inputs(admin, topology, &from->assignment), rows);
+        json_object_update_new(
+            member, json_pack("{ss si so}", "protocol", "streams", "epoch", from->member_epoch,
+                              "target", list_inputs(admin, topology, &from->target_assignment)));
+        json_array_append_new(members, member);
+    }
+    json_object_update_new(group->document,
+                           json_pack("{so ss so si so}", "state",
+                                     tool_json_view(described->group_state), "protocol", "streams",
+                                     "assignor", tool_json_view(described->assignor_name), "epoch",
+                                     described->group_epoch, "members", members));
+}
+
+/* An older broker would close the connection at a request that it does not know. */
+static int16_t check_serves(struct admin_client *admin, struct admin_broker *broker, int16_t type,
+                            int16_t version)
 {
     const struct api_versions_request request = {.client_software_name =
                                                      wire_string_from("flotilla"),
@@ -167,22 +228,49 @@ static int16_t check_serves_modern(struct admin_client *admin, struct admin_brok
         return WIRE_ERROR_NETWORK_EXCEPTION;
     }
     for (int32_t i = 0; i < response.api_keys_count; i++) {
-        if (response.api_keys[i].api_key == CONSUMER_GROUP_DESCRIBE_TYPE &&
-            response.api_keys[i].max_version >= admin_version_of_consumer_group_describe) {
+        if (response.api_keys[i].api_key == type && response.api_keys[i].max_version >= version) {
             return WIRE_ERROR_NONE;
         }
     }
     return WIRE_ERROR_UNSUPPORTED_VERSION;
 }
 
-/* Leaves the document as it is when no group of the consumer protocol has this name. */
+static bool is_absent(int16_t error)
+{
+    return error == WIRE_ERROR_UNSUPPORTED_VERSION || error == WIRE_ERROR_GROUP_ID_NOT_FOUND ||
+           error == WIRE_ERROR_INVALID_GROUP_ID;
+}
+
+/* Leaves the document as it is when no streams group has this name. */
+static int16_t request_streams_members(struct admin_client *admin, struct admin_broker *coordinator,
+                                       struct group *group, json_t *rows)
+{
+    const struct streams_group_describe_request request = {.group_ids = &group->name,
+                                                           .group_ids_count = 1};
+    struct streams_group_describe_response response;
+    int16_t error = check_serves(admin, coordinator, STREAMS_GROUP_DESCRIBE_TYPE,
+                                 admin_version_of_streams_group_describe);
+    if (error == WIRE_ERROR_NONE) {
+        if (!ADMIN_CALL(admin, coordinator, streams_group_describe, &request, &response) ||
+            !admin_expect(admin, response.groups_count == 1)) {
+            return WIRE_ERROR_NETWORK_EXCEPTION;
+        }
+        error = response.groups->error_code;
+    }
+    if (error == WIRE_ERROR_NONE) {
+        take_streams(admin, response.groups, group, rows);
+    }
+    return (int16_t)(is_absent(error) ? WIRE_ERROR_NONE : error);
+}
+
 static int16_t request_modern_members(struct admin_client *admin, struct admin_broker *coordinator,
                                       struct group *group, json_t *rows)
 {
     const struct consumer_group_describe_request request = {.group_ids = &group->name,
                                                             .group_ids_count = 1};
     struct consumer_group_describe_response response;
-    int16_t error = check_serves_modern(admin, coordinator);
+    int16_t error = check_serves(admin, coordinator, CONSUMER_GROUP_DESCRIBE_TYPE,
+                                 admin_version_of_consumer_group_describe);
     if (error == WIRE_ERROR_NONE) {
         if (!ADMIN_CALL(admin, coordinator, consumer_group_describe, &request, &response) ||
             !admin_expect(admin, response.groups_count == 1)) {
@@ -193,9 +281,10 @@ static int16_t request_modern_members(struct admin_client *admin, struct admin_b
     if (error == WIRE_ERROR_NONE) {
         take_modern(response.groups, group, rows);
     }
-    bool is_absent = error == WIRE_ERROR_UNSUPPORTED_VERSION ||
-                     error == WIRE_ERROR_GROUP_ID_NOT_FOUND || error == WIRE_ERROR_INVALID_GROUP_ID;
-    return (int16_t)(is_absent ? WIRE_ERROR_NONE : error);
+    if (is_absent(error)) {
+        return request_streams_members(admin, coordinator, group, rows);
+    }
+    return error;
 }
 
 static int16_t request_members(struct admin_client *admin, struct admin_broker *coordinator,

@@ -29,7 +29,7 @@ struct group *groups_add(struct groups *groups, struct wire_string name);
  * may be missing. */
 bool groups_list(struct admin_client *admin, struct groups *groups);
 /* Adds members: [{member, client, host, assigned}], and offsets: [{topic, partition, offset,
- * member, host}] for every committed or assigned partition.  The consumer protocol also has an
+ * member, host}] for every committed or assigned partition.  Consumer and streams protocol add an
  * assignor, epochs and targets.  Returns false after a message. */
 bool groups_describe(struct admin_client *admin, struct groups *groups);
 /* Adds end, lag and uncommitted to the offsets, and the sums of the last two.  The records of a

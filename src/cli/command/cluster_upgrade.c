@@ -17,7 +17,8 @@
 #include <unistd.h>
 
 #define API_VERSIONS_VERSION 4 /* the first with the features that can be off */
-#define FEATURE_NAMES "flotilla.version, group.version, transaction.version or share.version"
+#define FEATURE_NAMES                                                                              \
+    "flotilla.version, group.version, transaction.version, share.version or streams.version"
 #define RETRY_MS 200
 #define TRY_AGAIN (-1) /* in place of an exit status */
 

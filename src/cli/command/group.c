@@ -92,7 +92,8 @@ static void print_state(const json_t *group)
     printf("%s: %s, coordinated by broker %lld", member_text(group, "group"),
            member_text(group, "state"), member_number(group, "coordinator"));
     if (json_object_get(group, "assignor") != NULL) {
-        printf(", consumer protocol with assignor %s", member_text(group, "assignor"));
+        printf(", %s protocol with assignor %s", member_text(group, "protocol"),
+               member_text(group, "assignor"));
     }
     putchar('\n');
 }

@@ -8,11 +8,13 @@ from cluster import Cluster
 from .applications import Connect, Flink, Mirror, Streams
 from .compaction import Compaction
 from .consumer_protocol import ConsumerProtocol
+from .streams_groups import StreamsGroups
 from .tools import Tools
 from .transactions import Transactions
 
 CLASSES = {"transactions": Transactions, "compaction": Compaction, "consumer_protocol": ConsumerProtocol,
-           "live_tool": Tools, "streams_once": Streams, "connect": Connect, "mirror": Mirror, "flink": Flink}
+           "live_tool": Tools, "streams_once": Streams, "connect": Connect, "mirror": Mirror, "flink": Flink,
+           "streams_groups": StreamsGroups}
 
 
 def run_check(scenario, name):

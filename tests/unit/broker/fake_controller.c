@@ -315,3 +315,10 @@ void forward_to_controller(struct broker_shard *shard, int16_t type, int16_t ver
     wire_writer_free(body);
     arena_free(&arena);
 }
+
+void forward_for_client(const struct request *request, int16_t type, int16_t version,
+                        struct wire_writer *body, uint32_t timeout_ms, forward_done done,
+                        void *context)
+{
+    forward_to_controller(request->shard, type, version, body, timeout_ms, done, context);
+}

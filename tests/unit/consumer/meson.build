@@ -14,3 +14,9 @@ foreach name : ['migration', 'model', 'modern']
       dependencies: [consumer_dependency, cmocka_dependency]),
     suite: 'unit', timeout: 300)
 endforeach
+foreach name : ['sticky', 'streams', 'streams_model']
+  test('consumer_' + name,
+    executable('test_consumer_' + name, 'test_' + name + '.c', 'stream_thread.c', link_with: consumer_stage,
+      dependencies: [consumer_dependency, cmocka_dependency]),
+    suite: 'unit', timeout: 120)
+endforeach

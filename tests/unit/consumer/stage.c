@@ -116,9 +116,11 @@ static uint64_t metadata_version(void *owner)
     return ((const struct stage *)owner)->metadata_version;
 }
 
-static void get_settings(void *owner, struct wire_string group_id, struct modern_settings *settings)
+static void get_settings(void *owner, struct wire_string group_id, enum consumer_group_type type,
+                         struct modern_settings *settings)
 {
     (void)group_id;
+    (void)type;
     *settings = ((const struct stage *)owner)->settings;
 }
 

@@ -28,12 +28,19 @@ final class WordCount implements AutoCloseable {
         streams.start();
     }
 
-    /** Counts exactly once until the process is killed: WordCount BOOTSTRAP APPLICATION INPUT OUTPUT DIRECTORY. */
+    /** Counts exactly once until it is killed: WordCount BOOTSTRAP APPLICATION INPUT OUTPUT DIRECTORY [KEY=VALUE]... */
     public static void main(String[] arguments) {
         Properties config = config(arguments[0], arguments[1]);
         config.put(StreamsConfig.PROCESSING_GUARANTEE_CONFIG, StreamsConfig.EXACTLY_ONCE_V2);
         config.put(StreamsConfig.COMMIT_INTERVAL_MS_CONFIG, 1000);
         config.put(StreamsConfig.STATE_DIR_CONFIG, arguments[4]);
+        for (String setting : Arrays.copyOfRange(arguments, 5, arguments.length)) {
+            config.put(setting.split("=")[0], setting.split("=")[1]);
+        }
+        if ("streams".equals(config.get("group.protocol"))) {  // the coordinator then sets both
+            config.remove("session.timeout.ms");
+            config.remove("heartbeat.interval.ms");
+        }
         new KafkaStreams(topology(arguments[2], arguments[3]), config).start();
     }
 
