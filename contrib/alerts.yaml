@@ -144,6 +144,33 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} refuses delayed records, because too many wait."
 
+      - alert: FlotillaQueueOld
+        expr: flotilla_share_oldest_record_age_seconds > 3600
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "A job of a share group at {{ $labels.instance }} is unfinished after an hour."
+
+      - alert: FlotillaQueueRetries
+        expr: rate(flotilla_share_redeliveries_total[10m]) > 0.25 * rate(flotilla_share_deliveries_total[10m])
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "Over a quarter of the deliveries to share consumers at {{ $labels.instance }} are retries."
+
+      - alert: FlotillaDeadLettersWait
+        expr: flotilla_share_records{state="archiving"} > 0 unless ignoring (state) increase(flotilla_share_dead_letters_total[2m]) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "A dead-letter topic takes no records from {{ $labels.instance }}."
+
+      - alert: FlotillaQueueLosesJobs
+        expr: increase(flotilla_share_dropped_records_total{reason="deleted"}[10m]) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "Records were deleted at {{ $labels.instance }} before a share group had finished them."
+
       - alert: FlotillaGroupStalled
         expr: max by (job, group, topic) (flotilla_consumer_group_stalled) == 1
         for: 5m

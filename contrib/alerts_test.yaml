@@ -268,6 +268,54 @@ tests:
 
   - interval: 1m
     input_series:
+      - {series: 'flotilla_share_oldest_record_age_seconds{job="flotilla",instance="a"}', values: 3601+60x90}
+      - {series: 'flotilla_share_oldest_record_age_seconds{job="flotilla",instance="b"}', values: 0+60x90}
+    alert_rule_test:
+      - alertname: FlotillaQueueOld
+        eval_time: 6m
+        exp_alerts:
+          - exp_labels: {job: flotilla, severity: warning, instance: "a"}
+            exp_annotations: {summary: "A job of a share group at a is unfinished after an hour."}
+
+  - interval: 1m
+    input_series:
+      - {series: 'flotilla_share_deliveries_total{job="flotilla",instance="a"}', values: 0+100x90}
+      - {series: 'flotilla_share_redeliveries_total{job="flotilla",instance="a"}', values: 0+30x90}
+      - {series: 'flotilla_share_deliveries_total{job="flotilla",instance="b"}', values: 0+100x90}
+      - {series: 'flotilla_share_redeliveries_total{job="flotilla",instance="b"}', values: 0+20x90}
+    alert_rule_test:
+      - alertname: FlotillaQueueRetries
+        eval_time: 20m
+        exp_alerts:
+          - exp_labels: {job: flotilla, severity: warning, instance: "a"}
+            exp_annotations: {summary: "Over a quarter of the deliveries to share consumers at a are retries."}
+
+  - interval: 1m
+    input_series:
+      - {series: 'flotilla_share_records{job="flotilla",instance="a",state="archiving"}', values: 3x90}
+      - {series: 'flotilla_share_dead_letters_total{job="flotilla",instance="a"}', values: 5x90}
+      - {series: 'flotilla_share_records{job="flotilla",instance="b",state="archiving"}', values: 3x90}
+      - {series: 'flotilla_share_dead_letters_total{job="flotilla",instance="b"}', values: 0+9x90}
+    alert_rule_test:
+      - alertname: FlotillaDeadLettersWait
+        eval_time: 10m
+        exp_alerts:
+          - exp_labels: {job: flotilla, severity: warning, instance: "a", state: archiving}
+            exp_annotations: {summary: "A dead-letter topic takes no records from a."}
+
+  - interval: 1m
+    input_series:
+      - {series: 'flotilla_share_dropped_records_total{job="flotilla",instance="a",reason="deleted"}', values: 0 0 7x90}
+      - {series: 'flotilla_share_dropped_records_total{job="flotilla",instance="b",reason="given_up"}', values: 0 0 7x90}
+    alert_rule_test:
+      - alertname: FlotillaQueueLosesJobs
+        eval_time: 3m
+        exp_alerts:
+          - exp_labels: {job: flotilla, severity: warning, instance: "a", reason: deleted}
+            exp_annotations: {summary: "Records were deleted at a before a share group had finished them."}
+
+  - interval: 1m
+    input_series:
       - {series: 'flotilla_consumer_group_stalled{job="flotilla",instance="a",group="billing",topic="orders"}', values: 1x3 stale}
       - {series: 'flotilla_consumer_group_stalled{job="flotilla",instance="b",group="billing",topic="orders"}', values: _x4 1x90}
       - {series: 'flotilla_consumer_group_stalled{job="flotilla",instance="a",group="audit",topic="orders"}', values: 0x90}

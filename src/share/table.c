@@ -203,6 +203,8 @@ static bool apply_record(struct share_table *table, struct wire_bytes key, struc
     }
     struct share_entry *entry = find_or_make(table, key);
     commit(table, entry, value.length >= 0 ? version_of(&state, value) : (struct share_version){0});
+    list_remove(&entry->node);
+    list_append(&table->entries, &entry->node);
     set_pending(table, entry, entry->pending_count - (entry->pending_count > 0));
     return true;
 }

@@ -43,7 +43,7 @@ struct share_entry {
 };
 
 struct share_table {
-    struct list entries;
+    struct list entries; /* by their last commit, so all replicas write the same snapshot */
     struct map by_key;
     struct arena arena;
     size_t bytes; /* of the committed values and all entries */

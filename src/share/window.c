@@ -224,7 +224,7 @@ int64_t share_window_start_offset(const struct share_window *window)
 
 int64_t share_window_lag(const struct share_window *window, int64_t high_watermark)
 {
-    return window->counts.unfinished + high_watermark - lower(high_watermark, window->end_offset);
+    return window->counts.unfinished + (high_watermark - lower(high_watermark, window->end_offset));
 }
 
 /* ---- Acquiring ---- */

@@ -1,5 +1,6 @@
 """With authorization on, a client may do what ACLs grant and nothing else, and learns nothing of the rest."""
 import contextlib
+import itertools
 import types
 import uuid
 
@@ -132,7 +133,7 @@ def offsets(clients, group):
 @pytest.fixture(scope="module")
 def site(tmp_path_factory):
     cluster = Cluster(tmp_path_factory.mktemp("authorization"), authorization="true", auto_create_topics="true",
-                      offsets_topic_partitions=1, transaction_topic_partitions=1)
+                      offsets_topic_partitions=1, transaction_topic_partitions=1, share_topic_partitions=1)
     with contextlib.ExitStack() as closing:
         closing.callback(cluster.end)
         yield Site(secure(cluster).start(), closing)
@@ -375,6 +376,26 @@ def test_a_fetch_session_and_a_waiting_fetch_lose_a_revoked_right(site):
         assert (errors_in(answer), records_in(answer)) == ({29}, 0)
     site.grant(acl(USER, TOPIC, READ, "revoked"))
     assert records_in(user.ask("fetch", 12, session_id=first["session_id"], session_epoch=3)) == 1
+
+
+def test_a_share_session_and_a_waiting_share_fetch_lose_a_revoked_right(site):
+    topic_id = site.prepare("unshared", "unshared")["unshared"]
+    site.grant(acl(USER, TOPIC, READ, "unshared"), acl(USER, GROUP, READ, "queue"))
+    user = site.at_leader(site.users, "unshared")
+    member, epochs = {"group_id": "queue", "member_id": "m"}, itertools.count()
+    asked = {**member, "max_records": 1, "topics": [{"topic_id": topic_id, "partitions": [{}]}]}
+
+    def acquires():
+        serve(site.admins, "produce", 9, **produce("unshared"))
+        return records_in(user.ask("share_fetch", 2, share_session_epoch=next(epochs), max_wait_ms=100, **{**asked, "max_records": 500}))
+    wait_for(acquires, "a record of the share group")
+    user.post("share_fetch", 2, share_session_epoch=next(epochs), max_wait_ms=30000, **asked)
+    site.grant(acl(USER, GROUP, READ, "queue"))
+    serve(site.admins, "produce", 9, **produce("unshared"))
+    answer = user.take("share_fetch", 2)
+    assert (errors_in(answer), records_in(answer)) == ({29}, 0)
+    accepted = [{"topic_id": topic_id, "partitions": [{"acknowledgement_batches": [{"acknowledge_types": [1]}]}]}]
+    assert errors_in(user.ask("share_acknowledge", 2, share_session_epoch=next(epochs), topics=accepted, **member)) == {29}
 
 
 def test_a_restarted_broker_does_not_decide_by_its_old_acls(make_cluster):

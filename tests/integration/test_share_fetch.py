@@ -10,6 +10,7 @@ from share_consumer import ACCEPT, REJECT, RELEASE, RENEW, Queue, Worker, create
 from transactional import Brokers, Producer, decode, first_error, succeed
 
 NOT_LEADER, INVALID_REQUEST, UNKNOWN_TOPIC_ID, INVALID_RECORD_STATE, NO_SESSION, WRONG_EPOCH = 6, 42, 100, 121, 122, 123
+POLICY_VIOLATION, TOO_MANY_SESSIONS = 44, 133
 KEYS = {"share_topic_partitions": 1, "transaction_topic_partitions": 1, "group_share_min_record_lock_duration_ms": 1,
         "group_share_min_partition_max_record_locks": 1, "leader_balance": "false"}
 CONSENT = {"errors.deadletterqueue.group.enable": "true"}
@@ -103,6 +104,29 @@ def test_every_partition_gets_its_turn(make_queue):
         return len(served) == 4
     wait_for(all_are_served, "records of every partition")
     assert worker.epoch < 100  # before any partition is empty
+
+
+def test_a_client_above_its_quota_acquires_nothing(make_queue):
+    queue = make_queue()
+    queue.send(batch([bytes(100000)]))
+    queue.send(1)
+    first, second = queue.worker(), queue.worker()
+    first.client.client_id = second.client.client_id = b"limited"
+    succeed(first_error(queue.brokers.ask((queue.name, 0), "alter_client_quotas", 1, entries=[
+        {"entity": [{"entity_type": "client-id", "entity_name": "limited"}], "ops": [{"key": "consumer_byte_rate", "value": 100}]}])))
+    assert first.take(max_records=1) == [(0, 0, 1)]
+    answer = second.ask("share_fetch", topics=second.topics([]), max_records=1)
+    assert answer["throttle_time_ms"] > 0
+    assert queue.worker().take() == [(1, 1, 1)]
+
+
+def test_a_broker_bounds_its_sessions_and_states(make_cluster):
+    cluster = make_cluster(size=1, tls=False, share_sessions_max=1, share_state_bytes_max=1024, **KEYS).start()
+    queue = Queue(Brokers.of(cluster), "jobs", partitions=10)
+    worker = queue.worker()
+    wait_for(lambda: first_error(worker.fetch(max_wait_ms=500)) == POLICY_VIOLATION, "a refused state")
+    cluster.brokers[1].wait_for_log("raise share_state_bytes_max; refused share group jobs")
+    assert queue.worker().ask("share_fetch")["error_code"] == TOO_MANY_SESSIONS
 
 
 def test_read_committed_gets_neither_aborted_records_nor_open_ones(make_queue):

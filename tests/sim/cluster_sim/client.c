@@ -34,6 +34,8 @@
 #include "wire/produce.h"
 #include "wire/request_header.h"
 #include "wire/response_header.h"
+#include "wire/share_acknowledge.h"
+#include "wire/share_fetch.h"
 #include "wire/sync_group.h"
 #include "wire/txn_offset_commit.h"
 #include "wire/unregister_broker.h"

@@ -62,6 +62,8 @@ enum client_result { CLIENT_ANSWERED, CLIENT_UNSENT, CLIENT_LOST };
     X(CLIENT_ADD_OFFSETS_TO_TXN, ADD_OFFSETS_TO_TXN, 0)                                            \
     X(CLIENT_TXN_OFFSET_COMMIT, TXN_OFFSET_COMMIT, 0)                                              \
     X(CLIENT_END_TXN, END_TXN, 0)                                                                  \
+    X(CLIENT_SHARE_FETCH, SHARE_FETCH, 1)                                                          \
+    X(CLIENT_SHARE_ACKNOWLEDGE, SHARE_ACKNOWLEDGE, 1)                                              \
     X(CLIENT_LIST_TRANSACTIONS, LIST_TRANSACTIONS, 0)                                              \
     X(CLIENT_CONSUMER_GROUP_HEARTBEAT, CONSUMER_GROUP_HEARTBEAT, 0)
 

@@ -160,6 +160,12 @@ static void configure_pipeline(const struct pipeline_plan *plan, struct broker_c
     if (plan->id_expiration_ms > 0) {
         config->transactional_id_expiration_ms = plan->id_expiration_ms;
     }
+    if (plan->queue.lock_ms > 0) {
+        config->share_topic_partitions = 1;
+        config->share_lock = (struct config_group_time){plan->queue.lock_ms, 1, INT32_MAX};
+        config->share_deliveries.fallback = plan->queue.attempts;
+        config->share_locks = (struct config_group_count){plan->queue.unfinished_max, 1, INT32_MAX};
+    }
     config->enable_follower_read = plan->reads_followers;
     config->consumer_session =
         (struct config_group_time){plan->session_ms, plan->session_ms, plan->session_ms};

@@ -118,6 +118,7 @@ struct cluster_sim_totals {
     uint64_t aborts;
     uint64_t counted;     /* inputs that workers have processed */
     uint64_t assignments; /* received by members of the consumer protocol */
+    uint64_t deliveries;  /* of jobs to the workers of a queue */
     uint64_t digest;      /* a hash of every event of every seed */
 };
 

@@ -9,6 +9,7 @@ broker_sim = executable('broker_sim',
   'expiry.c', 'overload.c', 'pipeline/epochs.c', 'pipeline/scratch.c',
   'pipeline/ledger.c', 'pipeline/pipeline.c', 'pipeline/reading.c', 'pipeline/sharer.c',
   'pipeline/sharer_classic.c', 'pipeline/sharer_consumer.c', 'pipeline/transactor.c', 'pipeline/transactor_calls.c',
+  'pipeline/job_book.c', 'pipeline/queue_clerk.c', 'pipeline/queue_worker.c',
   'accident.c', 'segment_damage.c',
   'delayer.c',
   sim_last_words,
@@ -23,6 +24,7 @@ test('broker_sim_producers', broker_sim, args: ['--with', 'overload,expiry', '--
 test('broker_sim_transactions', broker_sim, args: ['--with', 'reuse,idexpiry,epochs,txnchurn', '--seed', '1', '--seeds', '6'],
   suite: 'sim', timeout: 300)
 test('broker_sim_delay', broker_sim, args: ['--with', 'delay', '--seed', '1', '--seeds', '6'], suite: 'sim', timeout: 300)
+test('broker_sim_queue', broker_sim, args: ['--with', 'queue', '--seed', '1', '--seeds', '8'], suite: 'sim', timeout: 300)
 test('broker_sim_accidents', broker_sim, args: ['--with', 'accident', '--seed', '1000', '--seeds', '20'],
   suite: 'sim', timeout: 300)
 test('broker_sim_sweep', broker_sim, args: ['--with', 'sweep', '--seed', '0', '--seeds', '1000'],

@@ -303,7 +303,7 @@ static void settle_losses(struct swarm *swarm)
 
 bool swarm_has_pipeline(const struct swarm *swarm)
 {
-    return swarm->has[SWARM_TRANSACTIONS] || swarm->has[SWARM_GROUPS];
+    return swarm->has[SWARM_TRANSACTIONS] || swarm->has[SWARM_GROUPS] || swarm->has[SWARM_QUEUE];
 }
 
 bool swarm_has_true_clocks(const struct swarm *swarm)
@@ -340,6 +340,24 @@ static void settle_pipeline(struct swarm *swarm)
     plan->compacts_internal_topics = chance(&prng, 50);
     swarm->has[SWARM_AMBUSH] |= chance(&prng, fault_rows[SWARM_AMBUSH].percent);
     plan->snapshot_bytes = chance(&prng, 50) ? between(&prng, 200, 4000) : 0;
+}
+
+static void settle_queue(struct swarm *swarm)
+{
+    struct queue_plan *plan = &swarm->pipeline.queue;
+    struct prng prng;
+    prng_init(&prng, swarm->seed ^ 0x7175657565ull);
+    swarm->has[SWARM_QUEUE] |=
+        chance(&prng, fault_rows[SWARM_QUEUE].percent) && swarm->seed >= SWARM_QUEUE_FIRST_SEED;
+    if (!swarm->has[SWARM_QUEUE]) {
+        return;
+    }
+    swarm->has[SWARM_LEVEL_1] = false;
+    plan->lock_ms = between(&prng, 500, 3000);
+    plan->attempts = between(&prng, 2, 5);
+    plan->unfinished_max = chance(&prng, 30) ? between(&prng, 8, 20) : 200;
+    plan->backoff_ms = chance(&prng, 50) ? between(&prng, 1, plan->unfinished_max * 4) : 0;
+    plan->begins_late = chance(&prng, 30);
 }
 
 /* A requested kind of transactions brings the pipeline along. */
@@ -429,6 +447,7 @@ void swarm_draw(struct swarm *swarm, uint64_t seed, const char *names)
     settle_pace(swarm);
     settle_crowd(swarm);
     settle_requested_transactions(swarm);
+    settle_queue(swarm);
     settle_pipeline(swarm);
     settle_producers(swarm);
     settle_delay(swarm);

@@ -75,6 +75,7 @@
     X(SWARM_EPOCHS, "epochs", 35)        /* txn: producer ids run out of epochs */                 \
     X(SWARM_TXN_CHURN, "txnchurn", 35)   /* txn: a topic is deleted inside transactions */         \
     X(SWARM_DELAY, "delay", 0)           /* records pass a delay topic */                          \
+    X(SWARM_QUEUE, "queue", 40)          /* the pipeline has workers of a share group */           \
     X(SWARM_SWEEP, "sweep", 0)           /* one broker, and a power cut at the seed's operation */
 /* First of the kinds that were added later.  Half of all seeds have none of the first group, half
  * none of the second, and half none of the newest; those seeds keep their old worlds.  haste is
@@ -89,6 +90,7 @@
 #define SWARM_ACCIDENT_FIRST_SEED 60000000
 /* The same for the kinds from overload to txnchurn. */
 #define SWARM_PRODUCERS_FIRST_SEED SWARM_ACCIDENT_FIRST_SEED
+#define SWARM_QUEUE_FIRST_SEED 80000000
 
 enum swarm_fault {
 #define SWARM_NAME(name, text, percent) name,

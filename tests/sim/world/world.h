@@ -41,7 +41,7 @@ struct broker;
 struct sim_host;
 struct sim_world;
 
-#define SIM_HOSTS_MAX 52
+#define SIM_HOSTS_MAX 60
 
 /* ---- The world ---- */
 

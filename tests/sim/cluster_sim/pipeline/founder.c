@@ -166,7 +166,8 @@ static void churn(struct actor *actor)
 static void found_next(struct actor *actor)
 {
     struct founder *founder = founder_of(actor);
-    if (founder->topic == actor->pipeline->history.topic_count || actor->pipeline->is_quiet) {
+    bool churns = actor->pipeline->sim->swarm.has[SWARM_TXN_CHURN];
+    if ((founder->topic == PIPELINE_SCRATCH && !churns) || actor->pipeline->is_quiet) {
         return;
     }
     if (founder->topic == PIPELINE_SCRATCH) {

@@ -19,6 +19,7 @@ struct pipeline *pipeline_new(struct cluster_sim *sim)
     pipeline->ledger.history = &pipeline->history;
     list_init(&pipeline->courier.delayed);
     founder_start(&pipeline->founder, pipeline);
+    pipeline->queue = sim->swarm.has[SWARM_QUEUE] ? queue_new(pipeline) : NULL;
     return pipeline;
 }
 
@@ -33,6 +34,9 @@ void pipeline_free(struct pipeline *pipeline)
     if (pipeline->mover != NULL) {
         sim_mover_free(pipeline->mover);
     }
+    if (pipeline->queue != NULL) {
+        queue_free(pipeline->queue);
+    }
     actor_stop(&pipeline->auditor.reading.actor);
     actor_stop(&pipeline->founder.actor);
     courier_stop(&pipeline->courier);
@@ -43,7 +47,8 @@ void pipeline_free(struct pipeline *pipeline)
 
 bool pipeline_has_topics(const struct pipeline *pipeline)
 {
-    return pipeline->founder.topic >= PIPELINE_TOPICS;
+    return pipeline->founder.topic >= PIPELINE_TOPICS &&
+           (pipeline->queue == NULL || pipeline->queue->is_configured);
 }
 
 /* Adds the producers of a new transactional id; a second one is the twin. */
@@ -87,6 +92,9 @@ void pipeline_start(struct pipeline *pipeline)
     }
     if (swarm->has[SWARM_TRANSACTIONS]) {
         start_transactions(pipeline, &swarm->pipeline);
+    }
+    for (uint32_t i = 0; pipeline->queue != NULL && i < QUEUE_WORKERS; i++) {
+        queue_worker_start(&pipeline->queue->workers[i], pipeline, i);
     }
     if (swarm->has[SWARM_MOVE]) {
         pipeline->mover = sim_mover_new(cluster_sim_add_client(pipeline->sim, &pipeline->history),
@@ -136,6 +144,10 @@ const char *pipeline_finish(struct pipeline *pipeline)
     if (!sharers_own_all(pipeline->sharers, swarm->pipeline.members)) {
         return "unowned: the members do not come to own each partition once";
     }
+    const char *awaited = pipeline->queue != NULL ? job_book_finish(pipeline->queue) : NULL;
+    if (awaited != NULL) {
+        return awaited;
+    }
     return swarm->has[SWARM_TRANSACTIONS] ? finish_transactions(pipeline) : NULL;
 }
 
@@ -164,4 +176,5 @@ void pipeline_add_totals(const struct pipeline *pipeline, struct cluster_sim_tot
     totals->aborts += pipeline->ledger.aborted;
     totals->counted += pipeline->ledger.counted;
     totals->assignments += pipeline->assignments;
+    totals->deliveries += pipeline->queue != NULL ? pipeline->queue->delivery_count : 0;
 }

@@ -16,7 +16,7 @@
 #include <stdbool.h>
 
 /* At most 3 sources, 4 workers, 4 members, and one each of 4 other kinds. */
-#define PIPELINE_CLIENTS_MAX 15
+#define PIPELINE_CLIENTS_MAX 19
 
 struct cluster_sim;
 struct cluster_sim_totals;

@@ -10,6 +10,7 @@
 #include "cluster_sim/pipeline/founder.h"
 #include "cluster_sim/pipeline/ledger.h"
 #include "cluster_sim/pipeline/pipeline.h"
+#include "cluster_sim/pipeline/queue.h"
 #include "cluster_sim/pipeline/transactor.h"
 
 #define PIPELINE_TRANSACTORS_MAX (3 + PIPELINE_MEMBERS_MAX)
@@ -24,6 +25,7 @@ struct pipeline {
 
     struct founder founder;
     struct sim_mover *mover; /* NULL: no replicas move */
+    struct queue *queue;     /* NULL: the world has none */
     struct courier courier;
     struct auditor auditor;
     struct sharer sharers[PIPELINE_MEMBERS_MAX];

@@ -18,6 +18,14 @@ enum pipeline_topic { PIPELINE_INPUT, PIPELINE_OUTPUT, PIPELINE_TABLE, PIPELINE_
  * ledger ignores its values. */
 #define PIPELINE_SCRATCH (PIPELINE_TOPICS + 2)
 
+struct queue_plan {
+    uint32_t lock_ms;
+    uint32_t attempts;
+    uint32_t unfinished_max;
+    uint32_t backoff_ms;
+    bool begins_late; /* share.auto.offset.reset=latest */
+};
+
 struct pipeline_plan {
     uint32_t partitions;      /* of each topic */
     uint32_t coordinators;    /* partitions of __transaction_state */
@@ -35,6 +43,7 @@ struct pipeline_plan {
     bool reads_followers;
     bool trims_output; /* by retention.bytes */
     bool compacts_internal_topics;
+    struct queue_plan queue;
 };
 
 #endif

@@ -1,0 +1,173 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * job_book.c -- keeps what the clients of a queue know about each job, and judges it.
+ *
+ * - lost-job: every written job ends accepted or as a dead letter.  A group that begins at the
+ * latest offset owes the jobs from its first delivery on.
+ * - held-twice: under one leader no job goes to a second worker while the first holds its lock.
+ * - comes-again: no fetch gets a job whose acceptance was answered before the fetch was sent.
+ * - attempts-fall: a delivery count never falls, rises after a release, and keeps its limit.
+ * - too-early: a released job waits out its back-off.
+ * - wrong-job: a delivery and a dead letter have the value that was written at their offset.
+ * - needless-letter: only a rejected job, or one without further attempts, becomes a dead letter.
+ */
+#include "base/assert.h"
+#include "broker/broker.h"
+#include "cluster_sim/cluster_sim.h"
+#include "cluster_sim/pipeline/pipeline_internal.h"
+
+#define DRIFT_PERCENT 10 /* above the drift of any clock */
+
+#define broken(queue, delivery, rule, format, ...)                                                 \
+    sim_world_fail(client_world((queue)->clerk.client), rule ": job %u@%ld " format,               \
+                   (delivery)->partition, (long)(delivery)->offset, __VA_ARGS__)
+
+static struct job *job_at(struct queue *queue, uint32_t partition, int64_t offset)
+{
+    require(partition < PIPELINE_PARTITIONS_MAX && offset >= 0 && offset < QUEUE_JOBS_MAX);
+    return &queue->jobs[partition][offset];
+}
+
+static uint64_t at_least(uint64_t span_ms)
+{
+    return span_ms * (100 - DRIFT_PERCENT) / 100;
+}
+
+static struct job *job_of(struct queue *queue, const struct delivery *seen)
+{
+    struct job *job = job_at(queue, seen->partition, seen->offset);
+    if (seen->value == 0 || (job->value != 0 && job->value != seen->value)) {
+        broken(queue, seen, "wrong-job", "has the value %u, and now %u", job->value, seen->value);
+    }
+    job->value = seen->value;
+    return job;
+}
+
+void job_written(struct queue *queue, uint32_t partition, int64_t offset, uint32_t value)
+{
+    const struct delivery seen = {.partition = partition, .offset = offset, .value = value};
+    (void)job_of(queue, &seen);
+}
+
+static void check_holder(struct queue *queue, const struct job *job, const struct delivery *next)
+{
+    const struct delivery *last = &job->last;
+    if (next->reign == 0 || next->reign != last->reign) {
+        return;
+    }
+    if (next->count == last->count) {
+        broken(queue, next, "held-twice", "has its attempt %d twice under one leader", next->count);
+    }
+    uint64_t locked_until_ms = last->asked_ms + at_least(queue->clerk.plan->queue.lock_ms);
+    if (job->holder != NULL && next->count > last->count &&
+        actor_now_ms(&queue->clerk) < locked_until_ms) {
+        job->holder->is_robbed = true;
+    }
+}
+
+void job_session_lasted(const struct queue_worker *worker)
+{
+    if (worker->is_robbed) {
+        sim_world_fail(client_world(worker->actor.client),
+                       "held-twice: another worker got a job that %s held", worker->actor.name);
+    }
+}
+
+void job_delivered(struct queue *queue, struct queue_worker *worker,
+                   const struct delivery *delivery)
+{
+    struct job *job = job_of(queue, delivery);
+    uint64_t now_ms = actor_now_ms(&queue->clerk);
+    if (job->finished_ms != 0 && job->finished_ms < delivery->asked_ms) {
+        broken(queue, delivery, "comes-again", "was accepted at %lu ms",
+               (unsigned long)job->finished_ms);
+    }
+    if ((delivery->count < job->count_min && job->count_ms < delivery->asked_ms) ||
+        delivery->count < 1 || delivery->count > (int32_t)queue->clerk.plan->queue.attempts) {
+        broken(queue, delivery, "attempts-fall", "has attempt %d where %d is due", delivery->count,
+               job->count_min);
+    }
+    if (delivery->count == job->count_min && now_ms < job->due_ms) {
+        broken(queue, delivery, "too-early", "comes %lu ms before the end of its back-off",
+               (unsigned long)(job->due_ms - now_ms));
+    }
+    check_holder(queue, job, delivery);
+    queue->delivery_count++;
+    if (delivery->count > job->count_min) {
+        job->count_min = delivery->count;
+        job->count_ms = now_ms;
+        job->due_ms = 0;
+    }
+    if (delivery->count >= job->last.count) {
+        job->last = *delivery;
+        job->holder = worker;
+    }
+    int64_t *first = &queue->first_delivered[delivery->partition];
+    *first = delivery->offset < *first ? delivery->offset : *first;
+}
+
+void job_let_go(struct queue *queue, const struct queue_worker *worker,
+                const struct delivery *delivery)
+{
+    struct job *job = job_of(queue, delivery);
+    job->holder = job->holder == worker ? NULL : job->holder;
+    job->was_accepted = job->was_accepted || delivery->verdict == SHARE_ACCEPT;
+    job->was_rejected = job->was_rejected || delivery->verdict == SHARE_REJECT;
+}
+
+void job_acknowledged(struct queue *queue, const struct delivery *delivery, uint64_t sent_ms)
+{
+    struct job *job = job_of(queue, delivery);
+    uint64_t now_ms = actor_now_ms(&queue->clerk);
+    if (delivery->verdict == SHARE_ACCEPT && job->finished_ms == 0) {
+        job->finished_ms = now_ms;
+    } else if (delivery->verdict == SHARE_RELEASE && delivery->count >= job->count_min) {
+        job->count_min = delivery->count + 1;
+        job->count_ms = now_ms;
+        job->due_ms = sent_ms + at_least((uint64_t)queue->clerk.plan->queue.backoff_ms
+                                         << (delivery->count - 1));
+    }
+}
+
+void job_lettered(struct queue *queue, const struct delivery *letter)
+{
+    struct job *job = job_of(queue, letter);
+    job->has_letter = true;
+    if (!job->was_rejected && letter->count != (int32_t)queue->clerk.plan->queue.attempts) {
+        broken(queue, letter, "needless-letter", "is given up after %d attempts", letter->count);
+    }
+}
+
+/* Returns true when the leaders report all partitions of the queue, and nothing unfinished. */
+static bool leaders_are_done(const struct queue *queue)
+{
+    struct cluster_sim *sim = queue->clerk.pipeline->sim;
+    uint64_t partitions = 0;
+    uint64_t lag = 0;
+    for (uint32_t host = 1; host <= sim->swarm.brokers; host++) {
+        struct broker *broker = sim_host_broker(sim->hosts[host]);
+        for (uint32_t i = 0; broker != NULL && i < broker_shard_count(broker); i++) {
+            partitions += counter_read(&broker_shard_at(broker, i)->stats.share.partitions);
+            lag += counter_read(&broker_shard_at(broker, i)->stats.share.lag);
+        }
+    }
+    return lag == 0 && partitions == queue->clerk.plan->partitions;
+}
+
+const char *job_book_finish(struct queue *queue)
+{
+    if (!leaders_are_done(queue)) {
+        return "the workers do not empty the queue";
+    }
+    for (uint32_t partition = 0; partition < queue->clerk.plan->partitions; partition++) {
+        int64_t offset =
+            queue->clerk.plan->queue.begins_late ? queue->first_delivered[partition] : 0;
+        for (; offset < QUEUE_JOBS_MAX; offset++) {
+            const struct job *job = job_at(queue, partition, offset);
+            if (job->value != 0 && !job->was_accepted && !job->has_letter) {
+                return "lost-job: a job is neither accepted nor a dead letter";
+            }
+        }
+    }
+    return NULL;
+}
