@@ -95,6 +95,7 @@ static void *end_in_time(void *context)
 struct signal_wait {
     struct broker *broker;
     struct log_sink *sink;
+    struct ready_line *ready_line; /* may be NULL */
 };
 
 static void *wait_for_signal(void *context)
@@ -115,6 +116,7 @@ static void *wait_for_signal(void *context)
         pthread_detach(watch);
     }
     service_manager_notify("STOPPING=1");
+    ready_line_cancel(wait->ready_line);
     broker_request_stop(wait->broker);
     while (true) {
         pause(); /* until run() cancels this thread after the broker has stopped */
@@ -156,7 +158,7 @@ static int run(const struct broker_config *config, const struct config_sources *
     struct ready_line *ready_line =
         sources->reads_kafka_environment ? ready_line_start(broker, config->broker_id) : NULL;
     pthread_t signal_thread;
-    struct signal_wait wait = {broker, sink};
+    struct signal_wait wait = {broker, sink, ready_line};
     int result = pthread_create(&signal_thread, NULL, wait_for_signal, &wait);
     if (result != 0) {
         broker_request_stop(broker);

@@ -59,10 +59,17 @@ struct ready_line *ready_line_start(struct broker *broker, uint32_t broker_id)
     return line;
 }
 
-void ready_line_stop(struct ready_line *line)
+void ready_line_cancel(struct ready_line *line)
 {
     if (line != NULL) {
         atomic_store(&line->is_stopping, true);
+    }
+}
+
+void ready_line_stop(struct ready_line *line)
+{
+    if (line != NULL) {
+        ready_line_cancel(line);
         pthread_join(line->thread, NULL);
         memory_free(line);
     }

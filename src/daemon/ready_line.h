@@ -14,6 +14,9 @@ struct ready_line;
 
 /* Returns NULL, after a warning, when no thread can be started. */
 struct ready_line *ready_line_start(struct broker *broker, uint32_t broker_id);
+/* Ends the waiting, from any thread.  Shards that have ended would let each look wait in vain.
+ * Accepts NULL. */
+void ready_line_cancel(struct ready_line *line);
 /* Must precede broker_free().  Accepts NULL. */
 void ready_line_stop(struct ready_line *line);
 
