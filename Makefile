@@ -18,7 +18,7 @@ REF =
 ARCH =
 PROGRAMS =
 
-.PHONY: all build everything run packages package-test image container-test kubernetes-test test console-test bench interop interop-librdkafka compare race sim bugs soak chaos fuzz cover asan ubsan tsan lint format format-check setup setup-build setup-test clean
+.PHONY: all build everything run packages package-test image container-test container-bench kubernetes-test test console-test bench interop interop-librdkafka compare race sim bugs soak chaos fuzz cover asan ubsan tsan lint format format-check setup setup-build setup-test clean
 
 all: build
 
@@ -61,6 +61,11 @@ image:
 container-test: image
 	@tools/setup container-test
 	/usr/bin/python3 -m pytest -v --tb=short -p no:cacheprovider tests/container $(ARGS)
+
+# Size, start time and memory of the image beside Apache Kafka's, as root.
+container-bench: image
+	@tools/setup container-test
+	tests/container/first_start.py $(ARGS)
 
 # Installs the Helm chart with a real control plane, and runs its pods with podman, as root.
 kubernetes-test: build image

@@ -105,7 +105,7 @@ class Image:
                 self.add_program(needed, self.take(needed))
         for loader in re.findall(r"program interpreter: (.+)\]", headers):
             if not self.place(below_usr(loader)).is_symlink():
-                self.place(below_usr(loader)).symlink_to(f"/usr/lib/{self.triplet}/{pathlib.Path(loader).name}")
+                self.place(below_usr(loader)).symlink_to(f"../lib/{self.triplet}/{pathlib.Path(loader).name}")
 
     def add_authorities(self) -> None:
         """Takes Mozilla's list, not the machine's bundle, to which its administrator may have added."""

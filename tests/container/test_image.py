@@ -4,8 +4,7 @@ import re
 
 import pytest
 
-from conftest import ARCHIVE, ROOT
-from engine import Container
+from engine import ARCHIVE, ROOT, Container
 
 COMPRESSED_BYTES_MAX = 15_000_000
 READY = "Flotilla is ready"

@@ -100,6 +100,16 @@ def test_another_port_of_the_host_is_served(engine):
     assert receive(engine, "127.0.0.1:19000") == "message"
 
 
+def test_clients_may_have_the_default_port_of_brokers_across_a_restart(engine):
+    for expected in ("message", "message\nmessage"):
+        broker = engine.start("--publish=127.0.0.1:19092:19092", "--volume=data:/var/lib/kafka/data",
+                              variables={"KAFKA_ADVERTISED_LISTENERS": "PLAINTEXT://127.0.0.1:19092"})
+        broker.wait_for_log(READY)
+        send(engine, "127.0.0.1:19092", "message")
+        assert receive(engine, "127.0.0.1:19092") == expected
+        engine.podman("stop", broker.name)
+
+
 def test_a_variable_of_security_refuses_the_start(engine):
     broker = engine.start(variables={"KAFKA_SASL_ENABLED_MECHANISMS": "PLAIN"})
     assert broker.wait_for_end() == 2

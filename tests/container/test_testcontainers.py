@@ -9,7 +9,7 @@ import uuid
 
 import pytest
 
-from conftest import ROOT
+from engine import ROOT
 
 HOME = ROOT / "build-container-test"
 JAVA = ["java", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-cp", "target/classes:target/libraries/*", "RoundTrip"]
