@@ -59,7 +59,7 @@ class Packages:
         for root in reversed(roots):
             for entry in (root / "var/lib/dpkg/status").read_text(errors="replace").strip().split("\n\n"):
                 fields = dict(re.findall(r"^(Package|Architecture): (.+)", entry, re.M))
-                if fields["Architecture"] in (architecture, "all"):
+                if fields.get("Architecture") in (architecture, "all"):
                     self.add(root, fields["Package"], architecture, entry)
 
     def add(self, root: pathlib.Path, package: str, architecture: str, entry: str) -> None:
