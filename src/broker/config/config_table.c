@@ -355,9 +355,6 @@ static const struct config_row rows[] = {
          "transaction.state.log.replication.factor",
          "Replicas of each partition of __transaction_state. A cluster of fewer brokers creates "
          "one on each broker."),
-    UINT("delayed_records_max", delayed_records_max, "20000000", 1, INT32_MAX, "",
-         "Waiting records, of 16 bytes of memory each, at which the partitions of delay topics "
-         "that this broker leads refuse more."),
     UINT("transaction_max_timeout_ms", transaction_max_timeout_ms, "900000", 1, INT32_MAX,
          "transaction.max.timeout.ms",
          "Longest transaction timeout that a producer may request. An open transaction holds back "
@@ -385,6 +382,9 @@ static const struct config_row rows[] = {
          "Memory for the states in one partition of __share_group_state, about 300 bytes for each "
          "partition of a share group. Beyond it the coordinator refuses new ones."),
 
+    UINT("delayed_records_max", delayed_records_max, "20000000", 1, INT32_MAX, "",
+         "Waiting records, of 16 bytes of memory each, at which the partitions of delay topics "
+         "that this broker leads refuse more."),
     UINT("heartbeat_ms", heartbeat_ms, "150", 20, 10000, "",
          "Time between two heartbeats from a leader to its followers."),
     UINT("election_ms", election_ms, "1000", 100, 60000, "",
@@ -438,6 +438,7 @@ static const struct {
     {"offsets_topic_partitions", "Consumer groups and producers"},
     {"transaction_topic_partitions", "Transactions"},
     {"share_topic_partitions", "Share groups"},
+    {"delayed_records_max", "Delayed messages"},
     {"heartbeat_ms", "Leaders and replicas"},
     {"disk_reserve_bytes", "Disk"},
 };

@@ -43,15 +43,16 @@ struct delay_append {
 };
 
 struct delay_forwarder {
-    struct partition *partition; /* NULL: the forwarder has ended, and the read frees it */
+    struct partition *partition; /* NULL: the forwarder has ended, and its last read frees it */
     struct broker_shard *shard;
     uint64_t term;
     enum phase phase;
     struct io_timer timer;
     struct delay_schedule schedule;
     struct delay_round round;
-    struct record_read read;
-    bool is_reading;
+    struct record_read scan;
+    bool is_scanning;
+    uint64_t batch_offsets; /* records in the batch that was scanned last */
     struct list appends;
     enum wire_error refusal; /* of an append of this round */
     struct producer_id_wait producer_wait;
@@ -99,54 +100,54 @@ static void forwarder_free(struct delay_forwarder *forwarder)
 
 /* ---- Reads ---- */
 
-static void visit_for_schedule(struct record_read *read, const struct wire_batch *batch,
-                               const struct wire_record *record)
+static bool is_reading(const struct delay_forwarder *forwarder)
 {
-    struct delay_forwarder *forwarder = container_of(read, struct delay_forwarder, read);
+    return forwarder->is_scanning || forwarder->round.read_count > 0;
+}
+
+static void end_read(struct delay_forwarder *forwarder, enum wire_error error)
+{
+    if (error == WIRE_ERROR_KAFKA_STORAGE_ERROR) {
+        forwarder->paused_until_ns = now_ns(forwarder) + LOOK_NS;
+    }
+    if (is_reading(forwarder)) {
+        return;
+    }
+    if (forwarder->partition == NULL) {
+        forwarder_free(forwarder);
+    } else {
+        delay_forwarder_wake(forwarder);
+    }
+}
+
+static void round_read(struct delay_round *round, enum wire_error error)
+{
+    end_read(container_of(round, struct delay_forwarder, round), error);
+}
+
+static void visit(struct record_read *read, const struct wire_batch *batch,
+                  const struct wire_record *record)
+{
+    struct delay_forwarder *forwarder = container_of(read, struct delay_forwarder, scan);
     int64_t due_ms;
     (void)delay_record_due(batch, record, &due_ms);
     delay_schedule_add(&forwarder->schedule, batch->base_offset + record->offset_delta, due_ms,
                        (size_t)record->encoded.length + ORIGIN_BYTES +
                            strlen(read->partition->spec.topic));
+    forwarder->batch_offsets = (uint64_t)batch->record_count;
 }
 
-static void visit_for_round(struct record_read *read, const struct wire_batch *batch,
-                            const struct wire_record *record)
+static void scanned(struct record_read *read, enum wire_error error)
 {
-    delay_round_visit(&container_of(read, struct delay_forwarder, read)->round, read, batch,
-                      record);
-}
-
-static void read_done(struct record_read *read, enum wire_error error)
-{
-    struct delay_forwarder *forwarder = container_of(read, struct delay_forwarder, read);
-    forwarder->is_reading = false;
-    if (forwarder->partition == NULL) {
-        forwarder_free(forwarder);
-        return;
-    }
-    if (read->visit == visit_for_schedule) {
-        delay_schedule_scanned(&forwarder->schedule, (int64_t)read->offset);
-    } else {
-        delay_round_skip(&forwarder->round, read->offset);
-    }
+    struct delay_forwarder *forwarder = container_of(read, struct delay_forwarder, scan);
+    forwarder->is_scanning = false;
+    delay_schedule_scanned(&forwarder->schedule, (int64_t)read->offset);
     if (error == WIRE_ERROR_CORRUPT_MESSAGE) { /* only a batch from before delay.target */
         trace_error("partition %s-%" PRIu32 ": the batch before offset %" PRIu64
                     " cannot be decompressed, so its records are not forwarded",
                     read->partition->spec.topic, read->partition->spec.partition, read->offset);
-    } else if (error == WIRE_ERROR_KAFKA_STORAGE_ERROR) {
-        forwarder->paused_until_ns = now_ns(forwarder) + LOOK_NS;
     }
-    delay_forwarder_wake(forwarder);
-}
-
-static void start_read(struct delay_forwarder *forwarder, bool is_for_round)
-{
-    forwarder->read.visit = is_for_round ? visit_for_round : visit_for_schedule;
-    forwarder->read.skips_aborted = !is_for_round;
-    forwarder->read.done = read_done;
-    forwarder->is_reading = true;
-    record_read_start(forwarder->partition, &forwarder->read);
+    end_read(forwarder, error);
 }
 
 static void scan(struct delay_forwarder *forwarder)
@@ -155,10 +156,14 @@ static void scan(struct delay_forwarder *forwarder)
     int64_t end_offset =
         delay_schedule_scan_end(schedule, (int64_t)partition_stable_offset(forwarder->partition));
     if (schedule->scanned_offset < end_offset) {
-        forwarder->read.offset = (uint64_t)schedule->scanned_offset;
-        forwarder->read.end_offset = (uint64_t)end_offset;
-        forwarder->read.bytes_max = READ_BYTES;
-        start_read(forwarder, false);
+        forwarder->scan = (struct record_read){.offset = (uint64_t)schedule->scanned_offset,
+                                               .end_offset = (uint64_t)end_offset,
+                                               .bytes_max = READ_BYTES,
+                                               .skips_aborted = true,
+                                               .visit = visit,
+                                               .done = scanned};
+        forwarder->is_scanning = true;
+        record_read_start(forwarder->partition, &forwarder->scan);
     }
 }
 
@@ -320,11 +325,10 @@ static uint64_t send_round(struct delay_forwarder *forwarder, struct time_range 
 {
     const struct delay_schedule *schedule = &forwarder->schedule;
     if (forwarder->round.copies == NULL) {
-        delay_round_init(&forwarder->round, &schedule->round);
+        delay_round_init(&forwarder->round, &schedule->round, forwarder->batch_offsets, round_read);
     }
-    delay_round_skip(&forwarder->round, log_start_offset(log_of(forwarder)));
-    if (delay_round_plan_read(&forwarder->round, &forwarder->read)) {
-        start_read(forwarder, true);
+    if (delay_round_read(&forwarder->round, forwarder->partition,
+                         log_start_offset(log_of(forwarder)))) {
         return 0;
     }
     if (!is_committed(forwarder) || cluster_next_group_id(forwarder->shard->metadata) <=
@@ -436,14 +440,14 @@ static void take_turn(struct io_timer *timer)
     struct broker_shard *shard = forwarder->shard;
     struct time_range time;
     uint64_t pause_ns = RETRY_NS;
-    if (!forwarder->is_reading && now_ns(forwarder) >= forwarder->paused_until_ns &&
+    if (!is_reading(forwarder) && now_ns(forwarder) >= forwarder->paused_until_ns &&
         partition->state == PARTITION_RUNNING && !shard->is_closing &&
         replica_group_is_running(shard->replicas, partition->spec.raft_group_id) &&
         cluster_time(shard, &time)) {
         pause_ns = work(forwarder, time);
     }
     report(forwarder);
-    if (pause_ns != NEVER && !forwarder->is_reading && !io_timer_is_running(timer)) {
+    if (pause_ns != NEVER && !is_reading(forwarder) && !io_timer_is_running(timer)) {
         io_timer_start(shard->loop, timer, pause_ns > 0 ? now_ns(forwarder) + pause_ns : 0);
     }
 }
@@ -461,7 +465,7 @@ void delay_forwarder_end(struct delay_forwarder *forwarder)
     set_gauges(forwarder, 0, false);
     forwarder->partition->delay_forwarder = NULL;
     forwarder->partition = NULL;
-    if (!forwarder->is_reading) {
+    if (!is_reading(forwarder)) {
         forwarder_free(forwarder);
     }
 }

@@ -3,10 +3,11 @@
  * delay_round.c -- see delay_round.h.
  *
  * The round reads in the order of offsets, so that it reads each stored batch once, and writes in
- * the order of due times.
+ * the order of due times.  Scattered records cost a read each, so several reads run side by side.
  */
 #include "broker/partition/delay_round.h"
 
+#include "base/assert.h"
 #include "base/memory.h"
 #include "base/murmur2.h"
 #include "broker/partition/partition.h"
@@ -19,6 +20,7 @@
 /* A read goes on beyond the first batch when the next wanted record is this near. */
 #define NEAR_OFFSETS 32
 #define NEAR_READ_BYTES (256u * 1024)
+#define READERS_MAX 16
 #define ORIGIN_BYTES_MAX 300
 
 struct delay_copy {
@@ -30,6 +32,13 @@ struct delay_copy {
     int32_t value_length;
     int32_t headers_length;
     int32_t header_count;
+};
+
+struct delay_reader {
+    struct record_read read;
+    struct delay_round *round;
+    size_t wanted; /* the first copy that has not been looked for */
+    size_t end;
 };
 
 static int compare(int64_t left, int64_t right)
@@ -52,51 +61,19 @@ static int by_partition_and_time(const void *left, const void *right)
     return order != 0 ? order : by_offset(a, b);
 }
 
-void delay_round_init(struct delay_round *round, const struct delay_entries *entries)
-{
-    *round = (struct delay_round){
-        .copies = memory_allocate_zeroed((entries->count + 1) * sizeof *round->copies),
-        .count = entries->count};
-    for (size_t i = 0; i < entries->count; i++) {
-        round->copies[i].entry = entries->at[i];
-    }
-    qsort(round->copies, round->count, sizeof *round->copies, by_offset);
-    wire_writer_init(&round->bytes, 256);
-}
-
-void delay_round_clear(struct delay_round *round)
-{
-    if (round->copies != NULL) {
-        memory_free(round->copies);
-        wire_writer_free(&round->bytes);
-    }
-    *round = (struct delay_round){0};
-}
-
 /* ---- Reading ---- */
 
-static uint64_t offset_at(const struct delay_round *round, size_t place)
+static uint64_t offset_at(const struct delay_reader *reader, size_t place)
 {
-    return place < round->count ? (uint64_t)round->copies[place].entry.offset : UINT64_MAX;
+    return place < reader->end ? (uint64_t)reader->round->copies[place].entry.offset : UINT64_MAX;
 }
 
-void delay_round_skip(struct delay_round *round, uint64_t offset)
+/* Gives up the records below the offset that have not been found: the log no longer has them. */
+static void skip(struct delay_reader *reader, uint64_t offset)
 {
-    while (offset_at(round, round->wanted) < offset) {
-        round->wanted++;
+    while (offset_at(reader, reader->wanted) < offset) {
+        reader->wanted++;
     }
-}
-
-bool delay_round_plan_read(struct delay_round *round, struct record_read *read)
-{
-    if (round->wanted == round->count) {
-        return false;
-    }
-    read->offset = offset_at(round, round->wanted);
-    read->end_offset = offset_at(round, round->count - 1) + 1;
-    read->bytes_max =
-        offset_at(round, round->wanted + 1) - read->offset <= NEAR_OFFSETS ? NEAR_READ_BYTES : 1;
-    return true;
 }
 
 static size_t bytes_of(int32_t length)
@@ -104,29 +81,109 @@ static size_t bytes_of(int32_t length)
     return length > 0 ? (size_t)length : 0;
 }
 
-void delay_round_visit(struct delay_round *round, struct record_read *read,
-                       const struct wire_batch *batch, const struct wire_record *record)
+static void visit(struct record_read *read, const struct wire_batch *batch,
+                  const struct wire_record *record)
 {
+    struct delay_reader *reader = container_of(read, struct delay_reader, read);
+    struct wire_writer *bytes = &reader->round->bytes;
     uint64_t offset = (uint64_t)(batch->base_offset + record->offset_delta);
-    delay_round_skip(round, offset);
-    if (offset != offset_at(round, round->wanted)) {
+    skip(reader, offset);
+    if (offset != offset_at(reader, reader->wanted)) {
         return;
     }
-    struct delay_copy *copy = &round->copies[round->wanted++];
+    struct delay_copy *copy = &reader->round->copies[reader->wanted++];
     *copy = (struct delay_copy){.entry = copy->entry,
                                 .is_found = true,
-                                .position = wire_writer_length(&round->bytes),
+                                .position = wire_writer_length(bytes),
                                 .key_length = record->key.length,
                                 .value_length = record->value.length,
                                 .headers_length = record->headers.length,
                                 .header_count = record->header_count};
-    wire_write_raw(&round->bytes, record->key.data, bytes_of(record->key.length));
-    wire_write_raw(&round->bytes, record->value.data, bytes_of(record->value.length));
-    wire_write_raw(&round->bytes, record->headers.data, bytes_of(record->headers.length));
-    if (offset_at(round, round->wanted) >
+    wire_write_raw(bytes, record->key.data, bytes_of(record->key.length));
+    wire_write_raw(bytes, record->value.data, bytes_of(record->value.length));
+    wire_write_raw(bytes, record->headers.data, bytes_of(record->headers.length));
+    if (offset_at(reader, reader->wanted) >
         (uint64_t)(batch->base_offset + batch->last_offset_delta) + NEAR_OFFSETS) {
         read->end_offset = offset + 1; /* spares the rest of the batch */
     }
+}
+
+static void end_read(struct record_read *read, enum wire_error error)
+{
+    struct delay_reader *reader = container_of(read, struct delay_reader, read);
+    skip(reader, read->offset);
+    reader->round->read_count--;
+    reader->round->read_done(reader->round, error);
+}
+
+bool delay_round_read(struct delay_round *round, const struct partition *partition,
+                      uint64_t start_offset)
+{
+    bool reads = false;
+    for (uint32_t i = 0; i < round->reader_count; i++) {
+        struct delay_reader *reader = &round->readers[i];
+        skip(reader, start_offset);
+        if (reader->wanted < reader->end) {
+            uint64_t offset = offset_at(reader, reader->wanted);
+            bool is_dense = offset_at(reader, reader->wanted + 1) - offset <= NEAR_OFFSETS;
+            reader->read =
+                (struct record_read){.offset = offset,
+                                     .end_offset = offset_at(reader, reader->end - 1) + 1,
+                                     .bytes_max = is_dense ? NEAR_READ_BYTES : 1,
+                                     .visit = visit,
+                                     .done = end_read};
+            reads = true;
+            round->read_count++;
+            record_read_start(partition, &reader->read);
+        }
+    }
+    return reads;
+}
+
+/* ---- Life ---- */
+
+/* Shares the copies evenly, but never between two that may lie in one batch. */
+static void make_readers(struct delay_round *round, uint64_t batch_offsets)
+{
+    size_t share = (round->count + READERS_MAX - 1) / READERS_MAX;
+    round->readers = memory_allocate(READERS_MAX * sizeof *round->readers);
+    for (size_t first = 0, end = 1; end <= round->count; end++) {
+        if (end == round->count ||
+            (end - first >= share &&
+             (uint64_t)(round->copies[end].entry.offset - round->copies[end - 1].entry.offset) >=
+                 batch_offsets + NEAR_OFFSETS)) {
+            round->readers[round->reader_count++] =
+                (struct delay_reader){.round = round, .wanted = first, .end = end};
+            first = end;
+        }
+    }
+}
+
+void delay_round_init(struct delay_round *round, const struct delay_entries *entries,
+                      uint64_t batch_offsets,
+                      void (*read_done)(struct delay_round *round, enum wire_error error))
+{
+    *round = (struct delay_round){
+        .copies = memory_allocate_zeroed((entries->count + 1) * sizeof *round->copies),
+        .count = entries->count,
+        .read_done = read_done};
+    for (size_t i = 0; i < entries->count; i++) {
+        round->copies[i].entry = entries->at[i];
+    }
+    qsort(round->copies, round->count, sizeof *round->copies, by_offset);
+    make_readers(round, batch_offsets);
+    wire_writer_init(&round->bytes, 256);
+}
+
+void delay_round_clear(struct delay_round *round)
+{
+    require(round->read_count == 0);
+    if (round->copies != NULL) {
+        memory_free(round->copies);
+        memory_free(round->readers);
+        wire_writer_free(&round->bytes);
+    }
+    *round = (struct delay_round){0};
 }
 
 /* ---- Writing ---- */
@@ -157,7 +214,7 @@ static void choose_partitions(struct delay_round *round, const struct partition_
         round->copies[count] = copy;
         count += copy.is_found;
     }
-    round->count = round->wanted = count;
+    round->count = count;
     qsort(round->copies, count, sizeof *round->copies, by_partition_and_time);
 }
 

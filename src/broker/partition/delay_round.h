@@ -19,21 +19,25 @@ struct partition_spec;
 struct delay_round {
     struct delay_copy *copies; /* ascending by offset while they are collected */
     size_t count;
-    size_t wanted; /* the first that has not been looked for */
-    size_t sent;   /* the first that is in no batch yet */
+    size_t sent; /* the first that is in no batch yet */
     struct wire_writer bytes;
+    struct delay_reader *readers; /* each collects a range of the copies */
+    uint32_t reader_count;
+    uint32_t read_count; /* reads under way, during which the round must stay */
+    /* Called at the end of each read, and may clear the round after the last. */
+    void (*read_done)(struct delay_round *round, enum wire_error error);
 };
 
-void delay_round_init(struct delay_round *round, const struct delay_entries *entries);
+/* batch_offsets: the number of records that a stored batch probably has. */
+void delay_round_init(struct delay_round *round, const struct delay_entries *entries,
+                      uint64_t batch_offsets,
+                      void (*read_done)(struct delay_round *round, enum wire_error error));
 void delay_round_clear(struct delay_round *round);
 
-/* Gives up the records below the offset that have not been found: the log no longer has them. */
-void delay_round_skip(struct delay_round *round, uint64_t offset);
-/* Sets the range of the next read.  Returns false when no record is left to read. */
-bool delay_round_plan_read(struct delay_round *round, struct record_read *read);
-/* Takes a record of that read. */
-void delay_round_visit(struct delay_round *round, struct record_read *read,
-                       const struct wire_batch *batch, const struct wire_record *record);
+/* Starts the next reads, side by side, while none is under way.  Records below start_offset are
+ * gone.  Returns false when no record is left to read. */
+bool delay_round_read(struct delay_round *round, const struct partition *partition,
+                      uint64_t start_offset);
 
 /* Returns the next batch and its partition of the target; NULL: none is left. */
 struct buf *delay_round_take_batch(struct delay_round *round, const struct partition_spec *source,
