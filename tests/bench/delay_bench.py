@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""What a million waiting delayed records cost on three brokers: memory, lateness, and the time until a new leader serves.
+"""Measures a million waiting delayed records on three brokers: memory, lateness, and the time until a new leader serves.
 
     FLOTILLA_BUILD=build tests/bench/delay_bench.py [--records 1000000] [--batch-bytes 16384] [--seconds 20]
 
