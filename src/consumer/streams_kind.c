@@ -34,11 +34,13 @@ static bool walk_inputs(const struct streams_topology *topology, const struct mo
 {
     for (uint32_t i = 0; i < member->assigned.count; i++) {
         const struct modern_partition *task = &member->assigned.items[i];
+        if (streams_role_of(&task->topic_id) != STREAMS_ACTIVE) {
+            break; /* only standby tasks follow */
+        }
         const struct streams_subtopology *of =
             &topology->subtopologies[streams_subtopology_of(&task->topic_id)];
         for (int32_t j = 0; j < of->input_count; j++) {
-            if (streams_role_of(&task->topic_id) == STREAMS_ACTIVE &&
-                task->index < of->inputs[j]->existing &&
+            if (task->index < of->inputs[j]->existing &&
                 !visitor->assigned(context, of->inputs[j]->name, task->index)) {
                 return false;
             }
