@@ -64,6 +64,7 @@ CODECS = (
           enums="modern_record_type modern_member_state"),
     Codec("streams-records", "MODERN_RECORD_VERSION", "consumer/streams_records.c consumer/streams_topology.c",
           enums="streams_record_type"),
+    Codec("share-group-records", "SHARE_RECORD_VERSION", "consumer/share_records.c", enums="share_record_type"),
     Codec("transaction-snapshot", "SNAPSHOT_VERSION", "txn/snapshot.c"),
     Codec("transaction-records", "(KEY|VALUE)_VERSION", "txn/records.c", enums="txn_status"),
     Codec("share-snapshot", "SNAPSHOT_VERSION", "share/table.c"),

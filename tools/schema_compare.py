@@ -20,6 +20,7 @@ from versions import Versions  # noqa: E402
 
 SKIPPED = 77
 OWN_TYPES_FROM = 1000
+OWN_TAGS_FROM = 10000
 SUFFIXES = {"request": "Request", "response": "Response", "header": ""}
 
 
@@ -63,7 +64,7 @@ def kafka_rows(fields, commons, version, path=""):
 
 def our_rows(struct, version, path=""):
     for field in struct.fields:
-        if version not in field.versions:
+        if version not in field.versions or (field.tag or 0) >= OWN_TAGS_FROM:
             continue
         name = f"{path}/{field.name}"
         struct_null = not field.nullable.is_empty and field.type not in PRIMITIVES
@@ -90,7 +91,8 @@ def compare_section(message, section, kafka):
         ours = list(our_rows(section.root, version))
         theirs = list(kafka_rows(kafka["fields"], commons, version))
         for our_row, their_row in zip(ours, theirs):
-            if our_row != their_row:
+            short_row = (their_row[0], their_row[1].replace(kafka["name"], ""), *their_row[2:])
+            if our_row not in (their_row, short_row):  # a struct's name need not repeat that of its message
                 yield f"version {version}: {our_row}, not {their_row}"
                 break
         if len(ours) != len(theirs):

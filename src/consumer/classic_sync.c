@@ -155,9 +155,6 @@ static enum wire_error check(const struct consumer_group *group, const struct co
     if (group->state == CONSUMER_GROUP_DEAD) {
         return WIRE_ERROR_COORDINATOR_NOT_AVAILABLE;
     }
-    if (!group->kind->takes_classic_members) {
-        return WIRE_ERROR_INCONSISTENT_GROUP_PROTOCOL;
-    }
     enum wire_error error =
         consumer_member_check(group, sync->member_id, sync->instance_id, member);
     if (error != WIRE_ERROR_NONE) {

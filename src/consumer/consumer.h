@@ -264,6 +264,7 @@ enum consumer_group_type {
     CONSUMER_TYPE_CLASSIC,
     CONSUMER_TYPE_CONSUMER, /* modern.h */
     CONSUMER_TYPE_STREAMS,  /* streams.h */
+    CONSUMER_TYPE_SHARE,    /* share.h */
     CONSUMER_GROUP_TYPES,
 };
 /* Returns the name in ListGroups. */

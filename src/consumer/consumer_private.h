@@ -17,6 +17,7 @@
 #include "consumer/consumer.h"
 #include "consumer/kind.h"
 #include "consumer/modern.h"
+#include "consumer/share.h"
 
 #define CONSUMER_PROTOCOL_TYPE "consumer"
 #define CONSUMER_MEMBER_ID_PREFIX_BYTES_MAX 200
@@ -124,7 +125,8 @@ struct consumer_group {
 
     /* Live. */
     const struct group_kind *kind;
-    struct modern_group *modern; /* or NULL */
+    struct modern_group *modern; /* of consumer groups and share groups; or NULL */
+    struct share_group *share;   /* or NULL */
     struct modern_journal journal;
     /* The newest metadata value given to the log; null: it is kept. */
     struct consumer_text sent_value;
@@ -157,6 +159,7 @@ struct consumer_group {
 struct consumer_table {
     struct consumer_host host;
     struct modern_host modern_host;
+    struct share_host share_host;
     struct consumer_limits limits;
     struct map groups;       /* by id */
     struct map transactions; /* producer id -> struct pending_transaction */

@@ -137,6 +137,9 @@ static void delete_group(struct consumer_group *group, struct consumer_group_del
         respond(request, WIRE_ERROR_NON_EMPTY_GROUP);
         return;
     }
+    if (group->kind->prepare_deletion != NULL && group->kind->prepare_deletion(group, request)) {
+        return;
+    }
     list_for_each(&group->promised, node)
     {
         consumer_promised_remove(group, container_of(node, struct promised_member, node));

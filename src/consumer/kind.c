@@ -13,6 +13,7 @@ static const struct group_kind *const kinds[CONSUMER_GROUP_TYPES] = {
     [CONSUMER_TYPE_CLASSIC] = &classic_kind,
     [CONSUMER_TYPE_CONSUMER] = &modern_kind,
     [CONSUMER_TYPE_STREAMS] = &streams_kind,
+    [CONSUMER_TYPE_SHARE] = &share_kind,
 };
 
 const char *consumer_group_type_name(enum consumer_group_type type)

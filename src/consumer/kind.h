@@ -39,11 +39,17 @@ struct group_kind {
     void (*destroy)(struct consumer_group *group);
     /* Runs when the time of consumer_group_wake_at() has come, and sets group->due_ms anew. */
     void (*check_deadlines)(struct consumer_group *group);
-    /* Checks the member and its epoch in a commit that names a member. */
+    /* Checks the member and its epoch in a commit that names a member.  A kind that takes no
+     * offsets needs neither this nor subscribes. */
     enum wire_error (*check_commit)(struct consumer_group *group,
                                     const struct consumer_commit *commit);
     /* Returns true when a member may read the topic. */
     bool (*subscribes)(const struct consumer_group *group, struct wire_string topic);
+    /* Returns true when it has taken over the request for an empty group, and submits it again once
+     * state outside the table is gone.  May be NULL. */
+    bool (*prepare_deletion)(struct consumer_group *group, struct consumer_group_delete *deletion);
+    /* Runs in every search for expired groups.  Returns false to keep the group.  May be NULL. */
+    bool (*may_expire)(struct consumer_group *group);
 
     /* ---- Views ---- */
 
@@ -68,6 +74,7 @@ struct group_kind {
 extern const struct group_kind classic_kind;
 extern const struct group_kind modern_kind;
 extern const struct group_kind streams_kind;
+extern const struct group_kind share_kind;
 
 static inline bool group_kind_has_record(const struct group_kind *kind, int type)
 {

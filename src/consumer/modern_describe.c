@@ -76,17 +76,20 @@ static bool describe(const struct modern_group *modern, struct arena *arena,
             return false;
         }
     }
-    *view = (struct modern_group_view){.state = state_name(modern),
+    struct consumer_group_view head;
+    modern->group->kind->view_head(modern->group, &head);
+    *view = (struct modern_group_view){.state = head.state,
                                        .epoch = modern->epoch,
                                        .assignment_epoch = modern->target_epoch,
-                                       .assignor = assignor_name(modern_group_assignor(modern)),
+                                       .assignor = head.protocol.data,
                                        .members = members,
                                        .member_count = count};
     return true;
 }
 
-enum wire_error modern_describe(const struct consumer_table *table, struct wire_string group_id,
-                                struct arena *arena, struct modern_group_view *view)
+enum wire_error modern_describe_kind(const struct consumer_table *table,
+                                     const struct group_kind *kind, struct wire_string group_id,
+                                     struct arena *arena, struct modern_group_view *view)
 {
     *view = (struct modern_group_view){.state = "", .assignor = ""};
     enum wire_error error = consumer_group_check(table, group_id);
@@ -94,11 +97,11 @@ enum wire_error modern_describe(const struct consumer_table *table, struct wire_
         return error;
     }
     const struct consumer_group *group = consumer_group_find(table, group_id);
-    if (group == NULL || group->kind != &modern_kind) {
+    if (group == NULL || group->kind != kind) {
         view->error_message = group == NULL ? "The group does not exist."
                               : group->kind == &classic_kind
                                   ? "The group uses the classic protocol."
-                                  : MODERN_OTHER_KIND;
+                                  : "The group has another type.";
         return WIRE_ERROR_GROUP_ID_NOT_FOUND;
     }
     if (modern_metadata_version(table) == 0) {
@@ -109,6 +112,12 @@ enum wire_error modern_describe(const struct consumer_table *table, struct wire_
         return WIRE_ERROR_UNKNOWN_SERVER_ERROR;
     }
     return WIRE_ERROR_NONE;
+}
+
+enum wire_error modern_describe(const struct consumer_table *table, struct wire_string group_id,
+                                struct arena *arena, struct modern_group_view *view)
+{
+    return modern_describe_kind(table, &modern_kind, group_id, arena, view);
 }
 
 /* ---- The views of consumer.h ---- */

@@ -62,7 +62,8 @@ enum wire_error modern_fetch_check(const struct consumer_table *table, struct wi
                                    struct wire_string member_id, int32_t member_epoch)
 {
     const struct consumer_group *group = consumer_group_find(table, group_id);
-    if (group == NULL || group->modern == NULL || (member_id.length <= 0 && member_epoch < 0)) {
+    if (group == NULL || group->modern == NULL || !group->kind->takes_offsets ||
+        (member_id.length <= 0 && member_epoch < 0)) {
         return WIRE_ERROR_NONE;
     }
     const struct modern_member *member = modern_member_find(group->modern, member_id);

@@ -37,7 +37,16 @@ static bool refuse(struct modern_heartbeat *request, enum wire_error error, cons
     return false;
 }
 
-static void respond(void *context, enum wire_error write_error)
+void modern_heartbeat_begin(struct modern_heartbeat *heartbeat)
+{
+    heartbeat->error = WIRE_ERROR_NONE;
+    heartbeat->error_message = NULL;
+    heartbeat->response_member_id = heartbeat->member_id;
+    heartbeat->interval_ms = 0;
+    heartbeat->assignment = (struct modern_assignment){NULL, -1};
+}
+
+void modern_heartbeat_respond(void *context, enum wire_error write_error)
 {
     struct modern_heartbeat *request = context;
     if (write_error != WIRE_ERROR_NONE) {
@@ -54,8 +63,7 @@ static void respond(void *context, enum wire_error write_error)
 
 /* ---- The form of the request ---- */
 
-/* A null string is not blank. */
-static bool is_blank(struct wire_string text)
+bool modern_is_blank(struct wire_string text)
 {
     for (int32_t i = 0; i < text.length; i++) {
         if ((uint8_t)text.data[i] > ' ') {
@@ -73,13 +81,13 @@ static bool has_subscription(const struct modern_heartbeat *request)
 static const char *find_flaw(const struct modern_heartbeat *request)
 {
     bool joins = request->member_epoch == MODERN_EPOCH_JOIN;
-    if ((request->brings_member_id || !joins) && is_blank(request->member_id)) {
+    if ((request->brings_member_id || !joins) && modern_is_blank(request->member_id)) {
         return "The member id is empty.";
     }
-    if (is_blank(request->group_id)) {
+    if (modern_is_blank(request->group_id)) {
         return "The group id is empty.";
     }
-    if (is_blank(request->instance_id) || is_blank(request->rack)) {
+    if (modern_is_blank(request->instance_id) || modern_is_blank(request->rack)) {
         return "The instance id and the rack may be null, but not empty.";
     }
     if (request->member_epoch < MODERN_EPOCH_AWAY) {
@@ -468,19 +476,15 @@ void modern_heartbeat_as(struct consumer_table *table, struct modern_heartbeat *
                          const struct modern_variant *variant)
 {
     struct beat beat = {.request = heartbeat, .variant = variant};
-    heartbeat->error = WIRE_ERROR_NONE;
-    heartbeat->error_message = NULL;
-    heartbeat->response_member_id = heartbeat->member_id;
-    heartbeat->interval_ms = 0;
-    heartbeat->assignment = (struct modern_assignment){NULL, -1};
+    modern_heartbeat_begin(heartbeat);
     if (check_request(table, heartbeat) && find_group(table, &beat)) {
         serve(&beat);
     }
     modern_partitions_free(&beat.owned);
     memory_free(beat.matches);
     if (beat.group == NULL || consumer_group_drop_if_idle(beat.group)) {
-        respond(heartbeat, WIRE_ERROR_NONE);
+        modern_heartbeat_respond(heartbeat, WIRE_ERROR_NONE);
     } else {
-        modern_journal_respond(beat.group, respond, heartbeat);
+        modern_journal_respond(beat.group, modern_heartbeat_respond, heartbeat);
     }
 }

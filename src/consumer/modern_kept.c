@@ -97,13 +97,6 @@ const struct modern_kept *modern_kept_find(const struct consumer_group *group, i
     return kept;
 }
 
-void modern_kept_clear(struct consumer_group *group)
-{
-    map_free_with_values(&group->modern_kept);
-}
-
-/* ---- Writing the difference to the live layer ---- */
-
 void modern_kept_open(const struct consumer_group *group, int16_t type, struct wire_string name,
                       struct arena *arena, struct wire_cursor *cursor)
 {
@@ -115,6 +108,13 @@ void modern_kept_open(const struct consumer_group *group, int16_t type, struct w
         wire_fail(cursor, "a version that is not known");
     }
 }
+
+void modern_kept_clear(struct consumer_group *group)
+{
+    map_free_with_values(&group->modern_kept);
+}
+
+/* ---- Writing the difference to the live layer ---- */
 
 void modern_kept_write(const struct consumer_group *group, int16_t type, struct wire_string name,
                        struct wire_writer *value, struct wire_batch_writer *batch)

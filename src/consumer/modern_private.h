@@ -16,13 +16,14 @@
 #include "consumer/consumer_private.h"
 
 #define MODERN_EPOCH_FIRST 1 /* of a group that never had a member */
-/* A member that waits for partitions or for the next target asks again after this time. */
-#define MODERN_WAITING_INTERVAL_MS 500
 #define MODERN_RECORD_VERSION 0
 #define MODERN_DECODED_BYTES_MAX (256u << 20)
+/* A member that waits for partitions or for the next target asks again after this time. */
+#define MODERN_WAITING_INTERVAL_MS 500
 #define MODERN_GROUP_IS_FULL "The group has as many members as the broker allows."
 #define MODERN_OTHER_KIND "The group is not a consumer group."
 
+struct modern_target_record;
 struct wire_record;
 struct wire_writer;
 
@@ -298,6 +299,13 @@ struct modern_variant {
 void modern_heartbeat_as(struct consumer_table *table, struct modern_heartbeat *heartbeat,
                          const struct modern_variant *variant);
 
+/* Clears the results. */
+void modern_heartbeat_begin(struct modern_heartbeat *heartbeat);
+/* Takes a struct modern_heartbeat, and the outcome of the write that it has waited for. */
+void modern_heartbeat_respond(void *context, enum wire_error write_error);
+/* A null string is not blank. */
+bool modern_is_blank(struct wire_string text);
+
 /* ---- modern_sessions.c ---- */
 
 void modern_member_touch(struct modern_group *modern, struct modern_member *member);
@@ -312,6 +320,8 @@ enum assignor modern_group_assignor(const struct modern_group *modern);
 void modern_update_epoch(struct modern_group *modern);
 /* The same, and computes the target assignment for that epoch if it is due. */
 void modern_update_target(struct modern_group *modern);
+/* Notes that the group has a new target, and puts off the next one. */
+void modern_target_changed(struct modern_group *modern);
 
 /* ---- modern_job.c ---- */
 
@@ -328,6 +338,9 @@ void modern_job_drop(struct modern_group *modern);
  * when the member's assigned partitions have changed. */
 bool modern_reconcile(struct modern_group *modern, struct modern_member *member,
                       const struct modern_partitions *owned, bool has_new_subscription);
+/* Returns false when the target is older than the member's subscription, which lacks the topic. */
+bool modern_member_wants(const struct modern_group *modern, const struct modern_member *member,
+                         const struct modern_partition *partition);
 /* Returns true when another member still owns a partition of the member's target. */
 bool modern_member_is_blocked(const struct modern_group *modern,
                               const struct modern_member *member);
@@ -388,9 +401,17 @@ bool modern_is_live(const struct consumer_group *group, const struct modern_kept
 bool modern_group_restore(struct consumer_group *group);
 /* The last step of a restore.  A group that is not whole gets a new epoch. */
 void modern_group_end_restore(struct consumer_group *group, bool is_whole);
+/* Share groups use these two steps too.  The target is the last step of a member. */
+void modern_encode_target(const struct modern_member *member, struct arena *arena,
+                          struct wire_writer *value);
+void modern_restore_target(struct modern_member *member, const struct modern_target_record *target);
 
 /* ---- modern_describe.c, progress.c: operations of kind.h ---- */
 
+/* Does as modern_describe() for a kind that has the live layer of a modern group. */
+enum wire_error modern_describe_kind(const struct consumer_table *table,
+                                     const struct group_kind *kind, struct wire_string group_id,
+                                     struct arena *arena, struct modern_group_view *view);
 void modern_view_head(const struct consumer_group *group, struct consumer_group_view *view);
 struct consumer_reader modern_member_reader(const struct consumer_table *table,
                                             const struct modern_member *member);

@@ -21,9 +21,8 @@ static bool owns_any(const struct modern_partitions *owned, const struct modern_
     return false;
 }
 
-/* The target may be older than the member's subscription. */
-static bool is_wanted(const struct modern_group *modern, const struct modern_member *member,
-                      const struct modern_partition *partition)
+bool modern_member_wants(const struct modern_group *modern, const struct modern_member *member,
+                         const struct modern_partition *partition)
 {
     const struct modern_host *host = modern_host_of(modern);
     struct modern_topic topic;
@@ -67,7 +66,7 @@ static void split(const struct modern_group *modern, const struct modern_member 
     for (uint32_t i = 0; i < member->assigned.count; i++) {
         const struct modern_partition *partition = &member->assigned.items[i];
         bool stays = modern_partitions_find(&member->target, partition) != NULL &&
-                     is_wanted(modern, member, partition);
+                     modern_member_wants(modern, member, partition);
         stays |= modern->streams != NULL && streams_task_is_promoted(partition, &member->target);
         modern_partitions_add(stays ? staying : going, *partition);
     }
@@ -82,7 +81,7 @@ static bool add_missing(const struct modern_group *modern, const struct modern_m
     for (uint32_t i = 0; i < member->target.count; i++) {
         struct modern_partition partition = member->target.items[i];
         if (modern_partitions_find(&member->assigned, &partition) != NULL ||
-            !is_wanted(modern, member, &partition)) {
+            !modern_member_wants(modern, member, &partition)) {
             continue;
         }
         if (is_taken(modern, member, &partition)) {

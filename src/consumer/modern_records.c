@@ -66,33 +66,33 @@ static void write_profile(struct encoder *encoder, const struct modern_member *m
     add(encoder, MODERN_RECORD_MEMBER, &member->id);
 }
 
-static struct modern_assignment list(struct encoder *encoder, const struct modern_partitions *set)
+static struct modern_assignment list(struct arena *arena, const struct modern_partitions *set)
 {
     struct modern_assignment listed;
-    bool fits = modern_partitions_list(set, &encoder->arena, &listed);
+    bool fits = modern_partitions_list(set, arena, &listed);
     ensure(fits);
     return listed;
 }
 
-static void write_target(struct encoder *encoder, const struct modern_member *member)
+void modern_encode_target(const struct modern_member *member, struct arena *arena,
+                          struct wire_writer *value)
 {
-    struct modern_assignment listed = list(encoder, &member->target);
+    struct modern_assignment listed = list(arena, &member->target);
     struct modern_target_record_topic_partition *topics =
-        arena_allocate_array(&encoder->arena, (size_t)listed.topic_count, sizeof topics[0]);
+        arena_allocate_array(arena, (size_t)listed.topic_count, sizeof topics[0]);
     for (int32_t i = 0; i < listed.topic_count; i++) {
         topics[i].topic_id = listed.topics[i].topic_id;
         topics[i].partitions = listed.topics[i].partitions;
         topics[i].partitions_count = listed.topics[i].partition_count;
     }
     const struct modern_target_record record = {topics, listed.topic_count};
-    modern_target_record_encode(&record, MODERN_RECORD_VERSION, begin_value(encoder));
-    add(encoder, MODERN_RECORD_TARGET, &member->id);
+    modern_target_record_encode(&record, MODERN_RECORD_VERSION, value);
 }
 
 static struct modern_current_record_topic_partitions *
 list_with_epochs(struct encoder *encoder, const struct modern_partitions *set, int32_t *count)
 {
-    struct modern_assignment listed = list(encoder, set);
+    struct modern_assignment listed = list(&encoder->arena, set);
     struct modern_current_record_topic_partitions *topics =
         arena_allocate_array(&encoder->arena, (size_t)listed.topic_count, sizeof topics[0]);
     int32_t *epochs = arena_allocate_array(&encoder->arena, set->count, sizeof epochs[0]);
@@ -130,7 +130,8 @@ static void write_member(struct encoder *encoder, const struct modern_member *me
         write_profile(encoder, member);
     }
     if ((member->unwritten_types & 1u << MODERN_RECORD_TARGET) != 0) {
-        write_target(encoder, member);
+        modern_encode_target(member, &encoder->arena, begin_value(encoder));
+        add(encoder, MODERN_RECORD_TARGET, &member->id);
     }
     if ((member->unwritten_types & 1u << MODERN_RECORD_CURRENT) != 0) {
         write_current(encoder, member);

@@ -97,6 +97,18 @@ static void restore_current(struct modern_group *modern, struct modern_member *m
     }
 }
 
+void modern_restore_target(struct modern_member *member, const struct modern_target_record *target)
+{
+    for (int32_t i = 0; i < target->topic_partitions_count; i++) {
+        const struct modern_target_record_topic_partition *topic = &target->topic_partitions[i];
+        modern_partitions_add_topic(&member->target, &topic->topic_id, topic->partitions,
+                                    topic->partitions_count);
+    }
+    modern_partitions_sort(&member->target);
+    list_remove(&member->unwritten_node);
+    member->unwritten_types = 0;
+}
+
 static bool restore_member(struct decoder *decoder, struct wire_string id)
 {
     struct modern_group *modern = decoder->modern;
@@ -116,14 +128,7 @@ static bool restore_member(struct decoder *decoder, struct wire_string id)
     struct modern_member *member = modern_member_admit(modern, id, profile.instance_id);
     restore_profile(modern, member, &profile);
     restore_current(modern, member, &current);
-    for (int32_t i = 0; i < target.topic_partitions_count; i++) {
-        const struct modern_target_record_topic_partition *topic = &target.topic_partitions[i];
-        modern_partitions_add_topic(&member->target, &topic->topic_id, topic->partitions,
-                                    topic->partitions_count);
-    }
-    modern_partitions_sort(&member->target);
-    list_remove(&member->unwritten_node);
-    member->unwritten_types = 0;
+    modern_restore_target(member, &target);
     return true;
 }
 

@@ -94,19 +94,24 @@ void modern_update_epoch(struct modern_group *modern)
 
 /* ---- The target ---- */
 
-void modern_update_target(struct modern_group *modern)
+void modern_target_changed(struct modern_group *modern)
 {
     struct consumer_group *group = modern->group;
     struct consumer_table *table = group->table;
+    modern->target_ms = table->wall_ms;
+    modern->next_target_ms = table->now_ms + modern_settings_of(group).assignment_interval_ms;
+    group->journal.has_changes = true;
+    table->rebalances++;
+}
+
+void modern_update_target(struct modern_group *modern)
+{
     modern_update_epoch(modern);
     if (modern->job == NULL && modern->target_epoch != modern->epoch &&
-        table->now_ms >= modern->next_target_ms) {
+        modern->group->table->now_ms >= modern->next_target_ms) {
         modern_job_start(modern);
     }
     if (modern_job_finish(modern)) {
-        modern->target_ms = table->wall_ms;
-        modern->next_target_ms = table->now_ms + modern_settings_of(group).assignment_interval_ms;
-        group->journal.has_changes = true;
-        table->rebalances++;
+        modern_target_changed(modern);
     }
 }

@@ -118,9 +118,8 @@ static void look_at(struct sweep *sweep, const struct kept_offset *kept)
 static bool is_over(const struct sweep *sweep)
 {
     const struct consumer_group *group = sweep->group;
-    return sweep->is_by_age && sweep->left == 0 && group->state == CONSUMER_GROUP_EMPTY &&
-           group->promised_count == 0 && list_is_empty(&group->offsets_writes) &&
-           group->pending_partitions.count == 0 &&
+    return sweep->left == 0 && group->state == CONSUMER_GROUP_EMPTY && group->promised_count == 0 &&
+           list_is_empty(&group->offsets_writes) && group->pending_partitions.count == 0 &&
            (group->kept_value.length >= 0 || group->modern_kept.count > 0);
 }
 
@@ -141,7 +140,9 @@ static void sweep_group(struct consumer_group *group, bool is_by_age)
             close_if_full(&sweep);
         }
     }
-    if (is_over(&sweep)) {
+    bool may_expire =
+        is_by_age && (group->kind->may_expire == NULL || group->kind->may_expire(group));
+    if (may_expire && is_over(&sweep)) {
         consumer_group_delete_kind(group);
         consumer_write_metadata_tombstone(group, &sweep.batch);
     }

@@ -212,6 +212,7 @@ static const struct metric_row rows[] = {
            "Consumer groups that this broker coordinates."),
     BROKER("flotilla_coordinator_groups", "protocol=\"consumer\"", "gauge", modern_groups, ""),
     BROKER("flotilla_coordinator_groups", "protocol=\"streams\"", "gauge", streams_groups, ""),
+    BROKER("flotilla_coordinator_groups", "protocol=\"share\"", "gauge", share_groups, ""),
     BROKER("flotilla_coordinator_rebalances_total", "", "counter", rebalances,
            "New generations and new target assignments of consumer groups."),
     BROKER("flotilla_coordinator_members_expelled_total", "", "counter", members_expelled,

@@ -30,30 +30,6 @@ struct describe_work {
 
 /* ---- The response; functions that describe return false when the arena is exhausted ---- */
 
-static enum wire_error check_assignment(const struct request *request,
-                                        const struct modern_assignment *assignment)
-{
-    enum wire_error error = WIRE_ERROR_NONE;
-    for (int32_t i = 0; error == WIRE_ERROR_NONE && i < assignment->topic_count; i++) {
-        error = access_check(request, ACCESS_TOPIC, assignment->topics[i].topic);
-    }
-    return error;
-}
-
-static void check_topics(const struct request *request, struct group_item *from)
-{
-    for (int32_t i = 0; from->item.head.error == WIRE_ERROR_NONE && i < from->view.member_count;
-         i++) {
-        const struct modern_member_view *member = &from->view.members[i];
-        enum wire_error error = check_assignment(request, &member->assignment);
-        from->item.head.error =
-            error != WIRE_ERROR_NONE ? error : check_assignment(request, &member->target);
-        if (from->item.head.error == WIRE_ERROR_TOPIC_AUTHORIZATION_FAILED) {
-            from->view.error_message = "The group reads a topic that this client may not describe.";
-        }
-    }
-}
-
 static bool describe_assignment(struct arena *arena, const struct modern_assignment *assignment,
                                 struct consumer_group_describe_response_assignment *described)
 {
@@ -127,7 +103,7 @@ static void respond(struct scatter *scatter)
             continue;
         }
         described_group *group = &response.groups[response.groups_count++];
-        check_topics(request, &items[i]);
+        group_view_check_topics(request, &items[i].item, &items[i].view);
         if (!describe_group(&request->arena, &items[i], group)) {
             request_drop_over_budget(request);
             return;

@@ -18,7 +18,9 @@
 void group_member_send(struct coordinator_call *call, const struct coordinator_operation *operation,
                        struct wire_string group_id, void (*respond)(struct coordinator_call *call))
 {
-    enum wire_error denial = access_check(call->request, ACCESS_GROUP, group_id);
+    enum wire_error denial = call->item.head.error != WIRE_ERROR_NONE
+                                 ? call->item.head.error
+                                 : access_check(call->request, ACCESS_GROUP, group_id);
     call->item.head.error =
         denial == WIRE_ERROR_NONE && group_id.length <= 0 ? WIRE_ERROR_INVALID_GROUP_ID : denial;
     coordinator_call_send(call, operation, group_id, respond);
@@ -77,4 +79,30 @@ enum wire_error offset_denial(const struct request *request, const struct consum
 {
     enum wire_error fault = fault_check_partition(request, offset->topic, offset->partition);
     return fault != WIRE_ERROR_NONE ? fault : WIRE_ERROR_TOPIC_AUTHORIZATION_FAILED;
+}
+
+/* ---- Views of groups ---- */
+
+static enum wire_error check_assignment(const struct request *request,
+                                        const struct modern_assignment *assignment)
+{
+    enum wire_error error = WIRE_ERROR_NONE;
+    for (int32_t i = 0; error == WIRE_ERROR_NONE && i < assignment->topic_count; i++) {
+        error = access_check(request, ACCESS_TOPIC, assignment->topics[i].topic);
+    }
+    return error;
+}
+
+void group_view_check_topics(const struct request *request, struct coordinator_item *item,
+                             struct modern_group_view *view)
+{
+    for (int32_t i = 0; item->head.error == WIRE_ERROR_NONE && i < view->member_count; i++) {
+        const struct modern_member_view *member = &view->members[i];
+        enum wire_error error = check_assignment(request, &member->assignment);
+        item->head.error =
+            error != WIRE_ERROR_NONE ? error : check_assignment(request, &member->target);
+        if (item->head.error == WIRE_ERROR_TOPIC_AUTHORIZATION_FAILED) {
+            view->error_message = "The group reads a topic that this client may not describe.";
+        }
+    }
 }

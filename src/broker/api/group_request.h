@@ -10,14 +10,14 @@
 
 #include "base/uuid.h"
 #include "broker/coordinator/coordinator_item.h"
-#include "consumer/consumer.h"
+#include "consumer/modern.h"
 #include "io/stream.h"
 
 /* The first two fields of a struct coordinator_operation on a consumer_table. */
 #define GROUP_OPERATION .scatter = COORDINATOR_SCATTER, .topic = INTERNAL_TOPIC_OFFSETS
 
-/* Sends the call of a member, if the client has the permission on the group.  The empty id is valid
- * for commits only, and gets INVALID_GROUP_ID on every broker. */
+/* Sends the call of a member, if it has no error yet and the client has the permission on the
+ * group.  The empty id is valid for commits only, and gets INVALID_GROUP_ID on every broker. */
 void group_member_send(struct coordinator_call *call, const struct coordinator_operation *operation,
                        struct wire_string group_id, void (*respond)(struct coordinator_call *call));
 /* Ends that call on the coordinator's shard.  A client ends when it gets FENCED_INSTANCE_ID, and a
@@ -26,6 +26,10 @@ void group_member_done(struct coordinator_item *item, enum wire_error error);
 /* Writes the member's address as Kafka does: a slash, then the address without the port. */
 struct wire_string group_member_host(const struct request *request,
                                      char text[IO_ADDRESS_TEXT_SIZE]);
+
+/* Gives the item an error when the client may not describe a topic that the members read. */
+void group_view_check_topics(const struct request *request, struct coordinator_item *item,
+                             struct modern_group_view *view);
 
 /* From this version on OffsetCommit and OffsetFetch name topics by their ids. */
 #define OFFSETS_BY_TOPIC_ID_MIN_VERSION 10

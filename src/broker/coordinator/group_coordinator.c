@@ -9,6 +9,7 @@
 #include "base/uuid.h"
 #include "broker/coordinator/group_host.h"
 #include "broker/coordinator/metadata_proof.h"
+#include "broker/coordinator/share_host.h"
 #include "broker/coordinator/state_machine.h"
 #include "broker/route/topic_place.h"
 #include "broker/state/broker_shard.h"
@@ -120,6 +121,7 @@ static void count_groups(struct group_coordinator *coordinator)
         [CONSUMER_TYPE_CLASSIC] = &stats->classic_groups,
         [CONSUMER_TYPE_CONSUMER] = &stats->modern_groups,
         [CONSUMER_TYPE_STREAMS] = &stats->streams_groups,
+        [CONSUMER_TYPE_SHARE] = &stats->share_groups,
     };
     for (size_t type = 0; type < CONSUMER_GROUP_TYPES; type++) {
         if (!consumer_table_leads(coordinator->table)) {
@@ -235,6 +237,7 @@ static void *create(struct coordinator *runtime, struct broker_shard *shard)
     coordinator->shard = shard;
     coordinator->table = consumer_table_new(&host, &limits);
     group_host_attach(shard, coordinator->table);
+    share_host_attach(shard, coordinator->table);
     return coordinator;
 }
 

@@ -59,6 +59,20 @@ static struct modern_settings streams_settings(const struct broker_config *confi
     };
 }
 
+static struct modern_settings share_settings(const struct broker_config *config,
+                                             const struct group_config *own,
+                                             const struct group_config_bounds *bounds)
+{
+    return (struct modern_settings){
+        .session_timeout_ms = group_config_number(own, GROUP_CONFIG_SHARE_SESSION_TIMEOUT, bounds),
+        .heartbeat_interval_ms =
+            group_config_number(own, GROUP_CONFIG_SHARE_HEARTBEAT_INTERVAL, bounds),
+        .assignment_interval_ms =
+            group_config_number(own, GROUP_CONFIG_SHARE_ASSIGNMENT_INTERVAL, bounds),
+        .members_max = (int32_t)config->group_share_max_size,
+    };
+}
+
 static void get_settings(void *owner, struct wire_string group_id, enum consumer_group_type type,
                          struct modern_settings *settings)
 {
@@ -78,6 +92,8 @@ static void get_settings(void *owner, struct wire_string group_id, enum consumer
     };
     if (type == CONSUMER_TYPE_STREAMS) {
         *settings = streams_settings(config, own, &bounds);
+    } else if (type == CONSUMER_TYPE_SHARE) {
+        *settings = share_settings(config, own, &bounds);
     }
     /* A changed config file can contradict the group's own value.  Members must still stay. */
     if (settings->heartbeat_interval_ms >= settings->session_timeout_ms) {

@@ -8,6 +8,8 @@ broker_sources += files(
   'metadata_proof.c',
   'pattern_job.c',
   'share_coordinator.c',
+  'share_host.c',
+  'share_offset_calls.c',
   'txn_coordinator.c',
   'txn_markers.c',
   'txn_message.c',

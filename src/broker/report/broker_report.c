@@ -170,6 +170,9 @@ static void copy_groups(struct report *report, uint64_t raft_group_id)
     struct consumer_group_view view;
     size_t position = 0;
     while (consumer_table_leads(table) && consumer_group_next(table, &position, &view)) {
+        if (view.type == CONSUMER_TYPE_SHARE) {
+            continue; /* has no committed offsets */
+        }
         if (++report->steps <= SHARD_STEPS_MAX && copy_group(report, table, &view)) {
             array_reserve(report->groups, report->group_capacity, report->group_count + 1);
             report->groups[report->group_count++] = report->group;

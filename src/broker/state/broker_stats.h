@@ -68,6 +68,7 @@ struct broker_stats {
     struct counter classic_groups; /* consumer groups that the shard coordinates now */
     struct counter modern_groups;
     struct counter streams_groups;
+    struct counter share_groups;
     struct counter rebalances;
     struct counter members_expelled;
     struct connection_stats connection;

@@ -1,0 +1,119 @@
+"""Share groups on real brokers: members, their place in topics, and the tool's commands for queues."""
+import pytest
+
+from cluster import Cluster, wait_for
+from conftest import show_logs
+from levels import upgrade
+from share_consumer import ACCEPT, Queue
+from transactional import GROUP, RETRIABLE, Brokers, first_error, succeed
+
+UNKNOWN_TOPIC, UNSUPPORTED_VERSION, INVALID_CONFIG, NOT_EMPTY, NOT_FOUND = 3, 35, 40, 68, 69
+KEYS = {"tls": False, "offsets_topic_partitions": 1, "share_topic_partitions": 1, "group_share_assignment_interval_ms": 0,
+        "group_share_session_timeout_ms": 600000, "leader_balance": "false"}
+
+
+@pytest.fixture(scope="module")
+def cluster(tmp_path_factory):
+    made = Cluster(tmp_path_factory.mktemp("share_groups"), size=1, **KEYS)
+    try:
+        yield made.start()
+    finally:
+        show_logs(made)
+        made.end()
+
+
+@pytest.fixture
+def make_queue(cluster, topic_name):
+    return lambda **configs: Queue(Brokers.of(cluster), topic_name, **configs)
+
+
+def ask(queue, name, version, **fields):
+    return queue.brokers.ask((GROUP, queue.name), name, version, **fields)
+
+
+class Member:
+    def __init__(self, queue, name="anna"):
+        self.queue, self.name, self.epoch = queue, name, 0
+
+    def beat(self, **fields):
+        """Returns the assigned partitions."""
+        answer = ask(self.queue, "share_group_heartbeat", 1, **{
+            "group_id": self.queue.name, "member_id": self.name, "member_epoch": self.epoch,
+            "subscribed_topic_names": [self.queue.name], **fields})
+        succeed(answer["error_code"])
+        self.epoch = answer["member_epoch"]
+        return [index for topic in (answer["assignment"] or {}).get("topic_partitions", []) for index in topic["partitions"]]
+
+    def expect(self, *partitions):
+        wait_for(lambda: self.beat() == list(partitions), f"{self.name} gets {partitions}")
+        return self
+
+    def leave(self):
+        self.beat(member_epoch=-1)
+
+
+def offsets(queue, topics=None):
+    """Returns (start offset, lag) of each partition."""
+    (group,) = ask(queue, "describe_share_group_offsets", 1, groups=[{"group_id": queue.name, "topics": topics}])["groups"]
+    succeed(first_error(group))
+    return [(each["start_offset"], each["lag"]) for topic in group["topics"] for each in topic["partitions"]]
+
+
+def reset(queue, offset):
+    return first_error(ask(queue, "alter_share_group_offsets", 0, group_id=queue.name, topics=[
+        {"topic_name": queue.name, "partitions": [{"partition_index": 0, "start_offset": offset}]}]))
+
+
+def delete(queue):
+    return first_error(ask(queue, "delete_groups", 2, groups_names=[queue.name]))
+
+
+def test_a_member_gets_all_that_follows_its_assignment(make_queue):
+    queue = make_queue(share_auto_offset_reset="latest")
+    queue.send(3)
+    Member(queue).expect(0)
+    queue.send(2)
+    assert offsets(queue) == [(3, 2)]
+    assert queue.worker().take() == [(3, 4, 1)]
+    listed = ask(queue, "list_groups", 5, types_filter=["share"])["groups"]
+    assert {"group_id": queue.name, "protocol_type": "share", "group_state": "Stable", "group_type": "share"} in listed
+    assert reset(queue, 0) == delete(queue) == NOT_EMPTY
+
+
+def test_the_place_of_an_empty_group_is_set_and_deleted(make_queue):
+    queue = make_queue()
+    named = [{"topic_name": queue.name, "partitions": [0]}]
+    queue.send(5)
+    succeed(reset(queue, 2))
+    assert offsets(queue) == [(2, 3)]
+    queue.brokers.retriable = RETRIABLE - {UNKNOWN_TOPIC}
+    errors = [first_error(ask(queue, "delete_share_group_offsets", 0, group_id=queue.name, topics=named)) for _ in range(2)]
+    assert errors == [0, UNKNOWN_TOPIC]
+    assert (offsets(queue), offsets(queue, named)) == ([], [(-1, -1)])
+    Member(queue).expect(0).leave()
+    assert offsets(queue) == [(0, 5)]
+    assert [delete(queue), delete(queue)] == [0, NOT_FOUND]
+    assert offsets(queue, named) == [(-1, -1)]
+
+
+def test_share_groups_wait_for_the_upgrade_and_outlast_a_crash(make_cluster):
+    cluster = make_cluster(founding_level=3, **KEYS).start()
+    brokers = Brokers.of(cluster)
+    for name, version in (("share_group_heartbeat", 1), ("alter_share_group_offsets", 0), ("delete_share_group_offsets", 0)):
+        answer = brokers.ask_port(brokers.ports[0], name, version, group_id="jobs", member_id="anna")
+        assert answer["error_code"] == UNSUPPORTED_VERSION and "cluster upgrade" in answer["error_message"]
+    assert first_error(brokers.ask_port(brokers.ports[0], "incremental_alter_configs", 1, resources=[
+        {"resource_type": 32, "resource_name": "jobs", "configs": [{"name": "share.retry.backoff.ms", "value": "1"}]}])) == INVALID_CONFIG
+    upgrade(cluster)
+
+    queue = Queue(brokers, "jobs", partitions=3)
+    anna, bert = Member(queue).expect(0, 1, 2), Member(queue, "bert").expect(1, 2)
+    anna.expect(0, 1)
+    queue.send(4)
+    worker = queue.worker()
+    assert worker.take() == [(0, 3, 1)]
+    succeed(worker.acknowledge((0, 1, ACCEPT)))
+    epoch = anna.epoch
+    cluster.kill_and_restart()
+    assert (anna.beat(), bert.beat(), anna.epoch) == ([0, 1], [1, 2], epoch)
+    assert offsets(queue) == [(2, 2), (0, 0), (0, 0)]
