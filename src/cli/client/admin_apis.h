@@ -16,6 +16,7 @@
 #define ADMIN_APIS(X) \
     X(alter_client_quotas, ALTER_CLIENT_QUOTAS_TYPE, 1) \
     X(alter_partition_reassignments, ALTER_PARTITION_REASSIGNMENTS_TYPE, 0) \
+    X(alter_share_group_offsets, ALTER_SHARE_GROUP_OFFSETS_TYPE, 0) \
     X(alter_user_scram_credentials, ALTER_USER_SCRAM_CREDENTIALS_TYPE, 0) \
     X(api_versions, API_VERSIONS_TYPE, 3) \
     X(consumer_group_describe, CONSUMER_GROUP_DESCRIBE_TYPE, 1) \
@@ -32,6 +33,7 @@
     X(describe_groups, DESCRIBE_GROUPS_TYPE, 5) \
     X(describe_log_dirs, DESCRIBE_LOG_DIRS_TYPE, 4) \
     X(describe_producers, DESCRIBE_PRODUCERS_TYPE, 0) \
+    X(describe_share_group_offsets, DESCRIBE_SHARE_GROUP_OFFSETS_TYPE, 1) \
     X(describe_transactions, DESCRIBE_TRANSACTIONS_TYPE, 0) \
     X(describe_user_scram_credentials, DESCRIBE_USER_SCRAM_CREDENTIALS_TYPE, 0) \
     X(elect_leaders, ELECT_LEADERS_TYPE, 2) \
@@ -49,6 +51,10 @@
     X(offset_fetch, OFFSET_FETCH_TYPE, 7) \
     X(produce, PRODUCE_TYPE, 9) \
     X(recommission_broker, RECOMMISSION_BROKER_TYPE, 0) \
+    X(share_acknowledge, SHARE_ACKNOWLEDGE_TYPE, 2) \
+    X(share_fetch, SHARE_FETCH_TYPE, 2) \
+    X(share_group_describe, SHARE_GROUP_DESCRIBE_TYPE, 1) \
+    X(share_group_heartbeat, SHARE_GROUP_HEARTBEAT_TYPE, 1) \
     X(streams_group_describe, STREAMS_GROUP_DESCRIBE_TYPE, 1) \
     X(unregister_broker, UNREGISTER_BROKER_TYPE, 0) \
     X(update_features, UPDATE_FEATURES_TYPE, 1) \

@@ -9,10 +9,15 @@
 
 #include <stdio.h>
 
+#define SOURCE_GROUP 8
+
 static const char *source_text(int8_t source)
 {
     static const char *const texts[] = {"unknown",     "topic",       "broker",
                                         "all brokers", "config file", "default"};
+    if (source == SOURCE_GROUP) {
+        return "group";
+    }
     return texts[source > 0 && (size_t)source < sizeof texts / sizeof texts[0] ? source : 0];
 }
 
@@ -33,6 +38,7 @@ static json_t *describe(struct admin_client *admin, struct admin_broker *broker,
     }
     int16_t error = response.results->error_code;
     if (error == WIRE_ERROR_TOPIC_AUTHORIZATION_FAILED ||
+        error == WIRE_ERROR_GROUP_AUTHORIZATION_FAILED ||
         error == WIRE_ERROR_CLUSTER_AUTHORIZATION_FAILED) {
         admin_fail(admin, "you are not authorized: configs need the right describe-configs");
         return json_null();
@@ -57,6 +63,11 @@ static json_t *describe(struct admin_client *admin, struct admin_broker *broker,
 json_t *configs_of_topic(struct admin_client *admin, const char *topic)
 {
     return describe(admin, &admin->bootstrap, CONFIG_RESOURCE_TOPIC, topic, NULL);
+}
+
+json_t *configs_of_group(struct admin_client *admin, const char *group)
+{
+    return describe(admin, &admin->bootstrap, CONFIG_RESOURCE_GROUP, group, NULL);
 }
 
 json_t *configs_of_broker(struct admin_client *admin, struct admin_broker *broker, const char *key)

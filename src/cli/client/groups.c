@@ -34,7 +34,7 @@ void groups_free(struct groups *groups)
         json_decref(groups->items[i].document);
     }
     memory_free(groups->items);
-    *groups = (struct groups){0};
+    *groups = (struct groups){.are_share_groups = groups->are_share_groups};
 }
 
 bool groups_call(struct admin_client *admin, struct group *group, coordinators_request *request)
@@ -55,9 +55,11 @@ static int16_t list_at(struct admin_client *admin, struct admin_broker *broker, 
     }
     for (int32_t i = 0; i < response.groups_count; i++) {
         const struct list_groups_response_listed_group *listed = &response.groups[i];
-        if (listed->protocol_type.length == 0 ||
-            wire_string_equal(listed->protocol_type, "consumer") ||
-            wire_string_equal(listed->protocol_type, "streams")) {
+        bool has_offsets = listed->protocol_type.length == 0 ||
+                           wire_string_equal(listed->protocol_type, "consumer") ||
+                           wire_string_equal(listed->protocol_type, "streams");
+        if (groups->are_share_groups ? wire_string_equal(listed->protocol_type, "share")
+                                     : has_offsets) {
             struct group *group =
                 groups_add(groups, (struct wire_string){admin_copy_string(admin, listed->group_id),
                                                         listed->group_id.length});

@@ -21,6 +21,7 @@ struct groups {
     struct group *items;
     size_t count;
     size_t capacity;
+    bool are_share_groups; /* groups_list() adds these in place of consumer groups */
 };
 
 /* Adds a group whose coordinator is unknown.  The name must outlive the list. */

@@ -4,8 +4,7 @@
  */
 #include "cli/client/headers.h"
 
-#include "cli/client/partitions.h"
-#include "wire/fetch.h"
+#include "cli/client/records.h"
 
 #include <string.h>
 
@@ -72,41 +71,6 @@ void headers_source_free(struct headers_source *source)
     }
 }
 
-/* A broker sends the first batch whole, however small the limit. */
-static bool request_batch(struct admin_client *admin, struct admin_broker *leader,
-                          struct admin_partition **partitions, int32_t count, void *context)
-{
-    (void)count;
-    struct headers_source *source = context;
-    struct fetch_request_fetch_partition place;
-    struct fetch_request_fetch_topic topic = {.topic = wire_string_from(partitions[0]->topic->name),
-                                              .partitions = &place,
-                                              .partitions_count = 1};
-    struct fetch_request request;
-    struct fetch_response response;
-    fetch_request_fetch_partition_init(&place);
-    place.partition = partitions[0]->index;
-    place.fetch_offset = source->next_offset;
-    place.partition_max_bytes = 1;
-    fetch_request_init(&request);
-    request.topics = &topic;
-    request.topics_count = 1;
-    /* A client above its quota gets a response without partitions. */
-    if (!ADMIN_CALL(admin, leader, fetch, &request, &response) ||
-        !admin_expect(admin,
-                      response.responses_count == 1 && response.responses->partitions_count == 1)) {
-        return false;
-    }
-    const struct fetch_response_partition_data *data = response.responses->partitions;
-    partitions[0]->error = data->error_code;
-    if (data->error_code == WIRE_ERROR_NONE && data->records.length > 0 &&
-        wire_batch_read(&source->batch, data->records.data, (size_t)data->records.length) &&
-        source->batch.data != NULL && wire_batch_crc_matches(&source->batch)) {
-        source->reader = wire_record_reader_open(&source->batch, SIZE_MAX / 2);
-    }
-    return true;
-}
-
 /* Leaves the source without a reader when the batch of the message cannot be had. */
 static void find_batch(struct headers_source *source, const struct message *message)
 {
@@ -122,28 +86,20 @@ static void find_batch(struct headers_source *source, const struct message *mess
     if (partition == NULL && admin_connect(admin)) {
         partition = admin_find_partition(admin, topic, message->partition);
     }
-    if (partition != NULL) {
-        source->partition = partition;
-        source->next_offset = message->offset;
-        partition->is_chosen = true;
-        partitions_call_leaders(admin, request_batch, source);
-        partition->is_chosen = false;
+    struct wire_bytes bytes;
+    source->partition = partition;
+    source->next_offset = message->offset;
+    if (partition != NULL && records_fetch(admin, partition, message->offset, 1, &bytes) &&
+        bytes.length > 0 && wire_batch_read(&source->batch, bytes.data, (size_t)bytes.length) &&
+        source->batch.data != NULL && wire_batch_crc_matches(&source->batch)) {
+        source->reader = wire_record_reader_open(&source->batch, SIZE_MAX / 2);
     }
-}
-
-static struct message_bytes bytes_of(struct wire_bytes bytes)
-{
-    return bytes.length >= 0
-               ? (struct message_bytes){bytes.length > 0 ? (const char *)bytes.data : "",
-                                        (size_t)bytes.length}
-               : (struct message_bytes){0};
 }
 
 static bool take_fetched(struct headers_source *source, struct message *message,
                          struct arena *arena)
 {
     struct wire_record record = {0};
-    struct wire_header header;
     find_batch(source, message);
     do {
         if (source->reader == NULL || !wire_record_reader_next(source->reader, &record)) {
@@ -155,13 +111,7 @@ static bool take_fetched(struct headers_source *source, struct message *message,
     if (source->next_offset - 1 != message->offset) {
         return false; /* compaction has removed the record */
     }
-    message->headers =
-        arena_allocate_array(arena, (size_t)record.header_count, sizeof *message->headers);
-    message->header_count = 0;
-    while (wire_header_take(&record.headers, &header)) {
-        message->headers[message->header_count++] =
-            (struct message_header){bytes_of(header.key), bytes_of(header.value)};
-    }
+    records_take_headers(record, message, arena);
     return true;
 }
 

@@ -18,8 +18,11 @@ cli_client_sources = files(
   'kafka_client.c',
   'kafka_exchange.c',
   'partitions.c',
+  'queues.c',
   'reassignment.c',
+  'records.c',
   'sasl_client.c',
   'scram_client.c',
+  'share_consumer.c',
   'transactions.c',
 )

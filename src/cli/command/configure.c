@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * configure.c -- flotilla topic configure and cluster configure: set configs or return them to
+ * configure.c -- flotilla topic, queue and cluster configure: set configs or return them to
  * their defaults, and keep the others.
  */
 #include "base/memory.h"
@@ -32,6 +32,14 @@ struct configuration {
     bool is_dry_run;
 };
 
+static const char *noun_of(const struct configuration *configuration, const char *of_brokers)
+{
+    if (configuration->type == CONFIG_RESOURCE_BROKER) {
+        return of_brokers;
+    }
+    return configuration->type == CONFIG_RESOURCE_TOPIC ? "topic" : "queue";
+}
+
 static alterable_config *add_config(struct configuration *configuration, const char *name,
                                     size_t length, int8_t operation)
 {
@@ -54,7 +62,7 @@ static bool read_arguments(const struct tool_options *options, struct configurat
     const char *pair;
     int cursor = 0;
     configuration->is_dry_run = tool_has_flag(options, "--dry-run");
-    if (configuration->type == CONFIG_RESOURCE_TOPIC) {
+    if (configuration->type != CONFIG_RESOURCE_BROKER) {
         tool_next_value(options, NULL, &cursor); /* the name */
     }
     while ((pair = tool_next_value(options, NULL, &cursor)) != NULL) {
@@ -77,7 +85,7 @@ static bool read_arguments(const struct tool_options *options, struct configurat
     }
     if (configuration->count == 0) {
         tool_usage("%s configure needs KEY=VALUE or --delete KEY",
-                   configuration->type == CONFIG_RESOURCE_TOPIC ? "topic" : "cluster");
+                   noun_of(configuration, "cluster"));
         return false;
     }
     return true;
@@ -91,8 +99,7 @@ static int report(const struct tool_options *options, const struct configuration
         return admin_check_error(configuration->subject, result->error_code, result->error_message);
     }
     return tool_report(options,
-                       json_pack("{so ss}",
-                                 configuration->type == CONFIG_RESOURCE_TOPIC ? "topic" : "subject",
+                       json_pack("{so ss}", noun_of(configuration, "subject"),
                                  tool_json_text(configuration->subject), "result", done),
                        "%s %s\n", done, tool_shown(configuration->subject));
 }
@@ -137,6 +144,13 @@ static int run_topic_configure(const struct tool_options *options)
                         : tool_usage("topic configure needs a name");
 }
 
+static int run_queue_configure(const struct tool_options *options)
+{
+    const char *name = tool_positional(options, 0);
+    return name != NULL ? configure(options, CONFIG_RESOURCE_GROUP, name, name)
+                        : tool_usage("queue configure needs a name");
+}
+
 static int run_cluster_configure(const struct tool_options *options)
 {
     int64_t id = 0;
@@ -164,6 +178,21 @@ const struct tool_command command_topic_configure = {
     .positionals_max = TOOL_ANY_COUNT,
     .name_stand_ins = "",
     .run = run_topic_configure,
+};
+
+const struct tool_command command_queue_configure = {
+    .group = "queue",
+    .name = "configure",
+    .alias = "alter",
+    .usage = "QUEUE [KEY=VALUE...]",
+    .text = "Sets configs of a share group, also before it exists; the others stay.",
+    .options =
+        TOOL_OPTIONS({"--delete", 'd', "KEY[,KEY...]", "return these configs to their defaults"},
+                     {"--dry-run", 0, NULL, "show what would happen, and change nothing"}),
+    .examples = TOOL_EXAMPLES("flotilla queue configure workers share.auto.offset.reset=earliest",
+                              "flotilla queue configure workers share.retry.backoff.ms=1s"),
+    .positionals_max = TOOL_ANY_COUNT,
+    .run = run_queue_configure,
 };
 
 const struct tool_command command_cluster_configure = {

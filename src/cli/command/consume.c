@@ -30,6 +30,24 @@ bool consume_wants(const struct consumption *consumption, const rd_kafka_message
             holds(message->payload, message->len, text));
 }
 
+bool consume_show(struct consumption *consumption, const struct message *message)
+{
+    if (consumption->options->json) {
+        json_t *row = message_to_json(message, &consumption->arena);
+        tool_write_json(row, JSON_COMPACT);
+        json_decref(row);
+        putchar('\n');
+    } else {
+        struct message_format format = consumption->format;
+        if (message->value.data == NULL && tool_has_flag(consumption->options, "--verbose")) {
+            format.pattern = VERBOSE_TOMBSTONE_PATTERN;
+        }
+        message_format_print(&format, message, &consumption->arena);
+    }
+    consumption->count_left -= consumption->count_left > 0;
+    return ferror(stdout) == 0 || tool_output_is_good();
+}
+
 bool consume_print(struct consumption *consumption, const rd_kafka_message_t *message)
 {
     struct message shown = {.topic = rd_kafka_topic_name(message->rkt),
@@ -47,20 +65,7 @@ bool consume_print(struct consumption *consumption, const rd_kafka_message_t *me
                   shown.partition, (long long)shown.offset);
         consumption->has_lost_headers = true;
     }
-    if (consumption->options->json) {
-        json_t *row = message_to_json(&shown, &consumption->arena);
-        tool_write_json(row, JSON_COMPACT);
-        json_decref(row);
-        putchar('\n');
-    } else {
-        struct message_format format = consumption->format;
-        if (shown.value.data == NULL && tool_has_flag(consumption->options, "--verbose")) {
-            format.pattern = VERBOSE_TOMBSTONE_PATTERN;
-        }
-        message_format_print(&format, &shown, &consumption->arena);
-    }
-    consumption->count_left -= consumption->count_left > 0;
-    return ferror(stdout) == 0 || tool_output_is_good();
+    return consume_show(consumption, &shown);
 }
 
 const char *consume_isolation(const struct consumption *consumption)
@@ -153,8 +158,9 @@ static int consume(struct admin_client *admin, struct consumption *consumption)
         return TOOL_FAILED;
     }
     message_arena_init(&consumption->arena);
-    int status = group != NULL ? consume_as_member(consumption, admin, group)
-                               : consume_partitions(consumption, admin);
+    int status = tool_has_flag(admin->options, "--share") ? consume_share(consumption, admin)
+                 : group != NULL ? consume_as_member(consumption, admin, group)
+                                 : consume_partitions(consumption, admin);
     headers_source_free(&consumption->headers);
     arena_free(&consumption->arena);
     if (status == TOOL_DONE && consumption->exits && progress_is_interrupted()) {
@@ -172,7 +178,7 @@ static int run_consume(const struct tool_options *options)
     if (tool_positional(options, 0) == NULL) {
         return tool_usage("consume needs a topic");
     }
-    bool is_good = choice_check(options, NULL) &&
+    bool is_good = choice_check(options, NULL) && consume_check_share(options) &&
                    tool_check_exclusive(options, "--format --verbose") &&
                    read_format(options, &consumption.format) == TOOL_DONE &&
                    read_range(options, &consumption) && read_filters(options, &consumption) &&
@@ -197,6 +203,8 @@ const struct tool_command command_consume = {
     .options = TOOL_OPTIONS(
         CHOICE_REGEX_OPTION, CHOICE_PARTITION_OPTION,
         {"--group", 'g', "NAME", "read as a member of this group, from its committed offsets"},
+        {"--share", 0, "NAME", "take messages from this queue (share group), and acknowledge them"},
+        {"--acknowledge", 0, "accept|release|reject", "what becomes of them; default: accept"},
         {"--offset", 0, "POSITION", "where to begin in each partition"},
         {"--since", 's', "TIME", "begin at this time"}, {"--until", 0, "TIME", "stop at this time"},
         {"--last", 'l', "N", "print the newest N of all partitions together, and stop"},

@@ -32,6 +32,8 @@ struct consumption {
 bool consume_wants(const struct consumption *consumption, const rd_kafka_message_t *message);
 /* Prints and counts a message.  Returns false after an error message. */
 bool consume_print(struct consumption *consumption, const rd_kafka_message_t *message);
+/* Does the same for a message that has its headers. */
+bool consume_show(struct consumption *consumption, const struct message *message);
 
 /* Returns the value for librdkafka's isolation.level. */
 const char *consume_isolation(const struct consumption *consumption);
@@ -41,5 +43,9 @@ int consume_partitions(struct consumption *consumption, struct admin_client *adm
 /* Commits the printed messages. */
 int consume_as_member(struct consumption *consumption, const struct admin_client *admin,
                       const char *group);
+/* Acknowledges the printed messages in the share group of --share. */
+int consume_share(struct consumption *consumption, struct admin_client *admin);
+/* Checks --share and --acknowledge.  Returns false after a message. */
+bool consume_check_share(const struct tool_options *options);
 
 #endif

@@ -1,0 +1,141 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * queues.c -- see queues.h.
+ */
+#include "cli/client/queues.h"
+
+#include "cli/tool/output.h"
+#include "cli/tool/units.h"
+#include "wire/describe_share_group_offsets.h"
+#include "wire/share_group_describe.h"
+
+#include <sys/param.h>
+
+static json_t *make_member(const struct share_group_describe_response_member *member)
+{
+    json_t *assigned = json_array();
+    for (int32_t i = 0; i < member->assignment.topic_partitions_count; i++) {
+        const struct share_group_describe_response_topic_partitions *topic =
+            &member->assignment.topic_partitions[i];
+        for (int32_t j = 0; j < topic->partitions_count; j++) {
+            json_array_append_new(assigned,
+                                  json_pack("{so si}", "topic", tool_json_view(topic->topic_name),
+                                            "partition", topic->partitions[j]));
+        }
+    }
+    return json_pack("{so so so so}", "member", tool_json_view(member->member_id), "client",
+                     tool_json_view(member->client_id), "host", tool_json_view(member->client_host),
+                     "assigned", assigned);
+}
+
+static int16_t request_members(struct admin_client *admin, struct admin_broker *coordinator,
+                               void *context)
+{
+    struct group *queue = context;
+    const struct share_group_describe_request request = {.group_ids = &queue->name,
+                                                         .group_ids_count = 1};
+    struct share_group_describe_response response;
+    if (!ADMIN_CALL(admin, coordinator, share_group_describe, &request, &response) ||
+        !admin_expect(admin, response.groups_count == 1)) {
+        return WIRE_ERROR_NETWORK_EXCEPTION;
+    }
+    bool is_absent = response.groups->error_code == WIRE_ERROR_GROUP_ID_NOT_FOUND;
+    json_t *members = json_array();
+    for (int32_t i = 0; i < response.groups->members_count; i++) {
+        json_array_append_new(members, make_member(&response.groups->members[i]));
+    }
+    json_decref(queue->document);
+    queue->document =
+        json_pack("{so so si so}", "queue", tool_json_view(queue->name), "state",
+                  is_absent ? json_string("Dead") : tool_json_view(response.groups->group_state),
+                  "coordinator", coordinator->id, "members", members);
+    return (int16_t)(is_absent ? WIRE_ERROR_NONE : response.groups->error_code);
+}
+
+/* rows is an object whose keys sort by topic and partition. */
+static void add_row(json_t *rows, struct wire_string topic,
+                    const struct describe_share_group_offsets_response_partition *partition)
+{
+    int64_t oldest_ms = partition->oldest_timestamp_ms;
+    json_t *row = json_pack(
+        "{so si so so so so so so}", "topic", tool_json_view(topic), "partition",
+        partition->partition_index, "start", tool_json_number(partition->start_offset), "lag",
+        tool_json_number(partition->lag), "in_flight", tool_json_number(partition->acquired),
+        "retrying", tool_json_number(partition->retrying), "dead_letters_waiting",
+        tool_json_number(partition->archiving), "oldest_ms",
+        tool_json_number(oldest_ms >= 0 ? MAX(units_now_ms() - oldest_ms, 0) : -1));
+    if (partition->error_code != WIRE_ERROR_NONE) {
+        json_object_set_new(row, "error", json_string(admin_error_text(partition->error_code)));
+    }
+    json_t *key = json_sprintf("%s %010d", member_text(row, "topic"), partition->partition_index);
+    json_object_set_new(rows, json_string_value(key), row);
+    json_decref(key);
+}
+
+static int16_t request_offsets(struct admin_client *admin, struct admin_broker *coordinator,
+                               void *context)
+{
+    struct group *queue = context;
+    struct describe_share_group_offsets_request_group asked = {.group_id = queue->name,
+                                                               .topics_count = -1};
+    const struct describe_share_group_offsets_request request = {
+        .groups = &asked, .groups_count = 1, .with_progress = true};
+    struct describe_share_group_offsets_response response;
+    if (!ADMIN_CALL(admin, coordinator, describe_share_group_offsets, &request, &response) ||
+        !admin_expect(admin, response.groups_count == 1)) {
+        return WIRE_ERROR_NETWORK_EXCEPTION;
+    }
+    json_t *rows = json_object();
+    for (int32_t i = 0; i < response.groups->topics_count; i++) {
+        const struct describe_share_group_offsets_response_topic *topic =
+            &response.groups->topics[i];
+        for (int32_t j = 0; j < topic->partitions_count; j++) {
+            add_row(rows, topic->topic_name, &topic->partitions[j]);
+        }
+    }
+    json_object_set_new(queue->document, "partitions", document_sort_values(rows));
+    json_decref(rows);
+    return response.groups->error_code;
+}
+
+/* A figure of the queue is unknown when a partition has not answered, or none knows it. */
+static void add_figure(json_t *document, const char *name, bool is_sum)
+{
+    long long figure = -1;
+    bool is_whole = true;
+    FOR_EACH_ITEM (row, json_object_get(document, "partitions")) {
+        long long number = member_number(row, name);
+        is_whole = is_whole && json_object_get(row, "error") == NULL;
+        if (number >= 0) {
+            figure = is_sum ? MAX(figure, 0) + number : MAX(figure, number);
+        }
+    }
+    json_object_set_new(document, name, tool_json_number(is_whole ? figure : -1));
+}
+
+bool queues_describe(struct admin_client *admin, struct group *queue)
+{
+    if (!groups_call(admin, queue, request_members) ||
+        !groups_call(admin, queue, request_offsets)) {
+        return false;
+    }
+    add_figure(queue->document, "lag", true);
+    add_figure(queue->document, "in_flight", true);
+    add_figure(queue->document, "retrying", true);
+    add_figure(queue->document, "dead_letters_waiting", true);
+    add_figure(queue->document, "oldest_ms", false);
+    return true;
+}
+
+bool queues_describe_existing(struct admin_client *admin, struct group *queue)
+{
+    if (!queues_describe(admin, queue)) {
+        return false;
+    }
+    if (member_is(queue->document, "state", "Dead")) {
+        tool_fail("%s: there is no such share group; 'flotilla queue list' shows them",
+                  member_text(queue->document, "queue"));
+        return false;
+    }
+    return true;
+}

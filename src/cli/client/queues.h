@@ -1,0 +1,20 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * queues.h -- describes share groups: their members, and how far they are in each partition.
+ *
+ * Locality: main thread; blocks.
+ */
+#ifndef CLI_CLIENT_QUEUES_H
+#define CLI_CLIENT_QUEUES_H
+
+#include "cli/client/groups.h"
+
+/* Replaces the group's document by {queue, state, coordinator, members: [{member, client, host,
+ * assigned}], partitions: [{topic, partition, start, figures}], figures}.  The figures are lag,
+ * in_flight, retrying, dead_letters_waiting and oldest_ms, the age of the oldest unfinished record.
+ * A queue that does not exist has the state "Dead".  Returns false after a message. */
+bool queues_describe(struct admin_client *admin, struct group *queue);
+/* Does the same, and also returns false after a message when the queue does not exist. */
+bool queues_describe_existing(struct admin_client *admin, struct group *queue);
+
+#endif

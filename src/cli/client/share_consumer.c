@@ -1,0 +1,431 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * share_consumer.c -- see share_consumer.h.
+ */
+#include "cli/client/share_consumer.h"
+
+#include "base/array.h"
+#include "cli/client/coordinators.h"
+#include "cli/client/records.h"
+#include "cli/tool/progress.h"
+#include "cli/tool/units.h"
+#include "wire/metadata.h"
+#include "wire/share_acknowledge.h"
+#include "wire/share_fetch.h"
+#include "wire/share_group_heartbeat.h"
+
+#include <openssl/rand.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/param.h>
+
+#define METADATA_VERSION 12 /* has topic ids */
+#define EPOCH_LEAVE (-1)
+#define SESSION_CLOSE (-1)
+#define MODE_EXACT_COUNT 1 /* KIP-1206 */
+#define VISIT_WAIT_MS 100
+#define VISIT_RECORDS_MAX 500
+#define VISIT_BYTES_MAX (8 << 20)
+#define RANGE_OFFSETS_MAX (1 << 24)
+
+typedef struct share_acknowledge_request_acknowledge_topic acknowledged_topic;
+typedef struct share_acknowledge_request_acknowledge_partition acknowledged_partition;
+typedef struct share_acknowledge_request_acknowledgement_batch acknowledged_range;
+
+struct assigned {
+    int32_t topic; /* in the member's topics */
+    int32_t partition;
+};
+
+struct member {
+    struct admin_client *admin;
+    struct share_reading *reading;
+    struct wire_string group;
+    char id[33];
+    int32_t epoch;
+    int32_t coordinator;
+    int64_t next_beat_ms;
+    struct wire_string *topics;
+    struct uuid *topic_ids;
+    int32_t topic_count;
+    struct assigned *assigned; /* the partitions of a topic stand together */
+    size_t assigned_count;
+    size_t assigned_capacity;
+    struct arena arena; /* of one visit */
+    /* The outcome of one round of visits: */
+    bool has_records;
+    int16_t error; /* a retriable one */
+};
+
+/* ---- The group ---- */
+
+static int32_t find_topic(const struct member *member, const struct uuid *id)
+{
+    for (int32_t i = 0; i < member->topic_count; i++) {
+        if (uuid_equal(&member->topic_ids[i], id)) {
+            return i;
+        }
+    }
+    return -1;
+}
+
+static void take_assignment(struct member *member,
+                            const struct share_group_heartbeat_response_assignment *assignment)
+{
+    member->assigned_count = 0;
+    for (int32_t i = 0; i < assignment->topic_partitions_count; i++) {
+        const struct share_group_heartbeat_response_topic_partitions *row =
+            &assignment->topic_partitions[i];
+        int32_t topic = find_topic(member, &row->topic_id);
+        for (int32_t j = 0; topic >= 0 && j < row->partitions_count; j++) {
+            array_reserve(member->assigned, member->assigned_capacity, member->assigned_count + 1);
+            member->assigned[member->assigned_count++] =
+                (struct assigned){topic, row->partitions[j]};
+        }
+    }
+}
+
+/* Every heartbeat names the topics, so every response has the assignment. */
+static int16_t request_beat(struct admin_client *admin, struct admin_broker *coordinator,
+                            void *context)
+{
+    struct member *member = context;
+    const struct share_group_heartbeat_request request = {.group_id = member->group,
+                                                          .member_id = wire_string_from(member->id),
+                                                          .member_epoch = member->epoch,
+                                                          .rack_id = wire_string_from(NULL),
+                                                          .subscribed_topic_names = member->topics,
+                                                          .subscribed_topic_names_count =
+                                                              member->topic_count};
+    struct share_group_heartbeat_response response;
+    if (!ADMIN_CALL(admin, coordinator, share_group_heartbeat, &request, &response)) {
+        return WIRE_ERROR_NETWORK_EXCEPTION;
+    }
+    int16_t error = response.error_code;
+    if (member->epoch != 0 &&
+        (error == WIRE_ERROR_UNKNOWN_MEMBER_ID || error == WIRE_ERROR_FENCED_MEMBER_EPOCH ||
+         error == WIRE_ERROR_GROUP_ID_NOT_FOUND)) {
+        member->epoch = 0;
+        member->assigned_count = 0;
+        return WIRE_ERROR_NONE;
+    }
+    if (error == WIRE_ERROR_NONE) {
+        member->epoch = response.member_epoch;
+        member->next_beat_ms = units_monotonic_ms() + response.heartbeat_interval_ms;
+    } else if (!wire_error_is_retriable((enum wire_error)error) &&
+               response.error_message.length > 0) {
+        (void)admin_check_error(member->group.data, error, response.error_message);
+    }
+    if (response.assignment_present) {
+        take_assignment(member, &response.assignment);
+    }
+    return error;
+}
+
+static bool beat(struct member *member)
+{
+    return coordinators_call(member->admin, COORDINATORS_OF_GROUPS, member->group,
+                             &member->coordinator, request_beat, member);
+}
+
+static bool find_topic_ids(struct member *member)
+{
+    struct admin_client *admin = member->admin;
+    struct metadata_request_metadata_request_topic *asked =
+        admin_allocate(admin, (size_t)admin->topic_count, sizeof *asked);
+    member->topics = admin_allocate(admin, (size_t)admin->topic_count, sizeof *member->topics);
+    member->topic_ids =
+        admin_allocate(admin, (size_t)admin->topic_count, sizeof *member->topic_ids);
+    struct metadata_request request = {.topics = asked};
+    for (int32_t i = 0; i < admin->topic_count; i++) {
+        if (admin->topics[i].is_chosen) {
+            asked[request.topics_count++].name = wire_string_from(admin->topics[i].name);
+        }
+    }
+    struct metadata_response response;
+    if (!ADMIN_CALL_ANY_VERSION(admin, metadata, METADATA_VERSION, &request, &response) ||
+        !admin_expect(admin, response.topics_count <= request.topics_count)) {
+        (void)admin_report(admin);
+        return false;
+    }
+    for (; member->topic_count < response.topics_count; member->topic_count++) {
+        const struct metadata_response_metadata_response_topic *topic =
+            &response.topics[member->topic_count];
+        member->topics[member->topic_count] =
+            wire_string_from(admin_copy_string(admin, topic->name));
+        member->topic_ids[member->topic_count] = topic->topic_id;
+    }
+    return true;
+}
+
+/* ---- A visit at one leader ---- */
+
+/* Returns false after a message for an error that does not pass. */
+static bool check(struct member *member, const char *subject, int16_t error,
+                  struct wire_string message)
+{
+    if (error == WIRE_ERROR_NONE) {
+        return true;
+    }
+    if (wire_error_is_retriable((enum wire_error)error)) {
+        member->error = error;
+        return true;
+    }
+    return admin_check_error(subject, error, message) == TOOL_DONE;
+}
+
+/* Gives the acquired records to the reader, and notes the outcome of each offset. */
+static bool take_records(struct member *member, const char *topic,
+                         const struct share_fetch_response_partition_data *data,
+                         acknowledged_partition *partition)
+{
+    struct share_reading *reading = member->reading;
+    struct records records;
+    records_open(&records, topic, data->partition_index,
+                 (struct wire_bytes){data->records.data, data->records.length});
+    const acknowledged_range *range = partition->acknowledgement_batches;
+    const acknowledged_range *end = range + partition->acknowledgement_batches_count;
+    bool is_good = true;
+    while (is_good && range < end && records_next(&records)) {
+        int64_t offset = records.message.offset;
+        while (range < end && range->last_offset < offset) {
+            range++;
+        }
+        if (range < end && offset >= range->first_offset) {
+            bool is_wanted = reading->count_left != 0;
+            range->acknowledge_types[offset - range->first_offset] =
+                (int8_t)(is_wanted ? reading->outcome : SHARE_RELEASE);
+            reading->count_left -= reading->count_left > 0;
+            is_good = !is_wanted || reading->take(reading->context, &records.message);
+        }
+    }
+    if (records.error != NULL) {
+        is_good = tool_fail("%s-%d: %s", topic, data->partition_index, records.error) == TOOL_DONE;
+    }
+    records_close(&records);
+    return is_good;
+}
+
+static bool take_partition(struct member *member, const char *topic,
+                           const struct share_fetch_response_partition_data *data,
+                           acknowledged_topic *acknowledged)
+{
+    if (data->error_code != WIRE_ERROR_NONE || data->acquired_records_count <= 0) {
+        return check(member, topic, data->error_code, data->error_message);
+    }
+    acknowledged_range *ranges =
+        arena_allocate_array(&member->arena, (size_t)data->acquired_records_count, sizeof *ranges);
+    for (int32_t i = 0; i < data->acquired_records_count; i++) {
+        int64_t first = data->acquired_records[i].first_offset;
+        int64_t last = data->acquired_records[i].last_offset;
+        if (!admin_expect(member->admin,
+                          first >= 0 && last >= first && last - first < RANGE_OFFSETS_MAX)) {
+            return admin_report(member->admin) == TOOL_DONE;
+        }
+        int32_t count = (int32_t)(last - first + 1);
+        ranges[i] = (acknowledged_range){
+            first, last, arena_allocate_array(&member->arena, (size_t)count, 1), count};
+    }
+    acknowledged_partition *partition = &acknowledged->partitions[acknowledged->partitions_count++];
+    *partition =
+        (acknowledged_partition){data->partition_index, ranges, data->acquired_records_count};
+    member->has_records = true;
+    return take_records(member, topic, data, partition);
+}
+
+static bool take_response(struct member *member, const struct share_fetch_response *response,
+                          struct share_acknowledge_request *request)
+{
+    request->topics = arena_allocate_array(&member->arena, (size_t)response->responses_count,
+                                           sizeof *request->topics);
+    for (int32_t i = 0; i < response->responses_count; i++) {
+        const struct share_fetch_response_share_fetchable_topic_response *row =
+            &response->responses[i];
+        int32_t topic = find_topic(member, &row->topic_id);
+        acknowledged_topic *acknowledged = &request->topics[request->topics_count];
+        *acknowledged =
+            (acknowledged_topic){row->topic_id,
+                                 arena_allocate_array(&member->arena, (size_t)row->partitions_count,
+                                                      sizeof *acknowledged->partitions),
+                                 0};
+        for (int32_t j = 0; topic >= 0 && j < row->partitions_count; j++) {
+            if (!take_partition(member, member->topics[topic].data, &row->partitions[j],
+                                acknowledged)) {
+                return false;
+            }
+        }
+        request->topics_count += acknowledged->partitions_count > 0;
+    }
+    return check(member, member->group.data, response->error_code, response->error_message);
+}
+
+/* A lost acknowledgement is no failure: its records come again. */
+static void acknowledge(struct member *member, struct admin_broker *leader,
+                        const struct share_acknowledge_request *request)
+{
+    struct share_acknowledge_response response = {0};
+    bool has_response = ADMIN_CALL(member->admin, leader, share_acknowledge, request, &response);
+    int16_t error = (int16_t)(has_response ? response.error_code : WIRE_ERROR_NETWORK_EXCEPTION);
+    for (int32_t i = 0; has_response && i < response.responses_count; i++) {
+        for (int32_t j = 0; error == WIRE_ERROR_NONE && j < response.responses[i].partitions_count;
+             j++) {
+            error = response.responses[i].partitions[j].error_code;
+        }
+    }
+    if (error != WIRE_ERROR_NONE) {
+        tool_fail("%s: an acknowledgement has failed, so messages may come again: %s",
+                  member->group.data, admin_error_text(error));
+    }
+}
+
+static int32_t leader_of(const struct member *member, const struct assigned *assigned)
+{
+    const struct admin_partition *partition =
+        admin_find_partition(member->admin, member->topics[assigned->topic], assigned->partition);
+    return partition != NULL ? partition->leader : -1;
+}
+
+static void list_partitions(struct member *member, int32_t leader,
+                            struct share_fetch_request *request)
+{
+    struct share_fetch_request_fetch_partition *next =
+        arena_allocate_array(&member->arena, member->assigned_count, sizeof *next);
+    request->topics =
+        arena_allocate_array(&member->arena, member->assigned_count, sizeof *request->topics);
+    int32_t topic = -1;
+    for (const struct assigned *at = member->assigned;
+         at < member->assigned + member->assigned_count; at++) {
+        if (leader_of(member, at) != leader) {
+            continue;
+        }
+        if (at->topic != topic) {
+            topic = at->topic;
+            request->topics[request->topics_count++] =
+                (struct share_fetch_request_fetch_topic){member->topic_ids[topic], next, 0};
+        }
+        request->topics[request->topics_count - 1].partitions_count++;
+        (next++)->partition_index = at->partition;
+    }
+}
+
+/* After a failure the end of the connection releases the records. */
+static bool visit(struct member *member, struct admin_broker *leader)
+{
+    const struct share_reading *reading = member->reading;
+    int32_t count = reading->count_left < 0 ? VISIT_RECORDS_MAX
+                                            : (int32_t)MIN(reading->count_left, VISIT_RECORDS_MAX);
+    struct share_fetch_request request = {.group_id = member->group,
+                                          .member_id = wire_string_from(member->id),
+                                          .max_wait_ms = VISIT_WAIT_MS,
+                                          .min_bytes = 1,
+                                          .max_bytes = VISIT_BYTES_MAX,
+                                          .max_records = count,
+                                          .batch_size = count,
+                                          .share_acquire_mode = MODE_EXACT_COUNT};
+    struct share_acknowledge_request closing = {.group_id = request.group_id,
+                                                .member_id = request.member_id,
+                                                .share_session_epoch = SESSION_CLOSE};
+    struct share_fetch_response response;
+    arena_reset(&member->arena);
+    list_partitions(member, leader->id, &request);
+    if (request.topics_count == 0) {
+        return true;
+    }
+    if (!ADMIN_CALL(member->admin, leader, share_fetch, &request, &response)) {
+        member->error = WIRE_ERROR_NETWORK_EXCEPTION;
+        return true;
+    }
+    if (!take_response(member, &response, &closing) || !reading->flush(reading->context)) {
+        return false;
+    }
+    if (closing.topics_count > 0) {
+        acknowledge(member, leader, &closing);
+    }
+    return true;
+}
+
+/* ---- Rounds ---- */
+
+static bool visit_all(struct member *member)
+{
+    struct admin_client *admin = member->admin;
+    member->has_records = false;
+    member->error = WIRE_ERROR_NONE;
+    for (size_t i = 0; i < member->assigned_count; i++) {
+        if (admin_find_broker(admin, leader_of(member, &member->assigned[i])) == NULL) {
+            member->error = WIRE_ERROR_LEADER_NOT_AVAILABLE;
+        }
+    }
+    for (int32_t i = 0;
+         i < admin->broker_count && member->reading->count_left != 0 && !progress_is_interrupted();
+         i++) {
+        if (!visit(member, &admin->brokers[i])) {
+            return false;
+        }
+    }
+    return true;
+}
+
+static bool has_new_partition(const struct member *member)
+{
+    for (const struct assigned *at = member->assigned;
+         at < member->assigned + member->assigned_count; at++) {
+        if (admin_find_partition(member->admin, member->topics[at->topic], at->partition) == NULL) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Only a reader that is to end gives up when it gets nowhere. */
+static bool read_rounds(struct member *member)
+{
+    struct admin_client *admin = member->admin;
+    const struct share_reading *reading = member->reading;
+    int64_t deadline_ms = units_monotonic_ms() + admin->options->timeout_ms;
+    while (reading->count_left != 0 && !progress_is_interrupted()) {
+        if ((units_monotonic_ms() >= member->next_beat_ms && !beat(member)) || !visit_all(member)) {
+            return false;
+        }
+        bool is_stuck = member->error != WIRE_ERROR_NONE || member->assigned_count == 0;
+        if (member->has_records) {
+            deadline_ms = units_monotonic_ms() + admin->options->timeout_ms;
+        } else if (reading->exits && !is_stuck) {
+            return true;
+        } else if (reading->exits && units_monotonic_ms() >= deadline_ms) {
+            return tool_fail("%s: %s", member->group.data,
+                             member->error != WIRE_ERROR_NONE
+                                 ? admin_error_text(member->error)
+                                 : "the group has assigned no partition") == TOOL_DONE;
+        }
+        if (has_new_partition(member)) {
+            (void)admin_load_metadata(admin);
+        }
+        if (is_stuck && !admin_refresh(admin, INT64_MAX) && admin->is_refused) {
+            return admin_report(admin) == TOOL_DONE;
+        }
+    }
+    return true;
+}
+
+bool share_consume(struct admin_client *admin, struct share_reading *reading)
+{
+    struct member member = {.admin = admin,
+                            .reading = reading,
+                            .group = wire_string_from(reading->group),
+                            .coordinator = -1};
+    unsigned long long random[2];
+    if (RAND_bytes((unsigned char *)random, sizeof random) != 1) {
+        return tool_fail("OpenSSL has no random numbers") == TOOL_DONE;
+    }
+    snprintf(member.id, sizeof member.id, "%016llx%016llx", random[0], random[1]);
+    message_arena_init(&member.arena);
+    bool is_good = find_topic_ids(&member) && read_rounds(&member);
+    if (member.epoch > 0) {
+        member.epoch = EPOCH_LEAVE;
+        (void)beat(&member);
+    }
+    arena_free(&member.arena);
+    memory_free(member.assigned);
+    return is_good;
+}

@@ -1,0 +1,34 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * share_consumer.h -- a member of a share group (KIP-932), which Debian's librdkafka lacks.
+ *
+ * The member asks one leader after the other.  Each visit opens a share session, takes records,
+ * acknowledges them and closes the session.  So the member holds no record between visits.
+ *
+ * Locality: main thread; blocks.
+ */
+#ifndef CLI_CLIENT_SHARE_CONSUMER_H
+#define CLI_CLIENT_SHARE_CONSUMER_H
+
+#include "cli/client/admin_client.h"
+#include "cli/tool/message.h"
+
+/* The numbers are those of the protocol. */
+enum share_outcome { SHARE_GAP, SHARE_ACCEPT, SHARE_RELEASE, SHARE_REJECT };
+
+struct share_reading {
+    const char *group;
+    enum share_outcome outcome; /* of the records that were taken and flushed */
+    int64_t count_left;         /* -1: no limit */
+    bool exits;                 /* when no leader has a record for this member */
+    /* Both return false after a message.  The records of that visit are then released. */
+    bool (*take)(void *context, const struct message *message);
+    bool (*flush)(void *context);
+    void *context;
+};
+
+/* Reads the chosen topics until the count is reached or the user interrupts the program.  Returns
+ * false after a message. */
+bool share_consume(struct admin_client *admin, struct share_reading *reading);
+
+#endif

@@ -1,0 +1,75 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * consume_share.c -- flotilla consume --share: prints messages as a member of a share group.
+ */
+#include "cli/client/share_consumer.h"
+#include "cli/command/consumption.h"
+#include "cli/tool/output.h"
+#include "cli/tool/progress.h"
+
+#include <stdio.h>
+#include <string.h>
+
+/* Returns SHARE_GAP for an unknown word. */
+static enum share_outcome outcome_of(const struct tool_options *options)
+{
+    static const char *const words[] = {
+        [SHARE_ACCEPT] = "accept", [SHARE_RELEASE] = "release", [SHARE_REJECT] = "reject"};
+    const char *word = tool_take_option(options, "--acknowledge");
+    for (enum share_outcome outcome = SHARE_ACCEPT; outcome <= SHARE_REJECT; outcome++) {
+        if (word == NULL || strcmp(word, words[outcome]) == 0) {
+            return outcome;
+        }
+    }
+    return SHARE_GAP;
+}
+
+bool consume_check_share(const struct tool_options *options)
+{
+    static const char *const others[] = {"--group", "--partition", "--offset", "--since",
+                                         "--until", "--last",      "--follow", "--uncommitted",
+                                         "--key",   "--contains"};
+    const char *group = tool_take_option(options, "--share");
+    if (group == NULL) {
+        return !tool_has_flag(options, "--acknowledge") ||
+               tool_usage("--acknowledge needs --share") == TOOL_DONE;
+    }
+    for (size_t i = 0; i < sizeof others / sizeof others[0]; i++) {
+        if (tool_has_flag(options, others[i])) {
+            return tool_usage("%s does not go with --share: the queue chooses the messages",
+                              others[i]) == TOOL_DONE;
+        }
+    }
+    if (outcome_of(options) == SHARE_GAP) {
+        return tool_usage("--acknowledge takes accept, release or reject") == TOOL_DONE;
+    }
+    return *group != 0 || tool_usage("--share needs the name of a share group") == TOOL_DONE;
+}
+
+static bool take(void *context, const struct message *message)
+{
+    struct consumption *consumption = context;
+    arena_reset(&consumption->arena);
+    return consume_show(consumption, message);
+}
+
+static bool flush(void *context)
+{
+    (void)context;
+    return tool_output_is_good();
+}
+
+int consume_share(struct consumption *consumption, struct admin_client *admin)
+{
+    struct share_reading reading = {
+        .group = tool_take_option(admin->options, "--share"),
+        .outcome = outcome_of(admin->options),
+        .count_left = consumption->count_left,
+        .exits = consumption->exits,
+        .take = take,
+        .flush = flush,
+        .context = consumption,
+    };
+    progress_catch_interrupts();
+    return share_consume(admin, &reading) ? TOOL_DONE : TOOL_FAILED;
+}

@@ -1,0 +1,159 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * queue.c -- flotilla queue list and describe.
+ */
+#include "cli/client/configs.h"
+#include "cli/client/queues.h"
+#include "cli/command/command_table.h"
+#include "cli/tool/output.h"
+#include "cli/tool/table.h"
+
+#include <stdio.h>
+
+static enum colour waiting_colour(const json_t *row)
+{
+    return member_number(row, "dead_letters_waiting") > 0 ? COLOUR_RED : COLOUR_NONE;
+}
+
+/* clang-format off */
+#define FIGURE_COLUMNS \
+    {">LAG", .count = "lag"}, \
+    {">IN FLIGHT", .count = "in_flight"}, \
+    {">RETRYING", .count = "retrying"}, \
+    {">GIVEN UP", .count = "dead_letters_waiting", .colour = waiting_colour}, \
+    {">OLDEST", .duration = "oldest_ms"}
+/* clang-format on */
+
+/* ---- list ---- */
+
+static void print_list(const json_t *rows)
+{
+    static const struct table_column columns[] = {
+        {"QUEUE", .text = "queue"}, {">MEMBERS", .count = "members"}, FIGURE_COLUMNS, {0}};
+    table_print(rows, columns);
+}
+
+static int run_queue_list(const struct tool_options *options)
+{
+    if (!admin_connect(options->admin)) {
+        return TOOL_FAILED;
+    }
+    struct groups queues = {.are_share_groups = true};
+    bool is_complete = groups_list(options->admin, &queues);
+    bool is_quiet = tool_has_flag(options, "--quiet") && !options->json;
+    json_t *rows = json_array();
+    for (struct group *queue = queues.items; queue < queues.items + queues.count; queue++) {
+        if (is_quiet) {
+            puts(member_text(queue->document, "group"));
+        } else if (queues_describe(options->admin, queue)) {
+            json_object_set_new(
+                queue->document, "members",
+                json_integer((json_int_t)member_length(queue->document, "members")));
+            json_object_del(queue->document, "partitions");
+            json_array_append(rows, queue->document);
+        } else {
+            is_complete = false;
+        }
+    }
+    if (!is_quiet) {
+        tool_print(options, json_incref(rows), print_list);
+    }
+    json_decref(rows);
+    groups_free(&queues);
+    return is_complete ? TOOL_DONE : TOOL_FAILED;
+}
+
+/* ---- describe ---- */
+
+static void print_queue(const json_t *queue)
+{
+    static const struct table_column partitions[] = {{"TOPIC", .text = "topic"},
+                                                     {">PARTITION", .number = "partition"},
+                                                     {">START", .number = "start"},
+                                                     FIGURE_COLUMNS,
+                                                     {0}};
+    static const struct table_column members[] = {{"MEMBER", .text = "member"},
+                                                  {"CLIENT", .text = "client"},
+                                                  {"HOST", .text = "host"},
+                                                  {">PARTITIONS", .length = "assigned"},
+                                                  {0}};
+    printf("%s: %s, coordinated by broker %lld\n", member_text(queue, "queue"),
+           member_text(queue, "state"), member_number(queue, "coordinator"));
+    const char *name;
+    json_t *config;
+    json_object_foreach(json_object_get(queue, "configs"), name, config)
+    {
+        if (member_is(config, "source", "group")) {
+            printf("  %s=%s\n", tool_shown(name), member_text(config, "value"));
+        }
+    }
+    putchar('\n');
+    table_print(json_object_get(queue, "partitions"), partitions);
+    if (member_length(queue, "members") > 0) {
+        putchar('\n');
+        table_print(json_object_get(queue, "members"), members);
+    }
+}
+
+static int describe(struct admin_client *admin, struct group *queue)
+{
+    if (!queues_describe_existing(admin, queue)) {
+        return TOOL_FAILED;
+    }
+    json_t *configs = configs_of_group(admin, queue->name.data);
+    if (configs == NULL) {
+        return admin_report(admin);
+    }
+    json_object_set_new(queue->document, "configs", configs);
+    tool_print(admin->options, json_incref(queue->document), print_queue);
+    int status = TOOL_DONE;
+    FOR_EACH_ITEM (row, json_object_get(queue->document, "partitions")) {
+        if (json_object_get(row, "error") != NULL) {
+            status = tool_fail("%s-%lld: %s", member_text(row, "topic"),
+                               member_number(row, "partition"), member_text(row, "error"));
+        }
+    }
+    return status;
+}
+
+static int run_queue_describe(const struct tool_options *options)
+{
+    const char *name = tool_positional(options, 0);
+    if (name == NULL) {
+        return tool_usage("queue describe needs a queue");
+    }
+    struct groups queues = {0};
+    int status = admin_connect(options->admin)
+                     ? describe(options->admin, groups_add(&queues, wire_string_from(name)))
+                     : TOOL_FAILED;
+    groups_free(&queues);
+    return status;
+}
+
+#define FIGURES                                                                                    \
+    "LAG counts all unfinished messages.  Workers hold those IN FLIGHT, those\n"                   \
+    "RETRYING wait for another attempt, and those GIVEN UP for the dead-letter topic."
+
+const struct tool_command command_queue_list = {
+    .group = "queue",
+    .name = "list",
+    .alias = "ls",
+    .usage = "",
+    .text = "Lists the queues (share groups) with their unfinished messages.",
+    .details = FIGURES,
+    .options = TOOL_OPTIONS({"--quiet", 'q', NULL, "only the names"}, TOOL_WATCH_OPTION),
+    .examples = TOOL_EXAMPLES("flotilla queue list --watch"),
+    .run = run_queue_list,
+};
+
+const struct tool_command command_queue_describe = {
+    .group = "queue",
+    .name = "describe",
+    .usage = "QUEUE",
+    .text = "Shows the configs, partitions and members of a queue.",
+    .details = FIGURES,
+    .options = TOOL_OPTIONS(TOOL_WATCH_OPTION),
+    .examples = TOOL_EXAMPLES("flotilla queue describe workers"),
+    .positionals_max = 1,
+    .run = run_queue_describe,
+};
