@@ -7,6 +7,7 @@
 #include "admin/api/changes.h"
 #include "admin/api/fault_events.h"
 #include "admin/api/faults.h"
+#include "admin/api/queue_page.h"
 #include "admin/api/record_page.h"
 #include "admin/console_files.h"
 #include "admin/monitor/metrics.h"
@@ -150,6 +151,7 @@ static const struct route routes[] = {
     {"/v1/topics", serve_view, PAGE_FOR_MONITORS, PAGE_ON_STATUS_WORKER},
     {"/v1/partitions", serve_view, PAGE_FOR_MONITORS, PAGE_ON_STATUS_WORKER},
     {"/v1/groups", serve_view, PAGE_FOR_MONITORS, PAGE_ON_STATUS_WORKER},
+    {"/v1/queues", queue_page_serve, PAGE_FOR_MONITORS, PAGE_ON_RECORDS_WORKER},
     {"/v1/history", serve_view, PAGE_FOR_MONITORS, PAGE_ON_STATUS_WORKER},
     {"/v1/session", serve_session, PAGE_FOR_MONITORS, PAGE_ON_ADMIN_THREAD},
     {"/v1/records", record_page_serve, PAGE_FOR_READERS, PAGE_ON_RECORDS_WORKER},

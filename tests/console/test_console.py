@@ -17,7 +17,7 @@ HERE = pathlib.Path(__file__).parent
 MARKUP = '<img src=x onerror="document.title=1"><b id="made">&amp;/?#%'
 ODD_GROUP = "groups?" + urllib.parse.urlencode({"name": MARKUP})
 PAGES = {"fleet": "Broker 3", "topics": "Topic\t", "topics?name=odd": "binary", "groups": "Progress",
-         ODD_GROUP: "Unread"}
+         ODD_GROUP: "Unread", "queues": "no worker", "queues?name=packers": "Unfinished messages\n20"}
 VALUES = "summary code + code"
 
 
@@ -46,6 +46,7 @@ def cluster(make_cluster):
                            "headers": {MARKUP: MARKUP}}])
     commit(made, "billing", "orders", 43)
     commit(made, MARKUP, "odd", 1)
+    made.tool("queue", "reset", "packers", "-t", "orders", "-p", 0, "--to", 100)
     return made
 
 

@@ -133,9 +133,10 @@ def group_probes(topics, group):
         Probe("share_group_describe", [(GROUP, DESCRIBE)], {"group_ids": [group]}, since=1),
         Probe("describe_share_group_offsets", [(GROUP, DESCRIBE), (TOPIC, DESCRIBE)], {"groups": [
             {"group_id": group, "topics": [{"topic_name": name, "partitions": [0]} for name in topics]}]}),
-        # The other probes make a consumer group, for which these two would not look at their topics.
-        Probe("alter_share_group_offsets", [(GROUP, READ)], {"group_id": ""}),
-        Probe("delete_share_group_offsets", [(GROUP, DELETE)], {"group_id": ""}),
+        Probe("alter_share_group_offsets", [(GROUP, READ), (TOPIC, READ)], {
+            "group_id": f"{group}-queue", "topics": [{"topic_name": name, "partitions": [{}]} for name in topics]}),
+        Probe("delete_share_group_offsets", [(GROUP, DELETE), (TOPIC, READ)], {
+            "group_id": f"{group}-queue", "topics": [{"topic_name": name} for name in topics]}),
         Probe("leave_group", [(GROUP, READ)], {**member, "members": [{"member_id": "unknown"}]}),
         Probe("offset_delete", [(GROUP, DELETE), (TOPIC, READ)],
               {"group_id": group, "topics": [{"name": name, "partitions": [{}]} for name in topics]}),

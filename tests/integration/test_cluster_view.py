@@ -246,6 +246,7 @@ def test_users_see_only_what_they_may_describe(make_cluster):
             assert admin.produce(topic, batch(["x"] * count))["error_code"] == 0
             for group in ("open", "classified"):
                 until_done(lambda group=group, topic=topic: commit_by(admin, group, topic, 0), "a commit")
+        until_done(lambda: admin.ask("alter_share_group_offsets", 0, group_id="classified-queue"), "a share group")
         admin.set_password("guest", "guest-password")
         add_acl(admin, "guest", DESCRIBE)
         admin.ask("create_acls", 3, creations=[
@@ -254,7 +255,8 @@ def test_users_see_only_what_they_may_describe(make_cluster):
     guest = basic("guest", "guest-password")
     wait_for(lambda: port.ask(LISTED).text.count("\nflotilla_consumer_group_lag_records{") == 4, "all lags")
     assert json.loads(port.ask(LISTED, "/v1/groups?name=open").text)["group"]["lag"] == 43
-    for path in [*DOCUMENTS, "/metrics", "/v1/topics?name=open", "/v1/groups?name=open"]:
+    wait_for(lambda: "classified-queue" in port.ask(LISTED, "/v1/queues").text, "the queue")
+    for path in [*DOCUMENTS, "/metrics", "/v1/queues", "/v1/topics?name=open", "/v1/groups?name=open"]:
         answer = port.ask(guest, path)
         assert answer.status == 200 and "classified" not in answer.text, path
         assert port.status(path=path) == 401

@@ -1,10 +1,12 @@
 """Share groups on real brokers: members, their place in topics, and the tool's commands for queues."""
+import json
+
 import pytest
 
 from cluster import Cluster, wait_for
 from conftest import show_logs
 from levels import upgrade
-from share_consumer import ACCEPT, Queue
+from share_consumer import ACCEPT, RELEASE, Queue, create_topic
 from transactional import GROUP, RETRIABLE, Brokers, first_error, succeed
 
 UNKNOWN_TOPIC, UNSUPPORTED_VERSION, INVALID_CONFIG, NOT_EMPTY, NOT_FOUND = 3, 35, 40, 68, 69
@@ -87,7 +89,8 @@ def test_the_place_of_an_empty_group_is_set_and_deleted(make_queue):
     succeed(reset(queue, 2))
     assert offsets(queue) == [(2, 3)]
     queue.brokers.retriable = RETRIABLE - {UNKNOWN_TOPIC}
-    errors = [first_error(ask(queue, "delete_share_group_offsets", 0, group_id=queue.name, topics=named)) for _ in range(2)]
+    errors = [first_error(ask(queue, "delete_share_group_offsets", 0, group_id=queue.name, topics=[{"topic_name": queue.name}]))
+              for _ in range(2)]
     assert errors == [0, UNKNOWN_TOPIC]
     assert (offsets(queue), offsets(queue, named)) == ([], [(-1, -1)])
     Member(queue).expect(0).leave()
@@ -96,11 +99,69 @@ def test_the_place_of_an_empty_group_is_set_and_deleted(make_queue):
     assert offsets(queue, named) == [(-1, -1)]
 
 
+# ---- The tool and the admin port ----
+
+def work(cluster, queue, *options):
+    return cluster.tool("consume", queue.name, "--share", queue.name, "-F", "%k=%v %h", *options).stdout.splitlines()
+
+
+def test_the_tool_takes_as_many_jobs_as_it_prints(cluster, make_queue):
+    queue = make_queue(share_auto_offset_reset="latest")
+    cluster.tool("produce", queue.name, "--compression", "gzip", stdin="a\nb\nc\n")
+    assert cluster.tool("queue", "reset", queue.name, "-t", queue.name, "--to", "beginning").stdout.endswith("-0 from 0\n")
+    assert work(cluster, queue, "-n", 2) == ["=a ", "=b "]
+    assert work(cluster, queue, "--exit") == ["=c "]
+    cluster.tool("queue", "reset", queue.name, "--all-topics", "--to", "-1", "--dry-run")
+    assert offsets(queue) == [(3, 0)]
+    assert cluster.tool("consume", queue.name, "--share", "a", "--group", "b", check=False).returncode == 2
+
+
+def test_tool_and_admin_port_show_unfinished_jobs(cluster, make_queue):
+    queue = make_queue(share_retry_backoff_ms=600000, share_record_lock_duration_ms=60000)
+    member, worker = Member(queue).expect(0), queue.worker()
+    queue.send(6)
+    assert worker.take(max_records=4, share_acquire_mode=1) == [(0, 3, 1)]
+    succeed(worker.acknowledge((0, 0, ACCEPT), (1, 1, RELEASE)))
+    figures = {"lag": 5, "in_flight": 2, "retrying": 1, "dead_letters_waiting": 0}
+    described = json.loads(cluster.tool("queue", "describe", queue.name, "-o", "json").stdout)
+    (listed,) = [each for each in json.loads(cluster.tool("queue", "list", "-o", "json").stdout) if each["queue"] == queue.name]
+    (page,) = cluster.brokers[1].status(f"/v1/queues?name={queue.name}")["queues"]
+    for shown in (described, described["partitions"][0], listed, page, page["partitions"][0]):
+        assert figures.items() <= shown.items()
+    assert described["members"][0]["member"] == page["workers"][0]["id"] == member.name
+    assert "share.retry.backoff.ms=600000" in cluster.tool("queue", "describe", queue.name).stdout
+    assert "stop its members" in cluster.tool("queue", "reset", queue.name, "-a", "--to", "end", check=False).stderr
+    assert "no such share group" in cluster.tool("queue", "describe", "absent", check=False).stderr
+
+
+@pytest.mark.parametrize("copies", ["true", "false"])
+def test_redrive_sends_each_dead_letter_back_once(cluster, make_queue, copies):
+    queue = make_queue()
+    letters = f"dlq.{queue.name}"
+    create_topic(queue.brokers, letters, configs={"errors.deadletterqueue.group.enable": "true"})
+    cluster.tool("queue", "configure", queue.name, f"errors.deadletterqueue.topic.name={letters}",
+                 f"errors.deadletterqueue.copy.record.enable={copies}")
+    cluster.tool("produce", queue.name, "-k", "k", "-H", "trace=7", stdin="a\nb\n")
+    jobs = work(cluster, queue, "-n", 2, "--acknowledge", "reject")
+    wait_for(lambda: offsets(queue) == [(2, 0)], "the dead letters")
+
+    def redrive(*options):
+        outcome = json.loads(cluster.tool("queue", "redrive", queue.name, "-o", "json", *options, check=False).stdout)
+        return outcome["sent"], outcome["skipped"]
+
+    assert [redrive("--dry-run"), redrive("-n", 1), redrive(), redrive()] == [(2, 0), (1, 0), (1, 0), (0, 0)]
+    assert work(cluster, queue, "-n", 2) == jobs == ["k=a trace=7", "k=b trace=7"]
+    for group in (queue.name, "another"):
+        cluster.tool("produce", letters, "-H", f"__dlq.errors.group={group}", "-H", f"__dlq.errors.topic={letters}",
+                     "-H", "__dlq.errors.partition=0", stdin="made up\n")
+    assert redrive() == (0, 1)
+
+
 def test_share_groups_wait_for_the_upgrade_and_outlast_a_crash(make_cluster):
     cluster = make_cluster(founding_level=3, **KEYS).start()
     brokers = Brokers.of(cluster)
     for name, version in (("share_group_heartbeat", 1), ("alter_share_group_offsets", 0), ("delete_share_group_offsets", 0)):
-        answer = brokers.ask_port(brokers.ports[0], name, version, group_id="jobs", member_id="anna")
+        answer = brokers.ask_port(brokers.ports[0], name, version, group_id="jobs")
         assert answer["error_code"] == UNSUPPORTED_VERSION and "cluster upgrade" in answer["error_message"]
     assert first_error(brokers.ask_port(brokers.ports[0], "incremental_alter_configs", 1, resources=[
         {"resource_type": 32, "resource_name": "jobs", "configs": [{"name": "share.retry.backoff.ms", "value": "1"}]}])) == INVALID_CONFIG
@@ -117,3 +178,5 @@ def test_share_groups_wait_for_the_upgrade_and_outlast_a_crash(make_cluster):
     cluster.kill_and_restart()
     assert (anna.beat(), bert.beat(), anna.epoch) == ([0, 1], [1, 2], epoch)
     assert offsets(queue) == [(2, 2), (0, 0), (0, 0)]
+    for broker in cluster.brokers.values():
+        wait_for(lambda broker=broker: [each["lag"] for each in broker.status("/v1/queues")["queues"]] == [2], "the queue's page")

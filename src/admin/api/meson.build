@@ -4,6 +4,7 @@ admin_sources += files(
   'fault_json.c',
   'faults.c',
   'page.c',
+  'queue_page.c',
   'record_page.c',
   'record_query.c',
   'record_range.c',

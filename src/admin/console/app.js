@@ -6,12 +6,14 @@ import {fleetPage} from "./fleet.js";
 import {clock} from "./format.js";
 import {groupPage, groupsPage} from "./groups.js";
 import {badge, button, field, form, heading} from "./parts.js";
+import {queuePage, queuesPage} from "./queues.js";
 import {topicPage, topicsPage} from "./topics.js";
 
 const SECTIONS = [
   {id: "fleet", title: "Fleet", all: fleetPage},
   {id: "topics", title: "Topics", all: topicsPage, one: topicPage},
   {id: "groups", title: "Groups", all: groupsPage, one: groupPage},
+  {id: "queues", title: "Queues", all: queuesPage, one: queuePage},
 ];
 const HEALTH = {ok: "Healthy", warning: "Needs attention", critical: "Critical"};
 const FAULT_INJECTION = "Fault injection is on: this broker is for tests, and fails on command.";

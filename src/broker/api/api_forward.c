@@ -53,6 +53,10 @@ static void inner_done(void *context, struct wire_writer *inner, const char *rea
 /* Returns true for the requests that an admin port sends to any broker. */
 static bool is_relayed(int16_t type, const struct client *client)
 {
+    if (type == LIST_GROUPS_TYPE || type == SHARE_GROUP_DESCRIBE_TYPE ||
+        type == DESCRIBE_SHARE_GROUP_OFFSETS_TYPE) {
+        return true;
+    }
     if (client->is_broker) {
         return type == SURVEY_BROKER_TYPE || type == MEASURE_LAG_TYPE;
     }
