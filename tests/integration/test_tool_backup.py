@@ -130,11 +130,11 @@ def test_a_separator_that_stands_in_a_line_as_it_was_typed_gets_a_note(sh):
     assert "without a key" in sh.run(r"flotilla produce separated -K '\t' --acks 1", r"a\tb").stderr
 
 
-def test_a_restore_compresses(sh):
+def test_a_record_that_fits_only_when_compressed_gets_a_hint(sh):
     sh("flotilla topic create tight -c max.message.bytes=2000")
     (sh.directory / "large").write_text(json.dumps({"value": 50000 * "a"}))
-    sh("flotilla produce tight -i json < large")
-    assert "max.message.bytes" in sh.refusal("flotilla produce tight -i json -z none < large")
+    assert "max.message.bytes; it may fit with -z gzip" in sh.refusal("flotilla produce tight -i json < large")
+    sh("flotilla produce tight -i json -z gzip < large")
 
 
 def test_the_last_records_are_found_across_the_gaps_of_compaction(sh):

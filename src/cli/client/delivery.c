@@ -23,6 +23,7 @@ static void note_failure(struct delivery *delivery, const char *topic, rd_kafka_
     if (delivery->failed++ > 0) {
         return;
     }
+    delivery->is_too_large = error == RD_KAFKA_RESP_ERR_MSG_SIZE_TOO_LARGE;
     if (error == RD_KAFKA_RESP_ERR_INVALID_RECORD) {
         snprintf(delivery->invalid_topic, sizeof delivery->invalid_topic, "%s", topic);
     }

@@ -20,6 +20,7 @@ struct delivery {
     size_t queued_bytes; /* since the client's queue was last empty */
     char first_error[256];
     char invalid_topic[256]; /* of the first error, if that was INVALID_RECORD */
+    bool is_too_large;       /* the first error was MESSAGE_TOO_LARGE */
     bool lacks_keys;         /* some message had none */
 };
 

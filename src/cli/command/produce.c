@@ -20,7 +20,6 @@
 #include <string.h>
 
 #define TOPIC_BYTES_MAX 249
-#define RECORDS_CODEC "gzip" /* the only one that every client reads without a further library */
 
 enum input { INPUT_LINES, INPUT_JSON, INPUT_WHOLE, INPUT_NONE };
 
@@ -409,6 +408,9 @@ static const char *cause_of_loss(const struct production *production)
         produce_advice_needs_keys(production->options->admin, delivery->invalid_topic)) {
         return "the topic is compacted, so every message needs a key (--key, --key-separator)";
     }
+    if (delivery->is_too_large && !tool_has_flag(production->options, "--compression")) {
+        return "a message is too large for the topic's max.message.bytes; it may fit with -z gzip";
+    }
     return *delivery->first_error != 0 ? delivery->first_error : "no answer in time";
 }
 
@@ -461,9 +463,6 @@ static int produce(struct production *production)
         return tool_fail("%s: %s", production->reader.name, production->reader.error);
     }
     recognize_input(production);
-    if (production->input == INPUT_JSON && !tool_has_flag(production->options, "--compression")) {
-        production->codec = RECORDS_CODEC;
-    }
     if (!delivery_begin(&production->delivery, production->options, production->acks,
                         production->codec)) {
         return TOOL_FAILED;
@@ -522,8 +521,7 @@ const struct tool_command command_produce = {
         {"--key-encoding", 0, "text|hex|base64", "how keys are written"},
         {"--repartition", 0, NULL, "ignore the partitions of JSON records"},
         {"--acks", 0, "all|1|0", "wait for a majority (default), the leader, or nobody"},
-        {"--compression", 'z', "none|gzip|snappy|lz4|zstd",
-         "compress the messages (default: none, and gzip for -i json)"}),
+        {"--compression", 'z', "none|gzip|snappy|lz4|zstd", "compress the messages"}),
     .examples =
         TOOL_EXAMPLES("flotilla produce orders -k customer-7 -H source=shop -v 'two apples'",
                       "flotilla produce orders -K '\\t' < orders.tsv",
