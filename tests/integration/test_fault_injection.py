@@ -149,6 +149,8 @@ def test_every_api_is_selected_by_each_name_that_it_needs_a_right_on(lab):
     before = lab.state("named", "named")
     for probe in probes(topics, "named"):
         names = {SELECTORS[resource]: "named" for resource, _ in probe.needs if resource in SELECTORS}
+        if "group" in names:
+            names["group"] = probe.body.get("group_id", "named")
         if "topic" in names:
             names["topic"] += {"metadata that creates": "-auto", "create_topics": "-new"}.get(probe.name, "")
         for selection in [{key: name} for key, name in names.items()] + [names] * (len(names) > 1):

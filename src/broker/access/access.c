@@ -115,6 +115,13 @@ enum wire_error access_check(const struct request *request, enum access_target t
     return denial_report(request, &question, decision.reason);
 }
 
+bool access_will_pass(const struct request *request, enum access_target target,
+                      struct wire_string name)
+{
+    return access_allows(request, target, name) &&
+           fault_check(request, target, name) == WIRE_ERROR_NONE;
+}
+
 enum wire_error access_check_cluster(const struct request *request)
 {
     return access_check(request, ACCESS_CLUSTER, cluster_name);

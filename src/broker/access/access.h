@@ -57,6 +57,10 @@ bool access_allows(const struct request *request, enum access_target target,
 /* Does the same on another shard, by that shard's loaded metadata, while the request waits. */
 bool access_allows_on(const struct broker_shard *shard, const struct request *request,
                       enum access_target target, struct wire_string name);
+/* Foretells the result of a later access_check(), rules of fault injection included.  For a handler
+ * that checks the topics of a group before the group. */
+bool access_will_pass(const struct request *request, enum access_target target,
+                      struct wire_string name);
 
 /* Return the "authorized operations" of a response: one bit for each enum acl_operation. */
 int32_t access_topic_operations(const struct request *request, struct wire_string name);

@@ -109,7 +109,7 @@ void api_alter_share_group_offsets(struct request *request,
         (struct share_change){.group_id = body->group_id, .offsets = offsets, .done = claimed};
     work->calls = (struct share_offset_calls){
         .group_id = body->group_id, .items = items, .count = count, .done = were_reset};
-    bool is_allowed = access_allows(request, ACCESS_GROUP, body->group_id);
+    bool is_allowed = access_will_pass(request, ACCESS_GROUP, body->group_id);
     for (int32_t i = 0; is_allowed && i < body->topics_count; i++) {
         const struct alter_share_group_offsets_request_topic *topic = &body->topics[i];
         enum wire_error denial = access_check(request, ACCESS_TOPIC, topic->topic_name);

@@ -72,7 +72,7 @@ void api_delete_share_group_offsets(struct request *request,
                                          .offsets = topics,
                                          .offset_count = body->topics_count,
                                          .done = deleted};
-    bool is_allowed = access_allows(request, ACCESS_GROUP, body->group_id);
+    bool is_allowed = access_will_pass(request, ACCESS_GROUP, body->group_id);
     for (int32_t i = 0; is_allowed && i < body->topics_count; i++) {
         topics[i].topic = body->topics[i].topic_name;
         topics[i].error = access_check(request, ACCESS_TOPIC, topics[i].topic);

@@ -9,7 +9,6 @@
 #include "broker/api/api.h"
 #include "broker/api/audit.h"
 #include "broker/api/group_request.h"
-#include "broker/fault/request_faults.h"
 #include "wire/offset_delete.h"
 
 struct offset_delete_work {
@@ -72,8 +71,7 @@ void api_offset_delete(struct request *request, struct offset_delete_request *bo
                                                     .offsets = offsets,
                                                     .done = deleted,
                                                     .context = &work->call.item};
-    bool is_allowed = access_allows(request, ACCESS_GROUP, body->group_id) &&
-                      fault_check(request, ACCESS_GROUP, body->group_id) == WIRE_ERROR_NONE;
+    bool is_allowed = access_will_pass(request, ACCESS_GROUP, body->group_id);
     for (int32_t i = 0; is_allowed && i < body->topics_count; i++) {
         struct wire_string name = body->topics[i].name;
         bool is_denied = offsets_topic_is_denied(request, name);
