@@ -11,6 +11,7 @@ import kafka
 import manual
 import modern_groups  # noqa: F401 (adds its cases)
 import security
+import share_groups  # noqa: F401 (adds its cases)
 import side
 import streams_groups  # noqa: F401 (adds its cases)
 import sweep
@@ -31,7 +32,9 @@ NAMES = {0: "PRODUCE", 1: "FETCH", 2: "LIST_OFFSETS", 3: "METADATA", 8: "OFFSET_
          75: "DESCRIBE_TOPIC_PARTITIONS", 17: "SASL_HANDSHAKE", 36: "SASL_AUTHENTICATE", 29: "DESCRIBE_ACLS", 30: "CREATE_ACLS",
          31: "DELETE_ACLS", 57: "UPDATE_FEATURES", 24: "ADD_PARTITIONS_TO_TXN", 25: "ADD_OFFSETS_TO_TXN", 26: "END_TXN",
          27: "WRITE_TXN_MARKERS", 28: "TXN_OFFSET_COMMIT", 68: "CONSUMER_GROUP_HEARTBEAT", 69: "CONSUMER_GROUP_DESCRIBE",
-         88: "STREAMS_GROUP_HEARTBEAT", 89: "STREAMS_GROUP_DESCRIBE"}
+         88: "STREAMS_GROUP_HEARTBEAT", 89: "STREAMS_GROUP_DESCRIBE",
+         76: "SHARE_GROUP_HEARTBEAT", 77: "SHARE_GROUP_DESCRIBE", 78: "SHARE_FETCH", 79: "SHARE_ACKNOWLEDGE",
+         90: "DESCRIBE_SHARE_GROUP_OFFSETS", 91: "ALTER_SHARE_GROUP_OFFSETS", 92: "DELETE_SHARE_GROUP_OFFSETS"}
 
 
 @dataclasses.dataclass
@@ -79,6 +82,7 @@ def play_all(both: tuple[side.Side, side.Side], only: re.Pattern[str]) -> list[D
         one.create_topic(sweep.TOPIC, 2)
         one.wait_for_coordinators()
         one.until(lambda answer: answer["errorCode"] == 0, "INIT_PRODUCER_ID", 4, transactionalId=None)
+        one.wait_for_share_state(sweep.TOPIC)
     for name, versions in sweep.plan(common):
         if only.search(name):
             found += compare(name, both, functools.partial(sweep.run, name=name, versions=versions))
@@ -94,7 +98,8 @@ def run_open(directory: pathlib.Path, libraries: pathlib.Path, only: re.Pattern[
     judge = kafka.Kafka(directory / "kafka", libraries)
     flotilla = Cluster(directory / "flotilla", group_initial_rebalance_delay_ms=0, offsets_topic_partitions=3,
                        retention_check_ms=1000, transaction_topic_partitions=3, group_consumer_assignment_interval_ms=0,
-                       group_streams_assignment_interval_ms=0, group_streams_initial_rebalance_delay_ms=0)
+                       group_streams_assignment_interval_ms=0, group_streams_initial_rebalance_delay_ms=0,
+                       share_topic_partitions=3, group_share_assignment_interval_ms=0)
     wire = side.Wire(f"{libraries.parent}/classes:{libraries}/*")
     try:
         judge.start()

@@ -22,6 +22,9 @@ CONFIGS = {
     "group.streams.assignment.interval.ms": 0,
     "group.streams.assignor.offload.enable": "false",
     "group.streams.initial.rebalance.delay.ms": 0,
+    "group.share.assignment.interval.ms": 0,
+    "group.share.assignor.offload.enable": "false",
+    "share.coordinator.state.topic.num.partitions": 3,
     "num.partitions": 1,
     "log.retention.check.interval.ms": 1000,
 }
@@ -55,6 +58,8 @@ class Kafka:
             "offsets.topic.replication.factor": len(self.addresses),
             "transaction.state.log.replication.factor": len(self.addresses),
             "transaction.state.log.min.isr": 1,
+            "share.coordinator.state.topic.replication.factor": len(self.addresses),
+            "share.coordinator.state.topic.min.isr": 1,
             "default.replication.factor": len(self.addresses),
             **CONFIGS,
             **self.configs,

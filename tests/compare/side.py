@@ -113,6 +113,13 @@ class Side:
             self.until(lambda answer: answer["errorCode"] == 0, "INIT_PRODUCER_ID", 4, to=self.coordinator(key, key_type=1),
                        transactionalId=key, transactionTimeoutMs=60000)
 
+    def wait_for_share_state(self, topic: str) -> None:
+        for key in ("warm-a", "warm-b", "warm-c"):
+            self.until(lambda answer: answer["errorCode"] == 0 and answer["responses"][0]["partitions"][0]["errorCode"] == 0,
+                       "ALTER_SHARE_GROUP_OFFSETS", 0, to=self.coordinator(key), groupId=key,
+                       topics=[{"topicName": topic, "partitions": [{"partitionIndex": 0, "startOffset": 0}]}])
+            self.send("DELETE_GROUPS", 3, to=self.coordinator(key), groupsNames=[key])
+
     def create_topic(self, name: str, partitions: int = 1, **configs: str) -> None:
         """Creates a topic and waits for its leaders."""
         settings = [{"name": key.replace("_", "."), "value": value} for key, value in configs.items()]

@@ -19,6 +19,7 @@ ODD: dict[type, list[Any]] = {
 NOT_VARIED = {"timeoutMs", "maxWaitMs", "timeout", "rebalanceTimeoutMs", "records", "maxBytes", "validateOnly", "minBytes"}
 
 MEMBER = {"groupId": "swept-{n}", "generationId": -1, "memberId": ""}
+SHARER = {"groupId": "swept-{n}", "memberId": "annaAAAAAAAAAAAAAAAAAA"}
 PRODUCER = {"transactionalId": "swept-{n}", "producerId": 10**9, "producerEpoch": 0}
 
 
@@ -96,6 +97,16 @@ REQUESTS: dict[str, dict[str, Any]] = {
                                  "serverAssignor": "range", "topicPartitions": []},
     "CONSUMER_GROUP_DESCRIBE": {"of": "group", "groupIds": ["swept-{n}"], "includeAuthorizedOperations": False},
     "STREAMS_GROUP_DESCRIBE": {"of": "group", "groupIds": ["swept-{n}"], "includeAuthorizedOperations": False},
+    "SHARE_GROUP_HEARTBEAT": {"of": "group", "groupId": "swept-{n}", "memberId": "anna", "memberEpoch": 0, "rackId": "r",
+                              "subscribedTopicNames": [TOPIC]},
+    "SHARE_GROUP_DESCRIBE": {"of": "group", "groupIds": ["swept-{n}"], "includeAuthorizedOperations": False},
+    "SHARE_FETCH": {"of": "leader", **SHARER, "shareSessionEpoch": 0, "maxWaitMs": 0, "maxRecords": 5, "batchSize": 5, "topics": []},
+    "SHARE_ACKNOWLEDGE": {"of": "leader", **SHARER, "shareSessionEpoch": 1, "topics": []},
+    "DESCRIBE_SHARE_GROUP_OFFSETS": {"of": "group", "groups": [
+        {"groupId": "swept-{n}", "topics": [{"topicName": TOPIC, "partitions": [0]}]}]},
+    "ALTER_SHARE_GROUP_OFFSETS": {"of": "group", "groupId": "swept-{n}", "topics": [
+        {"topicName": TOPIC, "partitions": partitions(startOffset=0)}]},
+    "DELETE_SHARE_GROUP_OFFSETS": {"of": "group", "groupId": "swept-{n}", "topics": [{"topicName": TOPIC}]},
     "LIST_TRANSACTIONS": {"stateFilters": ["Dead"], "producerIdFilters": [10**9]},
     "DESCRIBE_CLUSTER": {"includeClusterAuthorizedOperations": False},
     "DESCRIBE_QUORUM": {"topics": [{"topicName": "__cluster_metadata", "partitions": partitions()}]},
@@ -169,6 +180,8 @@ class Sweep:
         for version in range(least, most + 1):
             self.send(f"v{version}", version, self.request)
         for what, changed in variations(self.request):
+            if "SHARE" in self.api and self.request.get("of") == "group":  # other requests have made groups with odd ids
+                changed = json.loads(json.dumps(changed).replace('"no such"', '"no such {n}"').replace('"' + "x" * 300, '"{n}' + "x" * 300))
             if not what.startswith("of="):
                 self.send(f"v{most} {what}", most, changed)
 

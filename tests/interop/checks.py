@@ -115,6 +115,20 @@ CONSUMER_PROTOCOL_CHECKS = {
     "group_restart": "members keep their epochs and partitions over kill -9 of all brokers",
 }
 
+SHARE_CHECKS = {
+    "share_work": "three workers on two partitions accept each job once",
+    "share_retry": "a released job comes again with a higher count; given-up and rejected jobs become dead letters",
+    "share_handover": "the job of a killed worker goes to another",
+    "share_committed": "with read_committed a worker gets no aborted job",
+    "share_restart": "a worker goes on over kill -9 of all brokers, and gets no accepted job again",
+}
+
+SHARE_TOOL_CHECKS = {
+    "share_console": "kafka-console-share-consumer reads a topic",
+    "share_describe": "kafka-share-groups --list and --describe: members, state, offsets and lag",
+    "share_reset_and_delete": "kafka-share-groups resets and deletes offsets, and deletes the group",
+}
+
 LIVE_TOOL_CHECKS = {
     "transactions_list": "kafka-transactions list, with its filters",
     "transactions_describe": "kafka-transactions describe and describe-producers of an open transaction",
@@ -137,6 +151,8 @@ SCENARIO_KINDS = {
     "transactions": ("Transactions", TRANSACTION_CHECKS),
     "compaction": ("Compacted topics", COMPACTION_CHECKS),
     "consumer_protocol": ("The consumer protocol (KIP-848)", CONSUMER_PROTOCOL_CHECKS),
+    "share": ("Share groups (KIP-932)", SHARE_CHECKS),
+    "share_tool": ("Share groups with Apache Kafka's tools", SHARE_TOOL_CHECKS),
     "live_tool": ("Transactions and the consumer protocol with Apache Kafka's tools", LIVE_TOOL_CHECKS),
     "streams_once": ("Kafka Streams, exactly once", {
         "runs": "a word count with exactly_once_v2 gives each count once, in order",

@@ -69,7 +69,7 @@ def go_client(title, folder, module, **more):
         environment={"GOPATH": str(HOME / "go"), "GOTOOLCHAIN": "local", "GOFLAGS": "-modcacherw"}, **more)
 
 
-def java_client(title, profile, **more):
+def java_client(title, profile, kinds=(), **more):
     target = CLIENTS / "java" / profile
     java = [*JAVA, "-Xmx256m", "-cp", f"{target}/classes:{target}/libraries/*"]
     return Client(
@@ -78,7 +78,7 @@ def java_client(title, profile, **more):
         [*java, "Conformance"],
         ["sh", "-c", f"ls {target}/libraries | sed -n 's/kafka-clients-\\(.*\\)\\.jar/\\1/p'"],
         [*java, "-Dorg.slf4j.simpleLogger.defaultLogLevel=off", "Secured"], "java",
-        (*ALL_PROTOCOLS, "reauthentication"), [*java, "Driver"], **more)
+        (*ALL_PROTOCOLS, "reauthentication", *kinds), [*java, "Driver"], **more)
 
 
 def librdkafka_client(title, origin, prepare, include, library, settings="librdkafka", kinds=ALL_PROTOCOLS):
@@ -120,7 +120,7 @@ PLATFORMATIC_CANNOT = NO_PATTERNS | {
 FRANZ_GO_CANNOT = {"static_member": "the client leaves without its instance id, so the id stays taken; with Kafka 4.4 too"}
 
 TABLE = {
-    "java-4": java_client("Java kafka-clients", "kafka-clients-4"),
+    "java-4": java_client("Java kafka-clients", "kafka-clients-4", kinds=("share",)),
     "java-3.9": java_client("Java kafka-clients", "kafka-clients-3.9", cannot=NO_PATTERNS),
     "librdkafka-debian": librdkafka_client(
         "Debian's librdkafka", "debian", [], "/usr/include", "/usr/lib/x86_64-linux-gnu", "librdkafka without OIDC",
@@ -129,7 +129,8 @@ TABLE = {
         "newest librdkafka", "newest", [["python3", "../librdkafka_build.py"]],
         librdkafka_build.INSTALLED / "include", librdkafka_build.INSTALLED / "lib"),
     "confluent-kafka": python_client(
-        "confluent-kafka (Python)", "confluent_kafka", "confluent-kafka", settings="librdkafka", kinds=ALL_PROTOCOLS),
+        "confluent-kafka (Python)", "confluent_kafka", "confluent-kafka", settings="librdkafka",
+        kinds=(*ALL_PROTOCOLS, "share")),
     "kafka-python": python_client("kafka-python", "kafka_python", "kafka-python"),
     "aiokafka": python_client(
         "aiokafka", "aiokafka", "aiokafka", cannot=IGNORES_REFUSED_TOKENS, drops_late_alerts=True),
@@ -138,7 +139,7 @@ TABLE = {
         "@platformatic/kafka", "platformatic", "@platformatic/kafka", NODE_24, drops_late_alerts=True,
         kinds=ALL_PROTOCOLS, cannot=PLATFORMATIC_CANNOT),
     "franz-go": go_client(
-        "franz-go", "franz_go", "github.com/twmb/franz-go", kinds=ALL_PROTOCOLS, cannot=FRANZ_GO_CANNOT),
+        "franz-go", "franz_go", "github.com/twmb/franz-go", kinds=(*ALL_PROTOCOLS, "share"), cannot=FRANZ_GO_CANNOT),
     "sarama": go_client("Sarama", "sarama", "github.com/IBM/sarama"),
     "rdkafka": Client(
         "rdkafka (Rust)", "rdkafka",
@@ -166,7 +167,7 @@ TABLE = {
         [[*MAVEN, "package"]],
         ["python3", "conformance.py"],
         ["sh", "-c", "ls libraries | sed -n 's/kafka-tools-\\([0-9.]*\\)\\.jar/\\1/p'"],
-        ["python3", "secured.py"], "java", ("tool", "live_tool", "secured", "secured_tool")),
+        ["python3", "secured.py"], "java", ("tool", "live_tool", "share_tool", "secured", "secured_tool")),
     "kafka-go": go_client(
         "segmentio/kafka-go", "kafka_go", "github.com/segmentio/kafka-go", kinds=("client", "compaction", "secured"),
         cannot=dict.fromkeys(["oauthbearer", "foreign_token"], "the client has no OAUTHBEARER")),

@@ -15,6 +15,12 @@ Clients of the consumer protocol also know:
 
     assignment                        answers TOPIC:PARTITION...
     save TOPIC PARTITION OFFSET       commits an offset
+
+Clients with a share consumer also know:
+
+    share TOPIC GROUP                 subscribes with explicit acknowledgements
+    take                              answers VALUE#DELIVERY_COUNT of the jobs that have come
+    settle accept|release|reject      acknowledges these jobs, and waits for the brokers
 """
 import itertools
 import subprocess

@@ -2,7 +2,7 @@
 import pathlib
 import sys
 
-from confluent_kafka import Consumer, KafkaException, Producer, TopicPartition
+from confluent_kafka import AcknowledgeType, Consumer, KafkaException, Producer, ShareConsumer, TopicPartition
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "report"))
 from serve import serve, settings_of  # noqa: E402
@@ -57,6 +57,22 @@ class Actor:
 
     def save(self, topic, partition, offset):
         self.reader.commit(offsets=[TopicPartition(topic, int(partition), int(offset))], asynchronous=False)
+
+    def share(self, topic, group):
+        self.reader = ShareConsumer({**self.base, "group.id": group, "share.acknowledgement.mode": "explicit"})
+        self.reader.subscribe([topic])
+
+    def take(self):
+        self.jobs = list(self.reader.poll(0.05))
+        for job in self.jobs:
+            check(job.error())
+        return [f"{job.value().decode()}#{job.delivery_count()}" for job in self.jobs]
+
+    def settle(self, outcome):
+        for job in self.jobs:
+            self.reader.acknowledge(job, AcknowledgeType[outcome.upper()])
+        for error in self.reader.commit_sync().values():
+            check(error)
 
     def close(self):
         if self.reader is not None:

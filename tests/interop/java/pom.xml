@@ -20,6 +20,14 @@
     <profile>
       <id>kafka-clients-3.9</id>
       <properties><kafka.version>3.9.2</kafka.version></properties>
+      <build>
+        <plugins>
+          <plugin>
+            <artifactId>maven-compiler-plugin</artifactId>
+            <configuration><excludes><exclude>ShareWorker.java</exclude></excludes></configuration>
+          </plugin>
+        </plugins>
+      </build>
     </profile>
   </profiles>
   <dependencies>

@@ -8,13 +8,14 @@ from cluster import Cluster
 from .applications import Connect, Flink, Mirror, Streams
 from .compaction import Compaction
 from .consumer_protocol import ConsumerProtocol
+from .share import Share, ShareTools
 from .streams_groups import StreamsGroups
 from .tools import Tools
 from .transactions import Transactions
 
 CLASSES = {"transactions": Transactions, "compaction": Compaction, "consumer_protocol": ConsumerProtocol,
            "live_tool": Tools, "streams_once": Streams, "connect": Connect, "mirror": Mirror, "flink": Flink,
-           "streams_groups": StreamsGroups}
+           "streams_groups": StreamsGroups, "share": Share, "share_tool": ShareTools}
 
 
 def run_check(scenario, name):

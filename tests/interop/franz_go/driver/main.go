@@ -20,6 +20,8 @@ var ctx = context.Background()
 
 // In franz-go one client produces and consumes, so an actor with both roles replaces its client with a session.
 type actor struct {
+	jobs    []*kgo.Record
+	settled error // the failures of acknowledgements
 	options []kgo.Opt
 	client  *kgo.Client
 	session *kgo.GroupTransactSession
@@ -81,6 +83,26 @@ func (a *actor) poll() (values []string, err error) {
 	return values, fetches.Err()
 }
 
+func (a *actor) take() (values []string, err error) {
+	brief, cancel := context.WithTimeout(ctx, 50*time.Millisecond)
+	defer cancel()
+	fetches := a.client.PollFetches(brief)
+	a.jobs = fetches.Records()
+	for _, job := range a.jobs {
+		values = append(values, fmt.Sprintf("%s#%d", job.Value, job.DeliveryCount()))
+	}
+	if errors.Is(fetches.Err(), context.DeadlineExceeded) {
+		return values, nil
+	}
+	return values, fetches.Err()
+}
+
+func (a *actor) settle(outcome string) error {
+	statuses := map[string]kgo.AckStatus{"accept": kgo.AckAccept, "release": kgo.AckRelease, "reject": kgo.AckReject}
+	a.client.MarkAcks(statuses[outcome], a.jobs...)
+	return errors.Join(a.client.FlushAcks(ctx), a.settled)
+}
+
 func (a *actor) Do(command string, words []string) (answer []string, err error) {
 	switch command {
 	case "producer":
@@ -108,6 +130,15 @@ func (a *actor) Do(command string, words []string) (answer []string, err error) 
 	case "save":
 		err = a.client.CommitRecords(ctx, &kgo.Record{Topic: words[0], Partition: report.Number[int32](words[1]),
 			Offset: report.Number[int64](words[2]) - 1, LeaderEpoch: -1})
+	case "share":
+		a.client, err = kgo.NewClient(append(a.options, kgo.ShareGroup(words[1]), kgo.ConsumeTopics(words[0]),
+			kgo.FetchMaxWait(200*time.Millisecond), kgo.ShareAckCallback(func(_ *kgo.Client, results kgo.ShareAckResults) {
+				a.settled = errors.Join(a.settled, results.Error())
+			}))...)
+	case "take":
+		return a.take()
+	case "settle":
+		err = a.settle(words[0])
 	case "close":
 		a.client.Close()
 	default:

@@ -16,7 +16,16 @@ import org.apache.kafka.common.serialization.StringDeserializer;
 import org.apache.kafka.common.serialization.StringSerializer;
 
 public final class Driver {
+    interface Worker {
+        List<String> take();
+
+        void settle(String outcome);
+
+        void close();
+    }
+
     private final String bootstrap;
+    private Worker worker;
     private KafkaProducer<String, String> producer;
     private KafkaConsumer<String, String> consumer;
 
@@ -53,6 +62,10 @@ public final class Driver {
             case "assignment" ->
                 consumer.assignment().forEach(held -> answer.add(held.topic() + ":" + held.partition()));
             case "save" -> consumer.commitSync(offset(words.next(), words.nextInt(), words.nextLong()));
+            case "share" -> worker = (Worker) Class.forName("ShareWorker").getConstructors()[0]
+                .newInstance(bootstrap, words.next(), words.next());
+            case "take" -> answer.addAll(worker.take());
+            case "settle" -> worker.settle(words.next());
             case "close" -> close();
             default -> throw new AssertionError(command);
         }
@@ -85,6 +98,9 @@ public final class Driver {
     }
 
     private void close() {
+        if (worker != null) {
+            worker.close();
+        }
         if (consumer != null) {
             consumer.close();
         }
