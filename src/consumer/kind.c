@@ -64,14 +64,22 @@ void consumer_group_delete_kind(struct consumer_group *group)
 }
 
 /* A change of the kind deletes the records of the old kind in the batch that writes the new ones.
- * So any kept record tells the kind. */
+ * Should a log have records of several kinds, every coordinator still chooses the same. */
+static const struct group_kind *kept_kind(const struct consumer_group *group)
+{
+    const struct group_kind *chosen = &classic_kind;
+    size_t position = 0;
+    const struct modern_kept *kept;
+    while ((kept = map_next(&group->modern_kept, &position)) != NULL) {
+        const struct group_kind *kind = group_kind_of_record(kept->type);
+        chosen = kind->type > chosen->type ? kind : chosen;
+    }
+    return chosen;
+}
+
 bool consumer_group_restore_kind(struct consumer_group *group)
 {
-    size_t position = 0;
-    const struct modern_kept *kept = map_next(&group->modern_kept, &position);
-    if (group->kept_value.length >= 0 || kept == NULL ||
-        group->table->modern_host.metadata_version == NULL) {
-        return classic_kind.restore(group);
-    }
-    return group_kind_of_record(kept->type)->restore(group);
+    bool is_classic =
+        group->kept_value.length >= 0 || group->table->modern_host.metadata_version == NULL;
+    return (is_classic ? &classic_kind : kept_kind(group))->restore(group);
 }

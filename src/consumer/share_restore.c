@@ -14,7 +14,7 @@
 #include "wire/share_group_member.h"
 #include "wire/share_group_topics.h"
 
-#define PARTITIONS_MAX (1 << 24) /* of all topics of a group; bounds the memory of a bad record */
+#define PARTITIONS_MAX (1 << 21) /* of all topics of a group; bounds the memory of a bad record */
 
 static const struct wire_string nameless;
 

@@ -8,6 +8,7 @@
  */
 #include "base/assert.h"
 #include "base/crc32c.h"
+#include "consumer/share.h"
 #include "fuzz/fuzz.h"
 #include "unit/consumer/stage.h"
 #include "wire/marker.h"
@@ -78,9 +79,40 @@ static void restore(struct stage *stage, const uint8_t *data, size_t length)
     wire_writer_free(&writer);
 }
 
+static void perform_task(void *owner, struct share_task *task)
+{
+    (void)owner;
+    for (int32_t i = 0; i < task->partition_count; i++) {
+        task->partitions[i].is_done = true;
+    }
+    share_task_return(task);
+}
+
+static void ignore_response(struct modern_heartbeat *heartbeat)
+{
+    (void)heartbeat;
+}
+
+/* Joins only a group that the input has made a share group. */
+static void join_share_group(struct stage *stage)
+{
+    const struct wire_string topic = wire_string_from(stage_names[0]);
+    struct modern_heartbeat heartbeat = {.group_id = wire_string_from(STAGE_GROUP),
+                                         .member_id = wire_string_from("worker"),
+                                         .rack = wire_string_from(NULL),
+                                         .topics = &topic,
+                                         .topic_count = 1,
+                                         .arena = &stage->arena,
+                                         .done = ignore_response};
+    if (stage_view(stage).type == CONSUMER_TYPE_SHARE) {
+        share_heartbeat(stage->table, &heartbeat);
+        stage_finish_writes(stage);
+    }
+}
+
 static void serve(struct stage *stage, struct wire_bytes subscription)
 {
-    (void)stage_view(stage);
+    join_share_group(stage);
     (void)stage_modern_view(stage);
     struct actor *classic = actor_start(stage, 0, ACTOR_COOPERATIVE);
     actor_prepare_join(classic)->requires_member_id = false;
@@ -104,6 +136,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t length)
     struct stage *stage = stage_new();
     struct wire_bytes subscription = {NULL, 0};
     consumer_table_follow(stage->table);
+    share_set_host(stage->table, &(struct share_host){.start_task = perform_task});
     if (data[0] % 2 == 1) {
         restore(stage, data + 1, length - 1);
     } else {
