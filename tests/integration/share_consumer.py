@@ -18,6 +18,14 @@ class Queue:
         self.id = create_topic(brokers, name, partitions)
         self.configure(**{"share_auto_offset_reset": "earliest", **configs})
 
+    @classmethod
+    def existing(cls, brokers, name):
+        """Returns the queue of a topic with one partition that exists already."""
+        queue = cls.__new__(cls)
+        queue.brokers, queue.name, queue.partitions = brokers, name, 1
+        queue.id = brokers.ask((name, 0), "metadata", 12, topics=[{"name": name}])["topics"][0]["topic_id"]
+        return queue
+
     def configure(self, **configs):
         """Returns when every live broker has the configs, as metadata writes do."""
         succeed(first_error(self.brokers.ask((self.name, 0), "incremental_alter_configs", 1, resources=[

@@ -2,7 +2,7 @@
 
 Run as a program, it makes an archive for released/ with any build of the broker:
 
-    /usr/bin/python3 tests/integration/stored_content.py FLOTILLAD ARCHIVE [--no-users] [--no-transactions]
+    /usr/bin/python3 tests/integration/stored_content.py FLOTILLAD ARCHIVE [--no-users] [--no-transactions] [--no-queues]
 
 Archives never change, so check() must go on accepting what fill() wrote at any time."""
 import argparse
@@ -14,6 +14,7 @@ import tempfile
 
 import confluent_kafka
 
+import stored_queues
 import stored_transactions
 from cluster import Cluster, wait_for
 from load import fetch_offsets
@@ -177,7 +178,7 @@ def live_in_the_future(broker):
                               FAKETIME="+70y", DONT_FAKE_MONOTONIC=1, NO_FAKE_STAT=1, FAKETIME_FORCE_MONOTONIC_FIX=0)
 
 
-def make_archive(cluster, path, has_transactions):
+def make_archive(cluster, path, has_transactions, has_queues):
     cluster.start()
     cluster.brokers[3].replace_disk()  # leaves a given-up directory
     cluster.wait_until_ready()
@@ -190,6 +191,8 @@ def make_archive(cluster, path, has_transactions):
     if has_transactions:
         stored_transactions.fill(cluster, "in-logs")
         stored_transactions.check_snapshots(cluster)
+    if has_queues:
+        stored_queues.fill(cluster)
     crash(cluster)
     with tarfile.open(path, "w:xz") as archive:
         for broker in cluster.brokers.values():
@@ -203,16 +206,19 @@ def main():
     parser.add_argument("archive", type=pathlib.Path)
     parser.add_argument("--no-users", action="store_true", help="for builds without users, ACLs and quotas")
     parser.add_argument("--no-transactions", action="store_true", help="for builds without transactions")
+    parser.add_argument("--no-queues", action="store_true", help="for builds without share groups")
     options = parser.parse_args()
     with tempfile.TemporaryDirectory() as directory:
         cluster = Cluster(directory, **CONFIG, **({} if options.no_users else USERS))
         for broker in cluster.brokers.values():
             broker.program = options.program
+            if not options.no_queues:
+                broker.extra.update(stored_queues.CONFIG)
             if not options.no_transactions:
                 broker.extra.update(stored_transactions.CONFIG)
                 live_in_the_future(broker)
         try:
-            make_archive(cluster, options.archive, not options.no_transactions)
+            make_archive(cluster, options.archive, not options.no_transactions, not options.no_queues)
         finally:
             cluster.end()
 

@@ -63,6 +63,13 @@ def test_the_commands_work_as_they_stand(make_cluster, tmp_path):
     assert re.search(r"packages +0 +[1-9]", said["flotilla group describe readers"])
 
 
+def test_the_commands_of_the_page_on_queues_work_as_they_stand(make_cluster, tmp_path):
+    terminal = Terminal(make_cluster(size=1, offsets_topic_partitions=1, share_topic_partitions=1).start(), tmp_path)
+    block = re.search(r"```sh\n(.*?)```", (ROOT / "docs" / "QUEUES.md").read_text(), re.S)[1]
+    said = [terminal.run(command) for command in block.splitlines()]
+    assert said[4:6] == ["resize 1\n", "resize 2\n"]
+
+
 def test_a_group_of_the_tool_reads_from_the_beginning(shared_cluster, topic_name):
     shared_cluster.create_topic(topic_name)
     shared_cluster.tool("produce", topic_name, stdin="one\ntwo\n")

@@ -9,6 +9,7 @@ import tarfile
 import pytest
 
 import stored_content
+import stored_queues
 import stored_transactions
 from cluster import wait_for
 from levels import NEWEST, format_of, upgrade, wait_for_level
@@ -57,6 +58,11 @@ def test_stored_transactions_and_members_go_on(make_cluster):
         for protocol in stored_transactions.PROTOCOLS:
             stored_transactions.go_on(cluster, layer, protocol, commits=protocol == committing)
     assert "damaged" not in cluster.all_logs()
+
+
+def test_a_stored_share_group_goes_on(make_cluster):
+    cluster = make_cluster(**stored_content.CONFIG, **stored_content.USERS, **stored_queues.CONFIG)
+    stored_queues.check(unpack(cluster, RELEASED / "format4-queues.tar.xz").start())
 
 
 def test_all_data_is_there(cluster):

@@ -1,0 +1,34 @@
+"""Leaves a share group with configs, a member and half-finished work in a cluster, and checks that all of it is there."""
+from cluster import wait_for
+from share_consumer import ACCEPT, RELEASE, Queue
+from transactional import GROUP, Brokers, succeed
+
+CONFIG = {"share_topic_partitions": 1, "group_share_session_timeout_ms": 600000}
+NAME = "jobs"
+
+
+def beat(brokers, epoch):
+    answer = brokers.ask((GROUP, NAME), "share_group_heartbeat", 1, group_id=NAME, member_id="anna", member_epoch=epoch,
+                         subscribed_topic_names=[NAME])
+    succeed(answer["error_code"])
+    return answer
+
+
+def fill(cluster):
+    brokers = Brokers.of(cluster)
+    cluster.create_topic(NAME, config="retention.ms=-1")
+    cluster.tool("queue", "configure", NAME, "share.auto.offset.reset=earliest", "share.delivery.count.limit=7")
+    wait_for(lambda: beat(brokers, 0)["assignment"]["topic_partitions"], "the assignment")
+    queue = Queue.existing(brokers, NAME)
+    queue.send(4)
+    worker = queue.worker()
+    assert worker.take() == [(0, 3, 1)]
+    succeed(worker.acknowledge((0, 3, [ACCEPT, RELEASE, ACCEPT, RELEASE])))
+
+
+def check(cluster):
+    brokers = Brokers.of(cluster)
+    (group,) = brokers.ask((GROUP, NAME), "share_group_describe", 1, group_ids=[NAME])["groups"]
+    assert beat(brokers, group["members"][0]["member_epoch"])["assignment"]["topic_partitions"][0]["partitions"] == [0]
+    assert "share.delivery.count.limit=7" in cluster.tool("queue", "describe", NAME).stdout
+    assert Queue.existing(brokers, NAME).worker().take() == [(1, 1, 2), (3, 3, 2)]
