@@ -11,7 +11,7 @@ from collections.abc import Callable, Iterator
 import machine
 import takeover
 from results import OURS, Results, rounded
-from systems import Answer, Flotilla, Kafka, KafkaSpeaker, Nats, Places, System, run_generator, topic_on
+from systems import Answer, Flotilla, Kafka, KafkaSpeaker, Nats, Places, RabbitMq, System, run_generator, topic_on
 
 RATE = "1,000 messages/s"
 CPU = "CPU s per million"
@@ -27,6 +27,10 @@ GROUP_CONFIGS = {"group.initial.rebalance.delay.ms": 0, "group.consumer.assignme
                  "group.consumer.session.timeout.ms": 600_000, "group.consumer.max.session.timeout.ms": 600_000}
 MANY_IDS = 10_000
 KAFKA_WARM_SECONDS = 30  # of each kind of transaction
+QUEUE_LOADS: dict[str, dict[str, object]] = {
+    "jobs, 4 workers that acknowledge 500 at a time": {"workers": 4, "take": 500},
+    "jobs, 16 workers that acknowledge each": {"workers": 16},
+    "jobs of 10 ms, 200 workers, 1 % poison": {"workers": 200, "work-ms": 10, "poison-every": 100}}
 WARM_TRIES, WARM_MS = 12, 25  # a system is warm when single messages have such a p99
 # librdkafka pauses for a second whenever its queue is full; a consumer with the default queue measures these pauses.
 DEEP_QUEUE = {"queued.min.messages": 10_000_000, "queued.max.messages.kbytes": 2_000_000}
@@ -331,6 +335,30 @@ def rebalance(bench: Bench) -> None:
                 bench.note(work, "CPU ms a rebalance", system.name, 1000 * answer["cpu"] / answer["count"])
 
 
+def finish_jobs(bench: Bench, system: System, flags: dict[str, object]) -> Answer:
+    topic = f"jobs-{next(bench.topic_numbers)}"
+    if isinstance(system, KafkaSpeaker):
+        system.create(topic, 1)
+    return system.load("queue", {"topic": topic, "seconds": bench.seconds, **flags})
+
+
+def queues(bench: Bench) -> None:
+    with bench.clusters(3) as systems, contextlib.ExitStack() as stack:
+        if "rabbitmq" in bench.peers:
+            systems.append(stack.enter_context(RabbitMq("RabbitMQ", bench.places, 3)))
+        for system in systems:
+            system.start()
+            if isinstance(system, Nats):
+                system.create("ready", 1)  # waits until JetStream has a leader
+        for work, flags in QUEUE_LOADS.items():
+            for system in systems:
+                finish_jobs(bench, system, {**flags, "seconds": 7 * bench.seconds if isinstance(system, Kafka) else 1})
+            for system in bench.turns(systems):
+                answer = finish_jobs(bench, system, flags)
+                bench.note(work, "jobs/s", system.name, answer["rate"])
+                bench.note(work, "CPU µs a job", system.name, answer["cpu"] * 1e6 / answer["count"])
+
+
 def limits(bench: Bench) -> None:
     """Measures the machine and the client without any contestant."""
     client = [str(bench.places.build / "tests/comparative_bench/bench_load"), "produce", "test.mock.num.brokers=3",
@@ -351,7 +379,7 @@ def limits(bench: Bench) -> None:
 # These rows share their clusters of three. The fail-over comes last, because a restarted JVM is slow again.
 SHARED_ROWS: list[Callable[[Bench, list[System]], None]] = [throughput, consumed, lasting, cold, tls, latency, idle,
                                                            busy, failover]
-OWN_ROWS: list[Callable[[Bench], None]] = [alone, start, limits, many, transactions, rebalance]
+OWN_ROWS: list[Callable[[Bench], None]] = [alone, start, limits, many, transactions, rebalance, queues]
 ROW_NAMES = [row.__name__ for row in SHARED_ROWS] + [row.__name__ for row in OWN_ROWS]
 
 

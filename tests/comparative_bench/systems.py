@@ -1,9 +1,11 @@
-"""The contestants: clusters of Flotilla, Apache Kafka and NATS behind one interface."""
+"""The contestants: clusters of Flotilla, Apache Kafka, NATS and RabbitMQ behind one interface."""
 import abc
 import contextlib
 import dataclasses
 import json
+import os
 import pathlib
+import secrets
 import shutil
 import socket
 import subprocess
@@ -35,7 +37,7 @@ class LoadError(Exception):
 @dataclasses.dataclass
 class Places:
     build: pathlib.Path  # Flotilla's programs and bench_load
-    home: pathlib.Path  # the programs of Kafka and NATS
+    home: pathlib.Path  # the programs of the other systems
     work: pathlib.Path  # the data of all clusters
 
 
@@ -90,6 +92,10 @@ class System(abc.ABC):
     @abc.abstractmethod
     def describe(self, topic: str) -> list[tuple[int, int]]:
         """Returns the leader and the number of replicas in sync for each partition with a leader."""
+
+    def queue_generator(self, kind: str, flags: dict[str, object]) -> list[str]:
+        return [str(self.places.home / "bench_queue"), kind, f"-servers={self.servers}",
+                *(f"-{key}={value}" for key, value in flags.items())]
 
     def new_address(self) -> str:
         return f"127.0.0.1:{self.ports.take()}"
@@ -158,6 +164,8 @@ class KafkaSpeaker(System):
         """Sets a config of all brokers by Kafka's name, for their next start."""
 
     def generator(self, mode: str, flags: dict[str, object]) -> list[str]:
+        if mode == "queue":
+            return self.queue_generator("kafka", flags)
         if mode in ("transact", "register", "rebalance"):
             return [str(self.places.home / "bench_franz_go"), mode, f"-servers={self.servers}",
                     *(f"-{key}={value}" for key, value in flags.items())]
@@ -248,6 +256,8 @@ class Nats(System):
                 "--addr", "127.0.0.1", "--port", self.addresses[number].split(":")[1], *(cluster if self.size > 1 else [])]
 
     def generator(self, mode: str, flags: dict[str, object]) -> list[str]:
+        if mode == "queue":
+            return self.queue_generator("nats", flags)
         return [str(self.places.home / "bench_nats"), mode, f"-servers={self.servers}", f"-replicas={self.size}",
                 *(f"-{key}={flags[key]}" for key in ("topic", "size", "seconds", "rate") if key in flags)]
 
@@ -267,6 +277,54 @@ class Nats(System):
     def describe(self, topic: str) -> list[tuple[int, int]]:
         answer = self.ask("describe", topic)
         return [(int(answer["leader"]), answer["in_sync"])] if answer and answer["leader"] else []
+
+
+class RabbitMq(System):
+    """Runs only the load of queues, which declares its queue itself. All of Erlang listens on the loopback address."""
+
+    def __init__(self, name: str, places: Places, size: int) -> None:
+        super().__init__(name, places, size)
+        self.programs = places.home / "rabbitmq" / "bin"
+        self.mapper_port = self.ports.take()
+        self.mapper = subprocess.Popen([self.programs / "epmd", "-address", "127.0.0.1", "-port", str(self.mapper_port)])
+        (self.directory / ".erlang.cookie").touch(0o600)
+        (self.directory / ".erlang.cookie").write_text(secrets.token_hex(16))
+        (self.directory / "plugins").write_text("[].")
+        for number, address in self.addresses.items():
+            keys = {"listeners.tcp.1": address, "distribution.listener.interface": "127.0.0.1", "log.file": "false",
+                    "log.console": "true", "cluster_formation.peer_discovery_backend": "classic_config",
+                    **{f"cluster_formation.classic_config.nodes.{n}": f"rabbit{n}@localhost" for n in self.addresses}}
+            (self.directory / f"{number}.conf").write_text("".join(f"{key} = {value}\n" for key, value in keys.items()))
+
+    def __exit__(self, *_: object) -> None:
+        super().__exit__()
+        self.mapper.kill()
+        self.mapper.wait()
+
+    def command(self, number: int) -> list[str]:
+        """With ALLOW_INPUT the start script becomes the server, whose process id is then known."""
+        settings = {"NODENAME": f"rabbit{number}@localhost", "CONFIG_FILE": self.directory / f"{number}.conf",
+                    "MNESIA_BASE": self.directory / f"data{number}", "LOG_BASE": self.directory,
+                    "ENABLED_PLUGINS_FILE": self.directory / "plugins", "DIST_PORT": self.peers[number].split(":")[1],
+                    "ALLOW_INPUT": "true", "SERVER_ADDITIONAL_ERL_ARGS": "-noinput"}
+        return ["env", f"HOME={self.directory}", f"PATH={self.programs}:{os.environ['PATH']}", "ERL_EPMD_ADDRESS=127.0.0.1",
+                f"ERL_EPMD_PORT={self.mapper_port}", "ERL_FLAGS=-start_epmd false -kernel inet_dist_use_interface {127,0,0,1}",
+                *(f"RABBITMQ_{key}={value}" for key, value in settings.items()),
+                str(self.programs / "rabbitmq-server")]
+
+    def generator(self, mode: str, flags: dict[str, object]) -> list[str]:
+        assert mode == "queue"
+        return self.queue_generator("rabbitmq", flags)
+
+    def create(self, topic: str, partitions: int) -> None:
+        del topic, partitions
+
+    def delete(self, topic: str) -> None:
+        del topic
+
+    def describe(self, topic: str) -> list[tuple[int, int]]:
+        del topic
+        return []
 
 
 @contextlib.contextmanager
