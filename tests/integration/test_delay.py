@@ -7,6 +7,7 @@ import pytest
 
 from cluster import PATIENCE_SECONDS, Cluster, wait_for
 from conftest import show_logs
+from messages import batch
 from transactional import Brokers, Producer
 
 MESSAGE_TOO_LARGE, POLICY_VIOLATION, INVALID_RECORD = 10, 44, 87
@@ -16,7 +17,7 @@ WAITING_MAX = 3000
 @pytest.fixture(scope="module")
 def cluster(tmp_path_factory):
     made = Cluster(tmp_path_factory.mktemp("delay"), retention_check_ms=100, transaction_topic_partitions=1,
-                   delayed_records_max=WAITING_MAX)
+                   delayed_records_max=WAITING_MAX, leader_balance="false")
     try:
         yield made.start()
     finally:
@@ -100,6 +101,11 @@ def test_a_produce_is_refused_with_the_reason(cluster):
     for record, error in [({"headers": [("deliver-at", b"tomorrow")]}, INVALID_RECORD), ({"key": None}, INVALID_RECORD),
                           ({"headers": [("deliver-after", b"367d")]}, INVALID_RECORD), ({"value": b"x" * 2000}, MESSAGE_TOO_LARGE)]:
         assert send(cluster, "strict.later", [{"key": b"k", **record}], **{"compression.type": "gzip"}) == [error]
+    reasons = ("neither milliseconds", "needs a key", "366 days", "larger than max.message.bytes")
+    wait_for(lambda: all(reason in cluster.all_logs() for reason in reasons), "the reasons in the log")
+    answer = Brokers.of(cluster).ask(("strict.later", 0), "produce", 9, acks=-1, timeout_ms=10000, topic_data=[
+        {"name": "strict.later", "partition_data": [{"records": batch(["v"])}]}])
+    assert "needs a key" in answer["responses"][0]["partition_responses"][0]["error_message"]
     assert "no delay.target" in refusal(cluster, "produce", "strict", "-k", "k", "-v", "v", "--after", "1s")
     begin = now_ms()
     cluster.tool("produce", "strict.later", "-k", "k", "-v", "v", "--after", "0.3s")

@@ -8,6 +8,7 @@
 #include "broker/partition/partition_delay.h"
 
 #include "base/memory.h"
+#include "base/trace.h"
 #include "broker/peer/cluster_time.h"
 #include "broker/state/broker_shard.h"
 #include "delay/due.h"
@@ -66,6 +67,20 @@ static enum wire_error check_records(const struct partition *partition, struct p
     return *message != NULL ? error : WIRE_ERROR_NONE;
 }
 
+/* librdkafka shows its user only the error's name, and not the message of the response. */
+static void log_refusal(const struct partition *partition, const char *message)
+{
+    struct broker_shard *shard = partition->shard;
+    const char *topic = partition->spec.topic;
+    uint64_t source = line_limit_source(line_limit_source(LINE_LIMIT_SOURCE, topic, strlen(topic)),
+                                        message, strlen(message));
+    uint64_t suppressed = 0;
+    if (line_limit_allows_source(&shard->delay_lines, io_now_ns(shard->loop), source,
+                                 &suppressed)) {
+        trace_warn("delay topic %s has refused a batch: %s", topic, message);
+    }
+}
+
 enum wire_error partition_delay_admit(struct partition *partition, struct produce_item *item,
                                       bool is_admitted, const char **message)
 {
@@ -94,6 +109,9 @@ enum wire_error partition_delay_admit(struct partition *partition, struct produc
     }
     enum wire_error error = check_records(partition, item, message);
     item->has_valid_delays = error == WIRE_ERROR_NONE;
+    if (error != WIRE_ERROR_NONE) {
+        log_refusal(partition, *message);
+    }
     return error;
 }
 

@@ -110,6 +110,7 @@ struct broker_shard {
 
     struct quota_stopwatch quota_stopwatch;
     struct line_limit denial_lines;
+    struct line_limit delay_lines;
     struct line_limit rewind_lines;
     struct line_limit txn_lines;
     struct line_limit expulsion_lines;
