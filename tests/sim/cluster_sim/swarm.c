@@ -358,6 +358,7 @@ static void settle_queue(struct swarm *swarm)
     plan->unfinished_max = chance(&prng, 30) ? between(&prng, 8, 20) : 200;
     plan->backoff_ms = chance(&prng, 50) ? between(&prng, 1, plan->unfinished_max * 4) : 0;
     plan->begins_late = chance(&prng, 30);
+    plan->request_ms = chance(&prng, 50) ? 700 : 4000;
 }
 
 /* A requested kind of transactions brings the pipeline along. */

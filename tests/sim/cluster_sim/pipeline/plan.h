@@ -23,7 +23,8 @@ struct queue_plan {
     uint32_t attempts;
     uint32_t unfinished_max;
     uint32_t backoff_ms;
-    bool begins_late; /* share.auto.offset.reset=latest */
+    uint32_t request_ms; /* for which a worker waits for an answer */
+    bool begins_late;    /* share.auto.offset.reset=latest */
 };
 
 struct pipeline_plan {

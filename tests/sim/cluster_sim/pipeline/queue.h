@@ -52,6 +52,7 @@ struct queue_worker {
     uint64_t reigns[PIPELINE_PARTITIONS_MAX]; /* when it asked */
     bool is_robbed; /* another worker got a held job, so the session must have ended */
     bool is_closing;
+    bool is_straying; /* asks any broker for all partitions, as with very old metadata */
     uint32_t held_count;
     struct delivery held[QUEUE_HELD_MAX]; /* ascending */
 };

@@ -12,6 +12,8 @@
 #include "wire/share_fetch.h"
 
 #define POISON_ONE_IN 9
+#define STRAY_PERCENT 10
+#define STRAY_TO_PAUSED_PERCENT 40 /* such a broker may wake up as a replaced leader */
 #define RECORDS_MAX 6
 #define WAIT_MS_MAX 400
 #define WORK_MS_MAX 100
@@ -214,7 +216,8 @@ static void send_fetch(struct queue_worker *worker)
                 held->offset, held->offset, &held->verdict, 1};
             named->acknowledgement_batches_count++;
         }
-        if (client_leader(actor->client, jobs, partition) != worker->broker) {
+        if (!worker->is_straying &&
+            client_leader(actor->client, jobs, partition) != worker->broker) {
             others[forgotten.partitions_count++] = (int32_t)partition;
         }
     }
@@ -316,7 +319,12 @@ static void fetch(struct actor *actor)
     uint32_t leader = actor_leader(actor, queue_of(worker)->first_topic,
                                    actor_draw(actor, actor->plan->partitions));
     if (leader != 0) {
-        worker->broker = leader;
+        uint32_t other = 1 + actor_draw(actor, actor->pipeline->sim->swarm.brokers);
+        bool is_paused = sim_host_is_paused(actor->pipeline->sim->hosts[other]);
+        worker->is_straying =
+            actor_whim(actor, is_paused ? STRAY_TO_PAUSED_PERCENT : STRAY_PERCENT);
+        worker->broker = worker->is_straying ? other : leader;
+        actor->request_ms = worker->is_straying ? ACTOR_REQUEST_MS : actor->plan->queue.request_ms;
         actor->step = give_up;
         send_fetch(worker);
     }
