@@ -1,4 +1,5 @@
-"""Checks the data path of share groups: acquiring, acknowledging, retries and dead letters, also across a crash."""
+"""Checks the data path of share groups: acquiring, acknowledging, retries and dead letters, also across a change of leader."""
+import signal
 import time
 
 import pytest
@@ -106,6 +107,19 @@ def test_every_partition_gets_its_turn(make_queue):
     assert worker.epoch < 100  # before any partition is empty
 
 
+def test_waiting_fetches_are_served_in_turn(cluster, make_queue):
+    queue = make_queue()
+    workers = [queue.worker() for _ in range(3)]
+    wait_for(lambda: cluster.brokers[1].metric("flotilla_share_waiting_fetches") == 0, "the fetches of other tests to be forgotten")
+    for count, worker in enumerate(workers, 1):
+        worker.client.post("share_fetch", 2, group_id=queue.name, member_id=worker.member, topics=worker.topics([]),
+                           max_records=1, share_acquire_mode=1, max_wait_ms=30000)
+        wait_for(lambda count=count: cluster.brokers[1].metric("flotilla_share_waiting_fetches") == count, "the fetch to wait")
+    queue.send(3)
+    assert [ranges(worker.client.take("share_fetch", 2)["responses"][0]["partitions"]) for worker in workers] == [
+        [(offset, offset, 1)] for offset in range(3)]
+
+
 def test_a_client_above_its_quota_acquires_nothing(make_queue):
     queue = make_queue()
     queue.send(batch([bytes(100000)]))
@@ -181,7 +195,7 @@ def test_dead_letters_wait_for_their_topic(cluster, make_queue, topic_name):
         for value, more in expected]
 
 
-def test_the_next_leader_knows_what_was_acknowledged(make_cluster):
+def test_the_next_leader_knows_what_was_acknowledged_and_the_old_one_delivers_nothing(make_cluster):
     cluster = make_cluster(tls=False, **KEYS).start()
     queue = Queue(Brokers.of(cluster), "jobs")
     queue.send(4)
@@ -190,8 +204,15 @@ def test_the_next_leader_knows_what_was_acknowledged(make_cluster):
     assert worker.acknowledge((1, 3, [ACCEPT, RELEASE, ACCEPT])) == 0
     port = queue.brokers.port_of(("jobs", 0))
     leader, *others = sorted(cluster.brokers.values(), key=lambda broker: broker.kafka_port != port)
-    refused = Worker(queue, others[0].kafka_port).fetch()[0]
-    assert (refused["error_code"], refused["current_leader"]["leader_id"]) == (NOT_LEADER, leader.number)
-    leader.kill()
-    wait_for(lambda: sum(broker.metric("flotilla_share_lag_records") for broker in others) == 2, "the lag without a worker")
-    assert queue.worker().take() == [(0, 0, 1), (2, 2, 2)]
+    stray = Worker(queue, others[0].kafka_port)
+    wait_for(lambda: [(each["error_code"], each["current_leader"]["leader_id"]) for each in stray.fetch()] == [(NOT_LEADER, leader.number)],
+             "a follower to name the leader")
+    leader.pause()
+    successor = Worker(queue, wait_for(lambda: next((broker.kafka_port for broker in others if broker.metric("flotilla_share_lag_records") == 2),
+                                                    None), "the next leader to report the lag without a worker"))
+    assert successor.take() == [(0, 0, 1), (2, 2, 2)]
+    assert successor.acknowledge((2, 2, ACCEPT)) == 0
+    worker.client.post("share_fetch", 2, group_id="jobs", member_id=worker.member, share_session_epoch=worker.epoch, max_records=9)
+    leader.process.send_signal(signal.SIGCONT)
+    answer = worker.client.take("share_fetch", 2)
+    assert ranges(each for topic in answer["responses"] for each in topic["partitions"]) == []

@@ -303,6 +303,8 @@ static const struct metric_row rows[] = {
            "Share sessions of share consumers at this broker."),
     BROKER("flotilla_share_partitions", "", "gauge", share.partitions,
            "Pairs of a share group and a partition that this broker leads."),
+    BROKER("flotilla_share_waiting_fetches", "", "gauge", share.waiting_fetches,
+           "Fetches of share consumers that wait for records, counted in each partition."),
     BROKER("flotilla_share_lag_records", "", "gauge", share.lag,
            "Records of these partitions that their share groups have not finished."),
     BROKER_MS_MAX("flotilla_share_oldest_record_age_seconds", share.oldest_age_ms,

@@ -82,6 +82,7 @@ static void count_all(struct io_timer *timer)
     int64_t oldest_ms = wall_ms;
     int64_t lag = 0;
     uint64_t count = 0;
+    uint64_t waiting = 0;
     list_for_each(&shares->partitions, node)
     {
         struct share_partition *share = container_of(node, struct share_partition, node);
@@ -97,9 +98,14 @@ static void count_all(struct io_timer *timer)
         sum.retrying += share->window.counts.retrying;
         sum.archiving += share->window.counts.archiving;
         count++;
+        list_for_each(&share->fetches, fetch)
+        {
+            waiting++;
+        }
     }
     struct share_stats *stats = &shares->shard->stats.share;
     counter_set(&stats->partitions, count);
+    counter_set(&stats->waiting_fetches, waiting);
     counter_set(&stats->lag, (uint64_t)lag);
     counter_set(&stats->acquired, (uint64_t)sum.acquired);
     counter_set(&stats->retrying, (uint64_t)sum.retrying);

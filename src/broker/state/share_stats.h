@@ -15,6 +15,7 @@ struct share_stats {
     struct counter session_partitions;
     /* As last counted: */
     struct counter partitions;
+    struct counter waiting_fetches;
     struct counter lag;
     struct counter acquired;
     struct counter retrying;
