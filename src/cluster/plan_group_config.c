@@ -29,7 +29,7 @@ static bool take_text(struct altered *altered, enum group_config_key key, struct
         return false;
     }
     size_t place = key - GROUP_CONFIG_FIRST_TEXT;
-    memcpy(altered->texts[place], text.data, (size_t)text.length);
+    memcpy(altered->texts[place], text.data, wire_string_bytes(text));
     altered->config.texts[place] = (struct wire_string){altered->texts[place], text.length};
     return true;
 }
