@@ -484,7 +484,7 @@ void swarm_print(const struct swarm *swarm, FILE *file)
     }
     if (swarm_has_pipeline(swarm)) {
         const struct pipeline_plan *plan = &swarm->pipeline;
-        fprintf(file, " pipeline=%ux3/%u%s%s%s sharers=%u transaction.version=%u delayed=%u%%",
+        fprintf(file, " pipeline=%ux3/%u%s%s%s subscribers=%u transaction.version=%u delayed=%u%%",
                 plan->partitions, plan->segment_bytes, plan->trims_output ? "r" : "",
                 plan->compacts_internal_topics ? "c" : "", plan->reads_followers ? "f" : "",
                 plan->members, plan->transaction_version, plan->delayed_percent);

@@ -29,7 +29,7 @@ void pipeline_free(struct pipeline *pipeline)
         actor_stop(&pipeline->transactors[i].reading.actor);
     }
     for (uint32_t i = 0; i < PIPELINE_MEMBERS_MAX; i++) {
-        actor_stop(&pipeline->sharers[i].actor);
+        actor_stop(&pipeline->subscribers[i].actor);
     }
     if (pipeline->mover != NULL) {
         sim_mover_free(pipeline->mover);
@@ -53,7 +53,7 @@ bool pipeline_has_topics(const struct pipeline *pipeline)
 
 /* Adds the producers of a new transactional id; a second one is the twin. */
 static void add_id(struct pipeline *pipeline, uint32_t producers, uint32_t partitions,
-                   const struct sharer *member)
+                   const struct subscriber *member)
 {
     require(pipeline->transactor_count + producers <= PIPELINE_TRANSACTORS_MAX);
     struct transactor_id *id = &pipeline->ids[pipeline->transactor_count];
@@ -74,11 +74,11 @@ static void start_transactions(struct pipeline *pipeline, const struct pipeline_
     add_id(pipeline, 1, 0, NULL);
     add_id(pipeline, 2, 0, NULL);
     for (uint32_t i = 0; i < plan->members; i++) {
-        add_id(pipeline, 1, 0, &pipeline->sharers[i]);
+        add_id(pipeline, 1, 0, &pipeline->subscribers[i]);
     }
     if (plan->members == 0) {
-        uint32_t first = sharer_bit(PIPELINE_INPUT, 0);
-        uint32_t others = sharer_topic_bits(PIPELINE_INPUT, plan->partitions) & ~first;
+        uint32_t first = subscriber_bit(PIPELINE_INPUT, 0);
+        uint32_t others = subscriber_topic_bits(PIPELINE_INPUT, plan->partitions) & ~first;
         add_id(pipeline, 2, first, NULL);
         add_id(pipeline, others != 0 ? 1 : 0, others, NULL);
     }
@@ -88,7 +88,7 @@ void pipeline_start(struct pipeline *pipeline)
 {
     const struct swarm *swarm = &pipeline->sim->swarm;
     for (uint32_t i = 0; i < swarm->pipeline.members; i++) {
-        sharer_start(&pipeline->sharers[i], pipeline, i);
+        subscriber_start(&pipeline->subscribers[i], pipeline, i);
     }
     if (swarm->has[SWARM_TRANSACTIONS]) {
         start_transactions(pipeline, &swarm->pipeline);
@@ -141,7 +141,7 @@ const char *pipeline_finish(struct pipeline *pipeline)
     if (pipeline->mover != NULL && !sim_mover_is_idle(pipeline->mover)) {
         return "a move has no answer";
     }
-    if (!sharers_own_all(pipeline->sharers, swarm->pipeline.members)) {
+    if (!subscribers_own_all(pipeline->subscribers, swarm->pipeline.members)) {
         return "unowned: the members do not come to own each partition once";
     }
     const char *awaited = pipeline->queue != NULL ? job_book_finish(pipeline->queue) : NULL;

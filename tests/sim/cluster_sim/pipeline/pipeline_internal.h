@@ -28,7 +28,7 @@ struct pipeline {
     struct queue *queue;     /* NULL: the world has none */
     struct courier courier;
     struct auditor auditor;
-    struct sharer sharers[PIPELINE_MEMBERS_MAX];
+    struct subscriber subscribers[PIPELINE_MEMBERS_MAX];
     struct transactor_id ids[PIPELINE_TRANSACTORS_MAX];
     struct transactor transactors[PIPELINE_TRANSACTORS_MAX];
     uint32_t transactor_count;

@@ -178,7 +178,7 @@ static void work(struct transactor *transactor)
             transactor->resumed = 0;
         }
         transactor->identity = transactor->member->identity;
-        owned = transactor->member->owned & sharer_topic_bits(PIPELINE_INPUT, count);
+        owned = transactor->member->owned & subscriber_topic_bits(PIPELINE_INPUT, count);
     }
     if (owned == 0) {
         actor_next(&reading->actor, begin, IDLE_MS);

@@ -12,7 +12,7 @@
 #define TESTS_SIM_CLUSTER_SIM_PIPELINE_TRANSACTOR_H
 
 #include "cluster_sim/pipeline/reading.h"
-#include "cluster_sim/pipeline/sharer.h"
+#include "cluster_sim/pipeline/subscriber.h"
 
 #define TRANSACTOR_DRAWN_BATCHES_MAX 4
 #define TRANSACTOR_BATCHES_MAX                                                                     \
@@ -46,7 +46,7 @@ struct transactor {
     struct transactor_id *id;
     bool is_twin;
     uint32_t partitions; /* a bit for each fixed partition of the input */
-    const struct sharer *member;
+    const struct subscriber *member;
 
     bool has_ended;
     bool is_transactions_v2;
@@ -62,7 +62,7 @@ struct transactor {
     int32_t sequences[PIPELINE_SCRATCH + 1][PIPELINE_PARTITIONS_MAX];
     uint32_t resumed; /* a bit for each valid position */
     int64_t positions[PIPELINE_PARTITIONS_MAX];
-    struct sharer_identity identity; /* the member when the positions became valid */
+    struct subscriber_identity identity; /* the member when the positions became valid */
 
     /* The current transaction. */
     uint32_t transaction; /* 0: none */

@@ -449,7 +449,7 @@ static bool offset_committed(struct actor *actor, int16_t version, struct wire_c
 void transactor_commit_offset(struct actor *actor)
 {
     struct transactor *transactor = transactor_of(actor);
-    const struct sharer_identity *identity = &transactor->identity;
+    const struct subscriber_identity *identity = &transactor->identity;
     char number[ACTOR_NAME_SIZE];
     (void)snprintf(number, sizeof number, "%u", transactor->transaction);
     struct txn_offset_commit_request_txn_offset_commit_request_partition partition = {

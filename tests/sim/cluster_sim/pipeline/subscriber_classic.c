@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * sharer_classic.c -- a member that speaks the classic protocol, and gives up all partitions before
- * each join.  Subscriptions and assignments have Kafka's formats, because a coordinator reads them
- * to convert the group.
+ * subscriber_classic.c -- a member that speaks the classic protocol, and gives up all partitions
+ * before each join.  Subscriptions and assignments have Kafka's formats, because a coordinator
+ * reads them to convert the group.
  */
-#include "cluster_sim/pipeline/sharer.h"
+#include "cluster_sim/pipeline/subscriber.h"
 
 #include "wire/field.h"
 #include "wire/heartbeat.h"
@@ -18,22 +18,22 @@
 #define REJOIN_MS_MAX 100
 
 /* Returns true without an error; ends the step otherwise. */
-static bool goes_on(struct sharer *sharer, int16_t error)
+static bool goes_on(struct subscriber *subscriber, int16_t error)
 {
-    struct actor *actor = &sharer->actor;
+    struct actor *actor = &subscriber->actor;
     if (error == WIRE_ERROR_NONE) {
         return true;
     }
     actor_trace(actor, "%s in generation %d: %s", client_api_name(actor->api),
-                sharer->identity.epoch, wire_error_name((enum wire_error)error));
-    sharer->is_steady = false;
+                subscriber->identity.epoch, wire_error_name((enum wire_error)error));
+    subscriber->is_steady = false;
     if (actor_error_is_temporary(error)) {
         actor_retry(actor);
     } else if (error == WIRE_ERROR_REBALANCE_IN_PROGRESS ||
                error == WIRE_ERROR_MEMBER_ID_REQUIRED || error == WIRE_ERROR_ILLEGAL_GENERATION) {
-        actor_next(actor, sharer_classic_join, actor_draw(actor, REJOIN_MS_MAX));
+        actor_next(actor, subscriber_classic_join, actor_draw(actor, REJOIN_MS_MAX));
     } else if (error == WIRE_ERROR_UNKNOWN_MEMBER_ID) {
-        actor_next(actor, sharer_begin_life, 0);
+        actor_next(actor, subscriber_begin_life, 0);
     } else {
         actor_reject(actor, error);
     }
@@ -51,7 +51,7 @@ static struct wire_bytes embed(struct actor *actor, struct wire_writer *writer,
         wire_write_string(writer, false, false, wire_string_from(actor_topic(actor, i)->name));
         if (set != NULL) {
             int32_t partitions[PIPELINE_PARTITIONS_MAX];
-            int32_t count = sharer_list(*set, i, partitions);
+            int32_t count = subscriber_list(*set, i, partitions);
             wire_write_int32(writer, count);
             for (int32_t j = 0; j < count; j++) {
                 wire_write_int32(writer, partitions[j]);
@@ -75,27 +75,27 @@ static uint32_t open_embedded(struct wire_cursor *cursor, struct wire_bytes byte
 
 /* ---- SyncGroup ---- */
 
-static bool take_assignment(struct sharer *sharer, struct wire_bytes bytes)
+static bool take_assignment(struct subscriber *subscriber, struct wire_bytes bytes)
 {
-    struct actor *actor = &sharer->actor;
+    struct actor *actor = &subscriber->actor;
     struct wire_cursor cursor;
     uint32_t set = 0;
     for (uint32_t topics = open_embedded(&cursor, bytes); topics > 0; topics--) {
         struct wire_string name = wire_read_string(&cursor, false, false);
         uint32_t topic = 0;
-        while (topic < SHARER_TOPICS_MAX &&
+        while (topic < SUBSCRIBER_TOPICS_MAX &&
                !wire_string_equal(name, actor_topic(actor, topic)->name)) {
             topic++;
         }
         for (int32_t left = wire_read_int32(&cursor); left > 0; left--) {
             uint32_t partition = wire_read_uint32(&cursor);
-            if (topic == SHARER_TOPICS_MAX || partition >= actor->plan->partitions) {
+            if (topic == SUBSCRIBER_TOPICS_MAX || partition >= actor->plan->partitions) {
                 return false;
             }
-            set |= sharer_bit(topic, partition);
+            set |= subscriber_bit(topic, partition);
         }
     }
-    sharer_own(sharer, set);
+    subscriber_own(subscriber, set);
     return true;
 }
 
@@ -105,24 +105,24 @@ static bool synced(struct actor *actor, int16_t version, struct wire_cursor *bod
     if (!sync_group_response_decode(&response, version, body)) {
         return false;
     }
-    if (!goes_on(sharer_of(actor), response.error_code)) {
+    if (!goes_on(subscriber_of(actor), response.error_code)) {
         return true;
     }
-    bool is_taken = take_assignment(sharer_of(actor), response.assignment);
-    sharer_go_on(sharer_of(actor));
+    bool is_taken = take_assignment(subscriber_of(actor), response.assignment);
+    subscriber_go_on(subscriber_of(actor));
     return is_taken;
 }
 
 /* Gives each partition to the next member that subscribes to its topic. */
-static void assign(const struct sharer *sharer, uint32_t *sets)
+static void assign(const struct subscriber *subscriber, uint32_t *sets)
 {
-    uint32_t turn = (uint32_t)sharer->identity.epoch;
-    for (uint32_t i = 0; i < SHARER_TOPICS_MAX * sharer->actor.plan->partitions; i++) {
-        uint32_t topic = i / sharer->actor.plan->partitions;
-        for (uint32_t tried = 0; tried < sharer->other_count; tried++) {
-            uint32_t to = turn++ % sharer->other_count;
-            if (topic < sharer->others[to].topic_count) {
-                sets[to] |= sharer_bit(topic, i % sharer->actor.plan->partitions);
+    uint32_t turn = (uint32_t)subscriber->identity.epoch;
+    for (uint32_t i = 0; i < SUBSCRIBER_TOPICS_MAX * subscriber->actor.plan->partitions; i++) {
+        uint32_t topic = i / subscriber->actor.plan->partitions;
+        for (uint32_t tried = 0; tried < subscriber->other_count; tried++) {
+            uint32_t to = turn++ % subscriber->other_count;
+            if (topic < subscriber->others[to].topic_count) {
+                sets[to] |= subscriber_bit(topic, i % subscriber->actor.plan->partitions);
                 break;
             }
         }
@@ -131,33 +131,33 @@ static void assign(const struct sharer *sharer, uint32_t *sets)
 
 static void synchronize(struct actor *actor)
 {
-    struct sharer *sharer = sharer_of(actor);
-    struct sync_group_request_sync_group_request_assignment assignments[SHARER_OTHERS_MAX];
-    struct wire_writer embedded[SHARER_OTHERS_MAX];
-    uint32_t sets[SHARER_OTHERS_MAX] = {0};
+    struct subscriber *subscriber = subscriber_of(actor);
+    struct sync_group_request_sync_group_request_assignment assignments[SUBSCRIBER_OTHERS_MAX];
+    struct wire_writer embedded[SUBSCRIBER_OTHERS_MAX];
+    uint32_t sets[SUBSCRIBER_OTHERS_MAX] = {0};
     struct sync_group_request body = {
         .group_id = wire_string_from(PIPELINE_GROUP),
-        .generation_id = sharer->identity.epoch,
-        .member_id = wire_string_from(sharer->identity.id),
+        .generation_id = subscriber->identity.epoch,
+        .member_id = wire_string_from(subscriber->identity.id),
         .group_instance_id = wire_string_from(NULL),
         .protocol_type = wire_string_from(PROTOCOL_TYPE),
         .protocol_name = wire_string_from(PROTOCOL),
         .assignments = assignments,
-        .assignments_count = (int32_t)sharer->other_count,
+        .assignments_count = (int32_t)subscriber->other_count,
     };
     struct wire_writer writer;
     uint32_t broker = actor_coordinator(actor, ACTOR_GROUP, PIPELINE_GROUP);
     if (broker == 0) {
         return;
     }
-    assign(sharer, sets);
-    for (uint32_t i = 0; i < sharer->other_count; i++) {
-        assignments[i].member_id = wire_string_from(sharer->others[i].id);
+    assign(subscriber, sets);
+    for (uint32_t i = 0; i < subscriber->other_count; i++) {
+        assignments[i].member_id = wire_string_from(subscriber->others[i].id);
         assignments[i].assignment =
-            embed(actor, &embedded[i], sharer->others[i].topic_count, &sets[i]);
+            embed(actor, &embedded[i], subscriber->others[i].topic_count, &sets[i]);
     }
     sync_group_request_encode(&body, actor_begin(actor, CLIENT_SYNC_GROUP, &writer), &writer);
-    for (uint32_t i = 0; i < sharer->other_count; i++) {
+    for (uint32_t i = 0; i < subscriber->other_count; i++) {
         wire_writer_free(&embedded[i]);
     }
     actor_send(actor, broker, &writer, synced);
@@ -167,26 +167,26 @@ static void synchronize(struct actor *actor)
 
 static bool joined(struct actor *actor, int16_t version, struct wire_cursor *body)
 {
-    struct sharer *sharer = sharer_of(actor);
+    struct subscriber *subscriber = subscriber_of(actor);
     struct join_group_response response;
     if (!join_group_response_decode(&response, version, body) ||
-        response.members_count > SHARER_OTHERS_MAX) {
+        response.members_count > SUBSCRIBER_OTHERS_MAX) {
         return false;
     }
     if (response.error_code == WIRE_ERROR_NONE ||
         response.error_code == WIRE_ERROR_MEMBER_ID_REQUIRED) {
-        sharer_copy_id(sharer->identity.id, response.member_id);
+        subscriber_copy_id(subscriber->identity.id, response.member_id);
     }
-    if (!goes_on(sharer, response.error_code)) {
+    if (!goes_on(subscriber, response.error_code)) {
         return true;
     }
-    sharer->identity.epoch = response.generation_id;
-    sharer->other_count = (uint32_t)response.members_count;
-    for (uint32_t i = 0; i < sharer->other_count; i++) {
+    subscriber->identity.epoch = response.generation_id;
+    subscriber->other_count = (uint32_t)response.members_count;
+    for (uint32_t i = 0; i < subscriber->other_count; i++) {
         struct wire_cursor cursor;
-        sharer_copy_id(sharer->others[i].id, response.members[i].member_id);
-        sharer->others[i].topic_count = open_embedded(&cursor, response.members[i].metadata);
-        if (sharer->others[i].topic_count > SHARER_TOPICS_MAX) {
+        subscriber_copy_id(subscriber->others[i].id, response.members[i].member_id);
+        subscriber->others[i].topic_count = open_embedded(&cursor, response.members[i].metadata);
+        if (subscriber->others[i].topic_count > SUBSCRIBER_TOPICS_MAX) {
             return false;
         }
     }
@@ -194,17 +194,17 @@ static bool joined(struct actor *actor, int16_t version, struct wire_cursor *bod
     return true;
 }
 
-void sharer_classic_join(struct actor *actor)
+void subscriber_classic_join(struct actor *actor)
 {
-    struct sharer *sharer = sharer_of(actor);
-    sharer_forget_unproven(sharer);
+    struct subscriber *subscriber = subscriber_of(actor);
+    subscriber_forget_unproven(subscriber);
     struct join_group_request_join_group_request_protocol protocol = {
         .name = wire_string_from(PROTOCOL)};
     struct join_group_request body = {
         .group_id = wire_string_from(PIPELINE_GROUP),
         .session_timeout_ms = (int32_t)actor->plan->session_ms,
         .rebalance_timeout_ms = (int32_t)actor->plan->session_ms,
-        .member_id = wire_string_from(sharer->identity.id),
+        .member_id = wire_string_from(subscriber->identity.id),
         .group_instance_id = wire_string_from(NULL),
         .protocol_type = wire_string_from(PROTOCOL_TYPE),
         .protocols = &protocol,
@@ -213,10 +213,10 @@ void sharer_classic_join(struct actor *actor)
     };
     struct wire_writer embedded;
     struct wire_writer writer;
-    sharer_own(sharer, 0);
+    subscriber_own(subscriber, 0);
     uint32_t broker = actor_coordinator(actor, ACTOR_GROUP, PIPELINE_GROUP);
     if (broker != 0) {
-        protocol.metadata = embed(actor, &embedded, sharer->topic_count, NULL);
+        protocol.metadata = embed(actor, &embedded, subscriber->topic_count, NULL);
         join_group_request_encode(&body, actor_begin(actor, CLIENT_JOIN_GROUP, &writer), &writer);
         wire_writer_free(&embedded);
         actor_send(actor, broker, &writer, joined);
@@ -227,21 +227,21 @@ void sharer_classic_join(struct actor *actor)
 
 static bool beaten(struct actor *actor, int16_t version, struct wire_cursor *body)
 {
-    struct sharer *sharer = sharer_of(actor);
+    struct subscriber *subscriber = subscriber_of(actor);
     struct heartbeat_response response;
     if (!heartbeat_response_decode(&response, version, body)) {
         return false;
     }
-    if (goes_on(sharer, response.error_code)) {
-        sharer->is_steady = true;
-        sharer_go_on(sharer);
+    if (goes_on(subscriber, response.error_code)) {
+        subscriber->is_steady = true;
+        subscriber_go_on(subscriber);
     }
     return true;
 }
 
-void sharer_classic_beat(struct actor *actor)
+void subscriber_classic_beat(struct actor *actor)
 {
-    const struct sharer_identity *identity = &sharer_of(actor)->identity;
+    const struct subscriber_identity *identity = &subscriber_of(actor)->identity;
     struct heartbeat_request body = {
         .group_id = wire_string_from(PIPELINE_GROUP),
         .generation_id = identity->epoch,
@@ -256,12 +256,12 @@ void sharer_classic_beat(struct actor *actor)
     }
 }
 
-void sharer_classic_leave(struct actor *actor)
+void subscriber_classic_leave(struct actor *actor)
 {
     struct leave_group_request_member_identity member;
     struct leave_group_request body = {
         .group_id = wire_string_from(PIPELINE_GROUP),
-        .member_id = wire_string_from(sharer_of(actor)->identity.id),
+        .member_id = wire_string_from(subscriber_of(actor)->identity.id),
         .members = &member,
         .members_count = 1,
     };
@@ -271,6 +271,6 @@ void sharer_classic_leave(struct actor *actor)
     uint32_t broker = actor_coordinator(actor, ACTOR_GROUP, PIPELINE_GROUP);
     if (broker != 0) {
         leave_group_request_encode(&body, actor_begin(actor, CLIENT_LEAVE_GROUP, &writer), &writer);
-        actor_send(actor, broker, &writer, sharer_left);
+        actor_send(actor, broker, &writer, subscriber_left);
     }
 }
