@@ -124,10 +124,24 @@ static void respond_change(void *request, enum wire_error error)
     change->done(change);
 }
 
-/* Returns NULL after it has responded. */
+static bool is_all_refused(const struct share_change *change)
+{
+    for (int32_t i = 0; i < change->offset_count; i++) {
+        if (change->offsets[i].error == WIRE_ERROR_NONE) {
+            return false;
+        }
+    }
+    return change->offset_count > 0;
+}
+
+/* Returns NULL after it has responded.  A client without any of the topics makes no group. */
 static struct consumer_group *open_empty(struct consumer_table *table, struct share_change *change,
                                          bool may_make)
 {
+    if (is_all_refused(change)) {
+        respond_change(change, WIRE_ERROR_NONE);
+        return NULL;
+    }
     struct consumer_group *group;
     enum wire_error error = share_group_open(table, change->group_id, may_make, &group);
     if (error == WIRE_ERROR_NONE && group->modern->member_count > 0) {

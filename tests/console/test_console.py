@@ -17,7 +17,8 @@ HERE = pathlib.Path(__file__).parent
 MARKUP = '<img src=x onerror="document.title=1"><b id="made">&amp;/?#%'
 ODD_GROUP = "groups?" + urllib.parse.urlencode({"name": MARKUP})
 PAGES = {"fleet": "Broker 3", "topics": "Topic\t", "topics?name=odd": "binary", "groups": "Progress",
-         ODD_GROUP: "Unread", "queues": "no worker", "queues?name=packers": "Unfinished messages\n20"}
+         "queues": "no worker", ODD_GROUP.replace("groups?name=", "queues?name=queue"): "Unfinished messages\n20",
+         ODD_GROUP: "Unread"}
 VALUES = "summary code + code"
 
 
@@ -46,7 +47,7 @@ def cluster(make_cluster):
                            "headers": {MARKUP: MARKUP}}])
     commit(made, "billing", "orders", 43)
     commit(made, MARKUP, "odd", 1)
-    made.tool("queue", "reset", "packers", "-t", "orders", "-p", 0, "--to", 100)
+    made.tool("queue", "reset", f"queue{MARKUP}", "-t", "orders", "-p", 0, "--to", 100)
     return made
 
 

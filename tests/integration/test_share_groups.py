@@ -95,8 +95,14 @@ def test_the_place_of_an_empty_group_is_set_and_deleted(make_queue):
     assert (offsets(queue), offsets(queue, named)) == ([], [(-1, -1)])
     Member(queue).expect(0).leave()
     assert offsets(queue) == [(0, 5)]
-    assert [delete(queue), delete(queue)] == [0, NOT_FOUND]
-    assert offsets(queue, named) == [(-1, -1)]
+    assert [reset(queue, 3), delete(queue), delete(queue)] == [0, 0, NOT_FOUND]
+    assert queue.worker().take() == [(0, 4, 1)]
+
+
+def test_a_request_may_name_more_partitions_than_calls_run_at_once(make_queue):
+    queue = make_queue(partitions=20)
+    Member(queue).expect(*range(20))
+    assert offsets(queue, [{"topic_name": queue.name, "partitions": list(range(20)) * 55}]) == [(0, 0)] * 1100
 
 
 # ---- The tool and the admin port ----

@@ -64,17 +64,20 @@ static bool describe_group(struct describe_work *work, const struct group_item *
     struct request *request = work->scatter.request;
     enum wire_error error = from->item.head.error;
     int32_t topic_count = error == WIRE_ERROR_NONE ? from->listed.topic_count : 0;
+    described_topic *topics = request_allocate(request, (size_t)topic_count, sizeof *topics);
+    described_partition *partitions =
+        topics != NULL ? request_allocate(request, from->calls.count, sizeof *partitions) : NULL;
+    if (partitions == NULL) {
+        return false;
+    }
     *group = (described_group){
         .group_id = from->item.key,
-        .topics = request_allocate(request, (size_t)topic_count, sizeof *group->topics),
+        .topics = topics,
         .error_code = (int16_t)error,
         .error_message = wire_string_from(share_host_explain(error)),
     };
-    described_partition *partitions =
-        group->topics != NULL ? request_allocate(request, from->calls.count, sizeof *partitions)
-                              : NULL;
     const struct share_offset_item *item = from->calls.items;
-    for (int32_t i = 0; partitions != NULL && i < topic_count; i++) {
+    for (int32_t i = 0; i < topic_count; i++) {
         const struct modern_topic_partitions *topic = &from->listed.topics[i];
         if (from->asked->topics_count >= 0 || access_allows(request, ACCESS_TOPIC, topic->topic)) {
             group->topics[group->topics_count++] = (described_topic){
@@ -84,7 +87,7 @@ static bool describe_group(struct describe_work *work, const struct group_item *
             describe_partition(item++, work->wants_progress, partitions++);
         }
     }
-    return partitions != NULL;
+    return true;
 }
 
 /* The response describes each group once. */
@@ -139,15 +142,25 @@ static void described(struct share_offset_calls *calls)
     coordinator_item_done(&container_of(calls, struct group_item, calls)->item, WIRE_ERROR_NONE);
 }
 
+/* The leaders are not asked about a group without state, so made-up ids cost them nothing. */
 static void perform(struct coordinator_item *item, void *table)
 {
     struct group_item *group = container_of(item, struct group_item, item);
     struct arena *arena = coordinator_item_arena(item);
-    if (group->asked->topics_count < 0 &&
-        (share_list_partitions(table, item->key, arena, &group->listed) != WIRE_ERROR_NONE ||
-         !make_calls(group, arena))) {
+    struct modern_assignment known;
+    bool fits = share_list_partitions(table, item->key, arena, &known) == WIRE_ERROR_NONE;
+    if (fits && group->asked->topics_count < 0) {
+        group->listed = known;
+        fits = make_calls(group, arena);
+    }
+    if (!fits) {
         coordinator_item_done(item, WIRE_ERROR_UNKNOWN_SERVER_ERROR);
         return;
+    }
+    for (size_t i = 0; known.topic_count == 0 && i < group->calls.count; i++) {
+        if (group->calls.items[i].error == WIRE_ERROR_NONE) {
+            group->calls.items[i].error = WIRE_ERROR_UNKNOWN_TOPIC_OR_PARTITION;
+        }
     }
     group->calls.done = described;
     share_offset_calls_start(scatter_item_shard(&item->head), &group->calls);
@@ -177,8 +190,6 @@ static bool take_topics(struct request *request, struct group_item *group)
         const struct cluster_topic *found = topic_place_allowed(request, topics[i].topic, &error);
         if (found != NULL) {
             topics[i].topic_id = found->id;
-            error = asked->group_id.length > 0 ? WIRE_ERROR_NONE
-                                               : WIRE_ERROR_UNKNOWN_TOPIC_OR_PARTITION;
         }
         for (int32_t j = 0; j < topics[i].partition_count; j++, item++) {
             item->topic_id = topics[i].topic_id;

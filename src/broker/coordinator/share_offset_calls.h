@@ -25,10 +25,16 @@ struct share_offset_calls {
     struct share_offset_item *items;
     size_t count;
     void (*done)(struct share_offset_calls *calls);
+    /* Private, and zero at the start: */
+    struct broker_shard *shard;
+    uint64_t last_start_ns;
+    size_t next;
     size_t running;
 };
 
-/* Calls done when every item has its outcome, perhaps from inside this function. */
+/* Calls done when every item has its outcome, perhaps from inside this function.  A limited
+ * number of calls run at once.  Those that cannot start within five seconds get
+ * COORDINATOR_NOT_AVAILABLE. */
 void share_offset_calls_start(struct broker_shard *shard, struct share_offset_calls *calls);
 /* Ends the calls without calling done. */
 void share_offset_calls_cancel(struct share_offset_calls *calls);
