@@ -33,7 +33,7 @@ struct share_offset_calls {
 };
 
 /* Calls done when every item has its outcome, perhaps from inside this function.  A limited
- * number of calls run at once.  Those that cannot start within five seconds get
+ * number of calls run at once.  Calls that cannot start within five seconds get
  * COORDINATOR_NOT_AVAILABLE. */
 void share_offset_calls_start(struct broker_shard *shard, struct share_offset_calls *calls);
 /* Ends the calls without calling done. */
