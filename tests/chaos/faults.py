@@ -333,7 +333,7 @@ class ControllerFromBroker(Partition):
         return both_ways([controller.number], [other])
 
 
-# ---- Clients of the exactly-once loop ----
+# ---- Clients of the exactly-once loop, or of the queue ----
 
 class KillClient(Fault):
     """Kills a client. Its successor sometimes takes a new transactional id."""

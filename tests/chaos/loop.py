@@ -59,27 +59,11 @@ class Worker:
         return sum(path.read_text().count(f'"{do}"') for path in self.directory.glob(f"{self.name}.*.events"))
 
 
-class Loop:
-    def __init__(self, cluster, stages=(LIBRDKAFKA,), copiers=2, partitions=3, timeout_ms=10000, hold_ms=50):
-        """stages: the command of the copiers between each topic and the next."""
-        self.brokers = Brokers.of(cluster)
-        self.partitions = range(partitions)
-        self.topics = [f"loop{number}" for number in range(len(stages) + 1)]
-        for number, topic in enumerate(self.topics):
-            cluster.create_topic(topic, partitions, config=COMPACTED if number == 1 else SMALL_SEGMENTS)
-        self.directory = cluster.directory / "loop"
-        self.directory.mkdir()
+class Processes:
+    """Starts workers, and starts each again when it ends."""
 
-        def worker(name, command, source="", target=""):
-            return Worker(name, [*command, f"--bootstrap={cluster.bootstrap}", f"--source={source}",
-                                 f"--target={target}", f"--partitions={partitions}", f"--timeout-ms={timeout_ms}",
-                                 f"--hold-ms={hold_ms}"], self.directory)
-
-        self.feeders = [worker(role, [*CLIENT, role], target=self.topics[0]) for role in ("feed", "feed-raw")]
-        self.stages = [[worker(f"copy{stage}-{number}", command, *self.topics[stage:stage + 2])
-                        for number in range(copiers)] for stage, command in enumerate(stages)]
-        self.writers = [*self.feeders, *(copier for stage in self.stages for copier in stage)]
-        self.workers = [*self.writers, worker("watch", [*CLIENT, "watch"], ",".join(self.topics))]
+    def __init__(self, cluster, workers):
+        self.workers = workers
         self.keeper = None
         self.stopping = threading.Event()
         cluster.loads.append(self)
@@ -106,6 +90,29 @@ class Loop:
 
     def abandon(self):
         self.keep_only([])
+
+
+class Loop(Processes):
+    def __init__(self, cluster, stages=(LIBRDKAFKA,), copiers=2, partitions=3, timeout_ms=10000, hold_ms=50):
+        """stages: the command of the copiers between each topic and the next."""
+        self.brokers = Brokers.of(cluster)
+        self.partitions = range(partitions)
+        self.topics = [f"loop{number}" for number in range(len(stages) + 1)]
+        for number, topic in enumerate(self.topics):
+            cluster.create_topic(topic, partitions, config=COMPACTED if number == 1 else SMALL_SEGMENTS)
+        self.directory = cluster.directory / "loop"
+        self.directory.mkdir()
+
+        def worker(name, command, source="", target=""):
+            return Worker(name, [*command, f"--bootstrap={cluster.bootstrap}", f"--source={source}",
+                                 f"--target={target}", f"--partitions={partitions}", f"--timeout-ms={timeout_ms}",
+                                 f"--hold-ms={hold_ms}"], self.directory)
+
+        self.feeders = [worker(role, [*CLIENT, role], target=self.topics[0]) for role in ("feed", "feed-raw")]
+        self.stages = [[worker(f"copy{stage}-{number}", command, *self.topics[stage:stage + 2])
+                        for number in range(copiers)] for stage, command in enumerate(stages)]
+        self.writers = [*self.feeders, *(copier for stage in self.stages for copier in stage)]
+        super().__init__(cluster, [*self.writers, worker("watch", [*CLIENT, "watch"], ",".join(self.topics))])
 
     def commits(self):
         """Returns the number of commits of each feeder and each stage."""

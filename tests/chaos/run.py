@@ -178,7 +178,7 @@ class Periods:
 
 def run(directory, seed, seconds, wanted, brokers, partitions, rate):
     """Runs everything. Returns (history, periods, problems)."""
-    names = possible(wanted, network=why_not(), loop="no --transactions")
+    names = possible(wanted, network=why_not(), loop="no --transactions or --queue")
     has_network = not why_not()
     world = World(directory, brokers, partitions, 30 if seconds > 600 else 5, has_network,
                   any(FAULTS[name].needs == "clock" for name in names))
