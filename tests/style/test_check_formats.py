@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 """Tests that tools/check_formats.py notices changes of formats, on a copy of the sources."""
 import pathlib
+import re
 import shutil
 import subprocess
 import sys
@@ -55,8 +56,9 @@ class CheckFormats(unittest.TestCase):
     def test_new_versions_and_comments_pass_after_add(self):
         self.change("log/index.c", "put_uint32(at, 0)", "put_uint32(at, 1)")
         self.change("log/index.c", "INDEX_VERSION 1u", "INDEX_VERSION 99u")
-        self.change("wire/schemas/peer_ping.schema", "versions 0-1", "versions 0-2")
-        self.change("wire/schemas/peer_ping.schema", "\nresponse\n", "\nresponse\n    Load int32 2+\n")
+        newest = int(re.search(r"versions 0-(\d+)", (ROOT / "src/wire/schemas/peer_ping.schema").read_text())[1])
+        self.change("wire/schemas/peer_ping.schema", f"versions 0-{newest}", f"versions 0-{newest + 1}")
+        self.change("wire/schemas/peer_ping.schema", "\nresponse\n", f"\nresponse\n    Load int32 {newest + 1}+\n")
         self.change("log/snapshot.c", "put_uint64(at, term)", "put_uint64(at,\n /* of the entry */ term)")
         self.assertIn("index: version 99 is new", self.check(1))
         self.check(0, "--add")
