@@ -152,7 +152,8 @@ def test_only_its_coordinator_gives_a_transactional_producer_an_id(client, trans
     assert (answer["error_code"], answer["producer_id"]) == (error, -1)
 
 
-@pytest.mark.parametrize("key", [76, 83, 88], ids=["ShareGroupHeartbeat", "InitializeShareGroupState", "StreamsGroupHeartbeat"])
+@pytest.mark.parametrize("key", [38, 83, 93],
+                         ids=["CreateDelegationToken", "InitializeShareGroupState", "StreamsGroupTopologyDescriptionUpdate"])
 def test_a_request_that_is_not_offered_closes_the_connection(client, key):
     assert key not in [offered["api_key"] for offered in client.ask("api_versions", 0)["api_keys"]]
     client.send(frame(request(key, 0)))

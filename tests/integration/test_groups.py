@@ -294,8 +294,8 @@ def test_the_tool_shows_partitions_that_nobody_reads(make_cluster):
     wait_for(lambda: member.poll(0.1) is None and len(member.assignment()) == 2, "it has both partitions")
     member.commit(offsets=[TopicPartition("work", 1, 4)], asynchronous=False)
     rows = json.loads(cluster.tool("group", "describe", "readers", "-o", "json").stdout)["offsets"]
-    assert {row["partition"]: (row["offset"], row["end"], row["lag"]) for row in rows} == {
-        0: (None, 10, None), 1: (4, 10, 6)}
+    assert {row["partition"]: (row["offset"], row["end"], row["lag"], row["uncommitted"]) for row in rows} == {
+        0: (None, 10, 0, 10), 1: (4, 10, 6, 0)}
     refused = cluster.tool("group", "reset-offsets", "readers", "--topic", "work", "--to", "beginning", check=False)
     assert refused.returncode == 1
     assert refused.stderr == ("flotilla: readers: the group has members, which would not notice new offsets: "

@@ -116,7 +116,7 @@ def prometheus(tmp_path_factory):
 
 
 def selectors_in(query):
-    bare = re.sub(r"\b(by|on|group_left) \(.*?\)|\[.*?\]|\w+\(|\b(sum|min|max|avg|or|bool)\b", " ", query)
+    bare = re.sub(r"\b(by|on|ignoring|group_left) \(.*?\)|\[.*?\]|\w+\(|\b(sum|min|max|avg|or|unless|bool)\b", " ", query)
     return re.findall(r"[a-z_]\w*(?:\{.*?\})?", bare)
 
 
