@@ -36,6 +36,9 @@
 #include "broker/state/broker_process.h"
 #include "wire/forward.h"
 
+#include <stdio.h>
+#include <string.h>
+
 #define RETRY_NS 50000000ull
 #define RESPONSE_TIMEOUT_MS 120000 /* longer than clients let a request wait on the leader */
 /* For a former leader: it responds to its requests when it hears of its successor. */
@@ -57,6 +60,8 @@ struct forwarder {
     struct list links;
     struct forward_link *link; /* gets new requests; NULL: none.  The other links only wait. */
     uint32_t hint;             /* the leader that another broker named; 0: none */
+    char hint_host[CLUSTER_HOST_BYTES_MAX + 1];
+    uint16_t hint_port; /* 0: that broker knew no address */
     /* The last broker that responded that it does not lead; 0: none.  Counts more than the group's
      * replica here, which hears nothing when this broker is no member. */
     uint32_t denied;
@@ -249,6 +254,9 @@ static void take_denial(struct forwarder *forwarder, uint32_t from,
 {
     forwarder->denied = from;
     forwarder->hint = response->leader_id != from ? response->leader_id : 0;
+    snprintf(forwarder->hint_host, sizeof forwarder->hint_host, "%.*s",
+             (int)wire_string_bytes(response->leader_host), response->leader_host.data);
+    forwarder->hint_port = response->leader_port;
     if (forwarder->hint != 0) {
         peer_links_introduce(forwarder->shard->links, forwarder->hint, response->leader_host,
                              response->leader_port);
@@ -362,6 +370,18 @@ static uint32_t choose_leader(struct forwarder *forwarder)
     return leader != 0 && is_silent ? leader : guess;
 }
 
+/* A broker that was removed unawares has old metadata, which may lack the leader. */
+static bool find_address(const struct forwarder *forwarder, uint32_t leader,
+                         char host[CLUSTER_HOST_BYTES_MAX + 1], uint16_t *port)
+{
+    if (peer_address_find(forwarder->shard, leader, host, port)) {
+        return true;
+    }
+    memcpy(host, forwarder->hint_host, sizeof forwarder->hint_host);
+    *port = forwarder->hint_port;
+    return leader == forwarder->hint && *port != 0;
+}
+
 static bool link_to(struct forwarder *forwarder, uint32_t leader)
 {
     struct broker_shard *shard = forwarder->shard;
@@ -370,7 +390,7 @@ static bool link_to(struct forwarder *forwarder, uint32_t leader)
     }
     char host[CLUSTER_HOST_BYTES_MAX + 1];
     uint16_t port = 0;
-    if (!peer_address_find(shard, leader, host, &port)) {
+    if (!find_address(forwarder, leader, host, &port)) {
         return false;
     }
     struct forward_link *former = forwarder->link;
