@@ -259,9 +259,9 @@ static void win(struct raft *raft)
     set_role(raft, RAFT_LEADER);
     raft->leader = raft->options.node_id;
     raft_lead(raft); /* needs lost_leader */
-    uint32_t save_ticks = (uint32_t)raft_slow_save_ticks(raft);
+    uint32_t save_ticks = raft_slow_save_ticks(raft) > 0 ? raft->save_ticks : 0;
     forget_election(raft);
-    raft->save_ticks = save_ticks; /* until the first commit (tick.c) */
+    raft->save_ticks = save_ticks; /* for a while (tick.c) */
 }
 
 static void run_for_term(struct raft *raft)

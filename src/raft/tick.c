@@ -12,6 +12,9 @@
 #include "base/assert.h"
 #include "raft/raft_private.h"
 
+/* After a slow save, the disk counts as slow for the time of this many such saves. */
+#define SLOW_DISK_SAVES 10
+
 static void tick_follower(struct raft *raft)
 {
     require(raft->role != RAFT_LEADER);
@@ -39,7 +42,9 @@ static void tick_leader(struct raft *raft)
         return;
     }
     /* A new leader on a slow disk waits longer: the next election would take three saves. */
-    if (raft->save_ticks != 0 && raft_is_ready_leader(raft)) {
+    uint32_t since_save_ticks = (uint32_t)raft->now_ticks - raft->hard_state_ticks;
+    if (raft->save_ticks != 0 && raft_is_ready_leader(raft) &&
+        since_save_ticks / SLOW_DISK_SAVES >= raft->save_ticks) {
         raft->save_ticks = 0;
     }
     if (!raft_quorum_is_active(raft, raft->options.election_ticks + raft_slow_save_ticks(raft))) {

@@ -56,6 +56,7 @@ foreach name : [
   'paper-vote-only-up-to-date',
   'slow-candidate-repeats-its-vote-requests',
   'slow-leader-outlasts-a-stall',
+  'slow-leader-stays-patient',
   'slow-save-delays-one-election-only',
   'prevote-and-stickiness-elect',
   'prevote-no-disruption',
