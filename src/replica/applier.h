@@ -52,8 +52,8 @@ struct applier_type {
     void (*leadership_changed)(struct applier *applier,
                                const struct applier_leadership *leadership);
 
-    /* Reports that the group takes proposals again after it answered BUSY: the transfer of the
-     * leadership was given up.  May be NULL. */
+    /* Reports that the group takes proposals again after it answered BUSY, or may take them
+     * after FULL.  May be NULL. */
     void (*proposable)(struct applier *applier);
 
     /* Writes the whole state into a new buf, which the caller releases. */

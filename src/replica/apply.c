@@ -244,14 +244,16 @@ static void tell_saved(struct replica_group *group)
     }
 }
 
-/* Reports that a transfer of the leadership was given up.  Otherwise waiting proposals would wait
- * for a commit, and without proposals nothing commits. */
+/* Reports that a transfer of the leadership was given up, or that a commit may have made room.  A
+ * control entry commits without moving the high watermark, and without proposals nothing else does.
+ */
 static void tell_proposable(struct replica_group *group)
 {
-    if (!takes_proposals_again(group)) {
+    if (!takes_proposals_again(group) && !group->was_full) {
         return;
     }
-    group->was_busy = false;
+    group->was_busy = group->was_busy && raft_is_transferring(group->raft);
+    group->was_full = false;
     if (group->leadership.is_leader && group->applier->type->proposable != NULL) {
         group->applier->type->proposable(group->applier);
     }

@@ -56,6 +56,7 @@ enum replica_result replica_propose(struct replica_group *group, struct buf *buf
     result = result_of(raft_propose(group->raft, record_span, batch_length, &entry));
     if (result != REPLICA_OK) {
         group->was_busy = group->was_busy || result == REPLICA_BUSY;
+        group->was_full = group->was_full || result == REPLICA_FULL;
         return result;
     }
     *base_offset = log_next_offset(group->log);

@@ -86,7 +86,7 @@ enum replica_result {
     REPLICA_NO_FILES, /* the process has no file descriptor left; try again later */
     REPLICA_NOT_LEADER,
     REPLICA_NOT_READY, /* leader without a committed entry of its term */
-    REPLICA_FULL,      /* too many uncommitted bytes; try again after committed() */
+    REPLICA_FULL,      /* too many uncommitted bytes; try again after proposable() */
     REPLICA_BUSY,
     REPLICA_BAD_REQUEST,
 };
