@@ -362,7 +362,7 @@ void raft_campaign(struct raft *raft, bool forced)
         run_for_term(raft);
         return;
     }
-    if (raft->may_still_win && raft_slow_save_ticks(raft) > 0 && raft_hard_state_is_saved(raft)) {
+    if (raft->may_still_win && raft_slow_save_ticks(raft) > 0) {
         raft_push_vote_requests(raft); /* one may have been lost; a new term costs two more saves */
     }
     set_role(raft, RAFT_PRE_CANDIDATE);

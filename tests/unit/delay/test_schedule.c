@@ -8,6 +8,7 @@
  */
 #include "base/prng.h"
 #include "delay/schedule.h"
+#include "wire/marker.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -207,12 +208,38 @@ static void only_a_valid_control_batch_is_a_progress(void **state)
     assert_int_equal(read.oldest_offset, 6);
 }
 
+static void impossible_numbers_and_other_control_records_are_no_progress(void **state)
+{
+    (void)state;
+    const struct delay_progress impossible[] = {
+        {.oldest_offset = -1},
+        {.route.producer_epoch = -1},
+        {.is_open = true, .route = {.partition_count = 1, .producer_id = -1}},
+    };
+    struct delay_progress read;
+    for (size_t i = 0; i < sizeof impossible / sizeof impossible[0]; i++) {
+        assert_false(is_progress(delay_progress_batch(&impossible[i], 0), 9, &read));
+    }
+
+    struct buf *value = delay_progress_encode(&DELAY_PROGRESS_NONE);
+    const int32_t length = (int32_t)value->length_bytes;
+    struct buf *others[] = {wire_batch_build("\0\0F", 3, value->data, length, 0),
+                            wire_batch_build("\0\0FE", 4, value->data, length, 0),
+                            wire_batch_build("\0\0FD", 4, NULL, -1, 0)};
+    for (size_t i = 0; i < sizeof others / sizeof others[0]; i++) {
+        wire_batch_set_control(others[i]);
+        assert_false(is_progress(others[i], 9, &read));
+    }
+    buf_release(value);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(every_record_leaves_once_and_never_early),
         cmocka_unit_test(a_million_records_take_sixteen_megabytes),
         cmocka_unit_test(only_a_valid_control_batch_is_a_progress),
+        cmocka_unit_test(impossible_numbers_and_other_control_records_are_no_progress),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

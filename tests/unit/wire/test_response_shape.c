@@ -5,6 +5,8 @@
  */
 #include "base/arena.h"
 #include "wire/alter_partition_reassignments.h"
+#include "wire/alter_share_group_offsets.h"
+#include "wire/delete_share_group_offsets.h"
 #include "wire/describe_producers.h"
 #include "wire/offset_delete.h"
 #include "wire/produce.h"
@@ -114,6 +116,24 @@ static void an_exhausted_arena_is_reported(void **state)
     assert_int_equal(offset_delete_request_partitions(&deletion), 1);
 }
 
+static void the_offsets_of_share_groups_report_an_exhausted_arena(void **state)
+{
+    (void)state;
+    struct alter_share_group_offsets_request_partition partition = {.partition_index = 4};
+    struct alter_share_group_offsets_request_topic topic = {
+        .topic_name = {"t", 1}, .partitions = &partition, .partitions_count = 1};
+    const struct alter_share_group_offsets_request reset = {.topics = &topic, .topics_count = 1};
+    struct alter_share_group_offsets_response altered;
+    assert_needs_its_arena(alter_share_group_offsets_response_init_for, &altered, &reset);
+    assert_int_equal(alter_share_group_offsets_request_partitions(&reset), 1);
+
+    struct delete_share_group_offsets_request_topic named = {.topic_name = {"t", 1}};
+    const struct delete_share_group_offsets_request deletion = {.topics = &named,
+                                                                .topics_count = 1};
+    struct delete_share_group_offsets_response deleted;
+    assert_needs_its_arena(delete_share_group_offsets_response_init_for, &deleted, &deletion);
+}
+
 static void a_response_repeats_three_levels(void **state)
 {
     (void)state;
@@ -138,6 +158,7 @@ int main(void)
         cmocka_unit_test(a_response_repeats_topics_and_partitions),
         cmocka_unit_test(a_response_repeats_numbers),
         cmocka_unit_test(an_exhausted_arena_is_reported),
+        cmocka_unit_test(the_offsets_of_share_groups_report_an_exhausted_arena),
         cmocka_unit_test(a_response_repeats_three_levels),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
