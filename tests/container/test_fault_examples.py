@@ -8,7 +8,7 @@ import subprocess
 
 import pytest
 
-from conftest import ROOT
+from engine import ROOT
 
 MAVEN = ["mvn", "-B", f"-Dmaven.repo.local={ROOT / 'build-interop/m2'}"]
 VARIABLES = {"GOPATH": str(ROOT / "build-interop/go"), "GOTOOLCHAIN": "local", "GOFLAGS": "-modcacherw",
