@@ -7,6 +7,7 @@
 
 #include "base/prng.h"
 #include "io/file.h"
+#include "replica/commit_checkpoint_file.h"
 #include "replica/frame.h"
 #include "wire/batch.h"
 
@@ -719,6 +720,26 @@ static void random_starts_and_stops(void **state)
     }
 }
 
+static void replica_in_doubt_starts_without_its_vote(void **state)
+{
+    (void)state;
+    nodes_start_everywhere(cluster, GROUP);
+    nodes_write(cluster, GROUP, 10, 100);
+    for (uint32_t i = 0; i < cluster->count; i++) {
+        nodes_stop_manager(cluster, i);
+    }
+    for (uint32_t i = 0; i < 2; i++) {
+        const bool is_in_doubt = i == 1;
+        const struct commit_checkpoint_owner owner = {.cluster_id = cluster->cluster_id,
+                                                      .broker_id = cluster->node[i].broker_id};
+        assert_true(commit_checkpoint_create(cluster->node[i].directory, &owner, is_in_doubt) >= 0);
+        nodes_start_manager(cluster, i);
+        const struct replica_group_spec spec = nodes_spec(cluster, i, GROUP, 3);
+        assert_int_equal(nodes_start_group(cluster, i, &spec), REPLICA_OK);
+        assert_int_equal(replica_group_is_joining(nodes_group(cluster, i, GROUP)), is_in_doubt);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -748,6 +769,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(half_deleted_directories_are_finished, begin,
                                         nodes_teardown),
         cmocka_unit_test_setup_teardown(foreign_directories_are_not_touched, begin, nodes_teardown),
+        cmocka_unit_test_setup_teardown(replica_in_doubt_starts_without_its_vote, nodes_setup_three,
+                                        nodes_teardown),
         cmocka_unit_test_setup_teardown(late_messages_start_nothing, begin, nodes_teardown),
         cmocka_unit_test_setup_teardown(stop_with_everything_under_way, begin, nodes_teardown),
         cmocka_unit_test_setup_teardown(many_starts_and_deletes, begin, nodes_teardown),
