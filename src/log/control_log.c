@@ -81,6 +81,8 @@ static enum log_record_type record_type_of(enum log_entry_kind kind)
         return LOG_RECORD_MEMBERSHIP;
     case LOG_ENTRY_START_MOVE:
         return LOG_RECORD_START_MOVE;
+    case LOG_ENTRY_NOTE:
+        return LOG_RECORD_NOTE;
     case LOG_ENTRY_BATCH:
         break; /* stands in a segment */
     }

@@ -51,6 +51,7 @@ enum log_record_type {
     LOG_RECORD_RESET,
     LOG_RECORD_PREFIX_MEMBERSHIP, /* newest membership from before the log's start */
     LOG_RECORD_START_MOVE,        /* term, index, offset; payload: new start offset */
+    LOG_RECORD_NOTE,              /* term, index, offset, payload */
     LOG_RECORD_TYPES_END,
 };
 

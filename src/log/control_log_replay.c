@@ -32,6 +32,8 @@ static bool payload_length_fits(uint8_t type, uint16_t payload_length)
         return payload_length == CONTROL_LOG_RESET_PAYLOAD_BYTES;
     case LOG_RECORD_START_MOVE:
         return payload_length == LOG_START_MOVE_BYTES;
+    case LOG_RECORD_NOTE:
+        return log_note_length_fits(payload_length);
     default:
         return payload_length == 0;
     }
@@ -219,6 +221,8 @@ static bool apply(struct control_log_state *state, const struct log_record *reco
         return apply_control(&state->history, record, LOG_ENTRY_MEMBERSHIP);
     case LOG_RECORD_START_MOVE:
         return apply_control(&state->history, record, LOG_ENTRY_START_MOVE);
+    case LOG_RECORD_NOTE:
+        return apply_control(&state->history, record, LOG_ENTRY_NOTE);
     case LOG_RECORD_LOG_START:
         return apply_start(&state->history, record);
     case LOG_RECORD_TRUNCATE:

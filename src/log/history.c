@@ -166,20 +166,23 @@ void log_history_reset(struct log_history *history, uint64_t index, uint64_t ter
     ensure(history->control_count == 0 && history->first_index > history->first_offset);
 }
 
-void log_history_move_start(struct log_history *history, uint64_t after_index, uint64_t last_index)
+uint64_t log_history_moved_start(const struct log_history *history, uint64_t after_index,
+                                 uint64_t last_index)
 {
     require(after_index <= last_index);
+    uint64_t moved = history->start_offset;
     size_t end = upper_bound_index(history, last_index);
     for (size_t i = upper_bound_index(history, after_index); i < end; i++) {
         const struct log_control *control = &history->controls[i];
         uint64_t start_offset = 0;
         if (control->kind == LOG_ENTRY_START_MOVE &&
             log_start_move_decode(control->payload, control->payload_length, &start_offset) &&
-            start_offset > history->start_offset) {
-            history->start_offset = start_offset;
+            start_offset > moved) {
+            moved = start_offset;
         }
     }
-    ensure(history->start_offset >= history->first_offset);
+    ensure(moved >= history->first_offset);
+    return moved;
 }
 
 void log_history_set_prefix_membership(struct log_history *history,

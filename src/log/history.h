@@ -6,8 +6,9 @@
  *     raft index = kafka offset + number of control entries before it + 1
  *
  * A sorted array holds the control entries, as there is only one for each change of leader, of
- * members or of the start.  Entries before the log's start are dropped, except for the newest
- * membership.  Their number follows from the recorded start (first_index - 1 - first_offset).
+ * members or of the start, and for each note.  Entries before the log's start are dropped, except
+ * for the newest membership.  Their number follows from the recorded start (first_index - 1 -
+ * first_offset).
  *
  * Not here: the file with these entries (log/control_log.h), batches.
  *
@@ -30,7 +31,7 @@ struct log_control {
     uint64_t offset; /* next Kafka offset at the entry */
     enum log_entry_kind kind;
     uint32_t payload_length;
-    uint8_t *payload; /* owned; MEMBERSHIP and START_MOVE */
+    uint8_t *payload; /* owned; of all kinds but TERM_START */
 };
 
 struct log_history {
@@ -57,9 +58,9 @@ bool log_history_truncate(struct log_history *history, uint64_t from_index);
 void log_history_trim(struct log_history *history, uint64_t first_index, uint64_t first_offset);
 /* Drops everything: the log then begins after index. */
 void log_history_reset(struct log_history *history, uint64_t index, uint64_t term, uint64_t offset);
-/* Applies the moved starts among the control entries (after_index, last_index], which are
- * committed. */
-void log_history_move_start(struct log_history *history, uint64_t after_index, uint64_t last_index);
+/* Returns the start offset after the moved starts among the entries (after_index, last_index]. */
+uint64_t log_history_moved_start(const struct log_history *history, uint64_t after_index,
+                                 uint64_t last_index);
 void log_history_set_prefix_membership(struct log_history *history,
                                        const struct log_control *control);
 

@@ -4,8 +4,8 @@
  *
  * Data entries are Kafka record batches (format v2), stored byte for byte in segment files.  A
  * batch covers as many Raft indexes as it has offsets, and its partitionLeaderEpoch is its term.
- * All other entries (term starts, memberships, moved starts) stand in the control log and take no
- * Kafka offset:
+ * All other entries (term starts, memberships, moved starts, notes) stand in the control log and
+ * take no Kafka offset:
  *
  *     raft index = kafka offset + number of control entries before it + 1
  *
@@ -117,7 +117,7 @@ void log_set_options(struct log *log, const struct log_options *options);
 /* Appends one BATCH entry and takes a reference on its buf.  The payload is a whole record batch
  * that carries its base offset (log_next_offset()) and its leader epoch (the term) already. */
 void log_append_batch(struct log *log, const struct log_entry *entry);
-/* Appends a term start, a membership or a moved start, which takes one index and no offset. */
+/* Appends an entry of any other kind, which takes one index and no offset. */
 void log_append_control(struct log *log, const struct log_entry *entry);
 /* Drops every entry with last_index >= from_index: in memory at once, on disk with the next submit.
  * from_index is above the commit index. */
@@ -208,6 +208,8 @@ bool log_stream_end_wal(struct log_stream *stream, bool is_hurried);
 uint64_t log_first_index(const struct log *log);
 uint64_t log_last_index(const struct log *log);
 uint64_t log_start_offset(const struct log *log);
+/* Returns the start offset that the log has once all its entries are committed. */
+uint64_t log_pending_start_offset(const struct log *log);
 uint64_t log_next_offset(const struct log *log);
 /* Sets the commit index, which bounds truncation and retention.  A moved start that becomes
  * committed moves the start offset. */

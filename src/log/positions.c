@@ -22,6 +22,11 @@ uint64_t log_start_offset(const struct log *log)
     return log->history.start_offset;
 }
 
+uint64_t log_pending_start_offset(const struct log *log)
+{
+    return log_history_moved_start(&log->history, log->commit_index, log->last_index);
+}
+
 uint64_t log_next_offset(const struct log *log)
 {
     return log->next_offset;
@@ -30,7 +35,8 @@ uint64_t log_next_offset(const struct log *log)
 void log_set_commit(struct log *log, uint64_t commit_index)
 {
     require(commit_index >= log->commit_index && commit_index <= log->last_index);
-    log_history_move_start(&log->history, log->commit_index, commit_index);
+    log->history.start_offset =
+        log_history_moved_start(&log->history, log->commit_index, commit_index);
     log->commit_index = commit_index;
     ensure(log->history.start_offset >= log->history.first_offset);
 }

@@ -43,8 +43,13 @@ struct applier_type {
     /* Reports that the offsets below saved_offset are durable here (acks=1).  May be NULL. */
     void (*saved)(struct applier *applier, uint64_t saved_offset);
 
-    /* Reports that the log's start moved, because records were deleted.  May be NULL. */
-    void (*start_moved)(struct applier *applier);
+    /* Applies one committed note (replica_propose_note), in log order among the batches.  The
+     * payload is borrowed, and the function must not propose.  May be NULL. */
+    void (*note)(struct applier *applier, const uint8_t *payload, size_t length);
+
+    /* Reports, in log order, an entry that has deleted the records before start_offset.  The log's
+     * start may have moved further.  May be NULL. */
+    void (*start_moved)(struct applier *applier, uint64_t start_offset);
 
     /* Reports that this broker became leader, lost the leadership, or learned of another leader.
      * After a loss, the outcome of every uncommitted proposal is unknown, and the applier must tell

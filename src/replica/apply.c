@@ -79,12 +79,27 @@ static void apply_membership(struct replica_group *group, const struct log_entry
 }
 
 /* The log moves its start by itself when it gets the new commit index. */
-static void apply_start_move(struct replica_group *group)
+static void apply_start_move(struct replica_group *group, const struct log_entry *entry)
 {
+    uint64_t offset = 0;
+    bool is_valid =
+        log_start_move_decode(entry->payload.data, entry->payload.length_bytes, &offset);
+    ensure(is_valid); /* the log has checked it */
     log_set_commit(group->log, raft_commit_index(group->raft));
     if (group->applier->type->start_moved != NULL) {
-        group->applier->type->start_moved(group->applier);
+        group->applier->type->start_moved(group->applier, offset);
     }
+}
+
+static void apply_note(struct replica_group *group, const struct log_entry *entry)
+{
+    if (group->applier->type->note != NULL) {
+        group->manager->is_in_apply = true;
+        group->applier->type->note(group->applier, entry->payload.data,
+                                   entry->payload.length_bytes);
+        group->manager->is_in_apply = false;
+    }
+    group->bytes_since_snapshot += entry->payload.length_bytes;
 }
 
 static void apply_entries(struct replica_group *group, const struct log_entry *entries,
@@ -101,7 +116,10 @@ static void apply_entries(struct replica_group *group, const struct log_entry *e
             apply_membership(group, entry);
             break;
         case LOG_ENTRY_START_MOVE:
-            apply_start_move(group);
+            apply_start_move(group, entry);
+            break;
+        case LOG_ENTRY_NOTE:
+            apply_note(group, entry);
             break;
         case LOG_ENTRY_TERM_START:
             break;

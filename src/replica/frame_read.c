@@ -144,6 +144,10 @@ static void read_payload(struct replica_frame_reader *reader, struct raft_entry 
             damage = "an invalid moved start";
         }
         break;
+    case LOG_ENTRY_NOTE:
+        entry->kind = RAFT_ENTRY_CONTROL;
+        damage = log_note_length_fits(payload->length_bytes) ? NULL : "a note of a wrong length";
+        break;
     default:
         wire_fail(&reader->cursor, "peer frame: unknown kind of entry");
         return;

@@ -94,18 +94,19 @@ void replica_group_tick(struct replica_group *group, uint64_t now_ticks)
 
 /* ---- Entries into the log ---- */
 
-static bool append_start_move(struct replica_group *group, const struct raft_entry *entry,
-                              const struct buf_slice *payload)
+static bool append_start_move_or_note(struct replica_group *group, const struct raft_entry *entry,
+                                      const struct buf_slice *payload)
 {
     uint64_t offset = 0;
-    if (!log_start_move_decode(payload->data, payload->length_bytes, &offset) ||
-        offset > log_next_offset(group->log)) {
+    bool is_note = log_note_length_fits(payload->length_bytes);
+    if (!is_note && (!log_start_move_decode(payload->data, payload->length_bytes, &offset) ||
+                     offset > log_next_offset(group->log))) {
         return false;
     }
     struct log_entry appended = {.first_index = entry->first_index,
                                  .last_index = entry->last_index,
                                  .term = entry->term,
-                                 .kind = LOG_ENTRY_START_MOVE,
+                                 .kind = is_note ? LOG_ENTRY_NOTE : LOG_ENTRY_START_MOVE,
                                  .payload = *payload};
     log_append_control(group->log, &appended);
     return true;
@@ -166,7 +167,7 @@ static bool append_accepted(struct replica_group *group, const struct raft_messa
         if (entry->kind == RAFT_ENTRY_DATA) {
             fits = append_batch(group, entry, &payloads[i]);
         } else if (entry->kind == RAFT_ENTRY_CONTROL) {
-            fits = append_start_move(group, entry, &payloads[i]);
+            fits = append_start_move_or_note(group, entry, &payloads[i]);
         } else {
             replica_group_append_control(group, entry);
         }

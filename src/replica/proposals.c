@@ -73,28 +73,41 @@ enum replica_result replica_propose(struct replica_group *group, struct buf *buf
     return REPLICA_OK;
 }
 
-enum replica_result replica_propose_start(struct replica_group *group, uint64_t start_offset)
+static enum replica_result propose_control(struct replica_group *group, enum log_entry_kind kind,
+                                           const uint8_t *payload, size_t length)
 {
     enum replica_result result = check(group);
     if (result != REPLICA_OK) {
         return result;
     }
-    require(start_offset <= group->high_watermark);
     struct raft_entry entry;
-    result = result_of(raft_propose_control(group->raft, LOG_START_MOVE_BYTES, &entry));
+    result = result_of(raft_propose_control(group->raft, length, &entry));
     if (result != REPLICA_OK) {
         return result;
     }
-    uint8_t payload[LOG_START_MOVE_BYTES];
-    log_start_move_encode(start_offset, payload);
     struct log_entry appended = {.first_index = entry.first_index,
                                  .last_index = entry.last_index,
                                  .term = entry.term,
-                                 .kind = LOG_ENTRY_START_MOVE,
-                                 .payload = {NULL, payload, sizeof payload}};
+                                 .kind = kind,
+                                 .payload = {NULL, payload, length}};
     log_append_control(group->log, &appended);
     replica_group_touched(group);
     return REPLICA_OK;
+}
+
+enum replica_result replica_propose_start(struct replica_group *group, uint64_t start_offset)
+{
+    require(check(group) != REPLICA_OK || start_offset <= group->high_watermark);
+    uint8_t payload[LOG_START_MOVE_BYTES];
+    log_start_move_encode(start_offset, payload);
+    return propose_control(group, LOG_ENTRY_START_MOVE, payload, sizeof payload);
+}
+
+enum replica_result replica_propose_note(struct replica_group *group, const uint8_t *payload,
+                                         size_t length)
+{
+    require(log_note_length_fits(length));
+    return propose_control(group, LOG_ENTRY_NOTE, payload, length);
 }
 
 void replica_raise_start(struct replica_group *group, uint64_t start_offset)

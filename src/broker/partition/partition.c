@@ -63,8 +63,9 @@ static void partition_committed(struct applier *applier, uint64_t high_watermark
     }
 }
 
-static void partition_start_moved(struct applier *applier)
+static void partition_start_moved(struct applier *applier, uint64_t start_offset)
 {
+    (void)start_offset;
     struct partition *partition = of(applier);
     delay_forwarder_wake(partition->delay_forwarder);
     partition_complete_deletes(partition);

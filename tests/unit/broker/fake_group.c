@@ -130,7 +130,7 @@ void fake_group_commit(struct replica_group *group, uint64_t offset)
     if (group->start_proposed != 0) {
         group->log.start_offset = group->start_proposed;
         group->start_proposed = 0;
-        group->applier->type->start_moved(group->applier);
+        group->applier->type->start_moved(group->applier, group->log.start_offset);
     }
     group->applier->type->committed(group->applier, offset);
 }
