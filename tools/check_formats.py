@@ -76,6 +76,7 @@ CODECS = (
           r"X\(\w+, \d+, \w+|#define CLUSTER_RECORD\w*_VERSION .*"),
     Codec("config-names", LEVEL, "cluster/topic_config_table.c cluster/dynamic_config.c cluster/group_config_table.c",
           rows=r'[({]"[a-z0-9.]+",\s+"[a-z0-9.]*"'),
+    Codec("backup-manifest", "MANIFEST_VERSION", "archive/manifest.c", "backup_name_format|manifest_key"),
     Codec("archive-object", "TRAILER_VERSION", "archive/object.c archive/key.c",
           r"extend_chunk|append_id|archive_\w+_prefix|archive_key", rows=r"area_names\[\].* = .*"),
     Codec("peer-header", LEVEL, "broker/peer/peer_request_frame.c"),

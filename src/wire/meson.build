@@ -14,6 +14,7 @@ wire_messages = [
   'api_versions',
   'append_batch',
   'await_metadata',
+  'backup_manifest',
   'broker_config_changed',
   'broker_leaving',
   'broker_profile',
