@@ -186,6 +186,8 @@ def make_archive(cluster, path, has_transactions, has_queues):
     check(cluster)
     if has_transactions:
         stored_transactions.fill(cluster, "in-snapshots")
+    if has_queues:
+        stored_queues.fill_delay(cluster, "in-snapshots")
     assert not cluster.stop_all()  # leaves snapshots of long logs
     cluster.start()
     if has_transactions:
@@ -193,6 +195,7 @@ def make_archive(cluster, path, has_transactions, has_queues):
         stored_transactions.check_snapshots(cluster)
     if has_queues:
         stored_queues.fill(cluster)
+        stored_queues.fill_delay(cluster, "in-logs")
     crash(cluster)
     with tarfile.open(path, "w:xz") as archive:
         for broker in cluster.brokers.values():

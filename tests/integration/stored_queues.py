@@ -1,6 +1,7 @@
-"""Leaves a share group with configs, a member and half-finished work in a cluster, and checks that all of it is there."""
+"""Leaves a share group with configs, a member and half-finished work in a cluster, and delay topics with forwarded and
+waiting records. Checks that all of it is there."""
 from cluster import wait_for
-from share_consumer import ACCEPT, RELEASE, Queue
+from share_consumer import ACCEPT, RELEASE, Queue, create_topic
 from transactional import GROUP, Brokers, succeed
 
 CONFIG = {"share_topic_partitions": 1, "group_share_session_timeout_ms": 600000}
@@ -32,3 +33,22 @@ def check(cluster):
     assert beat(brokers, group["members"][0]["member_epoch"])["assignment"]["topic_partitions"][0]["partitions"] == [0]
     assert "share.delivery.count.limit=7" in cluster.tool("queue", "describe", NAME).stdout
     assert Queue.existing(brokers, NAME).worker().take() == [(1, 1, 2), (3, 3, 2)]
+
+
+def fill_delay(cluster, layer):
+    """The second record waits for a target that is deleted, so it waits however old the archive is."""
+    brokers, later, target = Brokers.of(cluster), f"{layer}.later", f"{layer}.due"
+    create_topic(brokers, target)
+    create_topic(brokers, later, configs={"delay.target": target})
+    cluster.tool("produce", later, "-v", "forwarded")
+    wait_for(lambda: brokers.read(target) and brokers.end_offset(later) == 3, "the record, its announcement and the closing progress")
+    cluster.tool("topic", "delete", target, "--yes")
+    cluster.tool("produce", later, "-v", "waiting")
+
+
+def check_delay(cluster, layer):
+    brokers, later, target = Brokers.of(cluster), f"{layer}.later", f"{layer}.due"
+    create_topic(brokers, target)
+    cluster.tool("produce", later, "-v", "new")
+    wait_for(lambda: "new" in brokers.read(target), "the new record")
+    assert brokers.read(target) == ["waiting", "new"]

@@ -65,6 +65,15 @@ def test_a_stored_share_group_goes_on(make_cluster):
     stored_queues.check(unpack(cluster, RELEASED / "format4-queues.tar.xz").start())
 
 
+def test_stored_delay_topics_forward_what_waits_and_repeat_nothing(make_cluster):
+    cluster = make_cluster(**stored_content.CONFIG, **stored_content.USERS, **stored_queues.CONFIG)
+    for broker in cluster.brokers.values():
+        stored_content.live_in_the_future(broker)  # where the records were written
+    unpack(cluster, RELEASED / "format4-delay.tar.xz").start()
+    for layer in stored_transactions.LAYERS:
+        stored_queues.check_delay(cluster, layer)
+
+
 def test_all_data_is_there(cluster):
     check_all_data(cluster)
     upgrade(cluster)

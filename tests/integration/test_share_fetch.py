@@ -195,6 +195,47 @@ def test_dead_letters_wait_for_their_topic(cluster, make_queue, topic_name):
         for value, more in expected]
 
 
+def test_a_letter_that_is_too_large_waits_until_its_topic_takes_it(cluster, make_queue, topic_name):
+    dead = f"dlq.{topic_name}"
+    queue = make_queue(errors_deadletterqueue_topic_name=dead, errors_deadletterqueue_copy_record_enable="true")
+    create_topic(queue.brokers, dead, configs={**CONSENT, "max.message.bytes": "5000"})
+    values = [b"small", b"x" * 3000, b"y" * 3000, b"small too", b"z" * 6000, b"behind"]
+    queue.send(batch(values, compress=True))
+    worker = queue.worker()
+    assert worker.take() == [(0, 5, 1)]
+    assert worker.acknowledge((0, 5, REJECT)) == 0
+    cluster.brokers[1].wait_for_log(f"because topic {dead} does not take them: raise its max.message.bytes")
+    assert [record.value for record in queue.brokers.records(dead)] == values[:4]
+    queue.send(1)
+    assert worker.take() == [(6, 6, 1)], "the queue goes on"
+    cluster.tool("topic", "configure", dead, "max.message.bytes=10000")
+    wait_for(lambda: queue.brokers.end_offset(dead) >= len(values), "the other letters")
+    assert [record.value for record in queue.brokers.records(dead)] == values
+
+
+def test_the_state_of_a_deleted_topic_is_removed_and_a_topic_of_its_name_begins_anew(make_cluster):
+    cluster = make_cluster(size=1, tls=False, **KEYS).start()
+    brokers = Brokers.of(cluster)
+    old, kept = Queue(brokers, "jobs"), Queue(brokers, "kept")
+    for queue in (old, kept):
+        queue.send(3)
+        worker = queue.worker()
+        assert worker.take() == [(0, 2, 1)]
+        assert worker.acknowledge((0, 2, [ACCEPT, RELEASE, ACCEPT])) == 0
+    cluster.tool("topic", "delete", "jobs", "--yes")
+    kept.brokers = brokers = Brokers.of(cluster.kill_and_restart())
+    new = Queue(brokers, "jobs")
+    new.send(3)
+    assert new.worker().take() == [(0, 2, 1)]
+
+    def topics_with_a_state():
+        newest = {record.key: record.value for record in brokers.records("__share_group_state")}
+        return {key[-20:-4] for key, value in newest.items() if value is not None}
+
+    wait_for(lambda: topics_with_a_state() == {new.id, kept.id}, "a tombstone for the state of the deleted topic alone")
+    assert kept.worker().take() == [(1, 1, 2)]
+
+
 def test_the_next_leader_knows_what_was_acknowledged_and_the_old_one_delivers_nothing(make_cluster):
     cluster = make_cluster(tls=False, **KEYS).start()
     queue = Queue(Brokers.of(cluster), "jobs")
