@@ -1,10 +1,12 @@
 """Speaks ShareFetch and ShareAcknowledge by the raw protocol, so that a test decides every step. Leaders do not ask
 for membership, so a worker here joins no group."""
+import collections
+import threading
 import uuid
 
 from cluster import wait_for
 from messages import Client, Reader, batch
-from transactional import first_error, nullable_bytes, signed, succeed
+from transactional import Brokers, first_error, nullable_bytes, signed, succeed
 
 GAP, ACCEPT, RELEASE, REJECT, RENEW = range(5)
 GROUP_RESOURCE = 32
@@ -82,6 +84,52 @@ class Worker:
     def acknowledge(self, *acknowledgements, **fields):
         """Returns the error."""
         return first_error(self.ask("share_acknowledge", topics=self.topics(acknowledgements), **fields))
+
+
+class SteadyWorker:
+    """Accepts the records of a queue with one partition until stopped, through restarts of brokers. Releases every tenth
+    record at its first attempt."""
+
+    def __init__(self, cluster, name):
+        self.queue = Queue.existing(Brokers.of(cluster), name)
+        self.errors = collections.Counter()
+        self.taken = set()  # offsets that were to be accepted; the answer may have been lost
+        self.accepted = set()  # offsets whose acceptance was answered
+        self.came_again = set()
+        self.stopping = threading.Event()
+        self.thread = threading.Thread(target=self.run)
+        cluster.loads.append(self)
+        self.thread.start()
+
+    def work(self, worker):
+        """Takes and acknowledges records once, and returns the error."""
+        answer = worker.ask("share_fetch", topics=worker.topics([]), max_records=500, min_bytes=1, max_wait_ms=100)
+        acknowledgements = []
+        for first, last, attempt in ranges(each for topic in answer["responses"] for each in topic["partitions"]):
+            offsets = range(first, last + 1)
+            self.came_again |= self.accepted.intersection(offsets)
+            acknowledgements.append((first, last, [RELEASE if (offset % 10, attempt) == (0, 1) else ACCEPT for offset in offsets]))
+        accepting = {first + i for first, _, types in acknowledgements for i, kind in enumerate(types) if kind == ACCEPT}
+        self.taken |= accepting
+        error = first_error(answer) or (worker.acknowledge(*acknowledgements) if acknowledgements else 0)
+        self.accepted |= set() if error else accepting
+        return error
+
+    def run(self):
+        worker = None
+        while not self.stopping.wait(0.01):
+            try:
+                worker = worker or Worker(self.queue, self.queue.brokers.look_up((self.queue.name, 0)) or self.queue.brokers.ports[0])
+                error = self.work(worker)
+            except (OSError, EOFError):
+                error = "connection"
+            if error:
+                self.errors[error] += 1
+                worker = None
+
+    def abandon(self):
+        self.stopping.set()
+        self.thread.join()
 
 
 def ranges(partitions):

@@ -15,9 +15,11 @@ from load import Load, check
 from loop import BROKER_KEYS, Loop
 from messages import Client, crc32c, schema, section, write_struct
 from protocol import frame
+from share_consumer import SteadyWorker
+from transactional import Brokers
 
 NEW = BUILD / "flotillad"
-INVALID_REQUEST, INVALID_UPDATE_VERSION = 42, 95
+UNSUPPORTED_VERSION, INVALID_REQUEST, INVALID_UPDATE_VERSION = 35, 42, 95
 RAFT_FRAME, FIND_FOUNDERS, PEER_PING = 1001, 1009, 1015
 GAVE_UP = 3  # exit status
 
@@ -83,10 +85,10 @@ def roll(cluster, loads, program):
             load.wait_for_progress(50)
 
 
-def assert_no_misreading(cluster):
+def assert_no_misreading(cluster, expected=""):
     """A repair from other replicas, or a repeated request, would hide that one build misread the other."""
     for words in ("damaged", "is not served", "unknown request type", "invalid Raft frame", "did not prove"):
-        assert words not in cluster.all_logs()
+        assert words not in cluster.all_logs().replace(expected, "")
 
 
 @pytest.mark.slow
@@ -152,6 +154,43 @@ def test_transactional_clients_wait_for_the_upgrade_and_then_copy_exactly_once(m
     assert loop.finish(fences=True)[1] == []
     check(cluster, load)
     assert_no_misreading(cluster)
+
+
+@pytest.mark.slow
+def test_queues_wait_for_the_upgrade_and_then_lose_no_job(make_cluster, before):
+    cluster = run_with(make_cluster(tls=False, offsets_topic_partitions=1), before, before, before)
+    cluster.create_topic("jobs")
+    direct, worker = Load(cluster, "jobs"), SteadyWorker(cluster, "jobs")
+    delay_topic = ("topic", "create", "jobs.later", "--config", "delay.target=jobs", "--config", "delay.ms=300")
+    for broker in cluster.brokers.values():
+        assert "delay.target" in cluster.tool(*delay_topic, check=False).stderr
+        broker.extra["share_topic_partitions"] = 1
+        replace(broker, NEW, kills=broker.number == 2)
+    wait_for(lambda: worker.errors[UNSUPPORTED_VERSION], "a refused worker")
+    for command in (delay_topic, ("consume", "jobs", "--share", "jobs"), ("queue", "configure", "jobs", "share.retry.backoff.ms=1")):
+        wait_for(lambda command=command: "cluster upgrade" in cluster.tool(*command, check=False).stderr, f"advice from {command}")
+    assert not worker.taken and not cluster.groups("__share_group_state")
+
+    upgrade(cluster)
+    wait_for(lambda: worker.accepted, "an accepted job")
+    first = min(worker.accepted.copy())  # the queue began at the topic's end
+    cluster.tool("queue", "configure", "jobs", "share.delivery.count.limit=10")
+    cluster.tool(*delay_topic)
+    delayed = Load(cluster, "jobs.later", digits=12)
+    for broker in cluster.brokers.values():
+        count = len(worker.accepted)
+        replace(broker, NEW, kills=broker.number != 2)
+        delayed.wait_for_progress(50)
+        wait_for(lambda count=count: len(worker.accepted) > count + 50, "more accepted jobs")
+    direct.stop()
+    delayed.stop()
+    assert not direct.failed and not delayed.failed
+    brokers, total = Brokers.of(cluster), direct.count() + delayed.count()
+    wait_for(lambda: brokers.end_offset("jobs") >= total and worker.taken.issuperset(range(first, total)), "the last job")
+    assert sorted(brokers.read("jobs")) == sorted(
+        str(number).zfill(load.digits) for load in (direct, delayed) for _, number in load.acknowledged)
+    assert not worker.came_again
+    assert_no_misreading(cluster, expected="unknown request type 78")  # the worker's ShareFetch at the release before
 
 
 def test_the_level_rises_only_with_all_brokers_and_then_shuts_out_a_build_without_levels(make_cluster, old):
