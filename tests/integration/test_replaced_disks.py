@@ -95,7 +95,7 @@ def test_a_replica_that_is_being_refilled_is_reported(make_cluster):
     broker.replace_disk()
     reason = wait_for(lambda: (why_not_ready(broker) or "").partition("no vote yet")[2], "readyz tells of votes")
     assert "being filled" in reason
-    assert in_sync(three) == {1, 2}
+    wait_for(lambda: in_sync(three) == {1, 2}, "the leader announces that broker 3 is out of sync")
     wait_for(lambda: without_vote(three)[3], "it is counted")
     assert without_vote(three)[1] == without_vote(three)[2] == 0
     text = three.tool("cluster", "status").stdout
