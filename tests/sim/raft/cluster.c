@@ -420,7 +420,8 @@ static void submit_write(struct cluster *cluster, struct cluster_node *node,
 {
     require(node->write_count < CLUSTER_WRITES_MAX);
     struct cluster_write *pending = &node->writes[node->write_count++];
-    *pending = (struct cluster_write){.write = *write, .keep_to = node->submitted_to};
+    *pending = (struct cluster_write){
+        .write = *write, .submitted_ticks = cluster->now_ticks, .keep_to = node->submitted_to};
     size_t position = log_position_after(&node->log, node->submitted_to);
     pending->record_count = node->log.count - position;
     pending->records = memory_allocate(pending->record_count * sizeof(pending->records[0]));
@@ -641,6 +642,9 @@ void cluster_save(struct cluster *cluster, uint32_t id, size_t count)
     uint64_t last_id = 0;
     for (; count > 0 && node->write_count > 0; count--) {
         last_id = node->writes[0].write.id;
+        if (node->writes[0].write.hard_state_changed) {
+            node->vote_save_ticks = cluster->now_ticks - node->writes[0].submitted_ticks;
+        }
         reach_disk(node, &node->writes[0]);
         pop_write(node);
     }

@@ -42,6 +42,7 @@ struct cluster_log {
 
 struct cluster_write {
     struct raft_write write;
+    uint64_t submitted_ticks;
     bool is_log_void; /* a snapshot was installed in the meantime: only the hard state counts */
     uint64_t keep_to; /* the disk's log is truncated to here */
     struct cluster_record *records;
@@ -84,6 +85,7 @@ struct cluster_node {
     struct cluster_log disk;
     uint64_t disk_term;
     uint32_t disk_vote;
+    uint64_t vote_save_ticks; /* duration of the latest write of term and vote */
     uint64_t voted_term; /* the latest vote that the node sent; not on its disk, so never lost */
     uint32_t voted_for;
     struct cluster_log lost_disk; /* the contents of the disk that was lost last */

@@ -8,7 +8,7 @@ raft_sim = executable('raft_sim', 'raft_sim.c', 'course.c', 'operators.c', 'weat
 test('raft_sim', raft_sim, args: ['--seed', '1', '--seeds', '500'], suite: 'sim', timeout: 240)
 
 # Seeds that failed once.  What was wrong with the core or with the harness stands in the history of this list.
-foreach seed : ['31605', '84298', '89002', '90492', '97689', '111221', '114611', '147733', '407483', '625506',
+foreach seed : ['522', '31605', '84298', '89002', '90492', '97689', '111221', '114611', '147733', '407483', '625506',
   '740898', '3004457', '3202541', '3280122', '3405671']
   test('raft_sim_seed_' + seed, raft_sim, args: ['--seed', seed], suite: 'sim')
 endforeach

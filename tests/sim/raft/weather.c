@@ -20,6 +20,9 @@
 /* Election timeouts for which a leader may continue without hearing a majority. */
 #define DEAF_ELECTIONS_MAX 3
 
+/* Election timeouts of a slow vote that count for the leader's patience. */
+#define SLOW_VOTE_ELECTIONS_MAX 4
+
 #define GHOST_TICKS 600
 
 /* Upper limit of the indexes at the end of a log that are damaged at once. */
@@ -365,11 +368,24 @@ static void watch_hosts(struct world *world, uint32_t id)
 
 /* ---- Time ---- */
 
+/* Returns the time for which a leader may hear no majority.  A vote that took longer than an
+ * election timeout to save adds the excess. */
+static uint64_t deaf_ticks_max(const struct world *world, uint32_t id)
+{
+    uint64_t election_ticks = world->options.election_ticks;
+    uint64_t save_ticks = cluster_node(world->cluster, id)->vote_save_ticks;
+    if (save_ticks > SLOW_VOTE_ELECTIONS_MAX * election_ticks) {
+        save_ticks = SLOW_VOTE_ELECTIONS_MAX * election_ticks;
+    }
+    uint64_t excess_ticks = save_ticks > election_ticks ? save_ticks - election_ticks : 0;
+    return DEAF_ELECTIONS_MAX * election_ticks + excess_ticks;
+}
+
 /* A leader that has not heard a majority for long has stepped down (check-quorum). */
 static void check_leader_is_heard(struct world *world, uint32_t id)
 {
     uint64_t now = cluster_now(world->cluster);
-    uint64_t ticks_max = DEAF_ELECTIONS_MAX * world->options.election_ticks;
+    uint64_t ticks_max = deaf_ticks_max(world, id);
     if (!world_is_leader(world, id)) {
         world->lead_since_ticks[id] = 0;
         return;
