@@ -5,6 +5,10 @@
  * The leader refuses proposals until the target has the whole log, then sends TIMEOUT_NOW.  If the
  * target has not taken over after an election timeout, the leader continues (tick.c).
  *
+ * Before TIMEOUT_NOW the leader also lets its last proposals commit and reach its own disk.  Their
+ * clients would otherwise get no verdict.  It waits for half an election timeout at most, because
+ * its disk may hang.
+ *
  * A leader with a damaged disk may never commit the first entry of its term, because it cannot send
  * the entries that the others lack.  So a leader may transfer before that commit, but only to a
  * voter that has the whole log.
@@ -83,6 +87,14 @@ bool raft_is_transferring(const struct raft *raft)
     return raft->transfer_target != 0;
 }
 
+/* Returns true while the leader waits for the outcome of its last proposals. */
+static bool is_draining(const struct raft *raft)
+{
+    uint64_t until_ticks = raft->transfer_deadline_ticks - raft->options.election_ticks / 2;
+    return raft_min(raft->commit_index, raft->saved_index) < raft->last_index &&
+           raft_is_ready_leader(raft) && raft->now_ticks < until_ticks;
+}
+
 bool raft_transfer_is_ready(const struct raft *raft)
 {
     if (raft->role != RAFT_LEADER || raft->transfer_target == 0 || raft->is_timeout_now_sent) {
@@ -91,5 +103,5 @@ bool raft_transfer_is_ready(const struct raft *raft)
     const struct raft_progress *progress = raft_progress_find(raft, raft->transfer_target);
     ensure(progress != NULL); /* no membership changes during a transfer */
     ensure(progress->match <= raft->last_index);
-    return progress->match == raft->last_index;
+    return progress->match == raft->last_index && !is_draining(raft);
 }

@@ -86,6 +86,8 @@ foreach name : [
   'transfer',
   'transfer-on-slow-disk',
   'transfer-target-dies',
+  'transfer-waits-for-the-commit',
+  'transfer-waits-for-the-leaders-disk',
   'truncate-then-append-aba',
   'wiped-node-replays-its-past',
   'wiped-node-returns',
