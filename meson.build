@@ -110,8 +110,10 @@ flotilla = executable('flotilla', flotilla_sources, version_source,
   override_options: client_options,
   include_directories: source_include,
   c_args: ['-D_GNU_SOURCE'],
+  link_with: static_library('client_store', io_store_sources, override_options: client_options,
+    include_directories: source_include, dependencies: [store_dependencies, curl_headers, openssl_dependency]),
   dependencies: [client_dependency, dependency('rdkafka'), dependency('jansson'),
-                 dependency('libcurl'), dependency('openssl')])
+                 dependency('libcurl'), dependency('openssl'), store_dependencies])
 subdir('examples')
 subdir('packaging')
 if dependency('cmocka', required: get_option('tests')).found()

@@ -30,6 +30,7 @@
 #include "broker/peer/peer_guard.h"
 #include "broker/quota/quota_ledger.h"
 #include "broker/shard_parts.h"
+#include "broker/state/archive_store.h"
 #include "broker/state/broker_hooks.h"
 #include "broker/state/broker_process.h"
 #include "broker/state/jwks_keeper.h"
@@ -157,6 +158,7 @@ static bool prepare(struct broker *broker, char *error, size_t error_size)
                                   error_size) &&
            prepare_listeners(broker, error, error_size) &&
            jwks_keeper_start(broker, error, error_size) &&
+           archive_store_open(broker, error, error_size) &&
            first_admin_load(&broker->first_admin, config, loop, error, error_size) &&
            prepare_shards(broker, error, error_size);
 }
@@ -201,6 +203,7 @@ int broker_wait(struct broker *broker)
 
 void broker_free(struct broker *broker)
 {
+    archive_store_free(broker);
     for (uint32_t i = 0; broker->shard_states != NULL && i < broker->shard_count; i++) {
         broker_shard_free(&broker->shard_states[i]);
         fault_rules_release(broker->shard_states[i].fault_rules);

@@ -35,6 +35,7 @@
 #include "broker/route/leader_feed.h"
 #include "broker/shard_parts.h"
 #include "broker/share/share_fetch.h"
+#include "broker/state/archive_store.h"
 #include "broker/state/data_age.h"
 
 static void start_connections(struct broker_shard *shard)
@@ -65,6 +66,7 @@ const struct shard_service *const shard_service_table[] = {
     &data_age_service,
     &start_wait_service, /* before any other delayed operation */
     &disk_space_service, /* before the first write */
+    &archive_store_service,
     &leader_feed_service,
     &leader_call_service,
     &controller_service, /* before the partitions: Raft groups open one after the other */

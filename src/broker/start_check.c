@@ -10,6 +10,7 @@
 #include "broker/controller/first_admin.h"
 #include "broker/peer/certificate_watch.h"
 #include "broker/peer/peer_guard.h"
+#include "broker/state/archive_store.h"
 #include "broker/state/data_directory.h"
 #include "broker/state/jwks_keeper.h"
 #include "io/loop.h"
@@ -84,6 +85,9 @@ void start_check(const struct broker_config *config, struct config_faults *fault
     check_first_admin(config, loop, faults);
     io_loop_free(loop);
     if (!jwks_keeper_check(config, error, sizeof error)) {
+        config_faults_add(faults, "%s", error);
+    }
+    if (!archive_store_prepare(config, error, sizeof error)) {
         config_faults_add(faults, "%s", error);
     }
     if (!data_directory_check(config, error, sizeof error)) {

@@ -7,6 +7,7 @@
 
 #include "io/file.h"
 #include "io/sandbox.h"
+#include "io/store.h"
 
 #include <errno.h>
 #include <limits.h>
@@ -56,6 +57,13 @@ static void allow_configured(struct io_sandbox_paths *paths, const struct broker
     io_sandbox_allow_replaceable(paths, config->admin_tokens_file);
     io_sandbox_allow_replaceable(paths, config->oauth_jwks);
     io_sandbox_allow_replaceable(paths, config->oauth_jwks_ca);
+    io_sandbox_allow(paths, config->archive_ca_file, IO_SANDBOX_READ);
+    io_sandbox_allow_replaceable(paths, config->archive_credentials_file);
+    const char *archive = io_store_directory(config->archive_url);
+    if (archive != NULL) {
+        (void)io_directory_make(archive);
+        io_sandbox_allow(paths, archive, IO_SANDBOX_WRITE);
+    }
 }
 
 struct link_search {

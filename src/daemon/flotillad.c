@@ -11,6 +11,7 @@
 #include "base/trace.h"
 #include "base/version.h"
 #include "broker/broker.h"
+#include "broker/state/archive_store.h"
 #include "broker/state/broker_end.h"
 #include "daemon/config_check.h"
 #include "daemon/config_sources.h"
@@ -184,7 +185,9 @@ static int confine_and_run(const struct broker_config *config, const struct conf
 {
     char error[512];
     raise_descriptor_limit();
-    enum confinement_result confinement = confinement_enter(config, error, sizeof error);
+    enum confinement_result confinement = archive_store_prepare(config, error, sizeof error)
+                                              ? confinement_enter(config, error, sizeof error)
+                                              : CONFINEMENT_FAILED;
     if (confinement == CONFINEMENT_FAILED) {
         fprintf(stderr, "flotillad: %s\n", error);
         return EXIT_REFUSED;

@@ -5,7 +5,12 @@
 #define _GNU_SOURCE
 #include "io/curl_library.h"
 
+#include "io/address.h"
+#include "io/tls_trust.h"
+
 #include <dlfcn.h>
+#include <openssl/err.h>
+#include <openssl/http.h>
 #include <pthread.h>
 #include <stdbool.h>
 #include <stddef.h>
@@ -13,6 +18,7 @@
 #include <string.h>
 
 #define LIBRARY_NAME "libcurl.so.4"
+#define CONNECT_MS_MAX 10000L /* libcurl divides this among the addresses of the host */
 #define FUNCTION_ROW(name) {"curl_" #name, offsetof(struct io_curl, name)},
 
 static const struct {
@@ -67,4 +73,71 @@ const struct io_curl *io_curl_load(const char **fault)
     pthread_once(&once, load);
     *fault = load_fault[0] != '\0' ? load_fault : NULL;
     return *fault == NULL ? &functions : NULL;
+}
+
+static bool is_loopback(const char *bracketed)
+{
+    char host[256];
+    struct io_address address;
+    const char *bare = bracketed + strspn(bracketed, "[");
+    snprintf(host, sizeof host, "%.*s", (int)strcspn(bare, "]"), bare);
+    return strcmp(host, "localhost") == 0 || /* libcurl asks no name server for this name */
+           (io_address_parse(&address, host, 0) && io_address_is_loopback(&address));
+}
+
+bool io_curl_parse_url(const char *text, struct io_curl_url *url)
+{
+    char *host = NULL;
+    int has_tls = 0;
+    const char *separator = strstr(text, "://");
+    bool is_good = separator != NULL && strpbrk(text, " \t\r\n@") == NULL &&
+                   OSSL_HTTP_parse_url(text, &has_tls, NULL, &host, NULL, NULL, NULL, NULL, NULL) &&
+                   host[0] != '\0';
+    const char *path = is_good ? strpbrk(separator + strlen("://"), "/?#") : NULL;
+    *url = (struct io_curl_url){.has_tls = has_tls != 0,
+                                .is_loopback = is_good && is_loopback(host),
+                                .has_path = path != NULL && strcmp(path, "/") != 0};
+    OPENSSL_free(host);
+    ERR_clear_error();
+    return is_good;
+}
+
+static CURLcode lend_trust(CURL *easy, void *context, void *trust)
+{
+    (void)easy;
+    /* Many servers end a document of unknown length without close_notify. */
+    SSL_CTX_set_options(context, SSL_OP_IGNORE_UNEXPECTED_EOF);
+    return io_tls_trust_lend(trust, context) ? CURLE_OK : CURLE_OUT_OF_MEMORY;
+}
+
+bool io_curl_aim(CURL *easy, const char *address, SSL_CTX *trust)
+{
+    const struct io_curl *curl = &functions;
+    struct io_curl_url url;
+    curl->easy_setopt(easy, CURLOPT_NOSIGNAL, 1L);
+    curl->easy_setopt(easy, CURLOPT_HTTP_VERSION, (long)CURL_HTTP_VERSION_1_1);
+    curl->easy_setopt(easy, CURLOPT_USERAGENT, "flotilla");
+    curl->easy_setopt(easy, CURLOPT_CONNECTTIMEOUT_MS, CONNECT_MS_MAX);
+    curl->easy_setopt(easy, CURLOPT_SSLVERSION, (long)CURL_SSLVERSION_TLSv1_2);
+    /* libcurl need not read CA certificates that lend_trust() replaces. */
+    curl->easy_setopt(easy, CURLOPT_CAINFO, NULL);
+    curl->easy_setopt(easy, CURLOPT_CAPATH, NULL);
+    curl->easy_setopt(easy, CURLOPT_SSL_CTX_DATA, trust);
+    return io_curl_parse_url(address, &url) &&
+           curl->easy_setopt(easy, CURLOPT_SSL_CTX_FUNCTION, lend_trust) == CURLE_OK &&
+           curl->easy_setopt(easy, CURLOPT_PROXY, url.is_loopback ? "" : NULL) == CURLE_OK &&
+           curl->easy_setopt(easy, CURLOPT_URL, address) == CURLE_OK;
+}
+
+const char *io_curl_cause(CURL *easy, CURLcode result, const char *detail)
+{
+    long number = 0;
+    /* libcurl's own text has a duration, so the log would take each failure for a new one. */
+    if (result == CURLE_COULDNT_CONNECT) {
+        functions.easy_getinfo(easy, CURLINFO_OS_ERRNO, &number);
+    }
+    if (number != 0) {
+        return strerror((int)number);
+    }
+    return detail[0] != '\0' ? detail : functions.easy_strerror(result);
 }

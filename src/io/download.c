@@ -7,26 +7,17 @@
 
 #include "base/memory.h"
 #include "io/curl_library.h"
-#include "io/stream.h"
 #include "io/thread.h"
 #include "io/tls_files.h"
 #include "io/tls_trust.h"
 
-#include <openssl/err.h>
-#include <openssl/http.h>
 #include <stdio.h>
 #include <string.h>
 
 #define STACK_BYTES (512 * 1024)
 #define REDIRECTS_MAX 5
-#define CONNECT_MS_MAX 10000L /* libcurl divides this among the addresses of the host */
 #define INTERRUPT_LOOK_MS 50
 #define HTTP_OK 200
-
-struct url {
-    int has_tls;
-    bool is_loopback;
-};
 
 struct io_download {
     struct io_download_options options;
@@ -50,28 +41,10 @@ struct transfer {
 
 /* ---- Addresses ---- */
 
-static bool is_loopback(const char *bracketed)
-{
-    char host[256];
-    struct io_address address;
-    const char *bare = bracketed + strspn(bracketed, "[");
-    snprintf(host, sizeof host, "%.*s", (int)strcspn(bare, "]"), bare);
-    return strcmp(host, "localhost") == 0 || /* libcurl asks no name server for this name */
-           (io_address_parse(&address, host, 0) && io_address_is_loopback(&address));
-}
-
 /* Returns the reason why the address is refused, or NULL. */
-static const char *parse_url(const char *text, struct url *url)
+static const char *parse_url(const char *text, struct io_curl_url *url)
 {
-    char *host = NULL;
-    bool is_good =
-        strstr(text, "://") != NULL && strpbrk(text, " \t\r\n@") == NULL &&
-        OSSL_HTTP_parse_url(text, &url->has_tls, NULL, &host, NULL, NULL, NULL, NULL, NULL) &&
-        host[0] != '\0';
-    url->is_loopback = is_good && is_loopback(host);
-    OPENSSL_free(host);
-    ERR_clear_error();
-    if (!is_good) {
+    if (!io_curl_parse_url(text, url)) {
         return "write the address as https://host[:port]/path, without a user";
     }
     return url->has_tls || url->is_loopback ? NULL : "http:// is for loopback alone; use https://";
@@ -79,7 +52,7 @@ static const char *parse_url(const char *text, struct url *url)
 
 const char *io_download_prepare(const char *text)
 {
-    struct url url;
+    struct io_curl_url url;
     const char *fault = parse_url(text, &url);
     if (fault == NULL) {
         (void)io_curl_load(&fault);
@@ -110,14 +83,6 @@ static bool load_trust(struct io_download *download)
     return fault == NULL;
 }
 
-static CURLcode lend_trust(CURL *easy, void *context, void *trust)
-{
-    (void)easy;
-    /* Many servers end a document of unknown length without close_notify. */
-    SSL_CTX_set_options(context, SSL_OP_IGNORE_UNEXPECTED_EOF);
-    return io_tls_trust_lend(trust, context) ? CURLE_OK : CURLE_OUT_OF_MEMORY;
-}
-
 static size_t take_bytes(char *data, size_t size, size_t count, void *context)
 {
     struct transfer *transfer = context;
@@ -133,25 +98,13 @@ static size_t take_bytes(char *data, size_t size, size_t count, void *context)
 }
 
 static bool set_options(const struct io_download *download, struct transfer *transfer,
-                        const char *text, const struct url *url)
+                        const char *text)
 {
     const struct io_curl *curl = download->curl;
-    CURL *easy = transfer->easy;
-    curl->easy_setopt(easy, CURLOPT_NOSIGNAL, 1L);
-    curl->easy_setopt(easy, CURLOPT_HTTP_VERSION, (long)CURL_HTTP_VERSION_1_1);
-    curl->easy_setopt(easy, CURLOPT_USERAGENT, "flotilla");
-    curl->easy_setopt(easy, CURLOPT_CONNECTTIMEOUT_MS, CONNECT_MS_MAX);
-    curl->easy_setopt(easy, CURLOPT_ERRORBUFFER, transfer->detail);
-    curl->easy_setopt(easy, CURLOPT_WRITEFUNCTION, take_bytes);
-    curl->easy_setopt(easy, CURLOPT_WRITEDATA, transfer);
-    curl->easy_setopt(easy, CURLOPT_SSLVERSION, (long)CURL_SSLVERSION_TLSv1_2);
-    /* libcurl need not read CA certificates that lend_trust() replaces. */
-    curl->easy_setopt(easy, CURLOPT_CAINFO, NULL);
-    curl->easy_setopt(easy, CURLOPT_CAPATH, NULL);
-    curl->easy_setopt(easy, CURLOPT_SSL_CTX_DATA, download->trust);
-    return curl->easy_setopt(easy, CURLOPT_SSL_CTX_FUNCTION, lend_trust) == CURLE_OK &&
-           curl->easy_setopt(easy, CURLOPT_PROXY, url->is_loopback ? "" : NULL) == CURLE_OK &&
-           curl->easy_setopt(easy, CURLOPT_URL, text) == CURLE_OK;
+    curl->easy_setopt(transfer->easy, CURLOPT_ERRORBUFFER, transfer->detail);
+    curl->easy_setopt(transfer->easy, CURLOPT_WRITEFUNCTION, take_bytes);
+    curl->easy_setopt(transfer->easy, CURLOPT_WRITEDATA, transfer);
+    return io_curl_aim(transfer->easy, text, download->trust);
 }
 
 /* Does what curl_easy_perform() does, but ends soon after an interruption. */
@@ -178,8 +131,7 @@ static CURLcode perform(const struct io_download *download, CURL *easy)
 
 static void explain(struct io_download *download, const struct transfer *transfer, CURLcode result)
 {
-    const char *cause =
-        transfer->detail[0] != '\0' ? transfer->detail : download->curl->easy_strerror(result);
+    const char *cause = io_curl_cause(transfer->easy, result, transfer->detail);
     if (transfer->is_too_large) {
         snprintf(download->error, sizeof download->error, "the document has more than %zu bytes",
                  download->options.bytes_max);
@@ -190,23 +142,19 @@ static void explain(struct io_download *download, const struct transfer *transfe
     } else if (result == CURLE_PARTIAL_FILE) {
         fail(download, "the document is incomplete", "the connection has ended");
     } else if (result == CURLE_COULDNT_CONNECT) {
-        /* libcurl's own text has a duration, so the log would take each failure for a new one. */
-        long number = 0;
-        download->curl->easy_getinfo(transfer->easy, CURLINFO_OS_ERRNO, &number);
-        fail(download, "cannot connect to the server or its proxy",
-             number != 0 ? strerror((int)number) : cause);
+        fail(download, "cannot connect to the server or its proxy", cause);
     } else {
         fail(download, "the server gives no document", cause);
     }
 }
 
 /* Sets the document or the error, or returns the target of a redirect, which the caller frees. */
-static char *ask(struct io_download *download, const char *text, const struct url *url)
+static char *ask(struct io_download *download, const char *text)
 {
     const struct io_curl *curl = download->curl;
     struct transfer transfer = {.easy = curl->easy_init(),
                                 .body = buf_new(download->options.bytes_max)};
-    bool is_set = transfer.easy != NULL && set_options(download, &transfer, text, url);
+    bool is_set = transfer.easy != NULL && set_options(download, &transfer, text);
     CURLcode result = is_set ? perform(download, transfer.easy) : CURLE_FAILED_INIT;
     long status = 0;
     char *location = NULL;
@@ -236,7 +184,7 @@ static void follow(struct io_download *download)
 {
     char *text = memory_duplicate_string(download->options.url);
     for (int redirects = 0; text != NULL; redirects++) {
-        struct url url;
+        struct io_curl_url url;
         char *target = NULL;
         const char *fault = parse_url(text, &url);
         if (redirects > REDIRECTS_MAX) {
@@ -248,7 +196,7 @@ static void follow(struct io_download *download)
             fail(download, redirects > 0 ? "a redirect is refused" : "the address is refused",
                  fault);
         } else if (!url.has_tls || load_trust(download)) {
-            target = ask(download, text, &url);
+            target = ask(download, text);
         }
         memory_free(text);
         text = target;

@@ -157,6 +157,19 @@ struct broker_config {
     uint32_t share_sessions_max; /* of all shards */
     uint64_t share_state_bytes_max;
 
+    char *archive_url; /* "": no archive */
+    char *archive_endpoint;
+    char *archive_region;
+    bool archive_virtual_host;
+    char *archive_ca_file;
+    char *archive_credentials;
+    char *archive_credentials_file;
+    char *archive_credentials_url;
+    char *archive_role_arn;
+    uint32_t archive_timeout_ms;
+    uint64_t archive_memory_bytes;
+    uint64_t archive_upload_bytes_per_second; /* 0: no limit */
+
     uint32_t heartbeat_ms;
     uint32_t election_ms;
     bool leader_balance;

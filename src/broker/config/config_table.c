@@ -399,6 +399,33 @@ static const struct config_row rows[] = {
          "leader.replication.throttled.rate",
          "Highest rate at which this broker fills new replicas on other brokers. 0: no limit."),
 
+    TEXT("archive_url", archive_url, "", "",
+         "Place of back-ups and tiered storage (ARCHIVE.md): file:///whole/path or "
+         "s3://bucket/prefix. Set the same value on every broker. Empty: no archive."),
+    TEXT("archive_endpoint", archive_endpoint, "", "",
+         "S3 server of the bucket, as https://host[:port] or http://host[:port]."),
+    TEXT("archive_region", archive_region, "us-east-1", "", "Region of the bucket."),
+    BOOLEAN("archive_virtual_host", archive_virtual_host, "false", "",
+            "Puts the name of the bucket before the host name of archive_endpoint, instead of into "
+            "the path."),
+    PATH("archive_ca_file", archive_ca_file, "", "",
+         "PEM file with the certificate authorities of archive_endpoint and "
+         "archive_credentials_url. Empty: those of the system."),
+    TEXT("archive_credentials", archive_credentials, "file", "",
+         "Source of the keys of the bucket: file, web_identity, container or instance_role."),
+    PATH("archive_credentials_file", archive_credentials_file, "", "",
+         "File with the keys of the bucket, or with the token of web_identity or container. The "
+         "broker reads a changed file while it runs."),
+    TEXT("archive_credentials_url", archive_credentials_url, "", "",
+         "Address that gives the keys of web_identity, container or instance_role."),
+    TEXT("archive_role_arn", archive_role_arn, "", "", "Role that web_identity assumes."),
+    UINT("archive_timeout_ms", archive_timeout_ms, "30000", 100, INT32_MAX, "",
+         "Time without progress after which a request to the bucket fails."),
+    UINT("archive_memory_bytes", archive_memory_bytes, "268435456", 1048576, 1099511627776, "",
+         "Memory for the archive, of all shards: half for uploads, half for reads."),
+    UINT("archive_upload_bytes_per_second", archive_upload_bytes_per_second, "0", 0, INT64_MAX, "",
+         "Highest rate of this broker's uploads to the archive. 0: no limit."),
+
     UINT(
         "disk_reserve_bytes", disk_reserve_bytes, "268435456", 0, INT64_MAX, "",
         "Free disk space below which the broker takes no new data. 0: no reserve; a full disk ends "

@@ -39,7 +39,9 @@ struct broker {
     struct certificate_watch *certificates;
     struct admission *admission; /* limits of connections */
     struct quota_ledger *quota_ledger;
-    struct budget request_pool; /* for the requests of all clients */
+    struct budget request_pool;      /* for the requests of all clients */
+    struct io_store *store;          /* NULL: no archive_url */
+    struct budget archive_memory[2]; /* by enum archive_use */
     struct client_listener client_listeners[CLIENT_LISTENERS_MAX]; /* as in config->listeners */
     struct cluster_endpoint endpoints[CLUSTER_ENDPOINTS_MAX];      /* to be registered */
     size_t endpoint_count;

@@ -76,6 +76,7 @@ struct broker_shard {
     struct age_clock age_clock;
     struct steady_clock steady_clock;
     struct disk_space *disk_space;
+    struct io_store_client *store;   /* NULL: no archive (archive_store.h) */
     struct peer_links *links;        /* connections to the other brokers */
     struct leader_feed *leader_feed; /* leader changes to announce */
     struct leader_calls *leader_calls;

@@ -1,5 +1,6 @@
 # What the folders of the broker share.
 broker_sources += files(
+  'archive_store.c',
   'broker_end.c',
   'broker_shard.c',
   'data_age.c',

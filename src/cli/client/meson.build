@@ -4,6 +4,7 @@ cli_client_sources = files(
   'admin_client.c',
   'admin_http.c',
   'admin_metadata.c',
+  'archive_options.c',
   'blockers.c',
   'broker_connection.c',
   'channel.c',

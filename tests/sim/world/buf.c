@@ -6,6 +6,7 @@
 #include "base/buf.h"
 
 #include "base/assert.h"
+#include "base/budget.h"
 #include "base/memory.h"
 
 static uint32_t references_of(const struct buf *buf)
@@ -23,6 +24,7 @@ struct buf *buf_new(size_t capacity_bytes)
     buf->capacity_bytes = capacity_bytes;
     buf->length_bytes = 0;
     buf->data = (uint8_t *)(buf + 1);
+    buf->pool = NULL;
     return buf;
 }
 
@@ -43,6 +45,9 @@ void buf_release(struct buf *buf)
     uint32_t left = references_of(buf) - 1;
     atomic_store_explicit(&buf->references, left, memory_order_relaxed);
     if (left == 0) {
+        if (buf->pool != NULL) {
+            budget_give_back(buf->pool, buf->capacity_bytes);
+        }
         memory_free(buf);
     }
 }

@@ -138,6 +138,7 @@ struct sim_world {
     struct sim_network_stats stats;
     struct list acts;
     struct sim_event wall_jump;
+    struct sim_bucket *bucket; /* NULL before its first use */
 
     /* One generator for each purpose, so that a change of one does not shift the others. */
     struct prng network_prng;
@@ -176,6 +177,9 @@ void world_stir(struct sim_host *host); /* all its shards */
 void world_stir_shard(struct sim_host *host, uint32_t shard);
 void lines_init(struct sim_log *log);
 void lines_free(struct sim_log *log);
+
+/* ---- bucket.c ---- */
+void bucket_free(struct sim_bucket *bucket); /* accepts NULL */
 
 /* ---- host.c ---- */
 uint64_t host_clock_ns(const struct sim_host *host);

@@ -1,7 +1,7 @@
 # Whole brokers in one thread.  These objects stand in for src/io and for the memory and assertions of
 # src/base: the linker takes their definitions and leaves the archives' own.
 sim_world_library = static_library('sim_world',
-  'buf.c', 'disk.c', 'disk_control.c', 'events.c', 'fiber.c', 'file.c', 'host.c', 'inode.c',
+  'bucket.c', 'buf.c', 'disk.c', 'disk_control.c', 'events.c', 'fiber.c', 'file.c', 'host.c', 'inode.c',
   'jobs.c', 'listener.c', 'loop.c', 'mangler.c', 'memory.c', 'network.c', 'process.c', 'shard.c', 'stream.c',
   'tls.c', 'world.c', dependencies: broker_dependency)
 sim_world_dependency = declare_dependency(link_whole: sim_world_library, dependencies: broker_dependency)

@@ -326,6 +326,7 @@ void sim_world_free(struct sim_world *world)
     {
         own_free(container_of(node, struct act, node));
     }
+    bucket_free(world->bucket);
     sim_events_free(&world->events);
     lines_free(&world->log);
     trace_install(NULL, NULL, TRACE_INFO);

@@ -1,0 +1,28 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * archive_options.c -- see archive_options.h.
+ */
+#include "cli/client/archive_options.h"
+
+struct io_store *archive_open(const struct tool_options *options, const char *url)
+{
+    char error[IO_STORE_ERROR_SIZE];
+    const char *source = tool_take_option(options, "--credentials");
+    const struct io_store_options store_options = {
+        .url = url,
+        .endpoint = tool_take_option(options, "--endpoint"),
+        .region = tool_take_option(options, "--region"),
+        .is_virtual_host = tool_has_flag(options, "--virtual-host"),
+        .ca_path = tool_take_option(options, "--archive-ca-file"),
+        .credentials = source != NULL ? source : "file",
+        .credentials_file = tool_take_option(options, "--credentials-file"),
+        .credentials_url = tool_take_option(options, "--credentials-url"),
+        .role_arn = tool_take_option(options, "--role-arn"),
+        .timeout_ms = (uint32_t)options->timeout_ms,
+    };
+    struct io_store *store = io_store_open(&store_options, error, sizeof error);
+    if (store == NULL) {
+        tool_fail("cannot open the archive: %s", error);
+    }
+    return store;
+}
