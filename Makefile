@@ -18,7 +18,7 @@ REF =
 ARCH =
 PROGRAMS =
 
-.PHONY: all build everything run packages package-test image container-test container-bench kubernetes-test test console-test bench interop interop-librdkafka compare race sim bugs soak chaos fuzz cover asan ubsan tsan lint format format-check setup setup-build setup-test clean
+.PHONY: all build everything run packages package-test image container-test container-bench kubernetes-test archive-test test console-test bench interop interop-librdkafka compare race sim bugs soak chaos fuzz cover asan ubsan tsan lint format format-check setup setup-build setup-test clean
 
 all: build
 
@@ -71,6 +71,11 @@ container-bench: image
 kubernetes-test: build image
 	@tools/setup kubernetes-test
 	FLOTILLA_BUILD=$(abspath $(BUILD)) /usr/bin/python3 -m pytest -v --tb=short -p no:cacheprovider tests/kubernetes $(ARGS)
+
+# Buckets of MinIO and Garage, and the mirror from Apache Kafka.
+archive-test: everything
+	@tools/setup archive-test
+	FLOTILLA_BUILD=$(abspath $(BUILD)) /usr/bin/python3 -m pytest -v --tb=short -p no:cacheprovider tests/archive $(ARGS)
 
 test: setup-test
 	tools/run_tests --build $(BUILD) --suites $(SUITES) $(if $(filter all,$(SUITES)),--few-seeds)

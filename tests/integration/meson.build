@@ -7,3 +7,5 @@ shared_module('fault_disk', 'fault_disk.c',
 shared_module('slow_names', 'slow_names.c',
   name_prefix: '',
   override_options: ['b_sanitize=none'])
+# For stores.py.
+executable('store_driver', 'store_driver.c', c_args: '-D_GNU_SOURCE', dependencies: io_dependency)
