@@ -22,7 +22,7 @@ size_t archive_memory_limit(const struct broker_shard *shard, enum archive_use u
     return shard->broker->archive_memory[use].limit_bytes;
 }
 
-size_t archive_object_bytes(const struct broker_shard *shard)
+size_t archive_object_bytes_max(const struct broker_shard *shard)
 {
     size_t bytes = archive_memory_limit(shard, ARCHIVE_UPLOAD) / OVERLAPPING_UPLOADS;
     return bytes < OBJECT_BYTES_MAX ? bytes : OBJECT_BYTES_MAX;

@@ -23,7 +23,7 @@ enum archive_use { ARCHIVE_UPLOAD, ARCHIVE_READ };
 struct buf *archive_buf_new(const struct broker_shard *shard, enum archive_use use, size_t bytes);
 size_t archive_memory_limit(const struct broker_shard *shard, enum archive_use use);
 /* Returns the size at which an upload ends its object, so that four uploads overlap. */
-size_t archive_object_bytes(const struct broker_shard *shard);
+size_t archive_object_bytes_max(const struct broker_shard *shard);
 
 /* Checks the config and loads the libraries for a bucket.  Call this before the sandbox closes.
  * Returns false with the reason in error. */
