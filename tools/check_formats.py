@@ -57,6 +57,7 @@ CODECS = (
     Codec("snapshot-envelope", "ENVELOPE_VERSION", "replica/snapshots.c"),
     Codec("partition-snapshot", LEVEL, "broker/partition/partition.c"),
     Codec("producer-snapshot", "SNAPSHOT_VERSION", "producer/snapshot.c"),
+    Codec("mirror-note", "NOTE_KIND", "broker/partition/partition_mirror.c", enums="mirror_phase"),
     Codec("delay-progress", "PROGRESS_VERSION", "delay/progress.c", rows=r"control_key\[\] = .*"),
     Codec("consumer-snapshot", "FORMAT", "consumer/snapshot.c"),
     Codec("consumer-records", r"\w+_(KEY|VALUE)_VERSION", "consumer/records.c", "version_of"),

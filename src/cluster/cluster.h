@@ -206,6 +206,8 @@ const struct cluster_topic *cluster_topic_find_id(const struct cluster_metadata 
                                                   const struct uuid *id);
 const struct cluster_topic *cluster_topic_next(const struct cluster_metadata *metadata,
                                                size_t *position); /* by name, ascending */
+/* Returns the config mirror.source, or NULL when the topic is no mirror. */
+const char *cluster_mirror_source(const struct cluster_topic *topic);
 /* Returns the topic that the config delay.target of this one names.  Returns NULL when there is
  * none, or when the targets form a loop. */
 const struct cluster_topic *cluster_delay_target(const struct cluster_metadata *metadata,

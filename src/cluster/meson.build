@@ -31,6 +31,7 @@ cluster_sources = files(
   'plan_features.c',
   'plan_group_config.c',
   'plan_leave.c',
+  'plan_mirror.c',
   'plan_open_files.c',
   'plan_quotas.c',
   'plan_reassign_partition.c',

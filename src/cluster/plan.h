@@ -71,6 +71,14 @@ bool plan_check_together(const struct topic_config *config, struct cluster_probl
 bool plan_check_delay(const struct cluster_metadata *metadata, struct wire_string name,
                       const struct topic_config *config, struct cluster_problem *problem);
 
+/* Checks mirror.source among all configs of the new or existing topic with this name.  Returns
+ * false when refused. */
+bool plan_check_mirror(const struct cluster_metadata *metadata, struct wire_string name,
+                       const struct topic_config *config, struct cluster_problem *problem);
+/* Gives config the topic's mirror.source, so that a replacement of all configs promotes no topic.
+ */
+void plan_keep_mirror(const struct cluster_topic *topic, struct topic_config *config);
+
 /* Finds the row of a config by its name.  Returns NULL when refused. */
 const struct topic_config_row *plan_find_config(const struct topic_config_entry *entry,
                                                 struct cluster_problem *problem);

@@ -268,7 +268,9 @@ void cluster_plan_alter_topic_config(const struct cluster_metadata *metadata, co
     if (!replace) {
         topic_config_copy(&altered, &topic->config);
     }
+    plan_keep_mirror(topic, &altered);
     if (alter_all(&altered, plan_find_config, alterations, alteration_count, problem) &&
+        plan_check_mirror(metadata, wire_string_from(topic->name), &altered, problem) &&
         plan_check_delay(metadata, wire_string_from(topic->name), &altered, problem)) {
         write_topic_record(topic, &altered, record);
         plan_accept(problem);

@@ -87,6 +87,7 @@ static bool check_configs(const struct cluster_metadata *metadata,
     const struct wire_string name = {request->name, (int32_t)request->name_length};
     bool is_good = take_configs(request, &config, problem) &&
                    plan_check_together(&config, problem) &&
+                   plan_check_mirror(metadata, name, &config, problem) &&
                    plan_check_delay(metadata, name, &config, problem);
     topic_config_clear(&config);
     return is_good;

@@ -382,8 +382,9 @@ const char *topic_config_override(const struct topic_config *config, const char 
 
 bool topic_config_is_listed(const struct topic_config *config, const struct topic_config_row *row)
 {
-    return strncmp(row->name, "delay.", strlen("delay.")) != 0 ||
-           topic_config_override_of(config, row) != NULL;
+    bool is_own = strncmp(row->name, "delay.", strlen("delay.")) == 0 ||
+                  strncmp(row->name, "mirror.", strlen("mirror.")) == 0;
+    return !is_own || topic_config_override_of(config, row) != NULL;
 }
 
 int64_t topic_config_number(const struct topic_config *config, const char *name)

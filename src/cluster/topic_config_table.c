@@ -114,6 +114,10 @@ static const struct topic_config_row rows[] = {
         "Active replicas that a write with acks=all needs. Values up to the majority are always "
         "met, because a majority flushes every such write; above it the leader refuses writes "
         "while too few replicas are active."),
+    STRING("mirror.source", "", "", "", true,
+           "Origin of the records of a mirror topic, which refuses producers and applies no "
+           "retention of its own. Only a new topic can get this config, and deleting it promotes "
+           "the topic for good. Kafka lacks it, so a topic shows it only when it is set."),
     BOOLEAN("preallocate", "log.preallocate", "false", false,
             "Reserves disk space when a segment begins. No effect: the log decides this."),
     LONG("remote.copy.lag.bytes", "log.remote.copy.lag.bytes", "-1", -1, MAX, false,

@@ -464,6 +464,14 @@ void producer_expire(struct producer_table *table, int64_t now_ms, int64_t kept_
     producer_refusals_expire(table, now_ms, kept_ms);
 }
 
+void producer_forget_idle(struct producer_table *table)
+{
+    list_for_each(&table->idle.producers, node)
+    {
+        forget_committed(table, container_of(node, struct producer, node));
+    }
+}
+
 static int compare_offsets(const void *left, const void *right)
 {
     uint64_t a = *(const uint64_t *)left;

@@ -86,6 +86,8 @@ typedef int64_t (*producer_age_function)(void *context, int64_t offset);
  * active. */
 void producer_expire(struct producer_table *table, int64_t now_ms, int64_t kept_ms,
                      producer_age_function age_ms, void *context);
+/* Forgets all producers without an open transaction.  Their aborted transactions stay. */
+void producer_forget_idle(struct producer_table *table);
 /* Returns the base offsets of the remembered batches and markers in ascending order, which the
  * caller frees; NULL: none. */
 uint64_t *producer_heads(const struct producer_table *table, size_t *count);

@@ -58,7 +58,7 @@ struct applier_type {
                                const struct applier_leadership *leadership);
 
     /* Reports that the group takes proposals again after it answered BUSY, or may take them
-     * after FULL.  May be NULL. */
+     * after FULL or after a note.  May be NULL. */
     void (*proposable)(struct applier *applier);
 
     /* Writes the whole state into a new buf, which the caller releases. */

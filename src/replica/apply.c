@@ -34,6 +34,14 @@ void replica_apply_mark(struct replica_group *group)
     }
 }
 
+void replica_request_proposable(struct replica_group *group)
+{
+    if (group->state == GROUP_RUNNING && group->leadership.is_leader) {
+        group->owes_proposable = true;
+        replica_apply_mark(group);
+    }
+}
+
 static bool takes_proposals_again(const struct replica_group *group)
 {
     return group->was_busy && !raft_is_transferring(group->raft);
@@ -98,6 +106,7 @@ static void apply_note(struct replica_group *group, const struct log_entry *entr
         group->applier->type->note(group->applier, entry->payload.data,
                                    entry->payload.length_bytes);
         group->manager->is_in_apply = false;
+        group->owes_proposable = true;
     }
     group->bytes_since_snapshot += entry->payload.length_bytes;
 }
@@ -267,11 +276,12 @@ static void tell_saved(struct replica_group *group)
  */
 static void tell_proposable(struct replica_group *group)
 {
-    if (!takes_proposals_again(group) && !group->was_full) {
+    if (!takes_proposals_again(group) && !group->was_full && !group->owes_proposable) {
         return;
     }
     group->was_busy = group->was_busy && raft_is_transferring(group->raft);
     group->was_full = false;
+    group->owes_proposable = false;
     if (group->leadership.is_leader && group->applier->type->proposable != NULL) {
         group->applier->type->proposable(group->applier);
     }

@@ -95,6 +95,7 @@ struct replica_group {
     bool has_expectations;
     bool was_busy;        /* a proposal was refused during a transfer of the leadership */
     bool was_full;        /* a proposal was refused for too many uncommitted bytes */
+    bool owes_proposable; /* a note was applied, or the owner has asked */
     bool is_change_noted; /* the manager's list of changed groups has this one */
     struct list_node dirty_node;
     /* Node in the manager's list `applying`, or in `retiring` when the group leaves service. */

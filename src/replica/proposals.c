@@ -43,6 +43,13 @@ static enum replica_result check(const struct replica_group *group)
     return group->leadership.is_leader ? REPLICA_OK : REPLICA_NOT_READY;
 }
 
+/* The applier then hears when it may propose again. */
+static void note_refusal(struct replica_group *group, enum replica_result result)
+{
+    group->was_busy = group->was_busy || result == REPLICA_BUSY;
+    group->was_full = group->was_full || result == REPLICA_FULL;
+}
+
 enum replica_result replica_propose(struct replica_group *group, struct buf *buf, uint8_t *batch,
                                     size_t batch_length, uint32_t record_span,
                                     uint64_t *base_offset)
@@ -55,8 +62,7 @@ enum replica_result replica_propose(struct replica_group *group, struct buf *buf
     struct raft_entry entry;
     result = result_of(raft_propose(group->raft, record_span, batch_length, &entry));
     if (result != REPLICA_OK) {
-        group->was_busy = group->was_busy || result == REPLICA_BUSY;
-        group->was_full = group->was_full || result == REPLICA_FULL;
+        note_refusal(group, result);
         return result;
     }
     *base_offset = log_next_offset(group->log);
@@ -83,6 +89,7 @@ static enum replica_result propose_control(struct replica_group *group, enum log
     struct raft_entry entry;
     result = result_of(raft_propose_control(group->raft, length, &entry));
     if (result != REPLICA_OK) {
+        note_refusal(group, result);
         return result;
     }
     struct log_entry appended = {.first_index = entry.first_index,

@@ -214,6 +214,9 @@ enum replica_result replica_propose_start(struct replica_group *group, uint64_t 
  * reports the outcome: note(), or leadership_changed(). */
 enum replica_result replica_propose_note(struct replica_group *group, const uint8_t *payload,
                                          size_t length);
+/* Lets a leader's applier hear proposable() soon.  For owners that must not propose now, because
+ * some group is applying. */
+void replica_request_proposable(struct replica_group *group);
 enum replica_result replica_propose_membership(struct replica_group *group,
                                                const struct raft_membership *membership);
 /* Calls done once.  confirmed is true when this broker was the leader at some moment after the

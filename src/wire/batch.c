@@ -108,8 +108,9 @@ const char *wire_batch_check_records(const struct wire_batch *batch)
     return wire_remaining(&cursor) == 0 ? NULL : "bytes after the last record";
 }
 
-enum wire_error wire_batch_validate(struct wire_batch *batch, const uint8_t *data, size_t length,
-                                    const char **reason)
+/* Checks that the bytes are exactly one undamaged batch of a known format. */
+static enum wire_error check_frame(struct wire_batch *batch, const uint8_t *data, size_t length,
+                                   const char **reason)
 {
     bool has_head = wire_batch_read(batch, data, length);
     if (!has_head && length >= WIRE_BATCH_HEAD_BYTES) {
@@ -137,10 +138,75 @@ enum wire_error wire_batch_validate(struct wire_batch *batch, const uint8_t *dat
         *reason = "an unknown compression";
         return WIRE_ERROR_UNSUPPORTED_COMPRESSION_TYPE;
     }
-    *reason = check_head(batch);
-    if (*reason == NULL && wire_batch_compression(batch) == WIRE_COMPRESSION_NONE) {
-        *reason = wire_batch_check_records(batch);
+    return WIRE_ERROR_NONE;
+}
+
+static const char *check_produced(const struct wire_batch *batch)
+{
+    const char *reason = check_head(batch);
+    return reason == NULL && wire_batch_compression(batch) == WIRE_COMPRESSION_NONE
+               ? wire_batch_check_records(batch)
+               : reason;
+}
+
+enum wire_error wire_batch_validate(struct wire_batch *batch, const uint8_t *data, size_t length,
+                                    const char **reason)
+{
+    enum wire_error error = check_frame(batch, data, length, reason);
+    if (error != WIRE_ERROR_NONE) {
+        return error;
     }
+    *reason = check_produced(batch);
+    return *reason == NULL ? WIRE_ERROR_NONE : WIRE_ERROR_INVALID_RECORD;
+}
+
+static const char *check_stored(const struct wire_batch *batch)
+{
+    if (batch->last_offset_delta < 0 || batch->record_count < 0 ||
+        batch->record_count - 1 > batch->last_offset_delta) {
+        return "the last offset of the batch does not fit its record count";
+    }
+    if (batch->producer_id >= 0 ? batch->producer_epoch < 0 : wire_batch_is_transactional(batch)) {
+        return "a batch that lacks the id or the epoch of its producer";
+    }
+    if (batch->producer_id >= 0 && batch->base_sequence < 0 && !wire_batch_is_control(batch)) {
+        return "a batch with a producer id but no sequence";
+    }
+    if (batch->record_count == 0 && batch->total_bytes > WIRE_BATCH_HEAD_BYTES) {
+        return "bytes after the last record";
+    }
+    if (wire_batch_is_control(batch) &&
+        (batch->last_offset_delta > 0 || wire_batch_compression(batch) != WIRE_COMPRESSION_NONE)) {
+        return "a control batch that is compressed or has several offsets";
+    }
+    if (wire_batch_compression(batch) != WIRE_COMPRESSION_NONE) {
+        return NULL;
+    }
+    struct wire_record record;
+    struct wire_record_reader *reader = wire_record_reader_open(batch, 0);
+    while (wire_record_reader_next(reader, &record)) {
+    }
+    const char *reason = wire_record_reader_error(reader);
+    wire_record_reader_close(reader);
+    return reason;
+}
+
+enum wire_error wire_batch_validate_stored(struct wire_batch *batch, const uint8_t *data,
+                                           size_t length, const char **reason)
+{
+    if (length > PLACE_MAGIC && data[PLACE_MAGIC] < MAGIC) { /* may be shorter than a header */
+        *reason = "only record format 2 is taken";
+        return WIRE_ERROR_INVALID_RECORD;
+    }
+    bool is_whole = wire_batch_read(batch, data, length) && batch->data != NULL;
+    enum wire_error error =
+        check_frame(batch, data, is_whole ? batch->total_bytes : length, reason);
+    if (error != WIRE_ERROR_NONE) {
+        return error;
+    }
+    bool is_as_produced = batch->record_count > 0 && !wire_batch_is_control(batch) &&
+                          batch->record_count - 1 == batch->last_offset_delta;
+    *reason = is_as_produced ? check_produced(batch) : check_stored(batch);
     return *reason == NULL ? WIRE_ERROR_NONE : WIRE_ERROR_INVALID_RECORD;
 }
 

@@ -82,6 +82,11 @@ bool wire_batch_crc_matches(const struct wire_batch *batch);
 enum wire_error wire_batch_validate(struct wire_batch *batch, const uint8_t *data, size_t length,
                                     const char **reason);
 
+/* Makes the same checks of the first batch at data, which comes from the log of a broker.  Such a
+ * batch may be a control batch, and compaction may have removed any of its records. */
+enum wire_error wire_batch_validate_stored(struct wire_batch *batch, const uint8_t *data,
+                                           size_t length, const char **reason);
+
 /* Writes base offset and leader epoch into the batch at data. */
 void wire_batch_stamp(uint8_t *data, int64_t base_offset, int32_t leader_epoch);
 /* Sets the base timestamp.  wire_batch_set_append_time() must follow, for the checksum. */

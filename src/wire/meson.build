@@ -72,6 +72,7 @@ wire_messages = [
   'list_transactions',
   'measure_lag',
   'metadata',
+  'mirror_append',
   'modern_current',
   'modern_epoch',
   'modern_group_key',

@@ -83,6 +83,7 @@ def record_probes(topics, group):
         Probe("write_txn_markers", [(CLUSTER, ALTER)], {"markers": [
             {"producer_id": 1 << 40, "topics": named("name", partition_indexes=[0])}]},
               since=1, alternatives=((CLUSTER, CLUSTER_ACTION),)),
+        Probe("mirror_append", [(CLUSTER, ALTER), (TOPIC, WRITE)], {"topics": named("name", partitions=[{}])}),
         Probe("describe_producers", [(TOPIC, READ)], {"topics": named("name", partition_indexes=[0])}),
         Probe("delete_records", [(TOPIC, DELETE)], {"timeout_ms": 10000, "topics": named("name", partitions=[{"offset": -1}])}),
         Probe("add_partitions_to_txn", [(TRANSACTION, WRITE), (TOPIC, WRITE)],

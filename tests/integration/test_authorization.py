@@ -56,6 +56,7 @@ class Site:
         self.versions = {row["api_key"]: range(row["min_version"], row["max_version"] + 1)
                          for row in self.admin.ask("api_versions", 0)["api_keys"]}
         self.versions[schema("recommission_broker").type] = range(1)
+        self.versions[schema("mirror_append").type] = range(1)
 
     def versions_of(self, probe):
         return [version for version in self.versions[schema(probe.api).type] if probe.since <= version <= probe.until]

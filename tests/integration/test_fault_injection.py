@@ -62,6 +62,7 @@ class Lab(Site):
         self.versions = {row["api_key"]: range(row["min_version"], row["max_version"] + 1)
                          for row in self.admin.ask("api_versions", 0)["api_keys"]}
         self.versions[schema("recommission_broker").type] = range(1)
+        self.versions[schema("mirror_append").type] = range(1)
         self.brokers.describe("makes the coordinator")
 
     def add(self, **rule):

@@ -579,7 +579,8 @@ static void print_peer_request_counts(FILE *out, struct broker *broker, const ch
         const struct request_configuration *request = &request_table[i];
         /* These two travel inside Forward, and count as that. */
         bool is_inner = request->type == SURVEY_BROKER_TYPE || request->type == MEASURE_LAG_TYPE;
-        if (request->type >= REQUEST_FIRST_PEER_TYPE && !is_inner) {
+        if (request->type >= REQUEST_FIRST_PEER_TYPE && request->class != REQUEST_DATA &&
+            !is_inner) {
             print_peer_request_count(out, broker, name, request);
         }
     }

@@ -239,6 +239,12 @@ static void check_partition(struct produce_work *work, const struct cluster_topi
         item->message = "The topic is internal: only brokers write to it.";
         return;
     }
+    if (cluster_mirror_source(topic) != NULL) {
+        item->head.error = WIRE_ERROR_INVALID_TOPIC_EXCEPTION;
+        item->message =
+            "The topic is a mirror: it takes producers after `flotilla mirror promote`.";
+        return;
+    }
     item->head.error = check_batch(work, topic, &partition->records, item);
     /* Kept also with an error, so that a second batch for the partition is found. */
     item->head.raft_group_id = raft_group_id;

@@ -90,6 +90,10 @@ static struct marker_item *fill_items(const struct request *request,
             refusal == WIRE_ERROR_NONE
                 ? topic_place_by_name(request->shard, requested->topics[i].name, &error)
                 : NULL;
+        if (topic != NULL && cluster_mirror_source(topic) != NULL) {
+            error = WIRE_ERROR_INVALID_TOPIC_EXCEPTION;
+            topic = NULL;
+        }
         for (int32_t j = 0; j < requested->topics[i].partition_indexes_count; j++, item++) {
             item->marker = (struct wire_marker){
                 .producer_id = requested->producer_id,

@@ -56,6 +56,7 @@ broker_sources += files(
   'api_list_transactions.c',
   'api_measure_lag.c',
   'api_metadata.c',
+  'api_mirror_append.c',
   'api_offset_commit.c',
   'api_offset_delete.c',
   'api_offset_fetch.c',

@@ -6,7 +6,7 @@
  * tools/wire_generator writes the rows from the heads of src/wire/schemas into broker/api/api.c of
  * the build directory.  The schema NAME.schema has the handler api_NAME(), in this folder.  Types
  * from 1000 upward are Flotilla's own, among them StartPartitionRaftGroup (1003) and
- * StopPartitionRaftGroup (1004); all but RecommissionBroker exist only between brokers.
+ * StopPartitionRaftGroup (1004); all but those for the tool exist only between brokers.
  *
  * Locality: any; constant.
  */

@@ -44,8 +44,7 @@ static const char *guard_objection(const struct connection *connection, int16_t 
     if (!connection->is_peer) {
         const struct request_configuration *configuration =
             connection->shard->hooks->find_request(type);
-        bool is_for_operators =
-            configuration != NULL && configuration->class == REQUEST_ON_CONTROLLER;
+        bool is_for_operators = configuration != NULL && request_is_for_clients(configuration);
         return type >= REQUEST_FIRST_PEER_TYPE && !is_for_operators ? "client listener" : NULL;
     }
     if (type < REQUEST_FIRST_PEER_TYPE) {

@@ -91,7 +91,7 @@ void *request_decode(struct request *request,
     bool is_kafkas = request->configuration->type < REQUEST_FIRST_PEER_TYPE;
     struct wire_cursor cursor;
     wire_cursor_init(&cursor, request->body, request->body_length, &request->arena);
-    cursor.element_counts = is_kafkas ? element_counts : NULL;
+    cursor.element_counts = request_is_for_clients(request->configuration) ? element_counts : NULL;
     /* A client's request may be longer than its fields, as in Kafka: librdkafka (seen in 2.0) ends
      * several flexible requests with one tag section too many. */
     if (decode(body, request->version, &cursor) && (is_kafkas || wire_expect_end(&cursor))) {

@@ -122,7 +122,7 @@ static enum wire_error check(const struct append *append, const struct cluster_t
     if (topic == NULL || topic_place_group(topic, append->partition) == 0) {
         return WIRE_ERROR_UNKNOWN_TOPIC_ID;
     }
-    if (topic->is_internal) {
+    if (topic->is_internal || cluster_mirror_source(topic) != NULL) {
         return WIRE_ERROR_INVALID_TOPIC_EXCEPTION;
     }
     if (append->is_admitted || append->call.attempts > 0) {

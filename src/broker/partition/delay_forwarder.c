@@ -472,7 +472,8 @@ void delay_forwarder_end(struct delay_forwarder *forwarder)
 
 void delay_forwarder_follow(struct partition *partition)
 {
-    bool is_needed = partition->rules.delays && partition->leadership.is_leader;
+    bool is_mirror = partition->rules.is_mirror || partition_awaits_promotion(partition);
+    bool is_needed = partition->rules.delays && partition->leadership.is_leader && !is_mirror;
     struct delay_forwarder *forwarder = partition->delay_forwarder;
     if (forwarder != NULL && (!is_needed || forwarder->term != partition->leadership.term)) {
         delay_forwarder_end(forwarder);

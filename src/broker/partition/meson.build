@@ -11,6 +11,7 @@ broker_sources += files(
   'partition_delay.c',
   'partition_delete.c',
   'partition_markers.c',
+  'partition_mirror.c',
   'partition_observer.c',
   'partition_offsets.c',
   'partition_producers.c',

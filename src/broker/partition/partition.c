@@ -51,6 +51,11 @@ static void partition_apply(struct applier *applier, const struct log_entry *ent
     }
 }
 
+static void partition_note(struct applier *applier, const uint8_t *payload, size_t length)
+{
+    partition_mirror_apply(of(applier), payload, length);
+}
+
 static void partition_committed(struct applier *applier, uint64_t high_watermark)
 {
     struct partition *partition = of(applier);
@@ -69,12 +74,14 @@ static void partition_start_moved(struct applier *applier, uint64_t start_offset
     struct partition *partition = of(applier);
     delay_forwarder_wake(partition->delay_forwarder);
     partition_complete_deletes(partition);
+    partition_mirror_advance(partition);
     partition_wake_fetches(partition); /* some of them ask for deleted records */
 }
 
 static void partition_proposable(struct applier *applier)
 {
     partition_append_held(of(applier));
+    delay_forwarder_follow(of(applier)); /* a promotion may have ended */
 }
 
 static void partition_saved(struct applier *applier, uint64_t saved_offset)
@@ -156,6 +163,7 @@ static void partition_reset(struct applier *applier)
     struct partition *partition = of(applier);
     begin_copy(partition);
     producer_table_reset(partition->producers);
+    partition_mirror_reset(&partition->mirror);
     partition_delay_reset(partition);
     if (partition->hosted != NULL) {
         partition->hosted->type->reset(partition->hosted);
@@ -194,16 +202,30 @@ static bool partition_snapshot_restore(struct applier *applier, const uint8_t *c
     return is_good;
 }
 
+/* The state of a mirror stands before all other content. */
+static void write_whole_snapshot(struct applier *applier, struct buf **content)
+{
+    partition_snapshot_write(applier, content);
+    partition_mirror_prefix_snapshot(&of(applier)->mirror, content);
+}
+
+static bool restore_whole_snapshot(struct applier *applier, const uint8_t *content, size_t length)
+{
+    size_t prefix_bytes = partition_mirror_restore(&of(applier)->mirror, content, length);
+    return partition_snapshot_restore(applier, content + prefix_bytes, length - prefix_bytes);
+}
+
 static const struct applier_type partition_applier = {
     .name = "partition",
     .apply = partition_apply,
+    .note = partition_note,
     .committed = partition_committed,
     .saved = partition_saved,
     .start_moved = partition_start_moved,
     .proposable = partition_proposable,
     .leadership_changed = partition_leadership_changed,
-    .snapshot_write = partition_snapshot_write,
-    .snapshot_restore = partition_snapshot_restore,
+    .snapshot_write = write_whole_snapshot,
+    .snapshot_restore = restore_whole_snapshot,
     .reset = partition_reset,
 };
 
@@ -257,9 +279,13 @@ static struct partition_rules rules_of(const struct broker_shard *shard,
     bool delays = *topic_config_text(config, "delay.target") != '\0';
     bool compacts = list_has(policy, "compact") && !delays;
     bool has_limits = list_has(policy, "delete") || (delays && *policy != '\0');
+    /* A mirror deletes what its source has deleted, and nothing else. */
+    bool is_mirror = topic_config_override(config, "mirror.source") != NULL;
+    bool has_retention = has_limits && !is_mirror;
     int64_t segment_ms = topic_config_number(config, "segment.ms");
     int64_t max_lag_ms = topic_config_number(config, "max.compaction.lag.ms");
     struct partition_rules rules = {
+        .is_mirror = is_mirror,
         .log_append_time = strcmp(timestamp_type, "LogAppendTime") == 0 || delays,
         .delays = delays,
         .delay_ms = topic_config_number(config, "delay.ms"),
@@ -276,9 +302,10 @@ static struct partition_rules rules_of(const struct broker_shard *shard,
         .timestamp_before_max_ms = topic_config_number(config, "message.timestamp.before.max.ms"),
         .timestamp_after_max_ms = topic_config_number(config, "message.timestamp.after.max.ms"),
         .insync_replicas_min = (uint32_t)topic_config_number(config, "min.insync.replicas"),
-        .retention = {.retention_ms = has_limits ? topic_config_number(config, "retention.ms") : -1,
+        .retention = {.retention_ms =
+                          has_retention ? topic_config_number(config, "retention.ms") : -1,
                       .retention_bytes =
-                          has_limits ? topic_config_number(config, "retention.bytes") : -1},
+                          has_retention ? topic_config_number(config, "retention.bytes") : -1},
         .log = {.segment_bytes = (uint64_t)topic_config_number(config, "segment.bytes"),
                 /* Compaction reaches closed segments only. */
                 .segment_ms =
@@ -299,11 +326,13 @@ void partition_configure(struct broker_shard *shard, uint64_t raft_group_id,
         return;
     }
     partition->rules = rules_of(shard, config);
+    partition->rules.is_known = true;
     delay_forwarder_follow(partition);
     /* When the broker stops, groups end before partitions. */
     if (partition->state == PARTITION_RUNNING &&
         replica_group_is_running(shard->replicas, raft_group_id)) {
         log_set_options(replica_group_log(partition->group), &partition->rules.log);
+        replica_request_proposable(partition->group); /* a promotion may begin */
     }
 }
 
@@ -351,6 +380,7 @@ static struct partition *partition_new(struct broker_shard *shard,
     begin_copy(partition);
     partition->producers = producer_table_new();
     partition_transactions_init(&partition->transactions);
+    partition_mirror_init(&partition->mirror);
     partition->hosted = shard->hooks->new_hosted_table(shard, partition);
     partition->applier.is_essential = partition->hosted != NULL && partition->hosted->is_essential;
     list_init(&partition->commits);
@@ -366,6 +396,7 @@ static struct partition *partition_new(struct broker_shard *shard,
     struct topic_config config;
     effective_config_merge(shard, topic != NULL ? &topic->config : NULL, &config);
     partition->rules = rules_of(shard, &config);
+    partition->rules.is_known = topic != NULL;
     topic_config_clear(&config);
     return partition;
 }
@@ -375,6 +406,7 @@ static void partition_free(struct partition *partition)
     ensure(list_is_empty(&partition->commits) && list_is_empty(&partition->saves));
     ensure(list_is_empty(&partition->held) && list_is_empty(&partition->fetches));
     ensure(list_is_empty(&partition->offsets) && list_is_empty(&partition->observers));
+    ensure(list_is_empty(&partition->mirror.held) && list_is_empty(&partition->mirror.appended));
     delay_forwarder_end(partition->delay_forwarder);
     partition_delay_reset(partition);
     partition_transactions_free(&partition->transactions);

@@ -160,6 +160,20 @@ static bool has_insync_replicas(const struct partition *partition)
     return min <= voters / 2 + 1;
 }
 
+enum wire_error partition_check_replicas(const struct partition *partition, bool needs_all,
+                                         const char **message)
+{
+    if (partition->shard->is_short_of_space) {
+        *message = "The leader's disk is nearly full.";
+        return WIRE_ERROR_KAFKA_STORAGE_ERROR;
+    }
+    if (needs_all && !has_insync_replicas(partition)) {
+        *message = "Fewer replicas are in sync than min.insync.replicas asks for.";
+        return WIRE_ERROR_NOT_ENOUGH_REPLICAS;
+    }
+    return WIRE_ERROR_NONE;
+}
+
 /* A client's request has found the topic in this broker's metadata; an appender's batch has not. */
 static bool knows_rules(const struct partition *partition)
 {
@@ -178,10 +192,6 @@ static enum wire_error check(const struct partition *partition, struct produce_i
     if (request_of(item)->scatter.request == NULL && !knows_rules(partition)) {
         return WIRE_ERROR_LEADER_NOT_AVAILABLE;
     }
-    if (partition->shard->is_short_of_space) {
-        *message = "The leader's disk is nearly full.";
-        return WIRE_ERROR_KAFKA_STORAGE_ERROR;
-    }
     bool is_admitted = request_of(item)->is_admitted;
     if (!is_admitted && item->batch.total_bytes > rules->message_bytes_max) {
         *message = "The batch is larger than max.message.bytes of the topic.";
@@ -193,11 +203,7 @@ static enum wire_error check(const struct partition *partition, struct produce_i
                    "message.timestamp.after.max.ms allow.";
         return WIRE_ERROR_INVALID_TIMESTAMP;
     }
-    if (request_of(item)->acks == -1 && !has_insync_replicas(partition)) {
-        *message = "Fewer replicas are in sync than min.insync.replicas asks for.";
-        return WIRE_ERROR_NOT_ENOUGH_REPLICAS;
-    }
-    return WIRE_ERROR_NONE;
+    return partition_check_replicas(partition, request_of(item)->acks == -1, message);
 }
 
 /* ---- The append ---- */
@@ -247,6 +253,14 @@ static void set_place(struct produce_item *item, int64_t base_offset)
     item->last_offset = base_offset + item->batch.last_offset_delta;
 }
 
+void partition_count_appended(struct partition *partition, const struct wire_batch *batch)
+{
+    counter_add(&partition->shard->stats.produce_records, (uint64_t)batch->record_count);
+    counter_add(&partition->shard->stats.produce_bytes, batch->total_bytes);
+    partition->traffic.records_in += (uint64_t)batch->record_count;
+    partition->traffic.bytes_in += batch->total_bytes;
+}
+
 /* Proposes the batch to the Raft group. */
 static enum append_outcome propose(struct partition *partition, struct produce_item *item)
 {
@@ -294,10 +308,7 @@ static enum append_outcome propose(struct partition *partition, struct produce_i
     }
     producer_appended(partition->producers, batch, (int64_t)base_offset);
     set_place(item, (int64_t)base_offset);
-    counter_add(&shard->stats.produce_records, (uint64_t)batch->record_count);
-    counter_add(&shard->stats.produce_bytes, batch->total_bytes);
-    partition->traffic.records_in += (uint64_t)batch->record_count;
-    partition->traffic.bytes_in += batch->total_bytes;
+    partition_count_appended(partition, batch);
     wait_until_safe(partition, item);
     return APPEND_DONE;
 }
@@ -403,7 +414,7 @@ static enum append_outcome try_append(struct partition *partition, struct produc
 {
     int64_t known_offset = -1;
     const char *message = NULL;
-    if (partition_takes_over(partition)) {
+    if (partition_takes_over(partition) || partition_awaits_promotion(partition)) {
         return APPEND_LATER;
     }
     enum wire_error error = check(partition, item, &message);
@@ -582,6 +593,7 @@ void partition_complete_committed(struct partition *partition, uint64_t high_wat
 
 void partition_append_held(struct partition *partition)
 {
+    partition_mirror_advance(partition);
     partition_append_held_markers(partition);
     struct produce_item *item;
     while ((item = first_item(&partition->held)) != NULL &&
@@ -609,4 +621,5 @@ void partition_fail_produces(struct partition *partition)
     }
     partition_fail_pending_writes(partition);
     partition_fail_markers(partition);
+    partition_mirror_fail(partition);
 }

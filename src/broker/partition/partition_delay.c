@@ -143,6 +143,14 @@ bool partition_delay_restore(struct partition *partition, const uint8_t *content
     return is_valid;
 }
 
+void partition_delay_forget_route(struct partition *partition)
+{
+    if (partition->delay_progress != NULL) {
+        partition->delay_progress->is_open = false;
+        partition->delay_progress->route = DELAY_PROGRESS_NONE.route;
+    }
+}
+
 void partition_delay_reset(struct partition *partition)
 {
     memory_free(partition->delay_progress);

@@ -23,6 +23,9 @@ enum wire_error partition_delay_admit(struct partition *partition, struct produc
 void partition_delay_apply(struct partition *partition, const struct wire_batch *batch);
 bool partition_delay_restore(struct partition *partition, const uint8_t *content, size_t length);
 void partition_delay_reset(struct partition *partition);
+/* Drops the producer and the target of a progress from another cluster.  The records of an open
+ * round are then forwarded anew. */
+void partition_delay_forget_route(struct partition *partition);
 
 /* ---- delay_forwarder.c ---- */
 

@@ -33,6 +33,13 @@ static bool bumps_epoch(const struct marker_item *item)
     return item->transaction_version >= CLUSTER_TRANSACTIONS_V2;
 }
 
+/* A marker of transactions v2 often arrives while the next transaction is verified. */
+static void void_verifications(struct partition *partition, const struct marker_item *item)
+{
+    partition_void_verifications(partition, item->marker.producer_id,
+                                 bumps_epoch(item) ? item->marker.producer_epoch - 1 : INT16_MAX);
+}
+
 static enum replica_result propose(struct partition *partition, struct marker_item *item)
 {
     struct wire_marker marker = item->marker;
@@ -50,9 +57,7 @@ static enum replica_result propose(struct partition *partition, struct marker_it
         struct wire_batch batch;
         (void)wire_batch_read(&batch, buf->data, buf->length_bytes);
         producer_appended(partition->producers, &batch, (int64_t)offset);
-        /* A marker of transactions v2 often arrives while the next transaction is verified. */
-        partition_void_verifications(partition, marker.producer_id,
-                                     bumps_epoch(item) ? marker.producer_epoch - 1 : INT16_MAX);
+        void_verifications(partition, item);
         item->end_offset = offset + 1;
     }
     buf_release(buf);
@@ -82,6 +87,16 @@ static bool try_append(struct partition *partition, struct marker_item *item)
     if (error != WIRE_ERROR_NONE) {
         complete(item, error);
         return true;
+    }
+    if (partition_mirror_copies(partition)) {
+        /* A client may add a mirror topic to a transaction, which then has no record here to end.
+         */
+        void_verifications(partition, item);
+        complete(item, WIRE_ERROR_NONE);
+        return true;
+    }
+    if (partition_awaits_promotion(partition) || partition_may_be_new_mirror(partition)) {
+        return false;
     }
     enum producer_verdict verdict = producer_check_marker(
         partition->producers, &item->marker, bumps_epoch(item), &item->end_offset, &error);

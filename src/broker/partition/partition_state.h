@@ -19,6 +19,7 @@
 
 #include "base/list.h"
 #include "broker/partition/partition.h"
+#include "broker/partition/partition_mirror.h"
 #include "broker/partition/partition_scatter.h"
 #include "broker/partition/partition_transactions.h"
 #include "log/compaction.h"
@@ -29,6 +30,8 @@ enum partition_state { PARTITION_STARTING, PARTITION_RUNNING, PARTITION_STOPPING
 
 /* The topic's configs as numbers, looked up once for each change. */
 struct partition_rules {
+    bool is_known; /* the rules are the topic's; false: defaults, as the metadata lacks the topic */
+    bool is_mirror; /* the topic has a mirror.source */
     bool log_append_time;
     bool delays; /* the topic has a delay.target */
     int64_t delay_ms;
@@ -89,6 +92,7 @@ struct partition {
     struct list deletes;       /* delete items that wait for the log's start to move */
     struct list observers;     /* partition_observer.h */
     struct partition_traffic traffic;
+    struct partition_mirror mirror;
     struct delay_progress *delay_progress;   /* the newest applied one; NULL: none */
     struct delay_forwarder *delay_forwarder; /* on the leader of a delay topic, else NULL */
 };
@@ -121,6 +125,11 @@ bool partition_epoch_end(const struct partition *partition, int32_t epoch, int32
 /* Complete the items that waited for the committed or the flushed offset to move, or for space. */
 void partition_complete_committed(struct partition *partition, uint64_t high_watermark);
 void partition_complete_saved(struct partition *partition);
+/* Returns the retriable error with which the leader refuses batches for lack of space or of
+ * replicas in sync, or NONE. */
+enum wire_error partition_check_replicas(const struct partition *partition, bool needs_all,
+                                         const char **message);
+void partition_count_appended(struct partition *partition, const struct wire_batch *batch);
 /* Appends or refuses waiting batches, as far as possible now. */
 void partition_append_held(struct partition *partition);
 /* Forgets silent producers.  wall_ms: the time for deletions by age; 0: unknown. */

@@ -61,4 +61,11 @@ struct request_configuration {
     struct access_permission permissions[ACCESS_TARGETS];
 };
 
+/* Returns true for Kafka's requests, and for the own ones that the tool sends. */
+static inline bool request_is_for_clients(const struct request_configuration *configuration)
+{
+    return configuration->class != REQUEST_INTER_BROKER &&
+           configuration->class != REQUEST_CONTROLLER;
+}
+
 #endif

@@ -54,6 +54,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t length)
     const char *reason = NULL;
     enum wire_error error = wire_batch_validate(&batch, data, length, &reason);
     ensure((error == WIRE_ERROR_NONE) == (reason == NULL));
+    error = wire_batch_validate_stored(&batch, data, length, &reason);
+    ensure((error == WIRE_ERROR_NONE) == (reason == NULL));
     if (!wire_batch_read(&batch, data, length)) {
         return 0;
     }
@@ -70,6 +72,13 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t length)
         ensure(whole || !plain);
         recompress(&batch, WIRE_COMPRESSION_NONE);
         recompress(&batch, WIRE_COMPRESSION_LZ4);
+    }
+    const enum wire_error stored = wire_batch_validate_stored(&batch, fixed->data, length, &reason);
+    ensure(stored == WIRE_ERROR_NONE || error != WIRE_ERROR_NONE);
+    if (stored == WIRE_ERROR_NONE) {
+        ensure(batch.last_offset_delta >= 0 &&
+               (batch.producer_id < 0 || batch.producer_epoch >= 0));
+        ensure(!plain || read_records(&batch));
     }
     buf_release(fixed);
     return 0;

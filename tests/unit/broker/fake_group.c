@@ -35,12 +35,22 @@ struct log {
     struct list loading;
 };
 
+#define FAKE_NOTES_MAX 8
+
+struct fake_note {
+    uint64_t offset; /* of the batch behind it */
+    uint8_t payload[512];
+    size_t length;
+};
+
 struct replica_group {
     uint64_t id;
     struct applier *applier;
     struct log log;
     struct applier_leadership leadership;
     uint64_t high_watermark;
+    struct fake_note notes[FAKE_NOTES_MAX]; /* proposed and not committed, oldest first */
+    uint32_t note_count;
     uint64_t start_proposed; /* 0: none */
     uint32_t starts_proposed;
     bool is_full;
@@ -108,13 +118,23 @@ void fake_group_follow(struct replica_group *group, uint32_t leader, uint64_t te
     }
     log->next_offset = group->high_watermark;
     group->start_proposed = 0;
+    group->note_count = 0;
     group->leadership =
         (struct applier_leadership){.is_leader = false, .leader = leader, .term = term};
     group->applier->type->leadership_changed(group->applier, &group->leadership);
 }
 
+static void apply_notes(struct replica_group *group, uint64_t offset)
+{
+    while (group->note_count > 0 && group->notes[0].offset <= offset) {
+        group->applier->type->note(group->applier, group->notes[0].payload, group->notes[0].length);
+        memmove(group->notes, group->notes + 1, --group->note_count * sizeof group->notes[0]);
+    }
+}
+
 void fake_group_commit(struct replica_group *group, uint64_t offset)
 {
+    uint32_t note_count = group->note_count;
     uint64_t before = group->high_watermark;
     group->high_watermark = offset;
     for (uint32_t i = 0; i < group->log.count; i++) {
@@ -124,15 +144,21 @@ void fake_group_commit(struct replica_group *group, uint64_t offset)
             struct log_entry entry = {
                 .kind = LOG_ENTRY_BATCH,
                 .payload = {batch->buf, batch->head.data, batch->head.total_bytes}};
+            apply_notes(group, base);
             group->applier->type->apply(group->applier, &entry, base);
         }
     }
+    apply_notes(group, offset);
+    bool is_proposable = group->note_count < note_count;
     if (group->start_proposed != 0) {
         group->log.start_offset = group->start_proposed;
         group->start_proposed = 0;
         group->applier->type->start_moved(group->applier, group->log.start_offset);
     }
     group->applier->type->committed(group->applier, offset);
+    if (is_proposable && group->leadership.is_leader) {
+        group->applier->type->proposable(group->applier);
+    }
 }
 
 void fake_group_commit_all(struct replica_group *group)
@@ -396,6 +422,26 @@ enum replica_result replica_propose_start(struct replica_group *group, uint64_t 
     group->start_proposed = start_offset;
     group->starts_proposed++;
     return REPLICA_OK;
+}
+
+enum replica_result replica_propose_note(struct replica_group *group, const uint8_t *payload,
+                                         size_t length)
+{
+    if (!group->leadership.is_leader || group->is_full) {
+        return group->leadership.is_leader ? REPLICA_FULL : REPLICA_NOT_LEADER;
+    }
+    require(group->note_count < FAKE_NOTES_MAX && length <= sizeof group->notes[0].payload);
+    struct fake_note *note = &group->notes[group->note_count++];
+    note->offset = group->log.next_offset;
+    note->length = length;
+    memcpy(note->payload, payload, length);
+    return REPLICA_OK;
+}
+
+/* The next commit of the test takes the place of the call. */
+void replica_request_proposable(struct replica_group *group)
+{
+    (void)group;
 }
 
 struct log *replica_group_log(struct replica_group *group)

@@ -336,8 +336,8 @@ static void test_a_shared_buffer_stays_charged_after_the_close(void **state)
 
 static bool reaches_dispatcher(const struct request_configuration *row)
 {
-    return (row->type < REQUEST_FIRST_PEER_TYPE || row->class == REQUEST_ON_CONTROLLER) &&
-           row->type != SASL_HANDSHAKE_TYPE && row->type != SASL_AUTHENTICATE_TYPE;
+    return request_is_for_clients(row) && row->type != SASL_HANDSHAKE_TYPE &&
+           row->type != SASL_AUTHENTICATE_TYPE;
 }
 
 /* Returns true when the second request begins while the first has no response. */
@@ -358,7 +358,7 @@ static bool overlaps(struct io_stream *stream, const struct request_configuratio
     return has_begun;
 }
 
-static void test_of_all_pairs_of_requests_only_produces_and_commits_overlap(void **state)
+static void test_of_all_pairs_of_requests_only_appends_and_commits_overlap(void **state)
 {
     (void)state;
     struct io_stream *stream = log_in(dial(), "ann", "right");
@@ -370,7 +370,8 @@ static void test_of_all_pairs_of_requests_only_produces_and_commits_overlap(void
             continue;
         }
         bool should =
-            first == second && (first->type == PRODUCE_TYPE || first->type == OFFSET_COMMIT_TYPE);
+            first == second && (first->type == PRODUCE_TYPE || first->type == OFFSET_COMMIT_TYPE ||
+                                first->type == MIRROR_APPEND_TYPE);
         if (overlaps(stream, first, second) != should) {
             fail_msg("%s %s %s", second->name, should ? "waits for" : "overtakes", first->name);
         }
@@ -429,7 +430,7 @@ int main(void)
         HARNESS_TEST(test_requests_of_closed_connections_neither_stop_others_nor_pile_up),
         HARNESS_TEST(test_a_closed_connection_frees_its_place_while_there_is_memory),
         HARNESS_TEST(test_a_shared_buffer_stays_charged_after_the_close),
-        HARNESS_TEST(test_of_all_pairs_of_requests_only_produces_and_commits_overlap),
+        HARNESS_TEST(test_of_all_pairs_of_requests_only_appends_and_commits_overlap),
         HARNESS_TEST(test_a_new_login_waits_for_earlier_requests),
         cmocka_unit_test(test_addresses_take_turns_and_the_heaviest_loses_its_oldest),
     };

@@ -39,7 +39,8 @@ static void test_request_table_is_sorted_and_whole(void **state)
         assert_true(row->version_advertised_min <= row->version_min);
         bool is_between_brokers =
             row->class == REQUEST_INTER_BROKER || row->class == REQUEST_CONTROLLER;
-        bool is_for_operators = row->type == RECOMMISSION_BROKER_TYPE;
+        bool is_for_operators =
+            row->type == RECOMMISSION_BROKER_TYPE || row->type == MIRROR_APPEND_TYPE;
         assert_int_equal(is_between_brokers || is_for_operators,
                          row->type >= REQUEST_FIRST_PEER_TYPE);
     }
