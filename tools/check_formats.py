@@ -78,6 +78,7 @@ CODECS = (
     Codec("config-names", LEVEL, "cluster/topic_config_table.c cluster/dynamic_config.c cluster/group_config_table.c",
           rows=r'[({]"[a-z0-9.]+",\s+"[a-z0-9.]*"'),
     Codec("backup-manifest", "MANIFEST_VERSION", "archive/manifest.c", "backup_name_format|manifest_key"),
+    Codec("archive-list", "LIST_VERSION", "archive/list.c broker/partition/partition_tier.c", enums="archive_note_kind"),
     Codec("archive-object", "TRAILER_VERSION", "archive/object.c archive/key.c",
           r"extend_chunk|append_id|archive_\w+_prefix|archive_key", rows=r"area_names\[\].* = .*"),
     Codec("peer-header", LEVEL, "broker/peer/peer_request_frame.c"),

@@ -22,6 +22,7 @@
 #include "broker/partition/partition_compaction.h"
 #include "broker/partition/partition_retention.h"
 #include "broker/partition/partition_scatter.h"
+#include "broker/partition/tier_leader.h"
 #include "broker/partition/tombstone_rounds.h"
 #include "broker/peer/generation_keeper.h"
 #include "broker/peer/peer_link.h"
@@ -80,6 +81,7 @@ const struct shard_service *const shard_service_table[] = {
     &appender_service,
     &assignor_service,
     &retention_service,
+    &tier_service,
     &compaction_service,
     &tombstone_rounds_service,
     &reconciler_service,

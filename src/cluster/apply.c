@@ -316,6 +316,7 @@ static bool apply_topic_deleted(struct cluster_metadata *metadata, struct wire_c
         return refuse(change, WIRE_ERROR_UNKNOWN_TOPIC_ID);
     }
     metadata_remove_topic(metadata, entry);
+    tiering_note_deletion(metadata, &entry->topic);
     name_topic(change, CLUSTER_CHANGE_TOPIC_DELETED, entry);
     return true;
 }
@@ -395,6 +396,7 @@ static bool apply_topic_config_changed(struct cluster_metadata *metadata,
             topic_config_set(&entry->topic.config, row, value.data, (size_t)value.length);
         }
     }
+    tiering_note_configs(metadata, &entry->topic);
     name_topic(change, CLUSTER_CHANGE_TOPIC_CONFIG, entry);
     return true;
 }

@@ -42,6 +42,7 @@ cluster_sources = files(
   'record.c',
   'security_plan.c',
   'snapshot.c',
+  'tiering.c',
   'topic_config.c',
   'topic_config_table.c',
   'topic_entry.c',

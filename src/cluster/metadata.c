@@ -50,6 +50,7 @@ static void metadata_clear(struct cluster_metadata *metadata)
     }
     memory_free(metadata->broker_configs);
     memory_free(metadata->given_up);
+    memory_free(metadata->tiering.deleted);
     map_free(&metadata->topics_by_id);
     map_free(&metadata->topics_by_likeness);
     map_free(&metadata->groups);

@@ -40,6 +40,13 @@ struct broker_load {
     uint32_t leaders; /* replicas that are the first of their partition */
 };
 
+/* See tiering.h. */
+struct tiering_state {
+    uint64_t config_version;
+    struct uuid *deleted; /* ids of topics, oldest first */
+    size_t deleted_count;
+};
+
 struct cluster_metadata {
     struct uuid id; /* the cluster id for clients; zero: it follows from the cluster's name */
     struct cluster_broker *brokers;
@@ -63,6 +70,7 @@ struct cluster_metadata {
     struct credential_table credentials;
     struct quota_table quotas;
     struct ordered_set group_configs;
+    struct tiering_state tiering;
     struct security_changes changes;
     struct topic_entry
         *departed; /* deleted by the last record; kept for the code that reacts to the change */
@@ -126,6 +134,14 @@ bool features_apply(struct cluster_metadata *metadata, struct wire_cursor *curso
                     struct cluster_change *change);
 /* Returns the number of records written. */
 size_t features_write_snapshot(struct wire_writer *writer, const struct cluster_metadata *metadata);
+
+/* Call these when the topic's configs have changed, and when it is deleted. */
+void tiering_note_configs(struct cluster_metadata *metadata, const struct cluster_topic *topic);
+void tiering_note_deletion(struct cluster_metadata *metadata, const struct cluster_topic *topic);
+/* Returns the number of records written. */
+size_t tiering_write_snapshot(struct wire_writer *writer, const struct cluster_metadata *metadata);
+bool tiering_restore(struct cluster_metadata *metadata, struct wire_cursor *cursor,
+                     int16_t version);
 
 void group_configs_init(struct cluster_metadata *metadata);
 bool group_configs_can_add(const struct cluster_metadata *metadata,

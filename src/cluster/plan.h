@@ -66,6 +66,16 @@ bool plan_check_value(const struct topic_config_row *row, const struct topic_con
 /* Checks that the values do not contradict each other.  Returns false when refused. */
 bool plan_check_together(const struct topic_config *config, struct cluster_problem *problem);
 
+/* Copies the configs after checking that every value is valid and no config is given twice. */
+bool plan_take_configs(const struct topic_config_entry *entries, size_t count,
+                       struct topic_config *config, struct cluster_problem *problem);
+/* Fills altered, which is empty, with the topic's configs after the alterations.  Returns false
+ * when refused; the caller clears altered in any case. */
+bool plan_alter_configs(const struct cluster_topic *topic,
+                        const struct cluster_config_alteration *alterations, size_t count,
+                        bool replace, struct topic_config *altered,
+                        struct cluster_problem *problem);
+
 /* Checks delay.target and delay.ms among all configs of the topic with this name.  Returns false
  * when refused. */
 bool plan_check_delay(const struct cluster_metadata *metadata, struct wire_string name,

@@ -8,6 +8,7 @@
  * Locality: the shard that owns the copy.
  */
 #include "cluster/dynamic_config.h"
+#include "cluster/feature.h"
 #include "cluster/plan.h"
 #include "cluster/record.h"
 
@@ -254,6 +255,17 @@ static void write_broker_record(uint32_t broker_id, const struct topic_config *b
 
 /* ---- The plans ---- */
 
+bool plan_alter_configs(const struct cluster_topic *topic,
+                        const struct cluster_config_alteration *alterations, size_t count,
+                        bool replace, struct topic_config *altered, struct cluster_problem *problem)
+{
+    if (!replace) {
+        topic_config_copy(altered, &topic->config);
+    }
+    plan_keep_mirror(topic, altered);
+    return alter_all(altered, plan_find_config, alterations, count, problem);
+}
+
 void cluster_plan_alter_topic_config(const struct cluster_metadata *metadata, const struct uuid *id,
                                      const struct cluster_config_alteration *alterations,
                                      size_t alteration_count, bool replace,
@@ -265,17 +277,31 @@ void cluster_plan_alter_topic_config(const struct cluster_metadata *metadata, co
         return;
     }
     struct topic_config altered = {0};
-    if (!replace) {
-        topic_config_copy(&altered, &topic->config);
-    }
-    plan_keep_mirror(topic, &altered);
-    if (alter_all(&altered, plan_find_config, alterations, alteration_count, problem) &&
+    if (plan_alter_configs(topic, alterations, alteration_count, replace, &altered, problem) &&
         plan_check_mirror(metadata, wire_string_from(topic->name), &altered, problem) &&
         plan_check_delay(metadata, wire_string_from(topic->name), &altered, problem)) {
         write_topic_record(topic, &altered, record);
         plan_accept(problem);
     }
     topic_config_clear(&altered);
+}
+
+/* Builds without tiered storage cannot read the names of its defaults in a record. */
+static bool check_level(const struct cluster_metadata *metadata, const struct topic_config *config,
+                        struct cluster_problem *problem)
+{
+    bool is_upgraded =
+        cluster_feature_level(metadata, CLUSTER_FEATURE_FLOTILLA) >= CLUSTER_LEVEL_ARCHIVE;
+    for (size_t i = 0; i < config->count && !is_upgraded; i++) {
+        const struct topic_config_row *row = config->overrides[i].row;
+        if (strstr(row->name, "local.retention.") != NULL || strstr(row->name, "remote.") != NULL) {
+            plan_refuse(problem, WIRE_ERROR_INVALID_CONFIG,
+                        "%s needs flotilla.version 5: run `flotilla cluster upgrade`",
+                        row->broker_name);
+            return false;
+        }
+    }
+    return true;
 }
 
 void cluster_plan_alter_broker_config(const struct cluster_metadata *metadata, uint32_t broker_id,
@@ -293,7 +319,8 @@ void cluster_plan_alter_broker_config(const struct cluster_metadata *metadata, u
     if (!replace) {
         topic_config_copy(&altered, before);
     }
-    if (alter_all(&altered, find_broker_config, alterations, alteration_count, problem)) {
+    if (alter_all(&altered, find_broker_config, alterations, alteration_count, problem) &&
+        check_level(metadata, &altered, problem)) {
         write_broker_record(broker_id, before, &altered, record);
         plan_accept(problem);
     }

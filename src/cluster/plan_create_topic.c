@@ -60,12 +60,11 @@ static bool check_id(const struct cluster_metadata *metadata,
     return true;
 }
 
-/* Copies the configs after checking that every value is valid and no config is given twice. */
-static bool take_configs(const struct cluster_topic_request *request, struct topic_config *config,
-                         struct cluster_problem *problem)
+bool plan_take_configs(const struct topic_config_entry *entries, size_t count,
+                       struct topic_config *config, struct cluster_problem *problem)
 {
-    for (size_t i = 0; i < request->config_count; i++) {
-        const struct topic_config_row *row = plan_check_config(&request->config[i], problem);
+    for (size_t i = 0; i < count; i++) {
+        const struct topic_config_row *row = plan_check_config(&entries[i], problem);
         if (row == NULL) {
             return false;
         }
@@ -73,8 +72,7 @@ static bool take_configs(const struct cluster_topic_request *request, struct top
             plan_refuse(problem, WIRE_ERROR_INVALID_CONFIG, "config %s is given twice", row->name);
             return false;
         }
-        topic_config_set(config, row, request->config[i].value,
-                         (size_t)request->config[i].value_length);
+        topic_config_set(config, row, entries[i].value, (size_t)entries[i].value_length);
     }
     return true;
 }
@@ -85,7 +83,7 @@ static bool check_configs(const struct cluster_metadata *metadata,
 {
     struct topic_config config = {0};
     const struct wire_string name = {request->name, (int32_t)request->name_length};
-    bool is_good = take_configs(request, &config, problem) &&
+    bool is_good = plan_take_configs(request->config, request->config_count, &config, problem) &&
                    plan_check_together(&config, problem) &&
                    plan_check_mirror(metadata, name, &config, problem) &&
                    plan_check_delay(metadata, name, &config, problem);

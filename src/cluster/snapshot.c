@@ -7,7 +7,7 @@
  *
  * The order is fixed, so that equal states give equal bytes: counters, given-up data directories,
  * brokers by id (a leaving one with its BROKER_LEAVING record), dynamic configs, topics by name,
- * credentials, ACLs, quotas, feature levels, configs of groups.
+ * credentials, ACLs, quotas, feature levels, configs of groups, tiered storage.
  *
  * Restoring checks all bytes like any input, because a snapshot may be damaged or forged.
  *
@@ -177,6 +177,7 @@ void cluster_snapshot_write(const struct cluster_metadata *metadata, struct buf 
     count += quotas_write_snapshot(&writer, metadata);
     count += features_write_snapshot(&writer, metadata);
     count += group_configs_write_snapshot(&writer, metadata);
+    count += tiering_write_snapshot(&writer, metadata);
     wire_patch_int32(&writer, count_position, (int32_t)count);
     uint32_t checksum = crc32c(0, writer.buf->data + CHECKED_POSITION,
                                wire_writer_length(&writer) - CHECKED_POSITION);
@@ -320,6 +321,8 @@ static bool restore_record(struct cluster_metadata *metadata, const uint8_t *rec
         good = restore_leaving(metadata, &cursor, version);
     } else if (good && kind == CLUSTER_RECORD_DIRECTORY_GIVEN_UP) {
         good = restore_given_up(metadata, &cursor, version);
+    } else if (good && kind == CLUSTER_RECORD_TIERING_STATE) {
+        good = tiering_restore(metadata, &cursor, version);
     } else if (good && kind == CLUSTER_RECORD_TOPIC_STATE) {
         good = restore_topic(metadata, &cursor, version);
     } else {

@@ -81,12 +81,12 @@ static const struct topic_config_row rows[] = {
     LIST("leader.replication.throttled.replicas", "", "", "", false,
          "Replicas (partition:broker, or * for all) that their leader fills more slowly. No "
          "effect: leader.replication.throttled.rate limits all replicas."),
-    LONG("local.retention.bytes", "log.local.retention.bytes", "-2", -2, MAX, false,
-         "Size kept on local disks before tiered storage takes over. -2: retention.bytes. No "
-         "effect: there is no tiered storage."),
-    LONG("local.retention.ms", "log.local.retention.ms", "-2", -2, MAX, false,
-         "Age kept on local disks before tiered storage takes over. -2: retention.ms. No effect: "
-         "there is no tiered storage."),
+    LONG("local.retention.bytes", "log.local.retention.bytes", "-2", -2, MAX, true,
+         "Size of a tiered partition on each replica's disk above which its oldest archived "
+         "segments are dropped there. -2: retention.bytes. -1: no limit."),
+    LONG("local.retention.ms", "log.local.retention.ms", "-2", -2, MAX, true,
+         "Age at which the replicas of a tiered partition drop an archived segment from their "
+         "disks. -2: retention.ms. -1: no limit."),
     LONG("max.compaction.lag.ms", "log.cleaner.max.compaction.lag.ms", "9223372036854775807", 1,
          MAX, true,
          "Age of a record at which the log must be compacted, even if min.cleanable.dirty.ratio is "
@@ -120,20 +120,19 @@ static const struct topic_config_row rows[] = {
            "the topic for good. Kafka lacks it, so a topic shows it only when it is set."),
     BOOLEAN("preallocate", "log.preallocate", "false", false,
             "Reserves disk space when a segment begins. No effect: the log decides this."),
-    LONG("remote.copy.lag.bytes", "log.remote.copy.lag.bytes", "-1", -1, MAX, false,
-         "Bytes of closed segments that wait before they are copied to tiered storage. No effect: "
-         "there is no tiered storage."),
-    LONG("remote.copy.lag.ms", "log.remote.copy.lag.ms", "0", -1, MAX, false,
-         "Time for which a closed segment waits before it is copied to tiered storage. No effect: "
-         "there is no tiered storage."),
-    BOOLEAN("remote.log.copy.disable", "", "false", false,
-            "Stops copying segments to tiered storage. No effect: there is no tiered storage."),
-    BOOLEAN("remote.log.delete.on.disable", "", "false", false,
-            "Deletes the data in tiered storage when it is switched off. No effect: there is no "
-            "tiered storage."),
-    BOOLEAN("remote.storage.enable", "", "false", false,
-            "Moves old segments to tiered storage. No effect: there is no tiered storage, and all "
-            "data stays local."),
+    LONG("remote.copy.lag.bytes", "log.remote.copy.lag.bytes", "-1", -1, MAX, true,
+         "Bytes behind a closed segment at which it is uploaded, even before remote.copy.lag.ms. "
+         "-1: local.retention.bytes."),
+    LONG("remote.copy.lag.ms", "log.remote.copy.lag.ms", "0", -1, MAX, true,
+         "Age at which a segment is uploaded. 0: as soon as it is closed. -1: local.retention.ms."),
+    BOOLEAN("remote.log.copy.disable", "", "false", true,
+            "Stops the uploads of a tiered topic. The records in the archive stay readable."),
+    BOOLEAN("remote.log.delete.on.disable", "", "false", true,
+            "Allows switching remote.storage.enable off, which deletes the records that are only "
+            "in the archive."),
+    BOOLEAN("remote.storage.enable", "", "false", true,
+            "Uploads the log to the archive (archive_url), so that the disks need to hold only "
+            "what local.retention.ms and local.retention.bytes keep."),
     LONG("retention.bytes", "log.retention.bytes", "-1", MIN, MAX, true,
          "Size of a partition above which its oldest segments are deleted. Negative: no limit."),
     LONG("retention.ms", "log.retention.ms", "604800000", -1, MAX, true,

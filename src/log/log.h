@@ -231,6 +231,8 @@ uint64_t log_index_before(const struct log *log, uint64_t offset);
 bool log_term_end_offset(const struct log *log, uint64_t term, uint64_t *term_found,
                          uint64_t *end_offset);
 uint64_t log_size_bytes(const struct log *log);
+/* Returns the size of the segments that hold any offset in [first_offset, end_offset). */
+uint64_t log_size_around(const struct log *log, uint64_t first_offset, uint64_t end_offset);
 
 /* ---- Reading ---- */
 
@@ -323,6 +325,7 @@ struct log_retention {
     int64_t retention_ms;    /* -1: no limit */
     int64_t retention_bytes; /* -1: no limit */
     uint64_t kept_offsets;   /* the limits spare this many offsets at the log's end */
+    bool caps_timestamps;    /* a record is at least as old as its append, whatever its timestamp */
 };
 /* Drops whole segments at the beginning that are too old, exceed the size, or lie below the start
  * offset.  Entries above the commit index or the applier's newest snapshot stay.  Returns true when
@@ -335,6 +338,9 @@ bool log_awaits_snapshot(const struct log *log, const struct log_retention *rete
 /* Returns true when retention would drop the first segment once that is committed, durable and in a
  * snapshot. */
 bool log_has_unwanted(const struct log *log, const struct log_retention *retention, int64_t now_ms);
+/* Returns the end of the segments that retention would drop if a snapshot covered them, or 0. */
+uint64_t log_retention_end(const struct log *log, const struct log_retention *retention,
+                           int64_t now_ms);
 /* Moves the start offset of this replica alone; durable with the next submit. */
 void log_set_start_offset(struct log *log, uint64_t offset);
 

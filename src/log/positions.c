@@ -116,6 +116,16 @@ uint64_t log_size_bytes(const struct log *log)
     return size_bytes;
 }
 
+uint64_t log_size_around(const struct log *log, uint64_t first_offset, uint64_t end_offset)
+{
+    uint64_t size_bytes = 0;
+    for (size_t i = 0; i < log->segment_count && log->segments[i]->base_offset < end_offset; i++) {
+        size_bytes +=
+            log->segments[i]->end_offset > first_offset ? log->segments[i]->size_bytes : 0;
+    }
+    return size_bytes;
+}
+
 /* Updates the largest timestamp with the part of a segment below limit_offset, as far as memory
  * knows it: up to the last index entry, and batch by batch in the tail. */
 static void max_timestamp_below(const struct log *log, const struct log_segment *segment,

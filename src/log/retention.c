@@ -27,6 +27,9 @@ static bool is_unwanted(const struct log *log, const struct log_segment *segment
     bool is_old =
         retention->retention_ms >= 0 &&
         log_segment_age_ms(segment, now_ms, io_now_ns(log->stream->loop)) > retention->retention_ms;
+    is_old = is_old || (retention->caps_timestamps && retention->retention_ms >= 0 &&
+                        log_segment_idle_ms(segment, now_ms, io_now_ns(log->stream->loop)) >
+                            retention->retention_ms);
     bool is_much = retention->retention_bytes >= 0 &&
                    size_bytes - segment->size_bytes >= (uint64_t)retention->retention_bytes;
     return is_old || is_much;
@@ -76,6 +79,19 @@ static size_t count_unwanted(const struct log *log, const struct log_retention *
         count++;
     }
     return count;
+}
+
+uint64_t log_retention_end(const struct log *log, const struct log_retention *retention,
+                           int64_t now_ms)
+{
+    uint64_t size_bytes = log_size_bytes(log);
+    uint64_t end_offset = 0;
+    for (size_t i = 0; i < log->segment_count && is_due(log, i, retention, now_ms, size_bytes);
+         i++) {
+        size_bytes -= log->segments[i]->size_bytes;
+        end_offset = log->segments[i]->end_offset;
+    }
+    return end_offset;
 }
 
 bool log_awaits_snapshot(const struct log *log, const struct log_retention *retention,

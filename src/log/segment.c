@@ -113,6 +113,11 @@ int64_t log_segment_age_ms(const struct log_segment *segment, int64_t wall_ms, u
     if (segment->max_timestamp >= 0) {
         return wall_ms - segment->max_timestamp;
     }
+    return log_segment_idle_ms(segment, wall_ms, now_ns);
+}
+
+int64_t log_segment_idle_ms(const struct log_segment *segment, int64_t wall_ms, uint64_t now_ns)
+{
     /* The monotonic clock measures appends since the log was opened, because the wall clock may
      * have jumped. */
     return segment->appended_ns > 0 ? (int64_t)((now_ns - segment->appended_ns) / 1000000u)

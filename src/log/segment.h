@@ -78,6 +78,8 @@ void log_segment_find_first_timestamp(struct log_segment *segment);
  * as in Kafka.  The age is negative for a timestamp in the future, and INT64_MAX when the segment
  * has no record. */
 int64_t log_segment_age_ms(const struct log_segment *segment, int64_t wall_ms, uint64_t now_ns);
+/* Returns the time since the last append. */
+int64_t log_segment_idle_ms(const struct log_segment *segment, int64_t wall_ms, uint64_t now_ns);
 struct log_summary log_segment_summary(const struct log_segment *segment);
 
 /* Finds the batch that holds offset, or else the first one after it, before the position end, and

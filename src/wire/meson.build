@@ -129,6 +129,7 @@ wire_messages = [
   'tell_compacted',
   'tell_shares',
   'tell_transactions',
+  'tiering_state',
   'topic_config_changed',
   'topic_created',
   'topic_deleted',

@@ -11,6 +11,7 @@
 /* The alert rules warn earlier.  Scripts wait for a healthy cluster, so these limits mean haste. */
 #define DISK_FREE_PARTS 20 /* a twentieth */
 #define CERTIFICATE_DAYS_MIN 14
+#define UPLOAD_LAG_MINUTES_MAX 30
 
 enum problem {
     NO_CONTROLLER,
@@ -25,6 +26,7 @@ enum problem {
     WITHOUT_VOTE,
     REPLICAS_FAILED,
     DISK_LOW,
+    UPLOADS_BEHIND,
     CERTIFICATE_EXPIRES,
 };
 
@@ -65,6 +67,9 @@ static const struct problem_row {
     [REPLICAS_FAILED] = {"replicas_failed", false,
                          "The broker's log names the Raft group and the cause."},
     [DISK_LOW] = {"disk_low", false, MAKE_ROOM},
+    [UPLOADS_BEHIND] = {"uploads_behind", false,
+                        "The broker's log says why the archive fails; otherwise the archive is too "
+                        "slow. The disks fill until the uploads catch up."},
     [CERTIFICATE_EXPIRES] = {"certificate_expires", false, RENEW},
 };
 
@@ -109,6 +114,12 @@ static void check_report(struct findings *findings, const struct view_broker *br
         add_problem(findings, REPLICAS_FAILED,
                     "Broker %u has stopped %" PRId64 " replica%s after an error.", broker->id,
                     broker->failed_replicas, plural(broker->failed_replicas));
+    }
+    if (broker->upload_lag_ms / 60000 >= UPLOAD_LAG_MINUTES_MAX) {
+        add_problem(findings, UPLOADS_BEHIND,
+                    "Records at broker %u have waited %" PRId64
+                    " minutes for their upload to tiered storage.",
+                    broker->id, broker->upload_lag_ms / 60000);
     }
     if (report->lacks_token_keys) {
         add_problem(findings, NO_TOKEN_KEYS,

@@ -148,6 +148,9 @@ void view_take_report(struct cluster_view *view, struct view_broker *broker, str
     for (int32_t i = 0; i < report.shards_count; i++) {
         const struct survey_broker_response_shard *shard = &report.shards[i];
         broker->is_short_of_room = broker->is_short_of_room || shard->is_short_of_room;
+        broker->upload_lag_ms = shard->upload_lag_ms > broker->upload_lag_ms
+                                    ? shard->upload_lag_ms
+                                    : broker->upload_lag_ms;
         add_known(&broker->connections, shard->connections);
         add_known(&broker->failed_replicas, shard->failed_replicas);
         add_known(&view->omitted_groups, shard->omitted_groups);
@@ -219,6 +222,9 @@ static void sum_partition(struct cluster_view *view, struct view_partition *part
         add_known(&topic->records,
                   partition->reported->end_offset - partition->reported->start_offset);
         add_known(&topic->size_bytes, partition->reported->size_bytes);
+        add_known(&topic->remote_bytes, partition->reported->remote_bytes);
+        add_known(&topic->own_remote_bytes,
+                  partition->leader == view->own_id ? partition->reported->remote_bytes : UNKNOWN);
     }
     add_traffic(&topic->traffic, &partition->traffic);
     topic->leaderless += partition->leader == 0;
@@ -229,6 +235,7 @@ static void sum_topic(struct cluster_view *view, struct view_topic *topic,
                       const struct cluster_view *before)
 {
     topic->records = topic->size_bytes = topic->disk_bytes = UNKNOWN;
+    topic->remote_bytes = topic->own_remote_bytes = UNKNOWN;
     for (uint32_t i = 0; i < topic->partition_count; i++) {
         const struct view_partition *earlier =
             before != NULL ? map_get(&before->partitions, topic->partitions[i].raft_group_id)

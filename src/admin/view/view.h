@@ -62,6 +62,7 @@ struct view_broker {
     int64_t size_bytes;
     int64_t connections;
     int64_t failed_replicas;
+    int64_t upload_lag_ms; /* the highest of its shards */
     bool is_short_of_room;
     struct traffic traffic;
 };
@@ -96,8 +97,10 @@ struct view_topic {
     int64_t leaderless;
     int64_t under_replicated;
     int64_t records;
-    int64_t size_bytes; /* of one copy */
-    int64_t disk_bytes; /* of all copies that were told */
+    int64_t size_bytes;       /* of one copy */
+    int64_t disk_bytes;       /* of all copies that were told */
+    int64_t remote_bytes;     /* in tiered storage; UNKNOWN: not tiered */
+    int64_t own_remote_bytes; /* of the partitions that this broker leads */
     struct traffic traffic;
     int64_t totals[FLOWS];         /* never fall, even when a replica moves away */
     struct view_reading *readings; /* a list, by the name of the group */

@@ -169,6 +169,14 @@ static void write_brokers(const struct writing *writing)
 
 /* ---- Topics ---- */
 
+static void set_tiers(json_t *row, int64_t local_bytes, int64_t remote_bytes)
+{
+    if (remote_bytes >= 0) {
+        set(row, "local_bytes", number(local_bytes));
+        set(row, "remote_bytes", number(remote_bytes));
+    }
+}
+
 static json_t *topic_row(const struct writing *writing, const struct view_topic *topic)
 {
     bool has_configs = filtered_view_has_topic(writing->filtered, topic, VIEW_MAY_DESCRIBE_CONFIGS);
@@ -181,6 +189,7 @@ static json_t *topic_row(const struct writing *writing, const struct view_topic 
     set(row, "records", number(topic->records));
     set(row, "bytes", number(topic->size_bytes));
     set(row, "disk_bytes", number(topic->disk_bytes));
+    set_tiers(row, topic->size_bytes, topic->remote_bytes);
     set(row, "retention_ms", has_configs ? json_integer(topic->retention_ms) : json_null());
     set(row, "retention_bytes", has_configs ? json_integer(topic->retention_bytes) : json_null());
     set(row, "cleanup_policy", has_configs ? json_string(topic->cleanup_policy) : json_null());
@@ -235,6 +244,9 @@ static bool write_topic(const struct writing *writing)
         set(row, "start_offset", number(reported != NULL ? reported->start_offset : UNKNOWN));
         set(row, "end_offset", number(reported != NULL ? reported->end_offset : UNKNOWN));
         set(row, "bytes", number(reported != NULL ? reported->size_bytes : UNKNOWN));
+        if (reported != NULL) {
+            set_tiers(row, reported->size_bytes, reported->remote_bytes);
+        }
         set_rates(writing, row, &partition->traffic);
     }
     double values[HISTORY_SAMPLES];

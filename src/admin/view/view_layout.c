@@ -39,7 +39,9 @@ static void lay_profile(struct cluster_view *view, struct view_broker *broker,
                         ? keep_address(view, profile->admin_host, profile->admin_port)
                         : NULL;
     broker->is_too_old = !peer_profile_serves(profile, SURVEY_BROKER_TYPE, 0);
-    broker->report_version = peer_profile_serves(profile, SURVEY_BROKER_TYPE, 1) ? 1 : 0;
+    broker->report_version = peer_profile_serves(profile, SURVEY_BROKER_TYPE, 2)   ? 2
+                             : peer_profile_serves(profile, SURVEY_BROKER_TYPE, 1) ? 1
+                                                                                   : 0;
 }
 
 static void lay_broker(struct broker_shard *shard, struct cluster_view *view,

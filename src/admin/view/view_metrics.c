@@ -38,6 +38,7 @@ enum metric {
     DISK_FREE,
     DISK_USED,
     TOPIC_BYTES,
+    TOPIC_REMOTE_BYTES,
     TOPIC_RECORDS_IN,
     TOPIC_BYTES_IN,
     TOPIC_BYTES_OUT,
@@ -89,6 +90,9 @@ static const struct view_metric {
                    "Bytes in the logs of this broker's replicas."},
     [TOPIC_BYTES] = {OF_TOPICS, "flotilla_topic_disk_bytes", "gauge",
                      "Bytes in this broker's replicas of the topic."},
+    [TOPIC_REMOTE_BYTES] =
+        {OF_TOPICS, "flotilla_topic_remote_bytes", "gauge",
+         "Bytes in tiered storage of the topic's partitions that this broker leads."},
     [TOPIC_RECORDS_IN] = {OF_TOPICS, "flotilla_topic_produce_records_total", "counter",
                           "Records that producers have appended to the topic at this broker."},
     [TOPIC_BYTES_IN] =
@@ -192,6 +196,7 @@ static void gather_topics(struct samples *samples, const struct filtered_view *f
         struct sample *sample = add_sample(samples, OF_TOPICS);
         sample->topic = topic->name;
         sample->values[TOPIC_BYTES] = topic->disk_bytes;
+        sample->values[TOPIC_REMOTE_BYTES] = topic->own_remote_bytes;
         sample->values[TOPIC_RECORDS_IN] = topic->totals[FLOW_RECORDS_IN];
         sample->values[TOPIC_BYTES_IN] = topic->totals[FLOW_BYTES_IN];
         sample->values[TOPIC_BYTES_OUT] = topic->totals[FLOW_BYTES_OUT];

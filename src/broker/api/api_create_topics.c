@@ -8,6 +8,7 @@
 #include "broker/access/access.h"
 #include "broker/api/api.h"
 #include "broker/api/delay_access.h"
+#include "broker/api/tier_config.h"
 #include "broker/api/topic_growth.h"
 #include "broker/controller/controller.h"
 #include "broker/state/broker_shard.h"
@@ -89,6 +90,10 @@ static void create_topics_plan(struct metadata_write *write, uint32_t position,
         if (!delay_access_check(write->request, NULL, &configs[i], &plan->problem)) {
             return;
         }
+    }
+    if (!tier_config_check_new(shard, topic->name, configs, (size_t)topic->configs_count,
+                               &plan->problem)) {
+        return;
     }
     uint32_t live[CLUSTER_BROKERS_MAX];
     struct cluster_topic_request request = {

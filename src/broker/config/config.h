@@ -167,6 +167,7 @@ struct broker_config {
     char *archive_credentials_url;
     char *archive_role_arn;
     uint32_t archive_timeout_ms;
+    uint32_t archive_delete_delay_ms;
     uint64_t archive_memory_bytes;
     uint64_t archive_upload_bytes_per_second; /* 0: no limit */
 

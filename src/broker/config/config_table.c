@@ -421,6 +421,9 @@ static const struct config_row rows[] = {
     TEXT("archive_role_arn", archive_role_arn, "", "", "Role that web_identity assumes."),
     UINT("archive_timeout_ms", archive_timeout_ms, "30000", 100, INT32_MAX, "",
          "Time without progress after which a request to the bucket fails."),
+    UINT("archive_delete_delay_ms", archive_delete_delay_ms, "300000", 10, INT32_MAX, "",
+         "Time for which a deleted object of tiered storage stays in the archive, so that its "
+         "readers can finish."),
     UINT("archive_memory_bytes", archive_memory_bytes, "268435456", 65536, 1099511627776, "",
          "Memory for the archive, of all shards: half for uploads, half for reads."),
     UINT("archive_upload_bytes_per_second", archive_upload_bytes_per_second, "0", 0, INT64_MAX, "",

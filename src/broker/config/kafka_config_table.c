@@ -292,7 +292,8 @@ static const char *const texts[] = {
     [KAFKA_CONFIG_SECURITY] = "No effect: listeners and the keys oauth_... set TLS and SASL. "
                               "Flotilla has no key stores, Kerberos or delegation tokens.",
     [KAFKA_CONFIG_PLUGINS] = "No effect: Flotilla loads no Java classes.",
-    [KAFKA_CONFIG_TIERED] = "No effect: Flotilla has no tiered storage.",
+    [KAFKA_CONFIG_TIERED] =
+        "No effect: archive_url and the other archive keys set up tiered storage.",
     [KAFKA_CONFIG_UNITS] = "No effect: set the config of the same name that ends in ms.",
     [KAFKA_CONFIG_FIXED] = "Fixed: the broker always behaves as this value says.",
     [KAFKA_CONFIG_DERIVED] =

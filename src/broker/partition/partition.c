@@ -14,6 +14,8 @@
 #include "base/memory.h"
 #include "broker/partition/hosted_table.h"
 #include "broker/partition/partition_delay.h"
+#include "broker/partition/partition_tier.h"
+#include "broker/partition/tier_leader.h"
 #include "broker/route/leader_table.h"
 #include "broker/state/broker_hooks.h"
 #include "broker/state/broker_shard.h"
@@ -53,6 +55,7 @@ static void partition_apply(struct applier *applier, const struct log_entry *ent
 
 static void partition_note(struct applier *applier, const uint8_t *payload, size_t length)
 {
+    partition_tier_apply(of(applier), payload, length);
     partition_mirror_apply(of(applier), payload, length);
 }
 
@@ -70,8 +73,8 @@ static void partition_committed(struct applier *applier, uint64_t high_watermark
 
 static void partition_start_moved(struct applier *applier, uint64_t start_offset)
 {
-    (void)start_offset;
     struct partition *partition = of(applier);
+    archive_list_move_start(partition->tier, (int64_t)start_offset);
     delay_forwarder_wake(partition->delay_forwarder);
     partition_complete_deletes(partition);
     partition_mirror_advance(partition);
@@ -110,6 +113,9 @@ static void partition_leadership_changed(struct applier *applier,
         producer_drop_pending(partition->producers);
         partition_fail_produces(partition);
         partition_fail_deletes(partition);
+    }
+    if (has_lost) {
+        tier_leader_end(partition->tier_leader);
     }
     if (partition->hosted != NULL) {
         partition->hosted->type->leadership_changed(partition->hosted, has_lost, leadership);
@@ -163,6 +169,7 @@ static void partition_reset(struct applier *applier)
     struct partition *partition = of(applier);
     begin_copy(partition);
     producer_table_reset(partition->producers);
+    partition_tier_reset(partition);
     partition_mirror_reset(&partition->mirror);
     partition_delay_reset(partition);
     if (partition->hosted != NULL) {
@@ -202,17 +209,24 @@ static bool partition_snapshot_restore(struct applier *applier, const uint8_t *c
     return is_good;
 }
 
-/* The state of a mirror stands before all other content. */
+/* The state of a mirror and the list of archived objects stand before all other content. */
 static void write_whole_snapshot(struct applier *applier, struct buf **content)
 {
     partition_snapshot_write(applier, content);
+    partition_tier_snapshot_write(of(applier), content);
     partition_mirror_prefix_snapshot(&of(applier)->mirror, content);
 }
 
 static bool restore_whole_snapshot(struct applier *applier, const uint8_t *content, size_t length)
 {
     size_t prefix_bytes = partition_mirror_restore(&of(applier)->mirror, content, length);
-    return partition_snapshot_restore(applier, content + prefix_bytes, length - prefix_bytes);
+    content += prefix_bytes;
+    length -= prefix_bytes;
+    if (!partition_tier_snapshot_restore(of(applier), &content, &length)) {
+        partition_reset(applier);
+        return false;
+    }
+    return partition_snapshot_restore(applier, content, length);
 }
 
 static const struct applier_type partition_applier = {
@@ -315,6 +329,7 @@ static struct partition_rules rules_of(const struct broker_shard *shard,
                 .page_cache_keep_ms = (uint32_t)shard->config->page_cache_keep_ms},
     };
     set_compression(&rules, config);
+    partition_tier_set_rules(&rules, shard, config);
     return rules;
 }
 
@@ -409,6 +424,7 @@ static void partition_free(struct partition *partition)
     ensure(list_is_empty(&partition->mirror.held) && list_is_empty(&partition->mirror.appended));
     delay_forwarder_end(partition->delay_forwarder);
     partition_delay_reset(partition);
+    partition_tier_reset(partition);
     partition_transactions_free(&partition->transactions);
     producer_table_free(partition->producers);
     if (partition->hosted != NULL) {

@@ -20,6 +20,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+struct archive_list;
 struct broker_shard;
 struct partition;
 struct producer_table;
@@ -74,6 +75,9 @@ struct partition_traffic {
 struct partition_view {
     struct replica_group *group;
     const struct producer_table *producers;
+    const struct archive_list *tier; /* NULL: never tiered */
+    uint64_t start_offset;           /* over both tiers */
+    bool is_tiered;
     bool knows_end; /* the high watermark is up to date, which takes a ready leader */
     bool is_internal;
     struct partition_traffic traffic;

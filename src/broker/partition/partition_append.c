@@ -33,6 +33,7 @@
 #include "base/memory.h"
 #include "broker/partition/partition_compression.h"
 #include "broker/partition/partition_delay.h"
+#include "broker/partition/partition_tier.h"
 #include "broker/partition/replica_error.h"
 #include "broker/route/leader_table.h"
 #include "broker/state/broker_shard.h"
@@ -113,7 +114,7 @@ static void complete_not_leader(const struct partition *partition, struct produc
 
 static void complete_appended(const struct partition *partition, struct produce_item *item)
 {
-    item->log_start_offset = (int64_t)log_start_offset(replica_group_log(partition->group));
+    item->log_start_offset = (int64_t)partition_log_start(partition);
     complete(item, WIRE_ERROR_NONE, NULL);
 }
 
@@ -443,7 +444,7 @@ static enum append_outcome try_append(struct partition *partition, struct produc
         }
         if (error ==
             WIRE_ERROR_UNKNOWN_PRODUCER_ID) { /* Java's client repeats it without a start */
-            item->log_start_offset = (int64_t)log_start_offset(replica_group_log(partition->group));
+            item->log_start_offset = (int64_t)partition_log_start(partition);
         }
         complete_refused(item, error);
         return APPEND_DONE;

@@ -11,6 +11,7 @@
  */
 #include "broker/partition/partition_state.h"
 
+#include "broker/partition/partition_tier.h"
 #include "broker/partition/replica_error.h"
 
 static void complete(struct delete_item *item, enum wire_error error, int64_t low_watermark)
@@ -68,7 +69,7 @@ static void begin(struct scatter_item *head)
         refuse(item, error);
         return;
     }
-    int64_t start_offset = (int64_t)log_start_offset(replica_group_log(partition->group));
+    int64_t start_offset = (int64_t)partition_log_start(partition);
     if (item->offset <= start_offset) {
         complete(item, WIRE_ERROR_NONE, start_offset);
         return;
@@ -118,8 +119,7 @@ static void complete_waiting(struct partition *partition, int64_t offset, enum w
 
 void partition_complete_deletes(struct partition *partition)
 {
-    complete_waiting(partition, (int64_t)log_start_offset(replica_group_log(partition->group)),
-                     WIRE_ERROR_NONE);
+    complete_waiting(partition, (int64_t)partition_log_start(partition), WIRE_ERROR_NONE);
 }
 
 void partition_fail_deletes(struct partition *partition)

@@ -3,13 +3,16 @@
  * partition_retention.c -- removes what has become too old in a partition: segments, their aborted
  * transactions, and producers that are no longer active.  The records of an open transaction stay,
  * and so do all later ones, because read_committed has not shown them yet.  A delay topic keeps
- * its oldest waiting record and all later ones.
+ * its oldest waiting record and all later ones.  A tiered replica drops only segments that are
+ * archived, and its leader applies the retention of both tiers (tier_leader.h).
  *
  * Locality: the shard of the group.
  */
 #include "broker/partition/partition_retention.h"
 
 #include "broker/partition/partition_delay.h"
+#include "broker/partition/partition_tier.h"
+#include "broker/partition/tier_leader.h"
 #include "broker/state/broker_shard.h"
 #include "broker/state/data_age.h"
 
@@ -42,6 +45,12 @@ static struct log_retention retention_of(const struct partition *partition)
     return retention;
 }
 
+static struct log_retention retention_on_disk(const struct partition *partition)
+{
+    struct log_retention total = retention_of(partition);
+    return partition_is_tiered(partition) ? partition_local_retention(partition, &total) : total;
+}
+
 void partition_apply_retention(struct partition *partition, int64_t now_ms)
 {
     if (!is_running(partition)) {
@@ -51,7 +60,7 @@ void partition_apply_retention(struct partition *partition, int64_t now_ms)
     /* Until the metadata has caught up with the moment of the start, the topic's configs may have
      * changed.  So nothing is deleted before that. */
     if (partition->rules.deletes_old && partition->shard->metadata_is_loaded) {
-        struct log_retention retention = retention_of(partition);
+        struct log_retention retention = retention_on_disk(partition);
         if (log_apply_retention(log, &retention, now_ms)) {
             replica_log_changed(partition->group);
         }
@@ -59,6 +68,8 @@ void partition_apply_retention(struct partition *partition, int64_t now_ms)
             replica_take_snapshot(partition->group); /* for the next look */
         }
     }
+    struct log_retention total = retention_of(partition);
+    tier_leader_look(partition, &total, now_ms);
     producer_forget_aborts(partition->producers, (int64_t)log_start_offset(log),
                            (int64_t)partition->tombstone_floor);
     partition_expire_producers(partition, now_ms);
@@ -71,7 +82,7 @@ bool partition_retain_now(struct partition *partition)
     if (!is_running(partition) || !partition->rules.deletes_old) {
         return true;
     }
-    struct log_retention retention = retention_of(partition);
+    struct log_retention retention = retention_on_disk(partition);
     return !log_has_unwanted(replica_group_log(partition->group), &retention, now_ms);
 }
 

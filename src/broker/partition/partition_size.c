@@ -6,6 +6,7 @@
  */
 #include "broker/partition/partition_state.h"
 
+#include "broker/partition/partition_tier.h"
 #include "broker/state/broker_shard.h"
 
 bool partition_shows_log(const struct partition *partition)
@@ -22,6 +23,9 @@ bool partition_view(const struct partition *partition, struct partition_view *vi
     *view = (struct partition_view){
         .group = partition->group,
         .producers = partition->producers,
+        .tier = partition->tier,
+        .start_offset = partition_log_start(partition),
+        .is_tiered = partition_is_tiered(partition),
         .knows_end = partition->leadership.leader != 0 && !partition_takes_over(partition),
         .is_internal = partition->hosted != NULL,
         .traffic = partition->traffic,

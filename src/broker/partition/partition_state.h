@@ -28,6 +28,13 @@
 
 enum partition_state { PARTITION_STARTING, PARTITION_RUNNING, PARTITION_STOPPING };
 
+struct tier_rules {
+    bool is_enabled;            /* remote.storage.enable */
+    bool copies;                /* not remote.log.copy.disable */
+    struct log_retention local; /* local.retention.* */
+    struct log_retention lag;   /* the segments that this would drop are due for upload */
+};
+
 /* The topic's configs as numbers, looked up once for each change. */
 struct partition_rules {
     bool is_known; /* the rules are the topic's; false: defaults, as the metadata lacks the topic */
@@ -46,13 +53,17 @@ struct partition_rules {
     int64_t timestamp_after_max_ms;
     uint32_t insync_replicas_min;
     struct log_retention retention;
+    bool tiers; /* tier.is_enabled, and this broker can do it */
+    struct tier_rules tier;
     struct log_options log;
 };
 
+struct archive_list;
 struct delay_forwarder;
 struct delay_progress;
 struct hosted_table;
 struct partition_stopping;
+struct tier_leader;
 struct tombstone_proof;
 
 struct partition {
@@ -92,6 +103,8 @@ struct partition {
     struct list deletes;       /* delete items that wait for the log's start to move */
     struct list observers;     /* partition_observer.h */
     struct partition_traffic traffic;
+    struct archive_list *tier;       /* the applied list of objects; NULL: never tiered */
+    struct tier_leader *tier_leader; /* on the leader of a tiered partition, else NULL */
     struct partition_mirror mirror;
     struct delay_progress *delay_progress;   /* the newest applied one; NULL: none */
     struct delay_forwarder *delay_forwarder; /* on the leader of a delay topic, else NULL */

@@ -8,6 +8,7 @@
  */
 #include "broker/report/broker_report.h"
 
+#include "archive/list.h"
 #include "base/array.h"
 #include "broker/coordinator/coordinator.h"
 #include "broker/partition/partition.h"
@@ -212,9 +213,10 @@ static void copy_replica(struct report *report, const struct partition_view *rep
     const struct log *log = replica_group_log(replica->group);
     response->replicas[response->replicas_count++] = (struct survey_broker_response_replica){
         .raft_group_id = (int64_t)replica_group_id(replica->group),
-        .start_offset = (int64_t)log_start_offset(log),
+        .start_offset = (int64_t)replica->start_offset,
         .end_offset = (int64_t)replica_high_watermark(replica->group),
         .size_bytes = (int64_t)log_size_bytes(log),
+        .remote_bytes = replica->is_tiered ? (int64_t)archive_list_bytes(replica->tier) : -1,
         .records_in = (int64_t)replica->traffic.records_in,
         .bytes_in = (int64_t)replica->traffic.bytes_in,
         .bytes_out = (int64_t)replica->traffic.bytes_out,
@@ -239,6 +241,7 @@ static void perform(struct scatter_part *part)
         .is_short_of_room = shard->is_short_of_space,
         .connections = (int32_t)counter_read(&shard->stats.connections_open),
         .failed_replicas = (int32_t)counter_read(&replica_stats(shard->replicas)->groups_failed),
+        .upload_lag_ms = (int64_t)counter_read(&shard->stats.tier.upload_lag_ms),
         .replicas = allocate_rows(report, shard->partitions.count * sizeof *response->replicas),
     };
     size_t position = 0;

@@ -9,6 +9,7 @@
  *
  * Locality: the shard of the partitions.
  */
+#include "archive/list.h"
 #include "broker/partition/partition.h"
 #include "broker/report/broker_report.h"
 #include "broker/state/broker_shard.h"
@@ -104,6 +105,19 @@ static void entries_read(struct log_read *read, int result, const struct log_ent
     }
 }
 
+/* A report does not wait for the archive.  The newest record of the object stands for the wanted
+ * one, so the lag may be too small by the time that an object spans. */
+static void take_archived_time(const struct lag_item *item, int64_t offset)
+{
+    struct partition_view view;
+    const struct archive_entry *entry =
+        view_of(&item->head, &view) ? archive_list_find(view.tier, offset) : NULL;
+    if (entry != NULL) {
+        item->response->was_read = true;
+        item->response->record_ms = entry->object.max_timestamp_ms;
+    }
+}
+
 /* Returns false when the item needs no read. */
 static bool begin_read(struct lag_part *part, const struct lag_item *item)
 {
@@ -116,6 +130,10 @@ static bool begin_read(struct lag_part *part, const struct lag_item *item)
         return false;
     }
     struct log *log = replica_group_log(group);
+    if ((uint64_t)offset < log_start_offset(log)) {
+        take_archived_time(item, offset);
+        return false;
+    }
     part->read = (struct log_read){
         .after_index =
             part->after_index != 0 ? part->after_index : log_index_before(log, (uint64_t)offset),
@@ -152,10 +170,10 @@ static void perform(struct scatter_part *base)
     scatter_for_each_item(base, head)
     {
         const struct lag_item *item = lag_item_of(head);
-        struct replica_group *group = group_of(item);
-        if (group != NULL) {
-            item->response->start_offset = (int64_t)log_start_offset(replica_group_log(group));
-            item->response->end_offset = (int64_t)replica_high_watermark(group);
+        struct partition_view view;
+        if (view_of(head, &view) && view.knows_end) {
+            item->response->start_offset = (int64_t)view.start_offset;
+            item->response->end_offset = (int64_t)replica_high_watermark(view.group);
         }
     }
     bool disk_hangs = counter_read(&shard->stats.shards_with_hung_disk) > 0;

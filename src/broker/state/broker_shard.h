@@ -87,6 +87,7 @@ struct broker_shard {
     uint64_t share_sessions_opened;
     struct list delayed_operations;
     size_t retention_position; /* in partitions */
+    struct tier_shard *tiers;  /* NULL until tiered storage needs it */
     struct partition_compactor *compactor;
     struct tombstone_rounds *tombstone_rounds;
     struct producer_id_pool producer_ids;

@@ -30,6 +30,14 @@ struct delay_stats {
     struct counter refused;
 };
 
+/* Counters of the tiered partitions that the shard leads. */
+struct tier_stats {
+    struct counter uploaded_bytes;
+    struct counter failed_uploads;
+    struct counter deleted_objects;
+    struct counter upload_lag_ms; /* gauge: the longest wait of records that are due */
+};
+
 /* Above the highest of Kafka's API keys. */
 #define BROKER_TIMED_TYPES 96
 
@@ -77,6 +85,7 @@ struct broker_stats {
     struct txn_stats txn;
     struct share_stats share;
     struct delay_stats delay;
+    struct tier_stats tier;
     struct broker_peer_request_stats inter_broker_requests[REQUEST_PEER_TYPES]; /* by type */
     struct histogram request_us[BROKER_TIMED_TYPES]; /* clients' requests, by type */
 };

@@ -30,7 +30,14 @@ struct admin_ids {
     int32_t count;
 };
 
-enum admin_offset { OFFSET_START, OFFSET_END, OFFSET_STABLE, OFFSET_TARGET, OFFSET_KINDS };
+enum admin_offset {
+    OFFSET_START,
+    OFFSET_END,
+    OFFSET_STABLE,
+    OFFSET_TARGET,
+    OFFSET_LOCAL_START,
+    OFFSET_KINDS
+};
 
 struct admin_partition {
     struct admin_topic *topic;

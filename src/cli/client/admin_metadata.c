@@ -113,7 +113,7 @@ static void take_topics(struct admin_client *admin, const struct metadata_respon
             *next++ = (struct admin_partition){.topic = topic,
                                                .index = index,
                                                .leader = -1,
-                                               .offsets = {-1, -1, -1, -1},
+                                               .offsets = {-1, -1, -1, -1, -1},
                                                .bytes = -1,
                                                .disk_bytes = -1};
         }

@@ -11,6 +11,7 @@
 #include <sys/param.h>
 
 #define TIME_OF_END (-1)
+#define TIME_OF_LOCAL_START (-4)
 #define TIME_OF_START (-2)
 
 /* ---- Requests to leaders ---- */
@@ -133,6 +134,12 @@ void partitions_try_offsets(struct admin_client *admin)
             offsets[OFFSET_START] = offsets[OFFSET_END] = -1;
         }
     }
+}
+
+void partitions_try_local_starts(struct admin_client *admin)
+{
+    call_leaders(admin, false, units_monotonic_ms() + admin->options->reach_ms, request_offsets,
+                 &(struct search){OFFSET_LOCAL_START, TIME_OF_LOCAL_START});
 }
 
 bool partitions_list_offsets(struct admin_client *admin)

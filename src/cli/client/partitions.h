@@ -12,7 +12,10 @@
 
 /* Fills OFFSET_START and OFFSET_END where a leader responds soon. */
 void partitions_try_offsets(struct admin_client *admin);
-/* Fills both for every chosen partition, and waits for leaders.  Returns false after a message. */
+/* Fills OFFSET_LOCAL_START in the same way: the first offset on the leader's disk. */
+void partitions_try_local_starts(struct admin_client *admin);
+/* Fills OFFSET_START and OFFSET_END for every chosen partition, and waits for leaders.  Returns
+ * false after a message. */
 bool partitions_list_offsets(struct admin_client *admin);
 /* Sets OFFSET_STABLE to the last stable offset, at which readers with read_committed stop.  Returns
  * false after a message. */

@@ -14,6 +14,7 @@
 
 #include <stdio.h>
 #include <string.h>
+#include <strings.h>
 #include <sys/param.h>
 
 static bool is_under_replicated(const struct admin_partition *partition)
@@ -169,6 +170,27 @@ json_t *topic_view_partitions(const struct admin_topic *topic)
     return rows;
 }
 
+static bool is_tiered(const json_t *configs)
+{
+    const json_t *config = json_object_get(configs, "remote.storage.enable");
+    return config != NULL && strcasecmp(member_text(config, "value"), "true") == 0;
+}
+
+/* Returns the same rows; those of a tiered topic also have local_start_offset. */
+static json_t *described_partitions(const struct admin_topic *topic, const json_t *configs)
+{
+    json_t *rows = topic_view_partitions(topic);
+    size_t position = 0;
+    for (int32_t i = 0; is_tiered(configs) && i < topic->partition_count; i++) {
+        const struct admin_partition *at = &topic->partitions[i];
+        if (at->is_chosen) {
+            json_object_set_new(json_array_get(rows, position++), "local_start_offset",
+                                tool_json_number(at->offsets[OFFSET_LOCAL_START]));
+        }
+    }
+    return rows;
+}
+
 static void print_partition(const json_t *row)
 {
     printf("  partition %lld  leader %lld  replicas %s  in sync %s  offsets ",
@@ -176,10 +198,13 @@ static void print_partition(const json_t *row)
            member_list(row, "replicas"), member_list(row, "in_sync"));
     if (member_number(row, "end_offset") < 0) {
         puts("unknown");
-    } else {
-        printf("%lld..%lld\n", member_number(row, "start_offset"),
-               member_number(row, "end_offset"));
+        return;
     }
+    printf("%lld..%lld", member_number(row, "start_offset"), member_number(row, "end_offset"));
+    if (json_is_integer(json_object_get(row, "local_start_offset"))) {
+        printf("  local from %lld", member_number(row, "local_start_offset"));
+    }
+    putchar('\n');
 }
 
 static struct table_cell leader_cell(const json_t *row)
@@ -205,16 +230,27 @@ static const struct table_column partition_columns[] = {
     {">SIZE", .size = "bytes"},
     {0}};
 
+static const struct table_column tiered_columns[] = {
+    {">PARTITION", .number = "partition"},
+    {">LEADER", .cell = leader_cell},
+    {"REPLICAS", .list = "replicas"},
+    {"IN SYNC", .list = "in_sync", .colour = in_sync_colour},
+    {">START", .number = "start_offset"},
+    {">LOCAL START", .number = "local_start_offset"},
+    {">END", .number = "end_offset"},
+    {">LOCAL SIZE", .size = "bytes"},
+    {0}};
+
 static void print_topic(const struct tool_options *options, const struct admin_topic *topic,
                         json_t *configs)
 {
-    json_t *rows = topic_view_partitions(topic);
+    json_t *rows = described_partitions(topic, configs);
     const char *name;
     json_t *config;
     printf("%s: %d partition%s\n", tool_shown(topic->name), topic->partition_count,
            topic->partition_count == 1 ? "" : "s");
     if (options->prefers_tables) {
-        table_print(rows, partition_columns);
+        table_print(rows, is_tiered(configs) ? tiered_columns : partition_columns);
     } else {
         FOR_EACH_ITEM (row, rows) {
             print_partition(row);
@@ -230,7 +266,8 @@ static void print_topic(const struct tool_options *options, const struct admin_t
     }
 }
 
-static int describe_topic(struct admin_client *admin, const struct admin_topic *topic)
+static int describe_topic(struct admin_client *admin, const struct admin_topic *topic,
+                          bool *has_local_starts)
 {
     json_t *configs = configs_of_topic(admin, topic->name);
     if (configs == NULL) {
@@ -240,9 +277,13 @@ static int describe_topic(struct admin_client *admin, const struct admin_topic *
         tool_fail("%s: the configs are left out, as they need the right describe-configs",
                   topic->name);
     }
+    if (is_tiered(configs) && !*has_local_starts) {
+        partitions_try_local_starts(admin);
+        *has_local_starts = true;
+    }
     if (admin->options->json) {
         tool_print_json(json_pack("{so so sO}", "topic", tool_json_text(topic->name), "partitions",
-                                  topic_view_partitions(topic), "configs", configs));
+                                  described_partitions(topic, configs), "configs", configs));
     } else {
         print_topic(admin->options, topic, configs);
     }
@@ -256,6 +297,7 @@ static int describe(struct admin_client *admin)
     bool wants_short = tool_has_flag(options, "--under-replicated");
     bool wants_leaderless = tool_has_flag(options, "--leaderless");
     const struct admin_topic *shown = NULL;
+    bool has_local_starts = false;
     int status = TOOL_DONE;
     if (!choice_take(admin, NULL)) {
         return TOOL_FAILED;
@@ -272,7 +314,7 @@ static int describe(struct admin_client *admin)
         if (at->topic != shown) {
             fputs(shown != NULL && options->prefers_tables ? "\n" : "", stdout);
             shown = at->topic;
-            status = describe_topic(admin, shown);
+            status = describe_topic(admin, shown, &has_local_starts);
         }
     }
     if (shown == NULL) {

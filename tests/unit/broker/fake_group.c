@@ -640,6 +640,27 @@ uint64_t log_size_bytes(const struct log *log)
     return log->next_offset;
 }
 
+/* Tiered storage needs a real log; test_tiered.py and the simulation have one. */
+uint64_t log_size_around(const struct log *log, uint64_t first_offset, uint64_t end_offset)
+{
+    (void)log;
+    return end_offset - first_offset;
+}
+
+uint64_t log_retention_end(const struct log *log, const struct log_retention *retention,
+                           int64_t now_ms)
+{
+    (void)log;
+    (void)retention;
+    (void)now_ms;
+    return 0;
+}
+
+uint64_t log_pending_start_offset(const struct log *log)
+{
+    return log->start_offset;
+}
+
 bool log_has_unwanted(const struct log *log, const struct log_retention *retention, int64_t now_ms)
 {
     return log_awaits_snapshot(log, retention, now_ms);
