@@ -125,6 +125,13 @@ groups:
         annotations:
           summary: "A certificate of {{ $labels.instance }} has less than 30 days left."
 
+      - alert: FlotillaArchiveFails
+        expr: increase(flotilla_archive_failures_total[15m]) > 0.5 * increase(flotilla_archive_requests_total[15m])
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "Most {{ $labels.operation }} requests of {{ $labels.instance }} to the archive fail."
+
       - alert: FlotillaTransactionLate
         expr: flotilla_partitions_with_late_transactions > 0
         labels: {severity: warning}

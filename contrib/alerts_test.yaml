@@ -239,6 +239,20 @@ tests:
 
   - interval: 1m
     input_series:
+      - {series: 'flotilla_archive_requests_total{job="flotilla",instance="a",operation="put"}', values: 0+4x90}
+      - {series: 'flotilla_archive_failures_total{job="flotilla",instance="a",operation="put"}', values: 0+4x90}
+      - {series: 'flotilla_archive_requests_total{job="flotilla",instance="a",operation="get"}', values: 0+100x90}
+      - {series: 'flotilla_archive_failures_total{job="flotilla",instance="a",operation="get"}', values: 0+1x90}
+    alert_rule_test:
+      - {alertname: FlotillaArchiveFails, eval_time: 4m, exp_alerts: []}
+      - alertname: FlotillaArchiveFails
+        eval_time: 8m
+        exp_alerts:
+          - exp_labels: {job: flotilla, severity: warning, instance: "a", operation: put}
+            exp_annotations: {summary: "Most put requests of a to the archive fail."}
+
+  - interval: 1m
+    input_series:
       - {series: 'flotilla_partitions_with_late_transactions{job="flotilla",instance="a"}', values: 1x90}
       - {series: 'flotilla_partitions_with_late_transactions{job="flotilla",instance="b"}', values: 0x90}
     alert_rule_test:

@@ -136,6 +136,8 @@ def assemble(folder: pathlib.Path, programs: pathlib.Path, config: pathlib.Path,
     for name in ("flotillad", "flotilla"):
         image.add_program(f"usr/bin/{name}", programs / name)
         output_of(f"{triplet}-strip", "--remove-section=.gnu_debuglink", image.place(f"usr/bin/{name}"))
+    expat = f"usr/lib/{triplet}/libexpat.so.1"  # both programs load it for a bucket, so neither names it
+    image.add_program(expat, image.take(expat))
     for name, source in DEBIAN_PROGRAMS.items():
         image.add_program(f"usr/bin/{name}", image.take(f"usr/bin/{source}"))
     for name, source in SCRIPTS.items():

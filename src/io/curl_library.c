@@ -81,7 +81,9 @@ static bool is_loopback(const char *bracketed)
     struct io_address address;
     const char *bare = bracketed + strspn(bracketed, "[");
     snprintf(host, sizeof host, "%.*s", (int)strcspn(bare, "]"), bare);
-    return strcmp(host, "localhost") == 0 || /* libcurl asks no name server for this name */
+    const char *last = strrchr(host, '.');
+    /* libcurl asks no name server for localhost and the names below it. */
+    return strcmp(last != NULL ? last + 1 : host, "localhost") == 0 ||
            (io_address_parse(&address, host, 0) && io_address_is_loopback(&address));
 }
 

@@ -39,6 +39,8 @@ fuzz_targets = [
     'corpus': meson.project_source_root() / 'configs', 'prefix': ''}],
   ['daemon', 'kafka_environment', broker_dependency, {'sources': kafka_environment_sources}],
   ['delay', 'due', delay_dependency, {}],
+  ['io', 'store_keys', io_dependency, {}],
+  ['io', 'store_xml', io_dependency, {}],
   ['log', 'recovery', log_fixture_dependency, {'prefix': 'log'}],
   ['log', 'wal', [log_dependency, wire_dependency, base_dependency], {}],
   ['producer', 'producers', producer_dependency, {}],

@@ -15,6 +15,7 @@
 #include "broker/connection/request.h"
 #include "broker/peer/certificate_watch.h"
 #include "broker/reconcile/vote_watch.h"
+#include "broker/state/archive_store.h"
 #include "broker/state/broker_process.h"
 #include "broker/state/jwks_keeper.h"
 #include "io/process.h"
@@ -47,6 +48,7 @@
 #define LISTENER_CERTIFICATE_DAYS "flotilla_listener_certificate_days_left"
 #define OAUTH_KEYS "flotilla_oauth_keys"
 #define OAUTH_FAILURES "flotilla_oauth_jwks_failures_total"
+#define ARCHIVE_MEMORY "flotilla_archive_memory_bytes"
 #define RESIDENT_BYTES "process_resident_memory_bytes"
 #define PROCESSOR_SECONDS "process_cpu_seconds_total"
 
@@ -58,6 +60,7 @@ enum metric_source {
     FROM_LOG,
     FROM_ADMIN,
     FROM_LISTENERS,
+    FROM_STORE,
     COMPUTED_WHEN_ASKED
 };
 
@@ -107,6 +110,16 @@ struct metric_row {
         name, "listener=\"...\"", kind, text, FROM_LISTENERS,                                      \
             offsetof(struct client_listener, member)                                               \
     }
+
+#define STORE(name, labels, member, text)                                                          \
+    {                                                                                              \
+        name, labels, "counter", text, FROM_STORE, offsetof(struct io_store_stats, member)         \
+    }
+#define STORE_OPERATIONS(name, member, text)                                                       \
+    STORE(name, "operation=\"put\"", member[IO_STORE_PUT], text),                                  \
+        STORE(name, "operation=\"get\"", member[IO_STORE_GET], ""),                                \
+        STORE(name, "operation=\"list\"", member[IO_STORE_LIST], ""),                              \
+        STORE(name, "operation=\"delete\"", member[IO_STORE_DELETE], "")
 
 #define COMPUTED(name, labels, kind, text)                                                         \
     {                                                                                              \
@@ -410,6 +423,18 @@ static const struct metric_row rows[] = {
     COMPUTED(OAUTH_KEYS, "", "gauge",
              "Keys of oauth_jwks that can verify tokens; absent without oauth_jwks."),
     COMPUTED(OAUTH_FAILURES, "", "counter", "Reads of oauth_jwks that have failed."),
+    STORE_OPERATIONS("flotilla_archive_requests_total", requests,
+                     "Requests to the archive that have ended."),
+    STORE_OPERATIONS("flotilla_archive_failures_total", failures,
+                     "Requests to the archive that have failed after all retries. A missing object "
+                     "is no failure."),
+    STORE("flotilla_archive_retries_total", "", retries,
+          "Repeated attempts of requests to the bucket."),
+    STORE("flotilla_archive_bytes_total", "direction=\"upload\"", uploaded_bytes,
+          "Bytes written to the archive, and read from it."),
+    STORE("flotilla_archive_bytes_total", "direction=\"download\"", downloaded_bytes, ""),
+    COMPUTED(ARCHIVE_MEMORY, "use=\"...\"", "gauge",
+             "Memory charged to archive_memory_bytes, for upload and for read."),
     COMPUTED(RESIDENT_BYTES, "", "gauge", "Resident memory of the process."),
     COMPUTED(PROCESSOR_SECONDS, "", "counter", "Processor time used by the process."),
     COMPUTED(START_SECONDS, "", "gauge", "Time when the process started."),
@@ -432,6 +457,7 @@ static const void *stats_of(const struct broker_shard *shard, enum metric_source
         return replica_log_stats(shard->replicas);
     case FROM_ADMIN:
     case FROM_LISTENERS:
+    case FROM_STORE:
     case COMPUTED_WHEN_ASKED:
         break;
     }
@@ -494,6 +520,8 @@ static void print_listeners(FILE *out, const struct metric_row *row, const struc
 
 static void print_counters(FILE *out, struct broker *broker, const struct admin_stats *admin)
 {
+    const struct io_store_stats store =
+        broker->store != NULL ? io_store_read_stats(broker->store) : (struct io_store_stats){0};
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         const struct metric_row *row = &rows[i];
         if (row->source == COMPUTED_WHEN_ASKED) {
@@ -504,6 +532,8 @@ static void print_counters(FILE *out, struct broker *broker, const struct admin_
         }
         if (row->source == FROM_LISTENERS) {
             print_listeners(out, row, broker);
+        } else if (row->source == FROM_STORE) {
+            print_value(out, row, *(const uint64_t *)counter_in(&store, row));
         } else if (row->source == FROM_ADMIN) {
             print_value(out, row, counter_read(counter_in(admin, row)));
         } else {
@@ -666,6 +696,14 @@ static void print_token_keys(FILE *out, const struct jwks_keeper *keeper)
     }
 }
 
+static void print_archive_memory(FILE *out, const struct broker *broker)
+{
+    print_head(out, ARCHIVE_MEMORY);
+    fprintf(out, ARCHIVE_MEMORY "{use=\"upload\"} %zu\n" ARCHIVE_MEMORY "{use=\"read\"} %zu\n",
+            budget_used_bytes(&broker->archive_memory[ARCHIVE_UPLOAD]),
+            budget_used_bytes(&broker->archive_memory[ARCHIVE_READ]));
+}
+
 /* Prints no value until the metadata, which says how many replicas should vote, is loaded. */
 static void print_votes(FILE *out, struct broker *broker)
 {
@@ -751,6 +789,7 @@ char *metrics_format(struct broker *broker, const struct admin_stats *admin,
     print_requests(out, broker);
     print_certificates(out, broker);
     print_token_keys(out, broker->token_keys);
+    print_archive_memory(out, broker);
     print_process(out);
     print_open_files(out);
     print_identity(out, broker, observer);

@@ -236,6 +236,8 @@ static void describe_key(struct description *description, const struct config_ro
     bool is_default = strcmp(value, row->default_text) == 0;
     enum config_source source = is_default ? CONFIG_SOURCE_DEFAULT : CONFIG_SOURCE_STATIC_BROKER;
     described_config *entry = add_entry(description, result, &traits);
+    entry->is_sensitive = row->is_sensitive && !is_default;
+    value = entry->is_sensitive ? NULL : value;
     set_value(entry, count > 0 ? values[0].text : value, count > 0 ? values[0].source : source);
     if (!begin_synonyms(description, entry, count + 2)) {
         return;

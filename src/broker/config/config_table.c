@@ -416,8 +416,9 @@ static const struct config_row rows[] = {
     PATH("archive_credentials_file", archive_credentials_file, "", "",
          "File with the keys of the bucket, or with the token of web_identity or container. The "
          "broker reads a changed file while it runs."),
-    TEXT("archive_credentials_url", archive_credentials_url, "", "",
-         "Address that gives the keys of web_identity, container or instance_role."),
+    KEY("archive_credentials_url", TEXT, archive_credentials_url, "", "",
+        "Address that gives the keys of web_identity, container or instance_role.",
+        .is_sensitive = true),
     TEXT("archive_role_arn", archive_role_arn, "", "", "Role that web_identity assumes."),
     UINT("archive_timeout_ms", archive_timeout_ms, "30000", 100, INT32_MAX, "",
          "Time without progress after which a request to the bucket fails."),

@@ -46,6 +46,7 @@ struct config_row {
     size_t second_offset;     /* ADDRESS: the port; lists: the count */
     size_t width_bytes;       /* UINT: of the field */
     const char *const *words; /* WORD, WORD_LIST; NULL ends them */
+    bool is_sensitive;        /* DescribeConfigs hides a value that is set */
 };
 
 size_t config_row_count(void);

@@ -6,11 +6,12 @@ io_test_helpers = {
   'names': files('directory.c', 'echo.c'),
   'processors': files('directory.c'),
   'sandbox': files('directory.c'),
+  'store': files('directory.c'),
   'stream': files('directory.c', 'echo.c'),
   'tls': files('certificates.c', 'directory.c', 'echo.c'),
 }
 foreach name : ['file', 'file_pool', 'file_systems', 'flusher', 'loop', 'names', 'processors', 'sandbox', 'shard',
-    'stream', 'threads', 'tls']
+    'store', 'stream', 'threads', 'tls']
   test('io_' + name,
     executable('test_io_' + name, 'test_' + name + '.c', io_test_helpers.get(name, []),
       dependencies: [io_dependency, cmocka_dependency]),
