@@ -20,8 +20,7 @@
         each(easy_strerror) each(easy_cleanup) each(multi_init) each(multi_add_handle)             \
             each(multi_perform) each(multi_poll) each(multi_info_read) each(multi_remove_handle)   \
                 each(multi_cleanup) each(multi_wakeup) each(multi_setopt) each(easy_pause)         \
-                    each(easy_perform) each(easy_escape) each(free) each(slist_append)             \
-                        each(slist_free_all)
+                    each(easy_perform) each(slist_append) each(slist_free_all)
 
 #define IO_CURL_POINTER(name) __typeof__(curl_##name) *(name);
 struct io_curl {

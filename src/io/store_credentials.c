@@ -220,18 +220,17 @@ static bool ask(struct renewal *renewal, const char *method, const char *path, c
 static bool ask_web_identity(struct renewal *renewal)
 {
     const struct store_credentials *credentials = renewal->credentials;
-    const struct io_curl *curl = credentials->curl;
     if (!read_file(renewal) || !take_token(renewal, credentials->file)) {
         return false;
     }
-    char *role = curl->easy_escape(NULL, credentials->role_arn, 0);
-    char *token = curl->easy_escape(NULL, renewal->token, 0);
-    snprintf(renewal->request, sizeof renewal->request,
-             "Action=AssumeRoleWithWebIdentity&Version=2011-06-15&RoleSessionName=flotilla"
-             "&RoleArn=%s&WebIdentityToken=%s",
-             role != NULL ? role : "", token != NULL ? token : "");
-    curl->free(role);
-    curl->free(token);
+    char role[1024];
+    store_escape(credentials->role_arn, role, sizeof role);
+    size_t length = (size_t)snprintf(
+        renewal->request, sizeof renewal->request,
+        "Action=AssumeRoleWithWebIdentity&Version=2011-06-15&RoleSessionName=flotilla"
+        "&RoleArn=%s&WebIdentityToken=",
+        role);
+    store_escape(renewal->token, renewal->request + length, sizeof renewal->request - length);
     return ask(renewal, "POST", "", NULL, renewal->request);
 }
 

@@ -80,6 +80,58 @@ static int for_each_folder(int root, const char *key, int (*act)(int root, const
     return result;
 }
 
+/* The names in a folder that can be parts of keys, in their order. */
+struct names {
+    char **texts;
+    size_t count;
+};
+
+static int compare_names(const void *one, const void *other)
+{
+    return strcmp(*(char *const *)one, *(char *const *)other);
+}
+
+/* Leaves out the names before first.  The caller calls free_names(), whatever the result. */
+static int read_names(int root, const char *folder, const char *first, struct names *names)
+{
+    size_t capacity = 0;
+    int descriptor = open_folder(root, folder);
+    DIR *directory = descriptor >= 0 ? fdopendir(descriptor) : NULL;
+    *names = (struct names){0};
+    while (directory != NULL) {
+        errno = 0;
+        const struct dirent *entry = readdir(directory);
+        if (entry == NULL) {
+            break;
+        }
+        if (names->count == capacity) {
+            capacity = 2 * capacity + 16;
+            names->texts = memory_reallocate(names->texts, capacity * sizeof(char *));
+        }
+        if (store_key_is_valid(entry->d_name, false) && strcmp(entry->d_name, first) >= 0) {
+            names->texts[names->count++] = memory_duplicate_string(entry->d_name);
+        }
+    }
+    int result = errno == ENOENT ? 0 : -errno;
+    if (directory != NULL) {
+        closedir(directory);
+    } else if (descriptor >= 0) {
+        close(descriptor);
+    }
+    if (names->count > 1) {
+        qsort(names->texts, names->count, sizeof(char *), compare_names);
+    }
+    return result;
+}
+
+static void free_names(struct names *names)
+{
+    for (size_t i = 0; i < names->count; i++) {
+        memory_free(names->texts[i]);
+    }
+    memory_free(names->texts);
+}
+
 /* ---- PUT ---- */
 
 /* Removes the unfinished files of processes that have crashed. */
@@ -90,18 +142,18 @@ static void sweep(struct io_store *store, int root)
         return;
     }
     store->swept_ns = now_ns;
-    struct dirent **names = NULL;
-    for (int i = scandirat(root, MARKER, &names, NULL, NULL); i-- > 0;) {
-        char path[sizeof MARKER + sizeof names[i]->d_name];
+    struct names names;
+    (void)read_names(root, MARKER, "", &names);
+    for (size_t i = 0; i < names.count; i++) {
+        char path[sizeof MARKER + IO_STORE_KEY_SIZE];
         struct stat status;
-        snprintf(path, sizeof path, MARKER "/%s", names[i]->d_name);
-        if (fstatat(root, path, &status, 0) == 0 && S_ISREG(status.st_mode) &&
+        snprintf(path, sizeof path, MARKER "/%s", names.texts[i]);
+        if (fstatat(root, path, &status, 0) == 0 &&
             status.st_mtime < time(NULL) - ABANDONED_SECONDS) {
             (void)unlinkat(root, path, 0);
         }
-        free(names[i]);
     }
-    free((void *)names);
+    free_names(&names);
 }
 
 static int write_content(struct io_store_job *job, int file)
@@ -226,24 +278,15 @@ struct walk {
     struct io_store_page *page;
 };
 
-static int walk_folder(struct walk *walk, const char *folder, const char *after);
+static int walk_folder(struct walk *walk, const char *folder, const char *cursor);
 
-static int compare_names(const struct dirent **one, const struct dirent **other)
-{
-    return strcmp((*one)->d_name, (*other)->d_name);
-}
-
-/* after: the rest of the cursor below the folder, or "". */
+/* after: for the name at which the cursor stands, the rest of the cursor below it; else NULL. */
 static int walk_name(struct walk *walk, const char *folder, const char *name, const char *after)
 {
     struct io_store_entry entry = {0};
-    char first[IO_STORE_KEY_SIZE];
     struct stat status;
-    size_t first_length = strcspn(after, "/");
-    snprintf(first, sizeof first, "%.*s", (int)first_length, after);
-    int order = strcmp(name, first);
     size_t length = (size_t)snprintf(entry.key, sizeof entry.key, "%s%s", folder, name);
-    if (order < 0 || length >= sizeof entry.key || !store_key_is_valid(name, false)) {
+    if (length >= sizeof entry.key) {
         return 0;
     }
     if (fstatat(walk->root, entry.key, &status, AT_SYMLINK_NOFOLLOW) != 0) {
@@ -252,8 +295,7 @@ static int walk_name(struct walk *walk, const char *folder, const char *name, co
     if (S_ISDIR(status.st_mode) && length + 1 < sizeof entry.key) {
         entry.key[length] = '/';
         if (!walk->is_shallow) {
-            bool is_begun = order == 0 && after[first_length] == '/';
-            return walk_folder(walk, entry.key, is_begun ? after + first_length + 1 : "");
+            return walk_folder(walk, entry.key, after != NULL ? after : "");
         }
     } else if (S_ISREG(status.st_mode)) {
         entry.size_bytes = (uint64_t)status.st_size;
@@ -261,24 +303,27 @@ static int walk_name(struct walk *walk, const char *folder, const char *name, co
     } else {
         return 0;
     }
-    if (order > 0) {
+    if (after == NULL) {
         walk->page->entries[walk->page->count++] = entry;
     }
     return 0;
 }
 
-static int walk_folder(struct walk *walk, const char *folder, const char *after)
+/* cursor: its part below the folder. */
+static int walk_folder(struct walk *walk, const char *folder, const char *cursor)
 {
-    struct dirent **names = NULL;
-    int count = scandirat(walk->root, *folder != '\0' ? folder : ".", &names, NULL, compare_names);
-    int result = count >= 0 || errno == ENOENT ? 0 : -errno;
-    for (int i = 0; i < count; i++) {
-        if (result == 0 && walk->page->count < IO_STORE_PAGE_ENTRIES_MAX) {
-            result = walk_name(walk, folder, names[i]->d_name, after);
-        }
-        free(names[i]);
+    char first[IO_STORE_KEY_SIZE];
+    struct names names;
+    size_t length = strcspn(cursor, "/");
+    const char *after = cursor + length + (cursor[length] == '/');
+    snprintf(first, sizeof first, "%.*s", (int)length, cursor);
+    int result = read_names(walk->root, *folder != '\0' ? folder : ".", first, &names);
+    for (size_t i = 0;
+         i < names.count && result == 0 && walk->page->count < IO_STORE_PAGE_ENTRIES_MAX; i++) {
+        const char *name = names.texts[i];
+        result = walk_name(walk, folder, name, strcmp(name, first) == 0 ? after : NULL);
     }
-    free((void *)names);
+    free_names(&names);
     return result;
 }
 

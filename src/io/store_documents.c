@@ -48,6 +48,19 @@ static bool copy_word(const char *text, char *word, size_t word_size)
     return text != NULL && store_read_word(text, strlen(text), word, word_size);
 }
 
+void store_escape(const char *text, char *escaped, size_t escaped_size)
+{
+    size_t length = 0;
+    for (; *text != '\0' && length + 3 < escaped_size; text++) {
+        if (strchr(NAME_CHARACTERS "_~", *text) != NULL) {
+            escaped[length++] = *text;
+        } else {
+            length += (size_t)snprintf(escaped + length, 4, "%%%02X", (unsigned char)*text);
+        }
+    }
+    escaped[length] = '\0';
+}
+
 /* Reads a time in UTC, such as 2026-12-27T05:12:33.000Z, without the fraction of its second. */
 static bool read_time(const char *text, int64_t *time_ms)
 {

@@ -44,4 +44,7 @@ bool store_read_keys_json(const char *text, size_t length, struct store_keys *ke
 /* Reads a text that is one word between optional white space. */
 bool store_read_word(const char *text, size_t length, char *word, size_t word_size);
 
+/* Percent-encodes a text for a query or a form.  Three times its length always fit. */
+void store_escape(const char *text, char *escaped, size_t escaped_size);
+
 #endif

@@ -157,28 +157,22 @@ static size_t take_bytes(char *data, size_t size, size_t count, void *context)
 
 /* ---- The request ---- */
 
-static bool write_address(const struct store_server *server, const struct io_store_request *request,
+static void write_address(const struct store_server *server, const struct io_store_request *request,
                           char address[ADDRESS_SIZE])
 {
     char path[2 * IO_STORE_KEY_SIZE];
+    char prefix[3 * sizeof path];
+    char cursor[3 * IO_STORE_CURSOR_SIZE];
     snprintf(path, sizeof path, "%s%s", server->prefix, request->key);
     if (request->operation != IO_STORE_LIST) {
         snprintf(address, ADDRESS_SIZE, "%s%s", server->address, path);
-        return true;
+        return;
     }
-    char *prefix = server->curl->easy_escape(NULL, path, 0);
-    char *cursor =
-        server->curl->easy_escape(NULL, request->cursor != NULL ? request->cursor : "", 0);
-    bool is_written = prefix != NULL && cursor != NULL;
-    if (is_written) {
-        snprintf(address, ADDRESS_SIZE, "%s?%s%s%s%slist-type=2&max-keys=%d&prefix=%s",
-                 server->address, *cursor != '\0' ? "continuation-token=" : "", cursor,
-                 *cursor != '\0' ? "&" : "", request->is_shallow ? "delimiter=%2F&" : "",
-                 IO_STORE_PAGE_ENTRIES_MAX, prefix);
-    }
-    server->curl->free(prefix);
-    server->curl->free(cursor);
-    return is_written;
+    store_escape(path, prefix, sizeof prefix);
+    store_escape(request->cursor != NULL ? request->cursor : "", cursor, sizeof cursor);
+    snprintf(address, ADDRESS_SIZE, "%s?%s%s%s%slist-type=2&max-keys=%d&prefix=%s", server->address,
+             *cursor != '\0' ? "continuation-token=" : "", cursor, *cursor != '\0' ? "&" : "",
+             request->is_shallow ? "delimiter=%2F&" : "", IO_STORE_PAGE_ENTRIES_MAX, prefix);
 }
 
 static bool add_header(const struct io_curl *curl, struct store_transfer *transfer,
@@ -240,8 +234,8 @@ bool store_transfer_begin(const struct store_server *server, struct io_store_job
     curl->easy_setopt(easy, CURLOPT_WRITEDATA, job);
     curl->easy_setopt(easy, CURLOPT_HEADERFUNCTION, take_header);
     curl->easy_setopt(easy, CURLOPT_HEADERDATA, attempt);
-    return easy != NULL && write_address(server, job->request, address) &&
-           io_curl_aim(easy, address, server->trust) && set_operation(curl, job) &&
+    write_address(server, job->request, address);
+    return easy != NULL && io_curl_aim(easy, address, server->trust) && set_operation(curl, job) &&
            add_header(curl, transfer, "x-amz-content-sha256", "UNSIGNED-PAYLOAD") &&
            (*keys->token == '\0' ||
             add_header(curl, transfer, "x-amz-security-token", keys->token)) &&

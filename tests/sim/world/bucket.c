@@ -269,7 +269,8 @@ static void list(struct sim_bucket *bucket, struct io_store_request *request)
         const char *slash =
             request->is_shallow ? strchr(object->key + strlen(request->key), '/') : NULL;
         size_t length = slash != NULL ? (size_t)(slash + 1 - object->key) : strlen(object->key);
-        if (slash != NULL && strncmp(entry.key, object->key, length) == 0) {
+        if (slash != NULL && strlen(entry.key) == length &&
+            text_begins_with(object->key, entry.key)) {
             continue;
         }
         if (page->count == wanted) {
