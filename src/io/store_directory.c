@@ -8,6 +8,7 @@
  * Locality: the threads of the lanes.
  */
 #define _GNU_SOURCE
+#include "base/array.h"
 #include "base/memory.h"
 #include "io/loop.h"
 #include "io/store_job.h"
@@ -104,11 +105,8 @@ static int read_names(int root, const char *folder, const char *first, struct na
         if (entry == NULL) {
             break;
         }
-        if (names->count == capacity) {
-            capacity = 2 * capacity + 16;
-            names->texts = memory_reallocate(names->texts, capacity * sizeof(char *));
-        }
         if (store_key_is_valid(entry->d_name, false) && strcmp(entry->d_name, first) >= 0) {
+            array_reserve(names->texts, capacity, names->count + 1);
             names->texts[names->count++] = memory_duplicate_string(entry->d_name);
         }
     }
