@@ -151,6 +151,12 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} refuses delayed records, because too many wait."
 
+      - alert: FlotillaRemoteReadsFailing
+        expr: increase(flotilla_remote_read_errors_total[5m]) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} cannot read tiered records from the archive, and their consumers wait."
+
       - alert: FlotillaQueueOld
         expr: flotilla_share_oldest_record_age_seconds > 3600
         for: 5m

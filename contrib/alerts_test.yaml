@@ -282,6 +282,19 @@ tests:
 
   - interval: 1m
     input_series:
+      - {series: 'flotilla_remote_read_errors_total{job="flotilla",instance="a"}', values: 0 0 0 2+0x20}
+      - {series: 'flotilla_remote_read_errors_total{job="flotilla",instance="b"}', values: 7+0x20}
+    alert_rule_test:
+      - alertname: FlotillaRemoteReadsFailing
+        eval_time: 5m
+        exp_alerts:
+          - exp_labels: {job: flotilla, severity: warning, instance: "a"}
+            exp_annotations: {summary: "a cannot read tiered records from the archive, and their consumers wait."}
+      - alertname: FlotillaRemoteReadsFailing
+        eval_time: 15m
+
+  - interval: 1m
+    input_series:
       - {series: 'flotilla_share_oldest_record_age_seconds{job="flotilla",instance="a"}', values: 3601+60x90}
       - {series: 'flotilla_share_oldest_record_age_seconds{job="flotilla",instance="b"}', values: 0+60x90}
     alert_rule_test:

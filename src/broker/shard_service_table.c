@@ -22,6 +22,7 @@
 #include "broker/partition/partition_compaction.h"
 #include "broker/partition/partition_retention.h"
 #include "broker/partition/partition_scatter.h"
+#include "broker/partition/remote_cache.h"
 #include "broker/partition/tier_leader.h"
 #include "broker/partition/tombstone_rounds.h"
 #include "broker/peer/generation_keeper.h"
@@ -73,6 +74,7 @@ const struct shard_service *const shard_service_table[] = {
     &controller_service, /* before the partitions: Raft groups open one after the other */
     &stored_partitions_service,
     &fetch_service,
+    &remote_cache_service,
     &delayed_operation_service, /* after all whose end of a turn may fulfil a condition */
     &connection_service,
     &share_service,

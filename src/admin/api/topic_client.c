@@ -15,6 +15,7 @@
 #include <stdio.h>
 
 #define WAIT_MS 4000
+#define ARCHIVE_WAIT_MS 2000 /* for records that must come from the archive; others are there */
 #define ARENA_BYTES (16u << 20)
 #define LIST_OFFSETS_VERSION 5
 #define FETCH_VERSION 10 /* the first with zstd */
@@ -342,6 +343,8 @@ static void write_fetch(const struct question *question, uint32_t leader,
     fetch_request_init(&request);
     request.replica_id = -1;
     request.session_epoch = -1;
+    request.min_bytes = 1;
+    request.max_wait_ms = ARCHIVE_WAIT_MS;
     request.max_bytes = question->fetch->bytes_max / (int32_t)question->leader_count;
     request.topics = &topic;
     request.topics_count = 1;

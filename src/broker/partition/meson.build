@@ -24,6 +24,8 @@ broker_sources += files(
   'range_upload.c',
   'read_replica.c',
   'record_read.c',
+  'remote_cache.c',
+  'remote_read.c',
   'replica_error.c',
   'tier_leader.c',
   'tier_sweep.c',

@@ -4,7 +4,7 @@
  */
 #include "broker/partition/partition_observer.h"
 
-#include "broker/partition/partition_state.h"
+#include "broker/partition/partition_tier.h"
 
 bool partition_lead(const struct partition *partition, struct partition_lead *lead)
 {
@@ -14,7 +14,7 @@ bool partition_lead(const struct partition *partition, struct partition_lead *le
     *lead = (struct partition_lead){
         .group = partition->group,
         .term = partition->leadership.term,
-        .log_start_offset = (int64_t)log_start_offset(replica_group_log(partition->group)),
+        .log_start_offset = (int64_t)partition_log_start(partition),
         .stable_offset = (int64_t)partition_stable_offset(partition),
         .high_watermark = (int64_t)replica_high_watermark(partition->group),
     };
@@ -45,8 +45,9 @@ bool partition_has_aborted(const struct partition *partition, const struct wire_
     if (!wire_batch_is_transactional(batch)) {
         return false;
     }
+    uint64_t last_offset = (uint64_t)batch->base_offset + (uint64_t)batch->last_offset_delta;
     struct producer_abort_walk walk = producer_aborts_within(
-        producer_aborts(partition->producers), batch->base_offset, batch->base_offset + 1);
+        partition_aborts_at(partition, last_offset), batch->base_offset, batch->base_offset + 1);
     const struct producer_abort *entry;
     while ((entry = producer_abort_next(&walk)) != NULL &&
            entry->producer_id != batch->producer_id) {

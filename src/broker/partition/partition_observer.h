@@ -35,7 +35,7 @@ bool partition_lead(const struct partition *partition, struct partition_lead *le
 /* These three need a partition that this broker leads. */
 void partition_observe(struct partition *partition, struct partition_observer *observer);
 void partition_count_read(struct partition *partition, uint64_t bytes);
-/* Returns true for a batch of an aborted transaction. */
+/* Returns true for a batch of an aborted transaction.  Call this right after reading it. */
 bool partition_has_aborted(const struct partition *partition, const struct wire_batch *batch);
 
 #endif

@@ -3,8 +3,8 @@
  * partition_offsets.c -- finds offsets: the ends of the log, and the first record at or after a
  * time.
  *
- * The log finds the batch.  The record is found by reading the batch, on the worker thread if the
- * batch must be decompressed.
+ * The log or the archive has the batch.  The record is found by reading the batch, on the worker
+ * thread if the batch must be decompressed.
  *
  * The worker thread also reads from disk for all other clients of the shard.  So the searches of a
  * request run one after the other, share a budget for decompression, and end when the client
@@ -14,6 +14,7 @@
  */
 #include "broker/partition/partition_state.h"
 
+#include "broker/partition/partition_tier.h"
 #include "broker/state/broker_shard.h"
 
 /* A batch may grow by this factor when it is decompressed, as ordinary data does.  Further bytes
@@ -58,6 +59,10 @@ static void complete(struct offset_item *item, enum wire_error error)
 static int32_t epoch_of_offset(const struct partition *partition, uint64_t offset)
 {
     const struct log *log = replica_group_log(partition->group);
+    const struct archive_entry *entry = archive_list_find(partition->tier, (int64_t)offset);
+    if (entry != NULL) {
+        return entry->leader_epoch;
+    }
     uint64_t low = 0;
     uint64_t high = partition->leadership.term;
     uint64_t found_term = 0;
@@ -92,9 +97,9 @@ bool partition_epoch_end(const struct partition *partition, int32_t epoch, int32
     if (log_term_end_offset(log, (uint64_t)epoch, &term, &end)) {
         *epoch_found = (int32_t)term;
         *end_offset = (int64_t)end;
-    } else {
+    } else if (!archive_list_epoch_end(partition->tier, epoch, epoch_found, end_offset)) {
         *epoch_found = epoch;
-        *end_offset = (int64_t)log_start_offset(log);
+        *end_offset = (int64_t)partition_log_start(partition);
     }
     return true;
 }
@@ -174,7 +179,7 @@ static size_t unpack_bytes_max(const struct offset_part *part, size_t batch_byte
                                           : UNPACK_BUDGET_BYTES;
 }
 
-static void batch_found(struct log_find_time *find, int result, struct buf_slice slice)
+static void batch_found(struct time_search *find, int result, struct buf_slice slice)
 {
     struct offset_item *item = container_of(find, struct offset_item, find);
     struct partition *partition = partition_of_item(&item->head);
@@ -218,36 +223,64 @@ static void find_time(const struct partition *partition, struct offset_item *ite
     item->find.timestamp_ms = timestamp_ms;
     item->find.limit_offset = visible_end(partition, item);
     item->find.done = batch_found;
-    log_find_time(replica_group_log(partition->group), &item->find);
+    time_search_start(partition, &item->find);
 }
 
 /* ---- An item ---- */
 
+static void find_exactly(const struct partition *partition, struct offset_item *item,
+                         uint64_t offset)
+{
+    item->found_offset = (int64_t)offset;
+    item->found_epoch = epoch_of_offset(partition, offset);
+}
+
+/* Returns false when neither tier has a record. */
+static bool max_timestamp(const struct partition *partition, uint64_t end_offset,
+                          int64_t *timestamp_ms)
+{
+    uint64_t base_offset = 0;
+    int64_t remote_ms = remote_max_timestamp(partition);
+    bool is_local = log_max_timestamp(replica_group_log(partition->group), end_offset, timestamp_ms,
+                                      &base_offset);
+    if (remote_ms >= 0 && (!is_local || remote_ms > *timestamp_ms)) {
+        *timestamp_ms = remote_ms;
+    }
+    return is_local || remote_ms >= 0;
+}
+
 static void find(const struct partition *partition, struct offset_item *item)
 {
-    struct log *log = replica_group_log(partition->group);
     uint64_t end_offset = visible_end(partition, item);
+    uint64_t archived_end = (uint64_t)archive_list_end(partition->tier);
     int64_t timestamp_ms = 0;
-    uint64_t base_offset = 0;
-    item->log_start_offset = log_start_offset(log);
+    item->log_start_offset = partition_log_start(partition);
     switch (item->timestamp_ms) {
     case OFFSET_LATEST:
         item->found_offset = (int64_t)end_offset;
         item->found_epoch = (int32_t)partition->leadership.term;
         break;
     case OFFSET_EARLIEST:
+        find_exactly(partition, item, item->log_start_offset);
+        break;
     case OFFSET_EARLIEST_LOCAL:
-        item->found_offset = (int64_t)item->log_start_offset;
-        item->found_epoch = epoch_of_offset(partition, item->log_start_offset);
+        find_exactly(partition, item, log_start_offset(replica_group_log(partition->group)));
         break;
     case OFFSET_OF_EPOCH_END:
         (void)partition_epoch_end(partition, item->epoch, &item->found_epoch, &item->found_offset);
         break;
     case OFFSET_LATEST_TIERED:
+        if (archived_end > 0) {
+            find_exactly(partition, item, archived_end - 1);
+        }
+        break;
     case OFFSET_EARLIEST_PENDING_UPLOAD:
-        break; /* nothing is tiered */
+        if (partition->rules.tiers) {
+            find_exactly(partition, item, archived_end > 0 ? archived_end : item->log_start_offset);
+        }
+        break;
     case OFFSET_MAX_TIMESTAMP:
-        if (log_max_timestamp(log, end_offset, &timestamp_ms, &base_offset)) {
+        if (max_timestamp(partition, end_offset, &timestamp_ms)) {
             find_time(partition, item, timestamp_ms);
             return;
         }

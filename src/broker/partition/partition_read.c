@@ -10,7 +10,8 @@
  *
  * A fetch that has to wait drops what it has read.  Its items stand in the lists of their
  * partitions.  When one of these partitions changes, the whole part is read again at the end of the
- * turn.  When data must come from disk first, the part waits for the log to load it.
+ * turn.  When data must come from disk first, the part waits for the log to load it.  An item
+ * whose data must come from the archive waits as for new data, so it holds up no other item.
  *
  * A consumer gives up its position when it hears that the log ends before it.  So only a leader
  * that a majority has confirmed says so: any other replica may lack records that the consumer has
@@ -21,7 +22,9 @@
 #include "broker/partition/partition_state.h"
 
 #include "base/assert.h"
+#include "broker/partition/partition_tier.h"
 #include "broker/partition/read_replica.h"
+#include "broker/partition/remote_read.h"
 #include "broker/state/broker_shard.h"
 #include "log/compact_prefix.h"
 #include "log/fetched.h"
@@ -85,7 +88,7 @@ static void look_at_ends(const struct partition *partition, struct fetch_item *i
 {
     item->high_watermark = (int64_t)replica_high_watermark(partition->group);
     item->last_stable_offset = (int64_t)partition_stable_offset(partition);
-    item->log_start_offset = (int64_t)log_start_offset(replica_group_log(partition->group));
+    item->log_start_offset = (int64_t)partition_log_start(partition);
 }
 
 static enum wire_error check_range(const struct partition *partition, const struct fetch_item *item)
@@ -110,9 +113,14 @@ static enum wire_error check_leadership(const struct partition *partition, struc
 }
 
 /* A follower that is behind the client waits, because it may soon receive what the client has read.
- * It compares logs only up to what it knows to be committed. */
+ * It compares logs only up to what it knows to be committed.  The remote tier is left to the
+ * leader, because a follower's list of objects may lag. */
 static enum wire_error check_follower(const struct partition *partition, struct fetch_item *item)
 {
+    if ((partition->rules.tiers || partition->tier != NULL) &&
+        item->offset < (int64_t)log_start_offset(replica_group_log(partition->group))) {
+        return WIRE_ERROR_NOT_LEADER_OR_FOLLOWER;
+    }
     enum wire_error error = check_range(partition, item);
     if (error != WIRE_ERROR_NONE && item->offset >= item->log_start_offset) {
         return WIRE_ERROR_NOT_LEADER_OR_FOLLOWER;
@@ -177,7 +185,7 @@ static enum wire_error check(const struct partition *partition, struct fetch_ite
 static bool list_aborted(const struct partition *partition, struct fetch_item *item,
                          const struct log_fetched *fetched)
 {
-    const struct producer_aborts *aborts = producer_aborts(partition->producers);
+    const struct producer_aborts *aborts = partition_aborts_at(partition, (uint64_t)item->offset);
     int64_t end_offset = (int64_t)fetched->end_offset;
     struct producer_abort_walk walk = producer_aborts_within(aborts, item->offset, end_offset);
     if (producer_abort_next(&walk) == NULL) {
@@ -217,8 +225,16 @@ static void read_item(const struct partition *partition, struct fetch_item *item
 
     struct log_fetched fetched;
     memset(&fetched, 0, offsetof(struct log_fetched, slices));
-    int result = log_fetch_records(replica_group_log(partition->group), (uint64_t)item->offset,
-                                   (uint64_t)end_offset, limit, &fetched, &item->wait);
+    uint64_t offset = (uint64_t)item->offset;
+    int result = remote_holds(partition, offset)
+                     ? remote_fetch(partition, offset, (uint64_t)end_offset, limit, &fetched)
+                     : log_fetch_records(replica_group_log(partition->group), offset,
+                                         (uint64_t)end_offset, limit, &fetched, &item->wait);
+    if (result == -EINPROGRESS || result == -EREMOTEIO) {
+        /* Clients ask again at once after an error, so the error waits like the data. */
+        item->put_off = result == -EREMOTEIO ? WIRE_ERROR_KAFKA_STORAGE_ERROR : WIRE_ERROR_NONE;
+        return;
+    }
     if (result == -EAGAIN) {
         item->is_loading = true;
         part_of(item)->loading++;

@@ -12,6 +12,7 @@
 
 #include "base/buf.h"
 #include "base/list.h"
+#include "broker/partition/remote_read.h"
 #include "broker/partition/verification_queue.h"
 #include "broker/route/scatter.h"
 #include "broker/state/shard_service.h"
@@ -89,7 +90,7 @@ struct fetch_item {
     bool diverges; /* the client must go back to the epoch and offset below */
     int32_t diverging_epoch;
     int64_t diverging_end_offset;
-    enum wire_error put_off;     /* error, unless this replica leads soon */
+    enum wire_error put_off;     /* error, unless the wait ends its cause */
     bool is_follower;            /* this replica is a follower that may serve the client */
     uint32_t preferred_replica;  /* broker from which the client should read instead; 0: none */
     bool is_full;                /* the partition has more data than the limit allows */
@@ -146,7 +147,7 @@ struct offset_item {
     int64_t found_offset;       /* -1: no such record */
     int32_t found_epoch;        /* -1: unknown */
     uint64_t log_start_offset;
-    struct log_find_time find;
+    struct time_search find;
     struct buf_slice batch; /* the batch being searched, with a reference */
     size_t unpack_bytes;    /* the limit for decompressing the batch; afterwards the bytes used */
     struct io_work work;

@@ -5,7 +5,8 @@
 #include "broker/partition/record_read.h"
 
 #include "broker/partition/partition_observer.h"
-#include "broker/partition/partition_state.h"
+#include "broker/partition/partition_tier.h"
+#include "broker/partition/remote_read.h"
 #include "broker/state/broker_shard.h"
 
 #include <errno.h>
@@ -32,6 +33,15 @@ static bool visit_batch(struct record_read *read, const struct wire_batch *batch
     return is_readable;
 }
 
+/* Visits a batch, and moves the offset behind it. */
+static enum wire_error take_batch(struct record_read *read, const struct wire_batch *batch)
+{
+    bool is_readable = visit_batch(read, batch);
+    uint64_t end = (uint64_t)batch->base_offset + (uint64_t)batch->last_offset_delta + 1;
+    read->offset = end < read->end_offset ? end : read->end_offset;
+    return is_readable ? WIRE_ERROR_NONE : WIRE_ERROR_CORRUPT_MESSAGE;
+}
+
 static enum wire_error error_of(const struct partition *partition, int result)
 {
     if (result == -ENODATA) {
@@ -48,6 +58,11 @@ static void take_entries(struct log_read *log_read, int result, const struct log
                          size_t count)
 {
     struct record_read *read = container_of(log_read, struct record_read, log_read);
+    if (read->offset < log_start_offset(log_read->log) && partition_shows_log(read->partition) &&
+        remote_holds(read->partition, read->offset)) {
+        record_read_start(read->partition, read);
+        return;
+    }
     enum wire_error error = result == 0 ? WIRE_ERROR_NONE : error_of(read->partition, result);
     /* The aborts below the log's start are forgotten, and the start may have moved meanwhile. */
     if (read->offset < log_start_offset(log_read->log)) {
@@ -58,10 +73,42 @@ static void take_entries(struct log_read *log_read, int result, const struct log
         struct wire_batch batch;
         if (entries[i].kind == LOG_ENTRY_BATCH &&
             wire_batch_read(&batch, entries[i].payload.data, entries[i].payload.length_bytes)) {
-            error = visit_batch(read, &batch) ? WIRE_ERROR_NONE : WIRE_ERROR_CORRUPT_MESSAGE;
-            uint64_t end = (uint64_t)batch.base_offset + (uint64_t)batch.last_offset_delta + 1;
-            read->offset = end < read->end_offset ? end : read->end_offset;
+            error = take_batch(read, &batch);
         }
+    }
+    read->done(read, error);
+}
+
+static void resume(struct remote_wait *wait, const struct partition *partition)
+{
+    struct record_read *read = container_of(wait, struct record_read, wait);
+    if (partition == NULL) {
+        read->done(read, WIRE_ERROR_KAFKA_STORAGE_ERROR);
+    } else {
+        record_read_start(partition, read);
+    }
+}
+
+static void read_remote(struct record_read *read)
+{
+    struct log_fetched fetched;
+    int result =
+        remote_fetch(read->partition, read->offset, read->end_offset, read->bytes_max, &fetched);
+    if (result == -EINPROGRESS) {
+        read->wait.resume = resume;
+        remote_cache_await(read->partition, &read->wait);
+        return;
+    }
+    enum wire_error error = result == 0 ? WIRE_ERROR_NONE : WIRE_ERROR_KAFKA_STORAGE_ERROR;
+    const struct buf_slice *slice = &fetched.slices[0];
+    struct wire_batch batch;
+    for (size_t at = 0; error == WIRE_ERROR_NONE && read->offset < read->end_offset &&
+                        wire_batch_read(&batch, slice->data + at, slice->length_bytes - at);
+         at += batch.total_bytes) {
+        error = take_batch(read, &batch);
+    }
+    if (result == 0) {
+        log_fetched_release(&fetched);
     }
     read->done(read, error);
 }
@@ -70,12 +117,14 @@ void record_read_start(const struct partition *partition, struct record_read *re
 {
     struct log *log = replica_group_log(partition->group);
     uint64_t high_watermark = replica_high_watermark(partition->group);
-    if (read->offset < log_start_offset(log)) {
+    read->partition = partition;
+    if (read->offset < partition_log_start(partition)) {
         read->done(read, WIRE_ERROR_OFFSET_OUT_OF_RANGE);
     } else if (read->offset >= read->end_offset || read->offset >= high_watermark) {
         read->done(read, WIRE_ERROR_NONE);
+    } else if (remote_holds(partition, read->offset)) {
+        read_remote(read);
     } else {
-        read->partition = partition;
         read->log_read = (struct log_read){
             .after_index = log_index_before(log, read->offset + 1) - 1,
             .last_index = log_index_before(log, high_watermark),

@@ -53,6 +53,11 @@ static bool may_wait(const struct share_part *part)
            io_now_ns(part->part.call.shard->loop) < part->part.scatter->deadline_ns;
 }
 
+static bool is_last_look(const struct share_part *part)
+{
+    return part->part.type == &share_second_round && !may_wait(part);
+}
+
 /* Returns the part when it waits for nothing more. */
 static void release(struct share_part *part)
 {
@@ -234,6 +239,11 @@ static int read_offer(struct share_part *part, const struct share_partition *sha
 {
     struct log *log = replica_group_log(share->lead.group);
     uint64_t end_offset = (uint64_t)share_partition_visible_end(share);
+    if (remote_holds(share->partition, (uint64_t)offer.first_offset)) {
+        return remote_fetch(share->partition, (uint64_t)offer.first_offset,
+                            (uint64_t)offer.end_offset, request_of(part)->bytes_max - part->bytes,
+                            fetched);
+    }
     if ((uint64_t)offer.end_offset < end_offset) {
         int result =
             log_fetch(log, (uint64_t)offer.end_offset - 1, end_offset, 1, fetched, &part->waits[0]);
@@ -284,6 +294,11 @@ static void read_item(struct share_part *part, struct share_item *item,
     if (result == -EAGAIN) {
         part->is_loading = true;
         part->pending_count++;
+    } else if (result == -EINPROGRESS || result == -EREMOTEIO) {
+        /* The fetch waits as for new records, and hears of a failure only at its last look. */
+        if (result == -EREMOTEIO && is_last_look(part)) {
+            item->head.error = WIRE_ERROR_KAFKA_STORAGE_ERROR;
+        }
     } else if (result != 0) {
         if (replica_read_met_damage(result)) {
             replica_group_report_damage(share->lead.group, "a consumer has asked for damaged data");
@@ -318,8 +333,7 @@ static void look_at_item(struct share_part *part, struct share_item *item, bool 
     }
     share->is_wanted = true;
     const struct list_node *longest = list_first(&share->fetches);
-    bool is_last_look = part->part.type == &share_second_round && !may_wait(part);
-    if (is_woken || is_last_look || longest == NULL || longest == &item->watch.node) {
+    if (is_woken || is_last_look(part) || longest == NULL || longest == &item->watch.node) {
         read_item(part, item, share);
     }
     if (may_wait(part) && !list_is_linked(&item->watch.node)) {

@@ -132,7 +132,7 @@ static int64_t first_offset_since(const struct wire_batch *batch, int64_t timest
     return offset;
 }
 
-static void time_found(struct log_find_time *find, int result, struct buf_slice slice)
+static void time_found(struct time_search *find, int result, struct buf_slice slice)
 {
     struct share_partition *share = container_of(find, struct share_partition, find);
     struct wire_batch batch;
@@ -160,7 +160,7 @@ static void place(struct share_partition *share)
         share->find.timestamp_ms = timestamp_ms > 0 ? timestamp_ms : 0;
         share->find.limit_offset = (uint64_t)share_partition_visible_end(share);
         share->find.done = time_found;
-        log_find_time(replica_group_log(share->lead.group), &share->find);
+        time_search_start(share->partition, &share->find);
     }
 }
 

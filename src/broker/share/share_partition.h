@@ -19,6 +19,7 @@
 
 #include "broker/partition/partition_observer.h"
 #include "broker/partition/record_read.h"
+#include "broker/partition/remote_read.h"
 #include "broker/share/share_fetch.h"
 #include "broker/share/share_offset_call.h"
 #include "broker/state/line_limit.h"
@@ -69,7 +70,7 @@ struct share_partition {
     struct list saves;   /* struct share_wait, by ascending version */
     struct list fetches; /* struct share_wait, longest waiting first */
     struct list orders;  /* share_orders.c */
-    struct log_find_time find;
+    struct time_search find;
     struct share_store {
         struct share_call call;
         enum share_store_action action;

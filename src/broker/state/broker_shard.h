@@ -85,6 +85,7 @@ struct broker_shard {
     uint64_t fetch_pass;        /* numbers the readings of such parts */
     struct share_shard *shares; /* NULL until it has led a share-partition */
     uint64_t share_sessions_opened;
+    struct remote_cache *remote_cache; /* NULL until it has read from the archive */
     struct list delayed_operations;
     size_t retention_position; /* in partitions */
     struct tier_shard *tiers;  /* NULL until tiered storage needs it */

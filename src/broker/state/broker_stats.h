@@ -52,6 +52,9 @@ struct broker_stats {
     struct counter produce_errors;
     struct counter fetch_requests;
     struct counter fetch_bytes;
+    struct counter remote_read_bytes;
+    struct counter remote_read_errors;
+    struct counter remote_cache_bytes; /* gauge */
     struct counter fetch_errors;
     struct counter fetch_sessions; /* held now */
     struct counter fetch_session_partitions;

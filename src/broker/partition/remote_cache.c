@@ -1,0 +1,515 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * remote_cache.c -- downloads, checks and evicts the pieces of objects.
+ *
+ * Each shard has an equal part of the memory for reads.  When readers want more, their downloads
+ * queue in the order of arrival.  A piece is evicted only when a reader has passed it, or nobody
+ * has used it for HOLD_NS.  So many readers take turns, and do not evict each other's chunks before
+ * these are read.  An object's trailer stays as long as any of its chunks.
+ *
+ * Locality: see remote_cache.h.
+ */
+#include "broker/partition/remote_cache.h"
+
+#include "base/assert.h"
+#include "base/map.h"
+#include "base/memory.h"
+#include "base/trace.h"
+#include "broker/partition/partition_state.h"
+#include "broker/partition/partition_tier.h"
+#include "broker/state/archive_store.h"
+
+#include <errno.h>
+#include <inttypes.h>
+
+#define TICK_NS (100 * NS_PER_MS)
+#define HOLD_NS NS_PER_SECOND
+#define RETRY_NS NS_PER_SECOND      /* pause after a failed download */
+#define SLOW_NS (5 * NS_PER_SECOND) /* a longer download counts as failed, but goes on */
+#define IDLE_NS (15 * NS_PER_SECOND)
+
+enum piece_state { PIECE_QUEUED, PIECE_LOADING, PIECE_READY, PIECE_FAILED };
+
+/* A trailer or a chunk. */
+struct piece {
+    struct list_node node; /* in one list of the cache */
+    struct cached_object *object;
+    uint32_t number; /* of a chunk */
+    enum piece_state state;
+    bool has_failed; /* stays set while the download is repeated */
+    uint64_t used_ns;
+    uint64_t since_ns; /* start of the state */
+    struct buf *batches;
+};
+
+struct cached_object {
+    struct remote_object content; /* when the trailer is READY */
+    struct piece trailer;
+    struct piece **chunks; /* by number; NULL: absent */
+    uint32_t present_count;
+    struct remote_cache *cache;
+    uint64_t raft_group_id;
+    struct archive_object description;
+    char key[ARCHIVE_KEY_BYTES];
+};
+
+struct download {
+    struct io_store_request request;
+    struct piece *piece;
+};
+
+struct remote_cache {
+    struct broker_shard *shard;
+    struct map objects; /* by key */
+    struct list queued;
+    struct list passed; /* READY chunks that a reader has left behind */
+    struct list others; /* least recently used first */
+    struct list waits;
+    size_t bytes; /* of the pieces that are LOADING or READY */
+    size_t bytes_max;
+    uint32_t busy_count;
+    uint64_t started_ns; /* of the newest download */
+    struct io_timer timer;
+    struct line_limit lines;
+};
+
+static void start_queued(struct remote_cache *cache);
+
+static uint64_t now_ns(const struct remote_cache *cache)
+{
+    return io_now_ns(cache->shard->loop);
+}
+
+static bool is_trailer(const struct piece *piece)
+{
+    return piece == &piece->object->trailer;
+}
+
+/* Returns the piece's position and size, in the form of a chunk. */
+static struct archive_chunk range_of(const struct piece *piece)
+{
+    const struct archive_object *description = &piece->object->description;
+    return is_trailer(piece) ? (struct archive_chunk){.position = description->batch_bytes,
+                                                      .bytes = description->trailer_bytes}
+                             : piece->object->content.trailer.chunks[piece->number];
+}
+
+static void move_to(struct list *list, struct piece *piece)
+{
+    list_remove(&piece->node);
+    list_append(list, &piece->node);
+}
+
+static size_t held_bytes(const struct piece *piece)
+{
+    return piece->state == PIECE_LOADING || piece->state == PIECE_READY ? range_of(piece).bytes : 0;
+}
+
+/* Returns true when the piece will free its memory without the help of another. */
+static bool is_busy(const struct piece *piece)
+{
+    return piece->state == PIECE_LOADING || (piece->state == PIECE_READY && !is_trailer(piece));
+}
+
+static void set_state(struct piece *piece, enum piece_state state)
+{
+    struct remote_cache *cache = piece->object->cache;
+    cache->bytes -= held_bytes(piece);
+    cache->busy_count -= is_busy(piece);
+    piece->state = state;
+    cache->bytes += held_bytes(piece);
+    cache->busy_count += is_busy(piece);
+    piece->since_ns = now_ns(cache);
+    counter_set(&cache->shard->stats.remote_cache_bytes, cache->bytes);
+}
+
+/* ---- Eviction ---- */
+
+static bool may_drop(const struct piece *piece, uint64_t unused_ns)
+{
+    return piece->state != PIECE_LOADING &&
+           now_ns(piece->object->cache) - piece->used_ns >= unused_ns &&
+           !(is_trailer(piece) && piece->object->present_count > 0);
+}
+
+static void drop(struct piece *piece)
+{
+    struct cached_object *object = piece->object;
+    set_state(piece, PIECE_FAILED);
+    list_remove(&piece->node);
+    if (is_trailer(piece)) {
+        map_take_bytes(&object->cache->objects, object->key, strlen(object->key));
+        archive_trailer_free(&object->content.trailer);
+        producer_aborts_free(&object->content.aborts);
+        memory_free(object->chunks);
+        memory_free(object);
+    } else {
+        object->chunks[piece->number] = NULL;
+        object->present_count--;
+        buf_release(piece->batches);
+        memory_free(piece);
+    }
+}
+
+/* Returns false when nothing may be evicted. */
+static bool evict_one(struct remote_cache *cache)
+{
+    if (!list_is_empty(&cache->passed)) {
+        drop(container_of(list_first(&cache->passed), struct piece, node));
+        return true;
+    }
+    list_for_each(&cache->others, node)
+    {
+        struct piece *piece = container_of(node, struct piece, node);
+        if (piece->state == PIECE_READY && may_drop(piece, HOLD_NS)) {
+            drop(piece);
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Returns NULL when there is no room.  An idle cache takes a piece of any size.  Responses may
+ * still hold evicted chunks, which archive_buf_new() counts. */
+static struct buf *make_room(struct remote_cache *cache, size_t bytes)
+{
+    while (cache->bytes + bytes > cache->bytes_max && evict_one(cache)) {
+    }
+    if (cache->bytes + bytes > cache->bytes_max && cache->busy_count > 0) {
+        return NULL;
+    }
+    struct buf *buf;
+    while ((buf = archive_buf_new(cache->shard, ARCHIVE_READ, bytes)) == NULL && evict_one(cache)) {
+    }
+    return buf;
+}
+
+/* ---- Downloads ---- */
+
+static struct partition *running_partition(const struct remote_cache *cache, uint64_t raft_group_id)
+{
+    struct partition *partition = partition_find(cache->shard, raft_group_id);
+    return partition != NULL && partition_shows_log(partition) && !cache->shard->is_closing
+               ? partition
+               : NULL;
+}
+
+/* Resumes the waits of a group, or all with 0.  They may use the cache at once. */
+static void wake(struct remote_cache *cache, uint64_t raft_group_id)
+{
+    struct partition *partition = running_partition(cache, raft_group_id);
+    if (partition != NULL) {
+        partition_wake_fetches(partition);
+    }
+    struct list waits;
+    struct list_node *node;
+    list_init_from(&waits, &cache->waits);
+    while ((node = list_take_first(&waits)) != NULL) {
+        struct remote_wait *wait = container_of(node, struct remote_wait, node);
+        if (raft_group_id == 0 || wait->raft_group_id == raft_group_id) {
+            wait->resume(wait, running_partition(cache, wait->raft_group_id));
+        } else {
+            list_append(&cache->waits, node);
+        }
+    }
+}
+
+/* Stays silent about an object that retention has removed meanwhile. */
+static void report(struct piece *piece, const char *problem)
+{
+    const struct cached_object *object = piece->object;
+    struct remote_cache *cache = object->cache;
+    const struct partition *partition = running_partition(cache, object->raft_group_id);
+    piece->has_failed = true;
+    if (partition == NULL ||
+        partition_log_start(partition) >= (uint64_t)object->description.end_offset) {
+        return;
+    }
+    counter_add(&cache->shard->stats.remote_read_errors, 1);
+    uint64_t source = line_limit_source(LINE_LIMIT_SOURCE, object->key, strlen(object->key));
+    uint64_t suppressed = 0;
+    if (line_limit_allows_source(&cache->lines, now_ns(cache), source, &suppressed)) {
+        trace_error("cannot read offsets %" PRId64 " to %" PRId64 " of %s-%" PRIu32
+                    " from the archive, and their consumers wait: %s (object %s)",
+                    object->description.first_offset, object->description.end_offset - 1,
+                    partition->spec.topic, partition->spec.partition, problem, object->key);
+    }
+}
+
+/* Turns the transactions into the form that local reads use. */
+static void take_aborts(struct remote_object *content)
+{
+    struct archive_trailer *trailer = &content->trailer;
+    size_t count = trailer->transaction_count;
+    struct producer_abort *entries = memory_allocate(count * sizeof *entries);
+    int64_t stable_offset = INT64_MAX;
+    for (size_t i = count; i-- > 0;) {
+        const struct archive_transaction *from = &trailer->transactions[i];
+        entries[i] = (struct producer_abort){from->producer_id, from->first_offset,
+                                             from->marker_offset, stable_offset};
+        stable_offset = from->first_offset < stable_offset ? from->first_offset : stable_offset;
+    }
+    content->aborts = (struct producer_aborts){entries, count, count};
+    memory_free(trailer->transactions);
+    trailer->transactions = NULL;
+    trailer->transaction_count = 0;
+}
+
+/* Returns NULL when the piece has taken the bytes, or else what is wrong with them. */
+static const char *take(struct piece *piece, struct buf *body)
+{
+    struct cached_object *object = piece->object;
+    struct archive_trailer *trailer = &object->content.trailer;
+    if (!is_trailer(piece)) {
+        const char *problem =
+            archive_chunk_check(&trailer->chunks[piece->number], body->data, body->length_bytes);
+        piece->batches = problem == NULL ? buf_reference(body) : NULL;
+        return problem;
+    }
+    const char *problem =
+        archive_trailer_decode(trailer, &object->description, body->data, body->length_bytes);
+    if (problem == NULL) {
+        object->chunks = memory_allocate_zeroed(trailer->chunk_count * sizeof(struct piece *));
+        take_aborts(&object->content);
+    }
+    return problem;
+}
+
+static void downloaded(struct io_store_request *request)
+{
+    struct download *download = container_of(request, struct download, request);
+    struct piece *piece = download->piece;
+    struct remote_cache *cache = piece->object->cache;
+    uint64_t raft_group_id = piece->object->raft_group_id;
+    const char *problem = request->result == IO_STORE_OK        ? take(piece, request->body)
+                          : request->result == IO_STORE_MISSING ? "the archive has lost the object"
+                                                                : request->error;
+    if (problem == NULL) {
+        counter_add(&cache->shard->stats.remote_read_bytes, range_of(piece).bytes);
+    } else if (request->result != IO_STORE_CANCELLED) {
+        report(piece, problem);
+    }
+    set_state(piece, problem == NULL ? PIECE_READY : PIECE_FAILED);
+    piece->used_ns = now_ns(cache);
+    move_to(&cache->others, piece);
+    buf_release(request->body);
+    memory_free(download);
+    start_queued(cache);
+    wake(cache, raft_group_id);
+}
+
+static void start_queued(struct remote_cache *cache)
+{
+    while (!list_is_empty(&cache->queued) && !cache->shard->is_closing) {
+        struct piece *piece = container_of(list_first(&cache->queued), struct piece, node);
+        const struct archive_chunk range = range_of(piece);
+        if (cache->shard->store == NULL) {
+            report(piece, "this broker has no archive_url");
+            set_state(piece, PIECE_FAILED);
+            move_to(&cache->others, piece);
+            continue;
+        }
+        struct buf *body = make_room(cache, range.bytes);
+        if (body == NULL) {
+            return;
+        }
+        struct download *download = memory_allocate(sizeof *download);
+        *download = (struct download){.request = {.operation = IO_STORE_GET,
+                                                  .position = range.position,
+                                                  .length_bytes = range.bytes,
+                                                  .body = body,
+                                                  .done = downloaded},
+                                      .piece = piece};
+        memcpy(download->request.key, piece->object->key, ARCHIVE_KEY_BYTES);
+        cache->started_ns = now_ns(cache);
+        set_state(piece, PIECE_LOADING);
+        move_to(&cache->others, piece);
+        io_store_submit(cache->shard->store, &download->request);
+    }
+}
+
+/* ---- Time ---- */
+
+/* A piece in the queue is late only when the whole queue stands still. */
+static bool is_late(const struct piece *piece)
+{
+    const struct remote_cache *cache = piece->object->cache;
+    return now_ns(cache) - piece->since_ns >= SLOW_NS &&
+           (piece->state == PIECE_LOADING ||
+            (piece->state == PIECE_QUEUED && now_ns(cache) - cache->started_ns >= SLOW_NS));
+}
+
+static void report_late(struct list *list, const char *problem)
+{
+    list_for_each(list, node)
+    {
+        struct piece *piece = container_of(node, struct piece, node);
+        if (!piece->has_failed && is_late(piece)) {
+            report(piece, problem);
+        }
+    }
+}
+
+static void drop_unused(struct list *list, uint64_t unused_ns)
+{
+    list_for_each(list, node)
+    {
+        struct piece *piece = container_of(node, struct piece, node);
+        if (may_drop(piece, unused_ns)) {
+            drop(piece);
+        }
+    }
+}
+
+/* Waking all waits also covers those whose piece was dropped, or whose replica has stopped. */
+static void tick(struct io_timer *timer)
+{
+    struct remote_cache *cache = container_of(timer, struct remote_cache, timer);
+    report_late(&cache->others, "the archive is slow to answer");
+    report_late(&cache->queued, "slow downloads or slow consumers hold archive_memory_bytes");
+    drop_unused(&cache->queued, IDLE_NS);
+    drop_unused(&cache->passed, IDLE_NS);
+    drop_unused(&cache->others, IDLE_NS);
+    start_queued(cache);
+    wake(cache, 0);
+    if (cache->objects.count > 0) {
+        io_timer_start(cache->shard->loop, timer, now_ns(cache) + TICK_NS);
+    }
+}
+
+/* ---- Lookups ---- */
+
+static struct remote_cache *cache_of(struct broker_shard *shard)
+{
+    if (shard->remote_cache == NULL) {
+        struct remote_cache *cache = memory_allocate_zeroed(sizeof *cache);
+        cache->shard = shard;
+        cache->bytes_max =
+            archive_memory_limit(shard, ARCHIVE_READ) / broker_shard_count(shard->broker);
+        map_init(&cache->objects);
+        list_init(&cache->queued);
+        list_init(&cache->passed);
+        list_init(&cache->others);
+        list_init(&cache->waits);
+        io_timer_init(&cache->timer, tick);
+        shard->remote_cache = cache;
+    }
+    return shard->remote_cache;
+}
+
+static void enqueue(struct piece *piece, struct cached_object *object, uint32_t number)
+{
+    struct remote_cache *cache = object->cache;
+    *piece = (struct piece){
+        .object = object, .number = number, .state = PIECE_QUEUED, .since_ns = now_ns(cache)};
+    list_append(&cache->queued, &piece->node);
+    if (!io_timer_is_running(&cache->timer)) {
+        io_timer_start(cache->shard->loop, &cache->timer, now_ns(cache) + TICK_NS);
+    }
+}
+
+/* is_new: the caller has just queued the piece. */
+static int use(struct piece *piece, enum remote_need need, bool is_new)
+{
+    struct remote_cache *cache = piece->object->cache;
+    piece->used_ns = now_ns(cache);
+    if (piece->state == PIECE_READY) {
+        move_to(&cache->others, piece);
+        return 0;
+    }
+    if (piece->state == PIECE_FAILED && need == REMOTE_NOW &&
+        now_ns(cache) - piece->since_ns >= RETRY_NS) {
+        set_state(piece, PIECE_QUEUED);
+        move_to(&cache->queued, piece);
+        start_queued(cache);
+    } else if (is_new && list_first(&cache->queued) == &piece->node) {
+        start_queued(cache);
+    }
+    int result = piece->has_failed ? -EREMOTEIO : -EINPROGRESS;
+    if (is_new && need == REMOTE_AHEAD && piece->state == PIECE_QUEUED) {
+        drop(piece);
+    }
+    return result;
+}
+
+int remote_cache_object(const struct partition *partition, const struct archive_entry *entry,
+                        enum remote_need need, struct remote_object **object)
+{
+    struct remote_cache *cache = cache_of(partition->shard);
+    const struct archive_folder folder = partition_tier_folder(partition);
+    char key[ARCHIVE_KEY_BYTES] = "";
+    archive_key(key, &folder, &entry->object);
+    struct cached_object *found = map_get_bytes(&cache->objects, key, strlen(key));
+    bool is_new = found == NULL;
+    if (is_new) {
+        found = memory_allocate(sizeof *found);
+        *found = (struct cached_object){.cache = cache,
+                                        .raft_group_id = partition->spec.raft_group_id,
+                                        .description = entry->object};
+        memcpy(found->key, key, sizeof key);
+        map_put_bytes(&cache->objects, found->key, strlen(key), found);
+        enqueue(&found->trailer, found, 0);
+    }
+    *object = &found->content;
+    return use(&found->trailer, need, is_new);
+}
+
+int remote_cache_chunk(struct remote_object *object, uint32_t number, enum remote_need need,
+                       struct buf **batches)
+{
+    struct cached_object *cached = container_of(object, struct cached_object, content);
+    require(cached->trailer.state == PIECE_READY && number < object->trailer.chunk_count);
+    struct piece *piece = cached->chunks[number];
+    bool is_new = piece == NULL;
+    if (is_new) {
+        piece = cached->chunks[number] = memory_allocate(sizeof *piece);
+        cached->present_count++;
+        enqueue(piece, cached, number);
+    }
+    *batches = piece->batches;
+    return use(piece, need, is_new);
+}
+
+void remote_cache_pass(struct remote_object *object, uint32_t number)
+{
+    struct cached_object *cached = container_of(object, struct cached_object, content);
+    require(cached->chunks[number] != NULL && cached->chunks[number]->state == PIECE_READY);
+    struct remote_cache *cache = cached->cache;
+    move_to(&cache->passed, cached->chunks[number]);
+    if (!list_is_empty(&cache->queued)) {
+        io_timer_start(cache->shard->loop, &cache->timer, now_ns(cache));
+    }
+}
+
+void remote_cache_await(const struct partition *partition, struct remote_wait *wait)
+{
+    wait->shard = partition->shard;
+    wait->raft_group_id = partition->spec.raft_group_id;
+    list_append(&partition->shard->remote_cache->waits, &wait->node);
+}
+
+/* ---- The service ---- */
+
+/* The store cancels the downloads, and keeps the shard until they have ended. */
+static bool is_idle(const struct broker_shard *shard)
+{
+    return shard->remote_cache == NULL || list_is_empty(&shard->remote_cache->waits);
+}
+
+static void free_cache(struct broker_shard *shard)
+{
+    struct remote_cache *cache = shard->remote_cache;
+    if (cache == NULL) {
+        return;
+    }
+    io_timer_stop(shard->loop, &cache->timer);
+    drop_unused(&cache->queued, 0);
+    drop_unused(&cache->passed, 0);
+    drop_unused(&cache->others, 0);
+    drop_unused(&cache->others, 0); /* the trailers whose chunks stood behind them */
+    map_free(&cache->objects);
+    memory_free(cache);
+    shard->remote_cache = NULL;
+}
+
+const struct shard_service remote_cache_service = {.is_idle = is_idle, .free = free_cache};
