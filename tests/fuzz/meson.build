@@ -38,6 +38,7 @@ fuzz_targets = [
    {'sources': ['../../src/daemon/config_file.c', suggestion_sources],
     'corpus': meson.project_source_root() / 'configs', 'prefix': ''}],
   ['daemon', 'kafka_environment', broker_dependency, {'sources': kafka_environment_sources}],
+  ['archive', 'object', archive_dependency, {}],
   ['delay', 'due', delay_dependency, {}],
   ['io', 'store_keys', io_dependency, {}],
   ['io', 'store_xml', io_dependency, {}],
