@@ -157,7 +157,7 @@ static int32_t write_configs(const struct sim_admin *admin,
         configs[i].name = wire_string_from(names[i]);
         configs[i].value = wire_string_from(values[i]);
     }
-    return count;
+    return count + (compacts ? 0 : tiering_topic_configs(&admin->swarm->tier, configs + count));
 }
 
 static void create(struct sim_admin *admin)

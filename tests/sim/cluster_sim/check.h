@@ -36,6 +36,9 @@ void check_latest(struct history *history, uint32_t topic, uint32_t partition, i
                   int64_t end_offset);
 /* Checks the start of the log that any answer reports. */
 void check_start(struct history *history, uint32_t topic, uint32_t partition, int64_t start_offset);
+/* Checks OFFSET_OUT_OF_RANGE for a position that the consumer has learnt from a broker. */
+void check_out_of_range(struct history *history, uint32_t topic, uint32_t partition,
+                        int64_t offset);
 /* Checks the reported start; trimmed_before: the offset of the last acknowledged deletion before
  * the request. */
 void check_trimmed(struct history *history, uint32_t topic, uint32_t partition,

@@ -6,6 +6,8 @@
  * - aborted-read: no value is read after a definite error for it.
  * - stale-latest: the end of a partition includes every value acknowledged before the request.
  * - start-moved: a topic that keeps everything starts at 0, or at the offset of a DeleteRecords.
+ * - out-of-range: a tiered topic that keeps everything resets no consumer, whatever its bucket
+ * does.
  * - start-back: records before an acknowledged DeleteRecords are not read again.
  * - lost-write: after the last fault every value acknowledged with acks=all, and every value read
  *   before, is read at its offset, unless retention removed it.  In a topic with keys the rule
@@ -92,6 +94,16 @@ void check_start(struct history *history, uint32_t topic, uint32_t partition, in
         sim_world_fail(history->world,
                        "start-moved: %s-%u keeps everything from %ld on, but begins at %ld",
                        history->topics[topic].name, partition, (long)asked, (long)start_offset);
+    }
+}
+
+void check_out_of_range(struct history *history, uint32_t topic, uint32_t partition, int64_t offset)
+{
+    const struct history_topic *known = &history->topics[topic];
+    if (history->has_tiers && known->keeps_everything && known->key_count == 0 && !known->churns &&
+        offset >= known->partitions[partition].trim_asked) {
+        sim_world_fail(history->world, "out-of-range: %s-%u refuses offset %ld, which it has",
+                       known->name, partition, (long)offset);
     }
 }
 

@@ -4,7 +4,8 @@
  * at rest.
  *
  * - state-divergence: two replicas applied the same entries, and their states differ: the metadata
- *   of the cluster, the memory of producers, the consumer groups, or the transactions.
+ *   of the cluster, the memory of producers, the list of objects, the consumer groups, or the
+ * transactions.
  * - left-open: a replica has an open transaction.
  *
  * The checker compares the snapshots that the states would write.  Snapshots of metadata and
@@ -122,6 +123,9 @@ static bool state_of_partition(struct cluster_sim *sim, uint32_t host, uint64_t 
     }
     state->applied_index = group->applied_index;
     state->digest = digest_producers(sim, partition->producers);
+    for (size_t i = 0; i < archive_list_count(partition->tier); i++) {
+        state->digest += partition->tier->entries[i].object.nonce;
+    }
     struct coordinator *groups =
         coordinator_find(partition->shard, INTERNAL_TOPIC_OFFSETS, partition->spec.raft_group_id);
     if (groups != NULL) {

@@ -192,6 +192,7 @@ static void make_hosts(struct cluster_sim *sim)
             config->compaction_check_ms = sim->swarm.compaction_check_ms;
             config->compaction_memory_bytes = COMPACTION_MEMORY_BYTES;
         }
+        tiering_configure_broker(&sim->swarm.tier, config);
         config->offsets_topic_partitions = 1;
         config->group_initial_rebalance_delay_ms = sim->swarm.group_delay_ms;
         config->group_min_session_timeout_ms = 1;
@@ -504,6 +505,8 @@ static bool try_crowd(struct cluster_sim *sim)
 static bool set_up(struct cluster_sim *sim)
 {
     enter(sim, CLUSTER_SIM_SETUP);
+    sim->history.has_tiers = sim->swarm.has[SWARM_TIER];
+    sim->tiering = sim->swarm.has[SWARM_TIER] ? tiering_new(sim) : NULL;
     make_hosts(sim);
     sim->admin = sim_admin_new(add_client(sim), &sim->swarm);
     sim->pipeline = swarm_has_pipeline(&sim->swarm) ? pipeline_new(sim) : NULL;
@@ -748,6 +751,9 @@ static bool make_progress(struct cluster_sim *sim)
         const char *awaited = pipeline_finish(sim->pipeline);
         return stuck(sim, awaited != NULL ? awaited : "the pipeline ends too late");
     }
+    if (sim->tiering != NULL && !run_until(sim, TIERING_TIDY_NS, tiering_is_tidy)) {
+        return stuck(sim, "object-left: the bucket keeps objects that no Raft log names");
+    }
     if (!run_until(sim, SETTLE_NS, is_settled)) {
         return stuck(sim, "the replicas do not agree");
     }
@@ -759,6 +765,7 @@ static bool make_progress(struct cluster_sim *sim)
         return stuck(sim, "deferred appends do not reach their segments");
     }
     count_compacted(sim);
+    sim->remote_bytes = tiering_read_bytes(sim);
     check_replicas_equal(sim);
     check_states_equal(sim);
     check_topics_at_rest(sim);
@@ -863,6 +870,7 @@ static void free_all(struct cluster_sim *sim)
         client_free(sim->clients[i]);
     }
     sim_world_free(sim->world);
+    tiering_free(sim->tiering);
     atlas_free(sim->atlas);
     check_raft_free(sim->raft);
     check_leaders_free(sim->leaders);
@@ -922,6 +930,7 @@ bool cluster_sim_run(uint64_t seed, const char *with, bool is_verbose, const cha
     totals->faults += atlas_faults(sim->atlas);
     totals->commits += check_raft_commits(sim->raft);
     totals->group_commits += check_commits_acked(sim->groups);
+    totals->remote_bytes += sim->remote_bytes;
     totals->compacted += sim->compacted;
     totals->delayed += sim->delayer != NULL ? sim_delayer_arrived(sim->delayer) : 0;
     if (sim->curator != NULL) {

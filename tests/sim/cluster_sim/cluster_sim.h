@@ -86,6 +86,7 @@ struct cluster_sim {
     struct sim_delayer *delayer; /* NULL: the world has no delay topic */
     struct sim_crowd *crowd;     /* NULL: no topic has hundreds of partitions */
     struct sim_keeper *keeper;   /* NULL: no group commits offsets of topics that come and go */
+    struct sim_tiering *tiering; /* NULL: the world has no bucket */
     struct pipeline *pipeline;   /* NULL: the world has neither txn nor groups */
     struct sim_producer *producers[CLUSTER_SIM_CLIENTS_MAX];
     uint32_t producer_count;
@@ -94,6 +95,7 @@ struct cluster_sim {
     struct sim_member *members[CLUSTER_SIM_CLIENTS_MAX];
     uint32_t member_count;
     uint64_t compacted;          /* records that compaction removed */
+    uint64_t remote_bytes;       /* read from the bucket */
     uint64_t judged_before;      /* answers to the keeper before the cluster was at rest */
     struct sim_producer *prober; /* the producer of the last phase */
     struct sim_consumer *reader; /* the consumer of the last phase */
@@ -112,8 +114,9 @@ struct cluster_sim_totals {
     uint64_t altered;   /* acknowledged changes of configs */
     uint64_t trimmed;   /* acknowledged deletions of records */
     uint64_t delayed;   /* records that have arrived through a delay topic */
-    uint64_t joined;    /* brokers that joined */
-    uint64_t left;      /* brokers that left */
+    uint64_t remote_bytes; /* read from the bucket, as running brokers report at the end */
+    uint64_t joined;       /* brokers that joined */
+    uint64_t left;         /* brokers that left */
     uint64_t transactions; /* committed ones */
     uint64_t aborts;
     uint64_t counted;     /* inputs that workers have processed */

@@ -109,6 +109,7 @@ struct history {
     uint64_t unknown;
     uint64_t records_read;
     bool is_at_end; /* the last reading has begun */
+    bool has_tiers; /* topics without keys are tiered */
     bool has_rot;   /* some stored bytes are damaged, and consumers may receive them */
 };
 

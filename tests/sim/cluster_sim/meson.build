@@ -12,7 +12,7 @@ broker_sim = executable('broker_sim',
   'pipeline/transactor.c', 'pipeline/transactor_calls.c',
   'pipeline/job_book.c', 'pipeline/queue_clerk.c', 'pipeline/queue_worker.c',
   'accident.c', 'segment_damage.c',
-  'delayer.c',
+  'delayer.c', 'tiering.c',
   sim_last_words,
   include_directories: cluster_sim_include,
   dependencies: sim_world_dependency)

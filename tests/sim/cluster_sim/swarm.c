@@ -400,6 +400,24 @@ static void settle_delay(struct swarm *swarm)
     }
 }
 
+/* Small segments and frequent checks let most records leave the disks within the world's time. */
+static void settle_tier(struct swarm *swarm)
+{
+    if (!swarm->has[SWARM_TIER]) {
+        return;
+    }
+    struct prng prng;
+    prng_init(&prng, swarm->seed ^ 0x74696572ull);
+    swarm->has[SWARM_LEVEL_1] = false;
+    swarm->tier.memory_bytes = 16384u << between(&prng, 1, 6);
+    swarm->tier.delete_delay_ms = between(&prng, 300, 1000);
+    swarm->tier.empties_log = chance(&prng, 50);
+    swarm->pipeline.tier = swarm->tier;
+    swarm->retention_check_ms = between(&prng, 100, 1000);
+    swarm->topics[0].key_count = swarm->has[SWARM_EXPIRY] ? swarm->topics[0].key_count : 0;
+    swarm->topics[0].segment_bytes = between(&prng, 4096, 16384);
+}
+
 /* Makes a small world without other faults, and without a replica that could hide a loss. */
 static void settle_sweep(struct swarm *swarm)
 {
@@ -452,6 +470,7 @@ void swarm_draw(struct swarm *swarm, uint64_t seed, const char *names)
     settle_pipeline(swarm);
     settle_producers(swarm);
     settle_delay(swarm);
+    settle_tier(swarm);
     if (swarm->has[SWARM_SWEEP]) {
         settle_sweep(swarm);
     }

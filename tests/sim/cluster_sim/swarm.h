@@ -76,6 +76,7 @@
     X(SWARM_TXN_CHURN, "txnchurn", 35)   /* txn: a topic is deleted inside transactions */         \
     X(SWARM_DELAY, "delay", 0)           /* records pass a delay topic */                          \
     X(SWARM_QUEUE, "queue", 40)          /* the pipeline has workers of a share group */           \
+    X(SWARM_TIER, "tier", 0)             /* old records move to a bucket */                        \
     X(SWARM_SWEEP, "sweep", 0)           /* one broker, and a power cut at the seed's operation */
 /* First of the kinds that were added later.  Half of all seeds have none of the first group, half
  * none of the second, and half none of the newest; those seeds keep their old worlds.  haste is
@@ -145,6 +146,7 @@ struct swarm {
     uint32_t crowd_sync_ms;    /* duration of a sync on its disks */
 
     struct pipeline_plan pipeline;
+    struct tier_plan tier;
 
     uint32_t safety_ms;     /* duration of the safety phase */
     uint32_t fault_mean_ms; /* mean time between two faults */

@@ -58,7 +58,8 @@ static void create(struct founder *founder)
 {
     struct actor *actor = &founder->actor;
     char values[CONFIGS][CONFIG_VALUE_SIZE];
-    struct create_topics_request_creatable_topic_config configs[CONFIGS];
+    struct create_topics_request_creatable_topic_config
+        configs[CONFIGS + TIERING_TOPIC_CONFIGS_MAX];
     struct create_topics_request_creatable_topic topic = {
         .name = wire_string_from(actor_topic(actor, founder->topic)->name),
         .num_partitions = (int32_t)actor->plan->partitions,
@@ -73,6 +74,9 @@ static void create(struct founder *founder)
     for (uint32_t i = 0; i < CONFIGS; i++) {
         configs[i].name = wire_string_from(config_names[i]);
         configs[i].value = wire_string_from(values[i]);
+    }
+    if (founder->topic < PIPELINE_TABLE) {
+        topic.configs_count += tiering_topic_configs(&actor->plan->tier, configs + CONFIGS);
     }
     create_topics_request_encode(&body, actor_begin(actor, CLIENT_CREATE_TOPICS, &writer), &writer);
     actor_send(actor, client_any_broker(actor->client), &writer, created);

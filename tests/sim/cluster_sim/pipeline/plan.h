@@ -5,6 +5,8 @@
 #ifndef TESTS_SIM_CLUSTER_SIM_PIPELINE_PLAN_H
 #define TESTS_SIM_CLUSTER_SIM_PIPELINE_PLAN_H
 
+#include "cluster_sim/tiering.h"
+
 #include <stdbool.h>
 #include <stdint.h>
 
@@ -28,6 +30,7 @@ struct queue_plan {
 };
 
 struct pipeline_plan {
+    struct tier_plan tier;    /* the swarm's */
     uint32_t partitions;      /* of each topic */
     uint32_t coordinators;    /* partitions of __transaction_state */
     uint32_t members;         /* 0: workers have fixed partitions */

@@ -57,7 +57,7 @@ static void create(struct queue *queue, enum queue_topic number)
 {
     struct actor *actor = &queue->clerk;
     const struct history_topic *wanted = actor_topic(actor, queue->first_topic + number);
-    struct create_topics_request_creatable_topic_config configs[] = {
+    struct create_topics_request_creatable_topic_config configs[3 + TIERING_TOPIC_CONFIGS_MAX] = {
         {wire_string_from("errors.deadletterqueue.group.enable"), wire_string_from("true")},
         {wire_string_from("segment.bytes"), wire_string_from("4096")},
         {wire_string_from("retention.ms"), wire_string_from("-1")}};
@@ -66,7 +66,7 @@ static void create(struct queue *queue, enum queue_topic number)
         .num_partitions = (int32_t)wanted->partition_count,
         .replication_factor = REPLICAS,
         .configs = configs,
-        .configs_count = sizeof configs / sizeof configs[0]};
+        .configs_count = 3 + tiering_topic_configs(&actor->plan->tier, configs + 3)};
     const struct create_topics_request body = {
         .topics = &topic, .topics_count = 1, .timeout_ms = ACTOR_REQUEST_MS / 2};
     struct wire_writer writer;

@@ -1,0 +1,269 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * tiering.c -- see tiering.h.
+ */
+#include "cluster_sim/tiering.h"
+
+#include "base/map.h"
+#include "base/memory.h"
+#include "broker/broker.h"
+#include "broker/partition/partition_tier.h"
+#include "cluster_sim/cluster_sim.h"
+#include "cluster_sim/rest.h"
+#include "world/bucket.h"
+
+#include <stdio.h>
+
+#define MS 1000000ull
+#define TICK_NS (100 * MS)
+#define GARBLED_MAX 16
+
+struct garbled_byte {
+    char key[IO_STORE_KEY_SIZE];
+    size_t position;
+};
+
+struct sim_tiering {
+    struct cluster_sim *sim;
+    struct prng prng;
+    struct map starts; /* by Raft group id: the highest log start that any replica has applied */
+    bool has_deleted;  /* since the last check */
+    uint64_t weather_ends_ns;
+    struct garbled_byte garbled[GARBLED_MAX];
+    uint32_t garbled_count;
+};
+
+/* ---- Configs ---- */
+
+void tiering_configure_broker(const struct tier_plan *plan, struct broker_config *config)
+{
+    if (plan->memory_bytes > 0) {
+        memory_free(config->archive_url);
+        config->archive_url = memory_duplicate_string("s3://world");
+        config->archive_memory_bytes = plan->memory_bytes;
+        config->archive_delete_delay_ms = plan->delete_delay_ms;
+    }
+}
+
+int32_t tiering_topic_configs(const struct tier_plan *plan,
+                              struct create_topics_request_creatable_topic_config *configs)
+{
+    static const char *const rows[TIERING_TOPIC_CONFIGS_MAX][2] = {
+        {"remote.storage.enable", "true"},
+        {"local.retention.bytes", "1"},
+        {"local.retention.ms", "1500"}};
+    int32_t count = plan->memory_bytes == 0 ? 0 : plan->empties_log ? 3 : 2;
+    for (int32_t i = 0; i < count; i++) {
+        configs[i] = (struct create_topics_request_creatable_topic_config){
+            wire_string_from(rows[i][0]), wire_string_from(rows[i][1])};
+    }
+    return count;
+}
+
+/* ---- Rules ---- */
+
+/* Returns NULL unless the host runs a replica with a list of objects. */
+static const struct partition *replica_at(struct cluster_sim *sim, uint32_t host,
+                                          uint64_t raft_group_id)
+{
+    struct broker *broker = sim_host_broker(sim->hosts[host]);
+    if (broker == NULL || rest_find_group(broker, raft_group_id) == NULL) {
+        return NULL;
+    }
+    uint32_t shard = replica_shard_of_group(raft_group_id, broker_shard_count(broker));
+    const struct partition *partition =
+        partition_find(broker_shard_at(broker, shard), raft_group_id);
+    return partition != NULL && partition->tier != NULL ? partition : NULL;
+}
+
+static void check_objects(struct cluster_sim *sim, const struct partition *partition,
+                          int64_t start_offset)
+{
+    const struct archive_folder folder = partition_tier_folder(partition);
+    for (size_t i = 0; i < partition->tier->count; i++) {
+        const struct archive_object *object = &partition->tier->entries[i].object;
+        char key[ARCHIVE_KEY_BYTES];
+        if (object->end_offset > start_offset &&
+            sim_bucket_find(sim->world, archive_key(key, &folder, object)) == NULL) {
+            sim_world_fail(sim->world, "object-lost: %s-%u names %s", partition->spec.topic,
+                           partition->spec.partition, key);
+        }
+    }
+}
+
+static bool lasts(const struct cluster_sim *sim, const struct uuid *topic_id)
+{
+    for (uint32_t i = 0; i < sim->history.topic_count; i++) {
+        if (uuid_equal(&sim->history.topics[i].id, topic_id)) {
+            return !sim->history.topics[i].churns;
+        }
+    }
+    return false;
+}
+
+/* A replica that lags may name objects whose records are deleted.  But the broker that has deleted
+ * them knew the new start for the whole grace period, which is longer than a tick. */
+static void watch_replicas(struct sim_tiering *tiering, uint32_t host, bool checks)
+{
+    struct broker *broker = sim_host_broker(tiering->sim->hosts[host]);
+    for (uint32_t i = 0; broker != NULL && i < broker_shard_count(broker); i++) {
+        const struct partition *each;
+        size_t position = 0;
+        while ((each = map_next(&broker_shard_at(broker, i)->partitions, &position)) != NULL) {
+            uint64_t id = each->spec.raft_group_id;
+            if (replica_at(tiering->sim, host, id) == NULL ||
+                !lasts(tiering->sim, &each->spec.topic_id)) {
+                continue;
+            }
+            int64_t *start = map_get(&tiering->starts, id);
+            if (start == NULL) {
+                start = memory_allocate_zeroed(sizeof *start);
+                map_put(&tiering->starts, id, start);
+            }
+            *start = each->tier->start_offset > *start ? each->tier->start_offset : *start;
+            if (checks) {
+                check_objects(tiering->sim, each, *start);
+            }
+        }
+    }
+}
+
+static void bucket_changed(void *context, enum io_store_operation operation,
+                           const struct sim_object *object)
+{
+    struct sim_tiering *tiering = context;
+    (void)object;
+    tiering->has_deleted = tiering->has_deleted || operation == IO_STORE_DELETE;
+}
+
+bool tiering_is_tidy(struct cluster_sim *sim)
+{
+    const struct cluster_metadata *metadata = rest_metadata(sim);
+    const struct cluster_topic *topic;
+    size_t position = 0;
+    size_t count = 0;
+    while (metadata != NULL && (topic = cluster_topic_next(metadata, &position)) != NULL) {
+        for (uint32_t i = 0; i < topic->partition_count; i++) {
+            struct replica_group_view view;
+            uint64_t id = topic->partitions[i].raft_group_id;
+            uint32_t host = rest_find_leader(sim, id, &view);
+            const struct partition *partition = host != 0 ? replica_at(sim, host, id) : NULL;
+            if (partition != NULL && partition->leadership.is_leader) {
+                check_objects(sim, partition, 0);
+                count += partition->tier->count;
+            }
+        }
+    }
+    return count == sim_bucket_count(sim->world) && sim_bucket_pending_changes(sim->world) == 0;
+}
+
+uint64_t tiering_read_bytes(struct cluster_sim *sim)
+{
+    uint64_t bytes = 0;
+    for (uint32_t host = 1; host <= sim->swarm.brokers; host++) {
+        struct broker *broker = sim_host_broker(sim->hosts[host]);
+        for (uint32_t i = 0; broker != NULL && i < broker_shard_count(broker); i++) {
+            bytes += counter_read(&broker_shard_at(broker, i)->stats.remote_read_bytes);
+        }
+    }
+    return bytes;
+}
+
+/* ---- Faults ---- */
+
+static uint32_t draw(struct sim_tiering *tiering, uint64_t bound)
+{
+    return (uint32_t)prng_below(&tiering->prng, bound);
+}
+
+/* The second call takes the damage back. */
+static void flip_garbled(struct sim_tiering *tiering)
+{
+    for (uint32_t i = 0; i < tiering->garbled_count; i++) {
+        struct sim_object *object = sim_bucket_find(tiering->sim->world, tiering->garbled[i].key);
+        if (object != NULL) {
+            object->data[tiering->garbled[i].position] ^= 1;
+        }
+    }
+}
+
+static void garble(struct sim_tiering *tiering)
+{
+    struct sim_world *world = tiering->sim->world;
+    while (tiering->garbled_count < GARBLED_MAX && sim_bucket_count(world) > 0) {
+        const struct sim_object *object =
+            sim_bucket_at(world, draw(tiering, sim_bucket_count(world)));
+        struct garbled_byte *byte = &tiering->garbled[tiering->garbled_count++];
+        memcpy(byte->key, object->key, sizeof byte->key);
+        byte->position = draw(tiering, object->size_bytes);
+    }
+    flip_garbled(tiering);
+}
+
+static uint32_t draw_ppm(struct sim_tiering *tiering)
+{
+    return draw(tiering, 2) == 0 ? 0 : draw(tiering, 200000);
+}
+
+/* Draws the faults of the next seconds. */
+static void change_weather(struct sim_tiering *tiering, bool is_rough)
+{
+    struct sim_world *world = tiering->sim->world;
+    struct sim_bucket_options options = {.delay_min_ns = MS, .delay_max_ns = 10 * MS};
+    flip_garbled(tiering);
+    tiering->garbled_count = 0;
+    if (is_rough) {
+        options.delay_max_ns = (draw(tiering, 8) == 0 ? 4000 : 30) * MS;
+        options.fails_ppm = draw_ppm(tiering);
+        options.lost_answer_ppm = draw_ppm(tiering);
+        options.late_ppm = draw_ppm(tiering);
+        options.late_max_ns = 8000 * MS;
+        options.cut_ppm = draw_ppm(tiering);
+        options.short_ppm = draw_ppm(tiering);
+        if (draw(tiering, 4) == 0) {
+            garble(tiering);
+        }
+    }
+    sim_bucket_set_options(world, &options);
+    sim_bucket_set_down(world, is_rough && draw(tiering, 8) == 0);
+    tiering->weather_ends_ns = is_rough ? sim_world_now_ns(world) + draw(tiering, 4000) * MS : 0;
+}
+
+/* ---- Life ---- */
+
+static void tick(void *context)
+{
+    struct sim_tiering *tiering = context;
+    struct cluster_sim *sim = tiering->sim;
+    uint64_t now_ns = sim_world_now_ns(sim->world);
+    bool is_rough = sim->phase == CLUSTER_SIM_SAFETY;
+    if (is_rough ? now_ns >= tiering->weather_ends_ns : tiering->weather_ends_ns != 0) {
+        change_weather(tiering, is_rough);
+    }
+    for (int checks = 0; checks <= tiering->has_deleted; checks++) {
+        for (uint32_t host = 1; host <= sim->swarm.brokers; host++) {
+            watch_replicas(tiering, host, checks);
+        }
+    }
+    tiering->has_deleted = false;
+    sim_world_schedule(sim->world, now_ns + TICK_NS, tick, tiering);
+}
+
+struct sim_tiering *tiering_new(struct cluster_sim *sim)
+{
+    struct sim_tiering *tiering = memory_allocate_zeroed(sizeof *tiering);
+    tiering->sim = sim;
+    prng_init(&tiering->prng, sim->swarm.seed ^ 0x6275636b6574ull);
+    map_init(&tiering->starts);
+    sim_bucket_watch(sim->world, bucket_changed, tiering);
+    sim_world_schedule(sim->world, sim_world_now_ns(sim->world) + TICK_NS, tick, tiering);
+    return tiering;
+}
+
+void tiering_free(struct sim_tiering *tiering)
+{
+    if (tiering != NULL) {
+        map_free_with_values(&tiering->starts);
+        memory_free(tiering);
+    }
+}
