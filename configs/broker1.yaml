@@ -20,5 +20,8 @@ peer_tls_key: ./run/certs/broker1.key
 
 default_replication_factor: 3
 
+# For trials: the console at localhost changes the cluster without a login.
+console_open_changes: true
+
 # Three brokers share this machine; a broker that has one to itself leaves this out (one shard a core).
 shards: 1

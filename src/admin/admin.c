@@ -230,12 +230,14 @@ static enum gate_verdict ask_gate(struct gate *gate, struct visit *visit, const 
         .authorization = page_header(request, MHD_HTTP_HEADER_AUTHORIZATION),
         .subject = subject,
         .operation = request->method == PAGE_GET ? ACL_OPERATION_DESCRIBE : ACL_OPERATION_ALTER,
+        .takes_any_user = page_takes_any_user(request),
         .now_ns = request->now_ns,
     };
     enum gate_verdict verdict = gate_check(gate, &question);
     if (verdict == GATE_PASSED && visit->pass.is_user) {
         request->sender.kind = SENDER_USER;
         request->sender.is_administrator = visit->pass.may_alter;
+        request->sender.is_restricted = visit->pass.is_restricted;
         snprintf(request->client.principal, sizeof request->client.principal,
                  CLIENT_PRINCIPAL_TYPE "%s", visit->pass.user);
     } else if (verdict == GATE_PASSED) {

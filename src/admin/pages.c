@@ -4,11 +4,14 @@
  */
 #include "admin/pages.h"
 
+#include "admin/api/access_admin.h"
 #include "admin/api/changes.h"
 #include "admin/api/fault_events.h"
 #include "admin/api/faults.h"
 #include "admin/api/queue_page.h"
 #include "admin/api/record_page.h"
+#include "admin/api/topic_admin.h"
+#include "admin/api/transaction_page.h"
 #include "admin/console_files.h"
 #include "admin/monitor/metrics.h"
 #include "admin/monitor/readiness.h"
@@ -109,11 +112,14 @@ static struct page serve_session(const struct page_request *request)
 {
     const struct sender *sender = &request->sender;
     json_t *user = sender->kind == SENDER_USER ? json_string(client_user(&request->client)) : NULL;
+    const struct broker_config *config = request->broker->config;
+    const char *changes_refused = console_refuses_change(config, sender, false);
     return page_of_json(MHD_HTTP_OK,
-                        json_pack("{so? sb ss? sb}", "user", user, "may_change",
-                                  sender->is_administrator, "messages_refused",
-                                  console_refuses_messages(request->broker->config, sender),
-                                  "fault_injection", request->broker->config->fault_injection));
+                        json_pack("{so? sb sb ss? ss? sb}", "user", user, "may_monitor",
+                                  !sender->is_restricted, "may_change", changes_refused == NULL,
+                                  "changes_refused", changes_refused, "messages_refused",
+                                  console_refuses_messages(config, sender), "fault_injection",
+                                  config->fault_injection));
 }
 
 /* Only a browser gets the console at "/"; other programs get the list of pages. */
@@ -148,16 +154,29 @@ static const struct route routes[] = {
     {"/v1/raft", serve_raft, PAGE_FOR_MONITORS, PAGE_ON_ADMIN_THREAD},
     {"/v1/health", serve_view, PAGE_FOR_MONITORS, PAGE_ON_STATUS_WORKER},
     {"/v1/brokers", serve_view, PAGE_FOR_MONITORS, PAGE_ON_STATUS_WORKER},
-    {"/v1/topics", serve_view, PAGE_FOR_MONITORS, PAGE_ON_STATUS_WORKER},
+    {"/v1/topics", serve_view, PAGE_FOR_USERS, PAGE_ON_STATUS_WORKER},
     {"/v1/partitions", serve_view, PAGE_FOR_MONITORS, PAGE_ON_STATUS_WORKER},
-    {"/v1/groups", serve_view, PAGE_FOR_MONITORS, PAGE_ON_STATUS_WORKER},
-    {"/v1/queues", queue_page_serve, PAGE_FOR_MONITORS, PAGE_ON_RECORDS_WORKER},
+    {"/v1/groups", serve_view, PAGE_FOR_USERS, PAGE_ON_STATUS_WORKER},
+    {"/v1/queues", queue_page_serve, PAGE_FOR_USERS, PAGE_ON_RECORDS_WORKER},
     {"/v1/history", serve_view, PAGE_FOR_MONITORS, PAGE_ON_STATUS_WORKER},
-    {"/v1/session", serve_session, PAGE_FOR_MONITORS, PAGE_ON_ADMIN_THREAD},
+    {"/v1/session", serve_session, PAGE_FOR_USERS, PAGE_ON_ADMIN_THREAD},
     {"/v1/records", record_page_serve, PAGE_FOR_READERS, PAGE_ON_RECORDS_WORKER},
+    {"/v1/transactions", transaction_page_serve, PAGE_FOR_READERS, PAGE_ON_RECORDS_WORKER},
+    {"/v1/configs", topic_admin_list_configs, PAGE_FOR_READERS, PAGE_ON_RECORDS_WORKER},
+    {"/v1/users", access_admin_list_users, PAGE_FOR_READERS, PAGE_ON_RECORDS_WORKER},
+    {"/v1/acls", access_admin_list_acls, PAGE_FOR_READERS, PAGE_ON_RECORDS_WORKER},
+    {"/v1/quotas", access_admin_list_quotas, PAGE_FOR_READERS, PAGE_ON_RECORDS_WORKER},
     {"/v1/records", change_send_record, PAGE_FOR_ADMINISTRATORS, PAGE_ON_CHANGES_WORKER},
     {"/v1/topics", change_create_topic, PAGE_FOR_ADMINISTRATORS, PAGE_ON_CHANGES_WORKER},
     {"/v1/rewind", change_rewind_group, PAGE_FOR_ADMINISTRATORS, PAGE_ON_CHANGES_WORKER},
+    {"/v1/topics/delete", topic_admin_delete, PAGE_FOR_ADMINISTRATORS, PAGE_ON_CHANGES_WORKER},
+    {"/v1/partitions", topic_admin_add_partitions, PAGE_FOR_ADMINISTRATORS, PAGE_ON_CHANGES_WORKER},
+    {"/v1/configs", topic_admin_alter_configs, PAGE_FOR_ADMINISTRATORS, PAGE_ON_CHANGES_WORKER},
+    {"/v1/users", access_admin_set_password, PAGE_FOR_ADMINISTRATORS, PAGE_ON_CHANGES_WORKER},
+    {"/v1/users/delete", access_admin_delete_user, PAGE_FOR_ADMINISTRATORS, PAGE_ON_CHANGES_WORKER},
+    {"/v1/acls", access_admin_create_acl, PAGE_FOR_ADMINISTRATORS, PAGE_ON_CHANGES_WORKER},
+    {"/v1/acls/delete", access_admin_delete_acl, PAGE_FOR_ADMINISTRATORS, PAGE_ON_CHANGES_WORKER},
+    {"/v1/quotas", access_admin_alter_quotas, PAGE_FOR_ADMINISTRATORS, PAGE_ON_CHANGES_WORKER},
 };
 #define ROUTE_COUNT (sizeof routes / sizeof routes[0])
 
@@ -215,6 +234,13 @@ static const struct route *find_route(const struct page_request *request)
                                                                              : NULL;
 }
 
+bool page_takes_any_user(const struct page_request *request)
+{
+    const struct route *route = find_route(request);
+    return route != NULL &&
+           (route->audience == PAGE_FOR_USERS || route->audience == PAGE_FOR_READERS);
+}
+
 static struct page list_pages(void)
 {
     struct page page = make_page(NULL, MHD_HTTP_NOT_FOUND);
@@ -244,7 +270,7 @@ static const char *judge_sender(const struct page_request *request, const struct
     if (reason == NULL && route->audience == PAGE_FOR_READERS) {
         reason = console_refuses_messages(config, &request->sender);
     } else if (reason == NULL && route->audience == PAGE_FOR_ADMINISTRATORS) {
-        reason = console_refuses_change(&request->sender);
+        reason = console_refuses_change(config, &request->sender, true);
     } else if (reason == NULL && route->audience == PAGE_FOR_TESTS) {
         reason = console_refuses_faults(config, &request->sender, request->method == PAGE_POST);
     }

@@ -22,8 +22,9 @@ enum page_thread {
 
 enum page_audience {
     PAGE_FOR_ANYONE,
-    PAGE_FOR_MONITORS,       /* all that pass the gate */
-    PAGE_FOR_READERS,        /* of messages */
+    PAGE_FOR_MONITORS,       /* a user needs Describe on the cluster */
+    PAGE_FOR_USERS,          /* monitors, and any user: the page follows the user's ACLs */
+    PAGE_FOR_READERS,        /* the same, but for those alone who may try to read messages */
     PAGE_FOR_ADMINISTRATORS, /* by POST; the pages above by GET */
     PAGE_FOR_TESTS,          /* fault injection, by the method that the route names */
 };
@@ -34,6 +35,9 @@ struct route {
     enum page_audience audience;
     enum page_thread thread;
 };
+
+/* Returns true when a user needs no right on the cluster for the page. */
+bool page_takes_any_user(const struct page_request *request);
 
 /* Judges a request by its headers.  Returns NULL with a refusal when the page does not exist or the
  * sender may not have it.  An unauthenticated client gets only the broker's health and the

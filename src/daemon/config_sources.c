@@ -193,6 +193,9 @@ bool config_sources_read(struct config_sources *sources, char *const *arguments,
     if (sources->path != NULL && !config_file_read(config, sources->path, faults)) {
         return false;
     }
+    if (sources->is_dev) {
+        config_text_read(config, config_row_find("console_open_changes"), "--dev", "true", faults);
+    }
     if (sources->reads_kafka_environment) {
         kafka_environment_read(environ, resolve_host, config, &sources->kafka_notes, faults);
     }

@@ -44,6 +44,17 @@ class Browser:
         except AssertionError as error:
             raise AssertionError(f"{error}; the page says {self.texts('body')[0][:2000]!r}") from None
 
+    def sees_no(self, selector):
+        try:
+            wait_for(lambda: not self.texts(selector), f"a page without {selector}")
+        except AssertionError as error:
+            raise AssertionError(f"{error}; that says {self.texts(selector)}") from None
+
+    def roles(self):
+        """Returns (role, name) of all that a screen reader finds."""
+        return [(node["role"]["value"], node.get("name", {}).get("value"))
+                for node in self.command("Accessibility.getFullAXTree")["nodes"] if not node["ignored"]]
+
     def find(self, selector):
         return wait_for(lambda: self.driver.find_elements(By.CSS_SELECTOR, selector), selector)[0]
 
@@ -53,8 +64,9 @@ class Browser:
         wait_for(lambda: self.driver.find_elements(By.XPATH, path), text)[-1].click()
 
     def fill(self, **values):
+        within = "dialog" if self.texts("dialog[open]") else "main"
         for name, value in values.items():
-            self.run("arguments[0].value = arguments[1]", self.find(f"form [name={name}]"), value)
+            self.run("arguments[0].value = arguments[1]", self.find(f"{within} [name={name}]"), value)
 
     def press(self, *keys):
         webdriver.ActionChains(self.driver).send_keys(*keys).perform()

@@ -9,8 +9,13 @@ import time
 
 import confluent_kafka
 import pytest
-from cluster import wait_for
-from test_console import commit, consumer
+from cluster import PATIENCE_SECONDS, wait_for
+from secured import secure
+from selenium.webdriver.common.keys import Keys
+from test_admin_port import basic
+from test_console import commit, consumer, log_in
+from test_console_routes import guard_admin_ports
+from test_console_workbench import acl, change
 
 FOLDER = pathlib.Path(__file__).resolve().parents[2] / "docs" / "pictures"
 TOPICS = {"clicks": (36, 180), "orders": (24, 2), "payments": (24, 20), "stock": (16, 40)}  # partitions, rate a tick
@@ -40,7 +45,8 @@ def trade(cluster, is_closed):
 
 @pytest.fixture
 def shop(make_cluster):
-    cluster = make_cluster(tls=False, cluster_name="shop", offsets_topic_partitions=24).start()
+    cluster = make_cluster(tls=False, cluster_name="shop", offsets_topic_partitions=24,
+                           console_open_changes="true").start()
     for name, (partitions, _) in TOPICS.items():
         cluster.create_topic(name, partitions)
     commit(cluster, "warehouse", "stock", 0)
@@ -75,3 +81,40 @@ def test_pictures(browser, shop):
     wait_for(lambda: sum(browser.dots(".colour2, .critical")) == 0, "new leaders")
     browser.sees("too few replicas")
     take(browser, "failover", "dark")
+
+
+def test_pictures_of_a_topic(browser, make_cluster):
+    cluster = make_cluster(size=1, tls=False, cluster_name="shop", console_open_changes="true").start()
+    cluster.create_topic("payments", 6, config="retention.ms=30d")
+    producer = confluent_kafka.Producer({"bootstrap.servers": cluster.bootstrap, "transactional.id": "checkout-2"})
+    producer.init_transactions(PATIENCE_SECONDS)
+    for turn, end in enumerate([producer.commit_transaction, producer.abort_transaction, producer.commit_transaction, None]):
+        producer.begin_transaction()
+        for number in range(800 * turn, 800 * turn + 800) if end else [2504]:
+            payment = {"payment": 70_000 + number, "total": random.randrange(500, 30000) / 100, "currency": "EUR"}
+            producer.produce("payments", json.dumps(payment), f"customer-{4000 + number % 500}",
+                             timestamp=int(time.time() * 1000) - 200 * (2600 - number))
+        assert producer.flush(PATIENCE_SECONDS) == 0
+        if end:
+            end(PATIENCE_SECONDS)
+    browser.open(cluster.brokers[1], "topics?name=payments", "customer-")
+    browser.click("Key")
+    browser.find("[type=search]").send_keys("customer-4004", Keys.ENTER)
+    browser.sees("in the whole topic")
+    browser.sees("checkout-2")
+    take(browser, "search", height=930)
+    browser.click("Configs")
+    browser.sees("retention.ms")
+    take(browser, "configs", height=520)
+
+
+def test_pictures_of_access(browser, make_cluster):
+    broker = guard_admin_ports(secure(make_cluster(size=1, cluster_name="shop", authorization="true"))).brokers[1]
+    for rule in [acl("analytics", "Read", "clicks"), acl("billing", "Read", "billing", "Group"),
+                 acl("billing", "Read", "pay") | {"pattern": "Prefixed"}, acl("checkout", "Write", "orders"),
+                 acl("checkout", "Write", "orders") | {"permission": "Deny", "host": "10.9.0.0/16"},
+                 acl("prometheus", "Describe", "kafka-cluster", "Cluster")]:
+        change(broker, "acls", rule, basic())
+    log_in(browser, broker, "access?tab=acls")
+    browser.sees("prometheus")
+    take(browser, "access", "dark")

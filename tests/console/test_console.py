@@ -11,7 +11,9 @@ import pytest
 from cluster import PATIENCE_SECONDS, wait_for
 from secured import ADMIN, ADMIN_PASSWORD, secure
 from selenium.webdriver.common.keys import Keys
+from test_admin_port import basic
 from test_console_routes import BEGIN_MS, guard_admin_ports, produce
+from test_console_workbench import acl, change, transaction
 
 HERE = pathlib.Path(__file__).parent
 MARKUP = '<img src=x onerror="document.title=1"><b id="made">&amp;/?#%'
@@ -20,6 +22,8 @@ PAGES = {"fleet": "Broker 3", "topics": "Topic\t", "topics?name=odd": "binary", 
          "queues": "no worker", ODD_GROUP.replace("groups?name=", "queues?name=queue"): "Unfinished messages\n20",
          ODD_GROUP: "Unread"}
 VALUES = "summary code + code"
+NAMED = {"button", "link", "image", "searchbox", "combobox", "table", "columnheader", "heading", "DisclosureTriangle",
+         "textbox", "spinbutton", "progressbar"}
 
 
 def consumer(cluster, group, **more):
@@ -70,7 +74,7 @@ def test_the_page_is_small_and_loads_nothing_from_elsewhere(browser, broker):
     loads = dict(browser.run("return performance.getEntries().filter(each => 'decodedBodySize' in each)"
                              ".map(each => [each.name, each.decodedBodySize])"))
     assert {urllib.parse.urlparse(url).netloc for url in loads} == {broker.admin}
-    assert 10_000 < sum(size for url, size in loads.items() if "/v1/" not in url) <= 60_000
+    assert 10_000 < sum(size for url, size in loads.items() if "/v1/" not in url) <= 120_000
 
 
 def test_the_policy_stops_markup_and_requests_to_other_origins(browser, cluster, broker):
@@ -82,7 +86,9 @@ def test_the_policy_stops_markup_and_requests_to_other_origins(browser, cluster,
 
 def test_topics_show_the_lag_of_their_groups_and_offer_no_change(browser, broker):
     browser.open(broker, "topics", "billing\n77")
-    browser.sees("read-only")
+    browser.click("read-only")
+    browser.sees("set console_open_changes", "dialog")
+    browser.click("Close")
     assert browser.texts(".primary") == []
     browser.click("Messages")
     assert browser.texts("tbody a")[0] == "orders"
@@ -182,7 +188,7 @@ def test_markup_stays_text(browser, cluster, broker):
 
 def test_the_keyboard_reaches_a_message_and_refreshes_keep_the_focus(browser, broker):
     def tab_to(text):
-        for _ in range(30):
+        for _ in range(40):
             browser.press(Keys.TAB)
             if text in "".join(browser.texts("a:focus, summary:focus")):
                 assert browser.run("return getComputedStyle(document.activeElement).outlineStyle") == "solid"
@@ -206,12 +212,10 @@ def test_the_keyboard_reaches_a_message_and_refreshes_keep_the_focus(browser, br
 
 
 def test_a_screen_reader_finds_landmarks_and_a_name_for_everything(browser, broker):
-    named = {"button", "link", "image", "searchbox", "combobox", "table", "columnheader", "heading", "DisclosureTriangle"}
     for page in each_page(browser, broker):
-        nodes = [(node["role"]["value"], node.get("name", {}).get("value"))
-                 for node in browser.command("Accessibility.getFullAXTree")["nodes"] if not node["ignored"]]
+        nodes = browser.roles()
         assert {"banner", "navigation", "main", "heading", "status"} <= {role for role, _ in nodes}, page
-        assert [role for role, name in nodes if role in named and not name] == [], page
+        assert [role for role, name in nodes if role in NAMED and not name] == [], page
         assert page != "fleet" or any(role == "image" and name.startswith("Broker 2 leads") for role, name in nodes)
 
 
@@ -289,6 +293,177 @@ def test_an_administrator_logs_in_creates_sends_and_rewinds(browser, make_cluste
     assert ADMIN not in browser.run("return JSON.stringify([localStorage, sessionStorage, document.cookie, location])")
     browser.click("Log out")
     browser.sees("Password")
+
+
+@pytest.fixture(scope="module")
+def trial(make_cluster):
+    return make_cluster(size=1, tls=False, console_open_changes="true").start()
+
+
+def check_page(browser):
+    """The page is readable, fits a phone, has a name for everything, and no markup of users."""
+    assert browser.run((HERE / "contrast.js").read_text()) == []
+    assert [role for role, name in browser.roles() if role in NAMED and not name] == []
+    assert browser.texts("#made, main img") == []
+    browser.look(width=360)
+    wait_for(lambda: browser.run("return document.documentElement.scrollWidth") <= 360, "a narrow page")
+    browser.look()
+
+
+def submit(browser, button, verb, **values):
+    """Opens a dialog, fills it in, and waits for its success."""
+    browser.click(button)
+    browser.fill(**values)
+    check_page(browser)
+    browser.click(verb)
+    browser.sees_no("dialog[open]")
+
+
+def test_a_trial_broker_configures_extends_and_deletes_a_topic(browser, trial):
+    browser.open(trial.brokers[1], "topics", "Create topic")
+    submit(browser, "Create topic", "Create topic", name="draft", partitions=1)
+    browser.click("draft")
+    submit(browser, "Add partitions", "Add partitions", partitions=3)
+    wait_for(lambda: len(browser.texts("[aria-label=Partitions] tbody tr")) == 3, "three partitions")
+    browser.click("Configs")
+    browser.sees("604800000 · 7 days")
+    check_page(browser)
+    browser.find("[aria-label='Edit retention.ms']").click()
+    browser.fill(value="soon")
+    browser.click("Set config")
+    browser.sees("retention.ms", "dialog [role=alert]")
+    browser.fill(value="3h")
+    browser.click("Set config")
+    browser.sees("retention.ms\t10800000 · 3 h\ttopic", "tbody tr:first-child")
+    submit(browser, "Reset", "Reset config")
+    browser.sees("retention.ms\t604800000")
+    browser.click("Overview")
+    browser.click("Delete topic")
+    browser.press("daft", Keys.ENTER)
+    browser.sees("The name differs.")
+    browser.fill(name="draft")
+    browser.click("Delete topic")
+    browser.sees("Topics", "h1")
+    wait_for(lambda: "draft" not in browser.texts("main")[0], "a list without the topic")
+
+
+def test_a_search_covers_the_whole_topic_stops_and_links_to_a_message(browser, trial):
+    def search(kind, text):
+        browser.click(kind)
+        browser.find("[type=search]").clear()
+        browser.find("[type=search]").send_keys(text, Keys.ENTER)
+
+    trial.create_topic("wide", 102)
+    produce(trial, "wide", [{"key": f"k{n}", "value": f"item {n}", "partition": n % 3 // 2 * 101,
+                             "headers": {"trace": f"t{n}"}} for n in range(900)])
+    browser.open(trial.brokers[1], "topics?name=wide", "item 897")
+    search("Text", "item 1")
+    browser.sees("Found 111 messages in the whole topic.")
+    search("Header", "trace=t7")
+    browser.sees("Found 1 message in the whole topic.")
+    assert browser.texts(VALUES) == ["item 7"]
+    search("Text", "item")
+    browser.sees("Found 100 messages in 100 of 900 so far.")
+    check_page(browser)
+    browser.run("const real = fetch; window.fetch = (path, options) => path.includes('contains') ? "
+                "new Promise(() => {}) : real(path, options); window.letGo = () => { window.fetch = real }")
+    browser.click("Go on")
+    browser.click("Stop")
+    browser.run("letGo()")
+    browser.click("Go on")
+    browser.sees("Found 200 messages in 200 of 900 so far.")
+    search("Key", "k8")
+    browser.sees("Found 1 message in the whole topic.")
+    browser.find("summary").click()
+    address = browser.find("details a").get_attribute("href")
+    browser.driver.get("about:blank")
+    browser.driver.get(address)
+    browser.sees("item 8", "details[open] pre")
+    assert browser.find("[name=partition]").get_attribute("value") == "101"
+    browser.open(trial.brokers[1], "topics?name=wide&partition=1&offset=5", "has no message at offset 5")
+
+
+def test_transactions_are_marked_and_named_as_the_reason_why_a_group_waits(browser, trial):
+    trial.create_topic("ledger")
+    producer = transaction(trial, MARKUP, "ledger", "dropped")
+    producer.abort_transaction(PATIENCE_SECONDS)
+    producer.begin_transaction()
+    producer.produce("ledger", "pending", timestamp=BEGIN_MS)
+    assert producer.flush(PATIENCE_SECONDS) == 0
+    produce(trial, "ledger", [{"value": "plain"}])
+    commit(trial, "auditors", "ledger", 0)
+    browser.open(trial.brokers[1], "groups", "waits for a transaction")
+    browser.click("auditors")
+    browser.sees(MARKUP, "[aria-label='Open transactions']")
+    check_page(browser)
+    browser.click("ledger")
+    wait_for(lambda: browser.texts("summary .badge") == ["held back", "open", "aborted"], "three marks")
+    browser.sees(MARKUP, "[aria-label='Open transactions']")
+    check_page(browser)
+    producer.commit_transaction(PATIENCE_SECONDS)
+    wait_for(lambda: browser.texts(VALUES) == ["plain", "pending", "aborteddropped"], "settled messages")
+    browser.sees_no("[aria-label='Open transactions']")
+
+
+@pytest.fixture(scope="module")
+def guarded(make_cluster):
+    return guard_admin_ports(secure(make_cluster(size=1, authorization="true"))).brokers[1]
+
+
+def log_in(browser, broker, page, user=ADMIN, password=ADMIN_PASSWORD):
+    browser.open(broker, page, "Password or token")
+    browser.fill(user=user, secret=password)
+    browser.click("Log in")
+
+
+def test_users_acls_and_quotas_are_made_and_removed(browser, trial, guarded):
+    browser.open(trial.brokers[1], "access?tab=acls", "ACLs are off")
+    browser.click("Users")
+    submit(browser, "Create user", "Create user", name=MARKUP, password="first")
+    browser.sees(f"{MARKUP}\tSCRAM-SHA-256, SCRAM-SHA-512")
+    submit(browser, "Password", "Set password", password="second")
+    check_page(browser)
+    submit(browser, "Delete", "Delete user")
+    browser.sees("No users.")
+    log_in(browser, guarded, "access?tab=acls")
+    submit(browser, "Create ACL", "Create ACL", user="bob", pattern="Prefixed", name=MARKUP)
+    browser.sees(f"User:bob\tAllow Read\tTopic with prefix {MARKUP}")
+    check_page(browser)
+    browser.find("[aria-label^='Delete Allow User:bob']").click()
+    browser.click("Delete ACL")
+    wait_for(lambda: "User:bob" not in browser.texts("main")[0], "a list without the ACL")
+    browser.click("Create ACL")
+    browser.click("Cluster")
+    browser.fill(user="bob")
+    browser.click("Create ACL")
+    browser.sees("Allow Describe\tthe cluster")
+    browser.click("Quotas")
+    submit(browser, "Set quota", "Set quota", user="*", producer_byte_rate=2048, **{"client-id": MARKUP})
+    browser.sees(f"User (default), Client id {MARKUP}\tproduces 2 KiB/s")
+    check_page(browser)
+    submit(browser, "Edit", "Set quota", producer_byte_rate="")
+    browser.sees("No quotas.")
+
+
+def test_a_user_with_rights_on_some_topics_logs_in_and_sees_these(browser, guarded):
+    broker = guarded
+    for name in ("hers", "theirs"):
+        change(broker, "topics", {"name": name}, basic())
+    change(broker, "records", {"topic": "hers", "value": "for Ann"}, basic())
+    change(broker, "users", {"name": "ann", "password": "secret"}, basic())
+    change(broker, "acls", acl("ann", "Read", "hers"), basic())
+    log_in(browser, broker, "fleet", "ann", "secret")
+    browser.sees("hers", "tbody")
+    assert (browser.texts("tbody a"), browser.texts("header nav a")) == (["hers"], ["Topics", "Groups", "Queues"])
+    browser.click("hers")
+    browser.sees("for Ann", VALUES)
+    browser.click("Configs")
+    browser.sees("right", ".empty")
+    for page in ("Groups", "Queues"):
+        browser.click(page)
+        browser.sees(f"No {page.lower()}.")
+    browser.click("read-only")
+    browser.sees("Alter on the cluster", "dialog")
 
 
 def test_a_broker_with_fault_injection_says_so(browser, make_cluster):

@@ -82,4 +82,5 @@ def test_the_console_and_the_tool_judge_as_the_broker_does(site):
     assert (check("open"), check("guarded")) == ((0, True, None), (1, False, None))
     wait_for(lambda: shown() == ["open"], "the open topic alone")
     add(site, acl("bob", CLUSTER, DESCRIBE))
-    wait_for(lambda: shown() == 403, "a closed admin port")
+    wait_for(lambda: ask(site.broker, "/v1/health", login=basic(USER, PASSWORD)).status == 403, "closed monitoring")
+    assert shown() == ["open"]

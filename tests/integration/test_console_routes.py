@@ -220,7 +220,8 @@ def test_an_open_port_answers_only_under_known_host_names(make_cluster):
         return {path for path in paths if ask(broker, path, headers=headers).status != 403}
 
     assert open_paths("rebound.test:9644") == {"/healthz", "/readyz"}
-    assert open_paths("proxy.test:8080") == open_paths("localhost") == paths - {"/v1/records"}
+    assert open_paths("proxy.test:8080") == open_paths("localhost") == paths - {
+        f"/v1/{name}" for name in ("records", "transactions", "configs", "users", "acls", "quotas")}
 
 
 def test_no_open_port_shows_the_records_of_a_broker_whose_clients_log_in(make_cluster):

@@ -9,6 +9,7 @@ import subprocess
 import pytest
 
 from cluster import BUILD, PATIENCE_SECONDS, PortLease, faults_in, wait_for
+from test_console_routes import ask
 
 
 def flotillad(*arguments, cwd=None):
@@ -149,6 +150,7 @@ def dev_broker(tmp_path):
         [BUILD / "flotilla", *arguments, "--brokers", f"127.0.0.1:{kafka}", "--admin", f"127.0.0.1:{admin}"],
         capture_output=True, text=True, timeout=PATIENCE_SECONDS, **options)
     process.directory = tmp_path
+    process.admin = f"127.0.0.1:{admin}"
     try:
         yield process
     finally:
@@ -163,6 +165,7 @@ def test_dev_mode(dev_broker):
     wait_for(lambda: dev_broker.tool("cluster", "status").returncode == 0, "the broker answers")
     assert dev_broker.tool("produce", "hello", input="one\ntwo\n").returncode == 0
     assert dev_broker.tool("consume", "hello", "--exit").stdout == "one\ntwo\n"
+    assert ask(dev_broker, "/v1/session").json["may_change"]
     assert (dev_broker.directory / "flotilla-data" / "meta").exists()
     status = json.loads(dev_broker.tool("raft", "status", "-o", "json").stdout)
     assert {group["group"]: group["leader"] for group in status["groups"]} == {1: 1, 1001: 1}

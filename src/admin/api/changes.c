@@ -1,11 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * changes.c -- see changes.h.  No request is repeated, because a broker that has not answered may
- * have carried it out.
+ * changes.c -- see changes.h.
  */
 #include "admin/api/changes.h"
 
-#include "admin/api/topic_client.h"
+#include "admin/api/kafka_call.h"
 #include "base/memory.h"
 #include "base/murmur2.h"
 #include "base/trace.h"
@@ -18,67 +17,11 @@
 #include <string.h>
 #include <time.h>
 
-#define TIMEOUT_MS 10000
-#define WAIT_MS (TIMEOUT_MS + 2000)
 #define CREATE_TOPICS_VERSION 6 /* the first that a quota can refuse */
 #define PRODUCE_VERSION 8
 #define OFFSET_COMMIT_VERSION 7
 #define CONFIGS_MAX 64
 #define QUOTED_SIZE 256
-
-/* A change with its one Kafka request. */
-struct change {
-    const struct page_request *request;
-    json_t *body;
-    json_error_t problem;
-    struct wire_writer writer; /* of the request */
-    struct broker_call call;
-    struct arena arena;
-    struct wire_cursor cursor; /* over the response */
-};
-
-static struct page serve(const struct page_request *request,
-                         struct page (*make)(struct change *change))
-{
-    struct change change = {.request = request};
-    wire_writer_init(&change.writer, 0);
-    change.body =
-        json_loadb(request->body, request->body_length, JSON_REJECT_DUPLICATES, &change.problem);
-    struct page page = change.body != NULL
-                           ? make(&change)
-                           : page_of_error(MHD_HTTP_BAD_REQUEST, "The body must be a JSON object.");
-    json_decref(change.body);
-    wire_writer_free(&change.writer);
-    buf_release(change.call.response);
-    arena_free(&change.arena);
-    observer_expire(request->observer);
-    return page;
-}
-
-static enum wire_error call(struct change *change, uint32_t broker_id, int16_t type,
-                            int16_t version)
-{
-    change->call = (struct broker_call){
-        .broker_id = broker_id,
-        .type = type,
-        .version = version,
-        .body = wire_writer_take(&change->writer),
-    };
-    broker_calls_run(change->request->broker, &change->request->client, &change->call, 1, WAIT_MS);
-    return topic_client_read_call(&change->call, &change->arena, &change->cursor);
-}
-
-static struct page refuse(const char *text)
-{
-    return page_of_error(MHD_HTTP_BAD_REQUEST, text);
-}
-
-/* error NONE: the response was malformed. */
-static struct page fail(enum wire_error error)
-{
-    return topic_client_error_page(error != WIRE_ERROR_NONE ? error : WIRE_ERROR_NETWORK_EXCEPTION,
-                                   wire_string_from(NULL));
-}
 
 static bool fits_protocol(const char *text)
 {
@@ -86,7 +29,7 @@ static bool fits_protocol(const char *text)
 }
 
 /* Logs a change that the handlers take for everyday work.  group: may be NULL. */
-static void audit(const struct change *change, const char *message, const char *topic,
+static void audit(const struct kafka_call *change, const char *message, const char *topic,
                   const char *group)
 {
     const struct client *client = &change->request->client;
@@ -118,7 +61,7 @@ static bool read_configs(struct create_topics_request_creatable_topic *topic, js
     return configs == NULL || json_is_object(configs);
 }
 
-static struct page create_topic(struct change *change)
+static struct page create_topic(struct kafka_call *change)
 {
     const char *name = NULL;
     json_int_t partitions = -1;
@@ -127,7 +70,7 @@ static struct page create_topic(struct change *change)
     if (json_unpack_ex(change->body, &change->problem, JSON_STRICT, "{ss s?I s?I s?o}", "name",
                        &name, "partitions", &partitions, "replication_factor", &replicas, "configs",
                        &given_configs) != 0) {
-        return refuse(change->problem.text);
+        return kafka_call_refuse(change->problem.text);
     }
     struct create_topics_request_creatable_topic_config configs[CONFIGS_MAX];
     struct create_topics_request_creatable_topic topic = {
@@ -138,21 +81,17 @@ static struct page create_topic(struct change *change)
     };
     if (!fits_protocol(name) || topic.num_partitions != partitions ||
         topic.replication_factor != replicas) {
-        return refuse("The name is too long, or a number too large.");
+        return kafka_call_refuse("The name is too long, or a number too large.");
     }
     if (!read_configs(&topic, given_configs)) {
-        return refuse("The configs must be an object of up to 64 strings.");
+        return kafka_call_refuse("The configs must be an object of up to 64 strings.");
     }
     const struct create_topics_request request = {
-        .topics = &topic, .topics_count = 1, .timeout_ms = TIMEOUT_MS};
-    create_topics_request_encode(&request, CREATE_TOPICS_VERSION, &change->writer);
-    enum wire_error error = call(change, change->request->broker->config->broker_id,
-                                 CREATE_TOPICS_TYPE, CREATE_TOPICS_VERSION);
+        .topics = &topic, .topics_count = 1, .timeout_ms = KAFKA_CALL_TIMEOUT_MS};
     struct create_topics_response response;
-    if (error != WIRE_ERROR_NONE ||
-        !create_topics_response_decode(&response, CREATE_TOPICS_VERSION, &change->cursor) ||
+    if (!KAFKA_CALL(change, create_topics, CREATE_TOPICS, &request, &response) ||
         response.topics_count != 1) {
-        return fail(error);
+        return kafka_call_fail(change->error);
     }
     if (response.topics->error_code != WIRE_ERROR_NONE) {
         return topic_client_error_page(response.topics->error_code, response.topics->error_message);
@@ -162,7 +101,7 @@ static struct page create_topic(struct change *change)
 
 struct page change_create_topic(const struct page_request *request)
 {
-    return serve(request, create_topic);
+    return kafka_call_serve(request, create_topic);
 }
 
 /* ---- A test message ---- */
@@ -189,7 +128,7 @@ static void write_produce(struct wire_writer *writer, const struct topic_client 
     const struct produce_request request = {
         .transactional_id = wire_string_from(NULL),
         .acks = -1,
-        .timeout_ms = TIMEOUT_MS,
+        .timeout_ms = KAFKA_CALL_TIMEOUT_MS,
         .topic_data = &topic,
         .topic_data_count = 1,
     };
@@ -199,7 +138,8 @@ static void write_produce(struct wire_writer *writer, const struct topic_client 
 
 /* Returns the partition that Java's producer would choose, or -1 when the shard does not respond.
  * A missing topic gives 0, so the produce names the error. */
-static int32_t partition_of_key(const struct change *change, const char *topic, const json_t *key)
+static int32_t partition_of_key(const struct kafka_call *change, const char *topic,
+                                const json_t *key)
 {
     struct topic_client client;
     if (json_is_null(key)) {
@@ -214,7 +154,7 @@ static int32_t partition_of_key(const struct change *change, const char *topic, 
     return partition;
 }
 
-static struct page send_record(struct change *change)
+static struct page send_record(struct kafka_call *change)
 {
     const char *topic = NULL;
     json_t *place = NULL;
@@ -222,35 +162,36 @@ static struct page send_record(struct change *change)
     json_t *value = NULL;
     if (json_unpack_ex(change->body, &change->problem, JSON_STRICT, "{ss s?o s?o so}", "topic",
                        &topic, "partition", &place, "key", &key, "value", &value) != 0) {
-        return refuse(change->problem.text);
+        return kafka_call_refuse(change->problem.text);
     }
     if (!is_text_or_null(key) || !is_text_or_null(value)) {
-        return refuse("Key and value must be strings or null.");
+        return kafka_call_refuse("Key and value must be strings or null.");
     }
     bool is_by_key = wire_string_equal(wire_string_from(json_string_value(place)), "by_key");
     json_int_t partition = json_integer_value(place);
     if (place != NULL && !json_is_integer(place) && !is_by_key) {
-        return refuse("The partition must be a number or by_key.");
+        return kafka_call_refuse("The partition must be a number or by_key.");
     }
     if (!fits_protocol(topic) || partition < 0 || partition > INT32_MAX) {
-        return fail(WIRE_ERROR_UNKNOWN_TOPIC_OR_PARTITION);
+        return kafka_call_fail(WIRE_ERROR_UNKNOWN_TOPIC_OR_PARTITION);
     }
     if (is_by_key && (partition = partition_of_key(change, topic, key)) < 0) {
-        return fail(WIRE_ERROR_LEADER_NOT_AVAILABLE);
+        return kafka_call_fail(WIRE_ERROR_LEADER_NOT_AVAILABLE);
     }
     struct topic_client client;
     topic_client_open(&client, change->request, topic, NULL, (int32_t)partition, 1);
     write_produce(&change->writer, &client, wire_string_from(json_string_value(key)),
                   wire_string_from(json_string_value(value)));
-    enum wire_error error = client.errors[0] != WIRE_ERROR_NONE
-                                ? client.errors[0]
-                                : call(change, client.leaders[0], PRODUCE_TYPE, PRODUCE_VERSION);
+    enum wire_error error =
+        client.errors[0] != WIRE_ERROR_NONE
+            ? client.errors[0]
+            : kafka_call_send(change, client.leaders[0], PRODUCE_TYPE, PRODUCE_VERSION);
     topic_client_close(&client);
     struct produce_response response;
     if (error != WIRE_ERROR_NONE ||
         !produce_response_decode(&response, PRODUCE_VERSION, &change->cursor) ||
         response.responses_count != 1 || response.responses->partition_responses_count != 1) {
-        return fail(error);
+        return kafka_call_fail(error);
     }
     const struct produce_response_partition_produce_response *result =
         response.responses->partition_responses;
@@ -264,7 +205,7 @@ static struct page send_record(struct change *change)
 
 struct page change_send_record(const struct page_request *request)
 {
-    return serve(request, send_record);
+    return kafka_call_serve(request, send_record);
 }
 
 /* ---- New offsets for a group ---- */
@@ -297,7 +238,7 @@ static enum wire_error find_targets(struct topic_client *client, int64_t time_ms
 }
 
 /* Commits as no member, which a coordinator allows only while the group has none. */
-static enum wire_error commit(struct change *change, const struct topic_client *client,
+static enum wire_error commit(struct kafka_call *change, const struct topic_client *client,
                               const char *group, const int64_t *offsets)
 {
     struct offset_commit_request_offset_commit_request_topic topic = {
@@ -318,7 +259,7 @@ static enum wire_error commit(struct change *change, const struct topic_client *
     memory_free(topic.partitions);
 
     enum wire_error error =
-        call(change, client->coordinator, OFFSET_COMMIT_TYPE, OFFSET_COMMIT_VERSION);
+        kafka_call_send(change, client->coordinator, OFFSET_COMMIT_TYPE, OFFSET_COMMIT_VERSION);
     if (error != WIRE_ERROR_NONE) {
         return error;
     }
@@ -333,7 +274,7 @@ static enum wire_error commit(struct change *change, const struct topic_client *
     return error;
 }
 
-static struct page rewind_group(struct change *change)
+static struct page rewind_group(struct kafka_call *change)
 {
     const char *group = NULL;
     const char *topic = NULL;
@@ -341,13 +282,13 @@ static struct page rewind_group(struct change *change)
     int64_t time_ms = 0;
     if (json_unpack_ex(change->body, &change->problem, JSON_STRICT, "{ss ss so}", "group", &group,
                        "topic", &topic, "to", &target) != 0) {
-        return refuse(change->problem.text);
+        return kafka_call_refuse(change->problem.text);
     }
     if (!fits_protocol(group) || !fits_protocol(topic)) {
-        return refuse("A name is too long.");
+        return kafka_call_refuse("A name is too long.");
     }
     if (!read_target(target, &time_ms)) {
-        return refuse("The target must be earliest, latest or a time.");
+        return kafka_call_refuse("The target must be earliest, latest or a time.");
     }
     struct topic_client client;
     topic_client_open(&client, change->request, topic, group, 0, UINT32_MAX);
@@ -364,7 +305,7 @@ static struct page rewind_group(struct change *change)
     topic_client_close(&client);
     if (error != WIRE_ERROR_NONE) {
         json_decref(committed);
-        return fail(error);
+        return kafka_call_fail(error);
     }
     audit(change, "The console has set the offsets of a group", topic, group);
     return page_of_json(MHD_HTTP_OK, json_pack("{so}", "offsets", committed));
@@ -372,5 +313,5 @@ static struct page rewind_group(struct change *change)
 
 struct page change_rewind_group(const struct page_request *request)
 {
-    return serve(request, rewind_group);
+    return kafka_call_serve(request, rewind_group);
 }

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * changes.h -- the three changes that an administrator makes in the console.  Each takes a JSON
- * body, and becomes a Kafka request with the administrator's principal.
+ * changes.h -- a new topic, a test message, and new offsets for a group (kafka_call.h).
  *
  * Locality: a worker of the admin port.
  */

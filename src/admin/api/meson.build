@@ -1,12 +1,16 @@
 admin_sources += files(
+  'access_admin.c',
   'changes.c',
   'fault_events.c',
   'fault_json.c',
   'faults.c',
+  'kafka_call.c',
   'page.c',
   'queue_page.c',
   'record_page.c',
   'record_query.c',
   'record_range.c',
+  'topic_admin.c',
   'topic_client.c',
+  'transaction_page.c',
 )

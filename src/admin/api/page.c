@@ -4,6 +4,8 @@
  */
 #include "admin/api/page.h"
 
+#include "admin/view/view.h"
+
 #include <string.h>
 #include <time.h>
 
@@ -22,6 +24,18 @@ uint64_t page_age_ms(const struct page_request *request)
     struct timespec now;
     clock_gettime(CLOCK_MONOTONIC, &now);
     return ((uint64_t)now.tv_sec * 1000000000 + (uint64_t)now.tv_nsec - request->now_ns) / 1000000;
+}
+
+json_t *page_text(struct wire_string text)
+{
+    if (text.length < 0) {
+        return json_null();
+    }
+    struct arena arena;
+    arena_init(&arena, SIZE_MAX / 2);
+    json_t *value = json_string(view_text(&arena, text));
+    arena_free(&arena);
+    return value;
 }
 
 struct page page_of_json(unsigned int status, json_t *document)

@@ -55,6 +55,9 @@ const char *page_parameter(const struct page_request *request, const char *name)
 /* Returns the time since the request's headers came. */
 uint64_t page_age_ms(const struct page_request *request);
 
+/* Returns a client's text as a JSON string, as view_text() spells it, or null. */
+json_t *page_text(struct wire_string text);
+
 /* Takes over the document. */
 struct page page_of_json(unsigned int status, json_t *document);
 /* Returns {"error": text}. */

@@ -6,7 +6,6 @@
 
 #include "admin/api/topic_client.h"
 #include "admin/call/shard_query.h"
-#include "admin/view/view.h"
 #include "base/memory.h"
 #include "broker/coordinator/share_host.h"
 #include "broker/state/broker_process.h"
@@ -113,15 +112,6 @@ static void ask_brokers(struct survey *survey, const struct step *step)
     memory_free(calls);
 }
 
-static json_t *text_of(struct wire_string text)
-{
-    struct arena arena;
-    arena_init(&arena, SIZE_MAX / 2);
-    json_t *value = json_string(view_text(&arena, text));
-    arena_free(&arena);
-    return value;
-}
-
 static json_t *number_of(int64_t number)
 {
     return number >= 0 ? json_integer(number) : json_null();
@@ -148,7 +138,7 @@ static bool read_list(struct survey *survey, struct coordinator_part *part,
     }
     for (int32_t i = 0; i < response.groups_count; i++) {
         struct wire_string id = response.groups[i].group_id;
-        json_t *name = text_of(id);
+        json_t *name = page_text(id);
         bool is_wanted = survey->name == NULL || strcmp(survey->name, json_string_value(name)) == 0;
         char *copy = is_wanted && part->count < BROKER_QUEUES_MAX
                          ? arena_allocate(&survey->arena, (size_t)id.length + 1)
@@ -158,7 +148,7 @@ static bool read_list(struct survey *survey, struct coordinator_part *part,
                 (struct wire_string){memcpy(copy, id.data, (size_t)id.length), id.length};
             part->queues[part->count] =
                 json_pack("{sO so sn sn sn sn sn sn}", "name", name, "state",
-                          text_of(response.groups[i].group_state), "members", "lag", "in_flight",
+                          page_text(response.groups[i].group_state), "members", "lag", "in_flight",
                           "retrying", "dead_letters_waiting", "oldest_seconds");
             json_array_append_new(survey->queues, part->queues[part->count++]);
         }
@@ -184,9 +174,9 @@ static json_t *list_members(const struct share_group_describe_response_described
     json_t *members = json_array();
     for (int32_t i = 0; i < group->members_count; i++) {
         const struct share_group_describe_response_member *member = &group->members[i];
-        json_array_append_new(members, json_pack("{so so so}", "id", text_of(member->member_id),
-                                                 "client_id", text_of(member->client_id), "host",
-                                                 text_of(member->client_host)));
+        json_array_append_new(members, json_pack("{so so so}", "id", page_text(member->member_id),
+                                                 "client_id", page_text(member->client_id), "host",
+                                                 page_text(member->client_host)));
     }
     return members;
 }
@@ -260,7 +250,7 @@ static json_t *add_partition(json_t *queue, struct wire_string topic,
 {
     int64_t oldest_ms = from->oldest_timestamp_ms;
     json_t *partition =
-        json_pack("{so si so}", "topic", text_of(topic), "partition", from->partition_index,
+        json_pack("{so si so}", "topic", page_text(topic), "partition", from->partition_index,
                   "start_offset", number_of(from->start_offset));
     add_figure(queue, partition, "lag", from->lag, true);
     add_figure(queue, partition, "in_flight", from->acquired, true);

@@ -7,14 +7,22 @@
  * exceed the budget, a further attempt takes fewer offsets.  It takes more when markers or
  * compaction leave too few records.  A follower of a busy topic gets a sample from one small fetch,
  * so its cost does not grow with the traffic.
+ *
+ * A search is a reading forward with a filter.  It ends with its budget like any other, and the
+ * HTTP client goes on from there, so the broker keeps no state and a search needs no stop.
+ *
+ * Records below the last stable offset are fetched with read_committed, which names the aborted
+ * transactions.  For the others, the leaders name the open transactions.
  */
 #include "admin/api/record_page.h"
 
 #include "admin/api/record_query.h"
 #include "admin/api/record_range.h"
 #include "admin/api/topic_client.h"
+#include "base/memory.h"
 #include "broker/partition/partition_scatter.h"
 
+#include <string.h>
 #include <time.h>
 
 #define FETCHED_BYTES_MAX (16 << 20) /* these three for one attempt */
@@ -35,12 +43,15 @@ struct reading {
     struct record_budget budget;
     bool is_forward;
     bool is_sample;
+    bool fetches_stable; /* the running fetch is one with read_committed */
     int64_t deadline_s;
     int64_t offset_count;                      /* between lows and highs */
     int64_t lows[RECORD_QUERY_PARTITIONS_MAX]; /* the bounds that log and query set */
     int64_t highs[RECORD_QUERY_PARTITIONS_MAX];
     int64_t starts[RECORD_QUERY_PARTITIONS_MAX]; /* of the logs */
     int64_t ends[RECORD_QUERY_PARTITIONS_MAX];
+    int64_t stables[RECORD_QUERY_PARTITIONS_MAX];                 /* the last stable offsets */
+    struct record_batches held_back[RECORD_QUERY_PARTITIONS_MAX]; /* with the open transactions */
     struct record_range ranges[RECORD_QUERY_PARTITIONS_MAX];
 };
 
@@ -68,6 +79,7 @@ static void find_bounds(struct reading *reading)
     struct record_query *query = &reading->query;
     topic_client_find_offsets(&reading->client, OFFSET_EARLIEST, reading->starts);
     topic_client_find_offsets(&reading->client, OFFSET_LATEST, reading->ends);
+    topic_client_find_stable_offsets(&reading->client, reading->stables);
     if (query->position == RECORDS_FROM_TIME) {
         topic_client_find_offsets(&reading->client, query->time_ms, query->offsets);
     }
@@ -86,6 +98,33 @@ static void find_bounds(struct reading *reading)
     }
 }
 
+static void take_open_transaction(void *context, uint32_t position,
+                                  const struct describe_producers_response_producer_state *producer)
+{
+    struct record_batches *held = &((struct reading *)context)->held_back[position];
+    size_t count = held->transaction_count++;
+    if ((count & (count - 1)) == 0) {
+        held->transactions =
+            memory_reallocate(held->transactions, (2 * count + 1) * sizeof *held->transactions);
+    }
+    held->transactions[count] = (struct fetch_response_aborted_transaction){
+        producer->producer_id, producer->current_txn_start_offset};
+}
+
+/* A leader that does not tell them still gives its records, which then show as held back. */
+static void find_open_transactions(struct reading *reading)
+{
+    int64_t wanted[RECORD_QUERY_PARTITIONS_MAX];
+    enum wire_error errors[RECORD_QUERY_PARTITIONS_MAX];
+    struct topic_client client = reading->client;
+    client.errors = memcpy(errors, client.errors, client.count * sizeof *errors);
+    for (uint32_t i = 0; i < client.count; i++) {
+        wanted[i] = reading->stables[i] < reading->highs[i] ? 0 : -1;
+    }
+    topic_client_find_transactions(
+        &client, &(struct topic_transactions){wanted, take_open_transaction, reading});
+}
+
 static void begin_attempt(struct reading *reading, int64_t limit)
 {
     reading->budget = (struct record_budget){
@@ -94,6 +133,7 @@ static void begin_attempt(struct reading *reading, int64_t limit)
         .fetched_bytes = FETCHED_BYTES_MAX,
         .unpacked_bytes = UNPACKED_BYTES_MAX,
         .kept_bytes = KEPT_BYTES_MAX,
+        .filter = reading->query.filter,
     };
     for (uint32_t i = 0; i < reading->client.count; i++) {
         int64_t low = reading->lows[i];
@@ -107,36 +147,59 @@ static void begin_attempt(struct reading *reading, int64_t limit)
     }
 }
 
-static void take_batches(void *context, uint32_t position, struct wire_bytes batches)
+static void take_batches(void *context, uint32_t position,
+                         struct fetch_response_partition_data *data)
 {
     struct reading *reading = context;
+    struct record_batches batches = reading->held_back[position];
+    batches.bytes = (struct wire_bytes){data->records.data, data->records.length};
+    batches.is_held_back = !reading->fetches_stable;
+    if (!batches.is_held_back) {
+        batches.transactions = data->aborted_transactions;
+        batches.transaction_count = (size_t)clamp(data->aborted_transactions_count, 0, INT32_MAX);
+    }
     record_range_take(&reading->ranges[position], &reading->budget, batches);
+}
+
+static bool needs_records(const struct reading *reading, uint32_t position)
+{
+    return !has_failed(reading, position) &&
+           !record_range_is_complete(&reading->ranges[position], &reading->budget);
+}
+
+/* Fetches for the ranges that stand on one side of their last stable offset. */
+static void fetch_ranges(struct reading *reading, int32_t partition_bytes, bool is_stable)
+{
+    int64_t offsets[RECORD_QUERY_PARTITIONS_MAX];
+    for (uint32_t i = 0; i < reading->client.count; i++) {
+        int64_t next = reading->ranges[i].next;
+        offsets[i] =
+            needs_records(reading, i) && (next < reading->stables[i]) == is_stable ? next : -1;
+    }
+    reading->fetches_stable = is_stable;
+    topic_client_fetch(&reading->client,
+                       &(struct topic_fetch){offsets, partition_bytes,
+                                             reading->is_sample ? SAMPLE_BYTES : FETCH_BYTES,
+                                             take_batches, reading, is_stable});
 }
 
 /* Returns false when a limit has ended the reading before all ranges were complete. */
 static bool read_ranges(struct reading *reading)
 {
-    int64_t offsets[RECORD_QUERY_PARTITIONS_MAX];
-    struct topic_fetch fetch = {offsets, PARTITION_BYTES_FIRST,
-                                reading->is_sample ? SAMPLE_BYTES : FETCH_BYTES, take_batches,
-                                reading};
+    int32_t partition_bytes = PARTITION_BYTES_FIRST;
     for (uint32_t fetches = 0;; fetches++) {
         bool are_complete = true;
         for (uint32_t i = 0; i < reading->client.count; i++) {
-            bool is_complete = has_failed(reading, i) ||
-                               record_range_is_complete(&reading->ranges[i], &reading->budget);
-            offsets[i] = is_complete ? -1 : reading->ranges[i].next;
-            are_complete = are_complete && is_complete;
+            are_complete = are_complete && !needs_records(reading, i);
         }
         if (are_complete || fetches == (reading->is_sample ? 1 : FETCHES_MAX) ||
             record_budget_is_spent(&reading->budget) ||
             (fetches > 0 && now_s() > reading->deadline_s)) {
             return are_complete;
         }
-        topic_client_fetch(&reading->client, &fetch);
-        if (fetch.partition_bytes_max < PARTITION_BYTES_MAX) {
-            fetch.partition_bytes_max *= 4;
-        }
+        fetch_ranges(reading, partition_bytes, true);
+        fetch_ranges(reading, partition_bytes, false);
+        partition_bytes *= partition_bytes < PARTITION_BYTES_MAX ? 4 : 1;
     }
 }
 
@@ -250,23 +313,9 @@ static json_t *describe_partition(const struct reading *reading, uint32_t positi
                      (json_int_t)reading->ends[position]);
 }
 
-/* Returns the error that refuses the whole request: a missing permission, or that of all
- * partitions. */
-static enum wire_error common_error(const struct topic_client *client)
-{
-    enum wire_error error = client->errors[0];
-    for (uint32_t i = 0; i < client->count; i++) {
-        if (client->errors[i] == WIRE_ERROR_TOPIC_AUTHORIZATION_FAILED) {
-            return client->errors[i];
-        }
-        error = client->errors[i] == WIRE_ERROR_NONE ? WIRE_ERROR_NONE : error;
-    }
-    return error;
-}
-
 static struct page answer(struct reading *reading, bool is_complete)
 {
-    enum wire_error error = common_error(&reading->client);
+    enum wire_error error = topic_client_common_error(&reading->client);
     if (error != WIRE_ERROR_NONE) {
         return topic_client_error_page(error, wire_string_from(NULL));
     }
@@ -297,9 +346,11 @@ struct page record_page_serve(const struct page_request *request)
     topic_client_open(&reading.client, request, query->topic, NULL, (int32_t)query->first_partition,
                       (uint32_t)query->partition_count);
     find_bounds(&reading);
+    find_open_transactions(&reading);
     struct page page = answer(&reading, read_records(&reading));
     for (uint32_t i = 0; i < reading.client.count; i++) {
         json_decref(reading.ranges[i].records);
+        memory_free(reading.held_back[i].transactions);
     }
     topic_client_close(&reading.client);
     return page;

@@ -81,6 +81,7 @@ const char *record_query_read(struct record_query *query,
     };
     *query = (struct record_query){
         .topic = find(context, "topic"),
+        .filter = {find(context, "key"), find(context, "contains"), find(context, "header")},
         .partition_count = RECORD_QUERY_PARTITIONS_MAX,
         .limit = LIMIT_DEFAULT,
         .shown_bytes = SHOWN_BYTES_DEFAULT,
@@ -115,5 +116,9 @@ const char *record_query_read(struct record_query *query,
             return "Offsets and times must be whole numbers from 0 upward.";
         }
     }
-    return NULL;
+    bool is_search =
+        query->filter.key != NULL || query->filter.contains != NULL || query->filter.header != NULL;
+    return is_search && query->position < RECORDS_FROM_OFFSET
+               ? "A search reads forward, so it needs offset or time_ms."
+               : NULL;
 }

@@ -19,8 +19,16 @@ enum record_position {
     RECORDS_FROM_TIME,
 };
 
+/* A record passes if it meets all conditions that are not NULL. */
+struct record_filter {
+    const char *key;      /* the whole key */
+    const char *contains; /* a part of the key or of the value */
+    const char *header;   /* a header's "name", or "name=value" */
+};
+
 struct record_query {
-    const char *topic; /* borrowed from the parameters */
+    const char *topic; /* borrowed from the parameters, as the texts of the filter */
+    struct record_filter filter;
     int64_t first_partition;
     int64_t partition_count;
     int64_t limit;

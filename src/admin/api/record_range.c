@@ -2,11 +2,16 @@
  *
  * record_range.c -- see record_range.h.
  */
+#define _GNU_SOURCE
 #include "admin/api/record_range.h"
 
 #include "auth/base64.h"
+#include "base/map.h"
 #include "base/memory.h"
 #include "wire/batch.h"
+
+#include <stdlib.h>
+#include <string.h>
 
 #define BATCH_UNPACKED_BYTES_MAX (64u << 20)
 #define HEADERS_MAX 32
@@ -22,6 +27,82 @@ bool record_range_is_complete(const struct record_range *range, const struct rec
 {
     return range->next >= range->to || json_array_size(range->records) >= budget->limit;
 }
+
+/* ---- The filter ---- */
+
+static bool is_equal(struct wire_bytes bytes, const char *text, size_t length)
+{
+    return bytes.length >= 0 && (size_t)bytes.length == length &&
+           (length == 0 || memcmp(bytes.data, text, length) == 0);
+}
+
+static bool contains(struct wire_bytes bytes, const char *text)
+{
+    return bytes.length > 0 && memmem(bytes.data, (size_t)bytes.length, text, strlen(text)) != NULL;
+}
+
+static bool has_header(struct wire_bytes headers, const char *wanted)
+{
+    size_t name_length = strcspn(wanted, "=");
+    const char *value = wanted[name_length] == '=' ? wanted + name_length + 1 : NULL;
+    struct wire_header header;
+    while (wire_header_take(&headers, &header)) {
+        if (is_equal(header.key, wanted, name_length) &&
+            (value == NULL || is_equal(header.value, value, strlen(value)))) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool passes(const struct record_filter *filter, const struct wire_record *record)
+{
+    return (filter->key == NULL || is_equal(record->key, filter->key, strlen(filter->key))) &&
+           (filter->header == NULL || has_header(record->headers, filter->header)) &&
+           (filter->contains == NULL || contains(record->key, filter->contains) ||
+            contains(record->value, filter->contains));
+}
+
+/* ---- Transactions ---- */
+
+/* Follows the listed transactions through the batches, as a consumer does. */
+struct transaction_walk {
+    struct record_batches *batches;
+    size_t begun_count;
+    struct map running; /* producer id -> its listed transaction */
+};
+
+static int compare_transactions(const void *left, const void *right)
+{
+    int64_t a = ((const struct fetch_response_aborted_transaction *)left)->first_offset;
+    int64_t b = ((const struct fetch_response_aborted_transaction *)right)->first_offset;
+    return (a > b) - (a < b);
+}
+
+/* Returns the field "transaction" for the records of the next batch, or NULL. */
+static const char *judge_batch(struct transaction_walk *walk, const struct wire_batch *batch)
+{
+    struct record_batches *batches = walk->batches;
+    while (walk->begun_count < batches->transaction_count &&
+           batches->transactions[walk->begun_count].first_offset <=
+               batch->base_offset + batch->last_offset_delta) {
+        struct fetch_response_aborted_transaction *begun =
+            &batches->transactions[walk->begun_count++];
+        map_put(&walk->running, (uint64_t)begun->producer_id, begun);
+    }
+    if (wire_batch_is_control(batch)) {
+        map_take(&walk->running, (uint64_t)batch->producer_id);
+    }
+    bool is_transactional = wire_batch_is_transactional(batch);
+    bool is_listed =
+        is_transactional && map_get(&walk->running, (uint64_t)batch->producer_id) != NULL;
+    if (batches->is_held_back) {
+        return is_listed ? "open" : "held_back";
+    }
+    return is_listed ? "aborted" : is_transactional ? "committed" : NULL;
+}
+
+/* ---- Records as JSON ---- */
 
 /* Returns the whole characters among the first bytes, or NULL when these are no readable UTF-8. */
 static json_t *format_text(struct wire_bytes bytes, size_t shown)
@@ -99,15 +180,17 @@ static void describe_record(json_t *shown, const struct wire_record *record,
 
 /* Returns false when the range or the budget has ended the walk before the batch's end. */
 static bool take_records(struct record_range *range, struct record_budget *budget,
-                         const struct wire_batch *batch, int64_t end)
+                         const struct wire_batch *batch, int64_t end, const char *transaction)
 {
     struct wire_record_reader *reader = wire_record_reader_open(batch, BATCH_UNPACKED_BYTES_MAX);
     struct wire_record record;
     bool has_room = true;
     while (has_room && wire_record_reader_next(reader, &record)) {
         int64_t offset = batch->base_offset + record.offset_delta;
-        if (offset >= range->next && offset < end) {
-            describe_record(add_record(range, offset, record.timestamp_ms), &record, budget);
+        if (offset >= range->next && offset < end && passes(&budget->filter, &record)) {
+            json_t *shown = add_record(range, offset, record.timestamp_ms);
+            describe_record(shown, &record, budget);
+            json_object_set_new(shown, "transaction", json_pack("s?", transaction));
             has_room = !record_range_is_complete(range, budget) && budget->kept_bytes > 0;
         }
     }
@@ -124,21 +207,30 @@ static bool take_records(struct record_range *range, struct record_budget *budge
 }
 
 void record_range_take(struct record_range *range, struct record_budget *budget,
-                       struct wire_bytes batches)
+                       struct record_batches batches)
 {
+    const struct wire_bytes bytes = batches.bytes;
+    struct transaction_walk walk = {.batches = &batches};
+    map_init(&walk.running);
+    if (batches.transaction_count > 1) {
+        qsort(batches.transactions, batches.transaction_count, sizeof *batches.transactions,
+              compare_transactions);
+    }
     struct wire_batch batch;
     size_t position = 0;
     while (!record_range_is_complete(range, budget) && !record_budget_is_spent(budget) &&
-           wire_batch_read(&batch, batches.data + position, (size_t)batches.length - position) &&
+           wire_batch_read(&batch, bytes.data + position, (size_t)bytes.length - position) &&
            batch.data != NULL && batch.base_offset >= 0 &&
            batch.base_offset < INT64_MAX - INT32_MAX) {
         position += batch.total_bytes;
+        const char *transaction = judge_batch(&walk, &batch);
         int64_t end = batch.base_offset + batch.last_offset_delta + 1;
         end = end < range->to ? end : range->to;
-        if (end > range->next &&
-            (wire_batch_is_control(&batch) || take_records(range, budget, &batch, end))) {
+        if (end > range->next && (wire_batch_is_control(&batch) ||
+                                  take_records(range, budget, &batch, end, transaction))) {
             range->next = end;
         }
     }
-    budget->fetched_bytes -= batches.length;
+    map_free(&walk.running);
+    budget->fetched_bytes -= bytes.length;
 }

@@ -7,7 +7,8 @@
 #ifndef ADMIN_API_RECORD_RANGE_H
 #define ADMIN_API_RECORD_RANGE_H
 
-#include "wire/cursor.h"
+#include "admin/api/record_query.h"
+#include "wire/fetch.h"
 
 #include <jansson.h>
 
@@ -18,14 +19,25 @@ struct record_budget {
     int64_t fetched_bytes; /* the rests */
     int64_t unpacked_bytes;
     int64_t kept_bytes;
+    struct record_filter filter;
 };
 
 struct record_range {
     int32_t partition;
     int64_t from;
-    int64_t next;    /* Invariant: from <= next <= to, and records holds all records before next */
+    int64_t next;    /* Invariant: from <= next <= to, and records holds all matches before next */
     int64_t to;      /* the first offset behind the range */
     json_t *records; /* an array, by offset */
+};
+
+/* Whole batches, and what is known of their transactions. */
+struct record_batches {
+    struct wire_bytes bytes;
+    bool is_held_back; /* the batches begin at or behind the last stable offset */
+    /* The open transactions if held back, else the aborted ones.  record_range_take() sorts them.
+     */
+    struct fetch_response_aborted_transaction *transactions;
+    size_t transaction_count;
 };
 
 bool record_budget_is_spent(const struct record_budget *budget);
@@ -33,6 +45,6 @@ bool record_range_is_complete(const struct record_range *range, const struct rec
 /* Takes batches that were fetched at next.  The unreadable rest of a batch becomes one record with
  * the field "error". */
 void record_range_take(struct record_range *range, struct record_budget *budget,
-                       struct wire_bytes batches);
+                       struct record_batches batches);
 
 #endif

@@ -7,9 +7,9 @@
 #include "admin/call/shard_query.h"
 #include "base/memory.h"
 #include "broker/coordinator/coordinator_kind.h"
+#include "broker/partition/partition_scatter.h"
 #include "broker/route/topic_place.h"
 #include "broker/state/broker_process.h"
-#include "wire/fetch.h"
 #include "wire/list_offsets.h"
 
 #include <stdio.h>
@@ -142,8 +142,12 @@ static struct explanation explain(enum wire_error error)
          "You lack a right on the topic. The log of its leader names the right."},
         {WIRE_ERROR_GROUP_AUTHORIZATION_FAILED, MHD_HTTP_FORBIDDEN,
          "You lack the right Read on the group."},
+        {WIRE_ERROR_CLUSTER_AUTHORIZATION_FAILED, MHD_HTTP_FORBIDDEN,
+         "You lack a right on the cluster. The broker's log names the right."},
+        {WIRE_ERROR_RESOURCE_NOT_FOUND, MHD_HTTP_NOT_FOUND, "Nothing of this name exists."},
         {WIRE_ERROR_SASL_AUTHENTICATION_FAILED, MHD_HTTP_FORBIDDEN,
          "The leader serves only clients that log in."},
+        {WIRE_ERROR_SECURITY_DISABLED, MHD_HTTP_CONFLICT, "ACLs are off."},
         {WIRE_ERROR_TOPIC_ALREADY_EXISTS, MHD_HTTP_CONFLICT, "The topic exists already."},
         {WIRE_ERROR_UNKNOWN_MEMBER_ID, MHD_HTTP_CONFLICT,
          "The group has members. Stop its consumers first."},
@@ -180,28 +184,28 @@ struct page topic_client_error_page(enum wire_error error, struct wire_string me
     return page_of_error(explanation.status, text);
 }
 
+enum wire_error topic_client_common_error(const struct topic_client *client)
+{
+    enum wire_error error = client->errors[0];
+    for (uint32_t i = 0; i < client->count; i++) {
+        if (client->errors[i] == WIRE_ERROR_TOPIC_AUTHORIZATION_FAILED) {
+            return client->errors[i];
+        }
+        error = client->errors[i] == WIRE_ERROR_NONE ? WIRE_ERROR_NONE : error;
+    }
+    return error;
+}
+
 /* ---- One request to each leader ---- */
 
-struct question {
-    struct topic_client *client;
-    int16_t type;
-    int16_t version;
-    void (*write)(const struct question *question, uint32_t leader, struct wire_writer *writer);
-    bool (*read)(const struct question *question, struct wire_cursor *cursor);
-    uint32_t leader_count;
-    const struct topic_fetch *fetch; /* NULL: ListOffsets, with the next two */
-    int64_t time_ms;
-    int64_t *found;
-};
-
-static bool is_asked(const struct question *question, uint32_t position, uint32_t leader)
+static bool is_asked(const struct topic_question *question, uint32_t position, uint32_t leader)
 {
     return question->client->leaders[position] == leader &&
            question->client->errors[position] == WIRE_ERROR_NONE &&
-           (question->fetch == NULL || question->fetch->offsets[position] >= 0);
+           (question->offsets == NULL || question->offsets[position] >= 0);
 }
 
-static void read_response(const struct question *question, const struct broker_call *call)
+static void read_response(const struct topic_question *question, const struct broker_call *call)
 {
     struct arena arena;
     struct wire_cursor cursor;
@@ -217,7 +221,7 @@ static void read_response(const struct question *question, const struct broker_c
     arena_free(&arena);
 }
 
-static void ask_leaders(struct question *question)
+void topic_client_ask(struct topic_question *question)
 {
     const struct topic_client *client = question->client;
     struct broker_call *calls = memory_allocate_zeroed(client->count * sizeof *calls);
@@ -263,10 +267,17 @@ static bool take_result(struct topic_client *client, int32_t partition, int16_t 
 
 /* ---- ListOffsets ---- */
 
-static void write_list_offsets(const struct question *question, uint32_t leader,
+struct offset_search {
+    int64_t time_ms;
+    bool is_read_committed;
+    int64_t *found;
+};
+
+static void write_list_offsets(const struct topic_question *question, uint32_t leader,
                                struct wire_writer *writer)
 {
     const struct topic_client *client = question->client;
+    const struct offset_search *search = question->context;
     struct list_offsets_request_list_offsets_topic topic = {.name =
                                                                 wire_string_from(client->topic)};
     topic.partitions = memory_allocate(client->count * sizeof *topic.partitions);
@@ -276,17 +287,21 @@ static void write_list_offsets(const struct question *question, uint32_t leader,
                 &topic.partitions[topic.partitions_count++];
             list_offsets_request_list_offsets_partition_init(partition);
             partition->partition_index = client->first + (int32_t)i;
-            partition->timestamp = question->time_ms;
+            partition->timestamp = search->time_ms;
         }
     }
-    const struct list_offsets_request request = {
-        .replica_id = -1, .topics = &topic, .topics_count = 1};
+    const struct list_offsets_request request = {.replica_id = -1,
+                                                 .isolation_level =
+                                                     search->is_read_committed ? 1 : 0,
+                                                 .topics = &topic,
+                                                 .topics_count = 1};
     list_offsets_request_encode(&request, question->version, writer);
     memory_free(topic.partitions);
 }
 
-static bool read_list_offsets(const struct question *question, struct wire_cursor *cursor)
+static bool read_list_offsets(const struct topic_question *question, struct wire_cursor *cursor)
 {
+    const struct offset_search *search = question->context;
     struct list_offsets_response response;
     if (!list_offsets_response_decode(&response, question->version, cursor) ||
         response.topics_count != 1) {
@@ -296,34 +311,44 @@ static bool read_list_offsets(const struct question *question, struct wire_curso
         const struct list_offsets_response_list_offsets_partition_response *result =
             &response.topics->partitions[i];
         if (take_result(question->client, result->partition_index, result->error_code)) {
-            question->found[result->partition_index - question->client->first] = result->offset;
+            search->found[result->partition_index - question->client->first] = result->offset;
         }
     }
     return true;
 }
 
-void topic_client_find_offsets(struct topic_client *client, int64_t time_ms, int64_t *offsets)
+static void find_offsets(struct topic_client *client, struct offset_search search)
 {
     for (uint32_t i = 0; i < client->count; i++) {
-        offsets[i] = -1;
+        search.found[i] = -1;
     }
-    ask_leaders(&(struct question){
+    topic_client_ask(&(struct topic_question){
         .client = client,
         .type = LIST_OFFSETS_TYPE,
         .version = LIST_OFFSETS_VERSION,
         .write = write_list_offsets,
         .read = read_list_offsets,
-        .time_ms = time_ms,
-        .found = offsets,
+        .context = &search,
     });
+}
+
+void topic_client_find_offsets(struct topic_client *client, int64_t time_ms, int64_t *offsets)
+{
+    find_offsets(client, (struct offset_search){time_ms, false, offsets});
+}
+
+void topic_client_find_stable_offsets(struct topic_client *client, int64_t *offsets)
+{
+    find_offsets(client, (struct offset_search){OFFSET_LATEST, true, offsets});
 }
 
 /* ---- Fetch ---- */
 
-static void write_fetch(const struct question *question, uint32_t leader,
+static void write_fetch(const struct topic_question *question, uint32_t leader,
                         struct wire_writer *writer)
 {
     const struct topic_client *client = question->client;
+    const struct topic_fetch *fetch = question->context;
     struct fetch_request_fetch_topic topic = {.topic = wire_string_from(client->topic)};
     topic.partitions = memory_allocate(client->count * sizeof *topic.partitions);
     /* Only the first partition is sure of a batch, so the clock chooses which one that is. */
@@ -335,51 +360,109 @@ static void write_fetch(const struct question *question, uint32_t leader,
                 &topic.partitions[topic.partitions_count++];
             fetch_request_fetch_partition_init(partition);
             partition->partition = client->first + (int32_t)i;
-            partition->fetch_offset = question->fetch->offsets[i];
-            partition->partition_max_bytes = question->fetch->partition_bytes_max;
+            partition->fetch_offset = fetch->offsets[i];
+            partition->partition_max_bytes = fetch->partition_bytes_max;
         }
     }
     struct fetch_request request;
     fetch_request_init(&request);
     request.replica_id = -1;
     request.session_epoch = -1;
+    request.isolation_level = fetch->is_read_committed ? 1 : 0;
     request.min_bytes = 1;
     request.max_wait_ms = ARCHIVE_WAIT_MS;
-    request.max_bytes = question->fetch->bytes_max / (int32_t)question->leader_count;
+    request.max_bytes = fetch->bytes_max / (int32_t)question->leader_count;
     request.topics = &topic;
     request.topics_count = 1;
     fetch_request_encode(&request, question->version, writer);
     memory_free(topic.partitions);
 }
 
-static bool read_fetch(const struct question *question, struct wire_cursor *cursor)
+static bool read_fetch(const struct topic_question *question, struct wire_cursor *cursor)
 {
+    const struct topic_fetch *fetch = question->context;
     struct fetch_response response;
     if (!fetch_response_decode(&response, question->version, cursor) ||
         response.responses_count != 1) {
         return false;
     }
     for (int32_t i = 0; i < response.responses->partitions_count; i++) {
-        const struct fetch_response_partition_data *result = &response.responses->partitions[i];
+        struct fetch_response_partition_data *result = &response.responses->partitions[i];
         if (take_result(question->client, result->partition_index, result->error_code) &&
             result->records.length > 0) {
-            question->fetch->take(
-                question->fetch->context,
-                (uint32_t)(result->partition_index - question->client->first),
-                (struct wire_bytes){result->records.data, result->records.length});
+            fetch->take(fetch->context,
+                        (uint32_t)(result->partition_index - question->client->first), result);
         }
     }
     return true;
 }
 
-void topic_client_fetch(struct topic_client *client, const struct topic_fetch *fetch)
+void topic_client_fetch(struct topic_client *client, struct topic_fetch *fetch)
 {
-    ask_leaders(&(struct question){
+    topic_client_ask(&(struct topic_question){
         .client = client,
         .type = FETCH_TYPE,
         .version = FETCH_VERSION,
         .write = write_fetch,
         .read = read_fetch,
-        .fetch = fetch,
+        .offsets = fetch->offsets,
+        .context = fetch,
+    });
+}
+
+/* ---- DescribeProducers ---- */
+
+static void write_describe_producers(const struct topic_question *question, uint32_t leader,
+                                     struct wire_writer *writer)
+{
+    const struct topic_client *client = question->client;
+    struct describe_producers_request_topic_request topic = {.name =
+                                                                 wire_string_from(client->topic)};
+    topic.partition_indexes = memory_allocate(client->count * sizeof *topic.partition_indexes);
+    for (uint32_t i = 0; i < client->count; i++) {
+        if (is_asked(question, i, leader)) {
+            topic.partition_indexes[topic.partition_indexes_count++] = client->first + (int32_t)i;
+        }
+    }
+    const struct describe_producers_request request = {.topics = &topic, .topics_count = 1};
+    describe_producers_request_encode(&request, question->version, writer);
+    memory_free(topic.partition_indexes);
+}
+
+static bool read_describe_producers(const struct topic_question *question,
+                                    struct wire_cursor *cursor)
+{
+    const struct topic_transactions *search = question->context;
+    struct describe_producers_response response;
+    if (!describe_producers_response_decode(&response, question->version, cursor) ||
+        response.topics_count != 1) {
+        return false;
+    }
+    for (int32_t i = 0; i < response.topics->partitions_count; i++) {
+        const struct describe_producers_response_partition_response *result =
+            &response.topics->partitions[i];
+        if (!take_result(question->client, result->partition_index, result->error_code)) {
+            continue;
+        }
+        for (int32_t j = 0; j < result->active_producers_count; j++) {
+            if (result->active_producers[j].current_txn_start_offset >= 0) {
+                search->take(search->context,
+                             (uint32_t)(result->partition_index - question->client->first),
+                             &result->active_producers[j]);
+            }
+        }
+    }
+    return true;
+}
+
+void topic_client_find_transactions(struct topic_client *client, struct topic_transactions *search)
+{
+    topic_client_ask(&(struct topic_question){
+        .client = client,
+        .type = DESCRIBE_PRODUCERS_TYPE,
+        .write = write_describe_producers,
+        .read = read_describe_producers,
+        .offsets = search->offsets,
+        .context = search,
     });
 }

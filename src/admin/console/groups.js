@@ -3,12 +3,17 @@ import {ask, withQuery} from "./api.js";
 import {h} from "./dom.js";
 import {clock, count, exact, plural, span} from "./format.js";
 import * as parts from "./parts.js";
+import {followTransactions, openTransactions} from "./transactions.js";
 
 const {badge, card, field, heading, lag, line, link, option, table} = parts;
 
-function progress({progress: word, moved_ms, still_ms, still_partitions: still, partitions}) {
+function progress({progress: word, moved_ms, still_ms, still_partitions: still, partitions,
+  held_back_partitions: held}) {
   const since = ms => ms > 0 && h("span.quiet", ` since ${clock(ms)}`);
   const isPart = still < partitions;
+  if (held > 0 && held >= still && word !== "stopped") {
+    return h("span", badge(still ? "critical" : "warning", "waits for a transaction"), since(still_ms));
+  }
   return h("span", {
     caught_up: badge("ok", "caught up"),
     moving: badge("accent", "moves"),
@@ -45,7 +50,7 @@ export const groupsPage = {
   paths: () => ({list: "groups", history: "history"}),
 
   view({list, history, health}, state) {
-    const lags = new Map(history.groups.map(group => [group.name, group.lag]));
+    const lags = new Map(history?.groups.map(group => [group.name, group.lag]));
     const trend = name => line("Lag", history.times_ms.map((ms, i) => [ms, lags.get(name)?.[i]]));
     return [
       heading("Groups", parts.search(state, "Filter groups")),
@@ -56,7 +61,7 @@ export const groupsPage = {
           (topics.length === 1 ? link("topics", topics[0].name) : plural(topics.length, "topic")), ".wide"],
         ["Members", "members", exact, ".number.wide"],
         ["Lag", "unread", (_, group) => lag(group), ".number"],
-        ["Lag in the last minutes", null, (_, {name}) => trend(name), ".wide"],
+        ...history ? [["Lag in the last minutes", null, (_, {name}) => trend(name), ".wide"]] : [],
       ], parts.withUnread(list.groups).filter(({name}) => parts.matches(name, state.filter)))),
       list.omitted_groups > 0 && h("p.empty", `The list lacks ${plural(list.omitted_groups, "group")}.`),
     ];
@@ -66,6 +71,9 @@ export const groupsPage = {
 export const groupPage = {
   paths: name => ({one: withQuery("groups", {name})}),
 
+  poll: ({one: {partitions}, session}, state) => followTransactions(state,
+    session.messages_refused ? [] : partitions.filter(row => row.held_back).map(row => row.topic)),
+
   view({one: {group, members, partitions, history}, session}, state) {
     const clients = new Map(members.map(member => [member.id, member.client_id]));
     return [
@@ -73,10 +81,13 @@ export const groupPage = {
       parts.figures(["Unread messages", count(group.lag), parts.uncommitted(group)],
         ["Age of the oldest", span(group.lag_seconds)],
         ["Members", exact(group.members), h("span.quiet", group.state)]),
+      openTransactions(state, ({topic, partition}) =>
+        partitions.some(row => row.held_back && row.topic === topic && row.partition === partition)),
       card("Lag", chart(history)),
       card("Partitions", table(state, "Partitions", [
         ["Topic", "topic", name => link("topics", name)],
-        ["Partition", "partition", String],
+        ["Partition", "partition", (number, row) =>
+          [`${number} `, row.held_back && badge("warning", "held back")]],
         ["Client", "member", id => clients.get(id) ?? "–", ".wide"],
         ["Committed", "committed", exact, ".number.wide"],
         ["Next offset", "end_offset", exact, ".number.wide"],

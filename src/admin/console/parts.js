@@ -9,11 +9,20 @@ export const link = (page, name) => h("a", {href: withQuery(`#${page}`, {name})}
 export const badge = (tone, text) => h(`span.badge.${tone}`, text);
 export const button = (text, onclick, more) => h("button", {type: "button", onclick, ...more}, text);
 export const field = (label, control) => h("label", h("span", label), control);
-export const option = (value, text = value) => h("option", {value, key: value}, text);
+export const option = (value, text = value, selected) => h("option", {value, key: value, selected}, text);
+export const input = (label, name, more) => field(label, h("input", {name, autocomplete: "off", ...more}));
+export const choice = (label, name, values, more) =>
+  field(label, h("select", {name, ...more}, values.map(value => option(value))));
 export const matches = (text, filter = "") => text.toLowerCase().includes(filter.toLowerCase());
 
 export const heading = (title, ...more) => h("div.bar.title", h("h1", {tabindex: -1}, title), more);
 export const card = (title, ...content) => h("section.card", h("div.bar", h("h2", title)), content);
+
+// Each tab is [title, name]; the first has no name.
+export const tabs = (page, {name, query}, ...list) => h("nav.tabs", {"aria-label": "Parts of the page"},
+  list.map(([title, tab = null]) => h("a", {"aria-current": tab === query.get("tab") && "page",
+    href: withQuery(`#${page}`, {...name && {name}, ...tab && {tab}})}, title)));
+export const topicTabs = state => tabs("topics", state, ["Overview"], ["Configs", "configs"]);
 
 // Each figure is [label, value, more].
 export const figures = (...list) => h("dl.figures", list.map(([label, value, more]) =>
@@ -28,7 +37,7 @@ export const lag = row => [(row.lag != null || !row.uncommitted_records) && coun
 export const withUnread = rows => rows.map(row => ({...row, unread: row.lag + row.uncommitted_records}));
 
 // Without a leader, no broker speaks for the groups of a partition.
-export const mayLackGroups = (rows, health) => !rows.length && health.status === "critical" &&
+export const mayLackGroups = (rows, health) => !rows.length && health?.status === "critical" &&
   h("p.empty", "The groups are not known while the cluster is critical.");
 
 export const search = (state, label) => h("input", {
@@ -57,7 +66,7 @@ export function line(label, samples) {
 // Each column is [title, field to sort by, cell(value, row), classes]. The page's state keeps the
 // order and the number of rows shown.
 export function table(state, label, columns, rows) {
-  if (!rows.length) return h("p.empty", `No ${label.toLowerCase()}.`);
+  if (!rows.length) return h("p.empty", `No ${label.replace(/^.(?=[a-z])/, first => first.toLowerCase())}.`);
   const view = state[label] ??= {shown: ROWS_AT_ONCE};
   const {by, sign, shown} = view;
   const change = changes => () => {
@@ -100,15 +109,26 @@ export function form(fields, verb, act, cancel) {
     h("div.bar", cancel && button("Cancel", cancel), h("button.primary", verb)));
 }
 
-// Returns a button that opens a form in a dialog. act() returns the words for its success.
-export const action = (title, fields, act) => button(title, () => {
+export function openDialog(title, content) {
   const dialog = find("dialog");
   dialog.replaceChildren();
-  patch(dialog, h("h2", {id: "dialog-title"}, title), form(fields(), title, async values => {
+  patch(dialog, h("h2", {id: "dialog-title"}, title), content);
+  dialog.showModal();
+}
+
+// Returns a button that opens a form in a dialog. act() returns the words for its success. A button
+// in a row of a table has a short text, and names its subject to a screen reader.
+export function action(title, fields, act, {text = title, subject, isMinor = Boolean(subject)} = {}) {
+  const close = () => find("dialog").close();
+  return button(text, () => openDialog(title, form(fields(), title, async values => {
     const words = await act(values);
-    dialog.close();
+    close();
+    find("dialog").replaceChildren(); // a form may hold a password
     patch(find("#done"), h("p", {key: Date.now()}, words));
     refresh();
-  }, () => dialog.close()));
-  dialog.showModal();
-}, {class: "primary"});
+  }, close)), {class: !isMinor && "primary", "aria-label": subject && `${text} ${subject}`});
+}
+
+// The last column of a table, for those who may change its rows.
+export const actions = (session, cell) =>
+  (session.may_change ? [["Change", null, (_, row) => cell(row), ".number.actions"]] : []);

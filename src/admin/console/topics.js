@@ -2,10 +2,11 @@
 import {ask, withQuery} from "./api.js";
 import {h} from "./dom.js";
 import {bytes, count, exact, span} from "./format.js";
-import {followMessages, messages} from "./messages.js";
+import {followMessages, isHeldBack, messages} from "./messages.js";
 import * as parts from "./parts.js";
+import {followTransactions, openTransactions} from "./transactions.js";
 
-const {action, badge, card, field, heading, lag, link, table} = parts;
+const {action, badge, card, field, heading, input, lag, link, table} = parts;
 const GROUPS_SHOWN = 3;
 
 const createTopic = () => action("Create topic", () => [
@@ -30,6 +31,25 @@ const sendMessage = topic => action("Send message", () => [
     {topic: topic.name, partition: partition ? +partition : "by_key", key: key || null, value});
   return `Sent to partition ${sent.partition} at offset ${sent.offset}.`;
 });
+
+const addPartitions = topic => action("Add partitions", () => [
+  h("p.quiet", "Producers then send most keys to other partitions than before. Partitions cannot be removed."),
+  input("Partitions in all", "partitions", {type: "number", min: topic.partitions + 1, value: topic.partitions + 1,
+    required: true}),
+], async ({partitions}) => {
+  await ask("partitions", {topic: topic.name, partitions: +partitions});
+  return `${topic.name} has ${partitions} partitions.`;
+}, {isMinor: true});
+
+const deleteTopic = topic => action("Delete topic", () => [
+  h("p", "This deletes ", h("b", topic.name), ` with all its messages (${bytes(topic.bytes)}) for good.`),
+  input("The topic's name, to confirm", "name", {required: true}),
+], async ({name}) => {
+  if (name !== topic.name) throw new Error("The name differs.");
+  await ask("topics/delete", {name});
+  location.hash = "topics";
+  return `Deleted the topic ${name}.`;
+}, {isMinor: true});
 
 function retention({cleanup_policy: policy, retention_ms: ms, retention_bytes: size}) {
   if (!policy) return "–";
@@ -69,14 +89,21 @@ export const topicsPage = {
 
 export const topicPage = {
   paths: name => ({one: withQuery("topics", {name})}),
-  poll: followMessages,
+
+  poll(documents, state) {
+    followMessages(documents, state);
+    followTransactions(state, isHeldBack(state) ? [state.name] : []);
+  },
 
   view: ({one: {topic, partitions, history}, session, health}, state) => [
-    heading(topic.name, trouble(topic), session.may_change && !topic.internal && sendMessage(topic)),
+    heading(topic.name, trouble(topic), session.may_change && !topic.internal &&
+      [deleteTopic(topic), addPartitions(topic), sendMessage(topic)]),
+    parts.topicTabs(state),
     parts.figures(
       ["Messages per second", count(topic.records_in_per_second), parts.line("Rate", history)],
       ["Messages", count(topic.records), h("span.quiet", `kept: ${retention(topic)}`)],
       ["Size", bytes(topic.bytes), h("span.quiet", `${bytes(topic.disk_bytes)} with replicas`)]),
+    openTransactions(state),
     session.messages_refused ? card("Messages", h("p.empty", session.messages_refused))
       : messages(topic, state),
     card("Groups", parts.mayLackGroups(topic.groups, health) || table(state, "Groups", [

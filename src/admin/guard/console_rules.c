@@ -87,6 +87,13 @@ static bool comes_from_another_site(const struct sender *sender)
            strcasecmp(scheme_end + strlen("://"), sender->host) != 0;
 }
 
+static bool is_local(const struct sender *sender)
+{
+    char host[HOST_SIZE];
+    read_host(sender->host, host);
+    return io_address_is_loopback(&sender->address) && names_loopback(host) && !sender->is_proxied;
+}
+
 const char *console_refuses_messages(const struct broker_config *config,
                                      const struct sender *sender)
 {
@@ -111,7 +118,7 @@ const char *console_refuses_messages(const struct broker_config *config,
                    : "Without a login, messages are shown only under the broker's IP address or "
                      "advertised name.";
     }
-    return io_address_is_loopback(&sender->address) && names_loopback(host) && !sender->is_proxied
+    return is_local(sender)
                ? NULL
                : "Without a login, messages are shown only at localhost. Give the admin listener a "
                  "login, or set console_open_messages.";
@@ -131,16 +138,37 @@ static const char *refuses_forgery(const struct sender *sender, bool has_body)
     return NULL;
 }
 
-const char *console_refuses_change(const struct sender *sender)
+/* Without a login, a caller gets no more power than it has at the listeners for clients. */
+static const char *refuses_anonymous_change(const struct broker_config *config,
+                                            const struct sender *sender)
 {
-    if (sender->kind != SENDER_USER || !sender->is_administrator) {
-        return "Changes need an administrator who has logged in at the admin listener.";
+    if (client_login_is_demanded(config) || config->authorization) {
+        return "The cluster is secured, so changes need a login. Give the admin listener sasl or "
+               "client_certificates.";
     }
-    return refuses_forgery(sender, true);
+    if (!config->console_open_changes) {
+        return "Changes need a login at the admin listener. On a broker for trials, set "
+               "console_open_changes instead.";
+    }
+    return is_local(sender) ? NULL : "Without a login, changes are taken only at localhost.";
 }
 
-/* Without a login, a caller gets no more power than it has at the listeners for clients.  Tests
- * call a container under any name, but a browser adds Origin to every change. */
+const char *console_refuses_change(const struct broker_config *config, const struct sender *sender,
+                                   bool has_body)
+{
+    const char *reason = NULL;
+    if (sender->kind == SENDER_ANONYMOUS) {
+        reason = refuses_anonymous_change(config, sender);
+    } else if (sender->kind == SENDER_LISTED_TOKEN) {
+        reason = "A token of admin_tokens_file may only read. Log in as a user.";
+    } else if (!sender->is_administrator) {
+        reason = "Changes need the right Alter on the cluster.";
+    }
+    return reason != NULL ? reason : refuses_forgery(sender, has_body);
+}
+
+/* Faults are open where clients need no login.  Tests call a container under any name, but a
+ * browser adds Origin to every change. */
 const char *console_refuses_faults(const struct broker_config *config, const struct sender *sender,
                                    bool has_body)
 {

@@ -22,6 +22,7 @@ enum sender_kind {
 struct sender {
     enum sender_kind kind;
     bool is_administrator; /* has Alter on the cluster */
+    bool is_restricted;    /* a user without Describe on the cluster */
     bool is_proxied;       /* the request has a header that proxies add */
     struct io_address address;
     const char *host;
@@ -34,7 +35,8 @@ struct sender {
 const char *console_refuses_host(const struct broker_config *config, const struct sender *sender);
 const char *console_refuses_messages(const struct broker_config *config,
                                      const struct sender *sender);
-const char *console_refuses_change(const struct sender *sender);
+const char *console_refuses_change(const struct broker_config *config, const struct sender *sender,
+                                   bool has_body);
 const char *console_refuses_faults(const struct broker_config *config, const struct sender *sender,
                                    bool has_body);
 

@@ -202,8 +202,11 @@ static enum gate_verdict accept_user(struct gate *gate, const struct gate_reques
                             SHARD_WAIT_MS)) {
         return GATE_UNDECIDED;
     }
-    enum gate_verdict verdict =
-        call->verdict == GATE_DENIED ? deny(gate, request, user, call->reason) : call->verdict;
+    enum gate_verdict verdict = call->verdict;
+    request->pass->is_restricted = verdict == GATE_DENIED;
+    if (verdict == GATE_DENIED) {
+        verdict = request->takes_any_user ? GATE_PASSED : deny(gate, request, user, call->reason);
+    }
     request->pass->is_user = true;
     request->pass->may_alter = call->may_alter;
     snprintf(request->pass->user, sizeof request->pass->user, "%s", user);

@@ -25,6 +25,7 @@ struct gate_pass {
     /* The sender of the last request, if that has passed. */
     bool is_user; /* false: a listed token */
     bool may_alter;
+    bool is_restricted; /* the user has passed only because of takes_any_user */
     char user[CLIENT_USER_BYTES_MAX + 1];
     /* The user's password was right, and needs no slow check until some credential changes. */
     uint8_t login_digest[GATE_DIGEST_BYTES];
@@ -37,6 +38,7 @@ struct gate_request {
     const char *authorization;    /* the header's value; NULL: none */
     const char *subject;          /* of a verified certificate; NULL: none */
     enum acl_operation operation; /* on the cluster */
+    bool takes_any_user;          /* the page shows only what the user's ACLs allow */
     uint64_t now_ns;
 };
 

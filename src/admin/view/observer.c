@@ -98,6 +98,7 @@ static void measure_lag(const struct observer *observer, struct cluster_view *vi
             calls[count++] = (struct broker_call){
                 .broker_id = view->brokers[i].id,
                 .type = MEASURE_LAG_TYPE,
+                .version = view->brokers[i].lag_version,
                 .body = lag_question_encode(&questions[i]),
             };
         }

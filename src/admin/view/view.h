@@ -51,6 +51,7 @@ struct view_broker {
     bool is_leaving;
     bool is_too_old; /* for reports */
     int16_t report_version;
+    int16_t lag_version; /* of MeasureLag */
     int64_t replicas;
     int64_t leaders;
     int64_t replicas_without_vote;
@@ -117,6 +118,7 @@ struct lag {
     int64_t partitions;
     int64_t still_partitions; /* with a position that stands still (LAG_STILL_MS) */
     int64_t still_ms;         /* the time at which the first of those stopped */
+    int64_t held_partitions;  /* with the next record behind an open transaction */
     bool is_partial;          /* the end of some partition is unknown */
     bool has_moved;           /* some position, lately */
 };
@@ -126,12 +128,14 @@ struct view_position {
     const struct survey_broker_response_position *reported;
     int64_t start_offset;
     int64_t end_offset;
+    int64_t stable_offset;
     /* The last look at the next unread record, perhaps of an earlier view. */
     struct record_look {
         int64_t time_ms; /* 0: none yet */
         int64_t offset;
         int64_t record_ms;  /* -1: no record with a time stood before end_offset */
         int64_t end_offset; /* of the partition */
+        int64_t record_offset;
     } look;
     struct lag lag;
 };

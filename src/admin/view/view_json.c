@@ -323,6 +323,7 @@ static json_t *group_row(const struct writing *writing, const struct view_group 
     set(row, "partitions", number(lag.partitions));
     set(row, "still_partitions", number(is_stalled ? lag.still_partitions : 0));
     set(row, "still_ms", number(is_stalled ? lag.still_ms : UNKNOWN));
+    set(row, "held_back_partitions", number(lag.held_partitions));
     json_t *topics = set(row, "topics", json_array());
     for (size_t i = 0; i < group->reading_count; i++) {
         const struct view_reading *reading = &group->readings[i];
@@ -356,6 +357,7 @@ static json_t *position_row(const struct view_position *position, const json_t *
     set(row, "committed_ms", number(position->reported->committed_ms));
     set(row, "moved_ms", number(position->reported->moved_ms));
     set(row, "end_offset", number(position->end_offset));
+    set(row, "held_back", json_boolean(position->lag.held_partitions > 0));
     set_unread(row, &position->lag);
     return row;
 }

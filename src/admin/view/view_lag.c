@@ -60,8 +60,10 @@ static void list_positions(struct cluster_view *view, struct view_group *group,
             continue;
         }
         struct view_position *position = &group->positions[group->position_count++];
-        *position = (struct view_position){
-            .partition = partition, .reported = reported, .end_offset = UNKNOWN};
+        *position = (struct view_position){.partition = partition,
+                                           .reported = reported,
+                                           .end_offset = UNKNOWN,
+                                           .stable_offset = UNKNOWN};
         if (was != NULL) {
             position->look = was->look;
             position->start_offset = was->start_offset;
@@ -158,7 +160,7 @@ struct buf *lag_question_encode(const struct lag_question *question)
     }
     struct wire_writer writer;
     wire_writer_init(&writer, question->count * sizeof *request.places);
-    measure_lag_request_encode(&request, 0, &writer);
+    measure_lag_request_encode(&request, question->broker->lag_version, &writer);
     memory_free(request.places);
     return wire_writer_take(&writer);
 }
@@ -177,7 +179,7 @@ void view_take_lag(struct cluster_view *view, const struct lag_question *questio
     struct measure_lag_response response;
     arena_init(&arena, question->count * sizeof *response.places + 64);
     wire_cursor_init(&cursor, body->data, body->length_bytes, &arena);
-    bool is_read = measure_lag_response_decode(&response, 0, &cursor) &&
+    bool is_read = measure_lag_response_decode(&response, question->broker->lag_version, &cursor) &&
                    (size_t)response.places_count == question->count;
     question->broker->has_missed_lag = !is_read;
     for (size_t i = 0; is_read && i < question->count; i++) {
@@ -185,9 +187,11 @@ void view_take_lag(struct cluster_view *view, const struct lag_question *questio
         const struct measure_lag_response_place *place = &response.places[i];
         position->start_offset = place->start_offset;
         position->end_offset = place->end_offset;
+        position->stable_offset = place->stable_offset;
         if (place->was_read) {
-            position->look = (struct record_look){view->time_ms, next_unread(position),
-                                                  place->record_ms, place->end_offset};
+            position->look =
+                (struct record_look){view->time_ms, next_unread(position), place->record_ms,
+                                     place->end_offset, place->record_offset};
         }
     }
     arena_free(&arena);
@@ -203,6 +207,14 @@ static int64_t age_of(const struct view_position *position, int64_t now_ms)
     return larger((has_current_look(position) ? now_ms : look->time_ms) - look->record_ms, 0);
 }
 
+/* A position behind the last stable offset belongs to a consumer that waits for no transaction. */
+static bool is_held_back(const struct view_position *position)
+{
+    int64_t stable = position->stable_offset;
+    return has_current_look(position) && position->lag.age_ms >= LAG_HELD_MS &&
+           next_unread(position) <= stable && position->look.record_offset >= stable;
+}
+
 static void measure(struct view_position *position, int64_t now_ms)
 {
     struct lag *lag = &position->lag;
@@ -215,13 +227,14 @@ static void measure(struct view_position *position, int64_t now_ms)
         lag->is_partial = true;
     } else if (next_unread(position) >= position->end_offset) {
         lag->records = lag->age_ms = 0;
-        position->look = (struct record_look){now_ms, UNKNOWN, now_ms, UNKNOWN};
+        position->look = (struct record_look){now_ms, UNKNOWN, now_ms, UNKNOWN, UNKNOWN};
     } else if (position->reported->offset < 0) {
         lag->uncommitted = 1; /* only the consumer knows at which end it has begun */
         lag->uncommitted_records = position->end_offset - next_unread(position);
     } else {
         lag->records = position->end_offset - next_unread(position);
         lag->age_ms = age_of(position, now_ms);
+        lag->held_partitions = is_held_back(position);
         if (lag->age_ms >= LAG_STILL_MS && !lag->has_moved) {
             lag->still_partitions = 1;
             lag->still_ms = larger(lag->moved_ms, now_ms - lag->age_ms);
@@ -244,6 +257,7 @@ void lag_add(struct lag *sum, const struct lag *part)
         sum->still_ms = part->still_ms;
     }
     sum->still_partitions += part->still_partitions;
+    sum->held_partitions += part->held_partitions;
     sum->partitions += part->partitions;
     if (sum->is_partial && sum->records == 0) {
         sum->records = UNKNOWN; /* a part may prove a lag, but never that there is none */

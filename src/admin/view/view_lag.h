@@ -15,6 +15,9 @@
 /* A position stands still when it has had a record to read for this long, and has not moved. */
 #define LAG_STILL_MS 60000
 
+/* Transactions are open all the time, so a position counts as held back only after this long. */
+#define LAG_HELD_MS 5000
+
 #define LAG_NONE                                                                                   \
     ((struct lag){.records = UNKNOWN,                                                              \
                   .age_ms = UNKNOWN,                                                               \

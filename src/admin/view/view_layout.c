@@ -42,6 +42,7 @@ static void lay_profile(struct cluster_view *view, struct view_broker *broker,
     broker->report_version = peer_profile_serves(profile, SURVEY_BROKER_TYPE, 2)   ? 2
                              : peer_profile_serves(profile, SURVEY_BROKER_TYPE, 1) ? 1
                                                                                    : 0;
+    broker->lag_version = peer_profile_serves(profile, MEASURE_LAG_TYPE, 1) ? 1 : 0;
 }
 
 static void lay_broker(struct broker_shard *shard, struct cluster_view *view,

@@ -61,7 +61,8 @@ static bool is_relayed(int16_t type, const struct client *client)
         return type == SURVEY_BROKER_TYPE || type == MEASURE_LAG_TYPE;
     }
     return type == PRODUCE_TYPE || type == FETCH_TYPE || type == LIST_OFFSETS_TYPE ||
-           type == OFFSET_COMMIT_TYPE;
+           type == OFFSET_COMMIT_TYPE || type == DESCRIBE_PRODUCERS_TYPE ||
+           type == LIST_TRANSACTIONS_TYPE;
 }
 
 /* Returns true for the requests by which an admin port causes events (admin/api/fault_events.h). */

@@ -97,6 +97,7 @@ struct broker_config {
     char **admin_host_names;
     size_t admin_host_name_count;
     bool console_open_messages;
+    bool console_open_changes;
     bool fault_injection;
     uint32_t authentication_timeout_ms;
     uint32_t reauthentication_ms; /* 0: only the end of a token ends a session */

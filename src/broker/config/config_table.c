@@ -99,6 +99,9 @@ static const struct config_row rows[] = {
     BOOLEAN("console_open_messages", console_open_messages, "false", "",
             "Lets the console show messages to other machines without a login, if clients need "
             "none either."),
+    BOOLEAN("console_open_changes", console_open_changes, "false", "",
+            "Lets the console change the cluster without a login, only at localhost and if clients "
+            "need no login either. For trials; --dev turns it on."),
     BOOLEAN("fault_injection", fault_injection, "false", "",
             "Lets callers of the admin port make requests fail and data expire. Only for tests "
             "(TESTING_WITH_FLOTILLA.md)."),

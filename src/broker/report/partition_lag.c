@@ -11,6 +11,7 @@
  */
 #include "archive/list.h"
 #include "broker/partition/partition.h"
+#include "broker/partition/partition_transactions.h"
 #include "broker/report/broker_report.h"
 #include "broker/state/broker_shard.h"
 #include "log/log.h"
@@ -93,6 +94,7 @@ static void entries_read(struct log_read *read, int result, const struct log_ent
             is_for_consumers(part, &batch)) {
             response->was_read = true;
             response->record_ms = batch.max_timestamp;
+            response->record_offset = batch.base_offset;
         }
     }
     if (response->was_read || result != 0) {
@@ -174,6 +176,8 @@ static void perform(struct scatter_part *base)
         if (view_of(head, &view) && view.knows_end) {
             item->response->start_offset = (int64_t)view.start_offset;
             item->response->end_offset = (int64_t)replica_high_watermark(view.group);
+            item->response->stable_offset = (int64_t)partition_stable_offset(
+                partition_find(base->call.shard, head->raft_group_id));
         }
     }
     bool disk_hangs = counter_read(&shard->stats.shards_with_hung_disk) > 0;

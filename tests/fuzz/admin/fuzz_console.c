@@ -23,14 +23,23 @@ static const char *find(const void *context, const char *name)
     return NULL;
 }
 
-int LLVMFuzzerTestOneInput(const uint8_t *data, size_t length)
+static void take_batches(struct wire_bytes bytes, struct record_filter filter)
 {
-    struct record_budget budget = {10, 16, 1 << 20, 1 << 20, 1 << 20};
+    struct record_budget budget = {10, 16, 1 << 20, 1 << 20, 1 << 20, filter};
     struct record_range range = {.to = 100, .records = json_array()};
-    record_range_take(&range, &budget, (struct wire_bytes){data, (int32_t)length});
+    struct fetch_response_aborted_transaction aborted[] = {{1, 5}, {0, 0}, {1, 2}};
+    record_range_take(&range, &budget, (struct record_batches){bytes, false, aborted, 3});
     ensure(range.next >= 0 && range.next <= range.to && json_array_size(range.records) <= 10);
     ensure(json_dumpb(range.records, NULL, 0, 0) > 0);
     json_decref(range.records);
+}
+
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t length)
+{
+    const struct wire_bytes bytes = {data, (int32_t)length};
+    take_batches(bytes, (struct record_filter){0});
+    take_batches(bytes, (struct record_filter){.key = ""});
+    take_batches(bytes, (struct record_filter){.contains = "a", .header = "a=b"});
 
     char *text = memory_allocate_zeroed(length + 2);
     memcpy(text, data, length);
@@ -39,9 +48,10 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t length)
         ensure(query.partition_count >= 1 && query.partition_count <= RECORD_QUERY_PARTITIONS_MAX);
         ensure(query.limit >= 1 && query.limit * query.shown_bytes <= 1 << 20);
     }
-    static const struct broker_config config;
+    static const struct broker_config config = {.console_open_changes = true};
     struct sender sender = {.host = text, .content_type = text};
     ensure(console_refuses_messages(&config, &sender) != NULL); /* no header makes a sender local */
+    ensure(console_refuses_change(&config, &sender, true) != NULL);
     memory_free(text);
     return 0;
 }
