@@ -8,7 +8,7 @@ sanitized_tests() {
         "or test_kill or test_dev_mode or test_metrics_health_and_status or test_groups or test_reassignment" \
         "or test_authentication or test_authorization or test_client_tls or test_connection_limits or test_oauthbearer" \
         "or test_admin_port or test_security_metadata or test_throttling or test_console_routes or test_cluster_view" \
-        "or test_fault_injection or test_peer_shards or test_write_ahead or test_many_partitions" \
+        "or test_fault_injection or test_peer_shards or test_write_ahead or test_many_partitions or test_store_" \
         "or test_txn_coordinator or test_transactional_offsets or test_read_committed or test_consumer_protocol"
 }
 

@@ -182,9 +182,8 @@ size_t store_pace(struct io_store *store, size_t bytes, uint64_t *resume_ns)
     bytes = bytes < step_bytes ? bytes : (size_t)step_bytes;
     uint64_t earliest_ns = store_clock_ns() - NS_PER_SECOND / PACE_STEPS_PER_SECOND;
     pthread_mutex_lock(&store->mutex);
-    *resume_ns = (store->upload_turn_ns > earliest_ns ? store->upload_turn_ns : earliest_ns) +
-                 bytes * NS_PER_SECOND / rate;
-    store->upload_turn_ns = *resume_ns;
+    *resume_ns = store->upload_turn_ns > earliest_ns ? store->upload_turn_ns : earliest_ns;
+    store->upload_turn_ns = *resume_ns + bytes * NS_PER_SECOND / rate;
     pthread_mutex_unlock(&store->mutex);
     return bytes;
 }

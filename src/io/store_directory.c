@@ -63,9 +63,10 @@ int io_store_directory_found(const char *path)
     }
     result = make_folder(root, MARKER);
     result = result == 0 ? sync_folder(root, ".") : result;
-    result = result == 0 ? sync_folder(root, "..") : result;
+    int parent_result = sync_folder(root, "..");
     close(root);
-    return result == -EACCES && access(path, W_OK) == 0 ? 0 : result; /* the parent is closed */
+    /* An operator has made the directory if the parent is closed to this user. */
+    return result != 0 || parent_result == -EACCES ? result : parent_result;
 }
 
 /* Calls act for the folders of a key, from the top, until it fails. */
@@ -161,12 +162,12 @@ static int write_content(struct io_store_job *job, int file)
     for (uint32_t i = 0; i < request->slice_count; i++) {
         const struct buf_slice *slice = &request->slices[i];
         for (size_t done = 0; done < slice->length_bytes;) {
-            if (!store_job_sleep(job, resume_ns)) {
-                return -ECANCELED;
-            }
             size_t left = slice->length_bytes - done;
             size_t bytes =
                 store_pace(job->store, left < WRITE_BYTES_MAX ? left : WRITE_BYTES_MAX, &resume_ns);
+            if (!store_job_sleep(job, resume_ns)) {
+                return -ECANCELED;
+            }
             ssize_t written = write(file, slice->data + done, bytes);
             if (written < 0) {
                 return -errno;
@@ -176,10 +177,20 @@ static int write_content(struct io_store_job *job, int file)
             (void)sync_file_range(file, 0, 0, SYNC_FILE_RANGE_WRITE);
         }
     }
-    if (!store_job_sleep(job, resume_ns)) {
-        return -ECANCELED;
-    }
     return fsync(file) == 0 ? 0 : -errno;
+}
+
+/* Tries again when a DELETE has removed a folder that was still empty. */
+static int move_into_place(int root, const char *unfinished, const char *key)
+{
+    int result = -ENOENT;
+    for (int tries = 0; result == -ENOENT && tries < RENAME_TRIES; tries++) {
+        result = for_each_folder(root, key, make_folder);
+        if (result == 0 && renameat(root, unfinished, root, key) != 0) {
+            result = -errno;
+        }
+    }
+    return result;
 }
 
 static int put(struct io_store_job *job, int root)
@@ -194,17 +205,13 @@ static int put(struct io_store_job *job, int root)
     }
     int result = write_content(job, file);
     result = close(file) == 0 || result != 0 ? result : -errno;
-    /* A DELETE may remove a folder while it is still empty. */
-    for (int tries = 0; result == 0 || (result == -ENOENT && tries < RENAME_TRIES); tries++) {
-        result = for_each_folder(root, key, make_folder);
-        if (result == 0 && renameat(root, unfinished, root, key) == 0) {
-            result = for_each_folder(root, key, sync_folder);
-            return result == 0 ? sync_folder(root, ".") : result;
-        }
-        result = result == 0 ? -errno : result;
+    result = result == 0 ? move_into_place(root, unfinished, key) : result;
+    if (result != 0) {
+        (void)unlinkat(root, unfinished, 0);
+        return result;
     }
-    (void)unlinkat(root, unfinished, 0);
-    return result;
+    result = for_each_folder(root, key, sync_folder);
+    return result == 0 ? sync_folder(root, ".") : result;
 }
 
 /* ---- GET and DELETE ---- */

@@ -79,8 +79,7 @@ bool store_job_fail(struct io_store_job *job, enum io_store_result result, const
 /* Gives the request back to its owner, with the result that it has now. */
 void store_job_end(struct io_store_job *job);
 
-/* Returns how many of the bytes an upload may send at once, and in resume_ns when it may send more.
- */
+/* Returns how many of the bytes an upload may send at once, and in resume_ns when. */
 size_t store_pace(struct io_store *store, size_t bytes, uint64_t *resume_ns);
 /* Waits until the time.  Returns false when the job is cancelled. */
 bool store_job_sleep(struct io_store_job *job, uint64_t until_ns);

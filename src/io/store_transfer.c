@@ -45,27 +45,32 @@ static size_t give_bytes(char *data, size_t size, size_t count, void *context)
     const struct io_store_request *request = job->request;
     struct store_attempt *attempt = &job->transfer->attempt;
     attempt->moved_ns = store_clock_ns();
-    if (attempt->moved_ns < attempt->resume_ns) {
+    if (attempt->granted_bytes == 0) {
+        uint64_t left = job->put_bytes - attempt->sent_bytes;
+        attempt->granted_bytes = store_pace(
+            job->store, left < size * count ? (size_t)left : size * count, &attempt->resume_ns);
+    }
+    if (attempt->granted_bytes > 0 && attempt->moved_ns < attempt->resume_ns) {
         attempt->is_paused = true;
         return CURL_READFUNC_PAUSE;
     }
-    size_t given = 0;
-    while (attempt->slice < request->slice_count && given < size * count &&
-           attempt->resume_ns <= attempt->moved_ns) {
+    size_t wanted = attempt->granted_bytes < size * count ? attempt->granted_bytes : size * count;
+    for (size_t given = 0; given < wanted;) {
         const struct buf_slice *slice = &request->slices[attempt->slice];
         size_t left = slice->length_bytes - attempt->slice_position;
-        size_t room = size * count - given;
-        if (left == 0) {
+        size_t bytes = left < wanted - given ? left : wanted - given;
+        if (bytes == 0) {
             attempt->slice++;
             attempt->slice_position = 0;
-            continue;
+        } else {
+            memcpy(data + given, slice->data + attempt->slice_position, bytes);
+            attempt->slice_position += bytes;
+            given += bytes;
         }
-        size_t bytes = store_pace(job->store, left < room ? left : room, &attempt->resume_ns);
-        memcpy(data + given, slice->data + attempt->slice_position, bytes);
-        attempt->slice_position += bytes;
-        given += bytes;
     }
-    return given;
+    attempt->granted_bytes -= wanted;
+    attempt->sent_bytes += wanted;
+    return wanted;
 }
 
 /* libcurl sends a request again when a kept connection turns out to be closed. */
@@ -74,6 +79,7 @@ static int rewind_content(void *context, curl_off_t position, int origin)
     struct store_attempt *attempt = context;
     attempt->slice = 0;
     attempt->slice_position = 0;
+    attempt->sent_bytes = 0;
     return position == 0 && origin == SEEK_SET ? CURL_SEEKFUNC_OK : CURL_SEEKFUNC_FAIL;
 }
 

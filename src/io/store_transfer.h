@@ -38,6 +38,8 @@ struct store_transfer {
         uint64_t moved_ns;  /* last progress */
         uint64_t resume_ns; /* end of the pause of an upload, or of the pause before a retry */
         bool is_paused;
+        size_t granted_bytes; /* PUT: by the limit, and not sent yet */
+        uint64_t sent_bytes;
         uint32_t slice; /* PUT: the next bytes to send */
         size_t slice_position;
         char range[64]; /* GET: the answer's Content-Range */

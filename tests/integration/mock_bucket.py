@@ -95,6 +95,12 @@ class MockBucket(http.server.ThreadingHTTPServer):
         return {"archive_url": "s3://bucket/p", "archive_endpoint": self.endpoint,
                 "archive_credentials_file": self.credentials_file}
 
+    def source(self, name):
+        """Returns the settings for keys from an address, and makes the credentials file its token."""
+        self.credentials_file.write_text("identity+1\n")
+        return self.settings() | {"archive_credentials": name, "archive_role_arn": "arn:aws:iam::1:role/a",
+                                  "archive_credentials_url": self.endpoint + ("/v1/abc-def" if name == "container" else "/")}
+
     def last_key_id(self):
         return re.search(r"Credential=(\w+)/", self.requests[-1].headers["Authorization"])[1]
 

@@ -5,6 +5,8 @@ import subprocess
 import time
 import types
 
+import pytest
+
 from cluster import BUILD, PATIENCE_SECONDS
 
 PUT, GET, LIST, DELETE = range(4)
@@ -118,14 +120,15 @@ class StoreContract:
             assert store.page("a").result == "refused"
             assert store.keys() == []
 
-    def test_the_limit_covers_all_uploads_together(self, tmp_path, settings):
-        content = os.urandom(100_000)
+    @pytest.mark.parametrize("count", [3, 60])
+    def test_the_limit_covers_all_uploads_together(self, tmp_path, settings, count):
+        content = os.urandom(300_000 // count)
         with Store(tmp_path, {**settings, "archive_upload_bytes_per_second": 600_000}) as store:
             order = store.put_order("", content)
             began = time.monotonic()
-            succeeds(*store.run(*({**order, "key": key} for key in "abc")))
-            assert time.monotonic() - began > 0.35
-            assert store.get("c").body == content
+            succeeds(*store.run(*({**order, "key": f"k{n}"} for n in range(count))))
+            assert time.monotonic() - began > 0.4
+            assert store.get("k2").body == content
 
     def test_slow_uploads_hold_up_no_read_and_can_be_cancelled(self, tmp_path, settings):
         with Store(tmp_path, {**settings, "archive_upload_bytes_per_second": 1000}) as store:

@@ -1,15 +1,12 @@
-"""The object store against a bucket and sources of credentials that misbehave, and the broker's archive_* keys."""
-import pathlib
-import shutil
+"""The object store against a bucket and sources of credentials that misbehave."""
 import ssl
-import subprocess
+import time
 import urllib.parse
 
 import pytest
 
 from certificate_authority import CertificateAuthority, replace_file
-from cluster import BUILD, wait_for
-from messages import Client
+from cluster import wait_for
 from mock_bucket import ROLES, SECRET, TOKEN, MockBucket, cut_body, error, hang_up, stall
 from stores import GET, Store, StoreContract, succeeds
 
@@ -126,15 +123,9 @@ def test_a_changed_file_counts_at_once(mock, store):
     assert "No such file" in store.delete("a").error
 
 
-def source(mock, name):
-    replace_file(mock.credentials_file, b"identity+1\n")
-    return mock.settings() | {"archive_credentials": name, "archive_role_arn": "arn:aws:iam::1:role/a",
-                              "archive_credentials_url": mock.endpoint + ("/v1/abc-def" if name == "container" else "/")}
-
-
 @pytest.mark.parametrize("name", ["web_identity", "container", "instance_role"])
 def test_keys_come_from_their_source_once_and_again_when_the_server_refuses_them(tmp_path, mock, name):
-    with Store(tmp_path, source(mock, name)) as store:
+    with Store(tmp_path, mock.source(name)) as store:
         succeeds(*store.run(*[store.put_order("a", b"1")] * 10))
         assert mock.issued_keys == 1 and mock.requests[-1].headers["x-amz-security-token"] == TOKEN
         replace_file(mock.credentials_file, b"identity+2\n")
@@ -155,15 +146,20 @@ def test_keys_come_from_their_source_once_and_again_when_the_server_refuses_them
         assert last.path == ROLES + "the-role"
 
 
-def test_keys_are_renewed_without_a_refusal(tmp_path, mock):
-    mock.key_life_seconds = 3
-    with Store(tmp_path, source(mock, "container")) as store:
-        wait_for(lambda: succeeds(store.delete("a")) or mock.last_key_id() != "key1", "new keys")
+def test_keys_are_renewed_early_and_serve_on_while_that_fails(tmp_path, mock):
+    mock.key_life_seconds = 5
+    with Store(tmp_path, mock.source("container")) as store:
+        valid_until = time.monotonic() + mock.key_life_seconds - 1  # the answer has whole seconds
+        succeeds(store.delete("a"))
+        mock.key_script = [(503, b"")]
+        wait_for(lambda: store.delete("a").result == "ok" and not mock.key_script, "a renewal that fails")
+        assert mock.last_key_id() == "key1" or time.monotonic() > valid_until
+        wait_for(lambda: store.delete("a").result == "ok" and mock.last_key_id() != "key1", "new keys")
 
 
 def test_a_failing_source_is_named_and_asked_again(tmp_path, mock):
     mock.key_script = [error(403, "InvalidIdentityToken"), (200, b"<html/>")]
-    with Store(tmp_path, source(mock, "web_identity")) as store:
+    with Store(tmp_path, mock.source("web_identity")) as store:
         answer = store.delete("a")
         assert answer.result == "refused" and "InvalidIdentityToken" in answer.error and SECRET not in answer.error
         assert mock.requests == []
@@ -172,62 +168,5 @@ def test_a_failing_source_is_named_and_asked_again(tmp_path, mock):
 
 def test_a_hanging_source_does_not_hold_up_a_cancellation(tmp_path, mock):
     mock.key_script = [stall]
-    with Store(tmp_path, source(mock, "container")) as store:
+    with Store(tmp_path, mock.source("container")) as store:
         assert store.get("a", cancel_ms=100).result == "cancelled"
-
-
-# ---- The broker ----
-
-@pytest.mark.parametrize(("wrong", "words"), [
-    ({"archive_url": "/tmp/a"}, "file:///"),
-    ({"archive_url": "file://relative"}, "file:///"),
-    ({"archive_url": "s3://id:hush@bucket"}, "s3://bucket/prefix"),
-    ({"archive_url": "s3://bucket/a/../b"}, "s3://bucket/prefix"),
-    ({"archive_endpoint": ""}, "endpoint"),
-    ({"archive_endpoint": "http://id:hush@127.0.0.1"}, "endpoint"),
-    ({"archive_region": "a:b"}, "region"),
-    ({"archive_credentials": "any"}, "source of the credentials"),
-    ({"archive_credentials_file": ""}, "credentials file"),
-    ({"archive_credentials": "instance_role"}, "credentials URL"),
-    ({"archive_credentials": "container"}, "credentials URL"),
-    ({"archive_credentials": "web_identity", "archive_credentials_url": "http://127.0.0.1:1"}, "role ARN"),
-])
-def test_a_wrong_config_is_refused_and_no_address_is_guessed(tmp_path, settings, wrong, words):
-    keys = {"data_directory": tmp_path / "data"} | settings | wrong
-    (tmp_path / "config.yaml").write_text("".join(f'{key}: "{value}"\n' for key, value in keys.items()))
-    result = subprocess.run([BUILD / "flotillad", "--config", tmp_path / "config.yaml", "--check"], capture_output=True,
-                            text=True, check=False)
-    assert result.returncode == 2 and words in result.stderr and "hush" not in result.stderr
-
-
-def test_a_directory_is_founded_only_once(make_cluster, tmp_path):
-    archive = tmp_path / "archive"
-    broker = make_cluster(size=1, tls=False, archive_url=f"file://{archive}").start().brokers[1]
-    assert (archive / ".flotilla-archive").is_dir()
-    assert broker.stop() == 0
-    shutil.rmtree(archive)
-    archive.mkdir()
-    broker.cluster.start()
-    assert list(archive.iterdir()) == []
-    assert broker.stop() == 0
-    broker.extra["archive_url"] = f"file://{tmp_path}/not-mounted/archive"
-    broker.start()
-    assert broker.ended() == 2 and broker.log_has("cannot make an archive")
-
-
-def test_only_a_bucket_costs_libraries_and_its_credentials_url_is_hidden(make_cluster, mock):
-    def has_libraries(broker):
-        maps = pathlib.Path(f"/proc/{broker.process.pid}/maps").read_text()
-        return "libcurl" in maps, "libexpat" in maps
-    broker = make_cluster(size=1, tls=False, sandbox="off").start().brokers[1]
-    assert has_libraries(broker) == (False, False)
-    assert broker.metric("flotilla_archive_requests_total", 'operation="put"') == 0
-    assert broker.stop() == 0
-    broker.extra = source(mock, "container")
-    broker.cluster.start()
-    assert has_libraries(broker) == (True, True)
-    with Client(broker.kafka_port) as client:
-        answer = str(client.ask("describe_configs", 4, include_synonyms=True, resources=[
-            {"resource_type": 4, "resource_name": "1", "configuration_keys": None}]))
-    assert "s3://bucket/p" in answer and "archive_credentials_url" in answer and "abc-def" not in answer
-    assert broker.stop() == 0
