@@ -115,11 +115,6 @@ struct metric_row {
     {                                                                                              \
         name, labels, "counter", text, FROM_STORE, offsetof(struct io_store_stats, member)         \
     }
-#define STORE_OPERATIONS(name, member, text)                                                       \
-    STORE(name, "operation=\"put\"", member[IO_STORE_PUT], text),                                  \
-        STORE(name, "operation=\"get\"", member[IO_STORE_GET], ""),                                \
-        STORE(name, "operation=\"list\"", member[IO_STORE_LIST], ""),                              \
-        STORE(name, "operation=\"delete\"", member[IO_STORE_DELETE], "")
 
 #define COMPUTED(name, labels, kind, text)                                                         \
     {                                                                                              \
@@ -429,11 +424,17 @@ static const struct metric_row rows[] = {
     COMPUTED(OAUTH_KEYS, "", "gauge",
              "Keys of oauth_jwks that can verify tokens; absent without oauth_jwks."),
     COMPUTED(OAUTH_FAILURES, "", "counter", "Reads of oauth_jwks that have failed."),
-    STORE_OPERATIONS("flotilla_archive_requests_total", requests,
-                     "Requests to the archive that have ended."),
-    STORE_OPERATIONS("flotilla_archive_failures_total", failures,
-                     "Requests to the archive that have failed after all retries. A missing object "
-                     "is no failure."),
+    STORE("flotilla_archive_requests_total", "operation=\"put\"", requests[IO_STORE_PUT],
+          "Requests to the archive that have ended."),
+    STORE("flotilla_archive_requests_total", "operation=\"get\"", requests[IO_STORE_GET], ""),
+    STORE("flotilla_archive_requests_total", "operation=\"list\"", requests[IO_STORE_LIST], ""),
+    STORE("flotilla_archive_requests_total", "operation=\"delete\"", requests[IO_STORE_DELETE], ""),
+    STORE("flotilla_archive_failures_total", "operation=\"put\"", failures[IO_STORE_PUT],
+          "Requests to the archive that have failed after all retries. A missing object "
+          "is no failure."),
+    STORE("flotilla_archive_failures_total", "operation=\"get\"", failures[IO_STORE_GET], ""),
+    STORE("flotilla_archive_failures_total", "operation=\"list\"", failures[IO_STORE_LIST], ""),
+    STORE("flotilla_archive_failures_total", "operation=\"delete\"", failures[IO_STORE_DELETE], ""),
     STORE("flotilla_archive_retries_total", "", retries,
           "Repeated attempts of requests to the bucket."),
     STORE("flotilla_archive_bytes_total", "direction=\"upload\"", uploaded_bytes,
