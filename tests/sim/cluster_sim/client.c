@@ -29,6 +29,7 @@
 #include "wire/list_offsets.h"
 #include "wire/list_transactions.h"
 #include "wire/metadata.h"
+#include "wire/mirror_append.h"
 #include "wire/offset_commit.h"
 #include "wire/offset_fetch.h"
 #include "wire/produce.h"

@@ -359,6 +359,7 @@ static bool stuck(struct cluster_sim *sim, const char *what)
 static bool topics_are_made(struct cluster_sim *sim)
 {
     return sim_admin_is_ready(sim->admin) &&
+           (sim->mirrorer == NULL || sim_mirrorer_has_topics(sim->mirrorer)) &&
            (sim->delayer == NULL || sim_delayer_has_topics(sim->delayer)) &&
            (sim->pipeline == NULL || pipeline_has_topics(sim->pipeline));
 }
@@ -511,6 +512,7 @@ static bool set_up(struct cluster_sim *sim)
     sim->admin = sim_admin_new(add_client(sim), &sim->swarm);
     sim->pipeline = swarm_has_pipeline(&sim->swarm) ? pipeline_new(sim) : NULL;
     sim->delayer = sim->swarm.has[SWARM_DELAY] ? sim_delayer_new(sim) : NULL;
+    sim->mirrorer = sim->swarm.has[SWARM_MIRROR] ? sim_mirrorer_new(sim) : NULL;
     if (!run_until(sim, SETUP_NS, topics_are_made)) {
         return stuck(sim, "the topics are not made");
     }
@@ -656,6 +658,11 @@ static bool pipeline_has_ended(struct cluster_sim *sim)
     return sim->pipeline == NULL || pipeline_finish(sim->pipeline) == NULL;
 }
 
+static bool mirrors_are_read(struct cluster_sim *sim)
+{
+    return sim_mirrorer_is_done(sim->mirrorer);
+}
+
 static bool delayed_have_arrived(struct cluster_sim *sim)
 {
     return sim_delayer_is_done(sim->delayer);
@@ -743,6 +750,9 @@ static bool make_progress(struct cluster_sim *sim)
     check_nothing_lost(&sim->history);
     if (!run_until(sim, READ_NS, group_has_caught_up)) {
         return stuck(sim, "group-lag: the members of the group do not catch up");
+    }
+    if (sim->mirrorer != NULL && !run_until(sim, DELAYED_NS, mirrors_are_read)) {
+        return stuck(sim, "mirror-stuck: a mirror topic is not promoted and read");
     }
     if (sim->delayer != NULL && !run_until(sim, DELAYED_NS, delayed_have_arrived)) {
         return stuck(sim, "delayed-lost: an acknowledged record does not reach its target");
@@ -859,6 +869,9 @@ static void free_all(struct cluster_sim *sim)
     }
     if (sim->pipeline != NULL) {
         pipeline_free(sim->pipeline);
+    }
+    if (sim->mirrorer != NULL) {
+        sim_mirrorer_free(sim->mirrorer);
     }
     if (sim->delayer != NULL) {
         sim_delayer_free(sim->delayer);

@@ -28,6 +28,7 @@
 #include "cluster_sim/history.h"
 #include "cluster_sim/keeper.h"
 #include "cluster_sim/member.h"
+#include "cluster_sim/mirrorer.h"
 #include "cluster_sim/mover.h"
 #include "cluster_sim/overload.h"
 #include "cluster_sim/pipeline/pipeline.h"
@@ -80,14 +81,15 @@ struct cluster_sim {
     uint32_t client_count;
     struct sim_admin *admin;
     struct sim_upgrader upgrader;
-    struct sim_mover *mover;     /* NULL: no replicas move in this world */
-    struct sim_curator *curator; /* NULL: no configs change and no records are deleted */
-    struct sim_crew *crew;       /* NULL: no brokers join or leave */
-    struct sim_delayer *delayer; /* NULL: the world has no delay topic */
-    struct sim_crowd *crowd;     /* NULL: no topic has hundreds of partitions */
-    struct sim_keeper *keeper;   /* NULL: no group commits offsets of topics that come and go */
-    struct sim_tiering *tiering; /* NULL: the world has no bucket */
-    struct pipeline *pipeline;   /* NULL: the world has neither txn nor groups */
+    struct sim_mover *mover;       /* NULL: no replicas move in this world */
+    struct sim_curator *curator;   /* NULL: no configs change and no records are deleted */
+    struct sim_crew *crew;         /* NULL: no brokers join or leave */
+    struct sim_delayer *delayer;   /* NULL: the world has no delay topic */
+    struct sim_crowd *crowd;       /* NULL: no topic has hundreds of partitions */
+    struct sim_keeper *keeper;     /* NULL: no group commits offsets of topics that come and go */
+    struct sim_tiering *tiering;   /* NULL: the world has no bucket */
+    struct pipeline *pipeline;     /* NULL: the world has neither txn nor groups */
+    struct sim_mirrorer *mirrorer; /* NULL: the world has no mirror topics */
     struct sim_producer *producers[CLUSTER_SIM_CLIENTS_MAX];
     uint32_t producer_count;
     struct sim_consumer *consumers[CLUSTER_SIM_CLIENTS_MAX];

@@ -12,7 +12,7 @@ broker_sim = executable('broker_sim',
   'pipeline/transactor.c', 'pipeline/transactor_calls.c',
   'pipeline/job_book.c', 'pipeline/queue_clerk.c', 'pipeline/queue_worker.c',
   'accident.c', 'segment_damage.c',
-  'delayer.c', 'tiering.c',
+  'delayer.c', 'mirrorer.c', 'tiering.c',
   sim_last_words,
   include_directories: cluster_sim_include,
   dependencies: sim_world_dependency)
@@ -24,6 +24,7 @@ test('broker_sim_producers', broker_sim, args: ['--with', 'overload,expiry', '--
   suite: 'sim', timeout: 300)
 test('broker_sim_transactions', broker_sim, args: ['--with', 'reuse,idexpiry,epochs,txnchurn', '--seed', '1', '--seeds', '6'],
   suite: 'sim', timeout: 300)
+test('broker_sim_mirror', broker_sim, args: ['--with', 'mirror', '--seed', '1', '--seeds', '6'], suite: 'sim', timeout: 300)
 test('broker_sim_delay', broker_sim, args: ['--with', 'delay', '--seed', '1', '--seeds', '6'], suite: 'sim', timeout: 300)
 test('broker_sim_queue', broker_sim, args: ['--with', 'queue', '--seed', '1', '--seeds', '8'], suite: 'sim', timeout: 300)
 test('broker_sim_accidents', broker_sim, args: ['--with', 'accident', '--seed', '1000', '--seeds', '20'],

@@ -418,6 +418,12 @@ static void settle_tier(struct swarm *swarm)
     swarm->topics[0].segment_bytes = between(&prng, 4096, 16384);
 }
 
+/* Mirror topics need the newest level. */
+static void settle_mirror(struct swarm *swarm)
+{
+    swarm->has[SWARM_LEVEL_1] = swarm->has[SWARM_LEVEL_1] && !swarm->has[SWARM_MIRROR];
+}
+
 /* Makes a small world without other faults, and without a replica that could hide a loss. */
 static void settle_sweep(struct swarm *swarm)
 {
@@ -471,6 +477,7 @@ void swarm_draw(struct swarm *swarm, uint64_t seed, const char *names)
     settle_producers(swarm);
     settle_delay(swarm);
     settle_tier(swarm);
+    settle_mirror(swarm);
     if (swarm->has[SWARM_SWEEP]) {
         settle_sweep(swarm);
     }

@@ -75,6 +75,7 @@
     X(SWARM_EPOCHS, "epochs", 35)        /* txn: producer ids run out of epochs */                 \
     X(SWARM_TXN_CHURN, "txnchurn", 35)   /* txn: a topic is deleted inside transactions */         \
     X(SWARM_DELAY, "delay", 0)           /* records pass a delay topic */                          \
+    X(SWARM_MIRROR, "mirror", 0)         /* mirror topics are filled and promoted */               \
     X(SWARM_QUEUE, "queue", 40)          /* the pipeline has workers of a share group */           \
     X(SWARM_TIER, "tier", 0)             /* old records move to a bucket */                        \
     X(SWARM_SWEEP, "sweep", 0)           /* one broker, and a power cut at the seed's operation */
