@@ -17,6 +17,7 @@
 #include "base/memory.h"
 #include "base/trace.h"
 #include "broker/partition/partition_delay.h"
+#include "broker/partition/partition_tier.h"
 #include "broker/partition/replica_error.h"
 #include "broker/state/broker_shard.h"
 #include "wire/marker.h"
@@ -35,11 +36,6 @@
 static int64_t log_end(const struct partition *partition)
 {
     return (int64_t)log_next_offset(replica_group_log(partition->group));
-}
-
-static int64_t log_start(const struct partition *partition)
-{
-    return (int64_t)log_start_offset(replica_group_log(partition->group));
 }
 
 static bool is_all_committed(const struct partition *partition)
@@ -334,7 +330,7 @@ static void complete(const struct partition *partition, struct mirror_item *item
     if (partition != NULL && error != WIRE_ERROR_NOT_LEADER_OR_FOLLOWER && leads(partition)) {
         const struct partition_mirror *mirror = &partition->mirror;
         uint64_t silent_ns = io_now_ns(partition->shard->loop) - mirror->heard_ns;
-        item->log_start_offset = log_start(partition);
+        item->log_start_offset = (int64_t)partition_log_start(partition);
         item->end_offset = (int64_t)replica_high_watermark(partition->group);
         item->source_epoch = mirror->applied.source_epoch;
         item->source_end_offset = mirror->source_end_offset;
@@ -407,7 +403,7 @@ static bool try_complete(struct partition *partition, struct mirror_item *item)
         return false;
     }
     int64_t start_offset = smaller(item->source_start_offset, (int64_t)item->awaited_offset);
-    if (start_offset <= log_start(partition)) {
+    if (start_offset <= (int64_t)partition_log_start(partition)) {
         complete(partition, item, WIRE_ERROR_NONE);
         return true;
     }

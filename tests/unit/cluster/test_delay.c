@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * test_delay.c -- tests delay.target at an old feature level, and in a loop that no plan has seen.
+ * test_delay.c -- tests delay.target and mirror.source at an old feature level, and a loop of delay
+ * topics that no plan has seen.
  */
 #include "cluster_fixture.h"
 
@@ -79,10 +80,25 @@ static void a_loop_of_two_simultaneous_plans_forwards_nothing(void **state)
     cluster_metadata_free(metadata);
 }
 
+static void an_older_level_stores_no_mirror_source(void **state)
+{
+    (void)state;
+    struct cluster_metadata *metadata = fixture_cluster(1, NULL);
+    struct wire_writer record;
+    raise_to(metadata, CLUSTER_LEVEL_ARCHIVE - 1);
+    assert_int_equal(plan(metadata, "a", "mirror.source", "s", &record), WIRE_ERROR_INVALID_CONFIG);
+    raise_to(metadata, CLUSTER_LEVEL_ARCHIVE);
+    assert_int_equal(plan(metadata, "a", "mirror.source", "", &record), WIRE_ERROR_INVALID_CONFIG);
+    assert_int_equal(plan(metadata, "a", "mirror.source", "s", &record), WIRE_ERROR_NONE);
+    wire_writer_free(&record);
+    cluster_metadata_free(metadata);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(an_older_level_stores_neither_config),
+        cmocka_unit_test(an_older_level_stores_no_mirror_source),
         cmocka_unit_test(a_loop_of_two_simultaneous_plans_forwards_nothing),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
