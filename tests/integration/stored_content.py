@@ -2,7 +2,7 @@
 
 Run as a program, it makes an archive for released/ with any build of the broker:
 
-    /usr/bin/python3 tests/integration/stored_content.py FLOTILLAD ARCHIVE [--no-users] [--no-transactions] [--no-queues]
+    /usr/bin/python3 tests/integration/stored_content.py FLOTILLAD ARCHIVE [--no-users] [--no-transactions] [--no-queues] [--no-archive]
 
 Archives never change, so check() must go on accepting what fill() wrote at any time."""
 import argparse
@@ -14,6 +14,7 @@ import tempfile
 
 import confluent_kafka
 
+import stored_archive
 import stored_queues
 import stored_transactions
 from cluster import Cluster, wait_for
@@ -178,7 +179,7 @@ def live_in_the_future(broker):
                               FAKETIME="+70y", DONT_FAKE_MONOTONIC=1, NO_FAKE_STAT=1, FAKETIME_FORCE_MONOTONIC_FIX=0)
 
 
-def make_archive(cluster, path, has_transactions, has_queues):
+def make_archive(cluster, path, has_transactions, has_queues, has_archive):
     cluster.start()
     cluster.brokers[3].replace_disk()  # leaves a given-up directory
     cluster.wait_until_ready()
@@ -188,6 +189,8 @@ def make_archive(cluster, path, has_transactions, has_queues):
         stored_transactions.fill(cluster, "in-snapshots")
     if has_queues:
         stored_queues.fill_delay(cluster, "in-snapshots")
+    if has_archive:
+        stored_archive.fill(cluster, "in-snapshots", needs_snapshots=True)
     assert not cluster.stop_all()  # leaves snapshots of long logs
     cluster.start()
     if has_transactions:
@@ -196,11 +199,15 @@ def make_archive(cluster, path, has_transactions, has_queues):
     if has_queues:
         stored_queues.fill(cluster)
         stored_queues.fill_delay(cluster, "in-logs")
+    if has_archive:
+        stored_archive.fill(cluster, "in-logs", needs_snapshots=False)
     crash(cluster)
     with tarfile.open(path, "w:xz") as archive:
         for broker in cluster.brokers.values():
             shutil.rmtree(broker.directory / "reserve", ignore_errors=True)  # megabytes of zeros
             archive.add(broker.directory, broker.directory.name)
+        if has_archive:
+            archive.add(cluster.directory / stored_archive.FOLDER, stored_archive.FOLDER)
 
 
 def main():
@@ -210,6 +217,7 @@ def main():
     parser.add_argument("--no-users", action="store_true", help="for builds without users, ACLs and quotas")
     parser.add_argument("--no-transactions", action="store_true", help="for builds without transactions")
     parser.add_argument("--no-queues", action="store_true", help="for builds without share groups")
+    parser.add_argument("--no-archive", action="store_true", help="for builds without mirror topics and tiered storage")
     options = parser.parse_args()
     with tempfile.TemporaryDirectory() as directory:
         cluster = Cluster(directory, **CONFIG, **({} if options.no_users else USERS))
@@ -220,8 +228,10 @@ def main():
             if not options.no_transactions:
                 broker.extra.update(stored_transactions.CONFIG)
                 live_in_the_future(broker)
+        if not options.no_archive:
+            stored_archive.use_archive(cluster)
         try:
-            make_archive(cluster, options.archive, not options.no_transactions, not options.no_queues)
+            make_archive(cluster, options.archive, not options.no_transactions, not options.no_queues, not options.no_archive)
         finally:
             cluster.end()
 

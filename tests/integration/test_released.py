@@ -8,6 +8,7 @@ import tarfile
 
 import pytest
 
+import stored_archive
 import stored_content
 import stored_queues
 import stored_transactions
@@ -72,6 +73,14 @@ def test_stored_delay_topics_forward_what_waits_and_repeat_nothing(make_cluster)
     unpack(cluster, RELEASED / "format4-delay.tar.xz").start()
     for layer in stored_transactions.LAYERS:
         stored_queues.check_delay(cluster, layer)
+
+
+def test_stored_mirror_topics_and_tiered_topics_go_on(make_cluster):
+    cluster = stored_archive.use_archive(make_cluster(**stored_content.CONFIG, **stored_content.USERS))
+    unpack(cluster, RELEASED / "format5-archive.tar.xz").start()
+    for layer in stored_transactions.LAYERS:
+        stored_archive.check(cluster, layer)
+    assert "damaged" not in cluster.all_logs()
 
 
 def test_all_data_is_there(cluster):
