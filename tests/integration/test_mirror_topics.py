@@ -23,8 +23,9 @@ from mirrored import (
     try_append,
     try_produce,
 )
+from share_consumer import Queue
 from test_kcat import kcat
-from test_read_committed import SMALL, fetch_from, restart_from_snapshot
+from test_read_committed import SMALL, fetch_from, list_offset, restart_from_snapshot
 from test_reassignment import group_of
 from transactional import RETRIABLE, Brokers, Producer, first_error, succeed
 
@@ -178,12 +179,13 @@ def test_only_a_new_topic_becomes_a_mirror(cluster, brokers, topic):
 def test_retention_begins_with_the_promotion_and_compaction_before(brokers, topic_name):
     create(brokers, topic_name, {"cleanup.policy": "compact,delete", "retention.ms": 1, "segment.bytes": 100,
                                  "min.cleanable.dirty.ratio": 0, "max.message.bytes": 10})
+    far = 2**34
     append(brokers, topic_name, *(plain(offset, value, key=key, first_timestamp=1000) for offset, key, value in
-                                  [(0, b"a", "old"), (5, b"b", "kept"), (7, b"a", "new"), (8, b"c", "last")]))
-    wait_for(lambda: read(brokers, topic_name) == {5: "kept", 7: "new", 8: "last"}, "the compaction")
-    assert append(brokers, topic_name) == (0, 9)
+                                  [(0, b"a", "old"), (5, b"b", "kept"), (far, b"a", "new"), (far + 1, b"c", "last")]))
+    wait_for(lambda: read(brokers, topic_name) == {5: "kept", far: "new", far + 1: "last"}, "the compaction")
+    assert append(brokers, topic_name) == (0, far + 2)
     promote(brokers, topic_name)
-    wait_for(lambda: brokers.fetch(topic_name, offset=9)["log_start_offset"] == 9, "retention")
+    wait_for(lambda: brokers.fetch(topic_name, offset=far + 2)["log_start_offset"] == far + 2, "retention")
 
 
 def test_a_delay_topic_forwards_what_waits_after_the_promotion(cluster, brokers):
@@ -201,6 +203,27 @@ def test_a_delay_topic_forwards_what_waits_after_the_promotion(cluster, brokers)
     assert wait_for(lambda: brokers.read("copied-jobs"), "the record that waited") == ["waiting"]
     assert {each["producer_id"] for each in brokers.producers("copied-jobs")}.isdisjoint(
         each["producer_id"] for each in brokers.producers("jobs"))
+
+
+def test_a_share_group_and_a_search_by_time_cross_a_huge_gap(brokers, topic):
+    far = 2**34
+    append(brokers, topic, plain(0, "a", first_timestamp=1000), plain(far, "b", first_timestamp=2000))
+    assert list_offset(brokers, topic, 1500) == far
+    queue = Queue.existing(brokers, topic)
+    queue.configure(share_auto_offset_reset="earliest")
+    worker, taken = queue.worker(), []
+    wait_for(lambda: taken.extend(worker.take()) or len(taken) == 2, "both records")
+    assert taken == [(0, 0, 1), (far, far, 1)]
+
+
+def test_a_tiered_mirror_follows_the_start_of_its_source_in_the_archive(make_cluster, tmp_path):
+    cluster = make_cluster(size=1, archive_url=f"file://{tmp_path}/archive", **QUICK).start()
+    brokers, far = Brokers.of(cluster), 2**33
+    create(brokers, "t", {"remote.storage.enable": "true", "local.retention.ms": 1})
+    append(brokers, "t", plain(far, "deleted"), plain(far + 1, "a"), plain(2 * far, "b"), log_start_offset=far)
+    wait_for(lambda: cluster.groups("t")[0][1]["start_offset"] == 2 * far + 1, "the records leave the disk")
+    assert append(brokers, "t", log_start_offset=far + 1) == (far + 1, 2 * far + 1)
+    assert consume(cluster, "t") == {far + 1: "a", 2 * far: "b"}
 
 
 # ---- Promotion ----
