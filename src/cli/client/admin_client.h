@@ -43,6 +43,7 @@ struct admin_partition {
     struct admin_topic *topic;
     int32_t index;
     int32_t leader; /* -1: none */
+    int32_t leader_epoch;
     struct admin_ids replicas;
     struct admin_ids in_sync;
     bool is_chosen;                /* by the command, for the functions of partitions.h */
@@ -54,6 +55,7 @@ struct admin_partition {
 
 struct admin_topic {
     const char *name;
+    struct uuid id; /* zero without loads_topic_ids */
     bool is_internal;
     bool is_chosen;
     int32_t partition_count;
@@ -63,6 +65,7 @@ struct admin_topic {
 struct admin_client {
     const struct tool_options *options;
     bool skips_topics; /* the client loads the brokers alone */
+    bool loads_topic_ids; /* needs Kafka 2.8 */
     const char *cluster_id;
     int32_t controller_id;
     struct admin_broker *brokers; /* the running ones, by id */
@@ -99,6 +102,9 @@ const char *admin_copy_string(struct admin_client *admin, struct wire_string tex
 bool admin_load_metadata(struct admin_client *admin);
 /* Does the same, but returns false after a message. */
 bool admin_connect(struct admin_client *admin);
+/* Loads the metadata again over the open connections, and frees all memory that the client has
+ * handed out.  Returns false with the client's error, and has then changed nothing. */
+bool admin_reload(struct admin_client *admin);
 /* Loads the brokers alone, and waits until the controller responds.  A terminal shows the wait for
  * later responses of the controller.  Returns NULL with the client's error. */
 struct admin_broker *admin_reach_controller(struct admin_client *admin);
@@ -118,8 +124,10 @@ struct admin_partition *admin_find_partition(const struct admin_client *admin,
  * api is a row of admin_apis.h, such as list_offsets.  Gives false with the client's error, also
  * for the broker NULL. */
 #define ADMIN_CALL(admin, broker, api, request, response)                                          \
-    ADMIN_CODEC(admin, api, admin_version_of_##api, request, response,                             \
-                admin_exchange(admin, broker, admin_type_of_##api, admin_version_of_##api))
+    ADMIN_CALL_VERSION(admin, broker, api, admin_version_of_##api, request, response)
+#define ADMIN_CALL_VERSION(admin, broker, api, version, request, response) \
+    ADMIN_CODEC(admin, api, version, request, response, \
+                admin_exchange(admin, broker, admin_type_of_##api, version))
 /* Does the same at the first bootstrap broker that lets the tool in, and needs no metadata.  Every
  * call has a connection of its own, so a command that polls outlasts the end of a broker. */
 #define ADMIN_CALL_ANY(admin, api, request, response)                                              \

@@ -15,6 +15,7 @@
 #include <sys/param.h>
 
 #define PAUSE_MS 100
+#define VERSION_WITH_TOPIC_IDS 10
 #define TRY_MS_MAX 5000 /* longest wait for a broker that hangs, while another may respond */
 
 typedef struct metadata_response_metadata_response_broker listed_broker;
@@ -97,6 +98,7 @@ static void take_topics(struct admin_client *admin, const struct metadata_respon
     for (int32_t i = 0; i < admin->topic_count; i++) {
         const listed_topic *listed = &response->topics[i];
         admin->topics[i] = (struct admin_topic){.name = admin_copy_string(admin, listed->name),
+ .id = listed->topic_id,
                                                 .is_internal = listed->is_internal,
                                                 .partition_count = listed->partitions_count};
         admin->partition_count += listed->partitions_count;
@@ -141,6 +143,7 @@ static void take_leaders(struct admin_client *admin, const struct metadata_respo
                 admin_find_partition(admin, topic->name, listed->partition_index);
             if (partition != NULL) {
                 partition->leader = listed->leader_id;
+                partition->leader_epoch = listed->leader_epoch;
                 take_ids(admin, &partition->replicas, listed->replica_nodes,
                          listed->replica_nodes_count);
                 take_ids(admin, &partition->in_sync, listed->isr_nodes, listed->isr_nodes_count);
@@ -159,7 +162,8 @@ static bool request_metadata(struct admin_client *admin, struct admin_broker *br
     struct tool_options impatient = *usual;
     impatient.reach_ms = impatient.timeout_ms = MAX(wait_ms, 1);
     admin->options = &impatient;
-    bool has_response = ADMIN_CALL(admin, broker, metadata, &request, response);
+    int16_t version = admin->loads_topic_ids ? VERSION_WITH_TOPIC_IDS : admin_version_of_metadata;
+    bool has_response = ADMIN_CALL_VERSION(admin, broker, metadata, version, &request, response);
     admin->options = usual;
     return has_response &&
            (response->brokers_count > 0 ||
@@ -196,6 +200,14 @@ static bool reach(struct admin_client *admin, const struct names *addresses,
                       admin->options->reach_ms, admin->error);
 }
 
+static void take_all(struct admin_client *admin, struct metadata_response *response)
+{
+    admin->cluster_id = admin_copy_string(admin, response->cluster_id);
+    take_brokers(admin, response);
+    take_topics(admin, response);
+    take_leaders(admin, response);
+}
+
 bool admin_load_metadata(struct admin_client *admin)
 {
     struct metadata_response response;
@@ -210,10 +222,7 @@ bool admin_load_metadata(struct admin_client *admin)
     bool is_reached = reach(admin, &addresses, &response);
     names_free(&addresses);
     if (is_reached) {
-        admin->cluster_id = admin_copy_string(admin, response.cluster_id);
-        take_brokers(admin, &response);
-        take_topics(admin, &response);
-        take_leaders(admin, &response);
+        take_all(admin, &response);
     }
     return is_reached;
 }
@@ -227,18 +236,44 @@ bool admin_connect(struct admin_client *admin)
     return true;
 }
 
+/* Asks the bootstrap broker, and then the others.  A broker that stands in becomes the bootstrap
+ * broker when the caller wants that. */
+static bool request_any(struct admin_client *admin, bool moves_bootstrap,
+                        struct metadata_response *response)
+{
+    int wait_ms = MIN(admin->options->reach_ms, TRY_MS_MAX);
+    bool has_response = request_metadata(admin, &admin->bootstrap, wait_ms, response);
+    for (int32_t i = 0; !has_response && i < admin->broker_count; i++) {
+        has_response = request_metadata(admin, &admin->brokers[i], wait_ms, response);
+        if (has_response && moves_bootstrap) {
+            channel_close(&admin->bootstrap.channel);
+            memcpy(admin->bootstrap.address, admin->brokers[i].address,
+                   sizeof admin->bootstrap.address);
+        }
+    }
+    return has_response;
+}
+
+bool admin_reload(struct admin_client *admin)
+{
+    struct metadata_response response;
+    if (!request_any(admin, true, &response)) {
+        return false;
+    }
+    struct arena before = admin->arena;
+    arena_init(&admin->arena, before.limit_bytes);
+    take_all(admin, &response);
+    arena_free(&before);
+    return true;
+}
+
 bool admin_refresh(struct admin_client *admin, int64_t deadline_ms)
 {
     struct metadata_response response;
-    int wait_ms = MIN(admin->options->reach_ms, TRY_MS_MAX);
     if (admin->is_refused || units_monotonic_ms() >= deadline_ms || !progress_pause(PAUSE_MS)) {
         return false;
     }
-    bool has_response = request_metadata(admin, &admin->bootstrap, wait_ms, &response);
-    for (int32_t i = 0; !has_response && i < admin->broker_count; i++) {
-        has_response = request_metadata(admin, &admin->brokers[i], wait_ms, &response);
-    }
-    if (has_response) {
+    if (request_any(admin, false, &response)) {
         take_brokers(admin, &response);
         take_leaders(admin, &response);
     }

@@ -30,8 +30,25 @@ void kafka_exchange_use_client_id(const char *id)
     client_id = id;
 }
 
-static bool send_frame(struct channel *channel, int16_t type, int16_t version,
-                       struct wire_writer *body)
+/* Sends a frame that ends with the bytes of the body, and the body's splices in their places. */
+static bool send_pieces(struct channel *channel, const struct wire_writer *frame,
+                        const struct wire_writer *body)
+{
+    size_t head_bytes = wire_writer_length(frame) - wire_writer_length(body);
+    size_t sent = 0;
+    for (size_t i = 0; i < body->splice_count; i++) {
+        const struct wire_splice *splice = &body->splices[i];
+        size_t end = head_bytes + splice->position;
+        if (!channel_send(channel, frame->buf->data + sent, end - sent) ||
+            !channel_send(channel, splice->payload, splice->length)) {
+            return false;
+        }
+        sent = end;
+    }
+    return channel_send(channel, frame->buf->data + sent, wire_writer_length(frame) - sent);
+}
+
+bool kafka_send(struct channel *channel, int16_t type, int16_t version, struct wire_writer *body)
 {
     struct wire_writer writer;
     wire_writer_init(&writer, 64 + wire_writer_length(body));
@@ -45,8 +62,8 @@ static bool send_frame(struct channel *channel, int16_t type, int16_t version,
         wire_write_int8(&writer, 0); /* no tagged fields */
     }
     wire_write_raw(&writer, body->buf->data, wire_writer_length(body));
-    wire_patch_int32(&writer, 0, (int32_t)(wire_writer_length(&writer) - 4));
-    bool is_sent = channel_send(channel, writer.buf->data, wire_writer_length(&writer));
+    wire_patch_int32(&writer, 0, (int32_t)(wire_writer_length(&writer) + body->spliced_bytes - 4));
+    bool is_sent = send_pieces(channel, &writer, body);
     kafka_body_free(body);
     kafka_body_free(&writer);
     return is_sent;
@@ -86,10 +103,9 @@ static bool read_head(struct kafka_response *response, int16_t type)
     return response->cursor.error == NULL && correlation_id == CORRELATION_ID && tagged_fields == 0;
 }
 
-bool kafka_exchange(struct channel *channel, int16_t type, int16_t version,
-                    struct wire_writer *body, struct kafka_response *response)
+bool kafka_receive(struct channel *channel, int16_t type, struct kafka_response *response)
 {
-    response->frame = send_frame(channel, type, version, body) ? receive_frame(channel) : NULL;
+    response->frame = receive_frame(channel);
     if (response->frame == NULL) {
         return false;
     }
@@ -98,6 +114,13 @@ bool kafka_exchange(struct channel *channel, int16_t type, int16_t version,
         return channel_fail(channel, CHANNEL_BROKEN, KAFKA_RESPONSE_UNREADABLE);
     }
     return true;
+}
+
+bool kafka_exchange(struct channel *channel, int16_t type, int16_t version,
+                    struct wire_writer *body, struct kafka_response *response)
+{
+    response->frame = NULL;
+    return kafka_send(channel, type, version, body) && kafka_receive(channel, type, response);
 }
 
 void kafka_response_free(struct kafka_response *response)

@@ -28,6 +28,10 @@ struct kafka_response {
  * contents of the body. Returns false with the channel's error. */
 bool kafka_exchange(struct channel *channel, int16_t type, int16_t version,
                     struct wire_writer *body, struct kafka_response *response);
+/* The two halves, for requests that overlap; responses come in the order of their requests.  The
+ * payload of each splice of the body is the address of its bytes. */
+bool kafka_send(struct channel *channel, int16_t type, int16_t version, struct wire_writer *body);
+bool kafka_receive(struct channel *channel, int16_t type, struct kafka_response *response);
 /* Replaces the client id "flotilla" in all later requests.  Borrows the text. */
 void kafka_exchange_use_client_id(const char *id);
 /* A second call does nothing. */
