@@ -1,6 +1,7 @@
 # The command-line tool; meson.build at the top links it so that it lands in build/ itself.
 subdir('tool')
 subdir('client')
+subdir('mirror')
 subdir('command')
 flotilla_sources = auth_client_sources + io_trust_sources + cli_tool_sources + cli_client_sources + cli_command_sources
-flotilla_sources += help_sources + files('flotilla.c')
+flotilla_sources += cli_mirror_sources + help_sources + files('flotilla.c')

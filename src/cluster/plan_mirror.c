@@ -43,6 +43,9 @@ bool plan_check_mirror(const struct cluster_metadata *metadata, struct wire_stri
 {
     const char *source = topic_config_override(config, "mirror.source");
     const char *reason = source != NULL ? objection(metadata, name, source) : NULL;
+    if (source == NULL && topic_config_override(config, "mirror.error") != NULL) {
+        reason = "only a mirror topic can have a mirror.error; a promotion deletes both configs";
+    }
     if (reason != NULL) {
         plan_refuse(problem, WIRE_ERROR_INVALID_CONFIG, "%s", reason);
     }

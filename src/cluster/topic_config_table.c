@@ -114,6 +114,9 @@ static const struct topic_config_row rows[] = {
         "Active replicas that a write with acks=all needs. Values up to the majority are always "
         "met, because a majority flushes every such write; above it the leader refuses writes "
         "while too few replicas are active."),
+    STRING("mirror.error", "", "", "", true,
+           "Reason for which `flotilla mirror run` has stopped a mirror topic. The tool copies "
+           "nothing to a topic with this config."),
     STRING("mirror.source", "", "", "", true,
            "Origin of the records of a mirror topic, which refuses producers and applies no "
            "retention of its own. Only a new topic can get this config, and deleting it promotes "

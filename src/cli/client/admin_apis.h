@@ -46,6 +46,7 @@
     X(list_partition_reassignments, LIST_PARTITION_REASSIGNMENTS_TYPE, 0) \
     X(list_transactions, LIST_TRANSACTIONS_TYPE, 0) \
     X(metadata, METADATA_TYPE, 9) \
+    X(mirror_append, MIRROR_APPEND_TYPE, 0) \
     X(offset_commit, OFFSET_COMMIT_TYPE, 8) \
     X(offset_delete, OFFSET_DELETE_TYPE, 0) \
     X(offset_fetch, OFFSET_FETCH_TYPE, 7) \

@@ -7,6 +7,7 @@
 #include "base/assert.h"
 #include "cli/client/addresses.h"
 #include "cli/client/broker_connection.h"
+#include "wire/api_versions.h"
 
 #include <stdarg.h>
 #include <stdio.h>
@@ -88,6 +89,15 @@ const char *admin_error_text(int16_t error)
     }
 }
 
+int16_t admin_take_error(struct admin_client *admin, int16_t error, struct wire_string message)
+{
+    if (error != WIRE_ERROR_NONE) {
+        message = message.length > 0 ? message : wire_string_from(admin_error_text(error));
+        admin_fail(admin, "%.*s", (int)message.length, message.data);
+    }
+    return error;
+}
+
 int admin_check_error(const char *subject, int16_t error, struct wire_string message)
 {
     if (error == WIRE_ERROR_NONE) {
@@ -118,21 +128,11 @@ static bool refuse_too_long(struct admin_client *admin)
                       admin->too_long.data, INT16_MAX);
 }
 
-/* Sends the body unless the channel has failed to open. */
-static bool exchange(struct admin_client *admin, struct channel *channel, int16_t type,
-                     int16_t version)
+/* Takes over the error of a channel that has failed.  Returns false. */
+static bool fail_channel(struct admin_client *admin, struct channel *channel)
 {
-    kafka_response_free(&admin->response);
-    if (admin->too_long.length > 0) {
-        return refuse_too_long(admin);
-    }
-    if (channel->descriptor < 0) {
-        kafka_body_free(&admin->body);
-    } else {
-        channel_limit_waiting(channel, admin->options->timeout_ms);
-        if (kafka_exchange(channel, type, version, &admin->body, &admin->response)) {
-            return true;
-        }
+    if (channel->descriptor >= 0) {
+        admin->lost_connections++;
         broker_connection_fail(admin->options, channel);
     }
     if (admin->is_refused) {
@@ -142,8 +142,31 @@ static bool exchange(struct admin_client *admin, struct channel *channel, int16_
     return admin_fail(admin, "%s", channel->error);
 }
 
-bool admin_exchange(struct admin_client *admin, struct admin_broker *broker, int16_t type,
-                    int16_t version)
+/* Sends the body unless the channel has failed to open. */
+static bool send_body(struct admin_client *admin, struct channel *channel, int16_t type,
+                      int16_t version)
+{
+    kafka_response_free(&admin->response);
+    if (admin->too_long.length > 0) {
+        return refuse_too_long(admin);
+    }
+    if (channel->descriptor < 0) {
+        kafka_body_free(&admin->body);
+        return fail_channel(admin, channel);
+    }
+    channel_limit_waiting(channel, admin->options->timeout_ms);
+    return kafka_send(channel, type, version, &admin->body) || fail_channel(admin, channel);
+}
+
+static bool receive(struct admin_client *admin, struct channel *channel, int16_t type)
+{
+    kafka_response_free(&admin->response);
+    return (channel->descriptor >= 0 && kafka_receive(channel, type, &admin->response)) ||
+           fail_channel(admin, channel);
+}
+
+bool admin_send(struct admin_client *admin, struct admin_broker *broker, int16_t type,
+                int16_t version)
 {
     if (broker == NULL) {
         kafka_body_free(&admin->body);
@@ -152,7 +175,18 @@ bool admin_exchange(struct admin_client *admin, struct admin_broker *broker, int
     if (broker->channel.descriptor < 0) {
         broker_connection_open(admin->options, broker->address, &broker->channel);
     }
-    return exchange(admin, &broker->channel, type, version);
+    return send_body(admin, &broker->channel, type, version);
+}
+
+bool admin_receive(struct admin_client *admin, struct admin_broker *broker, int16_t type)
+{
+    return receive(admin, &broker->channel, type);
+}
+
+bool admin_exchange(struct admin_client *admin, struct admin_broker *broker, int16_t type,
+                    int16_t version)
+{
+    return admin_send(admin, broker, type, version) && admin_receive(admin, broker, type);
 }
 
 bool admin_exchange_any(struct admin_client *admin, int16_t type, int16_t version)
@@ -166,7 +200,25 @@ bool admin_exchange_any(struct admin_client *admin, int16_t type, int16_t versio
         return admin_fail(admin, "%s", error.text);
     }
     broker_connection_open_any(admin->options, list, &channel);
-    bool has_response = exchange(admin, &channel, type, version);
+    bool has_response = send_body(admin, &channel, type, version) && receive(admin, &channel, type);
     channel_close(&channel);
     return has_response;
+}
+
+int16_t admin_check_serves(struct admin_client *admin, struct admin_broker *broker, int16_t type,
+                           int16_t version)
+{
+    const struct api_versions_request request = {.client_software_name =
+                                                     wire_string_from("flotilla"),
+                                                 .client_software_version = wire_string_from("0")};
+    struct api_versions_response response;
+    if (!ADMIN_CALL(admin, broker, api_versions, &request, &response)) {
+        return WIRE_ERROR_NETWORK_EXCEPTION;
+    }
+    for (int32_t i = 0; i < response.api_keys_count; i++) {
+        if (response.api_keys[i].api_key == type && response.api_keys[i].max_version >= version) {
+            return WIRE_ERROR_NONE;
+        }
+    }
+    return WIRE_ERROR_UNSUPPORTED_VERSION;
 }

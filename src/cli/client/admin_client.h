@@ -39,6 +39,13 @@ enum admin_offset {
     OFFSET_KINDS
 };
 
+/* What the leader of a mirror topic's partition knows about the source; -1: nothing. */
+struct admin_mirror {
+    int32_t source_epoch;
+    int64_t source_end_offset;
+    int64_t silent_ms; /* since the leader has heard that offset */
+};
+
 struct admin_partition {
     struct admin_topic *topic;
     int32_t index;
@@ -48,9 +55,11 @@ struct admin_partition {
     struct admin_ids in_sync;
     bool is_chosen;                /* by the command, for the functions of partitions.h */
     int16_t error;                 /* of the last request about the partition */
+    const char *error_message;     /* the broker's words for that error; NULL or "": none */
     int64_t offsets[OFFSET_KINDS]; /* -1: unknown */
     int64_t bytes;                 /* of the largest replica; -1: unknown */
     int64_t disk_bytes;            /* of all replicas on running brokers; -1: unknown */
+    struct admin_mirror mirror;    /* see mirror_topics.h */
 };
 
 struct admin_topic {
@@ -64,7 +73,7 @@ struct admin_topic {
 
 struct admin_client {
     const struct tool_options *options;
-    bool skips_topics; /* the client loads the brokers alone */
+    bool skips_topics;    /* the client loads the brokers alone */
     bool loads_topic_ids; /* needs Kafka 2.8 */
     const char *cluster_id;
     int32_t controller_id;
@@ -78,6 +87,7 @@ struct admin_client {
     bool is_refused; /* TLS, authentication or encoding has failed: another try is useless */
 
     struct admin_broker bootstrap; /* at an address that the user has named */
+    int64_t lost_connections;      /* that were open, and have failed */
     struct map topics_by_name;
     struct arena arena;
     struct wire_writer body;
@@ -125,8 +135,8 @@ struct admin_partition *admin_find_partition(const struct admin_client *admin,
  * for the broker NULL. */
 #define ADMIN_CALL(admin, broker, api, request, response)                                          \
     ADMIN_CALL_VERSION(admin, broker, api, admin_version_of_##api, request, response)
-#define ADMIN_CALL_VERSION(admin, broker, api, version, request, response) \
-    ADMIN_CODEC(admin, api, version, request, response, \
+#define ADMIN_CALL_VERSION(admin, broker, api, version, request, response)                         \
+    ADMIN_CODEC(admin, api, version, request, response,                                            \
                 admin_exchange(admin, broker, admin_type_of_##api, version))
 /* Does the same at the first bootstrap broker that lets the tool in, and needs no metadata.  Every
  * call has a connection of its own, so a command that polls outlasts the end of a broker. */
@@ -135,6 +145,19 @@ struct admin_partition *admin_find_partition(const struct admin_client *admin,
 #define ADMIN_CALL_ANY_VERSION(admin, api, version, request, response)                             \
     ADMIN_CODEC(admin, api, version, request, response,                                            \
                 admin_exchange_any(admin, admin_type_of_##api, version))
+/* The halves of ADMIN_CALL, for requests that overlap.  A broker responds in the order of the
+ * requests.  After a failure no response to an earlier request comes. */
+#define ADMIN_SEND(admin, broker, api, request)                                                    \
+    (api##_request_encode(request, admin_version_of_##api, admin_begin_request(admin)),            \
+     admin_send(admin, broker, admin_type_of_##api, admin_version_of_##api))
+#define ADMIN_RECEIVE(admin, broker, api, decoded)                                                 \
+    (admin_receive(admin, broker, admin_type_of_##api) &&                                          \
+     admin_expect(admin, api##_response_decode(decoded, admin_version_of_##api,                    \
+                                               &(admin)->response.cursor)))
+/* Returns UNSUPPORTED_VERSION when the broker lacks the request, at which it would close the
+ * connection.  Returns NETWORK_EXCEPTION with the client's error. */
+int16_t admin_check_serves(struct admin_client *admin, struct admin_broker *broker, int16_t type,
+                           int16_t version);
 
 /* The parts of these macros. */
 #define ADMIN_CODEC(admin, api, version, request, decoded, exchange)                               \
@@ -144,6 +167,9 @@ struct admin_partition *admin_find_partition(const struct admin_client *admin,
 struct wire_writer *admin_begin_request(struct admin_client *admin);
 bool admin_exchange(struct admin_client *admin, struct admin_broker *broker, int16_t type,
                     int16_t version);
+bool admin_send(struct admin_client *admin, struct admin_broker *broker, int16_t type,
+                int16_t version);
+bool admin_receive(struct admin_client *admin, struct admin_broker *broker, int16_t type);
 bool admin_exchange_any(struct admin_client *admin, int16_t type, int16_t version);
 
 /* ---- Errors ---- */
@@ -158,6 +184,8 @@ int admin_report(const struct admin_client *admin);
 
 /* Returns what an error code of the protocol means to a user of the tool. */
 const char *admin_error_text(int16_t error);
+/* Returns the code, and makes the broker's message or the text of the code the client's error. */
+int16_t admin_take_error(struct admin_client *admin, int16_t error, struct wire_string message);
 /* Returns TOOL_DONE for the error code 0.  Otherwise prints the broker's message about the subject,
  * or the text of the code, and returns TOOL_FAILED. */
 int admin_check_error(const char *subject, int16_t error, struct wire_string message);

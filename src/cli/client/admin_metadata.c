@@ -98,7 +98,7 @@ static void take_topics(struct admin_client *admin, const struct metadata_respon
     for (int32_t i = 0; i < admin->topic_count; i++) {
         const listed_topic *listed = &response->topics[i];
         admin->topics[i] = (struct admin_topic){.name = admin_copy_string(admin, listed->name),
- .id = listed->topic_id,
+                                                .id = listed->topic_id,
                                                 .is_internal = listed->is_internal,
                                                 .partition_count = listed->partitions_count};
         admin->partition_count += listed->partitions_count;

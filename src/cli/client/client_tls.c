@@ -9,14 +9,15 @@
 
 #include <stdio.h>
 
-static SSL_CTX *trust;
+static SSL_CTX *trusts[2]; /* by is_of_other_cluster */
 /* The certificates above the broker's own, in the handshake of this thread. */
 static _Thread_local STACK_OF(X509) * seen;
 
 SSL_CTX *client_tls_trust(const struct security *security, char *error, size_t error_size)
 {
-    if (trust != NULL) {
-        return trust;
+    SSL_CTX **trust = &trusts[security->is_of_other_cluster];
+    if (*trust != NULL) {
+        return *trust;
     }
     SSL_CTX *context = SSL_CTX_new(TLS_client_method());
     const char *fault =
@@ -27,8 +28,8 @@ SSL_CTX *client_tls_trust(const struct security *security, char *error, size_t e
         SSL_CTX_free(context);
         return NULL;
     }
-    trust = context;
-    return trust;
+    *trust = context;
+    return context;
 }
 
 static bool load_identity(SSL_CTX *context, const struct security *security, char *error,
@@ -41,7 +42,8 @@ static bool load_identity(SSL_CTX *context, const struct security *security, cha
 
 SSL_CTX *client_tls_context(const struct security *security, char *error, size_t error_size)
 {
-    if (client_tls_trust(security, error, error_size) == NULL) {
+    SSL_CTX *trust = client_tls_trust(security, error, error_size);
+    if (trust == NULL) {
         return NULL;
     }
     SSL_CTX *context = SSL_CTX_new(TLS_client_method());
@@ -84,7 +86,7 @@ int client_tls_verify(const char *der, size_t length, int depth, int found)
     if (found == X509_V_ERR_HOSTNAME_MISMATCH || found == X509_V_ERR_IP_ADDRESS_MISMATCH) {
         fault = found;
     } else if (certificate != NULL && depth == 0) {
-        fault = io_tls_trust_verify(trust, certificate, seen, IO_TLS_PEER_SERVER);
+        fault = io_tls_trust_verify(trusts[false], certificate, seen, IO_TLS_PEER_SERVER);
     } else if (certificate != NULL && keep_seen(certificate)) {
         fault = X509_V_OK;
     }

@@ -13,7 +13,7 @@
 #include <openssl/ssl.h>
 
 /* Returns the context with the CA certificates, or NULL with a message in error.  The first call
- * reads them, and they stay until the process ends. */
+ * for a cluster reads them, and they stay until the process ends. */
 SSL_CTX *client_tls_trust(const struct security *security, char *error, size_t error_size);
 /* Returns a new context with the CA certificates and the client certificate, or NULL with a message
  * in error. */

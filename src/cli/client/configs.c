@@ -6,10 +6,16 @@
 
 #include "cli/tool/output.h"
 #include "wire/describe_configs.h"
+#include "wire/incremental_alter_configs.h"
 
 #include <stdio.h>
+#include <string.h>
 
+#define SOURCE_TOPIC 1
 #define SOURCE_GROUP 8
+#define OPERATION_SET 0
+#define OPERATION_DELETE 1
+#define TOPICS_PER_REQUEST_MAX 200
 
 static const char *source_text(int8_t source)
 {
@@ -75,4 +81,84 @@ json_t *configs_of_broker(struct admin_client *admin, struct admin_broker *broke
     char name[16];
     snprintf(name, sizeof name, "%d", broker->id);
     return describe(admin, broker, CONFIG_RESOURCE_BROKER, name, key);
+}
+
+/* ---- Many topics ---- */
+
+static void take_values(struct admin_client *admin, struct config_values *configs,
+                        const struct describe_configs_response_describe_configs_result *result)
+{
+    configs->error = result->error_code;
+    for (int32_t i = 0; i < result->configs_count; i++) {
+        const struct describe_configs_response_describe_configs_resource_result *config =
+            &result->configs[i];
+        const struct topic_config_row *row =
+            topic_config_find(config->name.data, wire_string_bytes(config->name));
+        if (row != NULL && config->value.length >= 0) {
+            ptrdiff_t position = row - topic_config_row(0);
+            configs->values[position] = admin_copy_string(admin, config->value);
+            configs->overrides |= (uint64_t)(config->config_source == SOURCE_TOPIC) << position;
+        }
+    }
+}
+
+struct config_values *configs_of_chosen(struct admin_client *admin)
+{
+    struct config_values *all = admin_allocate(admin, (size_t)admin->topic_count, sizeof *all);
+    struct describe_configs_request_describe_configs_resource resources[TOPICS_PER_REQUEST_MAX];
+    struct describe_configs_response response;
+    for (int32_t next = 0; next < admin->topic_count;) {
+        struct describe_configs_request request = {.resources = resources};
+        for (; next < admin->topic_count && request.resources_count < TOPICS_PER_REQUEST_MAX;
+             next++) {
+            all[next].error = WIRE_ERROR_UNKNOWN_TOPIC_OR_PARTITION;
+            resources[request.resources_count] =
+                (struct describe_configs_request_describe_configs_resource){
+                    .resource_type = CONFIG_RESOURCE_TOPIC,
+                    .resource_name = wire_string_from(admin->topics[next].name),
+                    .configuration_keys_count = -1};
+            request.resources_count += admin->topics[next].is_chosen;
+        }
+        if (!ADMIN_CALL(admin, &admin->bootstrap, describe_configs, &request, &response)) {
+            return NULL;
+        }
+        for (int32_t i = 0; i < response.results_count; i++) {
+            const struct admin_topic *topic =
+                admin_find_topic(admin, response.results[i].resource_name);
+            if (topic != NULL) {
+                take_values(admin, &all[topic - admin->topics], &response.results[i]);
+            }
+        }
+    }
+    return all;
+}
+
+const char *config_value(const struct config_values *configs, const char *name)
+{
+    return configs->values[topic_config_find(name, strlen(name)) - topic_config_row(0)];
+}
+
+int16_t configs_change_topic(struct admin_client *admin, const char *topic,
+                             const struct config_change *changes, int32_t count)
+{
+    struct incremental_alter_configs_request_alter_configs_resource resource = {
+        .resource_type = CONFIG_RESOURCE_TOPIC,
+        .resource_name = wire_string_from(topic),
+        .configs = admin_allocate(admin, (size_t)count, sizeof *resource.configs),
+        .configs_count = count};
+    const struct incremental_alter_configs_request request = {.resources = &resource,
+                                                              .resources_count = 1};
+    struct incremental_alter_configs_response response;
+    for (int32_t i = 0; i < count; i++) {
+        resource.configs[i] = (struct incremental_alter_configs_request_alterable_config){
+            .name = wire_string_from(changes[i].name),
+            .config_operation = changes[i].value != NULL ? OPERATION_SET : OPERATION_DELETE,
+            .value = wire_string_from(changes[i].value)};
+    }
+    if (!ADMIN_CALL(admin, &admin->bootstrap, incremental_alter_configs, &request, &response) ||
+        !admin_expect(admin, response.responses_count == 1)) {
+        return WIRE_ERROR_NETWORK_EXCEPTION;
+    }
+    return admin_take_error(admin, response.responses->error_code,
+                            response.responses->error_message);
 }

@@ -1,9 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * configs.h -- reads the configs of topics, groups and brokers.
- *
- * All functions return {name: {value, source}}, which the caller releases.  They return
- * JSON's null to a user without the permission describe-configs, and NULL with the client's error.
+ * configs.h -- reads the configs of topics, groups and brokers, and changes those of a topic.
  *
  * Locality: main thread; blocks.
  */
@@ -11,6 +8,7 @@
 #define CLI_CLIENT_CONFIGS_H
 
 #include "cli/client/admin_client.h"
+#include "cluster/topic_config.h"
 
 enum config_resource {
     CONFIG_RESOURCE_TOPIC = 2,
@@ -18,9 +16,33 @@ enum config_resource {
     CONFIG_RESOURCE_GROUP = 32
 };
 
+/* These three return {name: {value, source}}, which the caller releases.  They return JSON's null
+ * to a user without the permission describe-configs, and NULL with the client's error. */
 json_t *configs_of_topic(struct admin_client *admin, const char *topic);
 json_t *configs_of_group(struct admin_client *admin, const char *group);
 /* key: the only config to read, or NULL for all. */
 json_t *configs_of_broker(struct admin_client *admin, struct admin_broker *broker, const char *key);
+
+/* The configs of a topic that cluster/topic_config.h knows, by their position in its table. */
+struct config_values {
+    int16_t error;
+    uint64_t overrides;                        /* a bit for each config that the topic sets */
+    const char *values[TOPIC_CONFIG_ROWS_MAX]; /* NULL: not listed */
+};
+
+/* Reads the configs of all chosen topics into the client's memory.  Returns a row for each topic of
+ * the client, or NULL with the client's error. */
+struct config_values *configs_of_chosen(struct admin_client *admin);
+/* name: one of the table.  Returns NULL for a config that the broker has not listed. */
+const char *config_value(const struct config_values *configs, const char *name);
+
+struct config_change {
+    const char *name;
+    const char *value; /* NULL: the topic returns to the default */
+};
+
+/* Returns the broker's error code; the client then has the reason. */
+int16_t configs_change_topic(struct admin_client *admin, const char *topic,
+                             const struct config_change *changes, int32_t count);
 
 #endif

@@ -28,9 +28,9 @@ static int16_t find(struct admin_client *admin, enum coordinators_kind kind, str
     return WIRE_ERROR_NETWORK_EXCEPTION;
 }
 
-bool coordinators_call(struct admin_client *admin, enum coordinators_kind kind,
-                       struct wire_string key, int32_t *coordinator, coordinators_request *call,
-                       void *context)
+int16_t coordinators_try(struct admin_client *admin, enum coordinators_kind kind,
+                         struct wire_string key, int32_t *coordinator, coordinators_request *call,
+                         void *context)
 {
     int64_t deadline_ms = units_monotonic_ms() + admin->options->timeout_ms;
     int16_t error;
@@ -43,12 +43,22 @@ bool coordinators_call(struct admin_client *admin, enum coordinators_kind kind,
             error = call(admin, admin_find_broker(admin, *coordinator), context);
         }
         if (error == WIRE_ERROR_NONE) {
-            return true;
+            return error;
         }
         *coordinator = -1;
     } while (wire_error_is_retriable((enum wire_error)error) && admin_refresh(admin, deadline_ms));
-    tool_fail("%.*s: %s", (int)key.length, key.data, error_text(admin, error));
-    return false;
+    return error;
+}
+
+bool coordinators_call(struct admin_client *admin, enum coordinators_kind kind,
+                       struct wire_string key, int32_t *coordinator, coordinators_request *call,
+                       void *context)
+{
+    int16_t error = coordinators_try(admin, kind, key, coordinator, call, context);
+    if (error != WIRE_ERROR_NONE) {
+        tool_fail("%.*s: %s", (int)key.length, key.data, error_text(admin, error));
+    }
+    return error == WIRE_ERROR_NONE;
 }
 
 /* No broker speaks for the keys of a partition without a leader. */
@@ -70,8 +80,8 @@ static int16_t list_once(struct admin_client *admin, const struct admin_topic *t
     return error;
 }
 
-bool coordinators_list(struct admin_client *admin, enum coordinators_kind kind,
-                       coordinators_request *call, void (*clear)(void *context), void *context)
+bool coordinators_try_list(struct admin_client *admin, enum coordinators_kind kind,
+                           coordinators_request *call, void (*clear)(void *context), void *context)
 {
     const char *name = internal_topics[kind == COORDINATORS_OF_GROUPS ? INTERNAL_TOPIC_OFFSETS
                                                                       : INTERNAL_TOPIC_TRANSACTIONS]
@@ -82,9 +92,15 @@ bool coordinators_list(struct admin_client *admin, enum coordinators_kind kind,
         clear(context);
         error = list_once(admin, admin_find_topic(admin, wire_string_from(name)), call, context);
     } while (error != WIRE_ERROR_NONE && admin_refresh(admin, deadline_ms));
-    if (error != WIRE_ERROR_NONE) {
-        tool_fail("the list is not complete, because a broker did not answer: %s",
-                  error_text(admin, error));
+    return error == WIRE_ERROR_NONE || admin_fail(admin, "%s", error_text(admin, error));
+}
+
+bool coordinators_list(struct admin_client *admin, enum coordinators_kind kind,
+                       coordinators_request *call, void (*clear)(void *context), void *context)
+{
+    bool is_complete = coordinators_try_list(admin, kind, call, clear, context);
+    if (!is_complete) {
+        tool_fail("the list is not complete, because a broker did not answer: %s", admin->error);
     }
-    return error == WIRE_ERROR_NONE;
+    return is_complete;
 }

@@ -22,9 +22,16 @@ typedef int16_t coordinators_request(struct admin_client *admin, struct admin_br
 bool coordinators_call(struct admin_client *admin, enum coordinators_kind kind,
                        struct wire_string key, int32_t *coordinator, coordinators_request *call,
                        void *context);
+/* Does the same, but returns the error without a message. */
+int16_t coordinators_try(struct admin_client *admin, enum coordinators_kind kind,
+                         struct wire_string key, int32_t *coordinator, coordinators_request *call,
+                         void *context);
 /* Asks all brokers for their parts of a list, and calls clear before each new try.  Returns false
  * after a message when a part may be missing. */
 bool coordinators_list(struct admin_client *admin, enum coordinators_kind kind,
                        coordinators_request *call, void (*clear)(void *context), void *context);
+/* Does the same, but returns false with the admin client's error. */
+bool coordinators_try_list(struct admin_client *admin, enum coordinators_kind kind,
+                           coordinators_request *call, void (*clear)(void *context), void *context);
 
 #endif

@@ -9,7 +9,6 @@
 #include "cli/tool/assignment.h"
 #include "cli/tool/output.h"
 #include "cli/tool/progress.h"
-#include "wire/api_versions.h"
 #include "wire/consumer_group_describe.h"
 #include "wire/describe_groups.h"
 #include "wire/list_groups.h"
@@ -24,7 +23,9 @@ struct group *groups_add(struct groups *groups, struct wire_string name)
 {
     array_reserve(groups->items, groups->capacity, groups->count + 1);
     groups->items[groups->count] =
-        (struct group){name, -1, json_pack("{so}", "group", tool_json_view(name))};
+        (struct group){.name = name,
+                       .coordinator = -1,
+                       .document = json_pack("{so}", "group", tool_json_view(name))};
     return &groups->items[groups->count++];
 }
 
@@ -64,6 +65,7 @@ static int16_t list_at(struct admin_client *admin, struct admin_broker *broker, 
                 groups_add(groups, (struct wire_string){admin_copy_string(admin, listed->group_id),
                                                         listed->group_id.length});
             group->coordinator = broker->id;
+            group->has_had_members = listed->protocol_type.length > 0;
             json_object_set_new(group->document, "state", tool_json_view(listed->group_state));
         }
     }
@@ -79,6 +81,11 @@ static int compare_groups(const void *left, const void *right)
 {
     return strcmp(((const struct group *)left)->name.data,
                   ((const struct group *)right)->name.data);
+}
+
+bool groups_try_list(struct admin_client *admin, struct groups *groups)
+{
+    return coordinators_try_list(admin, COORDINATORS_OF_GROUPS, list_at, clear_list, groups);
 }
 
 bool groups_list(struct admin_client *admin, struct groups *groups)
@@ -218,25 +225,6 @@ static void take_streams(const struct admin_client *admin,
                                      described->group_epoch, "members", members));
 }
 
-/* An older broker would close the connection at a request that it does not know. */
-static int16_t check_serves(struct admin_client *admin, struct admin_broker *broker, int16_t type,
-                            int16_t version)
-{
-    const struct api_versions_request request = {.client_software_name =
-                                                     wire_string_from("flotilla"),
-                                                 .client_software_version = wire_string_from("0")};
-    struct api_versions_response response;
-    if (!ADMIN_CALL(admin, broker, api_versions, &request, &response)) {
-        return WIRE_ERROR_NETWORK_EXCEPTION;
-    }
-    for (int32_t i = 0; i < response.api_keys_count; i++) {
-        if (response.api_keys[i].api_key == type && response.api_keys[i].max_version >= version) {
-            return WIRE_ERROR_NONE;
-        }
-    }
-    return WIRE_ERROR_UNSUPPORTED_VERSION;
-}
-
 static bool is_absent(int16_t error)
 {
     return error == WIRE_ERROR_UNSUPPORTED_VERSION || error == WIRE_ERROR_GROUP_ID_NOT_FOUND ||
@@ -250,8 +238,8 @@ static int16_t request_streams_members(struct admin_client *admin, struct admin_
     const struct streams_group_describe_request request = {.group_ids = &group->name,
                                                            .group_ids_count = 1};
     struct streams_group_describe_response response;
-    int16_t error = check_serves(admin, coordinator, STREAMS_GROUP_DESCRIBE_TYPE,
-                                 admin_version_of_streams_group_describe);
+    int16_t error = admin_check_serves(admin, coordinator, STREAMS_GROUP_DESCRIBE_TYPE,
+                                       admin_version_of_streams_group_describe);
     if (error == WIRE_ERROR_NONE) {
         if (!ADMIN_CALL(admin, coordinator, streams_group_describe, &request, &response) ||
             !admin_expect(admin, response.groups_count == 1)) {
@@ -271,8 +259,8 @@ static int16_t request_modern_members(struct admin_client *admin, struct admin_b
     const struct consumer_group_describe_request request = {.group_ids = &group->name,
                                                             .group_ids_count = 1};
     struct consumer_group_describe_response response;
-    int16_t error = check_serves(admin, coordinator, CONSUMER_GROUP_DESCRIBE_TYPE,
-                                 admin_version_of_consumer_group_describe);
+    int16_t error = admin_check_serves(admin, coordinator, CONSUMER_GROUP_DESCRIBE_TYPE,
+                                       admin_version_of_consumer_group_describe);
     if (error == WIRE_ERROR_NONE) {
         if (!ADMIN_CALL(admin, coordinator, consumer_group_describe, &request, &response) ||
             !admin_expect(admin, response.groups_count == 1)) {

@@ -14,6 +14,7 @@ struct group {
     int32_t coordinator;
     /* {group, state}.  groups_describe() adds protocol, coordinator, members and offsets. */
     json_t *document;
+    bool has_had_members; /* set by groups_list() */
 };
 
 /* Begins as {0}. */
@@ -29,6 +30,8 @@ struct group *groups_add(struct groups *groups, struct wire_string name);
 /* Adds the groups of all brokers, and sorts them by name.  Returns false after a message when some
  * may be missing. */
 bool groups_list(struct admin_client *admin, struct groups *groups);
+/* Does the same, but returns false with the admin client's error. */
+bool groups_try_list(struct admin_client *admin, struct groups *groups);
 /* Adds members: [{member, client, host, assigned}], and offsets: [{topic, partition, offset,
  * member, host}] for every committed or assigned partition.  Consumer and streams protocol add an
  * assignor, epochs and targets.  Returns false after a message. */

@@ -18,6 +18,7 @@ cli_client_sources = files(
   'headers.c',
   'kafka_client.c',
   'kafka_exchange.c',
+  'mirror_topics.c',
   'partitions.c',
   'queues.c',
   'reassignment.c',

@@ -34,6 +34,7 @@ static void call_leader(struct admin_client *admin, struct admin_broker *leader,
             struct admin_partition *partition = &admin->partitions[next];
             if (partition->leader == leader->id && is_pending(partition)) {
                 partition->error = WIRE_ERROR_NETWORK_EXCEPTION;
+                partition->error_message = NULL;
                 led[count++] = partition;
             }
         }
@@ -59,6 +60,21 @@ static void call_leaders(struct admin_client *admin, bool awaits_leaders, int64_
     } while (is_any_pending && admin_refresh(admin, deadline_ms));
 }
 
+void partitions_try_leaders(struct admin_client *admin, partitions_request *call, void *context)
+{
+    call_leaders(admin, false, units_monotonic_ms() + admin->options->reach_ms, call, context);
+}
+
+const char *partition_error_text(const struct admin_client *admin,
+                                 const struct admin_partition *partition)
+{
+    if (partition->error == WIRE_ERROR_NETWORK_EXCEPTION) {
+        return admin->error;
+    }
+    bool has_message = partition->error_message != NULL && *partition->error_message != 0;
+    return has_message ? partition->error_message : admin_error_text(partition->error);
+}
+
 bool partitions_call_leaders(struct admin_client *admin, partitions_request *call, void *context)
 {
     call_leaders(admin, true, units_monotonic_ms() + admin->options->timeout_ms, call, context);
@@ -66,9 +82,7 @@ bool partitions_call_leaders(struct admin_client *admin, partitions_request *cal
         const struct admin_partition *partition = &admin->partitions[i];
         if (partition->is_chosen && partition->error != WIRE_ERROR_NONE) {
             tool_fail("%s-%d: %s", partition->topic->name, partition->index,
-                      partition->error == WIRE_ERROR_NETWORK_EXCEPTION
-                          ? admin->error
-                          : admin_error_text(partition->error));
+                      partition_error_text(admin, partition));
             return false;
         }
     }

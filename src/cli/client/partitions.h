@@ -35,6 +35,11 @@ typedef bool partitions_request(struct admin_client *admin, struct admin_broker 
 /* Asks the leaders about all chosen partitions, and again after errors that pass.  Returns false
  * after a message. */
 bool partitions_call_leaders(struct admin_client *admin, partitions_request *call, void *context);
+/* Does the same with the leaders that respond soon, and leaves the errors in the partitions. */
+void partitions_try_leaders(struct admin_client *admin, partitions_request *call, void *context);
+/* Returns the partition's error in words. */
+const char *partition_error_text(const struct admin_client *admin,
+                                 const struct admin_partition *partition);
 
 #define PARTITIONS_PER_REQUEST_MAX 2000 /* of one request */
 

@@ -27,6 +27,7 @@ cli_command_sources = files(
   'group_offsets.c',
   'group_reset.c',
   'manual.c',
+  'mirror.c',
   'produce.c',
   'produce_advice.c',
   'profile.c',

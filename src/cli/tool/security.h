@@ -25,6 +25,7 @@ struct security {
     const char *mechanism; /* after security_prepare(): Kafka's name, or NULL without SASL */
     bool uses_tls;
     bool allows_plain_without_tls;
+    bool is_of_other_cluster; /* a mirror's source, which has authorities of its own */
 
     struct secret secret; /* the user's password, or the token */
     struct secret admin_token;

@@ -198,3 +198,27 @@ bool shared_options_take(struct tool_options *options, bool uses_profiles)
            read_partitioner(values[SHARED_PARTITIONER], &options->partitioner) &&
            read_security(values, options->security);
 }
+
+bool shared_options_take_other(struct tool_options *other, const struct tool_options *first,
+                               const char *brokers, const char *profile_name)
+{
+    const char *values[SHARED_COUNT] = {[SHARED_BROKERS] = brokers};
+    if (profile_name != NULL) {
+        other->profiles = profile_load();
+        const json_t *profile =
+            other->profiles != NULL ? profile_find(other->profiles, profile_name) : NULL;
+        if (profile == NULL) {
+            return false;
+        }
+        take_usual(values, profile);
+    }
+    if (values[SHARED_BROKERS] == NULL) {
+        tool_usage("the profile %s has no --brokers", profile_name);
+        return false;
+    }
+    other->brokers = values[SHARED_BROKERS];
+    other->timeout_ms = first->timeout_ms;
+    other->security->is_of_other_cluster = true;
+    other->reach_ms = first->reach_ms;
+    return read_security(values, other->security);
+}

@@ -1,0 +1,476 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * mirror.c -- flotilla mirror run, status, verify and promote.
+ */
+#include "cli/mirror/mirror.h"
+#include "cli/client/partitions.h"
+#include "cli/command/choice.h"
+#include "cli/command/command_table.h"
+#include "cli/tool/output.h"
+#include "cli/tool/progress.h"
+#include "cli/tool/table.h"
+#include "cli/tool/units.h"
+
+#include <stdio.h>
+#include <string.h>
+#include <sys/param.h>
+
+#define INTERVAL_MS 5000
+#define SILENT_MS 60000 /* as in the alert FlotillaMirrorSilent */
+#define REST_MS 2000    /* for so long nothing must come to the source before a promotion */
+#define REST_WAIT_MS 120000
+#define BACKUP_PREFIX "backup:" /* of mirror.source while a restore runs */
+
+/* clang-format off */
+#define CHOICE_OPTIONS CHOICE_REGEX_OPTION, {"--exclude", 0, "TOPIC[,TOPIC...]", "leave these topics out"}
+#define SOURCE_OPTIONS \
+    {"--from", 0, "LIST", "Kafka addresses of the source; one is enough"}, \
+    {"--from-profile", 0, "NAME", "take addresses, TLS and login of the source from this profile"}
+/* clang-format on */
+
+static bool names_source(const struct tool_options *options)
+{
+    return tool_has_flag(options, "--from") || tool_has_flag(options, "--from-profile");
+}
+
+/* Opens the mirror that the command line describes, and lets act() use it. */
+static int with_mirror(const struct tool_options *options, int (*act)(struct mirror *mirror))
+{
+    struct mirror mirror = {.interval_ms = INTERVAL_MS,
+                            .replication_factor = -1,
+                            .copies_acls = tool_has_flag(options, "--acls")};
+    if (!names_source(options)) {
+        return tool_usage(
+            "the command needs the source: add --from ADDRESSES or --from-profile NAME");
+    }
+    if (!tool_check_once(options, "--from --from-profile") ||
+        !tool_take_duration(options, "--interval", 100, SILENT_MS / 2, &mirror.interval_ms) ||
+        !tool_take_number(options, "--replication-factor", 1, 15, &mirror.replication_factor) ||
+        !mirror_choice_take(&mirror.choice, options)) {
+        return TOOL_USAGE;
+    }
+    int status = mirror_open(&mirror, options);
+    status = status == TOOL_DONE ? act(&mirror) : status;
+    mirror_close(&mirror);
+    mirror_choice_free(&mirror.choice);
+    return status;
+}
+
+static void say(const struct mirror *mirror, const char *text)
+{
+    if (!mirror->target->options->json) {
+        progress_end();
+        puts(text);
+        fflush(stdout);
+    }
+}
+
+/* ---- run ---- */
+
+/* Runs rounds until one has caught up.  Returns false after a message. */
+static bool catch_up(struct mirror *mirror)
+{
+    int64_t moved_ms = units_monotonic_ms();
+    int64_t copied_offsets = mirror->copied_offsets;
+    mirror->stops_at_ends = true;
+    while (!mirror_round(mirror)) {
+        if (mirror->copied_offsets > copied_offsets) {
+            moved_ms = units_monotonic_ms();
+            copied_offsets = mirror->copied_offsets;
+        } else if (units_monotonic_ms() - moved_ms > mirror->target->options->timeout_ms) {
+            tool_fail("the mirror has not caught up: %s", *mirror->wait_reason != 0
+                                                              ? mirror->wait_reason
+                                                              : "the source sends no records");
+            return false;
+        } else {
+            progress_pause((int)mirror->retry_ms);
+        }
+        if (progress_is_interrupted()) {
+            tool_fail("interrupted before the mirror had caught up");
+            return false;
+        }
+    }
+    if (mirror->topic_count == 0 && !mirror->has_failed) {
+        mirror_fail(mirror, "the source has no topic to mirror, or does not show it");
+    }
+    return !mirror->has_failed;
+}
+
+static void follow(struct mirror *mirror)
+{
+    bool was_behind = true;
+    while (!progress_is_interrupted()) {
+        int64_t begun_ms = units_monotonic_ms();
+        mirror->stops_at_ends = was_behind; /* so that commits and the message come at once */
+        bool has_caught_up = mirror_round(mirror);
+        if (has_caught_up && was_behind && mirror->topic_count > 0) {
+            say(mirror, "caught up; following the source");
+        }
+        was_behind = was_behind && !(has_caught_up && mirror->topic_count > 0);
+        /* A round without partitions to copy ends at once. */
+        int64_t round_ms = *mirror->wait_reason != 0                          ? mirror->retry_ms
+                           : mirror->topic_count > 0 && mirror->stops_at_ends ? 0
+                                                                              : mirror->interval_ms;
+        progress_pause((int)MAX(begun_ms + round_ms - units_monotonic_ms(), 0));
+    }
+}
+
+static int run(struct mirror *mirror)
+{
+    const struct tool_options *options = mirror->target->options;
+    bool is_good = true;
+    progress_catch_interrupts();
+    if (tool_has_flag(options, "--exit")) {
+        is_good = catch_up(mirror);
+    } else {
+        follow(mirror);
+    }
+    int64_t duration_ms = units_monotonic_ms() - mirror->started_ms;
+    int64_t lag = mirror_lag(mirror);
+    progress_end();
+    tool_report(options,
+                json_pack("{si si sI sI sI sI}", "topics", mirror->topic_count, "partitions",
+                          mirror->partition_count, "offsets", (json_int_t)mirror->copied_offsets,
+                          "bytes", (json_int_t)mirror->copied_bytes, "lag", (json_int_t)lag,
+                          "duration_ms", (json_int_t)duration_ms),
+                "copied %s offsets, %s, in %s; the lag is %s\n",
+                units_count(mirror->copied_offsets).text, units_size(mirror->copied_bytes).text,
+                units_duration(duration_ms).text, units_count(lag).text);
+    return is_good ? TOOL_DONE : TOOL_FAILED;
+}
+
+static int run_mirror_run(const struct tool_options *options)
+{
+    return with_mirror(options, run);
+}
+
+/* ---- status ---- */
+
+/* Chooses the target's mirror topics that the command line names.  Returns the configs of all
+ * topics, or NULL after a message. */
+static const struct config_values *choose_mirrors(struct admin_client *admin,
+                                                  const struct mirror_choice *choice)
+{
+    if (!admin_connect(admin)) {
+        return NULL;
+    }
+    for (int32_t i = 0; i < admin->topic_count; i++) {
+        admin->topics[i].is_chosen = mirror_choice_has(choice, &admin->topics[i]);
+    }
+    const struct config_values *configs = configs_of_chosen(admin);
+    if (configs == NULL) {
+        admin_report(admin);
+        return NULL;
+    }
+    for (int32_t i = 0; i < admin->topic_count; i++) {
+        admin->topics[i].is_chosen = config_value(&configs[i], MIRROR_SOURCE_CONFIG) != NULL;
+    }
+    for (size_t i = 0; i < choice->names.count; i++) {
+        const struct admin_topic *topic = choice_find_topic(admin, choice->names.items[i]);
+        if (topic == NULL || !topic->is_chosen) {
+            int16_t error = (int16_t)(topic != NULL ? configs[topic - admin->topics].error : 0);
+            if (topic != NULL) {
+                tool_fail("%s: %s", topic->name,
+                          error != 0 ? admin_error_text(error) : "this is no mirror topic");
+            }
+            return NULL;
+        }
+    }
+    return configs;
+}
+
+static json_t *status_row(struct admin_client *admin, const struct admin_topic *topic,
+                          const struct config_values *configs)
+{
+    const char *error = config_value(configs, MIRROR_ERROR_CONFIG);
+    const char *state = error != NULL ? "stopped" : "copying";
+    int64_t lag = 0;
+    int64_t silent_ms = 0;
+    for (int32_t i = 0; i < topic->partition_count; i++) {
+        const struct admin_partition *partition = &topic->partitions[i];
+        if (partition->error != WIRE_ERROR_NONE && error == NULL) {
+            error = partition_error_text(admin, partition);
+            state = "unknown";
+        }
+        if (partition->error != WIRE_ERROR_NONE || partition->mirror.source_end_offset < 0) {
+            lag = silent_ms = -1;
+        } else if (lag >= 0) {
+            lag += MAX(partition->mirror.source_end_offset - partition->offsets[OFFSET_END], 0);
+            silent_ms = MAX(silent_ms, partition->mirror.silent_ms);
+        }
+    }
+    return json_pack("{so si so ss so so so}", "topic", tool_json_text(topic->name), "partitions",
+                     topic->partition_count, "source",
+                     tool_json_text(config_value(configs, MIRROR_SOURCE_CONFIG)), "state",
+                     error == NULL && (silent_ms < 0 || silent_ms > SILENT_MS) ? "silent" : state,
+                     "lag", tool_json_number(lag), "silent_ms", tool_json_number(silent_ms),
+                     "error", error != NULL ? tool_json_text(error) : json_null());
+}
+
+static enum colour colour_of_state(const json_t *row)
+{
+    return member_is(row, "state", "copying") ? COLOUR_GREEN : COLOUR_RED;
+}
+
+static void print_status(const json_t *rows)
+{
+    static const struct table_column columns[] = {
+        {"TOPIC", .text = "topic"},
+        {">PARTITIONS", .number = "partitions"},
+        {"STATE", .text = "state", .colour = colour_of_state},
+        {">LAG", .count = "lag"},
+        {">HEARD", .duration = "silent_ms"},
+        {0}};
+    if (json_array_size(rows) == 0) {
+        puts("no mirror topics");
+        return;
+    }
+    table_print(rows, columns);
+    FOR_EACH_ITEM (row, rows) {
+        if (*member_text(row, "error") != 0) {
+            printf("%s: %s\n", member_text(row, "topic"), member_text(row, "error"));
+        }
+    }
+}
+
+static int show_status(struct admin_client *admin, const struct config_values *configs)
+{
+    const char **origins = admin_allocate(admin, (size_t)admin->topic_count, sizeof *origins);
+    json_t *rows = json_array();
+    bool is_well = true;
+    for (int32_t i = 0; i < admin->partition_count; i++) {
+        const struct admin_topic *topic = admin->partitions[i].topic;
+        admin->partitions[i].is_chosen = topic->is_chosen;
+        origins[topic - admin->topics] =
+            config_value(&configs[topic - admin->topics], MIRROR_SOURCE_CONFIG);
+    }
+    mirror_query(admin, origins);
+    for (int32_t i = 0; i < admin->topic_count; i++) {
+        if (admin->topics[i].is_chosen) {
+            json_t *row = status_row(admin, &admin->topics[i], &configs[i]);
+            is_well &= member_is(row, "state", "copying");
+            json_array_append_new(rows, row);
+        }
+    }
+    tool_print(admin->options, rows, print_status);
+    return is_well ? TOOL_DONE : TOOL_UNWELL;
+}
+
+/* Lets act() use the target's mirror topics, without the source. */
+static int with_topics(const struct tool_options *options,
+                       int (*act)(struct admin_client *admin, const struct config_values *configs))
+{
+    struct mirror_choice choice;
+    if (!mirror_choice_take(&choice, options)) {
+        return TOOL_USAGE;
+    }
+    const struct config_values *configs = choose_mirrors(options->admin, &choice);
+    mirror_choice_free(&choice);
+    return configs != NULL ? act(options->admin, configs) : TOOL_FAILED;
+}
+
+static int run_mirror_status(const struct tool_options *options)
+{
+    return with_topics(options, show_status);
+}
+
+/* ---- verify ---- */
+
+static void print_verified(const json_t *rows)
+{
+    static const struct table_column columns[] = {
+        {"TOPIC", .text = "topic"},       {">PARTITIONS", .number = "partitions"},
+        {">RECORDS", .count = "records"}, {">LAG", .count = "lag"},
+        {"RESULT", .text = "result"},     {0}};
+    table_print(rows, columns);
+}
+
+static int verify(struct mirror *mirror)
+{
+    json_t *rows = mirror_verify(mirror);
+    if (json_array_size(rows) == 0 && !mirror->has_failed) {
+        mirror_fail(mirror, "the source has no topic to compare, or does not show it");
+    }
+    progress_end();
+    tool_print(mirror->target->options, rows, print_verified);
+    return mirror->has_failed ? TOOL_FAILED : TOOL_DONE;
+}
+
+static int run_mirror_verify(const struct tool_options *options)
+{
+    return with_mirror(options, verify);
+}
+
+/* ---- promote ---- */
+
+static void print_promoted(const json_t *row)
+{
+    printf("promoted %s\n", member_text(row, "topic"));
+}
+
+static int promote_chosen(struct admin_client *admin)
+{
+    int status = TOOL_DONE;
+    json_t *rows = json_array();
+    for (int32_t i = 0; i < admin->topic_count; i++) {
+        const char *name = admin->topics[i].name;
+        if (admin->topics[i].is_chosen && mirror_topic_promote(admin, name) != WIRE_ERROR_NONE) {
+            status = tool_fail("%s: %s", name, admin->error);
+        } else if (admin->topics[i].is_chosen) {
+            json_array_append_new(
+                rows, json_pack("{so ss}", "topic", tool_json_text(name), "result", "promoted"));
+        }
+    }
+    if (json_array_size(rows) == 0 && status == TOOL_DONE) {
+        status = tool_fail("there is no mirror topic to promote");
+    }
+    tool_print_rows(admin->options, rows, print_promoted, "promoted nothing");
+    json_decref(rows);
+    return status;
+}
+
+static int promote_by_force(struct admin_client *admin, const struct config_values *configs)
+{
+    bool is_named =
+        tool_positional(admin->options, 0) != NULL && !tool_has_flag(admin->options, "--regex");
+    for (int32_t i = 0; i < admin->topic_count && !is_named; i++) {
+        const char *origin = config_value(&configs[i], MIRROR_SOURCE_CONFIG);
+        admin->topics[i].is_chosen &=
+            origin != NULL && strncmp(origin, BACKUP_PREFIX, strlen(BACKUP_PREFIX)) != 0;
+    }
+    return promote_chosen(admin);
+}
+
+/* Pauses, catches up, and writes what still goes on in the source, or "".  Returns false after a
+ * message. */
+static bool find_activity(struct mirror *mirror, char *text, size_t size)
+{
+    int64_t copied_offsets = mirror->copied_offsets;
+    if (!progress_pause(REST_MS) || !catch_up(mirror)) {
+        return false;
+    }
+    snprintf(text, size, "%s", mirror->copied_offsets > copied_offsets ? "producers write" : "");
+    for (int32_t i = 0; i < mirror->partition_count; i++) {
+        mirror->partitions[i].from->is_chosen = true;
+    }
+    if (!partitions_list_stable(&mirror->source)) {
+        return false;
+    }
+    if (mirror->busy_group.length >= 0) {
+        snprintf(text, size, "the group %.*s has members", (int)mirror->busy_group.length,
+                 mirror->busy_group.data);
+    }
+    for (int32_t i = 0; i < mirror->partition_count; i++) {
+        const struct mirror_partition *partition = &mirror->partitions[i];
+        bool has_grown = partition->from->offsets[OFFSET_STABLE] > partition->next_offset;
+        if (has_grown || partition->from->offsets[OFFSET_STABLE] < partition->next_offset) {
+            snprintf(text, size, "%s %s", partition->from->topic->name,
+                     has_grown ? "gets records" : "has an open transaction");
+        }
+    }
+    return true;
+}
+
+/* Promotes when a round has found nothing to copy, some time after the round before. */
+static int promote_at_rest(struct mirror *mirror)
+{
+    struct admin_client *target = mirror->target;
+    char activity[400] = "";
+    int64_t wait_ms = REST_WAIT_MS;
+    if (!tool_take_duration(target->options, "--wait", 0, INT32_MAX, &wait_ms)) {
+        return TOOL_USAGE;
+    }
+    bool is_good = catch_up(mirror);
+    int64_t deadline_ms = units_monotonic_ms() + wait_ms;
+    mirror->needs_stable_commits = true;
+    do {
+        bool was_said = *activity != 0;
+        is_good = is_good && find_activity(mirror, activity, sizeof activity);
+        if (is_good && *activity != 0 && !was_said) {
+            tool_fail("waiting for the source to come to rest: %s", activity);
+        }
+    } while (is_good && *activity != 0 && units_monotonic_ms() < deadline_ms);
+    if (!is_good || *activity != 0) {
+        return tool_fail("nothing was promoted%s%s; --force promotes without the source",
+                         is_good ? ", because in the source " : "", is_good ? activity : "");
+    }
+    for (int32_t i = 0; i < target->topic_count; i++) {
+        const struct admin_topic *from =
+            admin_find_topic(&mirror->source, wire_string_from(target->topics[i].name));
+        target->topics[i].is_chosen =
+            from != NULL && mirror->topics[from - mirror->source.topics].is_copied;
+    }
+    return promote_chosen(target);
+}
+
+static int run_mirror_promote(const struct tool_options *options)
+{
+    if (names_source(options) == tool_has_flag(options, "--force")) {
+        return tool_usage("mirror promote needs either --from ADDRESSES, to copy the rest first, "
+                          "or --force, if the source is lost");
+    }
+    return names_source(options) ? with_mirror(options, promote_at_rest)
+                                 : with_topics(options, promote_by_force);
+}
+
+const struct tool_command command_mirror_run = {
+    .group = "mirror",
+    .name = "run",
+    .usage = "[TOPIC...] --from LIST",
+    .text = "Copies topics from Apache Kafka or Flotilla, at the same offsets.",
+    .details = "Without names it copies all topics, also later ones. It also copies their\n"
+               "configs and the commits of consumer groups. The copies refuse producers until\n"
+               "they are promoted. The command keeps no state: stop it and start it anywhere.",
+    .options = TOOL_OPTIONS(
+        SOURCE_OPTIONS, CHOICE_OPTIONS, {"--exit", 0, NULL, "end when the mirror has caught up"},
+        {"--acls", 0, NULL, "also add the source's ACLs"},
+        {"--replication-factor", 0, "N", "of new topics (default: the target's default)"},
+        {"--interval", 0, "DURATION",
+         "between two looks at topics, configs and commits (default 5s)"}),
+    .examples = TOOL_EXAMPLES("flotilla mirror run --from kafka-1:9092",
+                              "flotilla mirror run --from-profile old --acls --regex 'orders.*'"),
+    .positionals_max = TOOL_ANY_COUNT,
+    .run = run_mirror_run,
+};
+
+const struct tool_command command_mirror_status = {
+    .group = "mirror",
+    .name = "status",
+    .usage = "[TOPIC...]",
+    .text = "Shows the mirror topics, and how far they are behind their source.",
+    .details = "Ends with status 3 when a topic is stopped, or no mirror has reported on it for\n"
+               "a minute.",
+    .options = TOOL_OPTIONS(CHOICE_OPTIONS, TOOL_WATCH_OPTION),
+    .positionals_max = TOOL_ANY_COUNT,
+    .run = run_mirror_status,
+};
+
+const struct tool_command command_mirror_verify = {
+    .group = "mirror",
+    .name = "verify",
+    .usage = "[TOPIC...] --from LIST",
+    .text = "Compares the partitions, configs and records of source and mirror.",
+    .details = "Reads all records on both sides, and changes nothing. Records that the mirror\n"
+               "has not copied yet count as lag.",
+    .options = TOOL_OPTIONS(SOURCE_OPTIONS, CHOICE_OPTIONS),
+    .positionals_max = TOOL_ANY_COUNT,
+    .run = run_mirror_verify,
+};
+
+const struct tool_command command_mirror_promote = {
+    .group = "mirror",
+    .name = "promote",
+    .usage = "[TOPIC...] --from LIST",
+    .text = "Turns mirror topics into ordinary ones, which take producers.",
+    .details = "Copies the last records and commits first, and waits until the source has no\n"
+               "producers, open transactions or group members for these topics. Without names\n"
+               "it promotes all topics. A promotion cannot be undone.",
+    .options = TOOL_OPTIONS(
+        SOURCE_OPTIONS, CHOICE_OPTIONS,
+        {"--wait", 0, "DURATION", "longest wait for the source to come to rest (default 2m)"},
+        {"--force", 0, NULL, "promote without the source; what was not copied is lost"}),
+    .examples = TOOL_EXAMPLES("flotilla mirror promote --from kafka-1:9092",
+                              "flotilla mirror promote --force"),
+    .positionals_max = TOOL_ANY_COUNT,
+    .run = run_mirror_promote,
+};

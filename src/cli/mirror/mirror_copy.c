@@ -1,0 +1,402 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * mirror_copy.c -- fetches batches from the source's leaders, and appends them at the target's.
+ *
+ * Each broker of the source has one fetch under way.  The next one leaves as soon as the heads of
+ * the batches are read, so the source works while the batches go out, straight from the buffer
+ * that received them.  Each broker of the target has several appends under way.
+ */
+#include "cli/mirror/mirror.h"
+
+#include "cli/tool/progress.h"
+#include "cli/tool/units.h"
+#include "wire/batch.h"
+#include "wire/fetch.h"
+
+#include <poll.h>
+#include <sys/param.h>
+
+#define FETCH_BYTES_MAX (8 << 20)
+/* A mirror that has caught up lets the source gather so much, for at most so long. */
+#define FETCH_BYTES_MIN (256 << 10)
+#define FETCH_WAIT_MS 100
+#define APPENDS_UNDER_WAY_MAX 4
+#define BATCH_MAGIC_POSITION 16 /* in all formats */
+#define BAR_WIDTH 20
+
+/* The partitions that one broker of the source leads. */
+struct feed {
+    struct admin_broker *broker;
+    struct mirror_partition **partitions;
+    int32_t count;
+    int32_t first; /* of the next fetch; a broker fills its response in the order of the request */
+    int64_t sent_ms;
+};
+
+struct copy {
+    struct mirror *mirror;
+    int64_t deadline_ms;
+    struct feed *feeds;         /* for each broker of the source, as the next field */
+    struct pollfd *sockets;     /* -1 without a fetch under way */
+    int32_t *appends_under_way; /* for each broker of the target */
+    struct map topics_by_id;
+    /* Each has room for all partitions: */
+    struct fetch_request_fetch_topic *fetch_topics;
+    struct fetch_request_fetch_partition *fetch_places;
+    struct mirror_append *appends; /* of the present response */
+    struct mirror_append *sent;    /* those of them for one broker */
+    int32_t append_count;
+};
+
+/* ---- Appends ---- */
+
+/* Returns whether the partition is still copied, after the responses that have come. */
+static bool goes_on(struct mirror *mirror, struct mirror_partition *partition)
+{
+    if (mirror_partition_is_copied(partition) &&
+        partition->to->error == WIRE_ERROR_OFFSET_OUT_OF_RANGE) {
+        /* A batch of the source lies across the target's end. */
+        mirror_diverge(mirror, partition, partition->to->offsets[OFFSET_END] - 1);
+    }
+    return mirror_partition_is_copied(partition) &&
+           mirror_partition_is_well(mirror, partition, mirror->target);
+}
+
+static void lose_appends(struct copy *copy, int32_t position)
+{
+    struct mirror *mirror = copy->mirror;
+    struct admin_broker *broker = &mirror->target->brokers[position];
+    mirror_wait(mirror, "the target: %s", mirror->target->error);
+    channel_close(&broker->channel);
+    copy->appends_under_way[position] = 0;
+    for (int32_t i = 0; i < mirror->partition_count; i++) {
+        mirror->partitions[i].is_checked &= mirror->partitions[i].to->leader != broker->id;
+    }
+}
+
+/* Waits until no more than so many appends are under way.  Returns false after a failure. */
+static bool await_appends(struct copy *copy, int32_t position, int32_t count_max)
+{
+    struct admin_client *target = copy->mirror->target;
+    for (; copy->appends_under_way[position] > count_max; copy->appends_under_way[position]--) {
+        if (!mirror_append_receive(target, &target->brokers[position])) {
+            lose_appends(copy, position);
+            return false;
+        }
+    }
+    return true;
+}
+
+static void send_appends(struct copy *copy, int32_t position)
+{
+    struct admin_client *target = copy->mirror->target;
+    int32_t count = 0;
+    for (int32_t i = 0; i < copy->append_count; i++) {
+        if (copy->appends[i].partition->leader == target->brokers[position].id) {
+            copy->sent[count++] = copy->appends[i];
+        }
+    }
+    if (count > 0 && await_appends(copy, position, APPENDS_UNDER_WAY_MAX - 1)) {
+        copy->appends_under_way[position]++;
+        if (!mirror_append_send(target, &target->brokers[position], copy->sent, count)) {
+            lose_appends(copy, position);
+        }
+    }
+}
+
+/* ---- Fetches ---- */
+
+static void lose_feed(struct copy *copy, struct feed *feed)
+{
+    mirror_wait(copy->mirror, "the source: %s", copy->mirror->source.error);
+    channel_close(&feed->broker->channel);
+    for (int32_t i = 0; i < feed->count; i++) {
+        feed->partitions[i]->is_checked = false;
+    }
+}
+
+static void add_place(struct fetch_request *request, struct fetch_request_fetch_partition *place,
+                      const struct mirror_partition *partition)
+{
+    const struct uuid *id = &partition->from->topic->id;
+    if (request->topics_count == 0 ||
+        !uuid_equal(&request->topics[request->topics_count - 1].topic_id, id)) {
+        request->topics[request->topics_count++] =
+            (struct fetch_request_fetch_topic){.topic_id = *id, .partitions = place};
+    }
+    request->topics[request->topics_count - 1].partitions_count++;
+    fetch_request_fetch_partition_init(place);
+    place->partition = partition->from->index;
+    place->fetch_offset = MAX(partition->next_offset, partition->source_start_offset);
+    place->partition_max_bytes = FETCH_BYTES_MAX;
+    /* Below the source's start the target keeps nothing, so there is no history to compare. */
+    place->last_fetched_epoch =
+        partition->next_offset > partition->source_start_offset ? partition->epoch : -1;
+}
+
+static void send_fetch(struct copy *copy, struct feed *feed)
+{
+    struct mirror *mirror = copy->mirror;
+    struct fetch_request_fetch_partition *place = copy->fetch_places;
+    struct fetch_request request;
+    bool is_first = false;
+    bool is_behind = false;
+    fetch_request_init(&request);
+    request.topics = copy->fetch_topics;
+    for (int32_t i = 0; i < feed->count; i++) {
+        struct mirror_partition *partition = feed->partitions[(feed->first + i) % feed->count];
+        if (goes_on(mirror, partition)) {
+            add_place(&request, place++, partition);
+            is_first |= !partition->was_fetched;
+            is_behind |= partition->next_offset < partition->from->offsets[OFFSET_END];
+        }
+    }
+    feed->sent_ms = units_monotonic_ms();
+    bool has_time = feed->sent_ms < copy->deadline_ms && !progress_is_interrupted();
+    if (request.topics_count == 0 || !has_time ||
+        (mirror->stops_at_ends && !is_first && !is_behind)) {
+        return;
+    }
+    request.max_bytes = FETCH_BYTES_MAX;
+    request.min_bytes = is_behind ? 1 : FETCH_BYTES_MIN;
+    request.max_wait_ms =
+        is_first ? 0 : (int32_t)MIN(FETCH_WAIT_MS, copy->deadline_ms - feed->sent_ms);
+    fetch_request_encode(&request, MIRROR_FETCH_VERSION, admin_begin_request(&mirror->source));
+    if (admin_send(&mirror->source, feed->broker, FETCH_TYPE, MIRROR_FETCH_VERSION)) {
+        copy->sockets[feed - copy->feeds].fd = feed->broker->channel.descriptor;
+    } else {
+        lose_feed(copy, feed);
+    }
+}
+
+/* Moves the partition behind the whole batches, and returns them.  The target checks them. */
+static struct wire_bytes take_batches(struct mirror *mirror, struct mirror_partition *partition,
+                                      const struct wire_records *records)
+{
+    struct wire_batch batch;
+    int32_t length = 0;
+    while (records->length - length > BATCH_MAGIC_POSITION) {
+        const uint8_t *data = records->data + length;
+        if (data[BATCH_MAGIC_POSITION] != 2) {
+            mirror_stop(mirror, partition->topic,
+                        "partition %d of the source has records in the format of Kafka 0.10 or "
+                        "older, which Flotilla does not store",
+                        partition->from->index);
+            break;
+        }
+        int64_t end_offset;
+        if (!wire_batch_read(&batch, data, (size_t)(records->length - length)) ||
+            batch.data == NULL ||
+            __builtin_add_overflow(batch.base_offset, batch.last_offset_delta + 1LL, &end_offset)) {
+            break;
+        }
+        length += (int32_t)batch.total_bytes;
+        partition->next_offset = MAX(partition->next_offset, end_offset);
+        partition->epoch = batch.leader_epoch;
+    }
+    return (struct wire_bytes){records->data, length};
+}
+
+/* Returns whether the response is that of a source which continues the copy. */
+static bool continues(struct mirror *mirror, struct mirror_partition *partition,
+                      const struct fetch_response_partition_data *data)
+{
+    partition->from->error = data->error_code;
+    if (!mirror_partition_is_well(mirror, partition, &mirror->source)) {
+        return false;
+    }
+    if (data->diverging_epoch.end_offset >= partition->next_offset) {
+        /* The target notes an epoch before its first batch, which a crash may have lost. */
+        partition->epoch = data->diverging_epoch.epoch;
+    } else if (data->diverging_epoch.end_offset >= 0) {
+        mirror_diverge(mirror, partition, data->diverging_epoch.end_offset);
+    }
+    return data->diverging_epoch.end_offset < 0;
+}
+
+static void take_data(struct copy *copy, struct mirror_partition *partition,
+                      const struct fetch_response_partition_data *data)
+{
+    struct mirror *mirror = copy->mirror;
+    if (!mirror_partition_is_copied(partition) || copy->append_count == mirror->partition_count ||
+        !continues(mirror, partition, data)) {
+        return;
+    }
+    int64_t fetch_offset = MAX(partition->next_offset, partition->source_start_offset);
+    const struct mirror_append append = {
+        .partition = partition->to,
+        .source = partition->topic->origin,
+        .from_offset = partition->next_offset,
+        .records = take_batches(mirror, partition, &data->records),
+        .to_offset = data->log_start_offset == data->high_watermark ? data->high_watermark : -1,
+        .log_start_offset = data->log_start_offset,
+        .source_end_offset = data->high_watermark};
+    partition->next_offset = MAX(partition->next_offset, append.to_offset);
+    mirror->copied_offsets += MAX(partition->next_offset - fetch_offset, 0);
+    mirror->copied_bytes += append.records.length;
+    if (!partition->was_fetched || partition->next_offset > append.from_offset ||
+        data->log_start_offset != partition->source_start_offset ||
+        data->high_watermark != partition->source_end_offset) {
+        copy->appends[copy->append_count++] = append;
+    }
+    partition->source_start_offset = data->log_start_offset;
+    partition->source_end_offset = data->high_watermark;
+    partition->was_fetched = true;
+}
+
+/* Begins the next fetch with the first partition that this one has left behind.  The partition that
+ * came first has had its turn. */
+static void rotate(struct feed *feed)
+{
+    for (int32_t i = 1; i < feed->count; i++) {
+        const struct mirror_partition *partition =
+            feed->partitions[(feed->first + i) % feed->count];
+        if (mirror_partition_is_copied(partition) &&
+            partition->next_offset < partition->source_end_offset) {
+            feed->first = (feed->first + i) % feed->count;
+            return;
+        }
+    }
+}
+
+static void receive_fetch(struct copy *copy, struct feed *feed)
+{
+    struct admin_client *source = &copy->mirror->source;
+    struct fetch_response response;
+    if (!admin_receive(source, feed->broker, FETCH_TYPE) ||
+        !admin_expect(source, fetch_response_decode(&response, MIRROR_FETCH_VERSION,
+                                                    &source->response.cursor)) ||
+        admin_take_error(source, response.error_code, wire_string_from(NULL)) != WIRE_ERROR_NONE) {
+        lose_feed(copy, feed);
+        return;
+    }
+    copy->append_count = 0;
+    for (int32_t i = 0; i < response.responses_count; i++) {
+        const struct fetch_response_fetchable_topic_response *row = &response.responses[i];
+        struct mirror_topic *topic =
+            map_get_bytes(&copy->topics_by_id, &row->topic_id, sizeof row->topic_id);
+        for (int32_t j = 0; topic != NULL && j < row->partitions_count; j++) {
+            int32_t index = row->partitions[j].partition_index;
+            if (index >= 0 && index < topic->from->partition_count) {
+                take_data(copy, &topic->partitions[index], &row->partitions[j]);
+            }
+        }
+    }
+    struct kafka_response batches = source->response; /* the next request would free them */
+    source->response.frame = NULL;
+    rotate(feed);
+    send_fetch(copy, feed);
+    for (int32_t i = 0; i < copy->mirror->target->broker_count; i++) {
+        send_appends(copy, i);
+    }
+    kafka_response_free(&batches);
+}
+
+/* ---- The loop ---- */
+
+static void show_progress(const struct mirror *mirror)
+{
+    int64_t lag = mirror_lag(mirror);
+    double share =
+        lag > 0 ? (double)mirror->copied_offsets / (double)(mirror->copied_offsets + lag) : 1;
+    int done = (int)(share * BAR_WIDTH);
+    progress_show("[%.*s%*s] %3d%%  %s copied, lag %s", done, "####################",
+                  BAR_WIDTH - done, "", (int)(share * 100), units_size(mirror->copied_bytes).text,
+                  units_count(lag).text);
+}
+
+static void prepare_feed(struct copy *copy, int32_t position, struct mirror_partition **room)
+{
+    struct mirror *mirror = copy->mirror;
+    struct feed *feed = &copy->feeds[position];
+    *feed = (struct feed){.broker = &mirror->source.brokers[position], .partitions = room};
+    copy->sockets[position] = (struct pollfd){.fd = -1, .events = POLLIN};
+    for (int32_t i = 0; i < mirror->partition_count; i++) {
+        if (mirror->partitions[i].from->leader == feed->broker->id) {
+            feed->partitions[feed->count++] = &mirror->partitions[i];
+        }
+    }
+    feed->first =
+        feed->count > 0 ? (int32_t)(mirror->copied_offsets % feed->count) : 0; /* varies */
+}
+
+static void prepare(struct copy *copy)
+{
+    struct mirror *mirror = copy->mirror;
+    struct admin_client *source = &mirror->source;
+    size_t count = (size_t)mirror->partition_count;
+    copy->feeds = admin_allocate(source, (size_t)source->broker_count, sizeof *copy->feeds);
+    copy->sockets = admin_allocate(source, (size_t)source->broker_count, sizeof *copy->sockets);
+    copy->appends_under_way =
+        admin_allocate(source, (size_t)mirror->target->broker_count, sizeof(int32_t));
+    copy->fetch_topics = admin_allocate(source, count, sizeof *copy->fetch_topics);
+    copy->fetch_places = admin_allocate(source, count, sizeof *copy->fetch_places);
+    copy->appends = admin_allocate(source, count, sizeof *copy->appends);
+    copy->sent = admin_allocate(source, count, sizeof *copy->sent);
+    for (size_t i = 0; i < count; i++) {
+        struct mirror_partition *partition = &mirror->partitions[i];
+        map_put_bytes(&copy->topics_by_id, &partition->from->topic->id, sizeof(struct uuid),
+                      partition->topic);
+        if (partition->is_checked &&
+            (admin_find_broker(source, partition->from->leader) == NULL ||
+             admin_find_broker(mirror->target, partition->to->leader) == NULL)) {
+            mirror_wait(mirror, "%s has a partition without a leader",
+                        partition->from->topic->name);
+            partition->is_checked = false;
+        }
+    }
+    for (int32_t i = 0; i < source->broker_count; i++) {
+        prepare_feed(copy, i, admin_allocate(source, count, sizeof(struct mirror_partition *)));
+    }
+}
+
+/* Waits for responses, and takes them.  Returns false when no fetch is under way. */
+static bool take_responses(struct copy *copy)
+{
+    struct admin_client *source = &copy->mirror->source;
+    bool is_any = false;
+    for (int32_t i = 0; i < source->broker_count; i++) {
+        is_any |= copy->sockets[i].fd >= 0;
+    }
+    int64_t polled_ms = units_monotonic_ms();
+    if (!is_any || poll(copy->sockets, (nfds_t)source->broker_count, FETCH_WAIT_MS) < 0) {
+        return is_any;
+    }
+    for (int32_t i = 0; i < source->broker_count; i++) {
+        struct feed *feed = &copy->feeds[i];
+        if (copy->sockets[i].revents != 0) {
+            copy->sockets[i].fd = -1;
+            receive_fetch(copy, feed);
+        } else if (copy->sockets[i].fd >= 0 &&
+                   polled_ms - feed->sent_ms > source->options->timeout_ms) {
+            copy->sockets[i].fd = -1;
+            admin_fail(source, "%s: no answer in time", feed->broker->address);
+            lose_feed(copy, feed);
+        }
+    }
+    return true;
+}
+
+void mirror_copy(struct mirror *mirror, int64_t deadline_ms)
+{
+    struct copy copy = {.mirror = mirror, .deadline_ms = deadline_ms};
+    prepare(&copy);
+    for (int32_t i = 0; i < mirror->source.broker_count; i++) {
+        send_fetch(&copy, &copy.feeds[i]);
+    }
+    while (take_responses(&copy)) {
+        if (*mirror->wait_reason != 0) {
+            copy.deadline_ms = MIN(copy.deadline_ms, units_monotonic_ms() + mirror->retry_ms);
+        }
+        if (tool_shows_progress(mirror->target->options)) {
+            show_progress(mirror);
+        }
+    }
+    for (int32_t i = 0; i < mirror->target->broker_count; i++) {
+        await_appends(&copy, i, 0);
+    }
+    for (int32_t i = 0; i < mirror->partition_count; i++) {
+        goes_on(mirror, &mirror->partitions[i]);
+    }
+    map_free(&copy.topics_by_id);
+}

@@ -1,0 +1,270 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * mirror_plan.c -- gives each chosen topic of the source a mirror topic with the same partitions
+ * and configs.
+ */
+#include "cli/mirror/mirror.h"
+
+#include "cli/tool/output.h"
+#include "cli/tool/progress.h"
+#include "wire/create_partitions.h"
+
+#include <stdio.h>
+#include <string.h>
+
+/* ---- Configs ---- */
+
+static bool begins_with(const char *text, const char *prefix)
+{
+    return strncmp(text, prefix, strlen(prefix)) == 0;
+}
+
+/* Returns true for a config that depends on the brokers and the storage of a cluster. */
+static bool is_local(const char *name)
+{
+    return begins_with(name, "mirror.") || begins_with(name, "remote.") ||
+           begins_with(name, "local.") || strstr(name, ".replicas") != NULL;
+}
+
+/* A topic also gets the value that it has from the source's brokers, where the target's differs.
+ * Otherwise a longer default retention would be lost. */
+static int32_t find_changes(const struct config_values *from, const struct config_values *to,
+                            struct config_change changes[TOPIC_CONFIG_ROWS_MAX])
+{
+    int32_t count = 0;
+    for (size_t i = 0; i < topic_config_row_count(); i++) {
+        const struct topic_config_row *row = topic_config_row(i);
+        const char *value = from->values[i];
+        bool is_override = (from->overrides >> i & 1) != 0;
+        bool is_set = (to->overrides >> i & 1) != 0;
+        bool differs =
+            value != NULL && (to->values[i] == NULL || strcmp(value, to->values[i]) != 0);
+        bool is_removed = value == NULL && is_set && begins_with(row->name, "delay.");
+        if (!is_local(row->name) &&
+            (is_removed ||
+             (is_override ? differs || !is_set : differs && (row->honoured || is_set)))) {
+            changes[count++] = (struct config_change){row->name, value};
+        }
+    }
+    return count;
+}
+
+static void copy_configs(struct mirror *mirror, const char *name, const struct config_values *from,
+                         const struct config_values *to)
+{
+    struct config_change changes[TOPIC_CONFIG_ROWS_MAX];
+    int32_t count = find_changes(from, to, changes);
+    if (count > 0 && mirror->only_reads) {
+        mirror_fail(mirror, "%s: the config %s is not that of the source", name, changes->name);
+    } else if (count > 0) {
+        int16_t error = configs_change_topic(mirror->target, name, changes, count);
+        if (error != WIRE_ERROR_NONE) {
+            mirror_take_error(mirror, mirror->target, name, error, mirror->target->error);
+        }
+    }
+}
+
+/* ---- Topics and partitions ---- */
+
+static int16_t add_partitions(struct admin_client *target, const struct admin_topic *from)
+{
+    struct create_partitions_request_create_partitions_topic topic = {
+        .name = wire_string_from(from->name),
+        .count = from->partition_count,
+        .assignments_count = -1};
+    const struct create_partitions_request request = {
+        .topics = &topic, .topics_count = 1, .timeout_ms = target->options->timeout_ms};
+    struct create_partitions_response response;
+    if (!ADMIN_CALL(target, &target->bootstrap, create_partitions, &request, &response) ||
+        !admin_expect(target, response.results_count == 1)) {
+        return WIRE_ERROR_NETWORK_EXCEPTION;
+    }
+    return admin_take_error(target, response.results->error_code, response.results->error_message);
+}
+
+/* Creates the topic, or its missing partitions.  Returns whether the target has changed. */
+static bool grow(struct mirror *mirror, const struct mirror_topic *topic)
+{
+    const struct admin_topic *from = topic->from;
+    if (mirror->only_reads) {
+        mirror_fail(mirror, "%s: the target has %d of %d partitions", from->name,
+                    topic->to != NULL ? topic->to->partition_count : 0, from->partition_count);
+        return false;
+    }
+    int16_t error =
+        topic->to != NULL
+            ? add_partitions(mirror->target, from)
+            : mirror_topic_create(mirror->target, from->name, topic->origin, from->partition_count,
+                                  (int16_t)mirror->replication_factor, NULL, 0);
+    if (error != WIRE_ERROR_NONE) {
+        mirror_take_error(mirror, mirror->target, from->name, error, mirror->target->error);
+    } else if (!mirror->target->options->json) {
+        progress_end();
+        printf("mirroring %s with %d partition%s\n", tool_shown(from->name), from->partition_count,
+               from->partition_count == 1 ? "" : "s");
+        fflush(stdout);
+    }
+    return error == WIRE_ERROR_NONE;
+}
+
+static bool is_of_source(const struct mirror *mirror, const char *origin)
+{
+    return origin != NULL && begins_with(origin, mirror->source.cluster_id) &&
+           origin[strlen(mirror->source.cluster_id)] == '/';
+}
+
+/* Returns whether the target's topic of the same name is the mirror of this one, and goes on. */
+static bool is_mirror_of(struct mirror *mirror, struct mirror_topic *topic,
+                         const struct config_values *to)
+{
+    const char *name = topic->from->name;
+    const char *origin = config_value(to, MIRROR_SOURCE_CONFIG);
+    if (to->error != WIRE_ERROR_NONE) {
+        mirror_take_error(mirror, mirror->target, name, to->error, admin_error_text(to->error));
+    } else if (!is_of_source(mirror, origin)) {
+        mirror_fail(mirror,
+                    "%s is left out, because the target's topic of that name %s: delete that "
+                    "topic, or add --exclude %s",
+                    name,
+                    origin != NULL ? "mirrors another source" : "is promoted or was never a mirror",
+                    name);
+    } else if (config_value(to, MIRROR_ERROR_CONFIG) != NULL) {
+        mirror_report_stop(mirror, name, config_value(to, MIRROR_ERROR_CONFIG));
+    } else if (strcmp(origin, topic->origin) != 0) {
+        mirror_stop(mirror, topic,
+                    "the source has deleted the topic and made another with its name");
+    } else {
+        return true;
+    }
+    return false;
+}
+
+/* Returns whether the target has changed. */
+static bool pair_topic(struct mirror *mirror, struct mirror_topic *topic,
+                       const struct config_values *from, const struct config_values *targets,
+                       bool may_grow)
+{
+    const char *name = topic->from->name;
+    topic->to = admin_find_topic(mirror->target, wire_string_from(name));
+    const struct config_values *to =
+        topic->to != NULL ? &targets[topic->to - mirror->target->topics] : NULL;
+    if (from->error != WIRE_ERROR_NONE) {
+        mirror_take_error(mirror, &mirror->source, name, from->error,
+                          admin_error_text(from->error));
+        return false;
+    }
+    if (uuid_is_zero(&topic->from->id) || topic->from->partition_count == 0) {
+        mirror_wait(mirror, "%s has no id or no partitions in the source", name);
+        return false;
+    }
+    if (to != NULL && !is_mirror_of(mirror, topic, to)) {
+        return false;
+    }
+    if (to == NULL || topic->to->partition_count < topic->from->partition_count) {
+        if (!may_grow) {
+            mirror_wait(mirror, "%s lacks partitions in the target", name);
+        }
+        return may_grow && grow(mirror, topic);
+    }
+    copy_configs(mirror, name, from, to);
+    const char *policy = config_value(from, "cleanup.policy");
+    topic->is_compacted = policy != NULL && strstr(policy, "compact") != NULL;
+    topic->is_copied = true;
+    return false;
+}
+
+/* Loads the metadata of one side, and the configs of its chosen topics.  Returns NULL after a
+ * failure. */
+static const struct config_values *load(struct mirror *mirror, struct admin_client *side)
+{
+    side->is_refused = false; /* certificates and passwords may be renewed while the mirror runs */
+    bool is_loaded = admin_reload(side) || admin_load_metadata(side);
+    for (int32_t i = 0; is_loaded && i < side->topic_count; i++) {
+        side->topics[i].is_chosen = mirror_choice_has(&mirror->choice, &side->topics[i]);
+    }
+    const struct config_values *configs = is_loaded ? configs_of_chosen(side) : NULL;
+    if (configs == NULL) {
+        mirror_wait(mirror, "the %s: %s", side == mirror->target ? "target" : "source",
+                    side->error);
+    }
+    return configs;
+}
+
+/* Returns whether the target has changed. */
+static bool pair_topics(struct mirror *mirror, const struct config_values *sources,
+                        const struct config_values *targets, bool may_grow)
+{
+    struct admin_client *source = &mirror->source;
+    size_t origin_bytes = strlen(source->cluster_id) + sizeof "/" + UUID_TEXT_LENGTH;
+    bool has_grown = false;
+    mirror->topics = admin_allocate(source, (size_t)source->topic_count, sizeof *mirror->topics);
+    for (int32_t i = 0; i < source->topic_count && !progress_is_interrupted(); i++) {
+        char id[UUID_TEXT_LENGTH + 1];
+        char *origin = admin_allocate(source, origin_bytes, 1);
+        snprintf(origin, origin_bytes, "%s/%s", source->cluster_id,
+                 uuid_format(&source->topics[i].id, id));
+        mirror->topics[i] = (struct mirror_topic){.from = &source->topics[i], .origin = origin};
+        if (source->topics[i].is_chosen) {
+            has_grown |= pair_topic(mirror, &mirror->topics[i], &sources[i], targets, may_grow);
+        }
+    }
+    return has_grown;
+}
+
+/* The target keeps such a topic.  The source may only be hiding it, so the topic is not stopped. */
+static void report_missing(struct mirror *mirror, const struct config_values *targets)
+{
+    const struct admin_client *target = mirror->target;
+    const struct names *names = &mirror->choice.names;
+    for (size_t i = 0; i < names->count + (size_t)target->topic_count; i++) {
+        size_t position = i - names->count;
+        const char *name = i < names->count ? names->items[i] : target->topics[position].name;
+        const struct admin_topic *found = admin_find_topic(&mirror->source, wire_string_from(name));
+        if ((i < names->count ||
+             is_of_source(mirror, config_value(&targets[position], MIRROR_SOURCE_CONFIG))) &&
+            (found == NULL || found->is_internal)) {
+            mirror_fail(
+                mirror,
+                "%s is left out, because the source has no such topic, or keeps it to itself",
+                name);
+        }
+    }
+}
+
+static void pair_partitions(struct mirror *mirror)
+{
+    struct admin_client *source = &mirror->source;
+    mirror->partitions =
+        admin_allocate(source, (size_t)source->partition_count, sizeof *mirror->partitions);
+    for (int32_t i = 0; i < source->topic_count; i++) {
+        struct mirror_topic *topic = &mirror->topics[i];
+        topic->partitions = &mirror->partitions[mirror->partition_count];
+        mirror->topic_count += topic->is_copied;
+        for (int32_t j = 0; topic->is_copied && j < topic->from->partition_count; j++) {
+            mirror->partitions[mirror->partition_count++] =
+                (struct mirror_partition){.topic = topic,
+                                          .from = &topic->from->partitions[j],
+                                          .to = &topic->to->partitions[j]};
+        }
+    }
+}
+
+bool mirror_plan(struct mirror *mirror)
+{
+    mirror->topic_count = mirror->partition_count = 0;
+    const struct config_values *sources = load(mirror, &mirror->source);
+    const struct config_values *targets = sources != NULL ? load(mirror, mirror->target) : NULL;
+    if (targets != NULL && pair_topics(mirror, sources, targets, true)) {
+        targets = load(mirror, mirror->target);
+        if (targets != NULL) {
+            pair_topics(mirror, sources, targets, false);
+        }
+    }
+    if (targets == NULL || progress_is_interrupted()) {
+        mirror_wait(mirror, "interrupted");
+        return false;
+    }
+    report_missing(mirror, targets);
+    pair_partitions(mirror);
+    return true;
+}
