@@ -208,6 +208,26 @@ groups:
         annotations:
           summary: "Group {{ $labels.group }} is more than 15 minutes behind in topic {{ $labels.topic }}."
 
+      - alert: FlotillaMirrorStopped
+        expr: max by (job, topic) (flotilla_mirror_stopped) == 1
+        labels: {severity: warning}
+        annotations:
+          summary: "The mirror has stopped topic {{ $labels.topic }}."
+
+      - alert: FlotillaMirrorSilent
+        expr: max by (job, topic) (flotilla_mirror_silent_seconds) > 60
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "No mirror copies topic {{ $labels.topic }}."
+
+      - alert: FlotillaMirrorLags
+        expr: sum by (job, topic) (flotilla_mirror_lag_records) > 100000
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "The mirror stays more than 100,000 records behind in topic {{ $labels.topic }}."
+
       - alert: FlotillaStrangerAtPeerPort
         expr: increase(flotilla_inter_broker_unauthorized_total[10m]) > 0
         labels: {severity: warning}

@@ -380,6 +380,44 @@ tests:
 
   - interval: 1m
     input_series:
+      - {series: 'flotilla_mirror_stopped{job="flotilla",instance="a",topic="orders"}', values: 1x90}
+      - {series: 'flotilla_mirror_stopped{job="flotilla",instance="b",topic="orders"}', values: 1x90}
+      - {series: 'flotilla_mirror_stopped{job="flotilla",instance="a",topic="logs"}', values: 0x90}
+    alert_rule_test:
+      - alertname: FlotillaMirrorStopped
+        eval_time: 1m
+        exp_alerts:
+          - exp_labels: {job: flotilla, severity: warning, topic: "orders"}
+            exp_annotations: {summary: "The mirror has stopped topic orders."}
+
+  - interval: 1m
+    input_series:
+      - {series: 'flotilla_mirror_silent_seconds{job="flotilla",instance="a",topic="orders"}', values: 0+60x90}
+      - {series: 'flotilla_mirror_silent_seconds{job="flotilla",instance="b",topic="orders"}', values: 3x90}
+      - {series: 'flotilla_mirror_silent_seconds{job="flotilla",instance="a",topic="logs"}', values: 4x90}
+    alert_rule_test:
+      - {alertname: FlotillaMirrorSilent, eval_time: 6m, exp_alerts: []}
+      - alertname: FlotillaMirrorSilent
+        eval_time: 8m
+        exp_alerts:
+          - exp_labels: {job: flotilla, severity: warning, topic: "orders"}
+            exp_annotations: {summary: "No mirror copies topic orders."}
+
+  - interval: 1m
+    input_series:
+      - {series: 'flotilla_mirror_lag_records{job="flotilla",instance="a",topic="orders"}', values: 60000x90}
+      - {series: 'flotilla_mirror_lag_records{job="flotilla",instance="b",topic="orders"}', values: 60000x90}
+      - {series: 'flotilla_mirror_lag_records{job="flotilla",instance="a",topic="logs"}', values: 60000x90}
+    alert_rule_test:
+      - {alertname: FlotillaMirrorLags, eval_time: 14m, exp_alerts: []}
+      - alertname: FlotillaMirrorLags
+        eval_time: 16m
+        exp_alerts:
+          - exp_labels: {job: flotilla, severity: warning, topic: "orders"}
+            exp_annotations: {summary: "The mirror stays more than 100,000 records behind in topic orders."}
+
+  - interval: 1m
+    input_series:
       - {series: 'flotilla_inter_broker_unauthorized_total{job="flotilla",instance="a"}', values: 0+1x90}
       - {series: 'flotilla_inter_broker_unauthorized_total{job="flotilla",instance="b"}', values: 7+0x90}
     alert_rule_test:

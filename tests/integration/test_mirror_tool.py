@@ -4,9 +4,8 @@ import json
 import shutil
 import signal
 
-import pytest
-
 import mirrored
+import pytest
 from cluster import PATIENCE_SECONDS, Cluster, wait_for
 from compacted_logs import BROKER_CONFIG, CompactedLog
 from load import Load, read_all
@@ -355,7 +354,7 @@ def test_verify_names_the_first_difference(pair, topic_name, policy, copies, ver
 
 def test_verify_changes_nothing_and_counts_lag(pair):
     pair.source.create_topic("behind")
-    assert "the target has 0 of 1 partitions" in pair.refusal("verify behind")
+    assert "0 in the target and 1 in the source" in pair.refusal("verify behind")
     pair.catch_up("behind")
     pair.write("behind", "a", "b")
     assert pair.shell.json(pair.line("verify behind"))[0].items() >= {"lag": 2, "result": "equal"}.items()

@@ -9,10 +9,12 @@ import subprocess
 import urllib.parse
 import urllib.request
 
+import mirrored
 import pytest
 from certificate_authority import CertificateAuthority, replace_file
 from cluster import PATIENCE_SECONDS, Cluster, wait_for
 from messages import Client
+from transactional import Brokers
 from watched import append, commit, create_on
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
@@ -106,6 +108,9 @@ def prometheus(tmp_path_factory):
         append(cluster, "orders", 10)
         cluster.tool("consume", "orders", "--exit")
         commit(cluster, ODD_GROUP, "orders", 4)
+        brokers = Brokers.of(cluster)
+        mirrored.create(brokers, "mirrored")
+        mirrored.append(brokers, "mirrored", source_end_offset=3)
         wait_for(server.is_ready, "Prometheus")
         wait_for(lambda: len(server.labels("flotilla_cluster_brokers_live == 3")) == 3, "three scrapes")
         yield server

@@ -177,6 +177,22 @@ static int64_t growth_of(int64_t now, int64_t before)
     return now >= before ? now - before : now;
 }
 
+static void sum_mirror(const struct cluster_view *view, struct view_mirror *mirror,
+                       const struct view_broker *leader,
+                       const struct survey_broker_response_replica *replica)
+{
+    bool is_heard = replica->source_end_offset >= 0;
+    int64_t silent_ms =
+        is_heard ? replica->source_silent_ms : view->time_ms - leader->report.started_ms;
+    mirror->silent_ms = silent_ms > mirror->silent_ms ? silent_ms : mirror->silent_ms;
+    mirror->is_unheard = mirror->is_unheard || !is_heard;
+    if (is_heard) {
+        add_known(&mirror->lag, replica->source_end_offset > replica->end_offset
+                                    ? replica->source_end_offset - replica->end_offset
+                                    : 0);
+    }
+}
+
 static void sum_replica(struct cluster_view *view, struct view_partition *partition,
                         const struct view_replica *replica, const struct view_replica *before)
 {
@@ -197,6 +213,9 @@ static void sum_replica(struct cluster_view *view, struct view_partition *partit
     add_traffic(&partition->traffic, &traffic);
     add_traffic(&broker->traffic, &traffic);
     add_known(&partition->topic->disk_bytes, now->size_bytes);
+    if (partition->topic->mirror.source != NULL && replica->broker_id == partition->leader) {
+        sum_mirror(view, &partition->topic->mirror, broker, now);
+    }
     bool stands_in = partition->reported == NULL && partition->leader != 0 && replica->is_in_sync;
     if (replica->broker_id == partition->leader || stands_in) {
         partition->reported = now;
@@ -236,6 +255,7 @@ static void sum_topic(struct cluster_view *view, struct view_topic *topic,
 {
     topic->records = topic->size_bytes = topic->disk_bytes = UNKNOWN;
     topic->remote_bytes = topic->own_remote_bytes = UNKNOWN;
+    topic->mirror.lag = topic->mirror.silent_ms = UNKNOWN;
     for (uint32_t i = 0; i < topic->partition_count; i++) {
         const struct view_partition *earlier =
             before != NULL ? map_get(&before->partitions, topic->partitions[i].raft_group_id)

@@ -86,6 +86,15 @@ struct view_partition {
     struct traffic traffic;
 };
 
+/* What the leaders of a mirror topic have heard from its mirror. */
+struct view_mirror {
+    const char *source; /* NULL: the topic is no mirror */
+    const char *error;  /* NULL: the topic is not stopped */
+    int64_t lag;
+    int64_t silent_ms; /* the longest; a leader that has heard nothing counts from its start */
+    bool is_unheard;   /* by some leader */
+};
+
 struct view_topic {
     const char *name;
     bool is_internal;
@@ -102,6 +111,7 @@ struct view_topic {
     int64_t disk_bytes;       /* of all copies that were told */
     int64_t remote_bytes;     /* in tiered storage; UNKNOWN: not tiered */
     int64_t own_remote_bytes; /* of the partitions that this broker leads */
+    struct view_mirror mirror;
     struct traffic traffic;
     int64_t totals[FLOWS];         /* never fall, even when a replica moves away */
     struct view_reading *readings; /* a list, by the name of the group */

@@ -177,6 +177,20 @@ static void set_tiers(json_t *row, int64_t local_bytes, int64_t remote_bytes)
     }
 }
 
+/* Source and error are configs, which not every HTTP client may see. */
+static json_t *mirror_row(const struct cluster_view *view, const struct view_mirror *mirror,
+                          bool has_configs)
+{
+    bool is_heard = !mirror->is_unheard && mirror->silent_ms >= 0;
+    json_t *row = json_object();
+    set(row, "source", has_configs ? json_string(mirror->source) : json_null());
+    set(row, "lag", number(is_heard ? mirror->lag : UNKNOWN));
+    set(row, "heard_ms", number(is_heard ? view->time_ms - mirror->silent_ms : UNKNOWN));
+    set(row, "error",
+        mirror->error == NULL ? json_null() : json_string(has_configs ? mirror->error : "stopped"));
+    return row;
+}
+
 static json_t *topic_row(const struct writing *writing, const struct view_topic *topic)
 {
     bool has_configs = filtered_view_has_topic(writing->filtered, topic, VIEW_MAY_DESCRIBE_CONFIGS);
@@ -190,6 +204,9 @@ static json_t *topic_row(const struct writing *writing, const struct view_topic 
     set(row, "bytes", number(topic->size_bytes));
     set(row, "disk_bytes", number(topic->disk_bytes));
     set_tiers(row, topic->size_bytes, topic->remote_bytes);
+    if (topic->mirror.source != NULL) {
+        set(row, "mirror", mirror_row(writing->view, &topic->mirror, has_configs));
+    }
     set(row, "retention_ms", has_configs ? json_integer(topic->retention_ms) : json_null());
     set(row, "retention_bytes", has_configs ? json_integer(topic->retention_bytes) : json_null());
     set(row, "cleanup_policy", has_configs ? json_string(topic->cleanup_policy) : json_null());

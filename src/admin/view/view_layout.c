@@ -98,6 +98,13 @@ static void lay_partition(const struct broker_shard *shard, struct cluster_view 
     partition->is_under_replicated = partition->leader != 0 && reported.in_sync_count < held;
 }
 
+static const char *override_text(struct cluster_view *view, const struct topic_config *config,
+                                 const char *name)
+{
+    const char *value = topic_config_override(config, name);
+    return value != NULL ? view_text(&view->arena, wire_string_from(value)) : NULL;
+}
+
 static void lay_topic(const struct broker_shard *shard, struct cluster_view *view,
                       const struct cluster_topic *known)
 {
@@ -111,6 +118,8 @@ static void lay_topic(const struct broker_shard *shard, struct cluster_view *vie
         .retention_bytes =
             strtoll(effective_config_text(shard, config, "retention.bytes"), NULL, 10),
         .cleanup_policy = keep(view, effective_config_text(shard, config, "cleanup.policy")),
+        .mirror = {.source = override_text(view, config, "mirror.source"),
+                   .error = override_text(view, config, "mirror.error")},
         .partitions = view_allocate(view, known->partition_count, sizeof *topic->partitions),
         .partition_count = known->partition_count,
     };

@@ -42,6 +42,9 @@ enum metric {
     TOPIC_RECORDS_IN,
     TOPIC_BYTES_IN,
     TOPIC_BYTES_OUT,
+    MIRROR_LAG,
+    MIRROR_SILENT_SECONDS,
+    MIRROR_STOPPED,
     LAG_RECORDS,
     LAG_SECONDS,
     STALLED,
@@ -101,6 +104,15 @@ static const struct view_metric {
     [TOPIC_BYTES_OUT] =
         {OF_TOPICS, "flotilla_topic_fetch_bytes_total", "counter",
          "Bytes of the topic's record batches that this broker has sent to consumers."},
+    [MIRROR_LAG] = {OF_TOPICS, "flotilla_mirror_lag_records", "gauge",
+                    "Offsets of the source that a mirror topic lacks, in the partitions that this "
+                    "broker leads."},
+    [MIRROR_SILENT_SECONDS] =
+        {OF_TOPICS, "flotilla_mirror_silent_seconds", "gauge",
+         "Longest time since a mirror has told the source's end of one of those partitions."},
+    [MIRROR_STOPPED] =
+        {OF_TOPICS, "flotilla_mirror_stopped", "gauge",
+         "1 when the mirror has stopped the topic; the topic's config mirror.error says why."},
     [LAG_RECORDS] = {OF_READINGS, "flotilla_consumer_group_lag_records", "gauge",
                      "Offsets between the group's commits and the end of the topic; told by the "
                      "group's coordinator."},
@@ -197,6 +209,10 @@ static void gather_topics(struct samples *samples, const struct filtered_view *f
         sample->topic = topic->name;
         sample->values[TOPIC_BYTES] = topic->disk_bytes;
         sample->values[TOPIC_REMOTE_BYTES] = topic->own_remote_bytes;
+        sample->values[MIRROR_LAG] = topic->mirror.lag;
+        sample->values[MIRROR_SILENT_SECONDS] = topic->mirror.silent_ms;
+        sample->values[MIRROR_STOPPED] =
+            topic->mirror.source != NULL ? topic->mirror.error != NULL : UNKNOWN;
         sample->values[TOPIC_RECORDS_IN] = topic->totals[FLOW_RECORDS_IN];
         sample->values[TOPIC_BYTES_IN] = topic->totals[FLOW_BYTES_IN];
         sample->values[TOPIC_BYTES_OUT] = topic->totals[FLOW_BYTES_OUT];
@@ -276,7 +292,7 @@ static void print_sample(FILE *out, enum metric metric, const struct sample *sam
         print_label(out, sample->group);
         fprintf(out, "\",topic=\"%s\"}", sample->topic);
     }
-    if (metric == LAG_SECONDS) {
+    if (metric == LAG_SECONDS || metric == MIRROR_SILENT_SECONDS) {
         fprintf(out, " %" PRId64 ".%03" PRId64 "\n", value / 1000, value % 1000);
     } else {
         fprintf(out, " %" PRId64 "\n", value);

@@ -77,6 +77,8 @@ struct partition_view {
     const struct producer_table *producers;
     const struct archive_list *tier; /* NULL: never tiered */
     uint64_t start_offset;           /* over both tiers */
+    int64_t source_end_offset;       /* of a mirror topic; -1: this broker has not heard it */
+    uint64_t source_heard_ns;
     bool is_tiered;
     bool knows_end; /* the high watermark is up to date, which takes a ready leader */
     bool is_internal;

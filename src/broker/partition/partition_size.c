@@ -25,6 +25,8 @@ bool partition_view(const struct partition *partition, struct partition_view *vi
         .producers = partition->producers,
         .tier = partition->tier,
         .start_offset = partition_log_start(partition),
+        .source_end_offset = partition->mirror.source_end_offset,
+        .source_heard_ns = partition->mirror.heard_ns,
         .is_tiered = partition_is_tiered(partition),
         .knows_end = partition->leadership.leader != 0 && !partition_takes_over(partition),
         .is_internal = partition->hosted != NULL,

@@ -217,6 +217,9 @@ static void copy_replica(struct report *report, const struct partition_view *rep
         .end_offset = (int64_t)replica_high_watermark(replica->group),
         .size_bytes = (int64_t)log_size_bytes(log),
         .remote_bytes = replica->is_tiered ? (int64_t)archive_list_bytes(replica->tier) : -1,
+        .source_end_offset = replica->source_end_offset,
+        .source_silent_ms =
+            (int64_t)((io_now_ns(report->shard->loop) - replica->source_heard_ns) / NS_PER_MS),
         .records_in = (int64_t)replica->traffic.records_in,
         .bytes_in = (int64_t)replica->traffic.bytes_in,
         .bytes_out = (int64_t)replica->traffic.bytes_out,

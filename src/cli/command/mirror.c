@@ -133,9 +133,10 @@ static int run(struct mirror *mirror)
                           mirror->partition_count, "offsets", (json_int_t)mirror->copied_offsets,
                           "bytes", (json_int_t)mirror->copied_bytes, "lag", (json_int_t)lag,
                           "duration_ms", (json_int_t)duration_ms),
-                "copied %s offsets, %s, in %s; the lag is %s\n",
-                units_count(mirror->copied_offsets).text, units_size(mirror->copied_bytes).text,
-                units_duration(duration_ms).text, units_count(lag).text);
+                "copied %s offset%s, %s, in %s; the lag is %s\n",
+                units_count(mirror->copied_offsets).text, mirror->copied_offsets == 1 ? "" : "s",
+                units_size(mirror->copied_bytes).text, units_duration(duration_ms).text,
+                units_count(lag).text);
     return is_good ? TOOL_DONE : TOOL_FAILED;
 }
 

@@ -87,8 +87,9 @@ static bool grow(struct mirror *mirror, const struct mirror_topic *topic)
 {
     const struct admin_topic *from = topic->from;
     if (mirror->only_reads) {
-        mirror_fail(mirror, "%s: the target has %d of %d partitions", from->name,
-                    topic->to != NULL ? topic->to->partition_count : 0, from->partition_count);
+        mirror_fail(mirror, "%s: the number of partitions is %d in the target and %d in the source",
+                    from->name, topic->to != NULL ? topic->to->partition_count : 0,
+                    from->partition_count);
         return false;
     }
     int16_t error =
