@@ -86,7 +86,7 @@ struct view_partition {
     struct traffic traffic;
 };
 
-/* What the leaders of a mirror topic have heard from its mirror. */
+/* The state of a mirror topic, as its leaders have heard it from the mirror. */
 struct view_mirror {
     const char *source; /* NULL: the topic is no mirror */
     const char *error;  /* NULL: the topic is not stopped */

@@ -39,7 +39,7 @@ enum admin_offset {
     OFFSET_KINDS
 };
 
-/* What the leader of a mirror topic's partition knows about the source; -1: nothing. */
+/* The source of a mirror topic's partition, as its leader knows it; -1: unknown. */
 struct admin_mirror {
     int32_t source_epoch;
     int64_t source_end_offset;
@@ -87,7 +87,7 @@ struct admin_client {
     bool is_refused; /* TLS, authentication or encoding has failed: another try is useless */
 
     struct admin_broker bootstrap; /* at an address that the user has named */
-    int64_t lost_connections;      /* that were open, and have failed */
+    int64_t lost_connections;      /* count of open ones that have failed */
     struct map topics_by_name;
     struct arena arena;
     struct wire_writer body;

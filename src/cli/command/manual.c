@@ -74,7 +74,7 @@ static int run(const struct tool_options *options)
     roff_item("0", NULL, "The command is done.");
     roff_item("1", NULL, "The cluster refused or could not be reached.");
     roff_item("2", NULL, "The command line is wrong.");
-    roff_item("3", NULL, "cluster health has found a problem.");
+    roff_item("3", NULL, "cluster health or mirror status has found a problem.");
     roff_section("FILES");
     roff_item("~/.config/flotilla/profiles.json", NULL, "The profiles of flotilla profile.");
     roff_section("SEE ALSO");

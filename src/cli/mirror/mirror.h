@@ -75,7 +75,7 @@ struct mirror {
     struct map checked;       /* the ends up to which the source is known to continue the copy */
     int64_t checked_lost_connections;
 
-    /* Of the present round, in the memory of the source's client: */
+    /* The present round, in the memory of the source's client: */
     struct mirror_topic *topics; /* one for each topic of the source */
     struct mirror_partition *partitions;
     int32_t partition_count;

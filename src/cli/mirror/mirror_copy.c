@@ -44,7 +44,7 @@ struct copy {
     struct fetch_request_fetch_topic *fetch_topics;
     struct fetch_request_fetch_partition *fetch_places;
     struct mirror_append *appends; /* of the present response */
-    struct mirror_append *sent;    /* those of them for one broker */
+    struct mirror_append *sent;    /* their part for one broker */
     int32_t append_count;
 };
 
