@@ -131,6 +131,13 @@ bool tier_uploads_have(const struct tier_leader *leader, const struct archive_ob
     return false;
 }
 
+/* The clock of ages may be far behind after a start, which would make the object look old. */
+static int64_t upload_time_ms(struct broker_shard *shard)
+{
+    int64_t age_ms = data_age_time_ms(shard);
+    return age_ms > io_wall_ms(shard->loop) ? age_ms : io_wall_ms(shard->loop);
+}
+
 static void propose_stored(struct tier_leader *leader)
 {
     list_for_each(&leader->uploads, node)
@@ -142,7 +149,7 @@ static void propose_stored(struct tier_leader *leader)
         const struct archive_note note = {
             .kind = ARCHIVE_NOTE_OBJECT,
             .entry = {.object = upload->range.object,
-                      .uploaded_ms = data_age_time_ms(leader->tiers->shard),
+                      .uploaded_ms = upload_time_ms(leader->tiers->shard),
                       .leader_epoch = upload->range.leader_epoch},
         };
         if (upload->state == STORED && !tier_propose(leader, note)) {

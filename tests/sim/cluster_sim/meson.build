@@ -26,6 +26,9 @@ test('broker_sim_transactions', broker_sim, args: ['--with', 'reuse,idexpiry,epo
   suite: 'sim', timeout: 300)
 test('broker_sim_mirror', broker_sim, args: ['--with', 'mirror', '--seed', '1', '--seeds', '6'], suite: 'sim', timeout: 300)
 test('broker_sim_delay', broker_sim, args: ['--with', 'delay', '--seed', '1', '--seeds', '6'], suite: 'sim', timeout: 300)
+test('broker_sim_tier', broker_sim, args: ['--with', 'tier', '--seed', '1', '--seeds', '8'], suite: 'sim', timeout: 300)
+test('broker_sim_tier_pipeline', broker_sim, args: ['--with', 'tier,txn,queue', '--seed', '1', '--seeds', '3'],
+  suite: 'sim', timeout: 300)
 test('broker_sim_queue', broker_sim, args: ['--with', 'queue', '--seed', '1', '--seeds', '8'], suite: 'sim', timeout: 300)
 test('broker_sim_accidents', broker_sim, args: ['--with', 'accident', '--seed', '1000', '--seeds', '20'],
   suite: 'sim', timeout: 300)
