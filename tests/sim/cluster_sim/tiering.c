@@ -76,6 +76,12 @@ static const struct partition *replica_at(struct cluster_sim *sim, uint32_t host
     return partition != NULL && partition->tier != NULL ? partition : NULL;
 }
 
+int64_t tiering_log_start(struct cluster_sim *sim, uint32_t host, uint64_t raft_group_id)
+{
+    const struct partition *partition = replica_at(sim, host, raft_group_id);
+    return partition != NULL ? partition->tier->start_offset : 0;
+}
+
 static void check_objects(struct cluster_sim *sim, const struct partition *partition,
                           int64_t start_offset)
 {

@@ -42,6 +42,8 @@ void tiering_free(struct sim_tiering *tiering);
 
 /* Returns true when the bucket holds exactly the objects that count.  The cluster is at rest. */
 bool tiering_is_tidy(struct cluster_sim *sim);
+/* Returns the log start of a tiered replica, as far as the replica knows it. */
+int64_t tiering_log_start(struct cluster_sim *sim, uint32_t host, uint64_t raft_group_id);
 /* Returns the bytes that the running brokers have downloaded for readers. */
 uint64_t tiering_read_bytes(struct cluster_sim *sim);
 

@@ -163,6 +163,9 @@ static void skip_to_start(struct reading *reading)
     struct replica_group *replica =
         pipeline_replica(actor->pipeline, reading->broker, reading->topic, reading->partition);
     int64_t start = replica == NULL ? 0 : (int64_t)log_start_offset(replica_group_log(replica));
+    if (replica != NULL && actor->plan->tier.memory_bytes > 0 && reading->topic < PIPELINE_TABLE) {
+        start = tiering_log_start(actor->pipeline->sim, reading->broker, replica_group_id(replica));
+    }
     if (reading->topic == PIPELINE_OUTPUT && actor->plan->trims_output &&
         start > reading->position) {
         reading->position = start;
