@@ -25,7 +25,7 @@ def kafka_tool():
     subprocess.run(["mvn", "-q", "-B", f"-Dmaven.repo.local={HOME / 'm2'}", "package"], cwd=place, check=True)
     return lambda name, cluster, *arguments: [
         "java", "-Xmx256m", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-cp", f"{place}/libraries/*",
-        f"org.apache.kafka.tools.{name}", "--bootstrap-server", cluster.bootstrap(), *map(str, arguments)]
+        f"org.apache.kafka.tools.{name}", "--bootstrap-server", cluster.bootstrap, *map(str, arguments)]
 
 
 def archived_topic(make_cluster, minio):
@@ -63,7 +63,7 @@ def test_the_console_consumer_outlasts_an_outage_and_a_hang(make_cluster, minio,
                 reading = reader.submit(lambda: [consumer.stdout.readline() for _ in range(RECORDS * 2 // 5)])
                 wait_for(lambda before=before: errors(cluster) > before, "a failed download")
                 cluster.tool("produce", "new", stdin="alive\n")
-                assert cluster.tool("consume", "new", "--from", "beginning", "-n", 1).stdout == "alive\n"
+                assert cluster.tool("consume", "new", "-n", 1).stdout == "alive\n"
                 assert not reading.done()
                 heal()
                 read += reading.result(PATIENCE_SECONDS)

@@ -155,6 +155,11 @@ static bool fetched(struct actor *actor, int16_t version, struct wire_cursor *bo
     return is_whole || actor->pipeline->sim->history.has_rot;
 }
 
+static bool is_tiered(const struct reading *reading)
+{
+    return reading->actor.plan->tier.memory_bytes > 0 && reading->topic < PIPELINE_TABLE;
+}
+
 /* Moves the position to the start of the broker's replica.  The function looks into the broker,
  * because a follower tells its start to no client that is below it. */
 static void skip_to_start(struct reading *reading)
@@ -163,7 +168,7 @@ static void skip_to_start(struct reading *reading)
     struct replica_group *replica =
         pipeline_replica(actor->pipeline, reading->broker, reading->topic, reading->partition);
     int64_t start = replica == NULL ? 0 : (int64_t)log_start_offset(replica_group_log(replica));
-    if (replica != NULL && actor->plan->tier.memory_bytes > 0 && reading->topic < PIPELINE_TABLE) {
+    if (replica != NULL && is_tiered(reading)) {
         start = tiering_log_start(actor->pipeline->sim, reading->broker, replica_group_id(replica));
     }
     if (reading->topic == PIPELINE_OUTPUT && actor->plan->trims_output &&
@@ -173,6 +178,15 @@ static void skip_to_start(struct reading *reading)
     pass_to(reading, start);
 }
 
+/* Returns true when the position lies in the remote tier, which followers do not serve. */
+static bool is_for_leader(struct reading *reading, uint32_t broker)
+{
+    struct replica_group *replica =
+        pipeline_replica(reading->actor.pipeline, broker, reading->topic, reading->partition);
+    return is_tiered(reading) && replica != NULL &&
+           reading->position < (int64_t)log_start_offset(replica_group_log(replica));
+}
+
 void reading_fetch(struct reading *reading, uint32_t broker, uint32_t wait_ms, actor_step then)
 {
     struct actor *actor = &reading->actor;
@@ -180,6 +194,7 @@ void reading_fetch(struct reading *reading, uint32_t broker, uint32_t wait_ms, a
     struct fetch_request_fetch_topic topic;
     struct fetch_request body;
     struct wire_writer writer;
+    broker = broker != 0 && is_for_leader(reading, broker) ? 0 : broker;
     reading->broker =
         broker != 0 ? broker : actor_leader(actor, reading->topic, reading->partition);
     if (reading->broker == 0) {
