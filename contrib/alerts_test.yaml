@@ -290,8 +290,7 @@ tests:
         exp_alerts:
           - exp_labels: {job: flotilla, severity: warning, instance: "a"}
             exp_annotations: {summary: "a cannot read tiered records from the archive, and their consumers wait."}
-      - alertname: FlotillaRemoteReadsFailing
-        eval_time: 15m
+      - {alertname: FlotillaRemoteReadsFailing, eval_time: 15m}
 
   - interval: 1m
     input_series:

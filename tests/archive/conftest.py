@@ -16,6 +16,7 @@ def pytest_configure(config):
     specification = importlib.util.spec_from_file_location("integration_fixtures", INTEGRATION / "conftest.py")
     fixtures = importlib.util.module_from_spec(specification)
     specification.loader.exec_module(fixtures)
+    fixtures.__file__ = __file__  # pytest offers the fixtures of a conftest.py only in its folder
     config.pluginmanager.register(fixtures)
 
 
