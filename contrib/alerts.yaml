@@ -157,6 +157,12 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} cannot read tiered records from the archive, and their consumers wait."
 
+      - alert: FlotillaUploadsBehind
+        expr: flotilla_tier_upload_lag_seconds > 900
+        labels: {severity: warning}
+        annotations:
+          summary: "Records at {{ $labels.instance }} wait for their upload to tiered storage, and the disks fill."
+
       - alert: FlotillaQueueOld
         expr: flotilla_share_oldest_record_age_seconds > 3600
         for: 5m

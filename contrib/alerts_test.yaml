@@ -294,6 +294,17 @@ tests:
 
   - interval: 1m
     input_series:
+      - {series: 'flotilla_tier_upload_lag_seconds{job="flotilla",instance="a"}', values: 0+60x90}
+      - {series: 'flotilla_tier_upload_lag_seconds{job="flotilla",instance="b"}', values: 30x90}
+    alert_rule_test:
+      - alertname: FlotillaUploadsBehind
+        eval_time: 16m
+        exp_alerts:
+          - exp_labels: {job: flotilla, severity: warning, instance: "a"}
+            exp_annotations: {summary: "Records at a wait for their upload to tiered storage, and the disks fill."}
+
+  - interval: 1m
+    input_series:
       - {series: 'flotilla_share_oldest_record_age_seconds{job="flotilla",instance="a"}', values: 3601+60x90}
       - {series: 'flotilla_share_oldest_record_age_seconds{job="flotilla",instance="b"}', values: 0+60x90}
     alert_rule_test:

@@ -15,6 +15,9 @@
 
 #include "archive/object.h"
 
+/* A leader adds no more objects, so that the snapshot can be sent to a follower. */
+#define ARCHIVE_LIST_OBJECTS_MAX 1000000
+
 struct archive_entry {
     struct archive_object object;
     int64_t uploaded_ms;  /* the age of records without a timestamp counts from here */

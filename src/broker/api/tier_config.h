@@ -3,7 +3,7 @@
  * tier_config.h -- refuses configs of tiered storage that contradict each other or the cluster.
  *
  * The rules are Kafka's.  They compare the values in force, which include the brokers' defaults, so
- * the plans of src/cluster cannot check them.  Those plans report configs that are invalid alone.
+ * the plans of src/cluster cannot check them.  The plans report a config that is invalid alone.
  *
  * Locality: the shard of the request.
  */

@@ -7,6 +7,7 @@
  */
 #include "broker/partition/partition_compaction.h"
 
+#include "archive/list.h"
 #include "base/assert.h"
 #include "base/memory.h"
 #include "base/trace.h"
@@ -35,11 +36,12 @@ static void start_timer(struct partition_compactor *compactor, uint64_t pause_ns
     io_timer_start(loop, &compactor->timer, io_now_ns(loop) + pause_ns);
 }
 
-/* Until the metadata is loaded, the topic may have become one that must not be compacted. */
+/* Until the metadata is loaded, the topic may have become one that must not be compacted.  An
+ * archived record would outlast its tombstone. */
 static bool may_compact(const struct partition *partition)
 {
     return partition->state == PARTITION_RUNNING && partition->rules.compacts &&
-           partition->shard->metadata_is_loaded &&
+           partition->shard->metadata_is_loaded && archive_list_count(partition->tier) == 0 &&
            replica_group_is_running(partition->shard->replicas, partition->spec.raft_group_id) &&
            io_now_ns(partition->shard->loop) >= partition->compaction_retry_ns;
 }

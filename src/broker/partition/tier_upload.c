@@ -52,6 +52,14 @@ void tier_log_failure(struct tier_shard *tiers, const char *activity, const char
     }
 }
 
+static void count_failure(struct tier_shard *tiers, const struct archive_folder *folder,
+                          const char *error)
+{
+    char prefix[ARCHIVE_KEY_BYTES];
+    counter_add(&tiers->shard->stats.tier.failed_uploads, 1);
+    tier_log_failure(tiers, "upload", archive_folder_prefix(prefix, folder), error);
+}
+
 bool tier_propose(struct tier_leader *leader, struct archive_note note)
 {
     struct wire_writer writer;
@@ -167,10 +175,7 @@ static void fail(struct tier_upload *upload, enum range_upload_result result, co
     struct tier_leader *leader = upload->leader;
     struct tier_shard *tiers = upload->tiers;
     if (result != RANGE_UPLOAD_GONE) {
-        char folder[ARCHIVE_KEY_BYTES];
-        counter_add(&tiers->shard->stats.tier.failed_uploads, 1);
-        tier_log_failure(tiers, "upload", archive_folder_prefix(folder, &upload->range.folder),
-                         error);
+        count_failure(tiers, &upload->range.folder, error);
     }
     while (last_upload(leader) != upload) {
         drop(last_upload(leader));
@@ -237,9 +242,15 @@ static void begin_next(struct tier_leader *leader)
     if (first_offset >= leader->due_offset) {
         return;
     }
+    const struct archive_folder folder = partition_tier_folder(leader->partition);
+    if (archive_list_count(leader->partition->tier) >= ARCHIVE_LIST_OBJECTS_MAX) {
+        count_failure(leader->tiers, &folder,
+                      "the partition has too many objects: lower its retention");
+        return;
+    }
     struct tier_upload *upload = memory_allocate(sizeof *upload);
     *upload = (struct tier_upload){
-        .range = {.folder = partition_tier_folder(leader->partition),
+        .range = {.folder = folder,
                   .first_offset = first_offset,
                   .limit_offset = leader->due_offset,
                   .ends_with_term = true,

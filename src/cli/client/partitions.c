@@ -11,6 +11,7 @@
 #include <sys/param.h>
 
 #define TIME_OF_END (-1)
+#define LOCAL_START_VERSION 8 /* of ListOffsets */
 #define TIME_OF_LOCAL_START (-4)
 #define TIME_OF_START (-2)
 
@@ -117,7 +118,10 @@ static bool request_offsets(struct admin_client *admin, struct admin_broker *lea
         requested[i].partition_index = partitions[i]->index;
         requested[i].timestamp = search->time_ms;
     }
-    if (!ADMIN_CALL(admin, leader, list_offsets, &request, &response)) {
+    int16_t version =
+        search->kind == OFFSET_LOCAL_START ? LOCAL_START_VERSION : admin_version_of_list_offsets;
+    if (!ADMIN_CODEC(admin, list_offsets, version, &request, &response,
+                     admin_exchange(admin, leader, LIST_OFFSETS_TYPE, version))) {
         return false;
     }
     for (int32_t i = 0; i < response.topics_count; i++) {

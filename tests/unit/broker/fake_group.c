@@ -640,7 +640,7 @@ uint64_t log_size_bytes(const struct log *log)
     return log->next_offset;
 }
 
-/* Tiered storage needs a real log; test_tiered.py and the simulation have one. */
+/* No partition is tiered here; test_tier_leader.c has a log for that. */
 uint64_t log_size_around(const struct log *log, uint64_t first_offset, uint64_t end_offset)
 {
     (void)log;

@@ -84,3 +84,7 @@ test('broker_connection', executable('test_broker_connection', 'test_connection.
 
 test('broker_data_directory', executable('test_data_directory', 'test_data_directory.c', '../io/directory.c',
   dependencies: [broker_dependency, cmocka_dependency]), suite: 'unit')
+
+# Over a log, a Raft group and a store that the test plays.
+test('broker_tier_leader', executable('test_tier_leader', 'test_tier_leader.c',
+  dependencies: [broker_dependency, cmocka_dependency]), suite: 'unit')

@@ -277,6 +277,18 @@ static void append_start_move(void)
     assert_int_equal(log_start_offset(model.log), start); /* not before it is committed */
 }
 
+static void append_note(void)
+{
+    uint8_t payload[LOG_NOTE_BYTES_MAX] = {(uint8_t)++model.seed};
+    size_t length = model.seed % 2 == 0 ? LOG_NOTE_BYTES_MIN : LOG_NOTE_BYTES_MAX;
+    uint64_t index = log_last_index(model.log) + 1;
+    log_append_control(model.log, &(struct log_entry){.first_index = index,
+                                                      .last_index = index,
+                                                      .term = model.term,
+                                                      .kind = LOG_ENTRY_NOTE,
+                                                      .payload = {NULL, payload, length}});
+}
+
 static void append_some(void)
 {
     static struct model_entry entries[64];
@@ -289,6 +301,8 @@ static void append_some(void)
         fixture_append_membership(model.log, model.term, (uint8_t)prng_next(&model.prng));
     } else if (kind == 3) {
         append_start_move();
+    } else if (kind == 4) {
+        append_note();
     } else {
         fixture_append_batch(model.log, model.term, 1 + (uint32_t)prng_below(&model.prng, 5),
                              prng_below(&model.prng, kind == 2 ? 3000 : 200),

@@ -67,6 +67,22 @@ static void test_without_timestamp_since_last_append(void **state)
     fixture_close();
 }
 
+static void test_capped_timestamp_in_the_future(void **state)
+{
+    (void)state;
+    const struct log_retention capped = {
+        .retention_ms = KEPT_MS, .retention_bytes = -1, .caps_timestamps = true};
+    begin();
+    append(io_wall_ms(fake_loop()) + INT64_C(10) * KEPT_MS);
+    fake_advance_ms(KEPT_MS);
+    assert_int_equal(log_retention_end(fixture.log, &capped, io_wall_ms(fake_loop())), 0);
+    fake_advance_ms(1);
+    assert_false(deletes());
+    assert_int_equal(log_retention_end(fixture.log, &capped, io_wall_ms(fake_loop())),
+                     log_next_offset(fixture.log));
+    fixture_close();
+}
+
 /* The age also holds for closed segments, whose files are not opened again. */
 static void test_without_timestamp_over_restarts(void **state)
 {
@@ -241,6 +257,7 @@ int main(void)
         cmocka_unit_test(test_no_rhythm_of_restarts_keeps_a_segment_open),
         cmocka_unit_test(test_compaction_lag_over_restarts),
         cmocka_unit_test(test_without_timestamp_since_last_append),
+        cmocka_unit_test(test_capped_timestamp_in_the_future),
         cmocka_unit_test(test_without_timestamp_over_restarts),
         cmocka_unit_test(test_timestamps),
         cmocka_unit_test(test_compaction_lag_without_timestamp),

@@ -1,0 +1,557 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * test_tier_leader.c -- tests the decisions of a tiered partition's leader.  The test plays the
+ * log, Raft, the uploads and the store, and so chooses the order of all their answers.
+ */
+#include "../cluster/cluster_fixture.h"
+
+#include "base/memory.h"
+#include "broker/controller/controller.h"
+#include "broker/partition/range_upload.h"
+#include "broker/partition/tier_leader.h"
+#include "broker/partition/tier_state.h"
+#include "broker/state/data_age.h"
+
+#define TERM 5
+#define GRACE_MS 1000
+#define OBJECT_OFFSETS 10
+#define EVENTS_MAX 16
+
+static struct world {
+    struct broker_config config;
+    struct broker_shard shard;
+    struct partition partition;
+    uint64_t now_ns;
+    struct io_timer *timer;
+    uint64_t local_start;
+    uint64_t closed_end; /* of the closed segments, which are due for upload */
+    uint64_t decided_offset;
+    uint64_t proposed_start;
+    bool is_raft_full;
+    struct archive_note notes[EVENTS_MAX];
+    size_t note_count;
+    size_t applied_count;
+    struct range_upload *uploads[EVENTS_MAX];
+    struct archive_object objects[EVENTS_MAX]; /* of the uploads */
+    size_t upload_count;
+    struct io_store_request *request;
+} world;
+
+/* ---- The surroundings ---- */
+
+/* NOLINTBEGIN(misc-unused-parameters) */
+#pragma GCC diagnostic push
+#pragma GCC diagnostic ignored "-Wunused-parameter"
+
+uint64_t io_now_ns(const struct io_loop *loop)
+{
+    return world.now_ns;
+}
+
+void io_timer_init(struct io_timer *timer, void (*fire)(struct io_timer *timer))
+{
+    timer->fire = fire;
+}
+
+void io_timer_start(struct io_loop *loop, struct io_timer *timer, uint64_t deadline_ns)
+{
+    world.timer = timer;
+    timer->deadline_ns = deadline_ns;
+}
+
+void io_timer_stop(struct io_loop *loop, struct io_timer *timer)
+{
+    world.timer = NULL;
+}
+
+void io_store_submit(struct io_store_client *client, struct io_store_request *request)
+{
+    world.request = request;
+}
+
+uint32_t shard_id(const struct shard *shard)
+{
+    return 0;
+}
+
+int64_t data_age_time_ms(struct broker_shard *shard)
+{
+    return 1;
+}
+
+bool controller_is_leader(const struct broker_shard *shard)
+{
+    return true;
+}
+
+struct partition *partition_find(struct broker_shard *shard, uint64_t raft_group_id)
+{
+    return raft_group_id == world.partition.spec.raft_group_id ? &world.partition : NULL;
+}
+
+uint64_t partition_decided_offset(const struct partition *partition)
+{
+    return world.decided_offset;
+}
+
+struct log *replica_group_log(struct replica_group *group)
+{
+    return NULL;
+}
+
+uint64_t replica_high_watermark(const struct replica_group *group)
+{
+    return 1000;
+}
+
+enum replica_result replica_propose_start(struct replica_group *group, uint64_t start_offset)
+{
+    world.proposed_start = start_offset;
+    return REPLICA_OK;
+}
+
+enum replica_result replica_propose_note(struct replica_group *group, const uint8_t *payload,
+                                         size_t length)
+{
+    if (world.is_raft_full) {
+        return REPLICA_FULL;
+    }
+    assert_true(archive_note_decode(&world.notes[world.note_count++], payload, length));
+    return REPLICA_OK;
+}
+
+uint64_t log_start_offset(const struct log *log)
+{
+    return world.local_start;
+}
+
+uint64_t log_pending_start_offset(const struct log *log)
+{
+    return world.proposed_start > world.local_start ? world.proposed_start : world.local_start;
+}
+
+uint64_t log_next_offset(const struct log *log)
+{
+    return 1000;
+}
+
+uint64_t log_size_bytes(const struct log *log)
+{
+    return 0;
+}
+
+uint64_t log_size_around(const struct log *log, uint64_t first_offset, uint64_t end_offset)
+{
+    return 0;
+}
+
+uint64_t log_retention_end(const struct log *log, const struct log_retention *retention,
+                           int64_t now_ms)
+{
+    return retention->retention_bytes == 0 ? world.closed_end : 0;
+}
+
+void range_upload_start(struct partition *partition, struct range_upload *upload)
+{
+    upload->job = (struct upload_job *)&world;
+    world.uploads[world.upload_count++] = upload;
+}
+
+void range_upload_cancel(struct range_upload *upload)
+{
+}
+
+#pragma GCC diagnostic pop
+/* NOLINTEND(misc-unused-parameters) */
+
+/* ---- Steps ---- */
+
+static void run_timer(void)
+{
+    struct io_timer *timer = world.timer;
+    if (timer != NULL && timer->deadline_ns <= world.now_ns) {
+        world.timer = NULL;
+        timer->fire(timer);
+    }
+}
+
+static void look_with(int64_t retention_ms, uint64_t kept_offsets)
+{
+    const struct log_retention total = {
+        .retention_ms = retention_ms, .retention_bytes = -1, .kept_offsets = kept_offsets};
+    tier_leader_look(&world.partition, &total, 1000000);
+    run_timer();
+}
+
+static void look(void)
+{
+    look_with(-1, 0);
+}
+
+static void commit_notes(void)
+{
+    while (world.applied_count < world.note_count) {
+        const struct archive_note *note = &world.notes[world.applied_count++];
+        archive_list_apply(&world.partition.tier, note);
+        tier_leader_applied(world.partition.tier_leader, note);
+    }
+    run_timer();
+}
+
+static void end_reading(size_t number)
+{
+    struct range_upload *upload = world.uploads[number];
+    world.objects[number] = upload->object =
+        (struct archive_object){.first_offset = upload->first_offset,
+                                .end_offset = upload->first_offset + OBJECT_OFFSETS,
+                                .term = TERM,
+                                .nonce = number + 1,
+                                .batch_bytes = 100,
+                                .trailer_bytes = 100};
+    upload->sending(upload);
+    run_timer();
+}
+
+static void end_upload(size_t number, enum range_upload_result result)
+{
+    struct range_upload *upload = world.uploads[number];
+    world.uploads[number] = NULL;
+    upload->job = NULL;
+    upload->done(upload, result, "the test says so");
+    run_timer();
+}
+
+static void archive_up_to(uint64_t end_offset)
+{
+    world.closed_end = end_offset;
+    look();
+    commit_notes();
+    while ((uint64_t)archive_list_end(world.partition.tier) < end_offset) {
+        size_t number = world.upload_count - 1;
+        end_reading(number);
+        end_upload(number, RANGE_UPLOAD_OK);
+        commit_notes();
+    }
+}
+
+/* Changes a config in the metadata, and gives the partition its new rules. */
+static void configure(const char *name, const char *value)
+{
+    const struct cluster_config_alteration alteration = {
+        {name, (int32_t)strlen(name), value, (int32_t)strlen(value)}, CLUSTER_CONFIG_SET};
+    struct cluster_problem problem;
+    struct wire_writer record;
+    wire_writer_init(&record, 64);
+    cluster_plan_alter_topic_config(world.shard.metadata, &world.partition.spec.topic_id,
+                                    &alteration, 1, false, &record, &problem);
+    world.partition.rules = (struct partition_rules){.deletes_old = true, .retention = {-1, -1}};
+    partition_tier_set_rules(&world.partition.rules, &world.shard,
+                             &fixture_apply(world.shard.metadata, &record).topic->config);
+}
+
+/* Answers the requests of the running sweep for a folder with one object.  Returns true when the
+ * sweep has deleted it. */
+static bool sweep_deletes_key(const char *key)
+{
+    bool has_deleted = false;
+    while (world.request != NULL) {
+        struct io_store_request *request = world.request;
+        world.request = NULL;
+        if (request->operation == IO_STORE_LIST) {
+            request->page =
+                memory_allocate_zeroed(sizeof *request->page + sizeof request->page->entries[0]);
+            request->page->count = 1;
+            (void)snprintf(request->page->entries[0].key, IO_STORE_KEY_SIZE, "%s", key);
+        }
+        has_deleted = has_deleted || request->operation == IO_STORE_DELETE;
+        request->done(request);
+    }
+    return has_deleted;
+}
+
+static bool sweep_deletes(const struct archive_object *object)
+{
+    char key[ARCHIVE_KEY_BYTES];
+    const struct archive_folder folder = partition_tier_folder(&world.partition);
+    assert_non_null(world.request);
+    return sweep_deletes_key(archive_key(key, &folder, object));
+}
+
+static bool next_sweep_deletes(const struct archive_object *object)
+{
+    look();
+    (void)sweep_deletes_key("");
+    world.now_ns += 100 * NS_PER_MS * GRACE_MS;
+    look();
+    return sweep_deletes(object);
+}
+
+static int set_up(void **state)
+{
+    (void)state;
+    world = (struct world){
+        .config = {.archive_delete_delay_ms = GRACE_MS},
+        .shard = {.config = &world.config,
+                  .metadata = fixture_cluster(1, NULL),
+                  .metadata_is_loaded = true,
+                  .store = (struct io_store_client *)&world},
+        .partition = {.shard = &world.shard,
+                      .spec = {.raft_group_id = 1001, .topic_id = fixture_id(1)},
+                      .leadership = {.is_leader = true, .term = TERM}},
+        .now_ns = 1,
+        .decided_offset = 1000,
+    };
+    const struct cluster_topic_request request = fixture_request("t", 1, 1, 1, 1);
+    world.shard.metadata->raised_levels[CLUSTER_FEATURE_FLOTILLA] = CLUSTER_LEVEL_ARCHIVE;
+    (void)fixture_create(world.shard.metadata, &request);
+    configure("remote.storage.enable", "true");
+    return 0;
+}
+
+static int tear_down(void **state)
+{
+    (void)state;
+    partition_tier_reset(&world.partition);
+    for (size_t i = 0; i < world.upload_count; i++) {
+        if (world.uploads[i] != NULL) {
+            end_upload(i, RANGE_UPLOAD_GONE);
+        }
+    }
+    (void)sweep_deletes_key("");
+    assert_true(tier_service.is_idle(&world.shard));
+    tier_service.free(&world.shard);
+    cluster_metadata_free(world.shard.metadata);
+    return 0;
+}
+
+/* ---- Uploads ---- */
+
+static void notes_follow_their_objects_in_order(void **state)
+{
+    (void)state;
+    archive_up_to(10);
+    world.closed_end = 30;
+    look();
+    end_reading(1);
+    end_reading(2); /* while the store sends the one before */
+    end_upload(2, RANGE_UPLOAD_OK);
+    assert_int_equal(world.note_count, world.applied_count);
+    world.is_raft_full = true;
+    end_upload(1, RANGE_UPLOAD_OK);
+    world.is_raft_full = false;
+    world.now_ns += NS_PER_SECOND;
+    run_timer();
+    commit_notes();
+    assert_int_equal(archive_list_end(world.partition.tier), 30);
+    assert_int_equal(world.upload_count, 3);
+}
+
+static void a_failed_upload_is_repeated_with_all_later_ones(void **state)
+{
+    (void)state;
+    archive_up_to(10);
+    world.closed_end = 30;
+    look();
+    end_reading(1);
+    end_reading(2);
+    end_upload(2, RANGE_UPLOAD_OK);
+    end_upload(1, RANGE_UPLOAD_FAILED);
+    assert_int_equal(world.upload_count, 3);
+    world.now_ns += NS_PER_SECOND;
+    run_timer();
+    assert_int_equal(world.note_count, world.applied_count);
+    assert_int_equal(world.uploads[3]->first_offset, 10);
+    assert_true(next_sweep_deletes(&world.objects[2]));
+}
+
+static void uploads_end_at_the_last_stable_offset(void **state)
+{
+    (void)state;
+    archive_up_to(10);
+    world.closed_end = 30;
+    world.decided_offset = 15;
+    look();
+    assert_int_equal(world.uploads[1]->limit_offset, 15);
+}
+
+static void the_list_begins_behind_a_deletion_that_is_not_committed_yet(void **state)
+{
+    (void)state;
+    world.proposed_start = 7;
+    archive_up_to(17);
+    assert_int_equal(partition_log_start(&world.partition), 7);
+}
+
+/* ---- Retention ---- */
+
+static void replicas_keep_all_that_is_not_archived(void **state)
+{
+    (void)state;
+    const struct log_retention total = {.kept_offsets = 5};
+    assert_int_equal(partition_local_retention(&world.partition, &total).kept_offsets, 1000);
+    archive_up_to(20);
+    assert_int_equal(partition_local_retention(&world.partition, &total).kept_offsets, 980);
+    configure("remote.storage.enable", "false"); /* or this broker has old metadata */
+    assert_true(partition_is_tiered(&world.partition));
+}
+
+static void retention_moves_the_start_and_spares_kept_offsets(void **state)
+{
+    (void)state;
+    archive_up_to(30);
+    world.local_start = 30;
+    look();
+    assert_int_equal(world.proposed_start, 0);
+    look_with(1, 980);
+    assert_int_equal(world.proposed_start, 20);
+    look_with(1, 0);
+    assert_int_equal(world.proposed_start, 30);
+}
+
+static void a_gap_behind_the_list_ends_it(void **state)
+{
+    (void)state;
+    archive_up_to(10);
+    world.local_start = 15;
+    world.closed_end = 30;
+    look();
+    assert_int_equal(world.proposed_start, 15);
+    assert_int_equal(world.upload_count, 1);
+}
+
+static void old_configs_delete_nothing(void **state)
+{
+    (void)state;
+    archive_up_to(10);
+    configure("remote.storage.enable", "false");
+    world.partition.tier->config_version++; /* an earlier leader has seen the next change */
+    look_with(1, 0);
+    assert_int_equal(world.note_count, world.applied_count);
+    assert_int_equal(world.proposed_start, 0);
+    configure("remote.log.delete.on.disable", "true");
+    look();
+    commit_notes();
+    assert_int_equal(archive_list_count(world.partition.tier), 0);
+}
+
+static void switching_on_again_waits_for_the_empty_list(void **state)
+{
+    (void)state;
+    archive_up_to(20);
+    world.local_start = 10;
+    configure("remote.storage.enable", "false");
+    look();
+    configure("remote.storage.enable", "true");
+    world.closed_end = 30;
+    look();
+    commit_notes();
+    assert_int_equal(world.uploads[2]->first_offset, 10);
+}
+
+/* ---- Sweeps ---- */
+
+static void a_sweep_spares_all_that_counts_or_still_may(void **state)
+{
+    (void)state;
+    archive_up_to(10);
+    world.closed_end = 20;
+    look();
+    end_reading(1);
+    assert_false(next_sweep_deletes(&world.objects[0]));
+    assert_false(next_sweep_deletes(&world.objects[1]));
+    end_upload(1, RANGE_UPLOAD_OK);
+    assert_false(next_sweep_deletes(&world.objects[1]));
+    struct archive_object other = {
+        .first_offset = 20, .end_offset = 30, .term = TERM + 1, .nonce = 99};
+    assert_false(next_sweep_deletes(&other));
+    other.term = TERM - 1;
+    assert_true(next_sweep_deletes(&other));
+}
+
+static void a_deleted_object_gets_a_whole_grace_period(void **state)
+{
+    (void)state;
+    archive_up_to(20);
+    look();
+    world.now_ns += NS_PER_MS * (GRACE_MS - 1);
+    archive_list_move_start(world.partition.tier, 10);
+    world.now_ns += NS_PER_MS;
+    look();
+    assert_false(sweep_deletes(&world.objects[0]));
+    world.now_ns += NS_PER_MS * GRACE_MS;
+    look();
+    assert_true(sweep_deletes(&world.objects[0]));
+}
+
+static bool controller_deletes(uint64_t topic_number)
+{
+    char key[ARCHIVE_KEY_BYTES];
+    struct archive_folder folder = partition_tier_folder(&world.partition);
+    folder.topic_id = fixture_id(topic_number);
+    tier_service.tick(&world.shard);
+    world.now_ns += 100 * NS_PER_MS * GRACE_MS;
+    tier_service.tick(&world.shard);
+    return sweep_deletes_key(archive_key(key, &folder, &(struct archive_object){.end_offset = 1}));
+}
+
+static void the_controller_sweeps_only_topics_that_it_has_deleted(void **state)
+{
+    (void)state;
+    struct cluster_problem problem;
+    struct wire_writer record;
+    struct buf *snapshot = NULL;
+    assert_false(controller_deletes(1));
+    wire_writer_init(&record, 64);
+    cluster_plan_delete_topic(world.shard.metadata, &world.partition.spec.topic_id, &record,
+                              &problem);
+    (void)fixture_apply(world.shard.metadata, &record);
+    cluster_snapshot_write(world.shard.metadata, &snapshot);
+    assert_true(
+        cluster_snapshot_restore(world.shard.metadata, snapshot->data, snapshot->length_bytes));
+    buf_release(snapshot);
+    assert_int_equal(world.shard.metadata->tiering.config_version, 1);
+    assert_true(controller_deletes(1));
+    assert_false(controller_deletes(2)); /* of another cluster with this name */
+}
+
+static void an_older_level_stores_nothing_of_tiered_storage(void **state)
+{
+    (void)state;
+    const struct cluster_config_alteration alteration = {{"log.local.retention.ms", 22, "1", 1},
+                                                         CLUSTER_CONFIG_SET};
+    struct cluster_problem problem;
+    struct wire_writer record;
+    world.shard.metadata->raised_levels[CLUSTER_FEATURE_FLOTILLA] = CLUSTER_LEVEL_QUEUES;
+    world.closed_end = 10;
+    configure("retention.ms", "1");
+    look();
+    assert_int_equal(world.note_count, 0);
+    assert_int_equal(world.shard.metadata->tiering.config_version, 1);
+    wire_writer_init(&record, 64);
+    cluster_plan_alter_broker_config(world.shard.metadata, 0, &alteration, 1, false, &record,
+                                     &problem);
+    wire_writer_free(&record);
+    assert_int_equal(problem.error, WIRE_ERROR_INVALID_CONFIG);
+}
+
+#define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        TEST(notes_follow_their_objects_in_order),
+        TEST(a_failed_upload_is_repeated_with_all_later_ones),
+        TEST(uploads_end_at_the_last_stable_offset),
+        TEST(the_list_begins_behind_a_deletion_that_is_not_committed_yet),
+        TEST(replicas_keep_all_that_is_not_archived),
+        TEST(retention_moves_the_start_and_spares_kept_offsets),
+        TEST(a_gap_behind_the_list_ends_it),
+        TEST(old_configs_delete_nothing),
+        TEST(switching_on_again_waits_for_the_empty_list),
+        TEST(a_sweep_spares_all_that_counts_or_still_may),
+        TEST(a_deleted_object_gets_a_whole_grace_period),
+        TEST(the_controller_sweeps_only_topics_that_it_has_deleted),
+        TEST(an_older_level_stores_nothing_of_tiered_storage),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
