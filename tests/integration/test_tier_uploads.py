@@ -8,10 +8,10 @@ import pytest
 
 from cluster import wait_for
 from messages import batch, batches
-from transactional import Brokers, Producer, first_error, succeed
+from transactional import Brokers, Producer, decode, first_error, succeed, visible
 
 TOPIC = "tiered"
-INVALID_CONFIG = 40
+INVALID_CONFIG, KAFKA_STORAGE_ERROR = 40, 56
 TOPIC_RESOURCE, BROKER_RESOURCE = 2, 4
 EARLIEST = -2
 RECORDS_A_BATCH = 10
@@ -79,9 +79,24 @@ class Tiered:
         objects = self.objects()
         return [each.first for each in objects] + [end] == [first] + [each.end for each in objects]
 
+    def read(self, offset):
+        """Returns the values from the offset on. A fetch is empty while the broker downloads its records."""
+        values = []
+        end = self.brokers.end_offset(TOPIC)
+
+        def is_at_end():
+            nonlocal offset
+            while (fetched := self.brokers.fetch(TOPIC, offset=offset))["records"]:
+                values.extend(record.value.decode() for record in visible(fetched) if record.offset >= offset)
+                offset = list(decode(fetched["records"]))[-1].last_offset + 1
+            assert fetched["error_code"] in (0, KAFKA_STORAGE_ERROR)
+            return offset == end
+        wait_for(is_at_end, "all records")
+        return values
+
     def assert_serves(self, first):
         assert self.start() == first
-        assert self.brokers.read(TOPIC, offset=first) == [value(offset) for offset in range(first, self.end)]
+        assert self.read(first) == [value(offset) for offset in range(first, self.end)]
 
     def total(self, metric):
         return sum(broker.metric(metric) for broker in self.cluster.brokers.values() if broker.is_running())
@@ -146,10 +161,13 @@ def test_tiering_needs_an_archive(shared_cluster, topic_name):
 
 # ---- Uploads ----
 
+@pytest.mark.slow
 def test_leaders_continue_where_the_last_one_stopped(make_tiered):
     tiered = make_tiered(size=3).create()
     cluster = tiered.cluster
     for _ in range(2):
+        tiered.produce(5)
+        tiered.wait_for_empty_disks()
         tiered.produce(20)
         leader = cluster.leader_of(TOPIC)
         leader.kill()
@@ -173,7 +191,7 @@ def test_leaders_continue_where_the_last_one_stopped(make_tiered):
     cluster.wait_until_ready()
     tiered.produce(1)
     tiered.wait_for_empty_disks()
-    assert new.metric("flotilla_log_written_bytes_total") < sum(each.path.stat().st_size for each in objects)
+    new.wait_for_log("snapshot of broker")
     cluster.tool("topic", "reassign", TOPIC, "--replicas", new.number, "--wait")
     wait_for(lambda: cluster.leader_of(TOPIC) is new, "the new replica leads")
     tiered.produce(1)  # it knows the producer's sequence, too
@@ -192,7 +210,7 @@ def test_records_stay_on_disk_while_the_archive_is_away(make_tiered):
     wait_for(lambda: tiered.total("flotilla_tier_upload_lag_seconds") > 0.5, "the lag grows")
     broker.wait_for_log("tiered storage: the upload")
     assert tiered.local_starts() == {1: archived}
-    assert len(tiered.brokers.read(TOPIC, offset=archived)) == tiered.end - archived
+    assert len(tiered.read(archived)) == tiered.end - archived
 
     away.rename(tiered.archive)
     tiered.wait_for_empty_disks()
@@ -222,7 +240,7 @@ def test_uploads_stop_at_an_open_transaction(make_tiered):
     producer.abort()
     tiered.alter({"local.retention.ms": 1})
     wait_for(lambda: tiered.local_starts() == {1: stable + 12}, "the marker leaves the disk")
-    assert tiered.brokers.read(TOPIC) == [value(offset) for offset in range(stable)]
+    assert tiered.read(0) == [value(offset) for offset in range(stable)]
 
 
 def test_lags_hold_uploads_back_and_timestamps_in_the_future_do_not(make_tiered):
@@ -243,7 +261,7 @@ def test_a_batch_larger_than_an_object_is_uploaded(make_tiered):
     succeed(first_error(tiered.brokers.ask((TOPIC, 0), "produce", 9, acks=-1, timeout_ms=10000, topic_data=[
         {"name": TOPIC, "partition_data": [{"records": batch(["x" * 200000])}]}])))
     wait_for(lambda: tiered.local_starts() == {1: 1}, "the batch leaves the disk")
-    assert tiered.brokers.read(TOPIC) == ["x" * 200000]
+    assert tiered.read(0) == ["x" * 200000]
 
 
 # ---- Deletion ----
@@ -256,7 +274,6 @@ def test_retention_and_delete_records_cover_both_tiers(make_tiered):
     tiered.wait_for_empty_disks()
 
     assert tiered.delete_before(15) == 15
-    tiered.cluster.kill_and_restart()
     tiered.assert_serves(15)
 
     tiered.alter({"retention.ms": 86400000})
@@ -276,6 +293,7 @@ def test_retention_and_delete_records_cover_both_tiers(make_tiered):
     tiered.assert_serves(tiered.start())
 
     assert tiered.delete_before(-1) == tiered.end
+    tiered.cluster.kill_and_restart()
     wait_for(lambda: not tiered.objects(), "all objects go")
     first = tiered.end
     tiered.produce(2)
