@@ -85,8 +85,7 @@ bool plan_check_delay(const struct cluster_metadata *metadata, struct wire_strin
  * false when refused. */
 bool plan_check_mirror(const struct cluster_metadata *metadata, struct wire_string name,
                        const struct topic_config *config, struct cluster_problem *problem);
-/* Gives config the topic's mirror.source, so that a replacement of all configs promotes no topic.
- */
+/* Gives config the topic's mirror.source, so that replacing all configs is no promotion. */
 void plan_keep_mirror(const struct cluster_topic *topic, struct topic_config *config);
 
 /* Finds the row of a config by its name.  Returns NULL when refused. */

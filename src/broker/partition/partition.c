@@ -340,6 +340,7 @@ void partition_configure(struct broker_shard *shard, uint64_t raft_group_id,
     if (partition == NULL) {
         return;
     }
+    bool may_have_been_mirror = partition->rules.is_mirror || !partition->rules.is_known;
     partition->rules = rules_of(shard, config);
     partition->rules.is_known = true;
     delay_forwarder_follow(partition);
@@ -347,7 +348,9 @@ void partition_configure(struct broker_shard *shard, uint64_t raft_group_id,
     if (partition->state == PARTITION_RUNNING &&
         replica_group_is_running(shard->replicas, raft_group_id)) {
         log_set_options(replica_group_log(partition->group), &partition->rules.log);
-        replica_request_proposable(partition->group); /* a promotion may begin */
+        if (may_have_been_mirror) { /* a promotion may begin, or held markers go on */
+            replica_request_proposable(partition->group);
+        }
     }
 }
 

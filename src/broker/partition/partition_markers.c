@@ -89,8 +89,7 @@ static bool try_append(struct partition *partition, struct marker_item *item)
         return true;
     }
     if (partition_mirror_copies(partition)) {
-        /* A client may add a mirror topic to a transaction, which then has no record here to end.
-         */
+        /* The transaction names this mirror topic, but has no record here. */
         void_verifications(partition, item);
         complete(item, WIRE_ERROR_NONE);
         return true;

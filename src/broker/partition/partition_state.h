@@ -142,6 +142,7 @@ void partition_complete_saved(struct partition *partition);
  * replicas in sync, or NONE. */
 enum wire_error partition_check_replicas(const struct partition *partition, bool needs_all,
                                          const char **message);
+/* Adds the batch to the traffic of the partition and of its shard. */
 void partition_count_appended(struct partition *partition, const struct wire_batch *batch);
 /* Appends or refuses waiting batches, as far as possible now. */
 void partition_append_held(struct partition *partition);
