@@ -7,6 +7,9 @@ rates       uploads and remote reads, beside curl with the same MinIO, bytes and
 latency     a producer's p99 without and during back-ups, also with archive_upload_bytes_per_second
 memory      the broker's memory when it has archived and read the megabytes, and then ten times as much
 partitions  the same for the megabytes in 1,000 partitions
+
+A real bucket takes neither the broker's disk nor its processors. So for latency MinIO has the lowest priority, and its
+data in /dev/shm.
 """
 import argparse
 import base64
@@ -34,9 +37,15 @@ LONG_SECONDS = 1800
 TIERED = "remote.storage.enable=true,local.retention.ms=1"
 
 
+class ModestMinio(Minio):
+    def launch(self, *command, **environment):
+        super().launch("nice", "-n", "19", *command, **environment)
+
+
 @contextlib.contextmanager
-def setting(**keys):
-    with tempfile.TemporaryDirectory() as directory, Minio(pathlib.Path(directory) / "minio") as minio:
+def setting(server=Minio, server_folder=None, **keys):
+    with (tempfile.TemporaryDirectory() as directory, tempfile.TemporaryDirectory(dir=server_folder) as other,
+          server(pathlib.Path(other) / "minio") as minio):
         cluster = Cluster(directory, size=1, tls=False, **{"shards": 0, "retention_check_ms": 100, **minio.settings(), **keys})
         try:
             yield cluster.start(), minio
@@ -128,7 +137,7 @@ def p99_ms_during(cluster, seconds, work):
 
 def measure_latency(options):
     for limit in 0, 50 * 10**6:
-        with setting(archive_upload_bytes_per_second=limit) as (cluster, _):
+        with setting(ModestMinio, "/dev/shm", archive_upload_bytes_per_second=limit) as (cluster, _):
             cluster.create_topic("data", 6)
             cluster.create_topic("live", 3)
             fill(cluster, "data", 6, options.megabytes)
