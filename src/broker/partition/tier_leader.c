@@ -85,15 +85,19 @@ void tier_leader_applied(struct tier_leader *leader, const struct archive_note *
 
 /* ---- Decisions ---- */
 
-/* Returns false while this broker's metadata is older than that of an earlier leader.  Old configs
+/* Returns true while this broker's metadata is older than that of an earlier leader.  Old configs
  * could switch tiering off, or shorten the retention. */
-static bool knows_configs(const struct partition *partition)
+static bool has_old_configs(const struct partition *partition)
 {
-    const struct cluster_metadata *metadata = partition->shard->metadata;
-    return partition->shard->metadata_is_loaded &&
-           cluster_topic_find_id(metadata, &partition->spec.topic_id) != NULL &&
-           (partition->tier == NULL ||
-            partition->tier->config_version <= cluster_tier_config_version(metadata));
+    return partition->tier->config_version >
+           cluster_tier_config_version(partition->shard->metadata);
+}
+
+static void log_obstacle(struct tier_leader *leader, const char *activity, const char *reason)
+{
+    char prefix[ARCHIVE_KEY_BYTES];
+    const struct archive_folder folder = partition_tier_folder(leader->partition);
+    tier_log_failure(leader->tiers, activity, archive_folder_prefix(prefix, &folder), reason);
 }
 
 /* Makes the list before the first upload, or empties it when tiering is switched off. */
@@ -156,12 +160,18 @@ void tier_leader_look(struct partition *partition, const struct log_retention *t
 {
     bool is_tiered = partition_is_tiered(partition);
     if ((!is_tiered && partition->tier == NULL) || !partition->leadership.is_leader ||
-        !knows_configs(partition)) {
+        !partition->shard->metadata_is_loaded ||
+        cluster_topic_find_id(partition->shard->metadata, &partition->spec.topic_id) == NULL) {
         return;
     }
     struct tier_leader *leader = leader_of(partition);
     leader->due_offset = is_tiered ? due_end(partition, now_ms) : 0;
-    if (is_tiered && (partition->tier == NULL || !partition->rules.tier.is_enabled)) {
+    if (is_tiered && partition->shard->store == NULL) {
+        log_obstacle(leader, "upload", "this broker has no archive_url");
+    }
+    if (is_tiered && partition->tier != NULL && has_old_configs(partition)) {
+        log_obstacle(leader, "retention", "an earlier leader knew newer configs of tiered topics");
+    } else if (is_tiered && (partition->tier == NULL || !partition->rules.tier.is_enabled)) {
         reset_list(leader);
     } else if (is_tiered && partition->rules.deletes_old) {
         uint64_t start_offset = (uint64_t)expired_end(partition, total, now_ms);
