@@ -48,6 +48,11 @@ uint64_t io_now_ns(const struct io_loop *loop)
     return world.now_ns;
 }
 
+int64_t io_wall_ms(const struct io_loop *loop)
+{
+    return 1;
+}
+
 void io_timer_init(struct io_timer *timer, void (*fire)(struct io_timer *timer))
 {
     timer->fire = fire;
