@@ -125,6 +125,22 @@ groups:
         annotations:
           summary: "A certificate of {{ $labels.instance }} has less than 30 days left."
 
+      - alert: FlotillaBackupFailed
+        expr: >-
+          sum by (job) (increase(flotilla_backups_failed_total[1h])) > 0
+          and time() - max by (job) (flotilla_backup_timestamp_seconds) > 3600
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "A back-up has failed, and none of the last hour is whole."
+
+      - alert: FlotillaBackupOverdue
+        expr: max by (job) (flotilla_backup_overdue) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The schedule has missed a back-up."
+
       - alert: FlotillaArchiveFails
         expr: increase(flotilla_archive_failures_total[15m]) > 0.5 * increase(flotilla_archive_requests_total[15m])
         for: 5m

@@ -9,22 +9,49 @@
 
 #include <stdio.h>
 #include <string.h>
-#include <time.h>
 
 #define MANIFEST_MAGIC 0x464c424du /* "FLBM" */
 #define MANIFEST_VERSION 0
 #define CHECKSUM_POSITION 6
 #define CHECKED_POSITION 10
+#define DAY_MS 86400000u
 
 /* ---- Names and keys ---- */
 
-void backup_name_format(char name[BACKUP_NAME_SIZE], int64_t time_ms)
+static unsigned days_of_month(unsigned year, unsigned month)
 {
-    time_t seconds = (time_t)(time_ms / 1000);
-    struct tm parts = {0};
-    gmtime_r(&seconds, &parts);
-    size_t used = strftime(name, BACKUP_NAME_SIZE, "%Y%m%d-%H%M%S", &parts);
-    snprintf(name + used, BACKUP_NAME_SIZE - used, "-%03u", (unsigned)((uint64_t)time_ms % 1000));
+    static const uint8_t days[] = {31, 28, 31, 30, 31, 30, 31, 31, 30, 31, 30, 31};
+    bool is_leap = year % 4 == 0 && (year % 100 != 0 || year % 400 == 0);
+    return days[month] + (unsigned)(month == 1 && is_leap);
+}
+
+static void format_time(char name[BACKUP_NAME_SIZE], uint64_t time_ms)
+{
+    uint64_t day = time_ms / DAY_MS;
+    unsigned month = 1970 * 12;
+    for (; day >= days_of_month(month / 12, month % 12); month++) {
+        day -= days_of_month(month / 12, month % 12);
+    }
+    unsigned ms = (unsigned)(time_ms % DAY_MS);
+    snprintf(name, BACKUP_NAME_SIZE, "%04u%02u%02u-%02u%02u%02u-%03u", month / 12 % 10000,
+             month % 12 + 1, (unsigned)day % 31 + 1, ms / 3600000, ms / 60000 % 60, ms / 1000 % 60,
+             ms % 1000);
+}
+
+void backup_name_after(char name[BACKUP_NAME_SIZE], int64_t time_ms, const char *newest)
+{
+    format_time(name, time_ms > 0 ? (uint64_t)time_ms : 0);
+    if (strcmp(name, newest) > 0) {
+        return;
+    }
+    memcpy(name, newest, BACKUP_NAME_SIZE);
+    bool carries = true;
+    for (size_t i = BACKUP_NAME_SIZE - 1; carries && i-- > 0;) {
+        if (name[i] != '-') {
+            carries = name[i] == '9';
+            name[i] = (char)(carries ? '0' : name[i] + 1);
+        }
+    }
 }
 
 bool backup_name_is_valid(struct wire_string name)

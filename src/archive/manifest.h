@@ -53,7 +53,9 @@ char *manifest_object_key(char *key, const struct uuid *cluster_id,
 /* Two folders beside those of the topics.  A draft is a copy of a manifest, written before it. */
 enum manifest_kind { MANIFEST_FINAL, MANIFEST_DRAFT };
 
-void backup_name_format(char name[BACKUP_NAME_SIZE], int64_t time_ms);
+/* Writes the name for a time, or the next one after newest if the clock has gone back.  newest is a
+ * valid name, or "". */
+void backup_name_after(char name[BACKUP_NAME_SIZE], int64_t time_ms, const char *newest);
 bool backup_name_is_valid(struct wire_string name);
 /* Writes the key of a manifest, or for the name "" that of the folder.  Returns key. */
 char *manifest_key(char *key, const struct uuid *cluster_id, enum manifest_kind kind,

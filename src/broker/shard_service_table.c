@@ -4,6 +4,8 @@
  * (state/shard_service.h).
  */
 #include "broker/api/producer_ids.h"
+#include "broker/backup/backup_keeper.h"
+#include "broker/backup/backup_pins.h"
 #include "broker/connection/connection.h"
 #include "broker/connection/connection_trim.h"
 #include "broker/controller/controller_applier.h"
@@ -100,5 +102,7 @@ const struct shard_service *const shard_service_table[] = {
     &metadata_wait_service,
     &registration_service,
     &raft_group_flow_service,
+    &backup_pins_service,
+    &backup_keeper_service,
     NULL,
 };

@@ -92,6 +92,7 @@ int64_t txn_table_due_ms(const struct txn_table *table)
     due_ms = smaller(due_ms, first_deadline_ms(&table->held));
     due_ms = smaller(due_ms, first_deadline_ms(&table->unwritten));
     due_ms = smaller(due_ms, first_deadline_ms(&table->responding));
+    due_ms = smaller(due_ms, txn_hold_due_ms(table));
     return smaller(due_ms, smaller(table->timeouts_ms, table->expiry_ms));
 }
 
@@ -100,6 +101,7 @@ void txn_table_tick(struct txn_table *table)
     if (!table->leads) {
         return;
     }
+    txn_hold_tick(table);
     end_overdue_waits(&table->held, table->time.now_ms, WIRE_ERROR_CONCURRENT_TRANSACTIONS);
     end_overdue_waits(&table->unwritten, table->time.now_ms, WIRE_ERROR_COORDINATOR_NOT_AVAILABLE);
     end_overdue_waits(&table->responding, table->time.now_ms, WIRE_ERROR_COORDINATOR_NOT_AVAILABLE);

@@ -1,6 +1,7 @@
 txn_sources = files(
   'deadlines.c',
   'decide.c',
+  'hold.c',
   'partitions.c',
   'records.c',
   'responses.c',

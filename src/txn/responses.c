@@ -81,6 +81,7 @@ void txn_table_markers_written(struct txn_table *table, struct wire_string id)
 {
     struct txn_entry *entry = txn_entry_find(table, id);
     require(entry != NULL);
+    table->marking_count--;
     txn_complete(table, entry);
     struct list released;
     struct list_node *node;
@@ -138,6 +139,9 @@ void txn_append_changes(struct txn_table *table)
 
 void txn_table_committed(struct txn_table *table, uint64_t high_watermark)
 {
+    if (txn_hold_withholds(table, high_watermark)) {
+        return;
+    }
     table->high_watermark = high_watermark;
     struct list_node *node;
     while ((node = list_first(&table->deciding)) != NULL) {
@@ -146,6 +150,7 @@ void txn_table_committed(struct txn_table *table, uint64_t high_watermark)
             break;
         }
         list_remove(node);
+        table->marking_count++;
         table->host.write_markers(table->host.owner, entry->summary.id, &entry->state);
     }
     while ((node = list_first(&table->responding)) != NULL) {

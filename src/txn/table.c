@@ -135,6 +135,7 @@ static void revive(struct txn_table *table, struct txn_entry *entry)
     arena_free(&arena);
     set_status(table, entry, entry->summary.status);
     if (txn_is_ending(entry)) {
+        table->marking_count++;
         table->host.write_markers(table->host.owner, entry->summary.id, &entry->state);
     }
 }
@@ -156,6 +157,8 @@ void txn_table_lead(struct txn_table *table)
 void txn_table_follow(struct txn_table *table)
 {
     table->leads = false;
+    table->marking_count = 0;
+    table->hold = (struct txn_hold){0};
     struct list_node *first;
     while ((first = list_first(&table->responding)) != NULL ||
            (first = list_first(&table->unwritten)) != NULL ||

@@ -26,6 +26,8 @@
 #define TXN_HOLD_MS 2000
 /* A request waits this long for its record, then gets COORDINATOR_NOT_AVAILABLE. */
 #define TXN_COMMIT_WAIT_MS 30000
+/* A hold for the cut of a back-up ends by itself after this time. */
+#define TXN_CUT_MS 5000
 /* Limit for the partitions of one transaction: 4 bytes each, and 64 and the name for each topic. */
 #define TXN_PARTITIONS_BYTES_MAX (1u << 20)
 /* The version of a transaction whose end has raised the producer's epoch (KIP-890). */
@@ -160,6 +162,19 @@ void txn_table_markers_written(struct txn_table *table, struct wire_string id);
 int64_t txn_table_due_ms(const struct txn_table *table);
 /* Handles deadlines, and appends all changes since the last tick together. */
 void txn_table_tick(struct txn_table *table);
+
+/* ---- The cut of a back-up; the table must lead ---- */
+
+enum txn_cut {
+    TXN_CUT_STILL,   /* each transaction has all its markers, or none */
+    TXN_CUT_MARKING, /* not yet: ask again */
+    TXN_CUT_BROKEN,  /* the hold has ended early, or was not made in this leadership */
+};
+
+/* Holds back new markers, and the responses that wait for a commit.  Later cuts have higher ids. */
+enum txn_cut txn_table_hold(struct txn_table *table, int64_t cut_id);
+/* Ends the hold.  Returns TXN_CUT_STILL when it has lasted until the first such call. */
+enum txn_cut txn_table_release(struct txn_table *table, int64_t cut_id);
 
 /* ---- The committed state ---- */
 

@@ -31,6 +31,15 @@ struct txn_entry {
     char id[];
 };
 
+enum txn_hold_state { TXN_HOLD_BROKEN, TXN_HOLD_ON, TXN_HOLD_RELEASED };
+
+struct txn_hold {
+    enum txn_hold_state state;
+    int64_t cut_id;
+    int64_t deadline_ms;
+    uint64_t high_watermark; /* the newest one, which the table may not have acted on */
+};
+
 struct txn_table {
     struct txn_host host;
     struct txn_limits limits;
@@ -42,6 +51,8 @@ struct txn_table {
     size_t ids_bytes;
     size_t partitions_bytes;
     uint64_t high_watermark;
+    size_t marking_count; /* entries whose markers are under way */
+    struct txn_hold hold;
     struct list changed;    /* entries whose state is not proposed yet */
     struct list open;       /* entries in TXN_ONGOING */
     struct list deciding;   /* entries whose decision is proposed, by offset */
@@ -109,5 +120,10 @@ void txn_watch_expiry(struct txn_table *table);
 void txn_record_write(const struct txn_entry *entry, struct wire_batch_writer *batch);
 /* Stores a committed value.  Returns false when the id or the value is invalid. */
 bool txn_record_store(struct txn_table *table, struct wire_string id, struct wire_bytes value);
+
+/* Notes a high watermark.  Returns true when the table must not act on it yet. */
+bool txn_hold_withholds(struct txn_table *table, uint64_t high_watermark);
+int64_t txn_hold_due_ms(const struct txn_table *table);
+void txn_hold_tick(struct txn_table *table);
 
 #endif

@@ -28,6 +28,8 @@ enum problem {
     DISK_LOW,
     UPLOADS_BEHIND,
     CERTIFICATE_EXPIRES,
+    BACKUP_FAILED,
+    BACKUP_OVERDUE,
 };
 
 #define MAKE_ROOM                                                                                  \
@@ -66,6 +68,11 @@ static const struct problem_row {
                       "catch_up_bytes_per_second shortens the wait."},
     [REPLICAS_FAILED] = {"replicas_failed", false,
                          "The broker's log names the Raft group and the cause."},
+    [BACKUP_FAILED] = {"backup_failed", false,
+                       "The broker's log names the cause. Then run `flotilla backup create`."},
+    [BACKUP_OVERDUE] = {"backup_overdue", false,
+                        "If back-ups take longer than backup_interval_ms, raise it, or "
+                        "archive_upload_bytes_per_second."},
     [DISK_LOW] = {"disk_low", false, MAKE_ROOM},
     [UPLOADS_BEHIND] = {"uploads_behind", false,
                         "The broker's log says why the archive fails; otherwise the archive is too "
@@ -120,6 +127,13 @@ static void check_report(struct findings *findings, const struct view_broker *br
                     "Records at broker %u have waited %" PRId64
                     " minutes for their upload to tiered storage.",
                     broker->id, broker->upload_lag_ms / 60000);
+    }
+    if (report->backup_has_failed) {
+        add_problem(findings, BACKUP_FAILED, "The last work of broker %u on back-ups has failed.",
+                    broker->id);
+    }
+    if (report->backup_is_overdue) {
+        add_problem(findings, BACKUP_OVERDUE, "The schedule has missed a back-up.");
     }
     if (report->lacks_token_keys) {
         add_problem(findings, NO_TOKEN_KEYS,

@@ -124,6 +124,20 @@ static json_t *begin_document(const struct cluster_view *view)
     return document;
 }
 
+static json_t *newest_backup(const struct cluster_view *view)
+{
+    for (size_t i = 0; i < view->broker_count; i++) {
+        const struct survey_broker_response *report = &view->brokers[i].report;
+        if (view->brokers[i].report_state == REPORT_GIVEN && report->backup_name.length > 0) {
+            return json_pack("{ss% sI sI}", "id", report->backup_name.data,
+                             (size_t)report->backup_name.length, "time_ms",
+                             (json_int_t)report->backup_ms, "bytes",
+                             (json_int_t)report->backup_bytes);
+        }
+    }
+    return json_null();
+}
+
 static void write_health(const struct writing *writing)
 {
     const struct cluster_view *view = writing->view;
@@ -134,6 +148,7 @@ static void write_health(const struct writing *writing)
     set(document, "partitions", number((int64_t)view->partitions.count));
     set(document, "leaderless_partitions", number(view->leaderless));
     set(document, "under_replicated_partitions", number(view->under_replicated));
+    set(document, "backup", newest_backup(view));
     health_judge(writing->filtered, document);
 }
 

@@ -6,6 +6,7 @@
  * Locality: shard 0.
  */
 #include "broker/api/api.h"
+#include "broker/backup/backup_keeper.h"
 #include "broker/disk/disk_space.h"
 #include "broker/peer/certificate_watch.h"
 #include "broker/report/broker_report.h"
@@ -32,12 +33,22 @@ static void gathered(struct scatter *scatter)
         shards[i] =
             container_of(scatter_part_at(scatter, i), struct broker_report_part, part)->response;
     }
+    struct backup_status backups;
+    const char *message;
+    (void)backup_keeper_status(request->shard, &backups, &message);
+    const struct backup_summary *newest =
+        backups.newest != NULL ? backups.newest : &(struct backup_summary){0};
     const struct survey_broker_response response = {
         .started_ms = request->shard->started_ms,
         .disk_free_bytes = (int64_t)space.free_bytes,
         .disk_total_bytes = (int64_t)space.total_bytes,
         .certificate_days = fewest_certificate_days(request->shard),
         .lacks_token_keys = jwks_keeper_lacks_keys(request->shard->broker),
+        .backup_name = wire_string_from(newest->name),
+        .backup_ms = newest->cut_ms,
+        .backup_bytes = newest->bytes,
+        .backup_has_failed = backups.failure[0] != '\0',
+        .backup_is_overdue = backups.is_overdue,
         .shards = shards,
         .shards_count = (int32_t)scatter->part_count,
     };

@@ -89,7 +89,8 @@ void request_dispatch(struct request *request)
     struct broker_shard *shard = request->shard;
     int16_t type = request->configuration->type;
     bool runs_on_any_shard = type == RAFT_FRAME_TYPE || type == TELL_TRANSACTIONS_TYPE ||
-                             type == APPEND_BATCH_TYPE || type == TELL_SHARES_TYPE;
+                             type == APPEND_BATCH_TYPE || type == TELL_SHARES_TYPE ||
+                             type == TELL_BACKUP_TYPE;
     if (request->peer_broker_id != 0 && !runs_on_any_shard && broker_shard_id(shard) != 0) {
         peer_shard_relay(request);
         return;

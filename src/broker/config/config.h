@@ -171,6 +171,8 @@ struct broker_config {
     uint32_t archive_delete_delay_ms;
     uint64_t archive_memory_bytes;
     uint64_t archive_upload_bytes_per_second; /* 0: no limit */
+    uint32_t backup_interval_ms;              /* 0: no schedule */
+    uint32_t backup_keep;                     /* 0: all */
 
     uint32_t heartbeat_ms;
     uint32_t election_ms;

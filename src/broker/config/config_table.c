@@ -432,6 +432,13 @@ static const struct config_row rows[] = {
          "Memory for the archive, of all shards: half for uploads, half for reads."),
     UINT("archive_upload_bytes_per_second", archive_upload_bytes_per_second, "0", 0, INT64_MAX, "",
          "Highest rate of this broker's uploads to the archive. 0: no limit."),
+    UINT(
+        "backup_interval_ms", backup_interval_ms, "0", 0, UINT32_MAX, "",
+        "Time from one back-up to the next (BACKUP.md). The value of the controller leader counts. "
+        "0: no schedule."),
+    UINT("backup_keep", backup_keep, "0", 0, 100000, "",
+         "Number of whole back-ups that the controller leader keeps; it deletes all older ones. 0: "
+         "all stay."),
 
     UINT(
         "disk_reserve_bytes", disk_reserve_bytes, "268435456", 0, INT64_MAX, "",

@@ -98,7 +98,8 @@ static void note_peer_request(const struct connection *connection, const struct 
     if (type == RAFT_FRAME_TYPE || type == PEER_HELLO_TYPE || type == ANNOUNCE_LEADERS_TYPE ||
         type == READMIT_REPLICA_TYPE || type == WITHDRAW_REPLICA_TYPE || type == PASS_LEAD_TYPE ||
         type == PEER_PING_TYPE || type == TELL_COMPACTED_TYPE || type == AWAIT_METADATA_TYPE ||
-        type == TELL_TRANSACTIONS_TYPE || type == APPEND_BATCH_TYPE || type == TELL_SHARES_TYPE) {
+        type == TELL_TRANSACTIONS_TYPE || type == APPEND_BATCH_TYPE || type == TELL_SHARES_TYPE ||
+        type == TELL_BACKUP_TYPE) {
         return;
     }
     counter_add(&connection->shard->stats.inter_broker_handled, 1);

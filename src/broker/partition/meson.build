@@ -14,6 +14,7 @@ broker_sources += files(
   'partition_mirror.c',
   'partition_observer.c',
   'partition_offsets.c',
+  'partition_pin.c',
   'partition_producers.c',
   'partition_read.c',
   'partition_retention.c',

@@ -42,6 +42,7 @@ static bool may_compact(const struct partition *partition)
 {
     return partition->state == PARTITION_RUNNING && partition->rules.compacts &&
            partition->shard->metadata_is_loaded && archive_list_count(partition->tier) == 0 &&
+           !partition->is_pinned &&
            replica_group_is_running(partition->shard->replicas, partition->spec.raft_group_id) &&
            io_now_ns(partition->shard->loop) >= partition->compaction_retry_ns;
 }

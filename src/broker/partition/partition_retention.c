@@ -42,6 +42,11 @@ static struct log_retention retention_of(const struct partition *partition)
         retention.kept_offsets =
             waiting > retention.kept_offsets ? waiting : retention.kept_offsets;
     }
+    if (partition->is_pinned) {
+        uint64_t pinned =
+            log_next_offset(replica_group_log(partition->group)) - partition->pinned_offset;
+        retention.kept_offsets = pinned > retention.kept_offsets ? pinned : retention.kept_offsets;
+    }
     return retention;
 }
 

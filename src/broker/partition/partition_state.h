@@ -81,6 +81,8 @@ struct partition {
     struct partition_transactions transactions;
     struct hosted_table *hosted;  /* of an internal topic only, else NULL */
     uint64_t compaction_retry_ns; /* after a failed compaction: earliest time of the next */
+    bool is_pinned;               /* by a back-up, from pinned_offset on (partition_pin.h) */
+    uint64_t pinned_offset;
     /* Compaction may remove tombstones below this offset (tombstone_floor.h).  Known since the
      * start. */
     uint64_t tombstone_floor;

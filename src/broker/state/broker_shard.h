@@ -95,6 +95,7 @@ struct broker_shard {
     struct reconciler *reconciler;
     struct leader_balance *leader_balance;
     struct repairs *repairs;
+    struct backup_pins *backup_pins; /* NULL until a back-up has called */
     /* On shard 0 only, else NULL: */
     struct controller *controller;
     struct alive_mark *alive_mark;
@@ -106,6 +107,7 @@ struct broker_shard {
     struct peer_presence *presence; /* brokers connected to this one */
     struct raft_group_flows *flows;
     struct registration *registration;
+    struct backup_keeper *backup_keeper; /* NULL without an archive */
 
     /* Fault injection; the admin port sets both (admin/api/faults.h): */
     struct fault_rules *fault_rules; /* a reference; NULL: none */

@@ -68,6 +68,11 @@ struct broker_stats {
     struct counter partition_open_transactions; /* as last counted, like the next two */
     struct counter partition_aborted_transactions;
     struct counter partitions_with_late_transactions;
+    struct counter backups_failed;
+    /* These three are 0 unless this broker leads the controller. */
+    struct counter backup_time_ms; /* of the newest whole back-up, as is the next */
+    struct counter backup_bytes;
+    struct counter backup_is_overdue;
     struct counter compactions;
     struct counter compactions_failed;
     struct counter compaction_read_bytes;

@@ -14,6 +14,7 @@
  * refused when a mutation quota is used up; these are delayed. */
 /* clang-format off */
 #define ADMIN_APIS(X) \
+    X(alter_backups, ALTER_BACKUPS_TYPE, 0) \
     X(alter_client_quotas, ALTER_CLIENT_QUOTAS_TYPE, 1) \
     X(alter_partition_reassignments, ALTER_PARTITION_REASSIGNMENTS_TYPE, 0) \
     X(alter_share_group_offsets, ALTER_SHARE_GROUP_OFFSETS_TYPE, 0) \
@@ -28,6 +29,7 @@
     X(delete_records, DELETE_RECORDS_TYPE, 2) \
     X(delete_topics, DELETE_TOPICS_TYPE, 4) \
     X(describe_acls, DESCRIBE_ACLS_TYPE, 3) \
+    X(describe_backups, DESCRIBE_BACKUPS_TYPE, 0) \
     X(describe_client_quotas, DESCRIBE_CLIENT_QUOTAS_TYPE, 1) \
     X(describe_configs, DESCRIBE_CONFIGS_TYPE, 4) \
     X(describe_groups, DESCRIBE_GROUPS_TYPE, 5) \

@@ -5,6 +5,7 @@ cli_client_sources = files(
   'admin_http.c',
   'admin_metadata.c',
   'archive_options.c',
+  'backup_reader.c',
   'blockers.c',
   'broker_connection.c',
   'channel.c',

@@ -2,6 +2,7 @@ cli_command_sources = files(
   'acl.c',
   'acl_check.c',
   'acl_words.c',
+  'backup.c',
   'balance.c',
   'bench.c',
   'cert.c',

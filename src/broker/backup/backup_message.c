@@ -1,0 +1,75 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * backup_message.c -- see backup_message.h.
+ */
+#include "broker/backup/backup_message.h"
+
+#include "base/assert.h"
+#include "broker/backup/backup_pins.h"
+#include "broker/backup/backup_round.h"
+#include "broker/peer/peer_link.h"
+#include "broker/route/shard_call.h"
+#include "broker/state/broker_shard.h"
+
+#define VERSION 0
+
+struct message {
+    struct tell_backup_request body;
+    uint32_t from_broker_id;
+    struct buf *frame; /* a reference */
+};
+
+static void receive(struct broker_shard *shard, const void *data)
+{
+    const struct message *message = data;
+    if (shard->is_closing) {
+        /* the caller asks the next leader */
+    } else if (message->body.kind == BACKUP_ANSWER) {
+        backup_round_take_answer(shard, &message->body);
+    } else {
+        backup_pins_serve(shard, message->from_broker_id, &message->body);
+    }
+    buf_release(message->frame);
+}
+
+bool backup_message_serve(struct broker_shard *shard, uint32_t from_broker_id,
+                          struct buf_slice body)
+{
+    struct message message = {.from_broker_id = from_broker_id, .frame = body.buf};
+    const struct tell_backup_request *call = &message.body;
+    struct wire_cursor cursor;
+    wire_cursor_init(&cursor, body.data, body.length_bytes, NULL);
+    if (!tell_backup_request_decode(&message.body, VERSION, &cursor) || !wire_expect_end(&cursor) ||
+        call->kind < 0 || call->kind > BACKUP_ANSWER || call->raft_group_id < 0 ||
+        call->start_offset < 0 || call->end_offset < 0 ||
+        (call->kind == BACKUP_ANSWER && call->start_offset > call->end_offset)) {
+        return false;
+    }
+    uint32_t owner =
+        call->kind < BACKUP_RENEW ? shard_of_raft_group(shard, (uint64_t)call->raft_group_id) : 0;
+    for (uint32_t i = 0; !shard->is_closing && i < shard_count(shard->shard); i++) {
+        if (i == owner || call->kind == BACKUP_RENEW) {
+            buf_reference(body.buf);
+            shard_notify(shard, i, receive, &message, sizeof message);
+        }
+    }
+    return true;
+}
+
+void backup_message_send(struct broker_shard *shard, uint32_t broker_id,
+                         const struct tell_backup_request *body)
+{
+    if (broker_id != shard->broker_id) {
+        (void)peer_link_notify(shard->links, broker_id, TELL_BACKUP_TYPE,
+                               tell_backup_request_encode, body);
+        return;
+    }
+    struct wire_writer writer;
+    wire_writer_init(&writer, sizeof *body);
+    tell_backup_request_encode(body, VERSION, &writer);
+    struct buf *frame = wire_writer_take(&writer);
+    bool is_served = backup_message_serve(
+        shard, broker_id, (struct buf_slice){frame, frame->data, frame->length_bytes});
+    ensure(is_served);
+    buf_release(frame);
+}
