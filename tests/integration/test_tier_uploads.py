@@ -7,6 +7,7 @@ import time
 import pytest
 
 from cluster import wait_for
+from levels import upgrade
 from messages import batch, batches
 from transactional import Brokers, Producer, decode, first_error, succeed, visible
 
@@ -157,6 +158,14 @@ def test_tiering_needs_an_archive(shared_cluster, topic_name):
     result = shared_cluster.tool("topic", "create", topic_name, "--config", "remote.storage.enable=true", check=False)
     assert result.returncode != 0
     assert "archive_url" in result.stderr
+
+
+def test_tiering_needs_level_5(make_tiered):
+    tiered = make_tiered(founding_level=4)
+    assert try_create(tiered.brokers, TOPIC, TIERED) == INVALID_CONFIG
+    upgrade(tiered.cluster)
+    tiered.create().produce(1)
+    tiered.wait_for_empty_disks()
 
 
 # ---- Uploads ----
