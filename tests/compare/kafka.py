@@ -5,12 +5,14 @@ import pathlib
 import socket
 import subprocess
 import time
+from collections.abc import Sequence
 from typing import Self
 
 from cluster import PortLease
 
 CLUSTER_ID = "MkU3OEVBNTcwNTJENDM2Qg"
 START_SECONDS = 120
+SMALL_JVM = ("java", "-Xmx512m", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC")
 # Flotilla gets the same settings.
 CONFIGS = {
     "group.initial.rebalance.delay.ms": 0,
@@ -68,15 +70,15 @@ class Kafka:
         path.write_text("".join(f"{key}={value}\n" for key, value in keys.items()))
         return path
 
-    def start(self) -> Self:
+    def start(self, jvm: Sequence[str] = SMALL_JVM) -> Self:
         environment = {**os.environ, "LOG_DIR": str(self.directory)}
-        java = ["java", "-Xmx512m", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC",
-                "-Dorg.slf4j.simpleLogger.defaultLogLevel=warn", "-cp", self.classes]
+        java = [*jvm, "-Dorg.slf4j.simpleLogger.defaultLogLevel=warn", "-cp", self.classes]
         for number in self.addresses:
             config = self.write_config(number)
-            subprocess.run([*java, "kafka.tools.StorageTool", "format", "-t", CLUSTER_ID, "-c", str(config)],
+            subprocess.run([*java, "kafka.tools.StorageTool", "format", "-t", CLUSTER_ID, "-c", str(config),
+                            "--ignore-formatted"],
                            check=True, capture_output=True, env=environment)
-            with open(self.directory / f"kafka{number}.log", "wb") as log:
+            with open(self.directory / f"kafka{number}.log", "ab") as log:
                 self.processes.append(subprocess.Popen([*java, "kafka.Kafka", str(config)], env=environment,
                                                        stdin=subprocess.DEVNULL, stdout=log, stderr=log))
         for address in self.addresses.values():
@@ -97,9 +99,14 @@ class Kafka:
                     raise
                 time.sleep(0.1)
 
-    def end(self) -> None:
+    def kill(self) -> None:
+        """Leaves the data for another start()."""
         for process in self.processes:
             process.kill()
         for process in self.processes:
             process.wait()
+        self.processes.clear()
+
+    def end(self) -> None:
+        self.kill()
         self.ports.release()
