@@ -22,6 +22,7 @@
 #include <errno.h>
 #include <inttypes.h>
 
+#define DOWNLOADS_MAX 32 /* more would wait in the store, and seem slow */
 #define TICK_NS (100 * NS_PER_MS)
 #define HOLD_NS NS_PER_SECOND
 #define RETRY_NS NS_PER_SECOND      /* pause after a failed download */
@@ -68,6 +69,7 @@ struct remote_cache {
     size_t bytes; /* of the pieces that are LOADING or READY */
     size_t bytes_max;
     uint32_t busy_count;
+    uint32_t download_count;
     uint64_t started_ns; /* of the newest download */
     struct io_timer timer;
     struct line_limit lines;
@@ -294,13 +296,15 @@ static void downloaded(struct io_store_request *request)
     move_to(&cache->others, piece);
     buf_release(request->body);
     memory_free(download);
+    cache->download_count--;
     start_queued(cache);
     wake(cache, raft_group_id);
 }
 
 static void start_queued(struct remote_cache *cache)
 {
-    while (!list_is_empty(&cache->queued) && !cache->shard->is_closing) {
+    while (!list_is_empty(&cache->queued) && cache->download_count < DOWNLOADS_MAX &&
+           !cache->shard->is_closing) {
         struct piece *piece = container_of(list_first(&cache->queued), struct piece, node);
         const struct archive_chunk range = range_of(piece);
         if (cache->shard->store == NULL) {
@@ -321,6 +325,7 @@ static void start_queued(struct remote_cache *cache)
                                                   .done = downloaded},
                                       .piece = piece};
         memcpy(download->request.key, piece->object->key, ARCHIVE_KEY_BYTES);
+        cache->download_count++;
         cache->started_ns = now_ns(cache);
         set_state(piece, PIECE_LOADING);
         move_to(&cache->others, piece);
@@ -366,7 +371,8 @@ static void tick(struct io_timer *timer)
 {
     struct remote_cache *cache = container_of(timer, struct remote_cache, timer);
     report_late(&cache->others, "the archive is slow to answer");
-    report_late(&cache->queued, "slow downloads or slow consumers hold archive_memory_bytes");
+    report_late(&cache->queued,
+                "other downloads are slow, or slow consumers hold archive_memory_bytes");
     drop_unused(&cache->queued, IDLE_NS);
     drop_unused(&cache->passed, IDLE_NS);
     drop_unused(&cache->others, IDLE_NS);
