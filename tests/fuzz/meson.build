@@ -15,6 +15,7 @@ fuzz_targets = [
   ['admin', 'console', admin_dependency, {}],
   ['admin', 'fault_rule', admin_dependency, {}],
   ['archive', 'list', archive_dependency, {}],
+  ['archive', 'manifest', archive_dependency, {}],
   ['auth', 'claims', auth_dependency, {}],
   ['auth', 'jwks', auth_dependency, {}],
   ['auth', 'jwt', auth_dependency, {}],

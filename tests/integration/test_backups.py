@@ -240,6 +240,9 @@ def test_a_back_up_has_the_remote_tier_in_objects_of_its_own(make_archive):
     cluster.tool("topic", "configure", "t", "local.retention.ms=3600000")
     lines += archive.produce("t", 5)
     name = archive.create()
+    for path in archive.path.glob("*/tiered/*/*/00000000000000000000-*"):
+        flip_byte(path, 500)
+    assert "t-0: an object of the remote tier is damaged" in archive.refusal("create", "--full")
     shutil.rmtree(archive.manifest_path(name).parent.parent.parent / "tiered", ignore_errors=True)
     assert archive.values(name) == lines
     archive.backup("verify")

@@ -99,7 +99,7 @@ static void fail(struct job *job, const char *reason)
     if (job->creates) {
         trace_warn("back-up %s has failed: %s", job->name, reason);
     } else {
-        trace_warn("the controller cannot list or delete back-ups, and will try again: %s", reason);
+        trace_warn("the controller cannot list or delete back-ups: %s", reason);
     }
     counter_add(&keeper->shard->stats.backups_failed, job->creates);
     if (job->name[0] != '\0' || !keeper->has_failed_to_create) {
@@ -401,8 +401,9 @@ static enum wire_error check(struct broker_shard *shard, bool begins_job, const 
         return WIRE_ERROR_NOT_CONTROLLER;
     }
     if (keeper == NULL || !has_level(shard)) {
-        *message = keeper == NULL ? "Back-ups need archive_url in the config of every broker."
-                                  : "Back-ups need flotilla.version 5: run `flotilla cluster upgrade`.";
+        *message = keeper == NULL
+                       ? "Back-ups need archive_url in the config of every broker."
+                       : "Back-ups need flotilla.version 5: run `flotilla cluster upgrade`.";
         return WIRE_ERROR_INVALID_CONFIG;
     }
     if (keeper->summaries == NULL && keeper->failure[0] != '\0') {

@@ -28,9 +28,9 @@ struct caller {
 struct pin {
     uint64_t raft_group_id;
     uint64_t term;
-    int64_t start_offset;        /* of the log when it was pinned */
-    struct archive_object last;  /* the newest upload, for a repeated call */
-    struct upload *upload;       /* NULL: none runs */
+    int64_t start_offset;       /* of the log when it was pinned */
+    struct archive_object last; /* the newest upload, for a repeated call */
+    struct upload *upload;      /* NULL: none runs */
 };
 
 /* An object comes from the local log, or is a copy from the remote tier. */
@@ -39,7 +39,9 @@ struct upload {
     struct pin *pin; /* NULL: dropped meanwhile */
     struct range_upload range;
     struct io_store_request copy;
-    struct buf_slice content;
+    struct buf_slice content; /* of the copy; a reference */
+    struct io_work check;
+    bool is_damaged;
 };
 
 struct backup_pins {
@@ -203,7 +205,6 @@ static void end_upload(struct upload *upload, const char *failure)
         }
     }
     caller->shard->backup_pins->upload_count--;
-    buf_release(upload->copy.body);
     buf_release(upload->content.buf);
     memory_free(upload);
 }
@@ -216,27 +217,50 @@ static void uploaded(struct range_upload *range, enum range_upload_result result
                                              : error);
 }
 
-/* The copy gets a key of its own, because a sweep may still be deleting an earlier copy. */
-static void copied(struct io_store_request *request)
+static void copy_written(struct io_store_request *request)
 {
-    struct upload *upload = container_of(request, struct upload, copy);
+    end_upload(container_of(request, struct upload, copy),
+               request->result == IO_STORE_OK ? NULL : request->error);
+}
+
+static void check_copy(struct io_work *work)
+{
+    struct upload *upload = container_of(work, struct upload, check);
+    upload->is_damaged = archive_object_check(&upload->range.object, upload->content.data,
+                                              upload->content.length_bytes) != NULL;
+}
+
+/* The copy gets a key of its own, because a sweep may still be deleting an earlier copy. */
+static void write_copy(struct io_work *work)
+{
+    struct upload *upload = container_of(work, struct upload, check);
     struct broker_shard *shard = upload->caller.shard;
     struct archive_object *object = &upload->range.object;
-    struct buf *body = request->body;
+    if (upload->is_damaged || upload->pin == NULL) {
+        end_upload(upload, "an object of the remote tier is damaged");
+        return;
+    }
+    upload->copy = (struct io_store_request){.operation = IO_STORE_PUT,
+                                             .slices = &upload->content,
+                                             .slice_count = 1,
+                                             .done = copy_written};
+    io_random_secure(shard->loop, &object->nonce, sizeof object->nonce);
+    archive_key(upload->copy.key, &upload->range.folder, object);
+    io_store_submit(shard->store, &upload->copy);
+}
+
+static void copy_read(struct io_store_request *request)
+{
+    struct upload *upload = container_of(request, struct upload, copy);
+    upload->content =
+        (struct buf_slice){request->body, request->body->data, request->body->length_bytes};
     if (request->result != IO_STORE_OK) {
         end_upload(upload, request->error);
-    } else if (request->operation == IO_STORE_PUT || upload->pin == NULL) {
-        end_upload(upload, NULL);
-    } else if (body->length_bytes != archive_object_bytes(object)) {
-        end_upload(upload, "an object of the remote tier is cut short");
-    } else {
-        upload->content = (struct buf_slice){body, body->data, body->length_bytes};
-        *request = (struct io_store_request){
-            .operation = IO_STORE_PUT, .slices = &upload->content, .slice_count = 1, .done = copied};
-        io_random_secure(shard->loop, &object->nonce, sizeof object->nonce);
-        archive_key(request->key, &upload->range.folder, object);
-        io_store_submit(shard->store, request);
+        return;
     }
+    upload->check = (struct io_work){.run = check_copy, .done = write_copy};
+    list_node_init(&upload->check.node);
+    io_work_submit(upload->caller.shard->loop, &upload->check);
 }
 
 static void start_upload(const struct caller *caller, struct pin *pin, bool is_local)
@@ -251,7 +275,7 @@ static void start_upload(const struct caller *caller, struct pin *pin, bool is_l
                   .first_offset = caller->call.start_offset,
                   .limit_offset = caller->call.end_offset,
                   .done = uploaded},
-        .copy = {.operation = IO_STORE_GET, .done = copied},
+        .copy = {.operation = IO_STORE_GET, .done = copy_read},
     };
     if (!is_local) {
         if (!partition_remote_object(partition, caller->call.start_offset, &upload.range.object,

@@ -354,6 +354,58 @@ static void records_of_kafka_and_cut_snapshots_are_not_taken(void **state)
     harness_close(&harness);
 }
 
+static void a_hold_waits_for_markers_and_keeps_back_new_ones_with_their_response(void **state)
+{
+    (void)state;
+    struct harness harness;
+    struct harness_request end;
+    submit(&harness, &end, TXN_COMMIT, open_transaction(&harness, 0));
+    harness_flush(&harness);
+    harness_fail_over(&harness);
+    assert_int_equal(txn_table_hold(harness.table, 1), TXN_CUT_MARKING);
+    harness_deliver_markers(&harness);
+    assert_int_equal(txn_table_hold(harness.table, 1), TXN_CUT_STILL);
+    assert_int_equal(txn_table_release(harness.table, 1), TXN_CUT_STILL);
+
+    submit(&harness, &end, TXN_COMMIT, succeed(&harness, TXN_ADD, end.request.granted));
+    assert_int_equal(txn_table_hold(harness.table, 2), TXN_CUT_STILL);
+    harness_flush(&harness);
+    assert_null(harness.ending);
+    assert_false(end.is_answered);
+    assert_int_equal(txn_table_release(harness.table, 1), TXN_CUT_BROKEN);
+    assert_null(harness.ending);
+    assert_int_equal(txn_table_release(harness.table, 2), TXN_CUT_STILL);
+    assert_non_null(harness.ending);
+    assert_true(end.is_answered);
+    assert_int_equal(txn_table_release(harness.table, 2), TXN_CUT_STILL);
+    assert_int_equal(txn_table_hold(harness.table, 2), TXN_CUT_BROKEN); /* a late copy */
+    assert_int_equal(txn_table_hold(harness.table, 3), TXN_CUT_MARKING);
+    harness_close(&harness);
+}
+
+static void a_hold_ends_by_itself_and_with_its_leader(void **state)
+{
+    (void)state;
+    struct harness harness;
+    struct harness_request end;
+    submit(&harness, &end, TXN_COMMIT, open_transaction(&harness, 0));
+    assert_int_equal(txn_table_hold(harness.table, 1), TXN_CUT_STILL);
+    harness_flush(&harness);
+    harness_pass(&harness, TXN_CUT_MS - 1);
+    assert_false(end.is_answered);
+    harness_pass(&harness, 1);
+    assert_true(end.is_answered);
+    assert_int_equal(txn_table_release(harness.table, 1), TXN_CUT_BROKEN);
+    harness_settle(&harness);
+
+    assert_int_equal(txn_table_hold(harness.table, 2), TXN_CUT_STILL);
+    for (int i = 0; i < 2; i++) { /* the second time, the first leader is back */
+        harness_fail_over(&harness);
+        assert_int_equal(txn_table_release(harness.table, 2), TXN_CUT_BROKEN);
+    }
+    harness_close(&harness);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -368,6 +420,8 @@ int main(void)
         cmocka_unit_test(a_verification_stores_the_group_of_a_topic_made_anew),
         cmocka_unit_test(limits_refuse_growth_and_let_known_ids_work),
         cmocka_unit_test(no_request_waits_for_a_stalled_log_for_ever),
+        cmocka_unit_test(a_hold_waits_for_markers_and_keeps_back_new_ones_with_their_response),
+        cmocka_unit_test(a_hold_ends_by_itself_and_with_its_leader),
         cmocka_unit_test(invalid_requests_are_refused),
         cmocka_unit_test(records_of_kafka_and_cut_snapshots_are_not_taken),
     };
