@@ -7,6 +7,7 @@ import time
 import urllib.parse
 
 import confluent_kafka
+import mirrored
 import pytest
 from cluster import PATIENCE_SECONDS, wait_for
 from secured import ADMIN, ADMIN_PASSWORD, secure
@@ -14,6 +15,7 @@ from selenium.webdriver.common.keys import Keys
 from test_admin_port import basic
 from test_console_routes import BEGIN_MS, guard_admin_ports, produce
 from test_console_workbench import acl, change, transaction
+from transactional import Brokers
 
 HERE = pathlib.Path(__file__).parent
 MARKUP = '<img src=x onerror="document.title=1"><b id="made">&amp;/?#%'
@@ -296,8 +298,9 @@ def test_an_administrator_logs_in_creates_sends_and_rewinds(browser, make_cluste
 
 
 @pytest.fixture(scope="module")
-def trial(make_cluster):
-    return make_cluster(size=1, tls=False, console_open_changes="true").start()
+def trial(make_cluster, tmp_path_factory):
+    return make_cluster(size=1, tls=False, console_open_changes="true", retention_check_ms=100,
+                        archive_url=f"file://{tmp_path_factory.mktemp('archive')}").start()
 
 
 def check_page(browser):
@@ -357,6 +360,7 @@ def test_a_search_covers_the_whole_topic_stops_and_links_to_a_message(browser, t
     produce(trial, "wide", [{"key": f"k{n}", "value": f"item {n}", "partition": n % 3 // 2 * 101,
                              "headers": {"trace": f"t{n}"}} for n in range(900)])
     browser.open(trial.brokers[1], "topics?name=wide", "item 897")
+    browser.sees("Messages\n900", ".figures")
     search("Text", "item 1")
     browser.sees("Found 111 messages in the whole topic.")
     search("Header", "trace=t7")
@@ -403,6 +407,32 @@ def test_transactions_are_marked_and_named_as_the_reason_why_a_group_waits(brows
     producer.commit_transaction(PATIENCE_SECONDS)
     wait_for(lambda: browser.texts(VALUES) == ["plain", "pending", "aborteddropped"], "settled messages")
     browser.sees_no("[aria-label='Open transactions']")
+
+
+def test_mirror_lag_tiers_and_the_last_backup_are_shown(browser, trial):
+    broker, brokers = trial.brokers[1], Brokers.of(trial)
+    mirrored.create(brokers, "copy", {"mirror.source": MARKUP})
+    change(broker, "topics", {"name": "years", "partitions": 1, "configs": {
+        "remote.storage.enable": "true", "segment.bytes": "4000", "local.retention.ms": "1"}})
+    for number in range(3):
+        change(broker, "records", {"topic": "years", "value": f"{number}: " + "x" * 3000})
+    browser.open(broker, "topics", "mirror silent")
+    mirrored.append(brokers, "copy", mirrored.plain(0, "a", "b"), source=MARKUP, source_end_offset=9)
+    browser.sees("Mirror lag\n7")
+    browser.sees("KiB archived")
+    check_page(browser)
+    browser.click("copy")
+    browser.sees(f"A mirror of {MARKUP}, 7 messages behind")
+    assert browser.texts(".primary") == []
+    change(broker, "configs", {"topic": "copy", "configs": {"mirror.error": MARKUP}})
+    browser.sees(f"Stopped: {MARKUP}")
+    check_page(browser)
+    wait_for(lambda: broker.status("/v1/topics?name=years")["topic"]["local_bytes"] < 6000, "a record in the archive alone")
+    browser.open(broker, "topics?name=years", "In the archive")
+    browser.sees("0: xxx", VALUES)
+    check_page(browser)
+    wait_for(lambda: trial.tool("backup", "create", check=False).returncode == 0, "a back-up")
+    browser.open(broker, "fleet", "last back-up")
 
 
 @pytest.fixture(scope="module")

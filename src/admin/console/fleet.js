@@ -1,4 +1,5 @@
 // The first page: the traffic of the cluster, its problems, and a row for each broker.
+import {lastBackup} from "./archive.js";
 import {find, h, redraw} from "./dom.js";
 import {dotsOf, layOut, legend, topicLabels} from "./dots.js";
 import {bytes, count, exact, flow, plural} from "./format.js";
@@ -35,7 +36,7 @@ export const fleetPage = {
     return [
       heading("Fleet", h("p.quiet",
         `${health.brokers_live} of ${plural(health.brokers_expected, "broker")} live · ` +
-        `${plural(health.topics, "topic")} · ${plural(health.partitions, "partition")}`)),
+        `${plural(health.topics, "topic")} · ${plural(health.partitions, "partition")}`, lastBackup(health))),
       figures(rate("Messages per second", "records_in_per_second", count),
         rate("Produced", "bytes_in_per_second", flow), rate("Consumed", "bytes_out_per_second", flow)),
       h("section.card",

@@ -7,7 +7,7 @@ import {button, option, search} from "./parts.js";
 
 export const PARTITIONS_AT_ONCE = 100;
 const FOUND_AT_ONCE = 100;
-const PAUSE_MS = 500; // after a piece without progress
+const PAUSE_MS = 1000; // after a piece without progress
 const HINTS = {contains: "Text in key or value", key: "The whole key", header: "name, or name=value"};
 
 // Takes the next piece of the current block of partitions. The search ends at the offsets that
@@ -30,23 +30,23 @@ function beginBlock(job, first) {
   Object.assign(job, {first, offsets: Array.from({length}, () => 0), ends: [], isDone: length <= 0});
 }
 
+// Keeps trying while a partition has no leader or the broker is busy.
 async function run(state, list) {
   const {search: job} = list;
   const turn = job.turn = {};
   const enough = list.records.length + FOUND_AT_ONCE;
   const isWanted = () => job.turn === turn && state.list === list && !state.isLeft;
-  list.error = null;
-  while (!job.isDone && !list.error && list.records.length < enough) {
+  while (!job.isDone && list.records.length < enough) {
     redraw();
+    const before = job.searched;
     const answer = await ask(withQuery("records", {topic: state.name, ...job.filter, offset: job.offsets,
       partition: `${job.first}-${job.first + job.offsets.length - 1}`})).catch(error => error);
     if (!isWanted()) return;
     if (answer instanceof Error) list.error = answer.message;
     else takePiece(list, answer);
-    if (answer.limited && answer.partitions.every(({from, to}) => from === to)) {
-      await new Promise(done => setTimeout(done, PAUSE_MS));
-      if (!isWanted()) return;
-    }
+    if (answer.status >= 400 && answer.status < 500) break;
+    if (job.searched === before && (list.error || answer.limited)) await new Promise(done => setTimeout(done, PAUSE_MS));
+    if (!isWanted()) return;
   }
   stop(job);
 }

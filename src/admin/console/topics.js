@@ -1,5 +1,6 @@
 // The list of topics, and the page of one topic.
 import {ask, withQuery} from "./api.js";
+import {isTiered, mirrorBadge, mirrorNote, size, totals} from "./archive.js";
 import {h} from "./dom.js";
 import {bytes, count, exact, span} from "./format.js";
 import {followMessages, isHeldBack, messages} from "./messages.js";
@@ -42,7 +43,7 @@ const addPartitions = topic => action("Add partitions", () => [
 }, {isMinor: true});
 
 const deleteTopic = topic => action("Delete topic", () => [
-  h("p", "This deletes ", h("b", topic.name), ` with all its messages (${bytes(topic.bytes)}) for good.`),
+  h("p", "This deletes ", h("b", topic.name), ` with all its messages, for good.`),
   input("The topic's name, to confirm", "name", {required: true}),
 ], async ({name}) => {
   if (name !== topic.name) throw new Error("The name differs.");
@@ -73,12 +74,13 @@ export const topicsPage = {
 
   view: ({list, session}, state) => [
     heading("Topics", parts.search(state, "Filter topics"), session.may_change && createTopic()),
+    totals(list.topics),
     h("div.card", table(state, "Topics", [
-      ["Topic", "name", (name, topic) => [link("topics", name), " ", trouble(topic)]],
+      ["Topic", "name", (name, topic) => [link("topics", name), " ", trouble(topic), " ", mirrorBadge(topic, list.time_ms)]],
       ["Partitions", "partitions", (number, topic) =>
         [exact(number), h("span.quiet", ` × ${topic.replication_factor}`)], ".number.wide"],
       ["Messages", "records", count, ".number.wide"],
-      ["Size", "bytes", bytes, ".number"],
+      ["Size", "bytes", (_, topic) => size(topic), ".number"],
       ["Messages/s", "records_in_per_second", count, ".number"],
       ["Kept", null, (_, topic) => retention(topic), ".wide"],
       ["Lag of groups", null, (_, topic) => readers(topic), ".wide"],
@@ -95,14 +97,17 @@ export const topicPage = {
     followTransactions(state, isHeldBack(state) ? [state.name] : []);
   },
 
-  view: ({one: {topic, partitions, history}, session, health}, state) => [
-    heading(topic.name, trouble(topic), session.may_change && !topic.internal &&
-      [deleteTopic(topic), addPartitions(topic), sendMessage(topic)]),
+  view: ({one: {topic, partitions, history, time_ms: nowMs}, session, health}, state) => [
+    heading(topic.name, trouble(topic), mirrorBadge(topic, nowMs), session.may_change && !topic.internal &&
+      [deleteTopic(topic), addPartitions(topic), !topic.mirror && sendMessage(topic)]),
     parts.topicTabs(state),
+    mirrorNote(topic),
     parts.figures(
       ["Messages per second", count(topic.records_in_per_second), parts.line("Rate", history)],
       ["Messages", count(topic.records), h("span.quiet", `kept: ${retention(topic)}`)],
-      ["Size", bytes(topic.bytes), h("span.quiet", `${bytes(topic.disk_bytes)} with replicas`)]),
+      [isTiered(topic) ? "On the brokers" : "Size", bytes(topic.bytes),
+        h("span.quiet", `${bytes(topic.disk_bytes)} with replicas`)],
+      ...isTiered(topic) ? [["In the archive", bytes(topic.remote_bytes)]] : []),
     openTransactions(state),
     session.messages_refused ? card("Messages", h("p.empty", session.messages_refused))
       : messages(topic, state),
@@ -117,7 +122,7 @@ export const topicPage = {
         replicas.map((id, i) => [i > 0 && ", ", inSync.includes(id) ? id : badge("warning", `broker ${id} is behind`)])],
       ["First offset", "start_offset", exact, ".number.wide"],
       ["Next offset", "end_offset", exact, ".number.wide"],
-      ["Size", "bytes", bytes, ".number"],
+      ["Size", "bytes", (_, partition) => size(partition), ".number"],
       ["Messages/s", "records_in_per_second", count, ".number.wide"],
     ], partitions)),
   ],
