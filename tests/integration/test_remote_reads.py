@@ -149,7 +149,7 @@ def test_offsets_and_epochs_are_found_in_both_tiers(start):
         cluster.kill_and_restart()
     epochs = [batches(topic.take(offset)["records"])[0][1] for offset in (0, 3, 6)]
     assert epochs == sorted(set(epochs))
-    for epoch, end in zip(epochs, (3, 6, 9)):
+    for epoch, end in zip(epochs, (3, 6, 9), strict=True):
         found = topic.ask("offset_for_leader_epoch", 4, replica_id=-1, topics=[
             {"topic": topic.name, "partitions": [{"partition": 0, "leader_epoch": epoch}]}])["topics"][0]["partitions"][0]
         assert (found["leader_epoch"], found["end_offset"]) == (epoch, end)
