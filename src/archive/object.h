@@ -22,7 +22,7 @@
 #include "base/buf.h"
 #include "wire/batch.h"
 
-#define ARCHIVE_CHUNK_BYTES (2u << 20)        /* usual size of a chunk */
+#define ARCHIVE_CHUNK_BYTES (4u << 20)        /* usual size of a chunk */
 #define ARCHIVE_BATCH_BYTES_MAX (1u << 30)    /* of all batches in an object */
 #define ARCHIVE_TRAILER_BYTES_MAX (64u << 20) /* space for more than two million transactions */
 
