@@ -1,13 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * plan_credentials.c -- serves DescribeUserScramCredentials, and plans AlterUserScramCredentials
- * and the first administrator.
+ * plan_credentials.c -- serves DescribeUserScramCredentials, and plans AlterUserScramCredentials,
+ * the first administrator and the users of a back-up.
  *
  * Both responses have one result for each user.  As in Kafka, a request may name a user only once,
  * even for different mechanisms.
  *
  * Locality: the shard that owns the copy.
  */
+#include "base/memory.h"
 #include "cluster/metadata.h"
 #include "cluster/plan.h"
 #include "cluster/security_plan_steps.h"
@@ -276,4 +277,32 @@ bool cluster_plan_first_admin(const struct cluster_credential credentials[CLUSTE
     }
     credentials_write_record(record, &created);
     return true;
+}
+
+/* ---- The users of a back-up ---- */
+
+void cluster_plan_restore_credentials(const struct cluster_metadata *metadata,
+                                      const struct restore_metadata_request *request,
+                                      const uint8_t secret[CLUSTER_SECRET_BYTES],
+                                      struct wire_writer *record, struct cluster_problem *problem)
+{
+    struct credentials_changed_record added = {.secret = {secret, CLUSTER_SECRET_BYTES}};
+    added.changes = memory_allocate((size_t)request->credentials_count * sizeof *added.changes);
+    plan_accept(problem);
+    for (int32_t i = 0; i < request->credentials_count; i++) {
+        const struct restore_metadata_request_credential *given = &request->credentials[i];
+        const struct cluster_credential credential = {given->user,       given->mechanism,
+                                                      given->iterations, given->salt,
+                                                      given->stored_key, given->server_key};
+        if (!credential_is_valid(&credential)) {
+            plan_refuse(problem, WIRE_ERROR_UNACCEPTABLE_CREDENTIAL, "credential %d is invalid", i);
+        } else if (cluster_credential_find(metadata, given->user, CLUSTER_SCRAM_SHA_256) == NULL &&
+                   cluster_credential_find(metadata, given->user, CLUSTER_SCRAM_SHA_512) == NULL) {
+            added.changes[added.changes_count++] = credential_to_record(&credential);
+        }
+    }
+    if (problem->error == WIRE_ERROR_NONE && added.changes_count > 0) {
+        credentials_write_record(record, &added);
+    }
+    memory_free(added.changes);
 }

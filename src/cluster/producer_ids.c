@@ -10,3 +10,8 @@ bool cluster_has_allocated(const struct cluster_metadata *metadata, int64_t prod
 {
     return producer_id >= 0 && producer_id < metadata->next_producer_id;
 }
+
+int64_t cluster_next_producer_id(const struct cluster_metadata *metadata)
+{
+    return metadata->next_producer_id;
+}

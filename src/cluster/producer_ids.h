@@ -14,5 +14,6 @@ struct cluster_metadata;
 
 /* Returns true once the record that allocated the id is applied, and so every record before it. */
 bool cluster_has_allocated(const struct cluster_metadata *metadata, int64_t producer_id);
+int64_t cluster_next_producer_id(const struct cluster_metadata *metadata);
 
 #endif

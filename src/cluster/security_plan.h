@@ -23,6 +23,7 @@
 #include "wire/describe_acls.h"
 #include "wire/describe_client_quotas.h"
 #include "wire/describe_user_scram_credentials.h"
+#include "wire/restore_metadata.h"
 
 #define SECURITY_PLAN_ITEMS_MAX 10000 /* changes of one request, as in Kafka */
 #define SECURITY_PLAN_NOTES_MAX 1000
@@ -85,5 +86,12 @@ void cluster_plan_alter_credentials(struct security_plan *plan,
 bool cluster_plan_first_admin(const struct cluster_credential credentials[CLUSTER_MECHANISMS],
                               const uint8_t secret[CLUSTER_SECRET_BYTES],
                               struct wire_writer *record);
+
+/* Writes the record that adds the credentials of users who have none, or nothing without such a
+ * user.  secret: as in struct credential_tools. */
+void cluster_plan_restore_credentials(const struct cluster_metadata *metadata,
+                                      const struct restore_metadata_request *request,
+                                      const uint8_t secret[CLUSTER_SECRET_BYTES],
+                                      struct wire_writer *record, struct cluster_problem *problem);
 
 #endif

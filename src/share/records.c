@@ -82,7 +82,7 @@ static bool has_valid_batches(const share_state *state)
         bool is_finished = batch->delivery_state == STORED_ACKNOWLEDGED;
         if (offset < 0 || batch->first_offset < offset ||
             batch->last_offset < batch->first_offset || batch->last_offset == INT64_MAX ||
-            batch->delivery_count < 0 ||
+            batch->delivery_count < 0 || batch->delivery_count == INT16_MAX ||
             (!is_finished && batch->delivery_state != STORED_AVAILABLE &&
              batch->delivery_state != STORED_ARCHIVING)) {
             return false;
@@ -102,6 +102,16 @@ bool share_state_decode(share_state *state, struct wire_bytes bytes, struct aren
            share_snapshot_value_record_decode(state, VALUE_VERSION, &cursor) &&
            wire_expect_end(&cursor) && state->raft_group_id > 0 && state->state_epoch >= 0 &&
            has_valid_batches(state);
+}
+
+bool share_state_starts_at(struct wire_bytes bytes, int64_t start_offset)
+{
+    struct arena arena;
+    share_state state;
+    arena_init(&arena, SHARE_STATE_DECODED_BYTES_MAX);
+    bool is_valid = share_state_decode(&state, bytes, &arena);
+    arena_free(&arena);
+    return is_valid && state.start_offset == start_offset;
 }
 
 void share_state_restore(const share_state *state, struct share_window *window)

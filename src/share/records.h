@@ -31,6 +31,8 @@ void share_state_encode_window(share_state state, const struct share_window *win
 /* Both return false for bytes that no broker of this cluster has written. */
 bool share_key_decode(share_key *key, struct wire_bytes bytes);
 bool share_state_decode(share_state *state, struct wire_bytes bytes, struct arena *arena);
+/* Returns whether the bytes are a state with this start offset. */
+bool share_state_starts_at(struct wire_bytes bytes, int64_t start_offset);
 /* Replaces the records of a window by those of a decoded state that has a start offset. */
 void share_state_restore(const share_state *state, struct share_window *window);
 

@@ -105,6 +105,7 @@ wire_messages = [
   'register_broker',
   'request_header',
   'response_header',
+  'restore_metadata',
   'sasl_authenticate',
   'sasl_handshake',
   'share_acknowledge',

@@ -61,7 +61,7 @@ class Lab(Site):
         self.brokers = Brokers.of(cluster)
         self.versions = {row["api_key"]: range(row["min_version"], row["max_version"] + 1)
                          for row in self.admin.ask("api_versions", 0)["api_keys"]}
-        for name in ("recommission_broker", "alter_backups", "describe_backups"):
+        for name in ("recommission_broker", "alter_backups", "describe_backups", "restore_metadata"):
             self.versions[schema(name).type] = range(1)
         self.versions[schema("mirror_append").type] = range(1)
         self.brokers.describe("makes the coordinator")

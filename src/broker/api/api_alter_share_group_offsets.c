@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * api_alter_share_group_offsets.c -- AlterShareGroupOffsets (KIP-932): sets the start offsets of a
- * share group without members.
+ * share group without members.  A restore also gives the state behind them, in a tagged field.
  *
  * Locality: the shard of the request, except for the section that says otherwise.
  */
@@ -12,6 +12,7 @@
 #include "broker/coordinator/share_host.h"
 #include "broker/coordinator/share_offset_calls.h"
 #include "consumer/share.h"
+#include "share/records.h"
 #include "wire/alter_share_group_offsets.h"
 
 #define NO_START_OFFSET (-1) /* the group begins by share.auto.offset.reset again */
@@ -71,6 +72,7 @@ static void claimed(struct share_change *change)
         work->calls.items[i] = (struct share_offset_item){
             .call.action = offset->offset >= 0 ? SHARE_OFFSET_RESET : SHARE_OFFSET_DELETE,
             .call.start_offset = offset->offset >= 0 ? offset->offset : 0,
+            .call.state = work->calls.items[i].call.state,
             .topic_id = offset->topic_id,
             .partition = offset->partition,
             .error = is_invalid ? WIRE_ERROR_INVALID_REQUEST : offset->error,
@@ -114,11 +116,15 @@ void api_alter_share_group_offsets(struct request *request,
         const struct alter_share_group_offsets_request_topic *topic = &body->topics[i];
         enum wire_error denial = access_check(request, ACCESS_TOPIC, topic->topic_name);
         for (int32_t k = 0; k < topic->partitions_count; k++) {
+            const struct alter_share_group_offsets_request_partition *given = &topic->partitions[k];
+            bool is_invalid = denial == WIRE_ERROR_NONE && given->state.length > 0 &&
+                              !share_state_starts_at(given->state, given->start_offset);
+            items[work->change.offset_count].call.state = given->state;
             offsets[work->change.offset_count++] =
                 (struct consumer_offset){.topic = topic->topic_name,
-                                         .partition = topic->partitions[k].partition_index,
-                                         .offset = topic->partitions[k].start_offset,
-                                         .error = denial};
+                                         .partition = given->partition_index,
+                                         .offset = given->start_offset,
+                                         .error = is_invalid ? WIRE_ERROR_INVALID_REQUEST : denial};
         }
     }
     work->call.item.head.error = share_host_check_feature(request->shard);

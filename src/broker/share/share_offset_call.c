@@ -47,6 +47,7 @@ static void send_order(const struct leader_call *head, uint32_t broker_id)
         .action = (int8_t)call->action,
         .call_id = head->id,
         .raft_group_id = (int64_t)call->raft_group_id,
+        .value = call->state,
         .group_id = call->group_id,
         .state_epoch = call->state_epoch,
         .start_offset = call->action == SHARE_OFFSET_RESET ? call->start_offset : 0,

@@ -44,6 +44,9 @@ struct share_offset_call {
     struct wire_string group_id; /* 1 to INT16_MAX bytes; borrowed until the call ends */
     uint64_t raft_group_id;      /* of the partition (topic_place_group()) */
     int64_t start_offset;        /* for SHARE_OFFSET_RESET; not negative */
+    /* For SHARE_OFFSET_RESET, borrowed: empty, or a valid state (share/records.h) whose finished
+     * records and delivery counts the new one takes over. */
+    struct wire_bytes state;
     /* Called once, within eight seconds, and never from inside share_offset_call_start().  Errors:
      *   NONE
      *   UNKNOWN_TOPIC_OR_PARTITION  the topic is deleted

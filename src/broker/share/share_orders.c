@@ -11,6 +11,8 @@
 #include "broker/share/share_partition.h"
 #include "broker/state/broker_shard.h"
 
+#include <string.h>
+
 /* Limit for the orders of a share-partition, which pile up while its coordinator is away. */
 #define ORDERS_MAX 64
 
@@ -24,6 +26,8 @@ struct order {
     int64_t start_offset;
     int32_t state_epoch;
     bool is_done; /* but for the flush */
+    int32_t state_bytes;
+    uint8_t state[];
 };
 
 static void finish(struct order *order, enum wire_error error, bool has_state)
@@ -65,6 +69,23 @@ static bool needs_state(const struct order *order)
     return order->action == SHARE_OFFSET_INITIALIZE || order->action == SHARE_OFFSET_RESET;
 }
 
+/* The state comes from another cluster, so none of it is saved here yet. */
+static void take_state(struct share_partition *share, struct wire_bytes value)
+{
+    struct arena arena;
+    share_state state;
+    arena_init(&arena, SHARE_STATE_DECODED_BYTES_MAX);
+    if (share_state_decode(&state, value, &arena) && state.start_offset >= 0) {
+        uint64_t saved_version = share->window.saved_version;
+        share_state_restore(&state, &share->window);
+        share_window_truncate(&share->window, share->lead.high_watermark);
+        share_window_follow_start(&share->window, share->lead.log_start_offset);
+        share->window.saved_version = saved_version;
+        share->first_version = share->window.version;
+    }
+    arena_free(&arena);
+}
+
 static void serve(struct share_partition *share, struct order *order)
 {
     bool replaces = order->action == SHARE_OFFSET_RESET || order->action == SHARE_OFFSET_DELETE;
@@ -77,6 +98,7 @@ static void serve(struct share_partition *share, struct order *order)
     } else if (order->action == SHARE_OFFSET_RESET || share->phase == SHARE_READY) {
         if (order->action == SHARE_OFFSET_RESET) {
             share_partition_begin(share, order->start_offset);
+            take_state(share, (struct wire_bytes){order->state, order->state_bytes});
         }
         order->is_done = true;
         if (share_partition_await_save(share, &order->save)) {
@@ -132,14 +154,19 @@ void share_orders_take(struct broker_shard *shard, const struct share_message *m
     if (!has_room_for(share, message)) {
         return;
     }
-    struct order *order = memory_allocate(sizeof *order);
+    int32_t state_bytes = body->value.length > 0 ? body->value.length : 0;
+    struct order *order = memory_allocate(sizeof *order + (size_t)state_bytes);
     *order = (struct order){.save.wake = saved,
                             .share = share,
                             .action = (enum share_offset_action)body->action,
                             .from_broker_id = message->from_broker_id,
                             .call_id = body->call_id,
                             .start_offset = body->start_offset,
-                            .state_epoch = body->state_epoch};
+                            .state_epoch = body->state_epoch,
+                            .state_bytes = state_bytes};
+    if (state_bytes > 0) {
+        memcpy(order->state, body->value.data, (size_t)state_bytes);
+    }
     list_node_init(&order->save.node);
     list_append(&share->orders, &order->node);
     share->is_wanted = share->is_wanted || order->action == SHARE_OFFSET_INITIALIZE;
