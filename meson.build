@@ -95,10 +95,11 @@ flotillad = executable('flotillad', flotillad_sources, version_source,
 # librdkafka starts threads with C11's thrd_create(), which the thread sanitizer does not know: a program
 # built with it would crash in the first such thread.
 client_options = get_option('b_sanitize') == 'thread' ? ['b_sanitize=none'] : []
-client_dependency = [cluster_dependency, archive_dependency]
+client_dependency = [cluster_dependency, archive_dependency, share_dependency]
 if client_options.length() > 0
   client_dependency = declare_dependency(
     link_with: static_library('client', base_sources, wire_sources, wire_generated, cluster_sources, archive_sources,
+      share_sources,
       override_options: client_options,
       include_directories: source_include,
       dependencies: wire_compression_dependencies),

@@ -2,6 +2,7 @@
 subdir('tool')
 subdir('client')
 subdir('mirror')
+subdir('restore')
 subdir('command')
 flotilla_sources = auth_client_sources + io_trust_sources + cli_tool_sources + cli_client_sources + cli_command_sources
-flotilla_sources += cli_mirror_sources + help_sources + files('flotilla.c')
+flotilla_sources += cli_mirror_sources + cli_restore_sources + help_sources + files('flotilla.c')

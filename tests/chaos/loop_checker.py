@@ -140,7 +140,7 @@ RULES = (lost_commit, torn_transaction, aborted_read, vanished_read, skipped_rea
          offsets_apart, open_at_rest, no_work)
 
 
-def check(history):
+def check(history, rules=RULES):
     """Returns the findings as "rule: text"."""
     return [f"{rule.__name__.replace('_', '-')}: {text}"
-            for rule in RULES for text in itertools.islice(rule(history), SHOWN_MAX)]
+            for rule in rules for text in itertools.islice(rule(history), SHOWN_MAX)]

@@ -133,12 +133,18 @@ def config_value(cluster, kind, name, key):
 
 
 def check(cluster):
-    assert read(cluster, "codecs", "%h %s") == [f"trace=abc {line}" for codec in CODECS for line in lines_of(codec)]
     assert append(cluster, "segments", numbered(11)) == 11, "the producer is remembered"
+    assert replicas(cluster, "moved") == [[2, 3]]
+    check_content(cluster)
+
+
+def check_content(cluster):
+    """Checks what a back-up has too."""
+    assert read(cluster, "codecs", "%h %s") == [f"trace=abc {line}" for codec in CODECS for line in lines_of(codec)]
     assert read(cluster, "segments", "%o %s") == [f"{number} number {number}" for number in range(4, 12)]
     assert re.search(rb"offset 8\b", kcat(cluster, "-Q", "-t", f"segments:0:{YEAR_2100_MS + 8}"))
     assert read(cluster, "compacted", "%o %k %S") == ["2 a 3", "3 b -1", "4 c 200"]
-    assert (read(cluster, "moved"), replicas(cluster, "moved")) == (["before the move"], [[2, 3]])
+    assert read(cluster, "moved") == ["before the move"]
     assert "deleted with its topic" not in read(cluster, "anew")
     assert len(replicas(cluster, "anew")) == 2
     assert config_value(cluster, TOPIC, "anew", "max.message.bytes") == "54321"

@@ -138,12 +138,12 @@ const char *config_value(const struct config_values *configs, const char *name)
     return configs->values[topic_config_find(name, strlen(name)) - topic_config_row(0)];
 }
 
-int16_t configs_change_topic(struct admin_client *admin, const char *topic,
-                             const struct config_change *changes, int32_t count)
+int16_t configs_change(struct admin_client *admin, enum config_resource type,
+                       struct wire_string name, const struct config_change *changes, int32_t count)
 {
     struct incremental_alter_configs_request_alter_configs_resource resource = {
-        .resource_type = CONFIG_RESOURCE_TOPIC,
-        .resource_name = wire_string_from(topic),
+        .resource_type = (int8_t)type,
+        .resource_name = name,
         .configs = admin_allocate(admin, (size_t)count, sizeof *resource.configs),
         .configs_count = count};
     const struct incremental_alter_configs_request request = {.resources = &resource,
@@ -161,4 +161,10 @@ int16_t configs_change_topic(struct admin_client *admin, const char *topic,
     }
     return admin_take_error(admin, response.responses->error_code,
                             response.responses->error_message);
+}
+
+int16_t configs_change_topic(struct admin_client *admin, const char *topic,
+                             const struct config_change *changes, int32_t count)
+{
+    return configs_change(admin, CONFIG_RESOURCE_TOPIC, wire_string_from(topic), changes, count);
 }

@@ -41,7 +41,9 @@ struct config_change {
     const char *value; /* NULL: the topic returns to the default */
 };
 
-/* Returns the broker's error code; the client then has the reason. */
+/* Both return the broker's error code; the client then has the reason. */
+int16_t configs_change(struct admin_client *admin, enum config_resource type,
+                       struct wire_string name, const struct config_change *changes, int32_t count);
 int16_t configs_change_topic(struct admin_client *admin, const char *topic,
                              const struct config_change *changes, int32_t count);
 

@@ -47,6 +47,7 @@ const struct tool_command *const command_table[] = {
     &command_backup_list,
     &command_backup_verify,
     &command_backup_delete,
+    &command_backup_restore,
     &command_raft_status,
     &command_top,
     &command_bench,

@@ -3,6 +3,7 @@ cli_command_sources = files(
   'acl_check.c',
   'acl_words.c',
   'backup.c',
+  'backup_restore.c',
   'balance.c',
   'bench.c',
   'cert.c',

@@ -22,7 +22,6 @@
 #define FETCH_WAIT_MS 100
 #define APPENDS_UNDER_WAY_MAX 4
 #define BATCH_MAGIC_POSITION 16 /* in all formats */
-#define BAR_WIDTH 20
 
 /* The partitions that one broker of the source leads. */
 struct feed {
@@ -299,10 +298,8 @@ static void show_progress(const struct mirror *mirror)
     int64_t lag = mirror_lag(mirror);
     double share =
         lag > 0 ? (double)mirror->copied_offsets / (double)(mirror->copied_offsets + lag) : 1;
-    int done = (int)(share * BAR_WIDTH);
-    progress_show("[%.*s%*s] %3d%%  %s copied, lag %s", done, "####################",
-                  BAR_WIDTH - done, "", (int)(share * 100), units_size(mirror->copied_bytes).text,
-                  units_count(lag).text);
+    progress_show("%s  %s copied, lag %s", progress_bar(share),
+                  units_size(mirror->copied_bytes).text, units_count(lag).text);
 }
 
 static void prepare_feed(struct copy *copy, int32_t position, struct mirror_partition **room)

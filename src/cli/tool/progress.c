@@ -38,6 +38,16 @@ void progress_show(const char *format, ...)
     }
 }
 
+const char *progress_bar(double share)
+{
+    static const char full[] = "####################";
+    static char text[sizeof full + 16];
+    const int width = sizeof full - 1;
+    snprintf(text, sizeof text, "[%-*.*s] %3d%%", width, (int)(share * width), full,
+             (int)(share * 100));
+    return text;
+}
+
 void progress_end(void)
 {
     if (is_shown) {

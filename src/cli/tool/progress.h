@@ -13,6 +13,9 @@
 /* Replaces the line, at most ten times a second.  Does nothing unless standard error is a terminal.
  */
 void progress_show(const char *format, ...) __attribute__((format(printf, 1, 2)));
+/* Returns a bar and a percentage for a share from 0 to 1.  The text is valid until the next call.
+ */
+const char *progress_bar(double share);
 /* Removes the line.  Error messages and the end of the program do so by themselves. */
 void progress_end(void);
 

@@ -1,0 +1,164 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * backup_restore.c -- flotilla backup restore: its options, and the order of its steps
+ * (restore/restore.h).
+ */
+#include "cli/client/archive_options.h"
+#include "cli/command/command_table.h"
+#include "cli/restore/restore.h"
+#include "cli/tool/output.h"
+#include "cli/tool/progress.h"
+#include "cli/tool/units.h"
+
+#include <string.h>
+
+struct wishes {
+    const char *topic;
+    const char *new_name;
+    bool wants_groups;
+    int64_t replication_factor;
+    enum restore_expiry expiry;
+    struct config_change *configs;
+    int32_t config_count;
+};
+
+static bool read_configs(const struct tool_options *options, struct wishes *wishes)
+{
+    struct admin_client *admin = options->admin;
+    const char *pair;
+    wishes->configs =
+        admin_allocate(admin, (size_t)options->argument_count, sizeof *wishes->configs);
+    for (int cursor = 0; (pair = tool_next_value(options, "--config", &cursor)) != NULL;) {
+        size_t length = strcspn(pair, "=");
+        if (length == 0 || pair[length] == '\0') {
+            return tool_usage("--config: '%s' is not KEY=VALUE", pair) == TOOL_DONE;
+        }
+        wishes->configs[wishes->config_count++] = (struct config_change){
+            admin_copy_string(admin, (struct wire_string){pair, (int32_t)length}),
+            units_config_value(pair, length, pair + length + 1,
+                               admin_allocate(admin, 1, sizeof(struct units_text)))};
+    }
+    return true;
+}
+
+static bool read_wishes(const struct tool_options *options, struct wishes *wishes)
+{
+    const char *expired = tool_take_option(options, "--expired");
+    *wishes = (struct wishes){.topic = tool_take_option(options, "--topic"),
+                              .new_name = tool_take_option(options, "--as"),
+                              .wants_groups = tool_has_flag(options, "--with-groups")};
+    if (!tool_has_flag(options, "--from")) {
+        return tool_usage("backup restore needs the archive: --from URL") == TOOL_DONE;
+    }
+    if (wishes->topic == NULL && (wishes->new_name != NULL || wishes->wants_groups)) {
+        return tool_usage("--as and --with-groups need --topic") == TOOL_DONE;
+    }
+    if (expired != NULL && strcmp(expired, "keep") != 0 && strcmp(expired, "delete") != 0) {
+        return tool_usage("--expired takes keep or delete, not '%s'", expired) == TOOL_DONE;
+    }
+    if (expired != NULL) {
+        wishes->expiry =
+            strcmp(expired, "keep") == 0 ? RESTORE_EXPIRY_KEEPS : RESTORE_EXPIRY_DELETES;
+    }
+    return tool_check_once(options, "--from --topic --as --expired") &&
+           read_configs(options, wishes) &&
+           tool_take_number(options, "--replication-factor", 1, CLUSTER_REPLICAS_MAX,
+                            &wishes->replication_factor);
+}
+
+static bool fill(struct restore *restore, const struct wishes *wishes)
+{
+    return (!restore->is_whole || restore_rules(restore)) &&
+           restore_create_topics(restore, (int16_t)wishes->replication_factor, wishes->configs,
+                                 wishes->config_count) &&
+           restore_records(restore) && restore_check_retention(restore, wishes->expiry) &&
+           (!(restore->is_whole || wishes->wants_groups) || restore_groups(restore)) &&
+           (!restore->is_whole || restore_limits(restore));
+}
+
+static int run_steps(struct restore *restore, const struct wishes *wishes, const char *name)
+{
+    if (!admin_connect(restore->admin) ||
+        !restore_choose_topics(restore, wishes->topic, wishes->new_name) ||
+        (restore->is_whole && !restore_check_user(restore))) {
+        return TOOL_FAILED;
+    }
+    if (!(restore->is_promoting || fill(restore, wishes)) || !restore_promote(restore)) {
+        return tool_fail(
+            "the restore of back-up %s is not finished: remove the cause and repeat the command, "
+            "or delete the topics that it has made",
+            name);
+    }
+    progress_end();
+    json_t *document = json_pack(
+        "{ss sI si sI sI}", "name", name, "time_ms", (json_int_t)restore->manifest->cut_ms,
+        "topics", restore->topic_count, "committed_offsets", (json_int_t)restore->commit_count,
+        "share_partitions", (json_int_t)restore->share_count);
+    return tool_report(restore->admin->options, document,
+                       "restored %d %s from back-up %s, as of %s\n", restore->topic_count,
+                       restore->topic_count == 1 ? "topic" : "topics", name,
+                       units_time(restore->manifest->cut_ms).text);
+}
+
+static int restore_from(struct admin_client *admin, struct io_store *store,
+                        const struct backup_place *place, const struct wishes *wishes)
+{
+    struct backup backup;
+    int status;
+    if (backup_load(&backup, store, place)) {
+        struct restore restore = {.admin = admin,
+                                  .store = store,
+                                  .backup = &backup,
+                                  .manifest = &backup.manifest.record,
+                                  .old = backup.metadata,
+                                  .is_whole = wishes->topic == NULL};
+        restore.topics =
+            admin_allocate(admin, cluster_topic_count(restore.old), sizeof *restore.topics);
+        map_init(&restore.topics_by_old_name);
+        status = run_steps(&restore, wishes, place->name);
+        map_free(&restore.topics_by_old_name);
+    } else {
+        status = tool_fail("back-up %s has no usable manifest: %s", place->name, backup.error);
+    }
+    backup_free(&backup);
+    return status;
+}
+
+static int run_backup_restore(const struct tool_options *options)
+{
+    struct wishes wishes;
+    struct backup_place place;
+    if (!read_wishes(options, &wishes)) {
+        return TOOL_USAGE;
+    }
+    struct io_store *store = archive_open(options, tool_take_option(options, "--from"));
+    int status =
+        store != NULL && backup_place_choose(store, NULL, tool_positional(options, 0), &place)
+            ? restore_from(options->admin, store, &place, &wishes)
+            : TOOL_FAILED;
+    io_store_close(store);
+    return status;
+}
+
+const struct tool_command command_backup_restore = {
+    .group = "backup",
+    .name = "restore",
+    .usage = "[NAME] --from URL",
+    .text = "Restores a back-up, by default the newest, into an empty cluster.",
+    .details = "Records keep their offsets, and open transactions are aborted.  The topics take\n"
+               "no writes until all is there.  After a failure, repeat the command.",
+    .options = TOOL_OPTIONS(
+        {"--from", 0, "URL", "the archive, which is only read"},
+        {"--topic", 't', "NAME", "only this topic; the cluster need not be empty"},
+        {"--as", 0, "NAME", "give this topic another name"},
+        {"--with-groups", 0, NULL, "also what groups and queues had read of this topic"},
+        {"--replication-factor", 'r', "N", "replicas of each partition (default: as before)"},
+        {"--config", 'c', "KEY=VALUE", "replace a config of every topic; may be repeated"},
+        {"--expired", 0, "keep|delete", "for records that retention would delete at once"},
+        ARCHIVE_OPTIONS),
+    .examples = TOOL_EXAMPLES(
+        "flotilla backup restore --from file:///mnt/archive",
+        "flotilla backup restore --from file:///mnt/archive -t orders --as orders.old"),
+    .positionals_max = 1,
+    .run = run_backup_restore,
+};

@@ -1,0 +1,6 @@
+cli_restore_sources = files(
+  'restore_groups.c',
+  'restore_metadata.c',
+  'restore_records.c',
+  'restore_topics.c',
+)

@@ -1,0 +1,85 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * restore.h -- the steps that bring a back-up into a cluster (docs/design/backup.md#restore).
+ *
+ * The topics are mirror topics until the last step, so an unfinished restore takes no writes and
+ * runs no retention.  Each step may be repeated, and the tool keeps no state of its own.
+ *
+ * All functions return false after a message.
+ *
+ * Locality: main thread; blocks.
+ */
+#ifndef CLI_RESTORE_RESTORE_H
+#define CLI_RESTORE_RESTORE_H
+
+#include "cli/client/backup_reader.h"
+#include "cli/client/mirror_topics.h"
+#include "cluster/cluster.h"
+
+struct restored_topic {
+    const struct cluster_topic *old;
+    const char *name;
+    /* The config mirror.source, by which a second run knows the topics of the first. */
+    char source[sizeof "backup:" + BACKUP_NAME_SIZE + UUID_TEXT_LENGTH];
+    bool exists;
+};
+
+struct restore {
+    struct admin_client *admin;
+    struct io_store *store;
+    const struct backup *backup;
+    const struct backup_manifest_record *manifest; /* of the back-up, as is the next */
+    const struct cluster_metadata *old;
+    bool is_whole; /* the cluster, not one topic */
+    struct restored_topic *topics;
+    int32_t topic_count;
+    struct map topics_by_old_name;
+    bool is_promoting;    /* an earlier run has come as far as the promotion */
+    int64_t commit_count; /* committed offsets of consumer groups */
+    int64_t share_count;  /* share-partitions */
+};
+
+/* ---- restore_topics.c ---- */
+
+/* The fate of a topic whose retention would delete restored records at once. */
+enum restore_expiry { RESTORE_EXPIRY_STOPS, RESTORE_EXPIRY_KEEPS, RESTORE_EXPIRY_DELETES };
+
+/* Lists all topics of the back-up, or with a name only this one.  Checks that the cluster has none
+ * of them, and for a whole restore no other, but for those of an earlier run.  Changes nothing. */
+bool restore_choose_topics(struct restore *restore, const char *name, const char *new_name);
+/* replication_factor 0: as it was.  changes: replace configs of each topic. */
+bool restore_create_topics(struct restore *restore, int16_t replication_factor,
+                           const struct config_change *changes, int32_t change_count);
+/* Names each topic whose retention would delete restored records, and deals with it. */
+bool restore_check_retention(struct restore *restore, enum restore_expiry expiry);
+bool restore_promote(struct restore *restore);
+
+/* Prints the client's error about the subject, unless the code is NONE. */
+bool restore_is_done(const struct restore *restore, const char *subject, int16_t error);
+
+/* ---- restore_metadata.c ---- */
+
+/* Checks that the old cluster's ACLs cannot lock the user out.  Changes nothing. */
+bool restore_check_user(struct restore *restore);
+/* Restores ACLs, users, the configs of groups and the defaults of topics, and skips the old
+ * producer ids.  Comes before the records, which the ACLs protect and the defaults govern. */
+bool restore_rules(struct restore *restore);
+/* Restores quotas and the limits of connections.  Comes late, because they would hinder the tool.
+ */
+bool restore_limits(struct restore *restore);
+
+/* ---- restore_records.c ---- */
+
+/* Appends what the partitions lack. */
+bool restore_records(struct restore *restore);
+/* Calls visit for each batch of a partition up to the cut. */
+bool restore_walk(struct restore *restore, const manifest_partition *partition,
+                  void (*visit)(const struct wire_batch *batch, void *context), void *context);
+
+/* ---- restore_groups.c ---- */
+
+/* Restores the committed offsets of consumer groups and the states of share groups in the topics.
+ */
+bool restore_groups(struct restore *restore);
+
+#endif
