@@ -15,11 +15,15 @@
 
 #include <stdarg.h>
 #include <stdio.h>
+#include <sys/mman.h>
 #include <time.h>
 #include <unistd.h>
 
 #define KEY_CHARACTERS "abcdefghijklmnopqrstuvwxyz0123456789-_."
 #define DEFAULT_TIMEOUT_MS 30000
+#define OWN_MAPPING_BYTES                                                                          \
+    ((size_t)32 * 1024 * 1024) /* malloc() maps so large a block by itself                         \
+                                */
 /* Under a limit, an upload sends the bytes of one step at once, and may catch up by one step. */
 #define PACE_STEPS_PER_SECOND 50
 
@@ -46,6 +50,19 @@ bool store_key_is_valid(const char *key, bool is_folder)
         key += length + 1;
     }
     return is_folder;
+}
+
+void io_store_touch_pages(struct buf *buf)
+{
+    size_t page_bytes = (size_t)sysconf(_SC_PAGESIZE);
+    size_t skipped = page_bytes - (uintptr_t)buf->data % page_bytes;
+    /* Huge pages save most of the faults, but would bloat a part of the heap for good. */
+    if (buf->capacity_bytes >= OWN_MAPPING_BYTES) {
+        (void)madvise(buf->data + skipped, buf->capacity_bytes - skipped, MADV_HUGEPAGE);
+    }
+    for (size_t position = skipped; position < buf->capacity_bytes; position += page_bytes) {
+        buf->data[position] = 0;
+    }
 }
 
 /* ---- Jobs ---- */

@@ -135,6 +135,9 @@ bool io_store_client_is_idle(const struct io_store_client *client);
 
 /* ---- On a thread that may block ---- */
 
+/* Takes the page faults of a new buf, so that a loop can fill it without them. */
+void io_store_touch_pages(struct buf *buf);
+
 /* Starts a request, which needs no done.  The caller awaits each request that it has begun. */
 void io_store_begin(struct io_store *store, struct io_store_request *request);
 enum io_store_result io_store_await(struct io_store *store, struct io_store_request *request);

@@ -175,12 +175,29 @@ static void take_entries(struct log_read *read, int result, const struct log_ent
     io_timer_start(job->shard->loop, &job->timer, 0); /* one read a turn */
 }
 
+static void touch_pages(struct io_work *work)
+{
+    io_store_touch_pages(container_of(work, struct upload_job, work)->batches);
+}
+
+static void begin_reading(struct io_work *work)
+{
+    struct upload_job *job = container_of(work, struct upload_job, work);
+    io_timer_start(job->shard->loop, &job->timer, 0);
+}
+
+/* Returns false when a later step goes on.  The page faults of a large buffer cost more than the
+ * copy, so another thread takes them. */
 static bool take_memory(struct upload_job *job)
 {
     job->batches = archive_buf_new(job->shard, ARCHIVE_UPLOAD, job->capacity_bytes);
     if (job->batches == NULL) {
         job->pause_ns = job->pause_ns < MEMORY_PAUSE_NS_MAX ? 2 * job->pause_ns : job->pause_ns;
         io_timer_start(job->shard->loop, &job->timer, io_now_ns(job->shard->loop) + job->pause_ns);
+    } else if (job->capacity_bytes > READ_BYTES) {
+        job->work = (struct io_work){.run = touch_pages, .done = begin_reading};
+        io_compute_submit(job->shard->loop, &job->work);
+        return false;
     }
     return job->batches != NULL;
 }

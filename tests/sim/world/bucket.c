@@ -454,6 +454,11 @@ struct io_store *io_store_open(const struct io_store_options *options, char *err
                : NULL;
 }
 
+void io_store_touch_pages(struct buf *buf)
+{
+    (void)buf;
+}
+
 void io_store_close(struct io_store *store)
 {
     memory_free(store);
