@@ -21,9 +21,8 @@
 
 #define KEY_CHARACTERS "abcdefghijklmnopqrstuvwxyz0123456789-_."
 #define DEFAULT_TIMEOUT_MS 30000
-#define OWN_MAPPING_BYTES                                                                          \
-    ((size_t)32 * 1024 * 1024) /* malloc() maps so large a block by itself                         \
-                                */
+/* glibc maps so large a block by itself. */
+#define OWN_MAPPING_BYTES ((size_t)32 * 1024 * 1024)
 /* Under a limit, an upload sends the bytes of one step at once, and may catch up by one step. */
 #define PACE_STEPS_PER_SECOND 50
 
