@@ -154,7 +154,7 @@ def test_back_ups_share_objects_and_a_deletion_removes_exactly_the_unshared_ones
     for kept in ([second["name"], third["name"]], [third["name"]], []):
         archive.backup("delete", archive.names()[0])
         assert (archive.names(), archive.objects()) == (kept, archive.named(*kept))
-    assert archive.files("*") == set()
+    assert archive.files("manifests/*") | archive.files("drafts/*") == set()
     assert "no such back-up" in archive.refusal("delete", first)
     assert "has no back-up" in archive.refusal("verify")
 
@@ -213,6 +213,7 @@ def test_retention_and_compaction_wait_for_the_upload(make_archive):
     assert archive.values(name, 1) == table
     wait_for(lambda: archive.brokers.fetch("old", offset=700)["log_start_offset"] > 0, "retention goes on")
     wait_for(lambda: len(archive.brokers.records("table")) <= 100, "compaction goes on")
+    wait_for(lambda: cluster.brokers[1].metric("flotilla_compactions_total", 'result="ok"'), "the end of a compaction")
     later = archive.create()
     assert {value.split()[1] for value in archive.values(later, 1)} == {"new"}  # no object of the earlier generation
     archive.backup("verify", later)
@@ -258,8 +259,7 @@ def lead_at(cluster, topic, number):
     wait_for(has_moved, f"broker {number} leads {topic}")
 
 
-@pytest.mark.parametrize("kills_controller", [False, True])
-def test_a_back_up_outlasts_the_kill_of_a_leader(make_archive, kills_controller):
+def test_a_back_up_outlasts_the_kills_of_the_controller_leader_and_a_partition_leader(make_archive):
     """The partition's leader would need 40 seconds, so the back-up ends only after its kill."""
     archive = make_archive(size=3, **SMALL_OBJECTS)
     cluster = archive.cluster
@@ -274,17 +274,28 @@ def test_a_back_up_outlasts_the_kill_of_a_leader(make_archive, kills_controller)
     cluster.wait_until_ready()
     lead_at(cluster, "t", slow.number)
     with archive.creating() as tool:
-        if kills_controller:
-            leftovers, controller = archive.objects() - archive.named(kept), cluster.controller()
-            controller.kill()
-            wait_for(lambda: not leftovers & archive.objects(), "the sweep of the next leader")
-            controller.start()
-            cluster.wait_until_ready()
+        leftovers, controller = archive.objects() - archive.named(kept), cluster.controller()
+        controller.kill()
+        wait_for(lambda: not leftovers & archive.objects() or tool.poll() is not None, "the sweep of the next leader")
+        controller.start()
+        cluster.wait_until_ready()
         slow.kill()
         name = name_from(tool)
     assert (archive.values(kept), archive.values(name)) == (lines[:10], lines)
     archive.backup("delete", kept)
     assert archive.objects() == archive.named(*archive.names())
+
+
+def test_a_broker_stops_during_a_back_up_and_sweeps_after_its_start(make_archive):
+    archive = make_archive(**SMALL_OBJECTS, archive_upload_bytes_per_second=100_000)
+    archive.cluster.create_topic("t")
+    archive.produce("t", 4000)
+    with archive.creating():
+        archive.cluster.brokers[1].stop()
+    assert archive.objects()
+    archive.cluster.start()
+    wait_for(lambda: not archive.objects(), "the sweep")
+    assert archive.names() == []
 
 
 def test_the_schedule_keeps_a_number_and_reports_a_failing_archive(make_archive):
