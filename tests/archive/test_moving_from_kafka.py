@@ -56,7 +56,7 @@ class Move(contextlib.ExitStack):
     def wait_until_copied(self):
         def is_copied():
             result = self.shell.run("flotilla mirror status -o json")
-            return result.returncode == 0 and len(json.loads(result.stdout)) == len(self.topics())
+            return [row["state"] for row in json.loads(result.stdout or "[]")] == ["copying"] * len(self.topics())
         wait_for(is_copied, "all topics are being copied")
 
     def topics(self):
@@ -193,7 +193,7 @@ def test_a_streams_application_moves_with_nothing_skipped_and_nothing_counted_tw
         application.flow_until(lambda: "caught up" in output(), "the second mirror has caught up")
         move.wait_until_copied()
         checked = move.step(STEPS[2])
-        assert checked.count("copying") == checked.count("equal") == len(topics) + 4
+        assert len(re.findall("copying|waiting", checked)) == checked.count("equal") == len(topics) + 4
         application.flow()
         application.flow_until(lambda: any(move.theirs.end_offset("counts", index) < move.theirs.end_offset("counts", index, False)
                                            for index in range(PARTITIONS)), "an open transaction")

@@ -10,12 +10,15 @@ from cluster import PATIENCE_SECONDS, Cluster, wait_for
 from compacted_logs import BROKER_CONFIG, CompactedLog
 from load import Load, read_all
 from messages import batch
-from secured import ADMIN, ADMIN_PASSWORD, secure
+from secured import ADMIN, secure
 from shell import Shell
 from transactional import GROUP, Brokers, Producer, first_error, succeed
 
 CONFIG = {**BROKER_CONFIG, "offsets_topic_partitions": 1, "group_initial_rebalance_delay_ms": 0}
 FAILED, USAGE, UNWELL = 1, 2, 3
+# As docs/MOVING_FROM_KAFKA.md lists them.
+RIGHTS = {"old": ["read,describe-configs --topic '*'", "describe --group '*' --cluster"],
+          "new": ["alter --cluster", "create,read,write,alter,alter-configs --topic '*'", "read --group '*'"]}
 
 
 class Pair:
@@ -371,7 +374,10 @@ def test_promote_waits_for_transactions_and_members_and_copies_the_rest(pair):
     producer.send("switch", ["b"])
     assert "switch has an open transaction" in pair.refusal("promote switch --wait 0s")
     producer.commit()
-    commit(pair.theirs, "reader", "switch", 1)
+    producer.send_offset("reader", "switch", 1)
+    assert "the group reader has" in pair.refusal("promote switch --wait 0s")
+    producer.commit()
+    wait_for(lambda: pair.theirs.group_offset("reader", "switch") == 1, "the commit")
     member = pair.source.start_tool("consume", "switch", "--group", "reader")
     try:
         wait_for(lambda: "Stable" in pair.source.tool("group", "list").stdout, "a member")
@@ -388,7 +394,7 @@ def test_promote_waits_for_transactions_and_members_and_copies_the_rest(pair):
 def test_status_metrics_and_view_show_the_lag(pair):
     broker = pair.target.brokers[1]
     mirrored.create(pair.ours, "watched")
-    assert pair.status("watched").items() >= {"state": "silent", "lag": None, "source": mirrored.SOURCE}.items()
+    assert pair.status("watched").items() >= {"state": "waiting", "lag": None, "source": mirrored.SOURCE}.items()
     mirrored.append(pair.ours, "watched", mirrored.plain(0, "a", "b"), source_end_offset=9)
     assert pair.status("watched")["lag"] == 7
     wait_for(lambda: 'flotilla_mirror_lag_records{topic="watched"} 7\n' in broker.get("/metrics"), "the metric")
@@ -430,11 +436,19 @@ def test_both_sides_have_their_own_tls_and_login_and_acls_are_copied(make_cluste
         wait_for(lambda name=name: shell.run(f"flotilla -P {name} user list").returncode == 0, "a login")
     shell("flotilla -P old topic create secret; seq 3 | flotilla -P old produce secret")
     shell("flotilla -P old acl add reader --allow consumer --topic secret --group readers")
-    refusal = shell.refusal(f"flotilla -P new mirror run --exit --from {clusters['old'].bootstrap}")
+    for name, grants in RIGHTS.items():
+        password = clusters[name].directory / "admin.password"
+        shell(f"flotilla -P {name} user create mover --new-password-file {password}")
+        for grant in grants:
+            shell(f"flotilla -P {name} acl add mover --allow {grant}")
+    mover = f"flotilla -P new --user mover --password-file {password} mirror"
+    shell("flotilla -P old group reset-offsets readers --topic secret --to 2; flotilla profile set old --user mover")
+    refusal = shell.refusal(f"{mover} run --exit --from {clusters['old'].bootstrap}")
     assert "the source" in refusal and "wants TLS" in refusal and "--from-profile" in refusal
-    result = shell.run("flotilla -P new mirror run --exit --from-profile old")
-    assert result.returncode == 0 and ADMIN_PASSWORD not in result.stdout + result.stderr
-    assert shell("flotilla -P new consume secret --exit") == "1\n2\n3\n"
-    assert shell.json("flotilla -P new acl list") == []
-    shell("flotilla -P new mirror run --exit --acls --from-profile old")
-    assert shell.json("flotilla -P new acl list") == shell.json("flotilla -P old acl list") != []
+    shell(f"{mover} run --exit --from-profile old")
+    assert "reader" not in shell("flotilla -P new acl list")
+    shell(f"flotilla -P old --user {ADMIN} --password-file {password} topic add-partitions secret --total 2")
+    shell(f"{mover} run --exit --acls --from-profile old; {mover} status; {mover} verify --from-profile old")
+    assert shell.json("flotilla -P new acl list reader") == shell.json("flotilla -P old acl list reader") != []
+    shell(f"{mover} promote --force")
+    assert shell("flotilla -P new consume secret --group readers --count 1") == "3\n"

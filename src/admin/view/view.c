@@ -177,13 +177,11 @@ static int64_t growth_of(int64_t now, int64_t before)
     return now >= before ? now - before : now;
 }
 
-static void sum_mirror(const struct cluster_view *view, struct view_mirror *mirror,
-                       const struct view_broker *leader,
+static void sum_mirror(struct view_mirror *mirror,
                        const struct survey_broker_response_replica *replica)
 {
     bool is_heard = replica->source_end_offset >= 0;
-    int64_t silent_ms =
-        is_heard ? replica->source_silent_ms : view->time_ms - leader->report.started_ms;
+    int64_t silent_ms = replica->source_silent_ms;
     mirror->silent_ms = silent_ms > mirror->silent_ms ? silent_ms : mirror->silent_ms;
     mirror->is_unheard = mirror->is_unheard || !is_heard;
     if (is_heard) {
@@ -214,7 +212,7 @@ static void sum_replica(struct cluster_view *view, struct view_partition *partit
     add_traffic(&broker->traffic, &traffic);
     add_known(&partition->topic->disk_bytes, now->size_bytes);
     if (partition->topic->mirror.source != NULL && replica->broker_id == partition->leader) {
-        sum_mirror(view, &partition->topic->mirror, broker, now);
+        sum_mirror(&partition->topic->mirror, now);
     }
     bool stands_in = partition->reported == NULL && partition->leader != 0 && replica->is_in_sync;
     if (replica->broker_id == partition->leader || stands_in) {

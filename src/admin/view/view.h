@@ -91,7 +91,7 @@ struct view_mirror {
     const char *source; /* NULL: the topic is no mirror */
     const char *error;  /* NULL: the topic is not stopped */
     int64_t lag;
-    int64_t silent_ms; /* the longest; a leader that has heard nothing counts from its start */
+    int64_t silent_ms; /* the longest; a leader that has heard nothing counts from its election */
     bool is_unheard;   /* by some leader */
 };
 

@@ -334,7 +334,7 @@ static void complete(const struct partition *partition, struct mirror_item *item
         item->end_offset = (int64_t)replica_high_watermark(partition->group);
         item->source_epoch = mirror->applied.source_epoch;
         item->source_end_offset = mirror->source_end_offset;
-        item->silent_ms = mirror->source_end_offset >= 0 ? (int64_t)(silent_ns / NS_PER_MS) : -1;
+        item->silent_ms = (int64_t)(silent_ns / NS_PER_MS);
     }
     scatter_item_done(&item->head);
 }
@@ -415,6 +415,9 @@ static bool try_complete(struct partition *partition, struct mirror_item *item)
 
 void partition_mirror_advance(struct partition *partition)
 {
+    if (partition->mirror.heard_ns == 0 && leads(partition)) {
+        partition->mirror.heard_ns = io_now_ns(partition->shard->loop);
+    }
     /* A response can start the connection's next request, which changes the lists. */
     struct mirror_item *item;
     while ((item = first_item(&partition->mirror.held)) != NULL && try_append(partition, item)) {
@@ -434,6 +437,8 @@ void partition_mirror_fail(struct partition *partition)
            (item = first_item(&partition->mirror.held)) != NULL) {
         complete(partition, item, WIRE_ERROR_NOT_LEADER_OR_FOLLOWER);
     }
+    partition->mirror.source_end_offset = -1;
+    partition->mirror.heard_ns = 0;
 }
 
 static void begin(struct scatter_item *head)

@@ -63,7 +63,7 @@ struct partition_mirror {
     struct list held;          /* items whose batches are not all appended, in their order */
     struct list appended;      /* items that wait for the commit, and then for the log's start */
     int64_t source_end_offset; /* the newest one that an item has told this broker; -1: none */
-    uint64_t heard_ns;         /* the time of this item */
+    uint64_t heard_ns;         /* the time of this item, or else of the election; 0: not leading */
 };
 
 void partition_mirror_init(struct partition_mirror *mirror);

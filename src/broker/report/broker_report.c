@@ -211,6 +211,7 @@ static void copy_replica(struct report *report, const struct partition_view *rep
 {
     struct survey_broker_response_shard *response = &report->part->response;
     const struct log *log = replica_group_log(replica->group);
+    uint64_t silent_ns = io_now_ns(report->shard->loop) - replica->source_heard_ns;
     response->replicas[response->replicas_count++] = (struct survey_broker_response_replica){
         .raft_group_id = (int64_t)replica_group_id(replica->group),
         .start_offset = (int64_t)replica->start_offset,
@@ -218,8 +219,7 @@ static void copy_replica(struct report *report, const struct partition_view *rep
         .size_bytes = (int64_t)log_size_bytes(log),
         .remote_bytes = replica->is_tiered ? (int64_t)archive_list_bytes(replica->tier) : -1,
         .source_end_offset = replica->source_end_offset,
-        .source_silent_ms =
-            (int64_t)((io_now_ns(report->shard->loop) - replica->source_heard_ns) / NS_PER_MS),
+        .source_silent_ms = replica->source_heard_ns != 0 ? (int64_t)(silent_ns / NS_PER_MS) : -1,
         .records_in = (int64_t)replica->traffic.records_in,
         .bytes_in = (int64_t)replica->traffic.bytes_in,
         .bytes_out = (int64_t)replica->traffic.bytes_out,

@@ -43,7 +43,7 @@ enum admin_offset {
 struct admin_mirror {
     int32_t source_epoch;
     int64_t source_end_offset;
-    int64_t silent_ms; /* since the leader has heard that offset */
+    int64_t silent_ms; /* since the leader has heard that offset, or was elected */
 };
 
 struct admin_partition {

@@ -70,8 +70,8 @@ static void say(const struct mirror *mirror, const char *text)
 /* Runs rounds until one has caught up.  Returns false after a message. */
 static bool catch_up(struct mirror *mirror)
 {
-    int64_t moved_ms = units_monotonic_ms();
-    int64_t copied_offsets = mirror->copied_offsets;
+    int64_t moved_ms = 0;
+    int64_t copied_offsets = -1; /* the first round counts as progress: it may have made topics */
     mirror->stops_at_ends = true;
     while (!mirror_round(mirror)) {
         if (mirror->copied_offsets > copied_offsets) {
@@ -186,30 +186,35 @@ static json_t *status_row(struct admin_client *admin, const struct admin_topic *
     const char *error = config_value(configs, MIRROR_ERROR_CONFIG);
     const char *state = error != NULL ? "stopped" : "copying";
     int64_t lag = 0;
-    int64_t silent_ms = 0;
+    int64_t silent_ms = -1;
     for (int32_t i = 0; i < topic->partition_count; i++) {
         const struct admin_partition *partition = &topic->partitions[i];
         if (partition->error != WIRE_ERROR_NONE && error == NULL) {
             error = partition_error_text(admin, partition);
             state = "unknown";
         }
+        silent_ms = MAX(silent_ms, partition->mirror.silent_ms);
         if (partition->error != WIRE_ERROR_NONE || partition->mirror.source_end_offset < 0) {
-            lag = silent_ms = -1;
+            lag = -1;
         } else if (lag >= 0) {
             lag += MAX(partition->mirror.source_end_offset - partition->offsets[OFFSET_END], 0);
-            silent_ms = MAX(silent_ms, partition->mirror.silent_ms);
         }
+    }
+    if (error == NULL && (silent_ms > SILENT_MS || lag < 0)) {
+        state = silent_ms > SILENT_MS ? "silent" : "waiting";
     }
     return json_pack("{so si so ss so so so}", "topic", tool_json_text(topic->name), "partitions",
                      topic->partition_count, "source",
-                     tool_json_text(config_value(configs, MIRROR_SOURCE_CONFIG)), "state",
-                     error == NULL && (silent_ms < 0 || silent_ms > SILENT_MS) ? "silent" : state,
+                     tool_json_text(config_value(configs, MIRROR_SOURCE_CONFIG)), "state", state,
                      "lag", tool_json_number(lag), "silent_ms", tool_json_number(silent_ms),
                      "error", error != NULL ? tool_json_text(error) : json_null());
 }
 
 static enum colour colour_of_state(const json_t *row)
 {
+    if (member_is(row, "state", "waiting")) {
+        return COLOUR_YELLOW;
+    }
     return member_is(row, "state", "copying") ? COLOUR_GREEN : COLOUR_RED;
 }
 
@@ -220,7 +225,7 @@ static void print_status(const json_t *rows)
         {">PARTITIONS", .number = "partitions"},
         {"STATE", .text = "state", .colour = colour_of_state},
         {">LAG", .count = "lag"},
-        {">HEARD", .duration = "silent_ms"},
+        {">SILENT FOR", .duration = "silent_ms"},
         {0}};
     if (json_array_size(rows) == 0) {
         puts("no mirror topics");
@@ -249,7 +254,7 @@ static int show_status(struct admin_client *admin, const struct config_values *c
     for (int32_t i = 0; i < admin->topic_count; i++) {
         if (admin->topics[i].is_chosen) {
             json_t *row = status_row(admin, &admin->topics[i], &configs[i]);
-            is_well &= member_is(row, "state", "copying");
+            is_well &= colour_of_state(row) != COLOUR_RED;
             json_array_append_new(rows, row);
         }
     }
@@ -358,8 +363,8 @@ static bool find_activity(struct mirror *mirror, char *text, size_t size)
         return false;
     }
     if (mirror->busy_group.length >= 0) {
-        snprintf(text, size, "the group %.*s has members", (int)mirror->busy_group.length,
-                 mirror->busy_group.data);
+        snprintf(text, size, "the group %.*s has members or an open transaction",
+                 (int)mirror->busy_group.length, mirror->busy_group.data);
     }
     for (int32_t i = 0; i < mirror->partition_count; i++) {
         const struct mirror_partition *partition = &mirror->partitions[i];
@@ -440,7 +445,7 @@ const struct tool_command command_mirror_status = {
     .usage = "[TOPIC...]",
     .text = "Shows the mirror topics, and how far they are behind their source.",
     .details = "Ends with status 3 when a topic is stopped, or no mirror has reported on it for\n"
-               "a minute.",
+               "a minute. A topic is waiting until the mirror has found its present leaders.",
     .options = TOOL_OPTIONS(CHOICE_OPTIONS, TOOL_WATCH_OPTION),
     .positionals_max = TOOL_ANY_COUNT,
     .run = run_mirror_status,

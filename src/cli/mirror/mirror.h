@@ -60,7 +60,7 @@ struct mirror {
     int64_t replication_factor; /* -1: the target's default */
     bool copies_acls;
     bool stops_at_ends; /* a round copies only until it has reached the ends that it has found */
-    bool needs_stable_commits; /* a round waits for commits in open transactions */
+    bool needs_stable_commits; /* a commit in an open transaction makes its group busy */
     bool only_reads;           /* mirror_plan() reports what it would change */
 
     struct admin_client source;
@@ -81,7 +81,7 @@ struct mirror {
     int32_t partition_count;
     int32_t topic_count;           /* of those that are copied */
     struct map commits;            /* name of a group -> its commits in the source */
-    struct wire_string busy_group; /* has commits in these topics, and members in the source */
+    struct wire_string busy_group; /* reads these topics, and is active in the source */
     json_t *messages;
     bool has_failed;        /* something is left out until an operator acts */
     char wait_reason[1024]; /* the first failure that may pass; "": none */

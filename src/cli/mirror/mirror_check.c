@@ -213,6 +213,9 @@ static void take_ends(struct mirror *mirror, struct mirror_partition *partition)
     partition->is_checked = true;
     if (from[OFFSET_END] < to[OFFSET_END]) {
         mirror_diverge(mirror, partition, from[OFFSET_END]);
+    } else if (partition->from->leader_epoch < partition->epoch &&
+               from[OFFSET_START] < to[OFFSET_END]) {
+        mirror_diverge(mirror, partition, to[OFFSET_END] - 1);
     }
 }
 

@@ -126,6 +126,7 @@ static void add_place(struct fetch_request *request, struct fetch_request_fetch_
     request->topics[request->topics_count - 1].partitions_count++;
     fetch_request_fetch_partition_init(place);
     place->partition = partition->from->index;
+    place->current_leader_epoch = partition->from->leader_epoch;
     place->fetch_offset = MAX(partition->next_offset, partition->source_start_offset);
     place->partition_max_bytes = FETCH_BYTES_MAX;
     /* Below the source's start the target keeps nothing, so there is no history to compare. */

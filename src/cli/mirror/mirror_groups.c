@@ -88,8 +88,10 @@ static bool fetch_commits(struct mirror *mirror, struct admin_client *side, int3
                           const struct wire_string *names, int32_t count, const struct map *all)
 {
     struct offset_fetch_request_offset_fetch_request_group groups[GROUPS_PER_REQUEST_MAX];
-    const struct offset_fetch_request request = {
-        .groups = groups, .groups_count = count, .require_stable = mirror->needs_stable_commits};
+    const struct offset_fetch_request request = {.groups = groups,
+                                                 .groups_count = count,
+                                                 .require_stable = mirror->needs_stable_commits &&
+                                                                   side != mirror->target};
     struct offset_fetch_response response;
     for (int32_t i = 0; i < count; i++) {
         groups[i] = (struct offset_fetch_request_offset_fetch_request_group){.group_id = names[i],
@@ -106,7 +108,9 @@ static bool fetch_commits(struct mirror *mirror, struct admin_client *side, int3
         struct commits *commits = map_get_bytes(all, name.data, wire_string_bytes(name));
         int16_t error =
             (int16_t)(commits != NULL ? take_commits(mirror, commits, &response.groups[i]) : 0);
-        if (error != WIRE_ERROR_NONE) {
+        if (error == WIRE_ERROR_UNSTABLE_OFFSET_COMMIT) {
+            mirror->busy_group = commits->group.name;
+        } else if (error != WIRE_ERROR_NONE) {
             take_error(mirror, side, name, error);
             is_whole &= error == WIRE_ERROR_GROUP_AUTHORIZATION_FAILED;
         }
@@ -153,8 +157,8 @@ void mirror_read_commits(struct mirror *mirror)
     const struct commits *commits;
     map_free(&mirror->commits);
     map_init(&mirror->commits);
-    read_commits(mirror, &mirror->source, &mirror->commits);
     mirror->busy_group = wire_string_from(NULL);
+    read_commits(mirror, &mirror->source, &mirror->commits);
     for (size_t position = 0; (commits = map_next(&mirror->commits, &position)) != NULL;) {
         if (commits->count > 0 && commits->has_members) {
             mirror->busy_group = commits->group.name;

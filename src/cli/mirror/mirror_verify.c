@@ -284,7 +284,7 @@ static bool verify_partition(struct mirror *mirror, struct mirror_partition *par
 {
     struct comparison comparison;
     bool is_compared;
-    do { /* again if retention has removed the differing record meanwhile */
+    do { /* again if retention has overtaken a reader */
         comparison =
             (struct comparison){.mirror = mirror,
                                 .differing_offset = -1,
@@ -299,7 +299,8 @@ static bool verify_partition(struct mirror *mirror, struct mirror_partition *par
         }
         map_free_with_values(&comparison.unmatched);
     } while (is_compared && comparison.differing_offset >= 0 && measure(comparison.sides) &&
-             comparison.differing_offset < partition->from->offsets[OFFSET_START]);
+             MIN(comparison.sides[0].fetch_offset, comparison.sides[1].fetch_offset) <
+                 partition->from->offsets[OFFSET_START]);
     if (!is_compared) {
         mirror_fail(mirror, "%s-%d could not be compared", partition->from->topic->name,
                     partition->from->index);
