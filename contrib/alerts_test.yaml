@@ -239,6 +239,27 @@ tests:
 
   - interval: 1m
     input_series:
+      - {series: 'flotilla_backups_failed_total{job="flotilla",instance="a"}', values: 0x69 1x30}
+      - {series: 'flotilla_backup_timestamp_seconds{job="flotilla",instance="a"}', values: 60x79 4800x20}
+      - {series: 'flotilla_backup_timestamp_seconds{job="flotilla",instance="b"}', values: 0x100}
+      - {series: 'flotilla_backup_overdue{job="flotilla",instance="a"}', values: 0x69 1x9 0x20}
+    alert_rule_test:
+      - {alertname: FlotillaBackupFailed, eval_time: 69m, exp_alerts: []}
+      - alertname: FlotillaBackupFailed
+        eval_time: 77m
+        exp_alerts:
+          - exp_labels: {job: flotilla, severity: warning}
+            exp_annotations: {summary: "A back-up has failed, and none of the last hour is whole."}
+      - {alertname: FlotillaBackupFailed, eval_time: 82m, exp_alerts: []}
+      - {alertname: FlotillaBackupOverdue, eval_time: 73m, exp_alerts: []}
+      - alertname: FlotillaBackupOverdue
+        eval_time: 77m
+        exp_alerts:
+          - exp_labels: {job: flotilla, severity: warning}
+            exp_annotations: {summary: "The schedule has missed a back-up."}
+
+  - interval: 1m
+    input_series:
       - {series: 'flotilla_archive_requests_total{job="flotilla",instance="a",operation="put"}', values: 0+4x90}
       - {series: 'flotilla_archive_failures_total{job="flotilla",instance="a",operation="put"}', values: 0+4x90}
       - {series: 'flotilla_archive_requests_total{job="flotilla",instance="a",operation="get"}', values: 0+100x90}
@@ -470,24 +491,3 @@ tests:
         exp_alerts:
           - exp_labels: {job: flotilla, severity: warning, instance: "a", result: "refused"}
             exp_annotations: {summary: "a refuses clients at a limit."}
-
-  - interval: 1m
-    input_series:
-      - {series: 'flotilla_backups_failed_total{job="flotilla",instance="a"}', values: 0x69 1x30}
-      - {series: 'flotilla_backup_timestamp_seconds{job="flotilla",instance="a"}', values: 60x79 4800x20}
-      - {series: 'flotilla_backup_timestamp_seconds{job="flotilla",instance="b"}', values: 0x100}
-      - {series: 'flotilla_backup_overdue{job="flotilla",instance="a"}', values: 0x69 1x9 0x20}
-    alert_rule_test:
-      - {alertname: FlotillaBackupFailed, eval_time: 69m, exp_alerts: []}
-      - alertname: FlotillaBackupFailed
-        eval_time: 77m
-        exp_alerts:
-          - exp_labels: {job: flotilla, severity: warning}
-            exp_annotations: {summary: "A back-up has failed, and none of the last hour is whole."}
-      - {alertname: FlotillaBackupFailed, eval_time: 82m, exp_alerts: []}
-      - {alertname: FlotillaBackupOverdue, eval_time: 73m, exp_alerts: []}
-      - alertname: FlotillaBackupOverdue
-        eval_time: 77m
-        exp_alerts:
-          - exp_labels: {job: flotilla, severity: warning}
-            exp_annotations: {summary: "The schedule has missed a back-up."}
