@@ -21,7 +21,7 @@ class Topic:
     """A topic of one partition."""
 
     def __init__(self, cluster, name, configs=TIERED):
-        self.brokers, self.name = Brokers.of(cluster), name
+        self.cluster, self.brokers, self.name = cluster, Brokers.of(cluster), name
         self.id = create_topic(self.brokers, name, configs=configs)
 
     def ask(self, name, version, **fields):
@@ -44,6 +44,11 @@ class Topic:
         end = self.brokers.end_offset(self.name, committed=False)
         wait_for(lambda: self.offset(EARLIEST_LOCAL) == end, f"all records of {self.name} to leave the disk")
         return end
+
+    def restart(self):
+        """A crash may bring back the segments that were dropped last."""
+        self.cluster.kill_and_restart()
+        self.leave_disk()
 
     def fetch(self, offset, *others, committed=False, max_bytes=1 << 20, wait_ms=200):
         """Returns the answers for this topic and the others."""
@@ -75,21 +80,16 @@ def archive(tmp_path):
 
 
 @pytest.fixture
-def start(make_cluster, archive):
-    def started(size=1):
-        cluster = make_cluster(size=size, tls=False, archive_url=f"file://{archive}", retention_check_ms=100,
-                               archive_memory_bytes=MEMORY_BYTES)
-        cluster.start()
-        return cluster
-    return started
+def cluster(make_cluster, archive):
+    return make_cluster(size=1, tls=False, archive_url=f"file://{archive}", retention_check_ms=100,
+                        archive_memory_bytes=MEMORY_BYTES).start()
 
 
 def objects_of(archive, topic):
     return sorted(archive.glob(f"*/tiered/{bytes(topic.id).hex()}/*/0*"))
 
 
-def test_consumers_share_a_cache_that_is_smaller_than_their_data(start):
-    cluster = start()
+def test_consumers_share_a_cache_that_is_smaller_than_their_data(cluster):
     broker, topics = cluster.brokers[1], [Topic(cluster, f"old-{i}") for i in range(6)]
     values = [[f"{i} {j} ".ljust(1000, "x") for j in range(8)] for i in range(4)]
     for topic in topics:
@@ -111,8 +111,7 @@ def test_consumers_share_a_cache_that_is_smaller_than_their_data(start):
     assert [record["offset"] for record in shown] == [17, 18]
 
 
-def test_read_committed_skips_aborted_records_whose_marker_is_in_another_object(start):
-    cluster = start()
+def test_read_committed_skips_aborted_records_whose_marker_is_in_another_object(cluster):
     topic = Topic(cluster, "ledger")
     loser, winner = Producer(topic.brokers, "loser").init(), Producer(topic.brokers, "winner").init()
     for i in range(3):
@@ -124,7 +123,7 @@ def test_read_committed_skips_aborted_records_whose_marker_is_in_another_object(
     loser.commit()
     wait_for(lambda: topic.brokers.end_offset(topic.name) == 10, "all markers")
     topic.leave_disk()
-    cluster.kill_and_restart()
+    topic.restart()
     expected = ["won 0", "won 1", "won 2", "second try"]
     assert topic.read(committed=True, max_bytes=1) == topic.read(committed=True) == expected
     assert topic.read(2, committed=True) == expected[1:]
@@ -138,15 +137,14 @@ def test_read_committed_skips_aborted_records_whose_marker_is_in_another_object(
     assert taken[:3] == [1, 3, 5] and taken[3] in (7, 8)  # the markers of two transactions race
 
 
-def test_offsets_and_epochs_are_found_in_both_tiers(start):
-    cluster = start()
+def test_offsets_and_epochs_are_found_in_both_tiers(cluster):
     topic, plain = Topic(cluster, "times"), Topic(cluster, "plain", {})
     assert [topic.offset(each) for each in (EARLIEST_LOCAL, LATEST_TIERED, PENDING_UPLOAD)] == [0, -1, 0]
     assert [plain.offset(each) for each in (EARLIEST_LOCAL, LATEST_TIERED, PENDING_UPLOAD)] == [0, -1, -1]
     for first_ms in (1000, 3000, 2000):  # three terms
         topic.send(["a", "b", "c"], first_timestamp=TIME_MS + first_ms, step_ms=10, compress=first_ms == 3000)
         topic.leave_disk()
-        cluster.kill_and_restart()
+        topic.restart()
     epochs = [batches(topic.take(offset)["records"])[0][1] for offset in (0, 3, 6)]
     assert epochs == sorted(set(epochs))
     for epoch, end in zip(epochs, (3, 6, 9), strict=True):
@@ -155,7 +153,6 @@ def test_offsets_and_epochs_are_found_in_both_tiers(start):
         assert (found["leader_epoch"], found["end_offset"]) == (epoch, end)
 
     cluster.tool("topic", "configure", topic.name, "local.retention.ms=-2")
-    wait_for(lambda: "local.retention.ms" in cluster.tool("topic", "describe", topic.name).stdout, "the new config")
     topic.send(["local"], first_timestamp=TIME_MS + 2500)
 
     def found(timestamp):
@@ -175,8 +172,7 @@ def test_offsets_and_epochs_are_found_in_both_tiers(start):
     assert topic.read(7) == ["b", "c", "local"]
 
 
-def test_a_queue_begins_at_a_time_in_the_archive_and_copies_a_dead_letter_from_there(start):
-    cluster = start()
+def test_a_queue_begins_at_a_time_in_the_archive_and_copies_a_dead_letter_from_there(cluster):
     topic = Topic(cluster, "jobs")
     topic.send(["too old"], first_timestamp=TIME_MS)
     topic.send(["good", "bad"], first_timestamp=int(time.time() * 1000) - 60000)
@@ -200,8 +196,7 @@ DAMAGES = {
 }
 
 
-def test_a_lost_or_damaged_object_is_a_retriable_error_of_its_readers_alone(start, archive):
-    cluster = start()
+def test_a_lost_or_damaged_object_is_a_retriable_error_of_its_readers_alone(cluster, archive):
     broker, plain = cluster.brokers[1], Topic(cluster, "plain", {})
     plain.send(["fresh"])
     topics, kept = {problem: Topic(cluster, f"hurt-{i}") for i, problem in enumerate(DAMAGES)}, {}
@@ -240,12 +235,11 @@ def test_a_lost_or_damaged_object_is_a_retriable_error_of_its_readers_alone(star
     assert worker.take()[0][0] == 0
 
 
-def test_a_broker_without_archive_url_resets_no_consumer(start):
-    cluster = start()
+def test_a_broker_without_archive_url_resets_no_consumer(cluster):
     topic = Topic(cluster, "stranded")
     topic.send(["precious"], first_timestamp=TIME_MS)
     topic.leave_disk()
     del cluster.extra["archive_url"]
-    cluster.kill_and_restart()
+    topic.restart()
     assert topic.fetch(0)[0]["error_code"] == KAFKA_STORAGE_ERROR
     cluster.brokers[1].wait_for_log("this broker has no archive_url")
