@@ -309,7 +309,8 @@ def check_page(browser):
     assert [role for role, name in browser.roles() if role in NAMED and not name] == []
     assert browser.texts("#made, main img") == []
     browser.look(width=360)
-    wait_for(lambda: browser.run("return document.documentElement.scrollWidth") <= 360, "a narrow page")
+    wait_for(lambda: browser.run("""return [...document.querySelectorAll("html, dialog")]
+        .every(each => each.scrollWidth <= each.clientWidth)"""), "a narrow page")
     browser.look()
 
 

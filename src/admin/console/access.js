@@ -94,7 +94,7 @@ export const aclsPage = {
 
   view: ({slow: {acls, enforced}, session}, state) => [
     head(state, "ACLs", session.may_change && enforced && createAcl()),
-    h("div.card", !enforced ? h("p.empty", "ACLs are off, so every client may do everything. To turn them on, set ",
+    h("div.card.stacked", !enforced ? h("p.empty", "ACLs are off, so every client may do everything. To turn them on, set ",
       h("code", "authorization: true"), " on all brokers.") : table(state, "ACLs", [
       ["Principal", "principal", String],
       ["Operation", "operation", (operation, {permission}) =>
@@ -150,7 +150,7 @@ export const quotasPage = {
 
   view: ({slow: {entries}, session}, state) => [
     head(state, "quotas", session.may_change && createQuota()),
-    h("div.card", table(state, "Quotas", [
+    h("div.card.stacked", table(state, "Quotas", [
       ["For", "holder", String],
       ["Limits", null, (_, {quotas}) => Object.entries(quotas).map(([key, value]) => QUOTAS[key][1](value)).join(", ")],
       ...actions(session, editQuota),

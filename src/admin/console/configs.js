@@ -44,7 +44,7 @@ export const configsPage = {
 
   view: ({slow: {configs}, session}, state) => [
     configsPage.head(state),
-    h("div.card.configs", table(state, "Configs", [
+    h("div.card.stacked", table(state, "Configs", [
       ["Config", "name", (name, config) => h("span", {title: config.documentation}, name)],
       ["Value", null, (_, {name, value, source}) => [h(source === "topic" ? "b" : "span", value),
         inWords(name, value) && h("span.quiet", ` · ${inWords(name, value)}`)]],

@@ -99,7 +99,7 @@ export const topicPage = {
 
   view: ({one: {topic, partitions, history, time_ms: nowMs}, session, health}, state) => [
     heading(topic.name, trouble(topic), mirrorBadge(topic, nowMs), session.may_change && !topic.internal &&
-      [deleteTopic(topic), addPartitions(topic), !topic.mirror && sendMessage(topic)]),
+      [deleteTopic(topic), !topic.mirror && [addPartitions(topic), sendMessage(topic)]]),
     parts.topicTabs(state),
     mirrorNote(topic),
     parts.figures(
