@@ -236,6 +236,21 @@ def test_records_stay_on_disk_while_the_archive_is_away(make_tiered):
     assert f"offsets 0..{tiered.end}  local from {tiered.end}" in tiered.cluster.tool("topic", "describe", TOPIC).stdout
 
 
+def test_replicas_keep_their_records_when_the_directory_is_not_shared(make_cluster, tmp_path):
+    cluster = make_cluster(size=3, retention_check_ms=100, leader_balance="false")
+    for number, broker in cluster.brokers.items():
+        broker.extra["archive_url"] = f"file://{tmp_path}/archive{number}"
+    tiered = Tiered(lambda **_: cluster, None).create()
+    tiered.produce(5)
+    wait_for(lambda: tiered.end in tiered.local_starts().values(), "the broker that has uploaded drops its segments")
+    uploader = next(number for number, start in tiered.local_starts().items() if start == tiered.end)
+    for number in cluster.brokers.keys() - {uploader}:
+        broker = cluster.brokers[number]
+        broker.wait_for_log("archive_url must name the same place on all brokers")
+        wait_for(lambda broker=broker: broker.metric("flotilla_remote_read_errors_total") >= 5, "retention has looked again")
+        assert tiered.local_starts()[number] < tiered.end
+
+
 def test_uploads_stop_at_an_open_transaction(make_tiered):
     tiered = make_tiered().create({"local.retention.ms": -2})
     tiered.produce(4)

@@ -29,6 +29,7 @@ broker_sources += files(
   'remote_read.c',
   'replica_error.c',
   'tier_leader.c',
+  'tier_probe.c',
   'tier_sweep.c',
   'tier_upload.c',
   'tombstone_floor.c',

@@ -75,6 +75,7 @@ void partition_apply_retention(struct partition *partition, int64_t now_ms)
     }
     struct log_retention total = retention_of(partition);
     tier_leader_look(partition, &total, now_ms);
+    partition_tier_probe(partition);
     producer_forget_aborts(partition->producers, (int64_t)log_start_offset(log),
                            (int64_t)partition->tombstone_floor);
     partition_expire_producers(partition, now_ms);

@@ -107,6 +107,8 @@ struct partition {
     struct partition_traffic traffic;
     struct archive_list *tier;       /* the applied list of objects; NULL: never tiered */
     struct tier_leader *tier_leader; /* on the leader of a tiered partition, else NULL */
+    int64_t tier_probed_offset;      /* end of the newest object that this replica has found */
+    bool is_probing_tier;
     struct partition_mirror mirror;
     struct delay_progress *delay_progress;   /* the newest applied one; NULL: none */
     struct delay_forwarder *delay_forwarder; /* on the leader of a delay topic, else NULL */

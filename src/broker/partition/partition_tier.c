@@ -43,7 +43,10 @@ struct log_retention partition_local_retention(const struct partition *partition
                                                const struct log_retention *total)
 {
     uint64_t next_offset = log_next_offset(replica_group_log(partition->group));
-    uint64_t archived_end = (uint64_t)archive_list_end(partition->tier);
+    int64_t list_end = archive_list_end(partition->tier);
+    uint64_t archived_end =
+        (uint64_t)(list_end < partition->tier_probed_offset ? list_end
+                                                            : partition->tier_probed_offset);
     /* The list of a new replica is ahead of its log. */
     uint64_t unarchived = next_offset > archived_end ? next_offset - archived_end : 0;
     struct log_retention local = partition->rules.tier.local;

@@ -23,6 +23,8 @@ bool partition_is_tiered(const struct partition *partition);
 /* Returns the rules by which a tiered replica drops segments.  total: the rules for both tiers. */
 struct log_retention partition_local_retention(const struct partition *partition,
                                                const struct log_retention *total);
+/* Looks for the newest object in the archive, unless this replica has found it (tier_probe.c). */
+void partition_tier_probe(struct partition *partition);
 
 /* Fills in rules->tiers and rules->tier; the other rules are set. */
 void partition_tier_set_rules(struct partition_rules *rules, const struct broker_shard *shard,

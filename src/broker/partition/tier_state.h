@@ -68,7 +68,7 @@ void tier_uploads_abandon(struct tier_leader *leader, bool also_proposed);
 bool tier_uploads_have(const struct tier_leader *leader, const struct archive_object *object);
 /* Proposes a note with the config version of this broker.  Returns false when Raft refuses. */
 bool tier_propose(struct tier_leader *leader, struct archive_note note);
-/* Logs a failure once a minute.  activity: "upload", "retention" or "deletion". */
+/* Logs a failure once a minute.  activity: a noun, such as "upload". */
 void tier_log_failure(struct tier_shard *tiers, const char *activity, const char *key,
                       const char *error);
 

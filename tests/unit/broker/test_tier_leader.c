@@ -395,6 +395,8 @@ static void replicas_keep_all_that_is_not_archived(void **state)
     const struct log_retention total = {.kept_offsets = 5};
     assert_int_equal(partition_local_retention(&world.partition, &total).kept_offsets, 1000);
     archive_up_to(20);
+    assert_int_equal(partition_local_retention(&world.partition, &total).kept_offsets, 1000);
+    world.partition.tier_probed_offset = 20;
     assert_int_equal(partition_local_retention(&world.partition, &total).kept_offsets, 980);
     configure("remote.storage.enable", "false"); /* or this broker has old metadata */
     assert_true(partition_is_tiered(&world.partition));
