@@ -3,6 +3,7 @@ import contextlib
 import json
 import shutil
 import signal
+import time
 
 import mirrored
 import pytest
@@ -344,11 +345,12 @@ def test_a_topic_of_the_target_is_left_alone(pair):
 ])
 def test_verify_names_the_first_difference(pair, topic_name, policy, copies, verdict):
     keys = [b"twice", b"once", b"twice", b"more"]
+    now_ms = int(time.time() * 1000)
     pair.source.create_topic(topic_name, config=f"cleanup.policy={policy}")
     pair.catch_up(topic_name)
     for key, value in zip(keys, "abc", strict=False):
-        pair.write(topic_name, value, key=key, first_timestamp=1000)
-    batches = [mirrored.plain(offset, value, key=keys[offset], first_timestamp=1000) for offset, value in copies.items()]
+        pair.write(topic_name, value, key=key, first_timestamp=now_ms)
+    batches = [mirrored.plain(offset, value, key=keys[offset], first_timestamp=now_ms) for offset, value in copies.items()]
     mirrored.append(pair.ours, topic_name, *batches, source=configs(pair.ours, topic_name)["mirror.source"])
     result = pair.shell.run(pair.line(f"verify {topic_name}"))
     assert result.returncode == (FAILED if verdict else 0)
