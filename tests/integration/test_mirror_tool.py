@@ -376,6 +376,7 @@ def test_promote_waits_for_transactions_and_members_and_copies_the_rest(pair):
     producer.send("switch", ["b"])
     assert "switch has an open transaction" in pair.refusal("promote switch --wait 0s")
     producer.commit()
+    pair.theirs.read_settled("switch")
     producer.send_offset("reader", "switch", 1)
     assert "the group reader has" in pair.refusal("promote switch --wait 0s")
     producer.commit()

@@ -107,11 +107,10 @@ static void follow(struct mirror *mirror)
             say(mirror, "caught up; following the source");
         }
         was_behind = was_behind && !(has_caught_up && mirror->topic_count > 0);
-        /* A round without partitions to copy ends at once. */
-        int64_t round_ms = *mirror->wait_reason != 0                          ? mirror->retry_ms
-                           : mirror->topic_count > 0 && mirror->stops_at_ends ? 0
-                                                                              : mirror->interval_ms;
-        progress_pause((int)MAX(begun_ms + round_ms - units_monotonic_ms(), 0));
+        if (*mirror->wait_reason != 0 || mirror->topic_count == 0) { /* may have ended at once */
+            int64_t round_ms = *mirror->wait_reason != 0 ? mirror->retry_ms : mirror->interval_ms;
+            progress_pause((int)MAX(begun_ms + round_ms - units_monotonic_ms(), 0));
+        }
     }
 }
 
@@ -447,6 +446,7 @@ const struct tool_command command_mirror_status = {
     .details = "Ends with status 3 when a topic is stopped, or no mirror has reported on it for\n"
                "a minute. A topic is waiting until the mirror has found its present leaders.",
     .options = TOOL_OPTIONS(CHOICE_OPTIONS, TOOL_WATCH_OPTION),
+    .examples = TOOL_EXAMPLES("flotilla mirror status --watch"),
     .positionals_max = TOOL_ANY_COUNT,
     .run = run_mirror_status,
 };
@@ -459,6 +459,7 @@ const struct tool_command command_mirror_verify = {
     .details = "Reads all records on both sides, and changes nothing. Records that the mirror\n"
                "has not copied yet count as lag.",
     .options = TOOL_OPTIONS(SOURCE_OPTIONS, CHOICE_OPTIONS),
+    .examples = TOOL_EXAMPLES("flotilla mirror verify orders --from kafka-1:9092"),
     .positionals_max = TOOL_ANY_COUNT,
     .run = run_mirror_verify,
 };

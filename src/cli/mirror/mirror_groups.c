@@ -230,8 +230,8 @@ static int16_t request_commit(struct admin_client *admin, struct admin_broker *c
             error = response.topics[i].partitions[j].error_code;
         }
     }
-    return (int16_t)(error == WIRE_ERROR_UNKNOWN_MEMBER_ID ? WIRE_ERROR_NONE
-                                                           : error); /* has just joined */
+    bool has_members = error == WIRE_ERROR_UNKNOWN_MEMBER_ID; /* since the groups were listed */
+    return (int16_t)(has_members ? WIRE_ERROR_NONE : error);
 }
 
 /* Returns false after a failure that the next group would meet too. */
