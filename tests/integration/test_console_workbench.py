@@ -188,6 +188,7 @@ def test_users_acls_and_quotas_are_set_listed_and_removed(guarded):
     for path, name in (("users", "users"), ("acls", "acls"), ("quotas", "entries")):
         shows(guarded, path, [], of_eve(name))
     assert ask(broker, "/v1/users/delete", {"name": "eve"}, basic()).status == 404
+    wait_for(lambda: "User:admin has added the ACL: allow 'User:eve'" in guarded.all_logs(), "the audit line")
     assert "-secret" not in guarded.all_logs()
 
 

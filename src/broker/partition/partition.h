@@ -87,5 +87,7 @@ struct partition_view {
 
 /* Returns false unless the replica runs and its log may be read.  Accepts NULL. */
 bool partition_view(const struct partition *partition, struct partition_view *view);
+/* Returns the last stable offset, at which read_committed ends. */
+uint64_t partition_stable_offset(const struct partition *partition);
 
 #endif

@@ -34,8 +34,6 @@ void partition_transactions_free(struct partition_transactions *transactions);
 
 /* Returns the offset below which every transaction has ended.  The log may start above it. */
 uint64_t partition_decided_offset(const struct partition *partition);
-/* Returns the last stable offset, at which read_committed ends. */
-uint64_t partition_stable_offset(const struct partition *partition);
 /* Moves the log's start behind records whose aborts the table has forgotten.  A snapshot can be
  * ahead of the start after a crash or an install.  Call this when the high watermark has moved. */
 void partition_hide_forgotten(struct partition *partition);

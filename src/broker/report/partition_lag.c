@@ -11,7 +11,6 @@
  */
 #include "archive/list.h"
 #include "broker/partition/partition.h"
-#include "broker/partition/partition_transactions.h"
 #include "broker/report/broker_report.h"
 #include "broker/state/broker_shard.h"
 #include "log/log.h"
