@@ -63,13 +63,11 @@ struct archive_term {
     int32_t term;
 };
 
-#define ARCHIVE_STILL_OPEN INT64_MAX
-
-/* A transaction that overlaps the object's range and was aborted, or was open at the time. */
+/* An aborted transaction that overlaps the object's range. */
 struct archive_transaction {
     int64_t producer_id;
     int64_t first_offset;
-    int64_t marker_offset; /* or ARCHIVE_STILL_OPEN */
+    int64_t marker_offset;
 };
 
 /* All zero when empty. */
@@ -106,7 +104,7 @@ void archive_writer_init(struct archive_writer *writer, int64_t first_offset, ui
 /* Checks whole batches and notes them.  The very first may begin before first_offset, because
  * DeleteRecords can cut a batch.  After a failure the writer can only be freed. */
 const char *archive_writer_add(struct archive_writer *writer, const uint8_t *data, size_t length);
-/* Notes a transaction.  Call it in the order of the markers, open transactions last. */
+/* Notes a transaction.  Call it in the order of the markers. */
 void archive_writer_add_transaction(struct archive_writer *writer,
                                     struct archive_transaction transaction);
 /* Returns the trailer as a new buf and fills *object.  end_offset is above first_offset and not

@@ -52,8 +52,7 @@ static void make(struct sample *sample)
     assert_null(add(sample, 21, 5, 100));
     assert_null(add(sample, 25, 5, 200));
     archive_writer_add_transaction(&sample->writer, (struct archive_transaction){1, 4, 12});
-    archive_writer_add_transaction(&sample->writer,
-                                   (struct archive_transaction){2, 21, ARCHIVE_STILL_OPEN});
+    archive_writer_add_transaction(&sample->writer, (struct archive_transaction){2, 21, 34});
     finish(sample, 30);
 }
 
@@ -75,7 +74,7 @@ static void a_trailer_describes_batches_with_gaps(void **state)
     assert_true(trailer.terms[1].offset == 20 && trailer.terms[1].term == 5);
     assert_int_equal(trailer.transaction_count, 2);
     assert_int_equal(trailer.transactions[0].first_offset, 4);
-    assert_int_equal(trailer.transactions[1].marker_offset, ARCHIVE_STILL_OPEN);
+    assert_int_equal(trailer.transactions[1].marker_offset, 34);
     static const int64_t chunk_of[][2] = {{10, 0}, {12, 0}, {13, 1}, {22, 2}, {25, 2}, {26, 3}};
     for (size_t i = 0; i < sizeof chunk_of / sizeof *chunk_of; i++) {
         assert_int_equal(archive_trailer_find(&trailer, chunk_of[i][0]), chunk_of[i][1]);
