@@ -59,7 +59,8 @@ void catalog_free(struct catalog *catalog)
 
 /* ---- Keys ---- */
 
-static bool is_object_key(const struct catalog *catalog, const char *key, struct archive_folder *folder)
+static bool is_object_key(const struct catalog *catalog, const char *key,
+                          struct archive_folder *folder)
 {
     struct archive_object object;
     return archive_key_parse(key, folder, &object) && folder->area == ARCHIVE_AREA_BACKUP &&

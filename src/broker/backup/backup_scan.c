@@ -25,7 +25,8 @@ static struct backup_scan *ended(struct io_store_request *request)
     scan->running_count--;
     if (request->result != IO_STORE_OK) {
         snprintf(scan->error, sizeof scan->error, "%s",
-                 request->error[0] != '\0' ? request->error : "a request to the archive has failed");
+                 request->error[0] != '\0' ? request->error
+                                           : "a request to the archive has failed");
     }
     return scan;
 }
