@@ -6,6 +6,7 @@
 
 #include <string.h>
 
+#define STEP_BACK_MS_MAX 5000
 #define DIGITS_MAX 15
 /* Numbers from 2001 in seconds to 1973 in milliseconds are surely meant as seconds. */
 #define SECONDS_MIN INT64_C(1000000000)
@@ -209,4 +210,9 @@ const char *delay_record_due(const struct wire_batch *batch, const struct wire_r
         problem = "The record is due in more than 366 days, which is the longest delay.";
     }
     return problem;
+}
+
+int64_t delay_next_stamp(int64_t previous_ms, int64_t now_ms)
+{
+    return previous_ms > now_ms && previous_ms <= now_ms + STEP_BACK_MS_MAX ? previous_ms : now_ms;
 }

@@ -32,4 +32,9 @@ bool delay_parse_duration(struct wire_bytes text, int64_t *duration_ms);
 const char *delay_record_due(const struct wire_batch *batch, const struct wire_record *record,
                              int64_t *due_ms);
 
+/* Returns the stamp for the next batch of a partition.  An estimate of the time steps back when it
+ * gets more exact, which must not reorder records.  A step of more than five seconds corrects a
+ * wrong clock, and counts. */
+int64_t delay_next_stamp(int64_t previous_ms, int64_t now_ms);
+
 #endif

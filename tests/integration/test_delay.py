@@ -1,5 +1,6 @@
 """A delay topic forwards each committed record to its target once, and not before it is due."""
 import datetime
+import signal
 import time
 
 import confluent_kafka
@@ -153,6 +154,36 @@ def test_records_outlast_retention_and_a_missing_target(cluster):
         wait_for(lambda: all(row["start_offset"] == row["end_offset"] for row in cluster.groups("gone.later")[0].values()),
                  "retention takes what has been forwarded")
         cluster.tool("topic", "delete", "gone", "--yes")
+
+
+def test_stamps_ascend_when_pings_are_slow_and_then_quick(cluster):
+    """A slow answer widens the leader's estimate of the time, and the next answer narrows it."""
+    make(cluster, "steady.later", "delay.target=jobs", "delay.ms=3600000")
+    leader = cluster.leader_of("steady.later")
+    others = [broker for broker in cluster.brokers.values() if broker is not leader]
+    producer = confluent_kafka.Producer({"bootstrap.servers": cluster.bootstrap, "enable.idempotence": True, "linger.ms": 0})
+    sent = []
+
+    def send_for(seconds):
+        end = time.monotonic() + seconds
+        while time.monotonic() < end:
+            producer.produce("steady.later", "v", on_delivery=lambda error, _: sent.append(error))
+            assert producer.flush(PATIENCE_SECONDS) == 0
+            producer.poll(0.01)
+
+    for _ in range(3):
+        send_for(0.6)
+        for broker in others:
+            broker.pause()
+        producer.poll(0.4)
+        for broker in others:
+            broker.process.send_signal(signal.SIGCONT)
+    send_for(0.6)
+    assert not any(sent)
+    stamps = [message.timestamp()[1] for message in read(cluster, "steady.later", len(sent))]
+    purge(cluster, "steady.later")
+    wait_for(lambda: waiting(cluster) == 0, "no record waits")
+    assert stamps == sorted(stamps)
 
 
 def test_a_full_leader_refuses_until_records_are_deleted(cluster):

@@ -46,6 +46,8 @@ static void partition_apply(struct applier *applier, const struct log_entry *ent
     producer_committed(partition->producers, &batch, (int64_t)base_offset);
     if (wire_batch_is_control(&batch)) {
         partition_delay_apply(partition, &batch);
+    } else if (partition->rules.delays && !partition->leadership.is_leader) {
+        partition->delay_stamp_ms = batch.max_timestamp; /* the next leader continues from it */
     }
     if (partition->hosted != NULL) {
         partition->hosted->type->apply(partition->hosted, entry->payload.data,

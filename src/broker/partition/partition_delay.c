@@ -95,9 +95,10 @@ enum wire_error partition_delay_admit(struct partition *partition, struct produc
         *message = "As many delayed records wait on the leader as delayed_records_max allows.";
         return is_admitted ? WIRE_ERROR_NOT_ENOUGH_REPLICAS : WIRE_ERROR_POLICY_VIOLATION;
     }
-    item->append_time_ms = time.latest_ms;
-    wire_batch_set_base_time(item->data, time.latest_ms + partition->rules.delay_ms);
-    wire_batch_set_append_time(item->data, item->batch.total_bytes, time.latest_ms);
+    int64_t stamp_ms = delay_next_stamp(partition->delay_stamp_ms, time.latest_ms);
+    item->append_time_ms = partition->delay_stamp_ms = stamp_ms;
+    wire_batch_set_base_time(item->data, stamp_ms + partition->rules.delay_ms);
+    wire_batch_set_append_time(item->data, item->batch.total_bytes, stamp_ms);
     (void)wire_batch_read(&item->batch, item->data, item->batch.total_bytes);
     if (is_admitted || item->has_valid_delays) {
         return WIRE_ERROR_NONE;

@@ -110,6 +110,7 @@ struct partition {
     int64_t tier_probed_offset;      /* end of the newest object that this replica has found */
     bool is_probing_tier;
     struct partition_mirror mirror;
+    int64_t delay_stamp_ms;                  /* time of the newest batch of a delay topic */
     struct delay_progress *delay_progress;   /* the newest applied one; NULL: none */
     struct delay_forwarder *delay_forwarder; /* on the leader of a delay topic, else NULL */
 };

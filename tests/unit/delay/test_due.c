@@ -137,12 +137,24 @@ static void the_latest_header_wins_over_the_topic(void **state)
     assert_int_equal(delay_of(after, after, "soon", at, "later"), TOPIC_DELAY_MS);
 }
 
+static void stamps_step_back_only_to_correct_a_clock(void **state)
+{
+    (void)state;
+    assert_int_equal(delay_next_stamp(0, APPENDED_MS), APPENDED_MS);
+    assert_int_equal(delay_next_stamp(APPENDED_MS, APPENDED_MS + 1), APPENDED_MS + 1);
+    assert_int_equal(delay_next_stamp(APPENDED_MS, APPENDED_MS - 1), APPENDED_MS);
+    assert_int_equal(delay_next_stamp(APPENDED_MS, APPENDED_MS - 5000), APPENDED_MS);
+    assert_int_equal(delay_next_stamp(APPENDED_MS, APPENDED_MS - 5001), APPENDED_MS - 5001);
+    assert_int_equal(delay_next_stamp(INT64_MAX, APPENDED_MS), APPENDED_MS);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(times_are_milliseconds_or_rfc_3339),
         cmocka_unit_test(the_calendar_is_that_of_the_c_library),
         cmocka_unit_test(durations_need_units),
+        cmocka_unit_test(stamps_step_back_only_to_correct_a_clock),
         cmocka_unit_test(the_latest_header_wins_over_the_topic),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
