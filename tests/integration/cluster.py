@@ -259,7 +259,11 @@ class Cluster:
     def wait_until_ready(self):
         for broker in self.brokers.values():
             if broker.is_running():
-                wait_for(broker.is_ready, f"broker {broker.number} ready\n{broker.log()[-3000:]}")
+                try:
+                    wait_for(broker.is_ready, f"broker {broker.number} ready")
+                except AssertionError as error:  # a fixture of module scope prints no logs
+                    logs = "".join(f"\n---- broker {each.number}\n{each.log()[-3000:]}" for each in self.brokers.values())
+                    raise AssertionError(f"{error}{logs}") from error
         running = sum(broker.is_running() for broker in self.brokers.values())
         wait_for(lambda: self.live_count() >= running, f"{running} brokers live")
 

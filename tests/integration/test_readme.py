@@ -41,7 +41,7 @@ class Terminal:
                                     stderr=subprocess.STDOUT, stdin=subprocess.DEVNULL)
 
     def run(self, command):
-        status = self.start(command).wait(timeout=PATIENCE_SECONDS)
+        status = self.start(command).wait(timeout=3 * PATIENCE_SECONDS)  # one command sends a million lines
         text = self.output.read_text(errors="replace")
         assert status == 0 and (text or "kcat -P" in command), f"{command}: status {status}\n{text}"
         return text

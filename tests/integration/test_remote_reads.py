@@ -239,7 +239,8 @@ def test_a_broker_without_archive_url_resets_no_consumer(cluster):
     topic = Topic(cluster, "stranded")
     topic.send(["precious"], first_timestamp=TIME_MS)
     topic.leave_disk()
+    assert cluster.brokers[1].stop() == 0  # a crash could bring the segments back for good
     del cluster.extra["archive_url"]
-    topic.restart()
+    cluster.start()
     assert topic.fetch(0)[0]["error_code"] == KAFKA_STORAGE_ERROR
     cluster.brokers[1].wait_for_log("this broker has no archive_url")
