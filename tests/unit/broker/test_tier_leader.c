@@ -249,7 +249,8 @@ static void configure(const char *name, const char *value)
     wire_writer_init(&record, 64);
     cluster_plan_alter_topic_config(world.shard.metadata, &world.partition.spec.topic_id,
                                     &alteration, 1, false, &record, &problem);
-    world.partition.rules = (struct partition_rules){.deletes_old = true, .retention = {-1, -1}};
+    world.partition.rules = (struct partition_rules){
+        .deletes_old = true, .retention = {.retention_ms = -1, .retention_bytes = -1}};
     partition_tier_set_rules(&world.partition.rules, &world.shard,
                              &fixture_apply(world.shard.metadata, &record).topic->config);
 }
