@@ -162,8 +162,8 @@ static void test_a_full_table_refuses_only_new_states(void **state)
 static void test_impossible_states_are_refused(void **state)
 {
     static struct share_snapshot_value_record_state_batch batches[] = {
-        {4, 9, 0, 1}, {9, 8, 0, 1},  {5, INT64_MAX, 2, 0},
-        {5, 9, 1, 1}, {5, 9, 0, -1}, {20000, 20000, 2, 0}};
+        {4, 9, 0, 1},  {9, 8, 0, 1},         {5, INT64_MAX, 2, 0}, {5, 9, 1, 1},
+        {5, 9, 0, -1}, {5, 9, 0, INT16_MAX}, {20000, 20000, 2, 0}};
     struct fixture *fixture = *state;
     (void)load(fixture, 1, 0);
     share_state wrong = {.leader_epoch = 1, .start_offset = 5};
@@ -177,6 +177,22 @@ static void test_impossible_states_are_refused(void **state)
     }
     fixture->group = "";
     assert_int_equal(store(fixture, SHARE_STORE_LOAD, 1, 1, -1), WIRE_ERROR_INVALID_REQUEST);
+}
+
+static void test_a_restored_state_must_start_at_its_offset(void **state)
+{
+    (void)state;
+    struct wire_writer value;
+    wire_writer_init(&value, 0);
+    share_state_encode(&(share_state){.leader_epoch = 1, .start_offset = 5, .raft_group_id = 1001},
+                       &value);
+    struct wire_bytes bytes = bytes_of(value.buf);
+    assert_true(share_state_starts_at(bytes, 5));
+    assert_false(share_state_starts_at(bytes, 6));
+    for (bytes.length--; bytes.length >= 0; bytes.length--) {
+        assert_false(share_state_starts_at(bytes, 5));
+    }
+    wire_writer_free(&value);
 }
 
 static void test_a_snapshot_holds_the_committed_states(void **state)
@@ -210,6 +226,7 @@ int main(void)
         TEST(test_a_follower_forgets_what_it_has_proposed),
         TEST(test_a_full_table_refuses_only_new_states),
         TEST(test_impossible_states_are_refused),
+        TEST(test_a_restored_state_must_start_at_its_offset),
         TEST(test_a_snapshot_holds_the_committed_states),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

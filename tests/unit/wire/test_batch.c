@@ -246,6 +246,53 @@ static void every_wrong_head_is_refused(void **state)
     }
 }
 
+/* A log also holds markers and batches with gaps. */
+static void stored_batches_may_have_gaps_but_no_impossible_head(void **state)
+{
+    (void)state;
+    enum { GZIP = WIRE_COMPRESSION_GZIP, TRANSACTIONAL = 16, CONTROL = 32 };
+    static const struct {
+        int attributes;
+        int32_t last_delta;
+        int32_t count;
+        int64_t producer_id;
+        int16_t epoch;
+        int32_t sequence;
+        const char *reason; /* a part of it; NULL: the batch is valid */
+    } cases[] = {
+        {0, 2, 3, -1, -1, -1, NULL},
+        {0, 9, 3, -1, -1, -1, NULL},
+        {GZIP, 9, 3, -1, -1, -1, NULL},
+        {TRANSACTIONAL, 9, 3, 7, 0, 0, NULL},
+        {0, -1, 3, -1, -1, -1, "last offset"},
+        {0, 1, 3, -1, -1, -1, "last offset"},
+        {0, 9, -1, -1, -1, -1, "last offset"},
+        {TRANSACTIONAL, 9, 3, -1, -1, -1, "lacks the id"},
+        {0, 9, 3, 7, -1, 0, "lacks the id"},
+        {0, 9, 3, 7, 0, -1, "no sequence"},
+        {0, 9, 0, -1, -1, -1, "bytes after"},
+        {CONTROL, 2, 3, 7, 0, -1, "control batch"},
+        {CONTROL | GZIP, 0, 1, 7, 0, -1, "control batch"},
+        {5, 2, 3, -1, -1, -1, "unknown compression"},
+    };
+    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+        struct buf *buf = batch_new(3, cases[i].attributes == GZIP ? GZIP : WIRE_COMPRESSION_NONE);
+        batch_put(buf, 21, 2, cases[i].attributes);
+        batch_put(buf, 23, 4, cases[i].last_delta);
+        batch_put(buf, 43, 8, cases[i].producer_id);
+        batch_put(buf, 51, 2, cases[i].epoch);
+        batch_put(buf, 53, 4, cases[i].sequence);
+        batch_put(buf, 57, 4, cases[i].count);
+        struct wire_batch batch;
+        const char *reason = NULL;
+        enum wire_error error =
+            wire_batch_validate_stored(&batch, buf->data, buf->length_bytes, &reason);
+        assert_true((error == WIRE_ERROR_NONE) == (cases[i].reason == NULL));
+        assert_true(cases[i].reason == NULL || strstr(reason, cases[i].reason) != NULL);
+        buf_release(buf);
+    }
+}
+
 static void every_flipped_bit_behind_the_epoch_is_noticed(void **state)
 {
     (void)state;
@@ -462,6 +509,7 @@ int main(void)
         cmocka_unit_test(append_time_mends_the_checksum),
         cmocka_unit_test(a_part_gives_the_head_but_no_data),
         cmocka_unit_test(every_wrong_head_is_refused),
+        cmocka_unit_test(stored_batches_may_have_gaps_but_no_impossible_head),
         cmocka_unit_test(every_flipped_bit_behind_the_epoch_is_noticed),
         cmocka_unit_test(every_truncation_is_refused),
         cmocka_unit_test(damaged_records_with_a_right_checksum_are_refused_or_read),
