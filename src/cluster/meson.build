@@ -36,6 +36,7 @@ cluster_sources = files(
   'plan_quotas.c',
   'plan_reassign_partition.c',
   'plan_register_broker.c',
+  'plan_validation.c',
   'producer_ids.c',
   'quota.c',
   'quota_record.c',

@@ -80,6 +80,9 @@ bool plan_alter_configs(const struct cluster_topic *topic,
  * when refused. */
 bool plan_check_delay(const struct cluster_metadata *metadata, struct wire_string name,
                       const struct topic_config *config, struct cluster_problem *problem);
+/* Does the same for the configs of schema validation. */
+bool plan_check_validation(const struct cluster_metadata *metadata, struct wire_string name,
+                           const struct topic_config *config, struct cluster_problem *problem);
 
 /* Checks mirror.source among all configs of the new or existing topic with this name.  Returns
  * false when refused. */

@@ -279,6 +279,7 @@ void cluster_plan_alter_topic_config(const struct cluster_metadata *metadata, co
     struct topic_config altered = {0};
     if (plan_alter_configs(topic, alterations, alteration_count, replace, &altered, problem) &&
         plan_check_mirror(metadata, wire_string_from(topic->name), &altered, problem) &&
+        plan_check_validation(metadata, wire_string_from(topic->name), &altered, problem) &&
         plan_check_delay(metadata, wire_string_from(topic->name), &altered, problem)) {
         write_topic_record(topic, &altered, record);
         plan_accept(problem);

@@ -86,6 +86,7 @@ static bool check_configs(const struct cluster_metadata *metadata,
     bool is_good = plan_take_configs(request->config, request->config_count, &config, problem) &&
                    plan_check_together(&config, problem) &&
                    plan_check_mirror(metadata, name, &config, problem) &&
+                   plan_check_validation(metadata, name, &config, problem) &&
                    plan_check_delay(metadata, name, &config, problem);
     topic_config_clear(&config);
     return is_good;

@@ -382,7 +382,8 @@ const char *topic_config_override(const struct topic_config *config, const char 
 
 bool topic_config_is_listed(const struct topic_config *config, const struct topic_config_row *row)
 {
-    bool is_own = strncmp(row->name, "delay.", strlen("delay.")) == 0 ||
+    bool is_own = strncmp(row->name, "confluent.", strlen("confluent.")) == 0 ||
+                  strncmp(row->name, "delay.", strlen("delay.")) == 0 ||
                   strncmp(row->name, "mirror.", strlen("mirror.")) == 0;
     return !is_own || topic_config_override_of(config, row) != NULL;
 }

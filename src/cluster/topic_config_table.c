@@ -39,6 +39,8 @@
         name, broker_name, TOPIC_CONFIG_LIST, value, 0, 0, allowed, honoured, text                 \
     }
 
+#define TOPIC_NAME_STRATEGY "io.confluent.kafka.serializers.subject.TopicNameStrategy"
+
 static const struct topic_config_row rows[] = {
     LIST("cleanup.policy", "log.cleanup.policy", "delete", "compact,delete", true,
          "How the log deletes old data. delete: whole segments, by age and size. compact: all but "
@@ -53,6 +55,15 @@ static const struct topic_config_row rows[] = {
            "other type the leader recompresses batches that arrive in another one."),
     INT("compression.zstd.level", "compression.zstd.level", "3", -131072, 22, true,
         "Compression level when compression.type is zstd."),
+    BOOLEAN("confluent.key.schema.validation", "", "false", true,
+            "Refuses a produced record whose key has no schema id of the subject TOPIC-key. Apache "
+            "Kafka lacks the confluent configs, so a topic shows them only when they are set."),
+    STRING("confluent.key.subject.name.strategy", "", TOPIC_NAME_STRATEGY, TOPIC_NAME_STRATEGY,
+           true, "Rule that names the subject of keys. The broker refuses all but the default."),
+    BOOLEAN("confluent.value.schema.validation", "", "false", true,
+            "Refuses a produced record whose value has no schema id of the subject TOPIC-value."),
+    STRING("confluent.value.subject.name.strategy", "", TOPIC_NAME_STRATEGY, TOPIC_NAME_STRATEGY,
+           true, "Rule that names the subject of values. The broker refuses all but the default."),
     LONG("delay.ms", "", "0", 0, 31622400000, true,
          "Delay of the records without the header deliver-at or deliver-after in a topic with "
          "delay.target. A change holds for the records that are appended after it."),

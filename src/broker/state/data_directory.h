@@ -39,7 +39,8 @@
 #define DATA_FORMAT_LOSS_DETECTION 3 /* `commit-checkpoint` must exist */
 #define DATA_FORMAT_QUEUES 4         /* no new file; logs and snapshots hold new records */
 #define DATA_FORMAT_ARCHIVE 5        /* the same */
-#define DATA_FORMAT_NEWEST DATA_FORMAT_ARCHIVE
+#define DATA_FORMAT_REGISTRY 6       /* the same */
+#define DATA_FORMAT_NEWEST DATA_FORMAT_REGISTRY
 
 /* A broker that founded the controller group, with the directory that it had then. */
 struct data_directory_founder {

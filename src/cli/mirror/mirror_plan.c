@@ -19,11 +19,12 @@ static bool begins_with(const char *text, const char *prefix)
     return strncmp(text, prefix, strlen(prefix)) == 0;
 }
 
-/* Returns true for a config that depends on the brokers and the storage of a cluster. */
+/* Returns true for a config that depends on the brokers, storage or registry of a cluster. */
 static bool is_local(const char *name)
 {
     return begins_with(name, "mirror.") || begins_with(name, "remote.") ||
-           begins_with(name, "local.") || strstr(name, ".replicas") != NULL;
+           begins_with(name, "local.") || begins_with(name, "confluent.") ||
+           strstr(name, ".replicas") != NULL;
 }
 
 /* A topic also gets the value that it has from the source's brokers, where the target's differs.
