@@ -69,6 +69,7 @@ subdir('src/log')
 subdir('src/replica')
 subdir('src/auth')
 subdir('src/pattern')
+subdir('src/schema')
 subdir('src/cluster')
 subdir('src/consumer')
 subdir('src/producer')
@@ -91,15 +92,15 @@ flotillad = executable('flotillad', flotillad_sources, version_source,
   link_args: whole_program_arguments,
   include_directories: source_include,
   dependencies: [base_dependency, io_dependency, wire_dependency, cluster_dependency, broker_dependency,
-                 admin_dependency, dependency('yaml-0.1'), thread_dependency])
+                 admin_dependency, schema_dependency, dependency('yaml-0.1'), thread_dependency])
 # librdkafka starts threads with C11's thrd_create(), which the thread sanitizer does not know: a program
 # built with it would crash in the first such thread.
 client_options = get_option('b_sanitize') == 'thread' ? ['b_sanitize=none'] : []
-client_dependency = [cluster_dependency, archive_dependency, share_dependency]
+client_dependency = [cluster_dependency, archive_dependency, share_dependency, schema_dependency]
 if client_options.length() > 0
   client_dependency = declare_dependency(
     link_with: static_library('client', base_sources, wire_sources, wire_generated, cluster_sources, archive_sources,
-      share_sources,
+      share_sources, schema_sources,
       override_options: client_options,
       include_directories: source_include,
       dependencies: wire_compression_dependencies),

@@ -1,0 +1,9 @@
+schema_sources = files(
+  'json_text.c',
+  'schema.c',
+)
+schema_library = static_library('schema', schema_sources,
+  include_directories: source_include,
+  dependencies: [base_dependency, dependency('jansson')])
+schema_dependency = declare_dependency(link_with: schema_library, include_directories: source_include,
+  dependencies: [base_dependency, dependency('jansson')])
