@@ -7,10 +7,10 @@
 #ifndef CLUSTER_ACL_TABLE_H
 #define CLUSTER_ACL_TABLE_H
 
+#include "base/ordered_set.h"
 #include "cluster/acl.h"
 #include "cluster/acl_cache.h"
 #include "cluster/acl_index.h"
-#include "cluster/ordered_set.h"
 
 /* The fields by which ACLs are ordered, most significant first. */
 enum acl_field {

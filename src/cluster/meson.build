@@ -16,7 +16,6 @@ cluster_sources = files(
   'group_config_table.c',
   'internal_topic.c',
   'metadata.c',
-  'ordered_set.c',
   'partition.c',
   'placer.c',
   'plan.c',

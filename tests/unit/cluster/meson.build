@@ -1,4 +1,4 @@
-foreach name : ['acl', 'address', 'apply', 'delay', 'open_files', 'directories', 'leave', 'model', 'ordered_set',
+foreach name : ['acl', 'address', 'apply', 'delay', 'open_files', 'directories', 'leave', 'model',
                 'features', 'group_config', 'internal_topic', 'placer', 'plan', 'reassignment', 'security', 'topic_config']
   test('cluster_' + name,
     executable('test_cluster_' + name, 'test_' + name + '.c',

@@ -3,8 +3,8 @@
  * test_ordered_set.c -- order and balance of the set, after any additions and removals.
  */
 #include "base/memory.h"
+#include "base/ordered_set.h"
 #include "base/prng.h"
-#include "cluster/ordered_set.h"
 #include "cluster_fixture.h"
 
 #define NUMBERS 200

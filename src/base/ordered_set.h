@@ -5,10 +5,10 @@
  * Search, insertion and removal take logarithmic time whatever the keys are, so clients cannot
  * choose names that make them slow.  An element is one allocation that begins with its node.
  *
- * Private: for this folder alone.
+ * Locality: the owner of the set.
  */
-#ifndef CLUSTER_ORDERED_SET_H
-#define CLUSTER_ORDERED_SET_H
+#ifndef BASE_ORDERED_SET_H
+#define BASE_ORDERED_SET_H
 
 #include "base/list.h"
 

@@ -4,7 +4,7 @@
  *
  * Invariant: the heights of a node's children differ by at most 1.
  */
-#include "cluster/ordered_set.h"
+#include "base/ordered_set.h"
 
 #include "base/assert.h"
 #include "base/memory.h"
