@@ -68,6 +68,8 @@ CODECS = (
     Codec("share-group-records", "SHARE_RECORD_VERSION", "consumer/share_records.c", enums="share_record_type"),
     Codec("transaction-snapshot", "SNAPSHOT_VERSION", "txn/snapshot.c"),
     Codec("transaction-records", "(KEY|VALUE)_VERSION", "txn/records.c", enums="txn_status"),
+    Codec("registry-records", "CLUSTER_LEVEL_REGISTRY", "registry/record.c", r"key_of|\w*value_of"),
+    Codec("registry-snapshot", "SNAPSHOT_VERSION", "registry/snapshot.c"),
     Codec("share-snapshot", "SNAPSHOT_VERSION", "share/table.c"),
     Codec("share-records", "(KEY|VALUE)_VERSION", "share/records.c", enums="stored_state"),
     Codec("controller-snapshot", f"FORMAT_VERSION|{LEVEL}", "cluster/snapshot.c"),

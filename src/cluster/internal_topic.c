@@ -21,11 +21,39 @@ const struct internal_topic internal_topics[] = {
 const struct internal_topic *internal_topic_find(struct wire_string name)
 {
     for (size_t i = 0; i < ROWS; i++) {
-        if (wire_string_equal(name, internal_topics[i].name.data)) {
+        if (i != INTERNAL_TOPIC_SCHEMAS && wire_string_equal(name, internal_topics[i].name.data)) {
             return &internal_topics[i];
         }
     }
     return NULL;
+}
+
+/* No random id begins like this, because its seventh byte gives the version 4. */
+static const uint8_t schemas_mark[] = {'_', 's', 'c', 'h', 'e', 'm', 'a', 's'};
+
+void internal_topic_mark_schemas(struct uuid *id)
+{
+    memcpy(id->bytes, schemas_mark, sizeof schemas_mark);
+}
+
+const struct internal_topic *internal_topic_of(struct wire_string name, const struct uuid *id)
+{
+    const struct internal_topic *schemas = &internal_topics[INTERNAL_TOPIC_SCHEMAS];
+    bool is_marked = memcmp(id->bytes, schemas_mark, sizeof schemas_mark) == 0;
+    return is_marked && wire_string_same(name, schemas->name) ? schemas : internal_topic_find(name);
+}
+
+bool internal_topic_is_schemas(const struct cluster_topic *topic)
+{
+    return internal_topic_of(wire_string_from(topic->name), &topic->id) ==
+           &internal_topics[INTERNAL_TOPIC_SCHEMAS];
+}
+
+bool internal_topic_has_name(const struct cluster_metadata *metadata, struct wire_string name)
+{
+    const struct cluster_topic *topic =
+        cluster_topic_find(metadata, name.data, (size_t)name.length);
+    return topic != NULL ? topic->is_internal : internal_topic_find(name) != NULL;
 }
 
 const struct internal_topic *internal_topic_of_coordinator(int8_t coordinator_type)
@@ -108,7 +136,7 @@ uint64_t internal_topic_raft_group(const struct cluster_metadata *metadata,
     struct wire_string name = internal_topics[id].name;
     const struct cluster_topic *topic =
         cluster_topic_find(metadata, name.data, (size_t)name.length);
-    if (topic == NULL || !internal_topic_is_enabled(metadata, id)) {
+    if (topic == NULL || !topic->is_internal || !internal_topic_is_enabled(metadata, id)) {
         return 0;
     }
     int32_t partition = internal_topic_partition_of(key, (int32_t)topic->partition_count);

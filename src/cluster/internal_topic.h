@@ -14,6 +14,7 @@
 #include <stdint.h>
 
 struct cluster_metadata;
+struct cluster_topic;
 
 enum internal_topic_id {
 #define INTERNAL_TOPIC(id, ...) id,
@@ -31,9 +32,17 @@ struct internal_topic {
 /* By id. */
 extern const struct internal_topic internal_topics[];
 
-/* Both return NULL when there is no such internal topic. */
+/* All three return NULL when there is no such internal topic.  The first knows only the names that
+ * are reserved, and so never returns _schemas. */
 const struct internal_topic *internal_topic_find(struct wire_string name);
+const struct internal_topic *internal_topic_of(struct wire_string name, const struct uuid *id);
 const struct internal_topic *internal_topic_of_coordinator(int8_t coordinator_type);
+/* Returns true when the name is reserved, or is that of an internal topic that exists. */
+bool internal_topic_has_name(const struct cluster_metadata *metadata, struct wire_string name);
+/* Turns a random topic id into one that makes _schemas internal.  Replicas store the id, so they
+ * know their state machine before they know the metadata. */
+void internal_topic_mark_schemas(struct uuid *id);
+bool internal_topic_is_schemas(const struct cluster_topic *topic);
 
 bool internal_topic_is_enabled(const struct cluster_metadata *metadata, enum internal_topic_id id);
 /* Returns the partition that stores a key: the absolute value of Java's String.hashCode() of the

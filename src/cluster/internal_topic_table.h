@@ -38,4 +38,11 @@ INTERNAL_TOPIC(INTERNAL_TOPIC_SHARES, "__share_group_state", -1, CLUSTER_LEVEL_Q
                .configs = CONFIGS(CONFIG("cleanup.policy", "compact"),
                                   CONFIG("segment.bytes", "104857600")),
                .is_essential = true)
+
+/* Internal only with a marked topic id: another registry may own a topic of this name. */
+INTERNAL_TOPIC(INTERNAL_TOPIC_SCHEMAS, "_schemas", -1, CLUSTER_LEVEL_REGISTRY, registry_machine,
+               .has_one_partition = true,
+               .replicas = CONFIG_FIELD(offsets_topic_replication_factor),
+               .configs = CONFIGS(CONFIG("cleanup.policy", "compact"),
+                                  CONFIG("segment.bytes", "104857600")))
 /* clang-format on */

@@ -9,6 +9,7 @@
  */
 #include "cluster/dynamic_config.h"
 #include "cluster/feature.h"
+#include "cluster/internal_topic.h"
 #include "cluster/plan.h"
 #include "cluster/record.h"
 
@@ -263,7 +264,16 @@ bool plan_alter_configs(const struct cluster_topic *topic,
         topic_config_copy(altered, &topic->config);
     }
     plan_keep_mirror(topic, altered);
-    return alter_all(altered, plan_find_config, alterations, count, problem);
+    if (!alter_all(altered, plan_find_config, alterations, count, problem)) {
+        return false;
+    }
+    if (internal_topic_is_schemas(topic) &&
+        strcmp(topic_config_text(altered, "cleanup.policy"), "compact") != 0) {
+        plan_refuse(problem, WIRE_ERROR_INVALID_CONFIG,
+                    "the topic holds the schema registry, and needs cleanup.policy=compact");
+        return false;
+    }
+    return true;
 }
 
 void cluster_plan_alter_topic_config(const struct cluster_metadata *metadata, const struct uuid *id,

@@ -50,8 +50,8 @@ static const char *objection(const struct cluster_metadata *metadata, struct wir
     if (cluster_topic_name_error(target, strlen(target)) != NULL) {
         return "delay.target is no valid name of a topic";
     }
-    if (internal_topic_find(name) != NULL ||
-        internal_topic_find(wire_string_from(target)) != NULL) {
+    if (internal_topic_has_name(metadata, name) ||
+        internal_topic_has_name(metadata, wire_string_from(target))) {
         return "an internal topic can neither have a delay.target nor be one";
     }
     if (strstr(topic_config_text(config, "cleanup.policy"), "compact") != NULL) {

@@ -4,6 +4,7 @@
  *
  * Locality: the shard that owns the copy.
  */
+#include "cluster/internal_topic.h"
 #include "cluster/plan.h"
 #include "cluster/record.h"
 
@@ -12,8 +13,15 @@
 void cluster_plan_delete_topic(const struct cluster_metadata *metadata, const struct uuid *id,
                                struct wire_writer *record, struct cluster_problem *problem)
 {
-    if (cluster_topic_find_id(metadata, id) == NULL) {
+    const struct cluster_topic *topic = cluster_topic_find_id(metadata, id);
+    if (topic == NULL) {
         plan_refuse(problem, WIRE_ERROR_UNKNOWN_TOPIC_ID, "there is no topic with this id");
+        return;
+    }
+    if (internal_topic_is_schemas(topic)) {
+        plan_refuse(problem, WIRE_ERROR_POLICY_VIOLATION,
+                    "the topic holds the schema registry, whose ids would be given again: delete "
+                    "subjects instead");
         return;
     }
     struct topic_deleted_record deleted = {.topic_id = *id};

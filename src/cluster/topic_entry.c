@@ -25,7 +25,7 @@ struct topic_entry *topic_entry_new(const char *name, size_t name_length, const 
     entry->topic.name_length = (uint32_t)name_length;
     entry->topic.id = *id;
     entry->topic.is_internal =
-        internal_topic_find((struct wire_string){name, (int32_t)name_length}) != NULL;
+        internal_topic_of((struct wire_string){name, (int32_t)name_length}, id) != NULL;
     topic_name_likeness(name, name_length, entry->likeness);
     return entry;
 }

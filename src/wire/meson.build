@@ -21,6 +21,7 @@ wire_messages = [
   'broker_profile',
   'broker_registered',
   'broker_unregistered',
+  'call_registry',
   'classic_assignment',
   'classic_subscription',
   'cluster_counters',

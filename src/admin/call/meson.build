@@ -1,5 +1,6 @@
 admin_sources += files(
   'broker_call.c',
+  'registry_client.c',
   'shard_query.c',
   'shard_report.c',
 )

@@ -10,8 +10,10 @@
 #include "broker/api/delay_access.h"
 #include "broker/api/tier_config.h"
 #include "broker/api/topic_growth.h"
+#include "broker/connection/client.h"
 #include "broker/controller/controller.h"
 #include "broker/state/broker_shard.h"
+#include "cluster/internal_topic.h"
 #include "wire/create_topics.h"
 
 typedef struct create_topics_request_creatable_topic requested_topic;
@@ -57,11 +59,15 @@ static bool read_assignments(const requested_topic *topic, struct cluster_assign
     return true;
 }
 
-static struct uuid new_topic_id(struct broker_shard *shard)
+static struct uuid new_topic_id(const struct request *request, const requested_topic *topic)
 {
     uint64_t random[2];
-    io_random_secure(shard->loop, random, sizeof(random));
-    return uuid_from_random(random[0], random[1]);
+    io_random_secure(request->shard->loop, random, sizeof(random));
+    struct uuid id = uuid_from_random(random[0], random[1]);
+    if (topic->is_registry && request->client->is_broker) {
+        internal_topic_mark_schemas(&id);
+    }
+    return id;
 }
 
 static void create_topics_plan(struct metadata_write *write, uint32_t position,
@@ -99,7 +105,7 @@ static void create_topics_plan(struct metadata_write *write, uint32_t position,
     struct cluster_topic_request request = {
         .name = topic->name.data,
         .name_length = (size_t)topic->name.length,
-        .id = new_topic_id(shard),
+        .id = new_topic_id(write->request, topic),
         .partition_count = topic->num_partitions,
         .replication_factor = topic->replication_factor,
         .assignments = assignments,

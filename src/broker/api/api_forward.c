@@ -58,7 +58,7 @@ static bool is_relayed(int16_t type, const struct client *client)
         return true;
     }
     if (client->is_broker) {
-        return type == SURVEY_BROKER_TYPE || type == MEASURE_LAG_TYPE;
+        return type == SURVEY_BROKER_TYPE || type == MEASURE_LAG_TYPE || type == CALL_REGISTRY_TYPE;
     }
     return type == PRODUCE_TYPE || type == FETCH_TYPE || type == LIST_OFFSETS_TYPE ||
            type == OFFSET_COMMIT_TYPE || type == DESCRIBE_PRODUCERS_TYPE ||

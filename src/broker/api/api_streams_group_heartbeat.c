@@ -13,6 +13,7 @@
 #include "broker/api/group_request.h"
 #include "broker/controller/forward.h"
 #include "broker/coordinator/group_host.h"
+#include "broker/state/broker_shard.h"
 #include "cluster/cluster.h"
 #include "consumer/streams.h"
 
@@ -143,7 +144,7 @@ static void check_topic(const struct request *request, struct wire_string name,
     if (cluster_topic_name_error(name.data, (size_t)name.length) != NULL) {
         beat->error = WIRE_ERROR_STREAMS_INVALID_TOPOLOGY;
         beat->error_message = "The topology has a topic with an invalid name.";
-    } else if (internal_topic_find(name) != NULL) {
+    } else if (internal_topic_has_name(request->shard->metadata, name)) {
         beat->error = WIRE_ERROR_STREAMS_INVALID_TOPOLOGY;
         beat->error_message = "The topology uses an internal topic of the brokers.";
     } else {

@@ -22,6 +22,7 @@ broker_sources += files(
   'api_client_quotas.c',
   'api_backups.c',
   'api_complete_reassignment.c',
+  'api_call_registry.c',
   'api_consumer_group_describe.c',
   'api_consumer_group_heartbeat.c',
   'api_create_partitions.c',

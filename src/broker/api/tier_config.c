@@ -51,7 +51,7 @@ static const char *objection(const struct broker_shard *shard, struct wire_strin
     if (shard->store == NULL) {
         return "remote.storage.enable needs an archive: set archive_url on all brokers";
     }
-    if (internal_topic_find(name) != NULL) {
+    if (internal_topic_has_name(shard->metadata, name)) {
         return "an internal topic cannot have remote.storage.enable";
     }
     if (strstr(topic_config_text(config, "cleanup.policy"), "compact") != NULL) {

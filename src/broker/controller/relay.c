@@ -3,7 +3,7 @@
  * relay.c -- keeps connections to the brokers while the admin port asks them.
  *
  * A connection responds in order.  So requests of HTTP clients, which may wait for a disk or a
- * majority, have other connections than this broker's own.
+ * majority, have other connections than this broker's own, and so have calls of the registry.
  */
 #include "broker/controller/relay.h"
 
@@ -28,6 +28,8 @@ struct relay {
     void *context;
 };
 
+enum lane { LANE_OF_BROKER, LANE_OF_HTTP_CLIENTS, LANE_OF_REGISTRY };
+
 struct relay_link {
     struct list_node node;
     struct relay *relay;
@@ -35,7 +37,7 @@ struct relay_link {
     struct io_timer idle;
     uint64_t opened_ns;
     uint32_t broker_id; /* 0: the link closes */
-    bool is_for_http_clients;
+    enum lane lane;
 };
 
 struct relay *relay_new(struct broker_shard *shard)
@@ -131,7 +133,7 @@ static bool is_outdated(const struct relay_link *link)
 }
 
 /* Returns NULL when the broker's address is unknown. */
-static struct relay_link *link_to(struct relay *relay, uint32_t broker_id, bool is_for_http_clients)
+static struct relay_link *link_to(struct relay *relay, uint32_t broker_id, enum lane lane)
 {
     char host[CLUSTER_HOST_BYTES_MAX + 1];
     uint16_t port = 0;
@@ -141,7 +143,7 @@ static struct relay_link *link_to(struct relay *relay, uint32_t broker_id, bool 
     list_for_each(&relay->links, node)
     {
         struct relay_link *link = container_of(node, struct relay_link, node);
-        if (link->broker_id != broker_id || link->is_for_http_clients != is_for_http_clients) {
+        if (link->broker_id != broker_id || link->lane != lane) {
             continue;
         }
         if (!is_outdated(link)) {
@@ -161,7 +163,7 @@ static struct relay_link *link_to(struct relay *relay, uint32_t broker_id, bool 
     link->relay = relay;
     link->broker_id = broker_id;
     link->opened_ns = io_now_ns(relay->shard->loop);
-    link->is_for_http_clients = is_for_http_clients;
+    link->lane = lane;
     link->client = peer_client_open(relay->shard, &options);
     io_timer_init(&link->idle, close_idle_link);
     list_append(&relay->links, &link->node);
@@ -215,7 +217,9 @@ void relay_run(struct relay *relay, struct relayed *relayed)
         run_here(relay, relayed);
         return;
     }
-    struct relay_link *link = link_to(relay, relayed->broker_id, !relayed->client->is_broker);
+    enum lane lane = relayed->client->is_broker ? LANE_OF_BROKER : LANE_OF_HTTP_CLIENTS;
+    struct relay_link *link = link_to(
+        relay, relayed->broker_id, relayed->type == CALL_REGISTRY_TYPE ? LANE_OF_REGISTRY : lane);
     if (link == NULL) {
         relayed->done(relayed, RELAY_DOWN, NULL);
         return;

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * relay.h -- runs a request on a named broker, this one or another, for the admin port.
+ * relay.h -- runs a request on a named broker, this one or another, for the admin port and
+ * the schema registry.
  *
  * The request travels inside a Forward, with its sender.  api_forward.c lists the types that
  * another broker accepts.

@@ -211,8 +211,9 @@ struct hosted_table *coordinator_new(struct broker_shard *shard, struct partitio
 {
     static const struct hosted_table_type type = {
         apply, committed, leadership_changed, snapshot_write, snapshot_restore, reset, release};
+    const struct partition_spec *spec = partition_spec_of(partition);
     const struct internal_topic *topic =
-        internal_topic_find(wire_string_from(partition_spec_of(partition)->topic));
+        internal_topic_of(wire_string_from(spec->topic), &spec->topic_id);
     if (topic == NULL) {
         return NULL;
     }

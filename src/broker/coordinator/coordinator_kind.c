@@ -53,7 +53,8 @@ void coordinator_kind_shape(const struct broker_shard *shard, enum internal_topi
     size_t founders = shard->config->controller_count;
     size_t max = brokers > founders ? brokers : founders;
     uint32_t replicas = config_number(shard->config, kind->replicas);
-    topic->num_partitions = (int32_t)config_number(shard->config, kind->partitions);
+    topic->num_partitions =
+        kind->has_one_partition ? 1 : (int32_t)config_number(shard->config, kind->partitions);
     topic->replication_factor = (int16_t)(replicas < max ? replicas : max > 0 ? max : 1);
     topic->configs = kind->configs;
     for (topic->configs_count = 0; kind->configs[topic->configs_count].name.length > 0;) {
@@ -82,8 +83,7 @@ bool coordinator_lets_write(const struct request *request, const struct cluster_
     if (!topic->is_internal) {
         return true;
     }
-    enum internal_topic_id id =
-        internal_topic_find((struct wire_string){topic->name, (int32_t)topic->name_length})->id;
+    enum internal_topic_id id = internal_topic_of(wire_string_from(topic->name), &topic->id)->id;
     return wire_string_equal(request->client_id, "__admin_client") &&
            (coordinator_kinds[id].is_restorable ||
             !internal_topic_is_enabled(request->shard->metadata, id));

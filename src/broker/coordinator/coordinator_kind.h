@@ -22,6 +22,7 @@ struct coordinator_kind {
     const struct state_machine *machine;
     size_t partitions; /* place of a uint32_t in struct broker_config, as is replicas */
     size_t replicas;
+    bool has_one_partition;                                       /* in place of partitions */
     struct create_topics_request_creatable_topic_config *configs; /* ends with a zeroed one */
     enum access_target key_target; /* the resource that a key names */
     enum wire_error missing_error; /* for requests while the topic or its level is missing */

@@ -7,6 +7,8 @@ broker_sources += files(
   'group_host.c',
   'metadata_proof.c',
   'pattern_job.c',
+  'registry_call.c',
+  'registry_coordinator.c',
   'share_coordinator.c',
   'share_host.c',
   'share_offset_calls.c',

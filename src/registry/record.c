@@ -1,0 +1,287 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * record.c -- see record.h.  Compaction compares keys by their bytes, so the members of a key keep
+ * their order.
+ */
+#include "registry/record.h"
+
+#include "base/assert.h"
+#include "base/big_endian.h"
+#include "base/escape.h"
+
+#include <jansson.h>
+#include <stdlib.h>
+#define OPENSSL_SUPPRESS_DEPRECATED /* a GUID protects nothing, and needs MD5 under FIPS too */
+#include <openssl/md5.h>
+
+#define COUNT(array) (sizeof(array) / sizeof(array)[0])
+
+/* By kind.  Confluent's registry skips a NOOP, whatever its value is. */
+static const char *const key_types[] = {"CONFIG", "MODE", "SCHEMA", "DELETE_SUBJECT", "NOOP"};
+static const char *const setting_members[] = {"compatibilityLevel", "compatibilityPolicy", "mode"};
+
+/* ---- Values ---- */
+
+static const char *const *find(const char *const *names, size_t count, struct wire_string name)
+{
+    for (size_t i = 0; i < count; i++) {
+        if (wire_string_equal(name, names[i])) {
+            return &names[i];
+        }
+    }
+    return NULL;
+}
+
+const char *registry_setting_find(enum registry_setting setting, struct wire_string name)
+{
+    static const char *const levels[] = {
+        "NONE", "BACKWARD",       "BACKWARD_TRANSITIVE", "FORWARD", "FORWARD_TRANSITIVE",
+        "FULL", "FULL_TRANSITIVE"};
+    static const char *const modes[] = {"READWRITE", "READONLY", "IMPORT"};
+    static const char *const policies[] = {"STRICT", "LENIENT"};
+    const char *const *found = setting == REGISTRY_LEVEL    ? find(levels, COUNT(levels), name)
+                               : setting == REGISTRY_POLICY ? find(policies, COUNT(policies), name)
+                                                            : find(modes, COUNT(modes), name);
+    return found != NULL ? *found : NULL;
+}
+
+const char *registry_type_find(struct wire_string name)
+{
+    static const char *const types[] = {"AVRO", "JSON", "PROTOBUF"};
+    const char *const *found = find(types, COUNT(types), name);
+    return found != NULL ? *found : NULL;
+}
+
+bool registry_name_is_valid(struct wire_string name)
+{
+    size_t step = name.length > 0 && name.length <= REGISTRY_NAME_BYTES_MAX;
+    for (size_t at = 0; step > 0 && at < (size_t)name.length; at += step) {
+        step = escape_plain_bytes(name.data + at, (size_t)name.length - at);
+    }
+    return step > 0;
+}
+
+bool registry_content_is_valid(const registry_content *content)
+{
+    bool is_valid = registry_type_find(content->type) != NULL && content->text.length >= 0 &&
+                    content->text.length <= REGISTRY_TEXT_BYTES_MAX &&
+                    content->references_count >= 0 &&
+                    content->references_count <= REGISTRY_REFERENCES_MAX;
+    for (int32_t i = 0; is_valid && i < content->references_count; i++) {
+        const registry_reference *reference = &content->references[i];
+        is_valid = registry_name_is_valid(reference->name) &&
+                   registry_name_is_valid(reference->subject) && reference->version > 0;
+    }
+    return is_valid;
+}
+
+struct uuid registry_guid_of(const registry_content *content)
+{
+    MD5_CTX md5;
+    MD5_Init(&md5);
+    MD5_Update(&md5, content->text.data, (size_t)content->text.length);
+    for (int32_t i = 0; i < content->references_count; i++) {
+        const registry_reference *reference = &content->references[i];
+        uint8_t version[4];
+        big_endian_put(version, (uint32_t)reference->version, sizeof version);
+        MD5_Update(&md5, reference->name.data, (size_t)reference->name.length);
+        MD5_Update(&md5, reference->subject.data, (size_t)reference->subject.length);
+        MD5_Update(&md5, version, sizeof version);
+    }
+    struct uuid guid;
+    MD5_Final(guid.bytes, &md5);
+    return guid;
+}
+
+/* ---- Writing ---- */
+
+static json_t *string_or_null(struct wire_string text)
+{
+    return text.length > 0 ? json_stringn(text.data, (size_t)text.length) : json_null();
+}
+
+static json_t *key_of(const struct registry_record *record)
+{
+    const char *type = key_types[record->kind];
+    if (record->kind == REGISTRY_RECORD_USED_ID) {
+        return json_pack("{ss so si}", "keytype", type, "subject",
+                         json_sprintf(":.flotilla:%d", record->id), "magic", 0);
+    }
+    json_t *subject = string_or_null(record->subject);
+    return record->kind == REGISTRY_RECORD_SCHEMA
+               ? json_pack("{ss so si si}", "keytype", type, "subject", subject, "version",
+                           record->version, "magic", 1)
+               : json_pack("{ss so si}", "keytype", type, "subject", subject, "magic", 0);
+}
+
+static json_t *schema_value_of(const struct registry_record *record)
+{
+    const registry_content *content = &record->content;
+    json_t *references = content->references_count > 0 ? json_array() : NULL;
+    for (int32_t i = 0; i < content->references_count; i++) {
+        const registry_reference *reference = &content->references[i];
+        json_array_append_new(references,
+                              json_pack("{so so si}", "name", string_or_null(reference->name),
+                                        "subject", string_or_null(reference->subject), "version",
+                                        reference->version));
+    }
+    const char *type = registry_type_find(content->type);
+    return json_pack("{so si si ss* so* ss% sb}", "subject", string_or_null(record->subject),
+                     "version", record->version, "id", record->id, "schemaType",
+                     strcmp(type, "AVRO") != 0 ? type : NULL, "references", references, "schema",
+                     content->text.length > 0 ? (const char *)content->text.data : "",
+                     (size_t)content->text.length, "deleted", record->is_deleted);
+}
+
+static json_t *value_of(const struct registry_record *record)
+{
+    char guid[UUID_TEXT_LENGTH + 1];
+    switch (record->kind) {
+    case REGISTRY_RECORD_SCHEMA:
+        return schema_value_of(record);
+    case REGISTRY_RECORD_DELETE_SUBJECT:
+        return json_pack("{so si}", "subject", string_or_null(record->subject), "version",
+                         record->version);
+    case REGISTRY_RECORD_USED_ID:
+        return json_pack("{si ss ss}", "id", record->id, "schemaType",
+                         registry_type_find(record->content.type), "md5",
+                         uuid_format(&record->guid, guid));
+    case REGISTRY_RECORD_MODE:
+        return json_pack("{ss}", setting_members[REGISTRY_MODE], record->settings[REGISTRY_MODE]);
+    case REGISTRY_RECORD_CONFIG:
+    default:
+        return json_pack("{ss* ss*}", setting_members[REGISTRY_LEVEL],
+                         record->settings[REGISTRY_LEVEL], setting_members[REGISTRY_POLICY],
+                         record->settings[REGISTRY_POLICY]);
+    }
+}
+
+/* Takes over the JSON.  Returns NULL for NULL. */
+static char *print(json_t *json)
+{
+    char *text = json != NULL ? json_dumps(json, JSON_COMPACT) : NULL;
+    json_decref(json);
+    return text;
+}
+
+bool registry_record_write(const struct registry_record *record, struct wire_batch_writer *batch)
+{
+    char *key = print(key_of(record));
+    char *value = record->is_tombstone ? NULL : print(value_of(record));
+    bool is_written = record->is_tombstone || value != NULL;
+    ensure(key != NULL && (is_written || record->kind == REGISTRY_RECORD_SCHEMA));
+    if (is_written) {
+        wire_batch_writer_add(batch, key, (int32_t)strlen(key), value,
+                              value != NULL ? (int32_t)strlen(value) : -1);
+    }
+    free(key);
+    free(value);
+    return is_written;
+}
+
+/* ---- Reading ---- */
+
+/* Returns the null string unless the member is a string. */
+static struct wire_string string_at(const json_t *object, const char *name)
+{
+    const json_t *member = json_object_get(object, name);
+    return (struct wire_string){json_string_value(member),
+                                json_is_string(member) ? (int32_t)json_string_length(member) : -1};
+}
+
+/* Returns 0 unless the member is a positive int32. */
+static int32_t number_at(const json_t *object, const char *name)
+{
+    json_int_t number = json_integer_value(json_object_get(object, name));
+    return number > 0 && number <= INT32_MAX ? (int32_t)number : 0;
+}
+
+static bool read_schema(struct registry_record *record, const json_t *value)
+{
+    registry_content *content = &record->content;
+    const json_t *references = json_object_get(value, "references");
+    size_t count = json_array_size(references);
+    if (count > REGISTRY_REFERENCES_MAX) {
+        return false;
+    }
+    for (size_t i = 0; i < count; i++) {
+        const json_t *reference = json_array_get(references, i);
+        content->references[content->references_count++] =
+            (registry_reference){string_at(reference, "name"), string_at(reference, "subject"),
+                                 number_at(reference, "version")};
+    }
+    struct wire_string text = string_at(value, "schema");
+    content->text = (struct wire_bytes){(const uint8_t *)text.data, text.length};
+    record->is_deleted = json_is_true(json_object_get(value, "deleted"));
+    if (record->id == 0 || !registry_content_is_valid(content)) {
+        return false;
+    }
+    record->guid = registry_guid_of(content);
+    return true;
+}
+
+static bool read_settings(struct registry_record *record, const json_t *value)
+{
+    bool has_any = false;
+    for (enum registry_setting i = 0; i < REGISTRY_SETTINGS; i++) {
+        record->settings[i] = registry_setting_find(i, string_at(value, setting_members[i]));
+        has_any = has_any || (record->settings[i] != NULL && registry_kind_of(i) == record->kind);
+    }
+    return has_any;
+}
+
+static bool read_record(struct registry_record *record, const json_t *key, const json_t *value)
+{
+    struct wire_string type = string_at(value, "schemaType");
+    struct wire_string md5 = string_at(value, "md5");
+    record->subject = wire_string_or_empty(string_at(key, "subject"));
+    record->id = number_at(value, "id");
+    record->content.type = type.length >= 0 ? type : wire_string_from("AVRO");
+    bool has_subject = registry_name_is_valid(record->subject);
+    switch (record->kind) {
+    case REGISTRY_RECORD_SCHEMA:
+        record->version = number_at(key, "version");
+        return has_subject && record->version > 0 &&
+               (record->is_tombstone || read_schema(record, value));
+    case REGISTRY_RECORD_DELETE_SUBJECT:
+        record->version = number_at(value, "version");
+        return has_subject && (record->is_tombstone || record->version > 0);
+    case REGISTRY_RECORD_USED_ID:
+        return record->id > 0 && registry_type_find(type) != NULL &&
+               uuid_parse(&record->guid, md5.data, wire_string_bytes(md5));
+    case REGISTRY_RECORD_CONFIG:
+    case REGISTRY_RECORD_MODE:
+    default:
+        return (has_subject || record->subject.length == 0) &&
+               (record->is_tombstone || read_settings(record, value));
+    }
+}
+
+static json_t *parse(struct wire_bytes bytes)
+{
+    return bytes.length > 0
+               ? json_loadb((const char *)bytes.data, (size_t)bytes.length, JSON_ALLOW_NUL, NULL)
+               : NULL;
+}
+
+bool registry_record_read(struct wire_bytes key, struct wire_bytes value,
+                          void (*take)(void *context, const struct registry_record *record),
+                          void *context)
+{
+    json_t *key_json = parse(key);
+    json_t *value_json = parse(value);
+    const char *const *type = find(key_types, COUNT(key_types), string_at(key_json, "keytype"));
+    registry_reference references[REGISTRY_REFERENCES_MAX];
+    struct registry_record record = {
+        .kind = type != NULL ? (enum registry_record_kind)(type - key_types) : 0,
+        .is_tombstone = value.length < 0,
+        .content.references = references,
+    };
+    bool is_valid = type != NULL && read_record(&record, key_json, value_json);
+    if (is_valid) {
+        take(context, &record);
+    }
+    json_decref(key_json);
+    json_decref(value_json);
+    return is_valid;
+}

@@ -1,0 +1,148 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * snapshot.c -- writes the registry's table as bytes, and restores it.
+ *
+ * The bytes are the version of the format, the count of ids, each id with its content and its
+ * versions, and each subject with its settings up to the end.
+ */
+#include "registry/table_private.h"
+
+#define SNAPSHOT_VERSION 0
+
+static void write_string(struct wire_writer *writer, struct wire_string string)
+{
+    wire_write_int32(writer, string.length);
+    wire_write_raw(writer, string.data, wire_string_bytes(string));
+}
+
+static void write_content(struct wire_writer *writer, const registry_content *content)
+{
+    write_string(writer,
+                 (struct wire_string){(const char *)content->text.data, content->text.length});
+    wire_write_int32(writer, content->references_count);
+    for (int32_t i = 0; i < content->references_count; i++) {
+        write_string(writer, content->references[i].name);
+        write_string(writer, content->references[i].subject);
+        wire_write_int32(writer, content->references[i].version);
+    }
+}
+
+struct buf *registry_snapshot_write(const struct registry_table *table)
+{
+    struct wire_writer writer;
+    wire_writer_init(&writer, 4096);
+    wire_write_int16(&writer, SNAPSHOT_VERSION);
+    wire_write_int32(&writer, (int32_t)table->indexes[INDEX_IDS].count);
+    const struct registry_place start = {0};
+    const struct registry_entry *use = registry_seek(table, INDEX_USES, start);
+    for (const struct registry_entry *id = registry_seek(table, INDEX_IDS, start); id != NULL;
+         id = registry_next(table, INDEX_IDS, id)) {
+        const struct registry_schema *schema = id->schema;
+        wire_write_int32(&writer, id->place.id);
+        wire_write_uuid(&writer, &schema->guid);
+        write_string(&writer, wire_string_from(schema->type));
+        wire_write_uint32(&writer, schema->version_count);
+        if (schema->content != NULL) {
+            write_content(&writer, schema->content);
+        }
+        for (; use != NULL && use->schema == schema; use = registry_next(table, INDEX_USES, use)) {
+            write_string(&writer, use->place.name);
+            wire_write_int32(&writer, use->place.version);
+            bool are_all_live = schema->live_count == schema->version_count;
+            wire_write_bool(&writer, are_all_live || registry_is_live(table, use));
+        }
+    }
+    for (const struct registry_entry *entry = registry_seek(table, INDEX_SUBJECTS, start);
+         entry != NULL; entry = registry_next(table, INDEX_SUBJECTS, entry)) {
+        write_string(&writer, entry->place.name);
+        for (int i = 0; i < REGISTRY_SETTINGS; i++) {
+            const char *setting = ((const struct registry_subject *)entry)->settings[i];
+            write_string(&writer, wire_string_or_empty(wire_string_from(setting)));
+        }
+    }
+    return wire_writer_take(&writer);
+}
+
+/* Returns the empty string after an error. */
+static struct wire_string read_string(struct wire_cursor *cursor)
+{
+    uint32_t length = wire_read_uint32(cursor);
+    const char *data = (const char *)wire_read_raw(cursor, length);
+    return cursor->error == NULL ? (struct wire_string){data, (int32_t)length}
+                                 : wire_string_from("");
+}
+
+static bool read_content(struct wire_cursor *cursor, registry_content *content)
+{
+    struct wire_string text = read_string(cursor);
+    content->text = (struct wire_bytes){(const uint8_t *)text.data, text.length};
+    content->references_count = wire_read_int32(cursor);
+    for (int32_t i = 0; i < content->references_count && i < REGISTRY_REFERENCES_MAX; i++) {
+        content->references[i].name = read_string(cursor);
+        content->references[i].subject = read_string(cursor);
+        content->references[i].version = wire_read_int32(cursor);
+    }
+    return registry_content_is_valid(content);
+}
+
+static bool restore_id(struct registry_table *table, struct wire_cursor *cursor)
+{
+    registry_reference references[REGISTRY_REFERENCES_MAX];
+    struct registry_record record = {.kind = REGISTRY_RECORD_USED_ID,
+                                     .content.references = references};
+    record.id = wire_read_int32(cursor);
+    record.guid = wire_read_uuid(cursor);
+    record.content.type = read_string(cursor);
+    uint32_t version_count = wire_read_uint32(cursor);
+    if (record.id <= 0 || registry_type_find(record.content.type) == NULL ||
+        (version_count > 0 && !read_content(cursor, &record.content))) {
+        return false;
+    }
+    registry_take(table, &record);
+    record.kind = REGISTRY_RECORD_SCHEMA;
+    for (uint32_t i = 0; i < version_count; i++) {
+        record.subject = read_string(cursor);
+        record.version = wire_read_int32(cursor);
+        record.is_deleted = !wire_read_bool(cursor);
+        if (!registry_name_is_valid(record.subject) || record.version <= 0) {
+            return false;
+        }
+        registry_take(table, &record);
+    }
+    return true;
+}
+
+static bool restore_settings(struct registry_table *table, struct wire_cursor *cursor)
+{
+    struct registry_record record = {.kind = REGISTRY_RECORD_CONFIG,
+                                     .subject = read_string(cursor)};
+    bool is_valid = record.subject.length == 0 || registry_name_is_valid(record.subject);
+    for (enum registry_setting i = 0; i < REGISTRY_SETTINGS; i++) {
+        struct wire_string name = read_string(cursor);
+        record.settings[i] = registry_setting_find(i, name);
+        is_valid = is_valid && (record.settings[i] != NULL || name.length == 0);
+    }
+    registry_take(table, &record);
+    record.kind = REGISTRY_RECORD_MODE;
+    registry_take(table, &record);
+    return is_valid;
+}
+
+bool registry_snapshot_restore(struct registry_table *table, const uint8_t *content, size_t length)
+{
+    registry_table_clear(table);
+    struct wire_cursor cursor;
+    wire_cursor_init(&cursor, content, length, NULL);
+    bool is_valid = wire_read_int16(&cursor) == SNAPSHOT_VERSION;
+    for (uint32_t count = wire_read_uint32(&cursor); is_valid && count > 0; count--) {
+        is_valid = restore_id(table, &cursor);
+    }
+    while (is_valid && cursor.error == NULL && wire_remaining(&cursor) > 0) {
+        is_valid = restore_settings(table, &cursor);
+    }
+    if (!is_valid || !wire_expect_end(&cursor)) {
+        registry_table_clear(table);
+        return false;
+    }
+    return true;
+}
