@@ -88,8 +88,11 @@ void json_text_string(struct schema_output *output, const char *text, size_t len
  * of ten of the first digit. */
 static int shortest_digits(double value, bool is_float, char digits[32])
 {
-    /* Every decimal of FLT_DIG or DBL_DIG digits survives, except among the subnormal numbers. */
-    int count = value < (is_float ? FLT_MIN : DBL_MIN) ? 2 : is_float ? FLT_DIG : DBL_DIG;
+    /* Begins with as many digits as always survive; a subnormal number has fewer of them. */
+    int count = is_float ? FLT_DIG : DBL_DIG;
+    for (double bound = is_float ? FLT_MIN : DBL_MIN; value < bound && count > 2; bound /= 10) {
+        count--;
+    }
     for (;; count++) {
         (void)snprintf(digits, 32, "%.*e", (count - 1) & 31, value);
         if ((is_float ? strtof(digits, NULL) : strtod(digits, NULL)) == value) {

@@ -1,4 +1,5 @@
 schema_sources = files(
+  'avro_decode.c', 'avro_encode.c', 'avro_parse.c', 'avro_print.c', 'avro_resolve.c',
   'json_text.c',
   'schema.c',
 )

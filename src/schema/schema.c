@@ -22,7 +22,7 @@ struct schema {
 
 static const char *const type_names[SCHEMA_TYPE_COUNT] = {"AVRO", "JSON", "PROTOBUF"};
 static const struct schema_format *const formats[SCHEMA_TYPE_COUNT] = {
-    [SCHEMA_AVRO] = NULL,
+    [SCHEMA_AVRO] = &schema_avro_format,
 
     [SCHEMA_JSON] = NULL,
 };

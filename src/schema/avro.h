@@ -1,0 +1,106 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * avro.h -- a parsed Avro schema, for the files that print it, compare it and convert its records.
+ *
+ * Locality: any thread; nothing changes after the parse.
+ */
+#ifndef SCHEMA_AVRO_H
+#define SCHEMA_AVRO_H
+
+#include "base/map.h"
+#include "schema/format.h"
+#include "schema/json_text.h"
+
+enum { AVRO_NAME_BYTES_MAX = 512 }; /* with the namespace */
+
+enum avro_kind {
+    AVRO_NULL,
+    AVRO_BOOLEAN,
+    AVRO_INT, /* the four numbers stand in the order of their promotion */
+    AVRO_LONG,
+    AVRO_FLOAT,
+    AVRO_DOUBLE,
+    AVRO_BYTES,
+    AVRO_STRING, /* the last primitive */
+    AVRO_ARRAY,
+    AVRO_MAP,
+    AVRO_UNION,
+    AVRO_RECORD, /* the first kind with a name */
+    AVRO_ENUM,
+    AVRO_FIXED,
+    AVRO_KIND_COUNT,
+};
+
+/* A field of a record, a symbol of an enum, or a branch of a union. */
+struct avro_member {
+    const char *name;
+    const struct avro_type *type; /* NULL for a symbol */
+    const json_t *source;
+    const json_t *default_value; /* NULL: none */
+    const char *order;           /* NULL: ascending */
+    json_t *aliases;             /* the keys of an object; NULL: none */
+};
+
+struct avro_type {
+    enum avro_kind kind;
+    bool is_complete;       /* false while the parser reads its fields */
+    bool is_from_reference; /* defined in another text */
+    uint32_t number;        /* unique in its schema */
+    char *name;             /* the full name, or the name of the kind */
+    const char *short_name;
+    size_t namespace_length; /* of the beginning of name; 0: no namespace */
+    const json_t *source;
+    json_t *aliases;               /* full names, as the keys of an object; NULL: none */
+    const struct avro_type *items; /* of an array or a map */
+    size_t size_bytes;             /* of a fixed */
+    const char *default_symbol;    /* NULL: none */
+    struct avro_member *members;
+    size_t member_count;
+    struct map members_by_name;
+};
+
+struct avro_schema {
+    const struct avro_type *root;
+    json_t *sources;
+    struct avro_type **types;
+    uint32_t type_count;
+    uint32_t type_capacity;
+};
+
+/* Floats and doubles are copied as they lie in memory. */
+_Static_assert(__BYTE_ORDER__ == __ORDER_LITTLE_ENDIAN__, "Avro's numbers are little-endian");
+
+extern const char *const avro_kind_names[AVRO_KIND_COUNT];
+
+/* Returns NULL when the type has no such member. */
+const struct avro_member *avro_member_named(const struct avro_type *type, const char *name);
+/* Returns NULL unless the value is a string without the character 0. */
+const char *avro_text(const json_t *value);
+/* Reads a number, or a string that holds a number, NaN, Infinity or -Infinity. */
+bool avro_real(const json_t *value, double *real);
+/* Returns whether the value is an integer in the range of the kind. */
+bool avro_is_integer(const json_t *value, enum avro_kind kind);
+
+static inline bool avro_is_real(const struct avro_type *type)
+{
+    return type->kind == AVRO_FLOAT || type->kind == AVRO_DOUBLE;
+}
+
+/* Returns false and fills *error when a conversion has reached a limit. */
+static inline bool avro_record_fits(size_t steps, int depth, struct schema_error *error)
+{
+    return (steps <= SCHEMA_STEPS_MAX ||
+            schema_fail_limit(error, "the number of steps for the record", SCHEMA_STEPS_MAX)) &&
+           (depth < SCHEMA_NESTING_MAX ||
+            schema_fail_limit(error, "the nesting of the record", SCHEMA_NESTING_MAX));
+}
+
+/* The functions of struct schema_format. */
+struct schema_bytes avro_print(const void *parsed, enum schema_form form);
+void avro_reads(const void *reader, const void *writer, struct schema_reasons *reasons);
+bool avro_decode(const void *parsed, const uint8_t *payload, size_t length,
+                 struct schema_bytes *json, struct schema_error *error);
+bool avro_encode(const void *parsed, const char *message, const char *json, size_t length,
+                 struct schema_bytes *payload, struct schema_error *error);
+
+#endif
