@@ -18,7 +18,7 @@ REF =
 ARCH =
 PROGRAMS =
 
-.PHONY: all build everything run packages package-test image container-test container-bench kubernetes-test archive-test test console-test bench interop interop-librdkafka compare race sim bugs soak chaos fuzz cover asan ubsan tsan lint format format-check setup setup-build setup-test clean
+.PHONY: all build everything run packages package-test image container-test container-bench kubernetes-test archive-test registry-test test console-test bench interop interop-librdkafka compare race sim bugs soak chaos fuzz cover asan ubsan tsan lint format format-check setup setup-build setup-test clean
 
 all: build
 
@@ -76,6 +76,11 @@ kubernetes-test: build image
 archive-test: everything
 	@tools/setup archive-test
 	FLOTILLA_BUILD=$(abspath $(BUILD)) /usr/bin/python3 -m pytest -v --tb=short -p no:cacheprovider tests/archive $(ARGS)
+
+# Schemas and their records, judged by the libraries of other projects;  SEED=2  other random schemas.
+registry-test: everything
+	@tools/setup registry-test
+	FLOTILLA_BUILD=$(abspath $(BUILD)) SEED=$(SEED) build-registry/bin/python -m pytest -v --tb=short -p no:cacheprovider tests/registry $(ARGS)
 
 test: setup-test
 	tools/run_tests --build $(BUILD) --suites $(SUITES) $(if $(filter all,$(SUITES)),--few-seeds)

@@ -7,6 +7,7 @@ subdir('bench')
 subdir('comparative_bench')
 subdir('integration')
 subdir('chaos')
+subdir('registry')
 
 test('style', python, args: [meson.project_source_root() / 'tools' / 'check_style'], suite: 'style')
 test('check_layers', python, args: files('style/test_check_layers.py'), suite: 'style')
