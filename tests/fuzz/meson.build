@@ -48,6 +48,7 @@ fuzz_targets = [
   ['log', 'wal', [log_dependency, wire_dependency, base_dependency], {}],
   ['producer', 'producers', producer_dependency, {}],
   ['replica', 'frame', replica_dependency, {}],
+  ['schema', 'avro', schema_dependency, {}],
   ['share', 'states', share_dependency, {}],
   ['txn', 'transactions', txn_dependency, {}],
   ['wire', 'batch', wire_samples_dependency, {'corpus': wire_corpus}],
