@@ -6,8 +6,8 @@ import confluent_kafka
 from disk import Disk
 
 PARTITIONS = 80
-SYNC_MS = 500
-FLUSH_SECONDS = PARTITIONS * SYNC_MS / 1000 / 4  # the broker syncs four files at a time
+SYNC_MS = 1600
+FLUSH_SECONDS = PARTITIONS * SYNC_MS / 1000 / 16  # the broker syncs 16 files at a time
 MESSAGE = b"x" * 40_000  # too large for the write-ahead stream, so each file is synced
 HUNG_SECONDS = 6  # seconds without an answer after which a disk counts as hung
 
