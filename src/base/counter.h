@@ -43,10 +43,8 @@ struct histogram {
 
 static inline void histogram_record(struct histogram *histogram, uint64_t value_us)
 {
-    uint32_t bucket = 0;
-    while (bucket < HISTOGRAM_BUCKETS - 1 && value_us >= (1ull << bucket)) {
-        bucket++;
-    }
+    uint32_t bits = value_us == 0 ? 0 : 64 - (uint32_t)__builtin_clzll(value_us);
+    uint32_t bucket = bits < HISTOGRAM_BUCKETS - 1 ? bits : HISTOGRAM_BUCKETS - 1;
     counter_add(&histogram->buckets[bucket], 1);
     counter_add(&histogram->count, 1);
     counter_add(&histogram->sum_us, value_us);

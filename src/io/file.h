@@ -101,12 +101,19 @@ struct io_flush_step {
     bool is_unread; /* WRITE: no reader is expected, so large data may leave the page cache */
 };
 
+static inline bool io_flush_step_syncs(const struct io_flush_step *step)
+{
+    return step->kind == IO_FLUSH_SYNC || step->kind == IO_FLUSH_SYNC_DIRECTORY;
+}
+
 struct io_flush {
     struct list_node node; /* the loop's */
     const struct io_flush_step *steps;
     uint32_t step_count;
     int result;                           /* 0 or a negative errno, set before done */
+    uint64_t begin_ns;                    /* by io_clock_ns() */
     uint64_t duration_ns;                 /* from start to end of the flush */
+    uint64_t sync_ns;                     /* the part of that time in syncs */
     _Atomic uint64_t *progress;           /* counts finished steps; borrowed; NULL: not counted */
     void (*done)(struct io_flush *flush); /* on the loop's thread */
 };

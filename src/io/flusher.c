@@ -2,7 +2,7 @@
  *
  * flusher.c -- executes flushes one after another; neighbouring syncs of a flush side by side.
  *
- * Side by side, because the file system joins device flushes that wait at the same time: four syncs
+ * Side by side, because the file system joins device flushes that wait at the same time: many syncs
  * then cost little more than one.  The first failure poisons the flusher for good: what the kernel
  * holds after a failed write or sync is unknown, so nothing later may be called durable.
  *
@@ -120,12 +120,15 @@ static int flusher_execute_step(struct io_flusher *flusher, const struct io_flus
     unreachable_code();
 }
 
-static int flusher_execute(struct io_flusher *flusher, const struct io_flush *flush)
+static int flusher_execute(struct io_flusher *flusher, struct io_flush *flush)
 {
     uint32_t at = 0;
     while (flusher->poison == 0 && at < flush->step_count) {
         uint32_t taken = 0;
+        bool is_sync = io_flush_step_syncs(&flush->steps[at]);
+        uint64_t begin_ns = is_sync ? io_clock_ns(flusher->loop) : 0;
         flusher->poison = flusher_execute_step(flusher, flush, at, &taken);
+        flush->sync_ns += is_sync ? io_clock_ns(flusher->loop) - begin_ns : 0;
         at += taken;
         if (taken == 1) { /* the pool has noted its files */
             io_progress_note(flush->progress);
@@ -142,9 +145,10 @@ static void flusher_run(void *owner, struct list_node *job)
 {
     struct io_flusher *flusher = owner;
     struct io_flush *flush = container_of(job, struct io_flush, node);
-    uint64_t begin_ns = io_clock_ns(flusher->loop);
+    flush->begin_ns = io_clock_ns(flusher->loop);
+    flush->sync_ns = 0;
     flush->result = flusher_execute(flusher, flush);
-    flush->duration_ns = io_clock_ns(flusher->loop) - begin_ns;
+    flush->duration_ns = io_clock_ns(flusher->loop) - flush->begin_ns;
 }
 
 static void flusher_done(struct list_node *job)

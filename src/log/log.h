@@ -171,6 +171,14 @@ struct log_stream_stats {
     struct counter wal_live_bytes; /* gauge: bytes that a start after a crash would replay */
 };
 const struct log_stream_stats *log_stream_stats(const struct log_stream *stream);
+
+struct log_flush_times {
+    uint64_t begin_ns;
+    uint64_t end_ns;
+    uint64_t sync_ns; /* the part between them in which the flush waited for syncs */
+};
+/* Returns the times of the newest finished flush of the log's stream. */
+const struct log_flush_times *log_newest_flush(const struct log *log);
 /* Returns how long the running flush has not finished another file, or 0 when no flush runs.  The
  * function notices progress only when it is called, so call it regularly. */
 uint64_t log_stream_waits_ns(struct log_stream *stream);

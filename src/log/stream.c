@@ -66,6 +66,11 @@ const struct log_stream_stats *log_stream_stats(const struct log_stream *stream)
     return &stream->stats;
 }
 
+const struct log_flush_times *log_newest_flush(const struct log *log)
+{
+    return &log->stream->newest_flush;
+}
+
 uint64_t log_stream_waits_ns(struct log_stream *stream)
 {
     if (!stream->is_flying) {
@@ -136,6 +141,8 @@ static void flush_done(struct io_flush *flush)
         counter_add(&stream->stats.flushes, 1);
         counter_add(&stream->stats.bytes_written, stream->flying->flush.bytes);
         histogram_record(&stream->stats.flush_us, flush->duration_ns / 1000);
+        stream->newest_flush = (struct log_flush_times){
+            flush->begin_ns, flush->begin_ns + flush->duration_ns, flush->sync_ns};
     }
     end_flush(stream, flush->result);
 }

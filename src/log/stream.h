@@ -68,6 +68,7 @@ struct log_stream {
     uint64_t cached_bytes;
     struct io_timer idle_timer;
     struct log_stream_stats stats;
+    struct log_flush_times newest_flush;
 };
 
 /* Ends the stream after an error outside a flush that cannot be undone: all later flushes fail. */

@@ -33,6 +33,7 @@
 
 /* Metrics that a function here computes for each request. */
 #define FLUSH_SECONDS "flotilla_log_flush_seconds"
+#define STAGE_SECONDS "flotilla_produce_stage_seconds"
 #define REPLICAS_WITHOUT_VOTE "flotilla_replicas_without_vote"
 #define LAST_SCRUB "flotilla_scrub_last_pass_timestamp_seconds"
 #define REQUEST_SECONDS "flotilla_request_duration_seconds"
@@ -406,6 +407,9 @@ static const struct metric_row rows[] = {
         "Bytes of the write-ahead stream that a start after a crash would replay."),
     COMPUTED(FLUSH_SECONDS, "", "histogram",
              "Duration of a flush, its wait for the disk included."),
+    COMPUTED(STAGE_SECONDS, "stage=\"...\"", "histogram",
+             "Time of an acknowledged batch in its leader, by stage: queue, write, flush and "
+             "replication."),
     COMPUTED(REPLICAS_WITHOUT_VOTE, "", "gauge",
              "Replicas of this broker that should have a vote and have none yet; absent until the "
              "metadata is loaded."),
@@ -593,6 +597,25 @@ static void print_flush_times(FILE *out, struct broker *broker)
     }
     print_head(out, FLUSH_SECONDS);
     print_histogram(out, FLUSH_SECONDS, "", parts, count);
+}
+
+static void print_produce_stages(FILE *out, struct broker *broker)
+{
+    static const char *const labels[PRODUCE_STAGES] = {
+        [PRODUCE_STAGE_QUEUE] = "stage=\"queue\",",
+        [PRODUCE_STAGE_WRITE] = "stage=\"write\",",
+        [PRODUCE_STAGE_FLUSH] = "stage=\"flush\",",
+        [PRODUCE_STAGE_REPLICATION] = "stage=\"replication\",",
+    };
+    uint32_t count = broker_shard_count(broker);
+    print_head(out, STAGE_SECONDS);
+    for (size_t stage = 0; stage < PRODUCE_STAGES; stage++) {
+        const struct histogram *parts[SHARDS_MAX];
+        for (uint32_t i = 0; i < count; i++) {
+            parts[i] = &broker_shard_at(broker, i)->stats.produce_stage_us[stage];
+        }
+        print_histogram(out, STAGE_SECONDS, labels[stage], parts, count);
+    }
 }
 
 /* Prints the oldest time of all shards; 0 while a shard has not finished its first pass. */
@@ -800,6 +823,7 @@ char *metrics_format(struct broker *broker, const struct admin_stats *admin,
     observer_print_metrics(observer, http_client, out);
     print_counters(out, broker, admin);
     print_flush_times(out, broker);
+    print_produce_stages(out, broker);
     print_votes(out, broker);
     print_last_scrub(out, broker);
     print_requests(out, broker);

@@ -342,6 +342,7 @@ void api_produce(struct request *request, struct produce_request *body)
     check_items(work);
     int64_t timeout_ms = body->timeout_ms;
     timeout_ms = timeout_ms < 0 ? 0 : timeout_ms > WAIT_MS_MAX ? WAIT_MS_MAX : timeout_ms;
+    produce->received_ns = request->received_ns;
     produce->scatter.deadline_ns = request->received_ns + (uint64_t)timeout_ms * 1000000u;
     produce->frame = request->frame;
     produce->transactional_id = body->transactional_id;

@@ -22,6 +22,7 @@ broker_sources += files(
   'partition_spec.c',
   'partition_tier.c',
   'partition_transactions.c',
+  'produce_stages.c',
   'range_upload.c',
   'read_replica.c',
   'record_read.c',

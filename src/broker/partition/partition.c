@@ -15,6 +15,7 @@
 #include "broker/partition/hosted_table.h"
 #include "broker/partition/partition_delay.h"
 #include "broker/partition/partition_tier.h"
+#include "broker/partition/produce_stages.h"
 #include "broker/partition/tier_leader.h"
 #include "broker/route/leader_table.h"
 #include "broker/state/broker_hooks.h"
@@ -92,6 +93,7 @@ static void partition_proposable(struct applier *applier)
 static void partition_saved(struct applier *applier, uint64_t saved_offset)
 {
     struct partition *partition = of(applier);
+    produce_stages_note_saved(partition, saved_offset);
     partition->saved_offset = saved_offset;
     partition_complete_saved(partition);
 }

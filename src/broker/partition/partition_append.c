@@ -34,6 +34,7 @@
 #include "broker/partition/partition_compression.h"
 #include "broker/partition/partition_delay.h"
 #include "broker/partition/partition_tier.h"
+#include "broker/partition/produce_stages.h"
 #include "broker/partition/replica_error.h"
 #include "broker/route/leader_table.h"
 #include "broker/state/broker_shard.h"
@@ -114,6 +115,9 @@ static void complete_not_leader(const struct partition *partition, struct produc
 
 static void complete_appended(const struct partition *partition, struct produce_item *item)
 {
+    if (item->received_ns != 0) {
+        produce_stages_count(partition, item);
+    }
     item->log_start_offset = (int64_t)partition_log_start(partition);
     complete(item, WIRE_ERROR_NONE, NULL);
 }
@@ -310,6 +314,7 @@ static enum append_outcome propose(struct partition *partition, struct produce_i
     producer_appended(partition->producers, batch, (int64_t)base_offset);
     set_place(item, (int64_t)base_offset);
     partition_count_appended(partition, batch);
+    item->received_ns = request_of(item)->acks != 0 ? request_of(item)->received_ns : 0;
     wait_until_safe(partition, item);
     return APPEND_DONE;
 }

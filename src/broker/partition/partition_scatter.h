@@ -43,6 +43,8 @@ struct produce_item {
     int64_t last_offset;
     int64_t append_time_ms; /* -1 unless the topic stamps LogAppendTime */
     int64_t log_start_offset;
+    uint64_t received_ns;         /* 0: produce_stages.h does not count the batch */
+    struct log_flush_times flush; /* that has made it durable here, if it waits for followers */
     struct buf *recompressed; /* holds data when the topic uses another compression; a reference */
     struct partition *holder; /* the partition in which the item waits for space, else NULL */
     /* Number of the check with a majority whether this broker still leads (partition_append.c),
@@ -58,6 +60,7 @@ struct produce_scatter {
     struct scatter scatter;
     struct buf *frame;
     struct wire_string transactional_id;
+    uint64_t received_ns; /* of a client's request; 0 for the broker's own appends */
     bool adds_partitions; /* the client speaks transactions v2 */
     bool is_admitted;     /* see struct append */
     int16_t acks;         /* -1, 0, 1 */

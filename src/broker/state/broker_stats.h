@@ -41,6 +41,15 @@ struct tier_stats {
 /* Above the highest of Kafka's API keys. */
 #define BROKER_TIMED_TYPES 96
 
+/* Where a produced batch waits, in the order in which it passes them. */
+enum produce_stage {
+    PRODUCE_STAGE_QUEUE,       /* until its flush begins */
+    PRODUCE_STAGE_WRITE,       /* the flush, except for its syncs */
+    PRODUCE_STAGE_FLUSH,       /* the syncs */
+    PRODUCE_STAGE_REPLICATION, /* from then until a majority has it */
+    PRODUCE_STAGES,
+};
+
 struct broker_stats {
     struct counter connections_open;
     struct counter connections_accepted;
@@ -95,6 +104,7 @@ struct broker_stats {
     struct delay_stats delay;
     struct tier_stats tier;
     struct broker_peer_request_stats inter_broker_requests[REQUEST_PEER_TYPES]; /* by type */
+    struct histogram produce_stage_us[PRODUCE_STAGES];
     struct histogram request_us[BROKER_TIMED_TYPES]; /* clients' requests, by type */
 };
 

@@ -43,9 +43,7 @@ static struct io_flush *flusher_first(const struct sim_flusher *flusher)
 static uint64_t flusher_step_ns(const struct io_loop *loop, const struct io_flush *flush,
                                 uint32_t step)
 {
-    bool is_sync = flush->steps[step].kind == IO_FLUSH_SYNC ||
-                   flush->steps[step].kind == IO_FLUSH_SYNC_DIRECTORY;
-    uint64_t duration_ns = file_operation_ns(loop->host, is_sync);
+    uint64_t duration_ns = file_operation_ns(loop->host, io_flush_step_syncs(&flush->steps[step]));
     if (step > 0 && flush->steps[step].kind == IO_FLUSH_SYNC &&
         flush->steps[step - 1].kind == IO_FLUSH_SYNC) {
         duration_ns /= 8;
@@ -90,6 +88,7 @@ static void flusher_finish(struct io_loop *loop)
     struct sim_flusher *flusher = &loop->flusher;
     struct io_flush *flush = flusher_first(flusher);
     flush->result = flusher->poison;
+    flush->begin_ns = flusher->began_ns;
     flush->duration_ns = host_clock_ns(loop->host) - flusher->began_ns;
     list_remove(&flush->node);
     list_append(&flusher->done, &flush->node);

@@ -136,7 +136,8 @@ static void test_many_slices_and_all_kinds_of_steps(void **state)
     one_submit(&one, &sequence, steps, 9);
     io_loop_run(sequence.loop);
     assert_int_equal(one.flush.result, 0);
-    assert_true(one.flush.duration_ns > 0);
+    assert_in_range(one.flush.sync_ns, 1, one.flush.duration_ns - 1);
+    assert_in_range(one.flush.begin_ns, 1, io_clock_ns(sequence.loop) - one.flush.duration_ns);
     assert_int_equal(sequence.progress, 9);
     assert_int_equal(io_file_read(files[0], 0, content, sizeof content, &done), 0);
     assert_int_equal(done, total - 1);
@@ -210,6 +211,31 @@ static void test_a_failed_sync_among_others_is_for_good(void **state)
     directory_end(&directory);
 }
 
+/* The rounds grow beyond the first threads of the pool, and then beyond all of them. */
+static void test_every_sync_of_a_round_of_any_size_runs(void **state)
+{
+    (void)state;
+    enum { SYNCS_MAX = 40 };
+    struct directory directory;
+    struct io_file *file = NULL;
+    struct io_flush_step steps[SYNCS_MAX];
+    directory_begin(&directory);
+    assert_int_equal(io_file_open(&file, directory_join(&directory, "f"), IO_OPEN_CREATE), 0);
+    struct sequence sequence = {.loop = io_loop_new(1)};
+    for (uint32_t count = 1; count <= SYNCS_MAX; count++) {
+        struct one_flush one;
+        uint64_t before = sequence.progress;
+        steps[count - 1] = (struct io_flush_step){.kind = IO_FLUSH_SYNC, .file = file};
+        one_submit(&one, &sequence, steps, count);
+        io_loop_run(sequence.loop);
+        assert_int_equal(one.flush.result, 0);
+        assert_int_equal(sequence.progress - before, count);
+    }
+    io_loop_free(sequence.loop);
+    io_file_release(file);
+    directory_end(&directory);
+}
+
 static void test_large_writes_that_leave_the_page_cache_keep_every_byte(void **state)
 {
     (void)state;
@@ -253,6 +279,7 @@ int main(void)
         cmocka_unit_test(test_large_writes_that_leave_the_page_cache_keep_every_byte),
         cmocka_unit_test(test_a_failed_write_is_for_good),
         cmocka_unit_test(test_a_failed_sync_among_others_is_for_good),
+        cmocka_unit_test(test_every_sync_of_a_round_of_any_size_runs),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
