@@ -101,13 +101,13 @@ client_dependency = [cluster_dependency, archive_dependency, share_dependency, s
 if client_options.length() > 0
   client_dependency = declare_dependency(
     link_with: static_library('client', base_sources, wire_sources, wire_generated, cluster_sources, archive_sources,
-      share_sources, schema_sources,
-      override_options: client_options,
+      share_sources, schema_sources, pattern_sources,
+      override_options: client_options + ['cpp_std=c++17'],
       include_directories: source_include,
       dependencies: wire_compression_dependencies),
     include_directories: source_include,
     sources: wire_generated_headers,
-    dependencies: wire_compression_dependencies)
+    dependencies: [wire_compression_dependencies, re2_dependency])
 endif
 flotilla = executable('flotilla', flotilla_sources, version_source,
   install: true,

@@ -1,5 +1,6 @@
 re2_dependency = dependency('re2')
-pattern_library = static_library('pattern', 'pattern.cc',
+pattern_sources = files('pattern.cc')
+pattern_library = static_library('pattern', pattern_sources,
   include_directories: source_include,
   override_options: ['cpp_std=c++17'],
   dependencies: re2_dependency)

@@ -36,6 +36,7 @@ struct schema_format {
 };
 
 extern const struct schema_format schema_avro_format;
+extern const struct schema_format schema_json_format;
 
 /* Provides a format that is not linked into the program.  Until then, schema_parse() refuses the
  * type.  The table must stay valid. */

@@ -24,7 +24,7 @@ static const char *const type_names[SCHEMA_TYPE_COUNT] = {"AVRO", "JSON", "PROTO
 static const struct schema_format *const formats[SCHEMA_TYPE_COUNT] = {
     [SCHEMA_AVRO] = &schema_avro_format,
 
-    [SCHEMA_JSON] = NULL,
+    [SCHEMA_JSON] = &schema_json_format,
 };
 static const struct schema_format *_Atomic installed_formats[SCHEMA_TYPE_COUNT];
 

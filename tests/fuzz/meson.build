@@ -49,6 +49,7 @@ fuzz_targets = [
   ['producer', 'producers', producer_dependency, {}],
   ['replica', 'frame', replica_dependency, {}],
   ['schema', 'avro', schema_dependency, {}],
+  ['schema', 'json_schema', schema_dependency, {}],
   ['share', 'states', share_dependency, {}],
   ['txn', 'transactions', txn_dependency, {}],
   ['wire', 'batch', wire_samples_dependency, {'corpus': wire_corpus}],
