@@ -43,7 +43,7 @@ struct avro_member {
 
 struct avro_type {
     enum avro_kind kind;
-    bool is_complete;       /* false while the parser reads its fields */
+    bool is_complete;       /* of a named type: its definition has ended */
     bool is_from_reference; /* defined in another text */
     uint32_t number;        /* unique in its schema */
     char *name;             /* the full name, or the name of the kind */

@@ -318,7 +318,6 @@ static bool parse_members(struct parser *parser, struct avro_type *type, const j
                                type->name);
         }
     }
-    type->is_complete = true;
     return true;
 }
 
@@ -359,7 +358,7 @@ static const struct avro_type *parse_named(struct parser *parser, enum avro_kind
         return NULL;
     }
     const struct avro_type *known = map_get_bytes(&parser->named_types, full, strlen(full));
-    if (known != NULL && kind != AVRO_RECORD && json_equal(known->source, source)) {
+    if (known != NULL && known->is_complete && json_equal(known->source, source)) {
         return known;
     }
     if (known != NULL || kind_named(full) <= AVRO_STRING) {
@@ -368,22 +367,24 @@ static const struct avro_type *parse_named(struct parser *parser, enum avro_kind
     }
     struct avro_type *type = add_type(parser, kind, full, source);
     map_put_bytes(&parser->named_types, type->name, strlen(full), type);
-    return parse_body(parser, type) && parse_aliases(parser, source, full, type, &type->aliases)
-               ? type
-               : NULL;
+    type->is_complete =
+        parse_body(parser, type) && parse_aliases(parser, source, full, type, &type->aliases);
+    return type->is_complete ? type : NULL;
 }
 
 static const struct avro_type *find_named(struct parser *parser, const char *name,
                                           const struct avro_type *scope)
 {
-    const struct avro_type *type = NULL;
     char full[AVRO_NAME_BYTES_MAX + 1];
-    if (scope != NULL && strchr(name, '.') == NULL &&
-        make_full_name(parser, name, scope->name, scope->namespace_length, full)) {
-        type = map_get_bytes(&parser->named_types, full, strlen(full));
+    if (!make_full_name(parser, name, scope != NULL ? scope->name : "",
+                        scope != NULL ? scope->namespace_length : 0, full)) {
+        return NULL;
     }
-    if (type == NULL && !parser->error->too_large) {
+    const struct avro_type *type =
+        name[0] != '.' ? map_get_bytes(&parser->named_types, full, strlen(full)) : NULL;
+    if (type == NULL) { /* Java falls back to the finished types without a namespace */
         type = map_get_bytes(&parser->named_types, name, strlen(name));
+        type = type != NULL && type->is_complete ? type : NULL;
     }
     if (type == NULL) {
         schema_fail(parser->error,
@@ -410,15 +411,8 @@ static const struct avro_type *parse_type(struct parser *parser, const json_t *s
     if (kind <= AVRO_STRING) {
         return add_type(parser, kind, name, source);
     }
-    if (json_is_string(source)) {
+    if (json_is_string(source) || kind == AVRO_UNION || kind == AVRO_KIND_COUNT) {
         return find_named(parser, name, scope);
-    }
-    if (kind == AVRO_UNION || kind == AVRO_KIND_COUNT) {
-        schema_fail(parser->error,
-                    "\"type\" of an object must be a primitive, record, enum, array, map or fixed, "
-                    "not '%.100s'",
-                    name);
-        return NULL;
     }
     if (kind >= AVRO_RECORD) {
         return parse_named(parser, kind, source, scope);

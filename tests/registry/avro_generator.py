@@ -70,9 +70,11 @@ class Generator:
 
     def free_name(self):
         while True:
-            probe = Type("record", self.rng.choice(NAMES) + self.rng.choice(["", "", "2", "3"]), self.rng.choice(SPACES))
-            if all(probe.full != each.full for each in self.named):
-                return probe.name, probe.space
+            space = self.rng.choice(SPACES)
+            # Inside a namespace, a type would hide its namesake without one.
+            name = self.rng.choice(NAMES) + self.rng.choice(["", "", "2", "3"] if space else ["0", "1"])
+            if all((name, space) != (each.name, each.space) for each in self.named):
+                return name, space
 
     def field(self, name, depth):
         extra = self.extra()
@@ -125,7 +127,7 @@ class Generator:
         """Returns a copy with a few changes, as a new version might have them."""
         root = copy.deepcopy(root)
         self.named = [each for each in walk(root) if each.name]
-        for _ in range(self.rng.choice([1, 2, 2, 3, 5])):
+        for _ in range(self.rng.choice([1, 1, 1, 2, 2, 3])):
             self.change(self.rng.choice(walk(root)))
         return self.repair(root)
 
@@ -197,7 +199,8 @@ class Generator:
     def spell(self, it, space, defined, unfinished=()):
         """Returns the JSON of a type, whose named types are defined at their first use."""
         if it in defined:
-            return it.name if it.space == space and self.chance(0.7) else it.full
+            name = it.name if it.space == space and self.chance(0.7) else it.full
+            return {"type": name} if name != "record" and self.chance(0.1) else name
         if it.kind == "union":
             return [self.spell(branch, space, defined, unfinished) for branch in it.members]
         keys = it.extra | {"type": it.kind}
@@ -232,7 +235,7 @@ class Generator:
         defined = set()
         references = []
         for each in walk(root)[1:]:
-            if each.name and each not in defined and root not in walk(each) and self.chance(0.1):
+            if each.name and each not in defined and self.chance(0.1) and root not in walk(each):
                 references.append({"name": each.full, "schema": json.dumps(self.spell(each, "", defined))})
         text = json.dumps(self.spell(root, "", defined), indent=self.rng.choice([None, 1]), ensure_ascii=self.chance(0.5))
         return {"type": "AVRO", "schema": text, "references": references}

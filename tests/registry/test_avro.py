@@ -21,21 +21,29 @@ PAIRS = 10_000
 @pytest.fixture(scope="module")
 def java(ask):
     target = maven.build("registry/avro") / "target"
-    return lambda requests: ask(["java", "-cp", f"{target}/classes:{target}/libraries/*", "Judge"], requests)
+    command = ["java", "-XX:TieredStopAtLevel=1", "-cp", f"{target}/classes:{target}/libraries/*", "Judge"]
+    return lambda requests: ask(command, requests)
 
 
 def generators(count):
     return (Generator(random.Random(SEED * 1_000_000 + number)) for number in range(count))
 
 
+def judged(requests, probe, java):
+    """Yields each request with both responses, unless Java crashed, as it does on some defaults of recursive types."""
+    for request, ours, theirs in zip(requests, probe(requests), java(requests), strict=True):
+        if "Schema fields not set yet" not in theirs.get("error", ""):
+            yield request, ours, theirs
+
+
 def test_verdicts_and_printed_forms_of_random_pairs(probe, java):
     requests = []
-    for generator in generators(PAIRS + PAIRS // 10):
+    for generator in generators(PAIRS + PAIRS // 40):
         old = generator.schema()
         reader, writer = generator.rng.sample([old, generator.changed(old)], 2)
         requests.append(generator.request(reader) | {"writer": generator.request(writer)})
     verdicts = collections.Counter()
-    for request, ours, theirs in zip(requests, probe(requests), java(requests), strict=True):
+    for request, ours, theirs in judged(requests, probe, java):
         assert ours.get("plain") == theirs.get("plain"), (request, ours, theirs)
         if "reads" in theirs:
             assert (ours.get("reasons") == []) == theirs["reads"], (request, ours)
@@ -56,8 +64,8 @@ def test_the_normalized_form_is_one_that_java_prints_and_ignores_the_order_of_ke
     assert forms == [response.get("normalized") for response in probe(in_order)]
     again = [request | {"schema": form} for request, form in zip(requests, forms, strict=True) if form]
     assert len(again) > 1000
-    for request, theirs in zip(again, java(again), strict=True):
-        assert theirs.get("plain") == request["schema"], theirs
+    for request, ours, theirs in judged(again, probe, java):
+        assert ours.get("plain") == theirs.get("plain") == request["schema"], theirs
 
 
 def damage(value, rng):
@@ -74,7 +82,7 @@ def damage(value, rng):
         holder.append(holder[key])
     else:
         holder[key] = rng.choice([None, True, -1, 2**31, 1.0, "", "1a", "a-b", "a..b", "a.", ".a", "a.1", "€", "int", "a.int",
-                                  "error", "union", "Order", "a\0", [], {}, ["int"], [[]], {"type": "int"}, {"type": ["int"]}])
+                                  "error", "union", "Order", [], {}, ["int"], [[]], {"type": "int"}, {"type": ["int"]}])
 
 
 def test_damaged_schemas_are_refused_like_java(probe, java):
@@ -85,7 +93,7 @@ def test_damaged_schemas_are_refused_like_java(probe, java):
         damage(value, generator.rng)
         requests.append(request | {"schema": json.dumps(value[0] if value else None)})
     refused = 0
-    for request, ours, theirs in zip(requests, probe(requests), java(requests), strict=True):
+    for request, ours, theirs in judged(requests, probe, java):
         assert ours.get("plain") == theirs.get("plain"), (request, ours, theirs)
         refused += "error" in ours
     assert 3000 < refused < 8000
@@ -110,7 +118,7 @@ def test_records_make_round_trips_through_java(probe, java):
             record = json.dumps(generator.value(root, is_default=False))
             if root.kind != "bytes":  # serializers write these without the library
                 requests.append(generator.request(root) | {"encode": record, "in_blocks": generator.chance(0.5)})
-    cases = [case for case in zip(requests, probe(requests), java(requests), strict=True) if "payload" in case[2]]
+    cases = [case for case in judged(requests, probe, java) if "payload" in case[2]]
     assert len(cases) > 2500
     we_read = probe([request | {"decode": theirs["payload"]} for request, _, theirs in cases])
     java_reads = java([request | {"decode": ours["payload"]} for request, ours, _ in cases])

@@ -98,6 +98,8 @@ static void schemas_are_printed_as_java_prints_them(void **state)
          "enum`}",
          "{`type`:`enum`,`name`:`E`,`namespace`:`a`,`symbols`:[`A`],`default`:`A`,`p`:null,`"
          "aliases`:[`D`,`b.D`]}"},
+        {"[" RECORD("R", "") "," MAP(RECORD("R", "")) "," ARRAY("{`type`:`R`}") "]",
+         "[" RECORD("R", "") "," MAP("`R`") "," ARRAY("`R`") "]"},
         {"[" FIXED("2") "," MAP(FIXED("2")) "]", "[" FIXED("2") "," MAP("`F`") "]"},
     };
     for (size_t i = 0; i < COUNT(cases); i++) {
@@ -116,7 +118,7 @@ static void invalid_schemas_are_refused_with_the_cause(void **state)
         {"`int` x", "invalid JSON"},
         {"7", "a type must be"},
         {"`int\\u0000`", "a type must be"},
-        {"{`type`:`union`}", "not 'union'"},
+        {"{`type`:`union`}", "'union' is unknown"},
         {"{`type`:`map`}", "lacks \"values\""},
         {"{`type`:`enum`}", "lacks a valid \"name\""},
         {"[`R`," RECORD("R", "") "]", "'R' is unknown"},
