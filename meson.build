@@ -12,7 +12,7 @@ add_project_arguments(compiler.get_supported_arguments([
   '-Wstrict-prototypes', '-Wformat=2', '-Wimplicit-fallthrough', '-Wundef', '-Wpointer-arith',
   '-Wcast-align', '-Wwrite-strings', '-Wno-pedantic',
 ]), language: 'c')
-# C++ serves src/pattern alone, but its compiler links every program that uses this module.
+# C++ serves src/pattern and src/schema/protobuf alone, but its compiler links every program that uses them.
 languages = ['c', 'cpp']
 add_project_arguments(compiler.get_supported_arguments([
   '-fstack-protector-strong', '-fstack-clash-protection', '-fcf-protection=full',
@@ -23,8 +23,9 @@ if get_option('optimization') != '0' and get_option('b_sanitize') == 'none'
   add_project_arguments('-U_FORTIFY_SOURCE', '-D_FORTIFY_SOURCE=3', language: languages)
 endif
 add_project_link_arguments(compiler.get_supported_link_arguments([
-  '-Wl,-z,relro', '-Wl,-z,now', '-Wl,-z,noexecstack', '-Wl,-z,nodlopen',
+  '-Wl,-z,relro', '-Wl,-z,now', '-Wl,-z,noexecstack',
 ]), language: languages)
+program_link_arguments = compiler.get_supported_link_arguments('-Wl,-z,nodlopen')
 
 # One build can serve sanitizers, coverage and fuzzing: tools/configure DIRECTORY instrumented.
 if compiler.get_id() == 'clang' and get_option('b_sanitize').contains('address')
@@ -70,6 +71,7 @@ subdir('src/replica')
 subdir('src/auth')
 subdir('src/pattern')
 subdir('src/schema')
+subdir('src/schema/protobuf')
 subdir('src/cluster')
 subdir('src/consumer')
 subdir('src/producer')
@@ -88,15 +90,32 @@ subdir('src/cli')
 version_source = custom_target('version', output: 'version.c', build_always_stale: true,
   command: [python, files('tools/version.py'), '--source', '@OUTPUT@'])
 
-flotillad = executable('flotillad', flotillad_sources, version_source,
-  install: true,
-  link_args: whole_program_arguments,
-  include_directories: source_include,
-  dependencies: [base_dependency, io_dependency, wire_dependency, cluster_dependency, broker_dependency,
-                 admin_dependency, schema_dependency, dependency('yaml-0.1'), thread_dependency])
 # librdkafka starts threads with C11's thrd_create(), which the thread sanitizer does not know: a program
 # built with it would crash in the first such thread.
 client_options = get_option('b_sanitize') == 'thread' ? ['b_sanitize=none'] : []
+
+# Each program loads its own object for Protobuf, so the two packages may differ in their versions.
+plugins = {}
+foreach program, options : {'flotillad': [], 'flotilla': client_options}
+  plugins += {program: shared_module(program + '-protobuf', options.length() > 0 ? protobuf_sources : [],
+    name_prefix: '',
+    install: true,
+    install_dir: 'lib/flotilla',
+    link_whole: options.length() > 0 ? [] : protobuf_library,
+    link_args: '-Wl,-soname,' + program + '-protobuf.so', # gives each its own build id
+    cpp_args: protobuf_arguments,
+    override_options: protobuf_options + options,
+    include_directories: source_include,
+    dependencies: libprotobuf_dependency)}
+endforeach
+
+flotillad = executable('flotillad', flotillad_sources, protobuf_loader_sources, version_source,
+  install: true,
+  link_args: program_link_arguments + whole_program_arguments,
+  link_depends: plugins['flotillad'],
+  include_directories: source_include,
+  dependencies: [base_dependency, io_dependency, wire_dependency, cluster_dependency, broker_dependency,
+                 admin_dependency, schema_dependency, dependency('yaml-0.1'), thread_dependency])
 client_dependency = [cluster_dependency, archive_dependency, share_dependency, schema_dependency]
 if client_options.length() > 0
   client_dependency = declare_dependency(
@@ -109,8 +128,10 @@ if client_options.length() > 0
     sources: wire_generated_headers,
     dependencies: [wire_compression_dependencies, re2_dependency])
 endif
-flotilla = executable('flotilla', flotilla_sources, version_source,
+flotilla = executable('flotilla', flotilla_sources, protobuf_loader_sources, version_source,
   install: true,
+  link_args: program_link_arguments,
+  link_depends: plugins['flotilla'],
   override_options: client_options,
   include_directories: source_include,
   c_args: ['-D_GNU_SOURCE'],

@@ -18,5 +18,6 @@ test('check_formats', python, args: files('style/test_check_formats.py'), suite:
 # A sanitizer's libraries check in their own way, and without optimisation there is no FORTIFY.
 if get_option('b_sanitize') == 'none' and get_option('optimization') != '0'
   test('hardening', python,
-    args: [meson.project_source_root() / 'tools' / 'check_hardening', flotillad, flotilla], suite: 'style')
+    args: [meson.project_source_root() / 'tools' / 'check_hardening', flotillad, flotilla, plugins['flotillad'],
+           plugins['flotilla']], suite: 'style')
 endif

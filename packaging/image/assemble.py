@@ -134,8 +134,12 @@ def assemble(folder: pathlib.Path, programs: pathlib.Path, config: pathlib.Path,
     triplet = next(name.split("/")[2] for name in packages.files if re.fullmatch(r"usr/lib/[^/]+/libc\.so\.6", name))
     image = Image(folder, packages, triplet)
     for name in ("flotillad", "flotilla"):
-        image.add_program(f"usr/bin/{name}", programs / name)
-        output_of(f"{triplet}-strip", "--remove-section=.gnu_debuglink", image.place(f"usr/bin/{name}"))
+        plugin = programs / f"{name}-protobuf.so"
+        if not plugin.exists():  # the programs are installed
+            plugin = programs / "../lib/flotilla" / plugin.name
+        for place, source_file in ((f"usr/bin/{name}", programs / name), (f"usr/lib/flotilla/{plugin.name}", plugin)):
+            image.add_program(place, source_file)
+            output_of(f"{triplet}-strip", "--remove-section=.gnu_debuglink", image.place(place))
     expat = f"usr/lib/{triplet}/libexpat.so.1"  # both programs load it for a bucket, so neither names it
     image.add_program(expat, image.take(expat))
     for name, source in DEBIAN_PROGRAMS.items():

@@ -5,11 +5,11 @@ curl_headers = dependency('libcurl').partial_dependency(compile_args: true, incl
 # store_documents.c does the same with expat.
 store_dependencies = [dependency('expat').partial_dependency(compile_args: true, includes: true),
                       dependency('jansson'), dependency('dl'), thread_dependency]
-# The tool takes these, to judge certificates and to read an archive as a broker does.
+# The tool takes these, to judge certificates, read an archive and load a plugin as a broker does.
 io_trust_sources = files('tls_files.c', 'tls_trust.c')
 io_store_sources = files(
-  'address.c', 'curl_library.c', 'store.c', 'store_bucket.c', 'store_credentials.c', 'store_directory.c',
-  'store_documents.c', 'store_transfer.c', 'thread.c',
+  'address.c', 'curl_library.c', 'plugin.c', 'store.c', 'store_bucket.c', 'store_credentials.c',
+  'store_directory.c', 'store_documents.c', 'store_transfer.c', 'thread.c',
 )
 io_sources = io_trust_sources + io_store_sources + files(
   'connect.c', 'download.c', 'file.c', 'file_pool.c', 'flusher.c', 'handshake.c', 'job_thread.c', 'listener.c',

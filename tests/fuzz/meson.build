@@ -50,6 +50,7 @@ fuzz_targets = [
   ['replica', 'frame', replica_dependency, {}],
   ['schema', 'avro', schema_dependency, {}],
   ['schema', 'json_schema', schema_dependency, {}],
+  ['schema', 'protobuf', [protobuf_dependency, auth_dependency], {}],
   ['share', 'states', share_dependency, {}],
   ['txn', 'transactions', txn_dependency, {}],
   ['wire', 'batch', wire_samples_dependency, {'corpus': wire_corpus}],

@@ -40,7 +40,8 @@ def test_the_packages_are_small_hardened_and_follow_the_policy(from_tree, tmp_pa
     run("lintian", "--allow-root", "--fail-on=error,warning", *packages)
     for path in packages:
         run("dpkg-deb", "--extract", path, tmp_path)
-    run(ROOT / "tools/check_hardening", tmp_path / "usr/bin/flotillad", tmp_path / "usr/bin/flotilla")
+    run(ROOT / "tools/check_hardening", tmp_path / "usr/bin/flotillad", tmp_path / "usr/bin/flotilla",
+        *(tmp_path / f"usr/lib/flotilla/{program}-protobuf.so" for program in ("flotillad", "flotilla")))
 
 
 @pytest.mark.parametrize("origin", ["from_tree", "from_git"])
