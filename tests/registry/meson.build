@@ -1,1 +1,1 @@
-executable('schema_probe', 'schema_probe.c', dependencies: [schema_dependency])
+executable('schema_probe', 'schema_probe.c', dependencies: [protobuf_dependency])

@@ -9,7 +9,7 @@
  * "encode_error"
  */
 #include "base/memory.h"
-#include "schema/schema.h"
+#include "schema/protobuf/loader.h"
 
 #include <jansson.h>
 #include <stdio.h>
@@ -120,6 +120,7 @@ static void answer(enum schema_type type, const json_t *request, json_t *respons
 
 int main(void)
 {
+    schema_format_install(SCHEMA_PROTOBUF, &schema_protobuf_format);
     json_t *request;
     while ((request = json_loadf(stdin, JSON_DISABLE_EOF_CHECK | JSON_ALLOW_NUL, NULL)) != NULL) {
         const char *name = json_string_value(json_object_get(request, "type"));
