@@ -18,7 +18,7 @@
 
 /* By kind.  Confluent's registry skips a NOOP, whatever its value is. */
 static const char *const key_types[] = {"CONFIG", "MODE", "SCHEMA", "DELETE_SUBJECT", "NOOP"};
-static const char *const setting_members[] = {"compatibilityLevel", "compatibilityPolicy", "mode"};
+static const char *const setting_members[] = {"compatibilityLevel", "mode"};
 
 /* ---- Values ---- */
 
@@ -32,16 +32,14 @@ static const char *const *find(const char *const *names, size_t count, struct wi
     return NULL;
 }
 
-const char *registry_setting_find(enum registry_setting setting, struct wire_string name)
+const char *registry_setting_find(enum registry_record_kind kind, struct wire_string name)
 {
     static const char *const levels[] = {
         "NONE", "BACKWARD",       "BACKWARD_TRANSITIVE", "FORWARD", "FORWARD_TRANSITIVE",
         "FULL", "FULL_TRANSITIVE"};
     static const char *const modes[] = {"READWRITE", "READONLY", "IMPORT"};
-    static const char *const policies[] = {"STRICT", "LENIENT"};
-    const char *const *found = setting == REGISTRY_LEVEL    ? find(levels, COUNT(levels), name)
-                               : setting == REGISTRY_POLICY ? find(policies, COUNT(policies), name)
-                                                            : find(modes, COUNT(modes), name);
+    const char *const *found = kind == REGISTRY_RECORD_MODE ? find(modes, COUNT(modes), name)
+                                                            : find(levels, COUNT(levels), name);
     return found != NULL ? *found : NULL;
 }
 
@@ -146,13 +144,10 @@ static json_t *value_of(const struct registry_record *record)
         return json_pack("{si ss ss}", "id", record->id, "schemaType",
                          registry_type_find(record->content.type), "md5",
                          uuid_format(&record->guid, guid));
-    case REGISTRY_RECORD_MODE:
-        return json_pack("{ss}", setting_members[REGISTRY_MODE], record->settings[REGISTRY_MODE]);
     case REGISTRY_RECORD_CONFIG:
+    case REGISTRY_RECORD_MODE:
     default:
-        return json_pack("{ss* ss*}", setting_members[REGISTRY_LEVEL],
-                         record->settings[REGISTRY_LEVEL], setting_members[REGISTRY_POLICY],
-                         record->settings[REGISTRY_POLICY]);
+        return json_pack("{ss}", setting_members[record->kind], record->setting);
     }
 }
 
@@ -220,16 +215,6 @@ static bool read_schema(struct registry_record *record, const json_t *value)
     return true;
 }
 
-static bool read_settings(struct registry_record *record, const json_t *value)
-{
-    bool has_any = false;
-    for (enum registry_setting i = 0; i < REGISTRY_SETTINGS; i++) {
-        record->settings[i] = registry_setting_find(i, string_at(value, setting_members[i]));
-        has_any = has_any || (record->settings[i] != NULL && registry_kind_of(i) == record->kind);
-    }
-    return has_any;
-}
-
 static bool read_record(struct registry_record *record, const json_t *key, const json_t *value)
 {
     struct wire_string type = string_at(value, "schemaType");
@@ -252,8 +237,10 @@ static bool read_record(struct registry_record *record, const json_t *key, const
     case REGISTRY_RECORD_CONFIG:
     case REGISTRY_RECORD_MODE:
     default:
+        record->setting =
+            registry_setting_find(record->kind, string_at(value, setting_members[record->kind]));
         return (has_subject || record->subject.length == 0) &&
-               (record->is_tombstone || read_settings(record, value));
+               (record->is_tombstone || record->setting != NULL);
     }
 }
 

@@ -15,19 +15,13 @@ typedef struct call_registry_response_content registry_content;
 typedef struct call_registry_response_reference registry_reference;
 
 enum registry_record_kind {
-    REGISTRY_RECORD_CONFIG,
+    REGISTRY_RECORD_CONFIG, /* the first two are also the places of a subject's settings */
     REGISTRY_RECORD_MODE,
     REGISTRY_RECORD_SCHEMA,
     REGISTRY_RECORD_DELETE_SUBJECT,
     REGISTRY_RECORD_USED_ID, /* keeps an id taken when its last version is gone */
 };
-
-enum registry_setting { REGISTRY_LEVEL, REGISTRY_POLICY, REGISTRY_MODE, REGISTRY_SETTINGS };
-
-static inline enum registry_record_kind registry_kind_of(enum registry_setting setting)
-{
-    return setting == REGISTRY_MODE ? REGISTRY_RECORD_MODE : REGISTRY_RECORD_CONFIG;
-}
+#define REGISTRY_SETTINGS 2
 
 struct registry_record {
     enum registry_record_kind kind;
@@ -37,12 +31,12 @@ struct registry_record {
     int32_t version;
     int32_t id;
     struct uuid guid;
-    const char *settings[REGISTRY_SETTINGS]; /* NULL: none; only those of the kind count */
-    registry_content content;                /* of a used id: only the type */
+    const char *setting;      /* of registry_setting_find() */
+    registry_content content; /* of a used id: only the type */
 };
 
 /* Both return the constant that equals the name, or NULL.  So pointers can be compared. */
-const char *registry_setting_find(enum registry_setting setting, struct wire_string name);
+const char *registry_setting_find(enum registry_record_kind kind, struct wire_string name);
 const char *registry_type_find(struct wire_string name);
 
 /* Returns true for plain text (base/escape.h) of 1 to REGISTRY_NAME_BYTES_MAX bytes. */

@@ -35,8 +35,8 @@ enum registry_action {
     REGISTRY_REGISTER,       /* subject, schema, stamp; id and version in mode IMPORT: the entry */
     REGISTRY_DELETE_VERSION, /* subject, version, is_permanent: versions */
     REGISTRY_DELETE_SUBJECT, /* subject, is_permanent: versions */
-    REGISTRY_SET_LEVEL,      /* subject or none, setting or policy; neither deletes both */
-    REGISTRY_SET_MODE,       /* subject or none, setting or none, is_forced */
+    REGISTRY_SET_LEVEL,      /* subject or none, setting or none */
+    REGISTRY_SET_MODE,       /* the same, and is_forced */
     REGISTRY_RESTORE,        /* records of _schemas with a value, in the order of their log */
     REGISTRY_ACTIONS,
 };
@@ -60,7 +60,6 @@ enum registry_code {
     REGISTRY_VERSION_IS_LIVE = 40407,
     REGISTRY_NO_OWN_LEVEL = 40408,
     REGISTRY_NO_OWN_MODE = 40409,
-    REGISTRY_INCOMPATIBLE = 40901,
     REGISTRY_INVALID_SCHEMA = 42201,
     REGISTRY_INVALID_VERSION = 42202,
     REGISTRY_INVALID_LEVEL = 42203,

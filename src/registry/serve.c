@@ -81,21 +81,16 @@ static bool check(struct registry_work *work)
 
 /* ---- The response ---- */
 
-const char *registry_own_setting(const struct registry_table *table, struct wire_string name,
-                                 enum registry_setting setting)
-{
-    const struct registry_subject *subject = registry_subject_find(table, name);
-    return subject != NULL ? subject->settings[setting] : NULL;
-}
-
 static struct wire_string setting_of(const struct registry_work *work,
-                                     enum registry_setting setting, bool *is_own)
+                                     enum registry_record_kind kind, bool *is_own)
 {
-    static const char *const defaults[] = {"BACKWARD", "STRICT", "READWRITE"};
-    const char *own = registry_own_setting(work->table, work->request->subject, setting);
-    const char *global = registry_own_setting(work->table, wire_string_from(""), setting);
-    *is_own = *is_own || own != NULL;
-    return wire_string_from(own != NULL ? own : global != NULL ? global : defaults[setting]);
+    static const char *const defaults[] = {"BACKWARD", "READWRITE"};
+    const struct registry_subject *own = registry_subject_find(work->table, work->request->subject);
+    *is_own = own != NULL && own->settings[kind] != NULL;
+    const struct registry_subject *owner =
+        *is_own ? own : registry_subject_find(work->table, wire_string_from(""));
+    return wire_string_from(owner != NULL && owner->settings[kind] != NULL ? owner->settings[kind]
+                                                                           : defaults[kind]);
 }
 
 static uint64_t mix_text(uint64_t hash, struct wire_string text)
@@ -112,11 +107,10 @@ static void describe_subject(struct registry_work *work)
     struct call_registry_response *response = &work->response;
     const struct registry_subject *subject =
         registry_subject_find(work->table, work->request->subject);
-    response->level = setting_of(work, REGISTRY_LEVEL, &response->has_own_level);
-    response->policy = setting_of(work, REGISTRY_POLICY, &response->has_own_level);
-    response->mode = setting_of(work, REGISTRY_MODE, &response->has_own_mode);
+    response->level = setting_of(work, REGISTRY_RECORD_CONFIG, &response->has_own_level);
+    response->mode = setting_of(work, REGISTRY_RECORD_MODE, &response->has_own_mode);
     uint64_t hash = mix_text(subject != NULL ? subject->live_sum : 0, response->level);
-    response->stamp = (int64_t)mix_text(mix_text(hash, response->policy), response->mode);
+    response->stamp = (int64_t)mix_text(hash, response->mode);
 }
 
 struct registry_outcome registry_serve(const struct registry_table *table,

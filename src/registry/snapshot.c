@@ -3,7 +3,7 @@
  * snapshot.c -- writes the registry's table as bytes, and restores it.
  *
  * The bytes are the version of the format, the count of ids, each id with its content and its
- * versions, and each subject with its settings up to the end.
+ * versions, the count of subjects, and each subject with its settings.
  */
 #include "registry/table_private.h"
 
@@ -52,6 +52,7 @@ struct buf *registry_snapshot_write(const struct registry_table *table)
             wire_write_bool(&writer, are_all_live || registry_is_live(table, use));
         }
     }
+    wire_write_int32(&writer, (int32_t)table->indexes[INDEX_SUBJECTS].count);
     for (const struct registry_entry *entry = registry_seek(table, INDEX_SUBJECTS, start);
          entry != NULL; entry = registry_next(table, INDEX_SUBJECTS, entry)) {
         write_string(&writer, entry->place.name);
@@ -114,18 +115,15 @@ static bool restore_id(struct registry_table *table, struct wire_cursor *cursor)
 
 static bool restore_settings(struct registry_table *table, struct wire_cursor *cursor)
 {
-    struct registry_record record = {.kind = REGISTRY_RECORD_CONFIG,
-                                     .subject = read_string(cursor)};
+    struct registry_record record = {.subject = read_string(cursor)};
     bool is_valid = record.subject.length == 0 || registry_name_is_valid(record.subject);
-    for (enum registry_setting i = 0; i < REGISTRY_SETTINGS; i++) {
+    for (; is_valid && record.kind < REGISTRY_SETTINGS; record.kind++) {
         struct wire_string name = read_string(cursor);
-        record.settings[i] = registry_setting_find(i, name);
-        is_valid = is_valid && (record.settings[i] != NULL || name.length == 0);
+        record.setting = registry_setting_find(record.kind, name);
+        is_valid = record.setting != NULL || name.length == 0;
+        registry_take(table, &record);
     }
-    registry_take(table, &record);
-    record.kind = REGISTRY_RECORD_MODE;
-    registry_take(table, &record);
-    return is_valid;
+    return is_valid && cursor->error == NULL;
 }
 
 bool registry_snapshot_restore(struct registry_table *table, const uint8_t *content, size_t length)
@@ -137,7 +135,7 @@ bool registry_snapshot_restore(struct registry_table *table, const uint8_t *cont
     for (uint32_t count = wire_read_uint32(&cursor); is_valid && count > 0; count--) {
         is_valid = restore_id(table, &cursor);
     }
-    while (is_valid && cursor.error == NULL && wire_remaining(&cursor) > 0) {
+    for (uint32_t count = wire_read_uint32(&cursor); is_valid && count > 0; count--) {
         is_valid = restore_settings(table, &cursor);
     }
     if (!is_valid || !wire_expect_end(&cursor)) {

@@ -316,15 +316,11 @@ void registry_take(struct registry_table *table, const struct registry_record *r
             struct registry_entry version = *live;
             set_live(table, subject, &version, false);
         }
+    } else {
+        subject->settings[record->kind] = record->setting;
     }
-    bool is_needed = subject->version_count > 0;
-    for (enum registry_setting i = 0; i < REGISTRY_SETTINGS; i++) {
-        if (registry_kind_of(i) == record->kind) {
-            subject->settings[i] = record->settings[i];
-        }
-        is_needed = is_needed || subject->settings[i] != NULL;
-    }
-    if (!is_needed) {
+    if (subject->version_count == 0 && subject->settings[REGISTRY_RECORD_CONFIG] == NULL &&
+        subject->settings[REGISTRY_RECORD_MODE] == NULL) {
         (void)set(table, INDEX_SUBJECTS, subject->entry.place, NULL, false);
     }
 }

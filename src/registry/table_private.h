@@ -147,9 +147,6 @@ bool registry_refuse(struct registry_work *work, enum registry_code code, const 
     __attribute__((format(printf, 3, 4)));
 #define TEXT(string) (string).length, (string).data /* for %.*s */
 
-/* Returns NULL when the subject has none. */
-const char *registry_own_setting(const struct registry_table *table, struct wire_string name,
-                                 enum registry_setting setting);
 /* Adds a version to the response. */
 struct call_registry_response_entry *registry_answer_with(struct registry_work *work,
                                                           const struct registry_entry *version);

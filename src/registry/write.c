@@ -364,41 +364,26 @@ static bool may_begin_import(const struct registry_work *work)
     return is_empty || work->request->is_forced || mode_is(work, "IMPORT");
 }
 
-/* Keeps the setting of the subject when the request names none. */
-static bool take_setting(struct registry_work *work, struct registry_record *record,
-                         enum registry_setting setting, struct wire_string name)
-{
-    static const char *const rules[] = {
-        "A compatibility level is NONE, or BACKWARD, FORWARD or FULL with or without _TRANSITIVE.",
-        "A compatibility policy is STRICT or LENIENT.",
-        "A mode is READWRITE, READONLY or IMPORT.",
-    };
-    record->is_tombstone = record->is_tombstone && name.length == 0;
-    record->settings[setting] = name.length == 0
-                                    ? registry_own_setting(work->table, record->subject, setting)
-                                    : registry_setting_find(setting, name);
-    return name.length == 0 || record->settings[setting] != NULL ||
-           registry_refuse(
-               work, setting == REGISTRY_MODE ? REGISTRY_INVALID_MODE : REGISTRY_INVALID_LEVEL,
-               "%s", rules[setting]);
-}
-
-static void change_settings(struct registry_work *work, enum registry_record_kind kind)
+static void change_setting(struct registry_work *work, enum registry_record_kind kind)
 {
     const struct call_registry_request *request = work->request;
     bool is_mode = kind == REGISTRY_RECORD_MODE;
     bool is_new = request->subject.length > 0 &&
                   !(is_mode ? work->response.has_own_mode : work->response.has_own_level);
-    struct registry_record record = {
-        .kind = kind, .subject = request->subject, .is_tombstone = true};
-    if (!take_setting(work, &record, is_mode ? REGISTRY_MODE : REGISTRY_LEVEL, request->setting) ||
-        (!is_mode && !take_setting(work, &record, REGISTRY_POLICY, request->policy))) {
-        return;
-    }
+    const struct registry_record record = {.kind = kind,
+                                           .subject = request->subject,
+                                           .is_tombstone = request->setting.length == 0,
+                                           .setting =
+                                               registry_setting_find(kind, request->setting)};
     if (record.is_tombstone && is_new) {
         (void)registry_refuse(work, is_mode ? REGISTRY_NO_OWN_MODE : REGISTRY_NO_OWN_LEVEL,
                               "Subject '%.*s' has no %s of its own.", TEXT(request->subject),
                               is_mode ? "mode" : "compatibility level");
+    } else if (!record.is_tombstone && record.setting == NULL) {
+        (void)registry_refuse(work, is_mode ? REGISTRY_INVALID_MODE : REGISTRY_INVALID_LEVEL, "%s",
+                              is_mode ? "A mode is READWRITE, READONLY or IMPORT."
+                                      : "A compatibility level is NONE, or BACKWARD, FORWARD or "
+                                        "FULL with or without _TRANSITIVE.");
     } else if (wire_string_equal(request->setting, "IMPORT") && !may_begin_import(work)) {
         (void)registry_refuse(work, REGISTRY_NOT_PERMITTED,
                               "The mode IMPORT needs force=true where schemas exist.");
@@ -439,13 +424,13 @@ void registry_write(struct registry_work *work)
 {
     int action = work->request->action;
     if (action == REGISTRY_SET_MODE) {
-        change_settings(work, REGISTRY_RECORD_MODE);
+        change_setting(work, REGISTRY_RECORD_MODE);
     } else if (action == REGISTRY_RESTORE) {
         restore(work); /* may have restored the mode READONLY before */
     } else if (!check_writable(work)) {
         return;
     } else if (action == REGISTRY_SET_LEVEL) {
-        change_settings(work, REGISTRY_RECORD_CONFIG);
+        change_setting(work, REGISTRY_RECORD_CONFIG);
     } else if (action == REGISTRY_DELETE_VERSION) {
         delete_version(work);
     } else if (action == REGISTRY_DELETE_SUBJECT) {

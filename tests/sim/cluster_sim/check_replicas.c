@@ -93,7 +93,7 @@ static const struct history_topic *find_history(const struct cluster_sim *sim,
  * was weeks ahead close one within a world. */
 static bool may_be_compacted(const struct cluster_sim *sim, const struct cluster_topic *topic)
 {
-    return sim->swarm.has[SWARM_CLOCK_AHEAD] && strncmp(topic->name, "__", 2) == 0;
+    return sim->swarm.has[SWARM_CLOCK_AHEAD] && topic->is_internal;
 }
 
 static void check_topic(struct cluster_sim *sim, const struct cluster_topic *topic)

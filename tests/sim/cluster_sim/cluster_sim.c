@@ -310,6 +310,9 @@ static void watch(struct cluster_sim *sim)
     if (sim->swarm.has[SWARM_OVERLOAD]) {
         overload_watch(&sim->overload, sim);
     }
+    if (sim->registrar != NULL) {
+        sim_registrar_watch(sim->registrar);
+    }
     expiry_watch(&sim->expiry, sim);
     atlas_watch(sim->atlas);
     sim->next_watch_ns = sim_world_now_ns(sim->world) + WATCH_NS;
@@ -360,6 +363,7 @@ static bool topics_are_made(struct cluster_sim *sim)
 {
     return sim_admin_is_ready(sim->admin) &&
            (sim->mirrorer == NULL || sim_mirrorer_has_topics(sim->mirrorer)) &&
+           (sim->registrar == NULL || sim_registrar_has_schema(sim->registrar)) &&
            (sim->delayer == NULL || sim_delayer_has_topics(sim->delayer)) &&
            (sim->pipeline == NULL || pipeline_has_topics(sim->pipeline));
 }
@@ -511,6 +515,7 @@ static bool set_up(struct cluster_sim *sim)
     make_hosts(sim);
     sim->admin = sim_admin_new(add_client(sim), &sim->swarm);
     sim->pipeline = swarm_has_pipeline(&sim->swarm) ? pipeline_new(sim) : NULL;
+    sim->registrar = sim->swarm.has[SWARM_REGISTRY] ? sim_registrar_new(sim) : NULL;
     sim->delayer = sim->swarm.has[SWARM_DELAY] ? sim_delayer_new(sim) : NULL;
     sim->mirrorer = sim->swarm.has[SWARM_MIRROR] ? sim_mirrorer_new(sim) : NULL;
     if (!run_until(sim, SETUP_NS, topics_are_made)) {
@@ -668,6 +673,11 @@ static bool delayed_have_arrived(struct cluster_sim *sim)
     return sim_delayer_is_done(sim->delayer);
 }
 
+static bool schemas_are_read(struct cluster_sim *sim)
+{
+    return sim_registrar_is_done(sim->registrar);
+}
+
 static bool prober_is_ready(struct cluster_sim *sim)
 {
     return sim_producer_is_ready(sim->prober);
@@ -756,6 +766,9 @@ static bool make_progress(struct cluster_sim *sim)
     }
     if (sim->delayer != NULL && !run_until(sim, DELAYED_NS, delayed_have_arrived)) {
         return stuck(sim, "delayed-lost: an acknowledged record does not reach its target");
+    }
+    if (sim->registrar != NULL && !run_until(sim, READ_NS, schemas_are_read)) {
+        return stuck(sim, "the registry does not answer");
     }
     if (!pipeline_has_ended(sim) && !run_until(sim, PIPELINE_NS, pipeline_has_ended)) {
         const char *awaited = pipeline_finish(sim->pipeline);
@@ -883,6 +896,7 @@ static void free_all(struct cluster_sim *sim)
         client_free(sim->clients[i]);
     }
     sim_world_free(sim->world);
+    memory_free(sim->registrar);
     tiering_free(sim->tiering);
     atlas_free(sim->atlas);
     check_raft_free(sim->raft);

@@ -33,6 +33,7 @@
 #include "cluster_sim/overload.h"
 #include "cluster_sim/pipeline/pipeline.h"
 #include "cluster_sim/producer.h"
+#include "cluster_sim/registrar.h"
 #include "cluster_sim/swarm.h"
 #include "cluster_sim/upgrader.h"
 #include "world/world.h"
@@ -101,6 +102,8 @@ struct cluster_sim {
     uint64_t judged_before;      /* answers to the keeper before the cluster was at rest */
     struct sim_producer *prober; /* the producer of the last phase */
     struct sim_consumer *reader; /* the consumer of the last phase */
+
+    struct sim_registrar *registrar; /* NULL: the world has no schemas */
 };
 
 struct cluster_sim_totals {

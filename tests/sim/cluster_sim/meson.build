@@ -12,7 +12,7 @@ broker_sim = executable('broker_sim',
   'pipeline/transactor.c', 'pipeline/transactor_calls.c',
   'pipeline/job_book.c', 'pipeline/queue_clerk.c', 'pipeline/queue_worker.c',
   'accident.c', 'segment_damage.c',
-  'delayer.c', 'mirrorer.c', 'tiering.c',
+  'delayer.c', 'mirrorer.c', 'registrar.c', 'tiering.c',
   sim_last_words,
   include_directories: cluster_sim_include,
   dependencies: sim_world_dependency)
@@ -26,6 +26,7 @@ test('broker_sim_transactions', broker_sim, args: ['--with', 'reuse,idexpiry,epo
   suite: 'sim', timeout: 300)
 test('broker_sim_mirror', broker_sim, args: ['--with', 'mirror', '--seed', '1', '--seeds', '6'], suite: 'sim', timeout: 300)
 test('broker_sim_delay', broker_sim, args: ['--with', 'delay', '--seed', '1', '--seeds', '6'], suite: 'sim', timeout: 300)
+test('broker_sim_registry', broker_sim, args: ['--with', 'registry', '--seed', '1', '--seeds', '6'], suite: 'sim', timeout: 300)
 test('broker_sim_tier', broker_sim, args: ['--with', 'tier', '--seed', '1', '--seeds', '8'], suite: 'sim', timeout: 300)
 test('broker_sim_tier_pipeline', broker_sim, args: ['--with', 'tier,txn,queue', '--seed', '1', '--seeds', '3'],
   suite: 'sim', timeout: 300)

@@ -418,10 +418,11 @@ static void settle_tier(struct swarm *swarm)
     swarm->topics[0].segment_bytes = between(&prng, 4096, 16384);
 }
 
-/* Mirror topics need the newest level. */
-static void settle_mirror(struct swarm *swarm)
+/* Mirror topics and the registry need the newest level. */
+static void settle_level(struct swarm *swarm)
 {
-    swarm->has[SWARM_LEVEL_1] = swarm->has[SWARM_LEVEL_1] && !swarm->has[SWARM_MIRROR];
+    swarm->has[SWARM_LEVEL_1] =
+        swarm->has[SWARM_LEVEL_1] && !swarm->has[SWARM_MIRROR] && !swarm->has[SWARM_REGISTRY];
 }
 
 /* Makes a small world without other faults, and without a replica that could hide a loss. */
@@ -477,7 +478,7 @@ void swarm_draw(struct swarm *swarm, uint64_t seed, const char *names)
     settle_producers(swarm);
     settle_delay(swarm);
     settle_tier(swarm);
-    settle_mirror(swarm);
+    settle_level(swarm);
     if (swarm->has[SWARM_SWEEP]) {
         settle_sweep(swarm);
     }

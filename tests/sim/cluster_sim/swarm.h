@@ -78,6 +78,7 @@
     X(SWARM_MIRROR, "mirror", 0)         /* mirror topics are filled and promoted */               \
     X(SWARM_QUEUE, "queue", 40)          /* the pipeline has workers of a share group */           \
     X(SWARM_TIER, "tier", 0)             /* old records move to a bucket */                        \
+    X(SWARM_REGISTRY, "registry", 0)     /* schemas are registered, read and deleted */            \
     X(SWARM_SWEEP, "sweep", 0)           /* one broker, and a power cut at the seed's operation */
 /* First of the kinds that were added later.  Half of all seeds have none of the first group, half
  * none of the second, and half none of the newest; those seeds keep their old worlds.  haste is

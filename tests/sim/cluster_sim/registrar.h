@@ -1,0 +1,27 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * registrar.h -- registers and reads schemas on random shards of random brokers, as the REST API
+ * does.  Every schema is new.  Those of one subject stay, and the other subject is deleted for good
+ * again and again.
+ *
+ * - id-twice: two schemas got one id, or an id is read with another schema.
+ * - id-unknown: a read that began after the registration's answer does not find the id.
+ * - version-twice: two schemas that stay got one version.
+ */
+#ifndef TESTS_SIM_CLUSTER_SIM_REGISTRAR_H
+#define TESTS_SIM_CLUSTER_SIM_REGISTRAR_H
+
+#include <stdbool.h>
+
+struct cluster_sim;
+struct sim_registrar;
+
+/* The simulation frees the registrar with memory_free(), after its world. */
+struct sim_registrar *sim_registrar_new(struct cluster_sim *sim);
+/* Starts the next calls. */
+void sim_registrar_watch(struct sim_registrar *registrar);
+bool sim_registrar_has_schema(const struct sim_registrar *registrar);
+/* Returns true when the phase PROGRESS has read every schema that stays. */
+bool sim_registrar_is_done(const struct sim_registrar *registrar);
+
+#endif
