@@ -10,6 +10,7 @@ data_directory: /var/lib/flotilla
 kafka_listener: 127.0.0.1:9092      # Kafka clients
 peer_listener: 127.0.0.1:19092      # other brokers
 admin_listener: 127.0.0.1:9644      # console, /metrics, /readyz
+#registry_listener: 127.0.0.1:8081  # the schema registry
 
 # For a cluster, name the same founders on every broker, also before the first start.
 #controllers: [1@10.1.0.1:19092, 2@10.1.0.2:19092, 3@10.1.0.3:19092]

@@ -2,8 +2,9 @@
  *
  * admin.h -- the broker's HTTP port for monitoring: /metrics (Prometheus text), /healthz, /readyz,
  * the console, and /v1/... (JSON) for the console and the tool.  gate.h decides who may.
+ * The REST API of the schema registry is a second port of the same kind.
  *
- * libmicrohttpd serves the port on a thread of its own.  This thread reads counters directly.
+ * libmicrohttpd serves each port on a thread of its own.  This thread reads counters directly.
  * Reports about groups come from their shards by message, within a second.  Workers serve the pages
  * that wait for other brokers.
  *
@@ -18,7 +19,8 @@
 
 struct admin;
 
-/* Returns NULL when the listener cannot be opened; error then names address and cause. */
+/* Opens the ports that the config names.  Returns NULL when a listener cannot be opened; error then
+ * names address and cause. */
 struct admin *admin_start(struct broker *broker, const struct broker_config *config, char *error,
                           size_t error_size);
 /* Accepts NULL. */

@@ -14,16 +14,20 @@
 struct page_worker {
     pthread_mutex_t mutex;
     pthread_cond_t changed;
-    pthread_t thread;
     struct list waiting;
-    int64_t room; /* works that may still wait */
-    bool has_thread;
+    int64_t room;        /* works that may still wait */
+    uint32_t work_count; /* waiting or being served */
     bool is_stopped;
+    uint32_t thread_count;
+    uint32_t threads_max;
+    pthread_t threads[];
 };
 
-struct page_worker *page_worker_new(uint32_t waiting_max)
+struct page_worker *page_worker_new(uint32_t waiting_max, uint32_t threads_max)
 {
-    struct page_worker *worker = memory_allocate_zeroed(sizeof *worker);
+    struct page_worker *worker =
+        memory_allocate_zeroed(sizeof *worker + threads_max * sizeof worker->threads[0]);
+    worker->threads_max = threads_max;
     pthread_mutex_init(&worker->mutex, NULL);
     pthread_cond_init(&worker->changed, NULL);
     list_init(&worker->waiting);
@@ -35,10 +39,10 @@ void page_worker_stop(struct page_worker *worker)
 {
     pthread_mutex_lock(&worker->mutex);
     worker->is_stopped = true;
-    pthread_cond_signal(&worker->changed);
+    pthread_cond_broadcast(&worker->changed);
     pthread_mutex_unlock(&worker->mutex);
-    if (worker->has_thread) {
-        pthread_join(worker->thread, NULL);
+    for (uint32_t i = 0; i < worker->thread_count; i++) {
+        pthread_join(worker->threads[i], NULL);
     }
 }
 
@@ -47,11 +51,6 @@ void page_worker_free(struct page_worker *worker)
     pthread_cond_destroy(&worker->changed);
     pthread_mutex_destroy(&worker->mutex);
     memory_free(worker);
-}
-
-static struct page refuse(void)
-{
-    return page_of_error(MHD_HTTP_SERVICE_UNAVAILABLE, "The admin port is busy. Try again.");
 }
 
 static void *serve_in_order(void *argument)
@@ -69,17 +68,20 @@ static void *serve_in_order(void *argument)
         pthread_mutex_unlock(&worker->mutex);
         struct page_work *work = container_of(node, struct page_work, node);
         struct MHD_Connection *connection = work->request.connection;
-        work->page = is_stopped ? refuse() : work->route->serve(&work->request);
-        if (work->page.status == PAGE_NOT_YET) {
+        if (!is_stopped) {
+            work->page = work->route->serve(&work->request);
+        }
+        if (!is_stopped && work->page.status == PAGE_NOT_YET) {
             nanosleep(&(struct timespec){.tv_nsec = AGAIN_NS}, NULL);
             pthread_mutex_lock(&worker->mutex);
             worker->room--;
             list_append(&worker->waiting, &work->node);
             continue;
         }
-        work->has_page = true;
+        work->is_done = true;
         MHD_resume_connection(connection);
         pthread_mutex_lock(&worker->mutex);
+        worker->work_count--;
     }
     pthread_mutex_unlock(&worker->mutex);
     return NULL;
@@ -88,17 +90,18 @@ static void *serve_in_order(void *argument)
 bool page_worker_submit(struct page_worker *worker, struct page_work *work)
 {
     pthread_mutex_lock(&worker->mutex);
-    if (!worker->has_thread && !worker->is_stopped) {
-        worker->has_thread = pthread_create(&worker->thread, NULL, serve_in_order, worker) == 0;
+    if (!worker->is_stopped && worker->thread_count < worker->threads_max &&
+        worker->thread_count <= worker->work_count &&
+        pthread_create(&worker->threads[worker->thread_count], NULL, serve_in_order, worker) == 0) {
+        worker->thread_count++;
     }
-    bool is_taken = worker->has_thread && !worker->is_stopped && worker->room > 0;
+    bool is_taken = worker->thread_count > 0 && !worker->is_stopped && worker->room > 0;
     if (is_taken) {
         MHD_suspend_connection(work->request.connection);
         worker->room--;
+        worker->work_count++;
         list_append(&worker->waiting, &work->node);
         pthread_cond_signal(&worker->changed);
-    } else {
-        work->page = refuse();
     }
     pthread_mutex_unlock(&worker->mutex);
     return is_taken;

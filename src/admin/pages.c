@@ -16,6 +16,8 @@
 #include "admin/monitor/metrics.h"
 #include "admin/monitor/readiness.h"
 #include "admin/monitor/status.h"
+#include "admin/registry/rest_api.h"
+#include "base/text.h"
 #include "broker/state/broker_process.h"
 
 #include <microhttpd.h>
@@ -146,6 +148,10 @@ static struct page serve_console_file(const struct page_request *request)
 static const struct route console_route = {"/", serve_console_file, PAGE_FOR_ANYONE,
                                            PAGE_ON_ADMIN_THREAD};
 
+/* The console reads subjects by the registry's own routes, below this path. */
+static const struct route schemas_route = {REST_API_CONSOLE_PATH "/", rest_api_serve_console,
+                                           PAGE_FOR_READERS, PAGE_ON_RECORDS_WORKER};
+
 static const struct route routes[] = {
     {"/metrics", serve_metrics, PAGE_FOR_MONITORS, PAGE_ON_STATUS_WORKER},
     {"/healthz", serve_health, PAGE_FOR_ANYONE, PAGE_ON_ADMIN_THREAD},
@@ -230,6 +236,10 @@ static const struct route *find_route(const struct page_request *request)
             return &fault_routes[i].route;
         }
     }
+    if (request->method == PAGE_GET && request->schemas != NULL &&
+        text_begins_with(request->target, schemas_route.path)) {
+        return &schemas_route;
+    }
     return request->method == PAGE_GET && find_console_file(request) != NULL ? &console_route
                                                                              : NULL;
 }
@@ -297,4 +307,23 @@ const struct route *page_route(const struct page_request *request, struct page *
         return NULL;
     }
     return route;
+}
+
+const struct route *page_route_registry(const struct page_request *request, struct page *refusal)
+{
+    static const struct route reading = {"/", rest_api_serve, PAGE_FOR_USERS,
+                                         PAGE_ON_SCHEMA_READERS};
+    static const struct route parsing = {"/", rest_api_serve, PAGE_FOR_USERS,
+                                         PAGE_ON_SCHEMA_PARSERS};
+    if (request->verdict != GATE_PASSED) {
+        const struct refusal *row = &refusals[request->verdict];
+        *refusal = rest_api_refuse(row->status, row->text);
+        return NULL;
+    }
+    const char *reason = console_refuses_registry(request->broker->config, &request->sender);
+    if (reason != NULL) {
+        *refusal = rest_api_refuse(MHD_HTTP_FORBIDDEN, reason);
+        return NULL;
+    }
+    return request->method == PAGE_GET ? &reading : &parsing;
 }

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * pages.h -- finds the function that answers a request to the admin port.
+ * pages.h -- finds the function that answers a request to an HTTP port.
  *
- * Locality: the admin thread.
+ * Locality: the thread of the port.
  */
 #ifndef ADMIN_PAGES_H
 #define ADMIN_PAGES_H
@@ -16,6 +16,8 @@ enum page_thread {
     PAGE_ON_RECORDS_WORKER,
     PAGE_ON_CHANGES_WORKER,
     PAGE_ON_FAULTS_WORKER,
+    PAGE_ON_SCHEMA_READERS,
+    PAGE_ON_SCHEMA_PARSERS,
     PAGE_ON_ADMIN_THREAD,
 };
 #define PAGE_WORKERS PAGE_ON_ADMIN_THREAD
@@ -43,5 +45,7 @@ bool page_takes_any_user(const struct page_request *request);
  * sender may not have it.  An unauthenticated client gets only the broker's health and the
  * console's files. */
 const struct route *page_route(const struct page_request *request, struct page *refusal);
+/* Does the same for the port of the schema registry. */
+const struct route *page_route_registry(const struct page_request *request, struct page *refusal);
 
 #endif

@@ -6,6 +6,7 @@
  */
 #include "base/uuid.h"
 
+#include <ctype.h>
 #include <string.h>
 
 static const char alphabet[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_";
@@ -73,6 +74,40 @@ bool uuid_parse(struct uuid *uuid, const char *text, size_t length)
 
 /* A text that begins with '-' would be taken for an option on a command line: that is the six
  * leading bits 111110, from which clearing the first leads away. */
+static const char hex_digits[] = "0123456789abcdef";
+static const char hex_layout[] = "xxxxxxxx-xxxx-xxxx-xxxx-xxxxxxxxxxxx";
+
+char *uuid_format_hex(const struct uuid *uuid, char text[UUID_HEX_LENGTH + 1])
+{
+    memcpy(text, hex_layout, sizeof hex_layout);
+    for (size_t i = 0, digit = 0; i < UUID_HEX_LENGTH; i++) {
+        if (hex_layout[i] == 'x') {
+            text[i] = hex_digits[uuid->bytes[digit / 2] >> (digit % 2 == 0 ? 4 : 0) & 15];
+            digit++;
+        }
+    }
+    return text;
+}
+
+bool uuid_parse_hex(struct uuid *uuid, const char *text)
+{
+    if (strlen(text) != UUID_HEX_LENGTH) {
+        return false;
+    }
+    *uuid = (struct uuid){0};
+    for (size_t i = 0, digit = 0; i < UUID_HEX_LENGTH; i++) {
+        const char *found = strchr(hex_digits, tolower((unsigned char)text[i]));
+        if (hex_layout[i] == 'x' ? found == NULL : text[i] != '-') {
+            return false;
+        }
+        if (found != NULL) {
+            uuid->bytes[digit / 2] = (uint8_t)(uuid->bytes[digit / 2] << 4 | (found - hex_digits));
+            digit++;
+        }
+    }
+    return true;
+}
+
 struct uuid uuid_from_random(uint64_t high, uint64_t low)
 {
     struct uuid uuid;

@@ -13,6 +13,7 @@
 #include <stdint.h>
 
 #define UUID_TEXT_LENGTH 22
+#define UUID_HEX_LENGTH 36
 
 struct uuid {
     uint8_t bytes[16];
@@ -26,6 +27,10 @@ char *uuid_format(const struct uuid *uuid, char *text);
 
 /* Returns false when the text does not have 22 characters of the alphabet. */
 bool uuid_parse(struct uuid *uuid, const char *text, size_t length);
+
+/* Do the same with the form of RFC 4122, in which the schema registry writes GUIDs. */
+char *uuid_format_hex(const struct uuid *uuid, char text[UUID_HEX_LENGTH + 1]);
+bool uuid_parse_hex(struct uuid *uuid, const char *text);
 
 /* Returns a version 4 uuid made from 128 random bits.  Its text never begins with '-'. */
 struct uuid uuid_from_random(uint64_t high, uint64_t low);

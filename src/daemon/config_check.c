@@ -102,7 +102,9 @@ static int try_address(const char *host)
 
 static bool is_switched_off(const struct listener_config *listener)
 {
-    return listener->purpose == LISTENER_FOR_ADMIN && listener->port == 0;
+    return (listener->purpose == LISTENER_FOR_ADMIN ||
+            listener->purpose == LISTENER_FOR_REGISTRY) &&
+           listener->port == 0;
 }
 
 const struct listener_config *config_check_find_missing_address(const struct broker_config *config)
@@ -142,7 +144,7 @@ static void check_admin_port(const struct broker_config *config, struct config_f
 {
     char error[CONFIG_FAULT_BYTES_MAX];
     struct token_file tokens;
-    if (!gate_check_config(config, error, sizeof error)) {
+    if (!gate_check_config(broker_config_admin_listener(config), error, sizeof error)) {
         config_faults_add(faults, "%s", error);
     }
     if (!token_file_open(&tokens, config->admin_tokens_file, error, sizeof error)) {
@@ -167,5 +169,9 @@ void config_check(const struct broker_config *config, const char *path,
     start_check(config, faults);
     if (config->admin_port != 0) {
         check_admin_port(config, faults);
+    }
+    const struct listener_config *registry = broker_config_registry_listener(config);
+    if (registry != NULL && !gate_check_config(registry, error, sizeof error)) {
+        config_faults_add(faults, "%s", error);
     }
 }

@@ -144,7 +144,7 @@ static int run(const struct broker_config *config, const struct config_sources *
         return refuse_start(sink, error);
     }
     struct admin *admin = NULL;
-    if (config->admin_port != 0) {
+    if (config->admin_port != 0 || config->registry_port != 0) {
         admin = admin_start(broker, config, error, sizeof error);
         if (admin == NULL) {
             broker_request_stop(broker);

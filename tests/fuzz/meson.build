@@ -14,6 +14,7 @@ wire_corpus = custom_target('wire_corpus', output: 'corpus', command: [wire_make
 fuzz_targets = [
   ['admin', 'console', admin_dependency, {}],
   ['admin', 'fault_rule', admin_dependency, {}],
+  ['admin', 'registry_request', admin_dependency, {}],
   ['archive', 'list', archive_dependency, {}],
   ['archive', 'manifest', archive_dependency, {}],
   ['auth', 'claims', auth_dependency, {}],

@@ -103,6 +103,7 @@ class Broker:
         self.kafka_port = cluster.ports.take()
         self.peer_port = cluster.ports.take()
         self.admin_port = cluster.ports.take()
+        self.registry_port = cluster.ports.take() if cluster.has_registry else None
         self.directory = cluster.directory / f"broker{number}"
         self.log_path = cluster.directory / f"broker{number}.log"
         self.config_path = cluster.directory / f"broker{number}.yaml"
@@ -120,6 +121,10 @@ class Broker:
     def admin(self):
         return f"{self.host}:{self.admin_port}"
 
+    @property
+    def registry(self):
+        return f"{self.host}:{self.registry_port}"
+
     def write_config(self):
         keys = {
             "broker_id": self.number,
@@ -128,6 +133,7 @@ class Broker:
             "kafka_listener": self.kafka,
             "peer_listener": f"{self.host}:{self.peer_port}",
             "admin_listener": self.admin,
+            **({"registry_listener": self.registry} if self.registry_port else {}),
             "controllers": "[" + ", ".join(f"{b.number}@{b.host}:{b.peer_port}"
                                            for b in self.cluster.brokers.values()) + "]",
             "default_replication_factor": min(3, len(self.cluster.brokers)),
@@ -218,7 +224,8 @@ class Broker:
 class Cluster:
     shards = int(os.environ.get("FLOTILLA_TEST_SHARDS", "1"))  # of each broker; conftest.py has another default
 
-    def __init__(self, directory, size=3, tls=True, place=Loopback, **extra):
+    def __init__(self, directory, size=3, tls=True, place=Loopback, registry=False, **extra):
+        self.has_registry = registry
         self.directory = pathlib.Path(directory)
         self.place = place
         self.name = "test"

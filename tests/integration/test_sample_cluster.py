@@ -25,6 +25,7 @@ def test_the_printed_commands_work_and_the_data_follows_other_ports(tmp_path):
             try:
                 wait_for(lambda: "Ctrl-C" in screen.read_text(), "the cluster runs")
                 assert f"Console: http://127.0.0.1:{port + 3}/" in screen.read_text()
+                assert f"curl http://127.0.0.1:{port + 9}/subjects" in screen.read_text()
                 commands = [line for line in screen.read_text().splitlines()
                             if line.startswith("  ") and (round_number == 1 or "create" not in line)]
                 done = subprocess.run(["nsenter", f"--target={cluster.pid}", "--net", "sh", "-ec", "\n".join(commands)],

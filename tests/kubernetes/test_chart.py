@@ -13,7 +13,8 @@ EVERY_VALUE = {
     "external": {"domain": "kafka.example.com", "annotations": {"example.com/internal": "true"}},
     "oneBrokerPerNode": False, "nodeSelector": {"disk": "ssd"}, "tolerations": [{"key": "kafka", "operator": "Exists"}],
     "priorityClassName": "system-cluster-critical", "podAnnotations": {"example.com/scrape": "true"},
-    "podLabels": {"team": "shop", "app.kubernetes.io/name": "other"}, "clusterDomain": "k8s.example"}
+    "podLabels": {"team": "shop", "app.kubernetes.io/name": "other"}, "clusterDomain": "k8s.example",
+    "schemaRegistry": True}
 
 
 @pytest.fixture(scope="module")
@@ -52,6 +53,9 @@ def test_values_reach_the_objects(submit):
         f"- {number}@ships-flotilla-{number}.ships-flotilla-brokers.judged.svc.k8s.example:19092" for number in (1, 2, 3)]
     template = objects["StatefulSet"]["spec"]["template"]
     assert template["metadata"]["labels"]["team"] == "shop"
+    container = template["spec"]["containers"][0]
+    assert 8081 in [port["containerPort"] for port in container["ports"]]
+    assert "for: registry" in " ".join(container["args"])
     assert "affinity" not in template["spec"]
     for key in ("imagePullSecrets", "nodeSelector", "tolerations", "priorityClassName"):
         assert template["spec"][key] == EVERY_VALUE[key]

@@ -23,6 +23,9 @@ insecure: false
 # Mechanisms by which clients log in.
 sasl: [SCRAM-SHA-512, SCRAM-SHA-256]
 
+# Serves the schema registry at port 8081 of the Service, with the TLS and logins of clients.
+schemaRegistry: false
+
 # Keys of the broker's config file (docs/CONFIG.md). They win over these defaults of the chart:
 #   cluster_name: NAMESPACE.NAME; it cannot change later
 #   default_replication_factor: 3, or replicas if that is less

@@ -1,12 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * page.h -- a request to the admin port, and its response.
+ * page.h -- a request to the admin port or the schema registry, and its response.
  *
  * Locality: the thread that serves the request.
  */
 #ifndef ADMIN_API_PAGE_H
 #define ADMIN_API_PAGE_H
 
+#include "admin/call/schema_source.h"
 #include "admin/guard/console_rules.h"
 #include "admin/guard/gate.h"
 #include "admin/view/observer.h"
@@ -20,17 +21,19 @@ struct told_readiness {
     uint64_t stale_ns;
 };
 
-enum page_method { PAGE_GET /* or HEAD */, PAGE_POST, PAGE_DELETE, PAGE_OTHER_METHOD };
+enum page_method { PAGE_GET /* or HEAD */, PAGE_POST, PAGE_PUT, PAGE_DELETE, PAGE_OTHER_METHOD };
 
 struct page_request {
     struct broker *broker;
     const struct admin_stats *stats;
-    struct observer *observer;
+    struct observer *observer;       /* NULL: there is no admin port */
+    struct schema_source *schemas;   /* NULL: the schema registry is off */
     struct told_readiness *reported; /* only for the admin thread */
     struct MHD_Connection *connection;
     uint64_t now_ns;
     enum page_method method;
     const char *path;
+    const char *target; /* path and query as they came, not decoded */
     const char *body;
     size_t body_length;
     enum gate_verdict verdict;

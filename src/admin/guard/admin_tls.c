@@ -115,11 +115,13 @@ static const char *offer_files(struct admin_tls *tls)
     return NULL;
 }
 
-struct admin_tls *admin_tls_new(const struct broker *broker, char *error, size_t error_size)
+struct admin_tls *admin_tls_new(const struct broker *broker, const struct listener_config *listener,
+                                char *error, size_t error_size)
 {
     struct admin_tls *tls = memory_allocate_zeroed(sizeof *tls);
-    tls->listener = broker_config_admin_listener(broker->config);
-    tls->watched = broker->admin_tls;
+    tls->listener = listener;
+    tls->watched =
+        listener->purpose == LISTENER_FOR_ADMIN ? broker->admin_tls : broker->registry_tls;
     const char *fault = offer_files(tls);
     if (fault != NULL) {
         snprintf(error, error_size, "listener %s: cannot use the TLS files: %s",
@@ -143,7 +145,8 @@ void admin_tls_refresh(struct admin_tls *tls)
 {
     const char *fault = io_tls_readings(tls->watched) != tls->readings ? offer_files(tls) : NULL;
     if (fault != NULL && !tls->has_warned) {
-        trace_warn("the admin port keeps its old TLS files, because it cannot use the new ones: %s",
+        trace_warn("the %s keeps its old TLS files, because it cannot use the new ones: %s",
+                   tls->listener->purpose == LISTENER_FOR_ADMIN ? "admin port" : "schema registry",
                    fault);
     }
     tls->has_warned = fault != NULL;

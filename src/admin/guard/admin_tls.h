@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * admin_tls.h -- TLS of the admin port, by the rules of the listeners for clients.
+ * admin_tls.h -- TLS of the HTTP ports, by the rules of the listeners for clients.
  *
  * libmicrohttpd uses GnuTLS and cannot change its files.  So every new session gets from here the
  * certificate that the broker's certificate watch has last read.  GnuTLS judges no client's
  * certificate: io/tls_bridge.h does.
  *
- * Locality: the admin thread, except admin_tls_refresh().
+ * Locality: the thread of the port, except admin_tls_refresh().
  */
 #ifndef ADMIN_GUARD_ADMIN_TLS_H
 #define ADMIN_GUARD_ADMIN_TLS_H
@@ -24,7 +24,8 @@ struct admin_tls;
 struct admin_tls_session;
 
 /* Returns NULL when the files cannot be used, with the cause in error. */
-struct admin_tls *admin_tls_new(const struct broker *broker, char *error, size_t error_size);
+struct admin_tls *admin_tls_new(const struct broker *broker, const struct listener_config *listener,
+                                char *error, size_t error_size);
 /* Accepts NULL. */
 void admin_tls_free(struct admin_tls *tls);
 /* Takes up renewed files.  One other thread may call this. */

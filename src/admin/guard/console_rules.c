@@ -187,3 +187,21 @@ const char *console_refuses_faults(const struct broker_config *config, const str
     }
     return refuses_forgery(sender, has_body);
 }
+
+/* Serializers call the registry under any name, but a browser adds Origin to every change. */
+const char *console_refuses_registry(const struct broker_config *config,
+                                     const struct sender *sender)
+{
+    if (comes_from_another_site(sender)) {
+        return "A page of another site may not use the schema registry.";
+    }
+    char host[HOST_SIZE];
+    read_host(sender->host, host);
+    bool may_be_rebound = sender->origin != NULL || sender->fetch_site != NULL ||
+                          (sender->host != NULL && names_loopback(config->registry_host));
+    if (sender->kind == SENDER_ANONYMOUS && may_be_rebound && !cannot_be_rebound(config, host)) {
+        return "Without a login, the schema registry does not answer under this host name. Use "
+               "localhost, or add the name to admin_host_names.";
+    }
+    return NULL;
+}

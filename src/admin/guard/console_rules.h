@@ -39,5 +39,8 @@ const char *console_refuses_change(const struct broker_config *config, const str
                                    bool has_body);
 const char *console_refuses_faults(const struct broker_config *config, const struct sender *sender,
                                    bool has_body);
+/* Does the same for every request to the port of the schema registry. */
+const char *console_refuses_registry(const struct broker_config *config,
+                                     const struct sender *sender);
 
 #endif

@@ -37,7 +37,7 @@ struct gate {
     const struct broker_config *config;
     const struct listener_config *listener;
     struct broker_shard *shard;
-    struct admin_stats *stats;
+    struct http_port_stats *stats;
     struct principal_rules *principal_rules;
     struct token_file tokens;
     struct line_limit lines;
@@ -51,16 +51,25 @@ static bool takes_passwords(const struct listener_config *listener)
     return (listener->sasl & ~(uint32_t)LISTENER_SASL_OAUTHBEARER) != 0;
 }
 
-bool gate_is_configured(const struct broker_config *config)
+static bool is_admin_port(const struct listener_config *listener)
 {
-    const struct listener_config *listener = broker_config_admin_listener(config);
-    return listener->sasl != 0 || listener->client_certificates != LISTENER_CERTIFICATES_NONE ||
-           config->admin_tokens_file[0] != '\0';
+    return listener->purpose == LISTENER_FOR_ADMIN;
 }
 
-bool gate_check_config(const struct broker_config *config, char *error, size_t error_size)
+static const char *tokens_path(const struct broker_config *config,
+                               const struct listener_config *listener)
 {
-    const struct listener_config *listener = broker_config_admin_listener(config);
+    return is_admin_port(listener) ? config->admin_tokens_file : "";
+}
+
+bool gate_is_configured(const struct broker_config *config, const struct listener_config *listener)
+{
+    return listener->sasl != 0 || listener->client_certificates != LISTENER_CERTIFICATES_NONE ||
+           tokens_path(config, listener)[0] != '\0';
+}
+
+bool gate_check_config(const struct listener_config *listener, char *error, size_t error_size)
+{
     if (takes_passwords(listener) && !listener_has_tls(listener) &&
         !listener->allow_plain_without_tls) {
         snprintf(error, error_size,
@@ -72,11 +81,10 @@ bool gate_check_config(const struct broker_config *config, char *error, size_t e
     return true;
 }
 
-struct gate *gate_new(struct broker *broker, struct admin_stats *stats, char *error,
-                      size_t error_size)
+struct gate *gate_new(struct broker *broker, const struct listener_config *listener,
+                      struct http_port_stats *stats, char *error, size_t error_size)
 {
-    const struct listener_config *listener = broker_config_admin_listener(broker->config);
-    if (!gate_check_config(broker->config, error, error_size)) {
+    if (!gate_check_config(listener, error, error_size)) {
         return NULL;
     }
     struct gate *gate = memory_allocate_zeroed(sizeof *gate);
@@ -87,7 +95,7 @@ struct gate *gate_new(struct broker *broker, struct admin_stats *stats, char *er
     gate->has_digest_key = gnutls_rnd(GNUTLS_RND_KEY, gate->digest_key, GATE_DIGEST_BYTES) == 0;
     gate->principal_rules = principal_rules_parse(listener->principal_rules, error, error_size);
     if (gate->principal_rules == NULL ||
-        !token_file_open(&gate->tokens, gate->config->admin_tokens_file, error, error_size)) {
+        !token_file_open(&gate->tokens, tokens_path(gate->config, listener), error, error_size)) {
         gate_free(gate);
         return NULL;
     }
@@ -104,6 +112,10 @@ void gate_free(struct gate *gate)
 
 const char *gate_challenge(const struct gate *gate)
 {
+    if (!is_admin_port(gate->listener)) {
+        return takes_passwords(gate->listener) ? "Basic realm=\"registry\", charset=\"UTF-8\""
+                                               : "Bearer realm=\"registry\"";
+    }
     return takes_passwords(gate->listener) ? "Basic realm=\"admin\", charset=\"UTF-8\""
                                            : "Bearer realm=\"admin\"";
 }
@@ -118,7 +130,10 @@ static void audit(struct gate *gate, const struct gate_request *request, const c
     char address[IO_ADDRESS_TEXT_SIZE];
     uint64_t suppressed;
     if (line_limit_allows(&gate->lines, request->now_ns, &suppressed)) {
-        trace_write_fields(TRACE_WARN, "The admin port has refused a request",
+        trace_write_fields(TRACE_WARN,
+                           is_admin_port(gate->listener)
+                               ? "The admin port has refused a request"
+                               : "The schema registry has refused a login",
                            "user=%s reason=%s address=%s suppressed=%" PRIu64,
                            trace_quote(quoted_user, sizeof quoted_user, user, strlen(user)),
                            trace_quote(quoted_reason, sizeof quoted_reason, reason, strlen(reason)),
@@ -302,7 +317,9 @@ static enum gate_verdict check_login(struct gate *gate, const struct gate_reques
         return GATE_THROTTLED;
     }
     if (is_token && (gate->listener->sasl & LISTENER_SASL_OAUTHBEARER) == 0) {
-        return refuse(gate, request, "", "the token is not in admin_tokens_file");
+        return refuse(gate, request, "",
+                      is_admin_port(gate->listener) ? "the token is not in admin_tokens_file"
+                                                    : "the listener's sasl lacks OAUTHBEARER");
     }
     if (!is_token && !takes_passwords(gate->listener)) {
         return refuse(gate, request, "", "the listener's sasl has no mechanism for passwords");

@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * gate.h -- decides who sent a request to the admin port, and whether the sender has the
- * permission.
+ * gate.h -- decides who sent a request to the admin port or the schema registry, and whether the
+ * sender has the permission on the cluster.
  *
- * A token of admin_tokens_file may read, also while the cluster has no controller.  Every other
- * sender is a user as on the listeners for clients.
+ * A token of admin_tokens_file may read the admin port, also while the cluster has no controller.
+ * Every other sender is a user as on the listeners for clients.
  *
- * Locality: the admin thread, which also does the slow part of a login.
+ * Locality: the thread of the port, which also does the slow part of a login.
  */
 #ifndef ADMIN_GUARD_GATE_H
 #define ADMIN_GUARD_GATE_H
@@ -50,15 +50,15 @@ enum gate_verdict {
     GATE_PASSED,
 };
 
-/* Returns true when the config gives the admin port a way to authenticate. */
-bool gate_is_configured(const struct broker_config *config);
+/* Returns true when the config gives the listener a way to authenticate. */
+bool gate_is_configured(const struct broker_config *config, const struct listener_config *listener);
 /* Returns false when the config would expose passwords, with the cause in error. */
-bool gate_check_config(const struct broker_config *config, char *error, size_t error_size);
+bool gate_check_config(const struct listener_config *listener, char *error, size_t error_size);
 
 /* Returns NULL when the config cannot be used, with the cause in error.  stats outlives the gate.
  */
-struct gate *gate_new(struct broker *broker, struct admin_stats *stats, char *error,
-                      size_t error_size);
+struct gate *gate_new(struct broker *broker, const struct listener_config *listener,
+                      struct http_port_stats *stats, char *error, size_t error_size);
 /* Accepts NULL. */
 void gate_free(struct gate *gate);
 

@@ -13,6 +13,7 @@
 
 struct http_clients {
     const struct broker_config *config;
+    uint32_t count_max;
     pthread_mutex_t mutex; /* of the list and its members */
     struct list list;
     /* Apart from Kafka clients', so that their flood leaves this port open. */
@@ -20,10 +21,11 @@ struct http_clients {
     uint64_t closed_until_ns;
 };
 
-struct http_clients *http_clients_new(const struct broker_config *config)
+struct http_clients *http_clients_new(const struct broker_config *config, uint32_t count_max)
 {
     struct http_clients *http_clients = memory_allocate_zeroed(sizeof *http_clients);
     http_clients->config = config;
+    http_clients->count_max = count_max;
     pthread_mutex_init(&http_clients->mutex, NULL);
     list_init(&http_clients->list);
     return http_clients;
@@ -58,15 +60,15 @@ static bool make_room(struct http_clients *http_clients, uint32_t address_slot)
             oldest_unauthenticated = http_client;
         }
     }
-    if (address_count >= HTTP_CLIENTS_PER_ADDRESS_MAX ||
+    if (address_count >= http_clients->count_max / 2 ||
         address_count >= http_clients->config->connections_per_address_max) {
         return false;
     }
-    if (count == HTTP_CLIENTS_MAX && oldest_unauthenticated != NULL) {
+    if (count == http_clients->count_max && oldest_unauthenticated != NULL) {
         dismiss(oldest_unauthenticated);
         count--;
     }
-    return count < HTTP_CLIENTS_MAX;
+    return count < http_clients->count_max;
 }
 
 bool http_clients_admit(struct http_clients *http_clients, const struct io_address *address,

@@ -1,22 +1,18 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * http_clients.h -- limits the connections of the admin port: their number, their rate and their
- * time.
+ * http_clients.h -- limits the connections of an HTTP port: their number, rate and time.
  *
  * libmicrohttpd only ends silent connections, so a peer that sends a byte now and then could stay
  * for ever.  Here every connection has a deadline.  When the port is full, a newcomer replaces the
  * oldest unauthenticated one.
  *
- * Locality: the admin thread, except http_clients_expire().
+ * Locality: the thread of the port, except http_clients_expire().
  */
 #ifndef ADMIN_GUARD_HTTP_CLIENTS_H
 #define ADMIN_GUARD_HTTP_CLIENTS_H
 
 #include "base/list.h"
 #include "broker/broker.h"
-
-#define HTTP_CLIENTS_MAX 64
-#define HTTP_CLIENTS_PER_ADDRESS_MAX 32
 
 struct http_clients;
 
@@ -29,7 +25,8 @@ struct http_client {
     bool is_known;
 };
 
-struct http_clients *http_clients_new(const struct broker_config *config);
+/* An address may have half of count_max connections. */
+struct http_clients *http_clients_new(const struct broker_config *config, uint32_t count_max);
 /* Accepts NULL. */
 void http_clients_free(struct http_clients *http_clients);
 

@@ -138,17 +138,36 @@ static const struct metric_row rows[] = {
               "Client connections refused at a limit."),
     LISTENERS("flotilla_listener_tls_handshakes_failed_total", "counter", handshakes_failed,
               "TLS handshakes of clients that have failed."),
-    ADMIN("flotilla_admin_authentications_total", "result=\"accepted\"", logins_accepted,
+    ADMIN("flotilla_admin_authentications_total", "result=\"accepted\"", admin.logins_accepted,
           "Authentications at the admin port; throttled: not checked, after many failures of the "
           "address."),
-    ADMIN("flotilla_admin_authentications_total", "result=\"refused\"", logins_refused, ""),
-    ADMIN("flotilla_admin_authentications_total", "result=\"throttled\"", logins_throttled, ""),
-    ADMIN("flotilla_admin_denials_total", "", denials,
+    ADMIN("flotilla_admin_authentications_total", "result=\"refused\"", admin.logins_refused, ""),
+    ADMIN("flotilla_admin_authentications_total", "result=\"throttled\"", admin.logins_throttled,
+          ""),
+    ADMIN("flotilla_admin_denials_total", "", admin.denials,
           "Requests to the admin port whose sender lacked the permission."),
-    ADMIN("flotilla_admin_connections_refused_total", "", connections_refused,
+    ADMIN("flotilla_admin_connections_refused_total", "", admin.connections_refused,
           "Connections to the admin port refused at a limit."),
-    ADMIN("flotilla_admin_tls_handshakes_failed_total", "", handshakes_failed,
+    ADMIN("flotilla_admin_tls_handshakes_failed_total", "", admin.handshakes_failed,
           "Connections to the admin port that have ended without a complete TLS handshake."),
+    ADMIN("flotilla_registry_responses_total", "result=\"ok\"", registry.responses_ok,
+          "Responses of the schema registry's REST API; refused: status 4xx; failed: status 5xx."),
+    ADMIN("flotilla_registry_responses_total", "result=\"refused\"", registry.responses_refused,
+          ""),
+    ADMIN("flotilla_registry_responses_total", "result=\"failed\"", registry.responses_failed, ""),
+    ADMIN("flotilla_registry_cache_hits_total", "", registry.cache_hits,
+          "Requests for a schema by id or GUID that this broker has answered from its cache."),
+    ADMIN("flotilla_registry_authentications_total", "result=\"accepted\"",
+          registry.logins_accepted,
+          "Authentications at the schema registry, with the results of the admin port."),
+    ADMIN("flotilla_registry_authentications_total", "result=\"refused\"", registry.logins_refused,
+          ""),
+    ADMIN("flotilla_registry_authentications_total", "result=\"throttled\"",
+          registry.logins_throttled, ""),
+    ADMIN("flotilla_registry_connections_refused_total", "", registry.connections_refused,
+          "Connections to the schema registry refused at a limit."),
+    ADMIN("flotilla_registry_tls_handshakes_failed_total", "", registry.handshakes_failed,
+          "Connections to the schema registry that have ended without a complete TLS handshake."),
     AUTHENTICATIONS("PLAIN", sasl[SASL_PLAIN],
                     "Authentications of clients; none: refused before a mechanism was agreed."),
     AUTHENTICATIONS("SCRAM-SHA-256", sasl[SASL_SCRAM_SHA_256], ""),
@@ -723,6 +742,10 @@ static void print_certificates(FILE *out, const struct broker *broker)
                             broker->client_listeners[i].tls);
     }
     print_listener_days(out, broker_config_admin_listener(broker->config)->name, broker->admin_tls);
+    const struct listener_config *registry = broker_config_registry_listener(broker->config);
+    if (registry != NULL) {
+        print_listener_days(out, registry->name, broker->registry_tls);
+    }
 }
 
 static void print_token_keys(FILE *out, const struct jwks_keeper *keeper)

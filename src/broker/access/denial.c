@@ -34,8 +34,9 @@ static const char *quote(char quoted[QUOTED_NAME_BYTES], struct wire_string name
     return trace_quote(quoted, QUOTED_NAME_BYTES, name.data, (size_t)name.length);
 }
 
-static void write_line(const struct request *request, const struct acl_question *question,
-                       const struct acl *reason, uint64_t suppressed)
+static void write_line(const struct client *client, const char *request_name,
+                       const struct acl_question *question, const struct acl *reason,
+                       uint64_t suppressed)
 {
     char message[ACL_TEXT_BYTES + 80] =
         "Access denied: no ACL allows the operation; `flotilla acl add` grants it";
@@ -54,19 +55,25 @@ static void write_line(const struct request *request, const struct acl_question 
         "suppressed=%" PRIu64,
         quote(principal, question->principal), acl_operation_name((int)question->operation),
         acl_resource_type_name((int)question->resource_type), quote(name, question->resource_name),
-        request->configuration->name, io_address_format(&request->client->address, address),
-        request->client->listener, suppressed);
+        request_name, io_address_format(&client->address, address), client->listener, suppressed);
 }
 
 enum wire_error denial_report(const struct request *request, const struct acl_question *question,
                               const struct acl *reason)
 {
-    struct broker_shard *shard = request->shard;
+    return denial_report_of(request->shard, request->client, request->configuration->name, question,
+                            reason);
+}
+
+enum wire_error denial_report_of(struct broker_shard *shard, const struct client *client,
+                                 const char *request_name, const struct acl_question *question,
+                                 const struct acl *reason)
+{
     struct access_stats *stats = &shard->stats.access;
     uint64_t suppressed = 0;
     if (line_limit_allows_source(&shard->denial_lines, io_now_ns(shard->loop),
                                  source_of(question, reason), &suppressed)) {
-        write_line(request, question, reason, suppressed);
+        write_line(client, request_name, question, reason, suppressed);
     }
     if (question->resource_type == ACL_RESOURCE_TOPIC) {
         counter_add(&stats->denied_topic, 1);

@@ -53,7 +53,7 @@ struct broker_config {
     uint32_t shards; /* 0: one for each processor */
 
     /* broker_config_finish() completes and sorts the list: first the listeners for clients, then
-     * the one for brokers, last the one for admin. */
+     * the one for brokers, the one for admin, and that of the registry if there is one. */
     struct listener_config listeners[LISTENERS_MAX];
     size_t listener_count;
     size_t client_listener_count;
@@ -70,6 +70,8 @@ struct broker_config {
     uint16_t peer_advertised_port; /* 0: the port that peer_listener got */
     char *admin_host;
     uint16_t admin_port; /* 0: off */
+    char *registry_host;
+    uint16_t registry_port; /* 0: this broker serves no schema registry */
 
     struct broker_config_member *controllers; /* the brokers that found the cluster */
     size_t controller_count;
@@ -211,6 +213,14 @@ static inline const struct listener_config *
 broker_config_admin_listener(const struct broker_config *config)
 {
     return &config->listeners[config->client_listener_count + 1];
+}
+
+/* Returns the listener of the schema registry, or NULL when the registry is off. */
+static inline const struct listener_config *
+broker_config_registry_listener(const struct broker_config *config)
+{
+    return config->registry_port != 0 ? &config->listeners[config->client_listener_count + 2]
+                                      : NULL;
 }
 
 #endif

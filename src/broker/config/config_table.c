@@ -50,7 +50,7 @@ static const struct config_row rows[] = {
          "Lowest level of log lines that the broker writes: debug, info, warn or error."),
 
     LIST("listeners", LISTENER, listeners, listener_count, "", "listeners",
-         "Named listeners (security/listeners.md). The next five keys give the listener of each "
+         "Named listeners (security/listeners.md). The next six keys give the listener of each "
          "purpose that this list lacks. As a flag: '[{name: a, address: \"127.0.0.1:9093\"}]'."),
     ADDRESS("kafka_listener", kafka_host, kafka_port, "127.0.0.1:9092", "",
             "Address on which the broker listens for Kafka clients."),
@@ -64,6 +64,9 @@ static const struct config_row rows[] = {
             "controllers, or peer_listener if controllers does not name this broker."),
     ADDRESS("admin_listener", admin_host, admin_port, "127.0.0.1:9644", "",
             "Address of the HTTP server with /metrics, /healthz and /readyz. Port 0: no server."),
+    ADDRESS("registry_listener", registry_host, registry_port, "", "",
+            "Address of the schema registry's REST API (SCHEMAS.md), such as 127.0.0.1:8081. Empty "
+            "or port 0: no registry."),
 
     BOOLEAN("allow_insecure", allow_insecure, "false", "",
             "Allows listeners without authentication on addresses other than loopback."),
@@ -94,8 +97,8 @@ static const struct config_row rows[] = {
     PATH("admin_tokens_file", admin_tokens_file, "", "",
          "File with bearer tokens for the admin port (security/admin-port.md)."),
     LIST("admin_host_names", TEXT, admin_host_names, admin_host_name_count, "", "",
-         "Further host names, without a port, under which an admin port without a login answers, "
-         "such as that of a proxy (security/admin-port.md)."),
+         "Further host names, without a port, under which an admin port or a schema registry "
+         "without a login answers, such as that of a proxy (security/admin-port.md)."),
     BOOLEAN("console_open_messages", console_open_messages, "false", "",
             "Lets the console show messages to other machines without a login, if clients need "
             "none either."),

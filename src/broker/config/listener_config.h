@@ -12,12 +12,17 @@
 #include <stdint.h>
 
 #define CLIENT_LISTENERS_MAX 8
-#define LISTENERS_MAX (CLIENT_LISTENERS_MAX + 2) /* with those for brokers and for admin */
+#define LISTENERS_MAX (CLIENT_LISTENERS_MAX + 3) /* with one for each other purpose */
 #define LISTENER_NAME_BYTES_MAX 32
 #define LISTENER_ADVERTISED_AUTO "auto"
 #define LISTENER_DEFAULT_NAME "PLAINTEXT" /* of kafka_listener, as in Kafka */
 
-enum listener_purpose { LISTENER_FOR_CLIENTS, LISTENER_FOR_BROKERS, LISTENER_FOR_ADMIN };
+enum listener_purpose {
+    LISTENER_FOR_CLIENTS,
+    LISTENER_FOR_BROKERS,
+    LISTENER_FOR_ADMIN,
+    LISTENER_FOR_REGISTRY,
+};
 
 enum listener_certificates {
     LISTENER_CERTIFICATES_NONE,
@@ -48,7 +53,7 @@ struct listener_config {
     char *principal_rules;
     uint32_t sasl; /* bits of enum listener_sasl; 0: no SASL */
     bool allow_plain_without_tls;
-    bool is_implied; /* made from kafka_listener, peer_listener or admin_listener */
+    bool is_implied; /* made from a key such as kafka_listener */
 };
 
 static inline bool listener_has_tls(const struct listener_config *listener)

@@ -25,6 +25,7 @@ static const struct {
     [LISTENER_FOR_CLIENTS] = {LISTENER_DEFAULT_NAME, "kafka_listener"},
     [LISTENER_FOR_BROKERS] = {"brokers", "peer_listener"},
     [LISTENER_FOR_ADMIN] = {"admin", "admin_listener"},
+    [LISTENER_FOR_REGISTRY] = {"registry", "registry_listener"},
 };
 
 bool listener_host_is_loopback(const char *host)
@@ -71,7 +72,7 @@ static const char *place_fault(const struct broker_config *config,
     }
     size_t max = listener->purpose == LISTENER_FOR_CLIENTS ? CLIENT_LISTENERS_MAX : 1;
     if (count_for(config, listener->purpose) > max) {
-        return "a broker has up to eight listeners for clients, one for brokers and one for admin";
+        return "a broker has up to eight listeners for clients, and one for each other purpose";
     }
     return NULL;
 }
@@ -80,6 +81,9 @@ static const char *purpose_fault(const struct listener_config *listener)
 {
     if (listener->purpose == LISTENER_FOR_ADMIN && *listener->advertised_host != 0) {
         return "the admin port is not advertised: remove advertised";
+    }
+    if (listener->purpose == LISTENER_FOR_REGISTRY && *listener->advertised_host != 0) {
+        return "the schema registry is not advertised: remove advertised";
     }
     if (listener->purpose != LISTENER_FOR_BROKERS) {
         return NULL;
@@ -281,6 +285,11 @@ static const char *exposure_fault(const struct broker_config *config,
                    ? NULL
                    : "the admin port is not guarded: use a loopback address, or an entry of "
                      "listeners with TLS and admin_tokens_file";
+    case LISTENER_FOR_REGISTRY:
+        return listener->port == 0 || authenticates
+                   ? NULL
+                   : "the schema registry has no login: use a loopback address, or an entry of "
+                     "listeners with sasl or with client_certificates: required";
     }
     unreachable_code();
 }
@@ -338,12 +347,19 @@ void listener_rules_finish(struct broker_config *config, struct config_faults *f
     add_implied(config, LISTENER_FOR_CLIENTS);
     add_implied(config, LISTENER_FOR_BROKERS);
     add_implied(config, LISTENER_FOR_ADMIN);
+    if (config->registry_port != 0) {
+        add_implied(config, LISTENER_FOR_REGISTRY);
+    }
     sort_by_purpose(config);
     size_t clients = config->client_listener_count = count_for(config, LISTENER_FOR_CLIENTS);
     complete_for_clients(config);
     complete_for_brokers(config, &config->listeners[clients]);
     share_address(config, &config->listeners[clients + 1], &config->admin_host,
                   &config->admin_port);
+    if (count_for(config, LISTENER_FOR_REGISTRY) > 0) {
+        share_address(config, &config->listeners[clients + 2], &config->registry_host,
+                      &config->registry_port);
+    }
     for (size_t i = 0; i < config->listener_count; i++) {
         const struct listener_config *listener = &config->listeners[i];
         check_exposure(config, listener, faults);

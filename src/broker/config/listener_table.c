@@ -12,7 +12,7 @@
 #define CONFIG_OBJECT struct listener_config
 
 /* In the order of their enums. */
-static const char *const purposes[] = {"clients", "brokers", "admin", NULL};
+static const char *const purposes[] = {"clients", "brokers", "admin", "registry", NULL};
 static const char *const demands[] = {"none", "wanted", "required", NULL};
 static const char *const mechanisms[] = {"PLAIN", "SCRAM-SHA-256", "SCRAM-SHA-512", "OAUTHBEARER",
                                          NULL};
@@ -21,8 +21,8 @@ static const struct config_row rows[] = {
     TEXT("name", name, "", "",
          "Name of the listener. A client is told the listeners of this name on all brokers."),
     WORD("for", purpose, purposes, "clients", "",
-         "Purpose. A broker has up to eight listeners for clients, one for brokers and one for "
-         "admin."),
+         "Purpose. A broker has up to eight listeners for clients, and one for each other "
+         "purpose. registry turns the schema registry on."),
     ADDRESS("address", host, port, "", "", "Address on which the broker listens."),
     ADVERTISED("advertised", advertised_host, advertised_port, "", "",
                "Address that the broker gives out. auto: the address by which each client came. "

@@ -191,9 +191,11 @@ bool certificate_watch_start(struct certificate_watch *watch, struct broker *bro
     }
     io_timer_init(&watch->timer, refresh_due);
     size_t clients = config->client_listener_count;
+    const struct listener_config *registry = broker_config_registry_listener(config);
     bool good =
         load(watch, &config->listeners[clients], &broker->peer_tls, error, error_size) &&
-        load(watch, broker_config_admin_listener(config), &broker->admin_tls, error, error_size);
+        load(watch, broker_config_admin_listener(config), &broker->admin_tls, error, error_size) &&
+        (registry == NULL || load(watch, registry, &broker->registry_tls, error, error_size));
     for (size_t i = 0; good && i < clients; i++) {
         good =
             load(watch, &config->listeners[i], &broker->client_listeners[i].tls, error, error_size);

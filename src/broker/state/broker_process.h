@@ -34,6 +34,7 @@ struct broker {
     struct peer_guard_policy *guard;
     struct io_tls *peer_tls;         /* NULL: no TLS between brokers */
     struct io_tls *admin_tls;        /* only checks and watches the files; NULL: none */
+    struct io_tls *registry_tls;     /* the same */
     struct jwks_keeper *token_keys;  /* NULL: no oauth_jwks */
     struct first_admin *first_admin; /* NULL: the config names none */
     struct certificate_watch *certificates;

@@ -46,6 +46,7 @@ static bool is_harmless(const char *name, const json_t *config)
                                         "peer_advertised",
                                         "peer_allow",
                                         "admin_listener",
+                                        "registry_listener",
                                         "cluster_name",
                                         "controller.quorum.voters",
                                         "broker.rack",

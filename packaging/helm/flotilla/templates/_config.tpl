@@ -44,6 +44,12 @@
   for: admin
   address: 0.0.0.0:9644
   {{- include "flotilla.listenerSecurity" . }}
+{{- if .Values.schemaRegistry }}
+- name: registry
+  for: registry
+  address: 0.0.0.0:8081
+  {{- include "flotilla.listenerSecurity" . }}
+{{- end }}
 - name: brokers
   for: brokers
   address: 0.0.0.0:19092

@@ -11,7 +11,8 @@
   {{- end }}
 {{- end }}
 {{- range $key := list "broker_id" "controllers" "data_directory" "listeners" "kafka_listener" "kafka_advertised"
-  "peer_listener" "peer_advertised" "peer_tls_ca" "peer_tls_certificate" "peer_tls_key" "admin_listener" }}
+  "peer_listener" "peer_advertised" "peer_tls_ca" "peer_tls_certificate" "peer_tls_key" "admin_listener"
+  "registry_listener" }}
   {{- if hasKey $.Values.config $key }}
     {{- fail (printf "the chart sets config.%s itself; remove the key" $key) }}
   {{- end }}

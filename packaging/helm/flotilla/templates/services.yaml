@@ -35,6 +35,9 @@ spec:
     {{- include "flotilla.selector" . | nindent 4 }}
   ports:
     - {name: kafka, port: 9092, targetPort: kafka}
+    {{- if .Values.schemaRegistry }}
+    - {name: registry, port: 8081, targetPort: registry}
+    {{- end }}
 {{- if .Values.external.domain }}
 {{- range $id := untilStep 1 (add1 .Values.replicas | int) 1 }}
 ---

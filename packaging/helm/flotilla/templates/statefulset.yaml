@@ -80,6 +80,9 @@ spec:
             - {name: external, containerPort: 9094}
             {{- end }}
             - {name: admin, containerPort: 9644}
+            {{- if .Values.schemaRegistry }}
+            - {name: registry, containerPort: 8081}
+            {{- end }}
             - {name: brokers, containerPort: 19092}
           # After a crash, a broker with much data may check its logs for long.
           startupProbe:

@@ -1,0 +1,9 @@
+admin_sources += files(
+  'rest_api.c',
+  'rest_call.c',
+  'rest_changes.c',
+  'rest_input.c',
+  'rest_reads.c',
+  'rest_register.c',
+  'rest_rights.c',
+)
