@@ -112,13 +112,14 @@ def same(left, right):
 
 def test_records_make_round_trips_through_java(probe, java):
     requests = []
-    for generator in generators(4000):
+    for generator in generators(5000):
         root = generator.schema()
         with contextlib.suppress(LookupError):
             record = json.dumps(generator.value(root, is_default=False))
             if root.kind != "bytes":  # serializers write these without the library
                 requests.append(generator.request(root) | {"encode": record, "in_blocks": generator.chance(0.5)})
-    cases = [case for case in judged(requests, probe, java) if "payload" in case[2]]
+    # Java writes no JSON at all for a record without bytes.
+    cases = [case for case in judged(requests, probe, java) if case[2].get("payload")]
     assert len(cases) > 2500
     we_read = probe([request | {"decode": theirs["payload"]} for request, _, theirs in cases])
     java_reads = java([request | {"decode": ours["payload"]} for request, ours, _ in cases])
