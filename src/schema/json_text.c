@@ -27,8 +27,10 @@ void schema_output_text(struct schema_output *output, const char *text)
     schema_output_add(output, text, strlen(text));
 }
 
-static bool is_too_deep(const char *text, size_t length)
+/* Counts before jansson reads, because each value takes up to 200 bytes of memory there. */
+static bool shape_fits(const char *text, size_t length, struct schema_error *error)
 {
+    size_t values = 0;
     int depth = 0;
     bool in_string = false;
     for (size_t i = 0; i < length && depth <= SCHEMA_NESTING_MAX; i++) {
@@ -37,16 +39,20 @@ static bool is_too_deep(const char *text, size_t length)
         } else if (in_string) {
             i += text[i] == '\\';
         } else {
+            values += text[i] == ',' || text[i] == '[' || text[i] == '{';
             depth += (text[i] == '[' || text[i] == '{') - (text[i] == ']' || text[i] == '}');
         }
     }
-    return depth > SCHEMA_NESTING_MAX;
+    return (depth <= SCHEMA_NESTING_MAX ||
+            schema_fail_limit(error, "the nesting of the JSON text", SCHEMA_NESTING_MAX)) &&
+           (values <= SCHEMA_JSON_VALUES_MAX ||
+            schema_fail_limit(error, "the number of values in the JSON text",
+                              SCHEMA_JSON_VALUES_MAX));
 }
 
 json_t *json_text_parse(const char *text, size_t length, struct schema_error *error)
 {
-    if (is_too_deep(text, length)) {
-        schema_fail_limit(error, "the nesting of the JSON text", SCHEMA_NESTING_MAX);
+    if (!shape_fits(text, length, error)) {
         return NULL;
     }
     json_error_t problem;

@@ -11,6 +11,8 @@
 
 #include <jansson.h>
 
+enum { SCHEMA_JSON_VALUES_MAX = 1000000 };
+
 /* Bytes that grow; all zero at first.  The owner hands bytes on, or frees bytes.data. */
 struct schema_output {
     struct schema_bytes bytes;
@@ -20,8 +22,8 @@ struct schema_output {
 void schema_output_add(struct schema_output *output, const void *bytes, size_t length);
 void schema_output_text(struct schema_output *output, const char *text);
 
-/* Parses any JSON value, after a check of its nesting.  A string may hold the character 0; the last
- * of two equal keys counts.  Returns NULL and fills *error when the text is invalid. */
+/* Parses any JSON value, after a check of its nesting and size.  A string may hold the character 0;
+ * the last of two equal keys counts.  Returns NULL and fills *error when the text is invalid. */
 json_t *json_text_parse(const char *text, size_t length, struct schema_error *error);
 
 /* Returns the keys of an object, and NULL behind them.  The caller frees the array. */

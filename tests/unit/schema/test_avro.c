@@ -216,6 +216,7 @@ static void resolution_follows_the_specification(void **state)
         {RECORD("R", FIELD("x", "`int`,`aliases`:[`y`]")),
          RECORD("R", FIELD("x", "`int`") "," FIELD("y", "`int`")), "two fields"},
         {LIST("`long`"), LIST("`int`")},
+        {LIST("`int`"), LIST("`long`"), "field 'v' of 'L'"},
         {"[`null`," LIST("`int`") "]", LIST("`long`"), "field 'v' of 'L': the reader's int"},
         {"[" RECORD("a.R", FIELD("x", "`int`")) "," RECORD("b.R", "") "]", RECORD("R", "")},
         /* The first use of the pair fails inside a union that has a second branch. */
@@ -403,6 +404,18 @@ static void texts_beyond_a_limit_are_refused(void **state)
     memory_free(text);
 }
 
+static void a_record_of_too_many_values_is_refused(void **state)
+{
+    (void)state;
+    struct schema *schema = parse(ARRAY("`int`"));
+    char *text = built("[", "0,", SCHEMA_JSON_VALUES_MAX, "0]");
+    struct schema_bytes payload;
+    assert_false(encode(schema, text, &payload));
+    expect_part(error.message, "number of values");
+    memory_free(text);
+    schema_free(schema);
+}
+
 static void a_comparison_beyond_its_limits_is_incompatible(void **state)
 {
     (void)state;
@@ -444,6 +457,7 @@ int main(void)
         cmocka_unit_test(records_convert_both_ways),
         cmocka_unit_test(records_that_do_not_fit_are_refused),
         cmocka_unit_test(texts_beyond_a_limit_are_refused),
+        cmocka_unit_test(a_record_of_too_many_values_is_refused),
         cmocka_unit_test(a_comparison_beyond_its_limits_is_incompatible),
         cmocka_unit_test(types_have_the_names_of_the_registry),
     };
