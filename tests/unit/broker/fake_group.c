@@ -513,6 +513,13 @@ void log_set_options(struct log *log, const struct log_options *options)
     (void)options;
 }
 
+const struct log_flush_times *log_newest_flush(const struct log *log)
+{
+    static const struct log_flush_times none;
+    (void)log;
+    return &none;
+}
+
 uint64_t log_start_offset(const struct log *log)
 {
     return log->start_offset;
