@@ -21,6 +21,7 @@
 #include "broker/connection/listener_address.h"
 #include "broker/controller/first_admin.h"
 #include "broker/coordinator/coordinator.h"
+#include "broker/coordinator/registry_call.h"
 #include "broker/coordinator/share_coordinator.h"
 #include "broker/coordinator/txn_message.h"
 #include "broker/fault/fault_rule.h"
@@ -81,6 +82,7 @@ static const struct broker_hooks broker_hooks = {
     .new_hosted_table = coordinator_new,
     .send_leader_calls = txn_message_send,
     .store_share_state = share_coordinator_store,
+    .call_registry = registry_call,
     .create_internal_topic = topic_creation_start_internal,
 };
 

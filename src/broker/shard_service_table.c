@@ -25,6 +25,7 @@
 #include "broker/partition/partition_retention.h"
 #include "broker/partition/partition_scatter.h"
 #include "broker/partition/remote_cache.h"
+#include "broker/partition/subject_cache.h"
 #include "broker/partition/tier_leader.h"
 #include "broker/partition/tombstone_rounds.h"
 #include "broker/peer/generation_keeper.h"
@@ -83,6 +84,7 @@ const struct shard_service *const shard_service_table[] = {
     &peer_link_service,
     &producer_id_service,
     &appender_service,
+    &subject_cache_service,
     &assignor_service,
     &retention_service,
     &tier_service,

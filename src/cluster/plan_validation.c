@@ -23,7 +23,7 @@ bool plan_check_validation(const struct cluster_metadata *metadata, struct wire_
                         "%s needs flotilla.version 6: run `flotilla cluster upgrade`", key);
             return false;
         }
-        if (internal_topic_find(name) != NULL) {
+        if (internal_topic_has_name(metadata, name)) {
             plan_refuse(problem, WIRE_ERROR_INVALID_CONFIG, "an internal topic cannot have %s",
                         key);
             return false;

@@ -77,7 +77,14 @@ static const char *check_head(const struct wire_batch *batch)
     return NULL;
 }
 
-const char *wire_batch_check_records(const struct wire_batch *batch)
+static int32_t skip(struct wire_cursor *cursor, int32_t first, int32_t end,
+                    const struct wire_schema_ids *ids)
+{
+    return ids == NULL ? wire_records_skip_valid(cursor, first, end)
+                       : wire_records_skip_noted(cursor, first, end, ids);
+}
+
+const char *wire_batch_check_records(const struct wire_batch *batch, struct wire_schema_ids *ids)
 {
     struct wire_cursor cursor;
     wire_cursor_init(&cursor, batch->data + WIRE_BATCH_HEAD_BYTES,
@@ -85,8 +92,8 @@ const char *wire_batch_check_records(const struct wire_batch *batch)
     const int32_t end = batch->last_offset_delta < batch->record_count
                             ? batch->last_offset_delta + 1
                             : batch->record_count;
-    for (int32_t i = wire_records_skip_valid(&cursor, 0, end); i < batch->record_count;
-         i = wire_records_skip_valid(&cursor, i + 1, end)) {
+    for (int32_t i = skip(&cursor, 0, end, ids); i < batch->record_count;
+         i = skip(&cursor, i + 1, end, ids)) {
         const int32_t record_bytes = wire_read_varint(&cursor);
         if (cursor.error != NULL || record_bytes < 0) {
             return "the batch ends before its last record";
@@ -103,6 +110,9 @@ const char *wire_batch_check_records(const struct wire_batch *batch)
         }
         if (record.offset_delta != i) {
             return "the offsets of the records leave a gap";
+        }
+        if (ids != NULL) {
+            wire_schema_ids_note(ids, &record);
         }
     }
     return wire_remaining(&cursor) == 0 ? NULL : "bytes after the last record";
@@ -141,22 +151,29 @@ static enum wire_error check_frame(struct wire_batch *batch, const uint8_t *data
     return WIRE_ERROR_NONE;
 }
 
-static const char *check_produced(const struct wire_batch *batch)
+static const char *check_produced(const struct wire_batch *batch, struct wire_schema_ids *ids)
 {
     const char *reason = check_head(batch);
     return reason == NULL && wire_batch_compression(batch) == WIRE_COMPRESSION_NONE
-               ? wire_batch_check_records(batch)
+               ? wire_batch_check_records(batch, ids)
                : reason;
 }
 
 enum wire_error wire_batch_validate(struct wire_batch *batch, const uint8_t *data, size_t length,
                                     const char **reason)
 {
+    return wire_batch_validate_noting(batch, data, length, NULL, reason);
+}
+
+enum wire_error wire_batch_validate_noting(struct wire_batch *batch, const uint8_t *data,
+                                           size_t length, struct wire_schema_ids *ids,
+                                           const char **reason)
+{
     enum wire_error error = check_frame(batch, data, length, reason);
     if (error != WIRE_ERROR_NONE) {
         return error;
     }
-    *reason = check_produced(batch);
+    *reason = check_produced(batch, ids);
     return *reason == NULL ? WIRE_ERROR_NONE : WIRE_ERROR_INVALID_RECORD;
 }
 
@@ -206,7 +223,7 @@ enum wire_error wire_batch_validate_stored(struct wire_batch *batch, const uint8
     }
     bool is_as_produced = batch->record_count > 0 && !wire_batch_is_control(batch) &&
                           batch->record_count - 1 == batch->last_offset_delta;
-    *reason = is_as_produced ? check_produced(batch) : check_stored(batch);
+    *reason = is_as_produced ? check_produced(batch, NULL) : check_stored(batch);
     return *reason == NULL ? WIRE_ERROR_NONE : WIRE_ERROR_INVALID_RECORD;
 }
 

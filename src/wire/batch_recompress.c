@@ -107,7 +107,7 @@ struct buf *wire_batch_recompress(const struct wire_batch *batch, enum wire_comp
     finish(plain, WIRE_COMPRESSION_NONE);
     bool is_whole = wire_batch_read(&expanded, plain->data, plain->length_bytes);
     ensure(is_whole && expanded.data != NULL);
-    *reason = wire_batch_check_records(&expanded);
+    *reason = wire_batch_check_records(&expanded, NULL);
     if (*reason != NULL) {
         buf_release(plain);
         return NULL;

@@ -213,6 +213,7 @@ wire_sources = files(
   'marker.c',
   'record.c',
   'record_reader.c',
+  'schema_id.c',
   'writer.c',
 )
 wire_library = static_library('wire', wire_sources, wire_generated,

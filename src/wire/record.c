@@ -4,6 +4,8 @@
  */
 #include "wire/record.h"
 
+#include <string.h>
+
 #define HEADER_BYTES_MIN 2 /* a length for the key and one for the value */
 
 static struct wire_bytes read_part(struct wire_cursor *cursor, bool nullable)
@@ -101,26 +103,45 @@ static inline bool length_fits(uint32_t encoded, const uint8_t *at, const uint8_
     return encoded % 2 == 0 && encoded / 2 <= (size_t)(end - at);
 }
 
-__attribute__((always_inline)) static inline bool skip_part(const uint8_t **at, const uint8_t *end,
-                                                            bool nullable)
+/* Returns true when a key or value begins with the first of the noted ids, and that is a number. */
+static inline bool has_first_id(const uint8_t *part, size_t length,
+                                const struct wire_schema_ids *ids)
+{
+    return ids->count > 0 && length >= WIRE_SCHEMA_NUMBER_BYTES && *part == WIRE_SCHEMA_NUMBER &&
+           memcmp(part, ids->ids[0].bytes, WIRE_SCHEMA_NUMBER_BYTES) == 0;
+}
+
+/* The functions with ids are compiled twice, so that a walk with NULL pays nothing for them. */
+__attribute__((always_inline)) static inline bool
+skip_part(const uint8_t **at, const uint8_t *end, bool nullable, const struct wire_schema_ids *ids)
 {
     const uint32_t length = take_number(at, end);
     if (!length_fits(length, *at, end)) {
         return nullable && length == ENCODED_NULL;
     }
     *at += length / 2;
-    return true;
+    return ids == NULL || !ids->is_wanted || has_first_id(*at - length / 2, length / 2, ids);
+}
+
+/* at: the beginning of a header. */
+static inline bool may_name_schema(const uint8_t *at, const uint8_t *end)
+{
+    const uint32_t length = take_number(&at, end) / 2;
+    return length == sizeof WIRE_SCHEMA_KEY_HEADER - 1 ||
+           length == sizeof WIRE_SCHEMA_VALUE_HEADER - 1;
 }
 
 /* at: behind the record's attributes. */
-static inline bool is_valid(const uint8_t *at, const uint8_t *end, int32_t offset_delta)
+__attribute__((always_inline)) static inline bool is_valid(const uint8_t *at, const uint8_t *end,
+                                                           int32_t offset_delta,
+                                                           const struct wire_schema_ids *ids)
 {
     const uint32_t timestamp_delta = take_number(&at, end);
     if (timestamp_delta == NO_NUMBER || take_number(&at, end) != 2 * (uint32_t)offset_delta) {
         return false;
     }
-    const bool has_key = skip_part(&at, end, true);
-    if (!has_key || !skip_part(&at, end, true)) {
+    const bool has_key = skip_part(&at, end, true, ids != NULL ? &ids[WIRE_RECORD_KEY] : NULL);
+    if (!has_key || !skip_part(&at, end, true, ids != NULL ? &ids[WIRE_RECORD_VALUE] : NULL)) {
         return false;
     }
     const uint32_t header_count = take_number(&at, end);
@@ -128,14 +149,17 @@ static inline bool is_valid(const uint8_t *at, const uint8_t *end, int32_t offse
         return false;
     }
     for (uint32_t i = 0; i < header_count / 2; i++) {
-        if (!skip_part(&at, end, false) || !skip_part(&at, end, true)) {
+        if ((ids != NULL && may_name_schema(at, end)) || !skip_part(&at, end, false, NULL) ||
+            !skip_part(&at, end, true, NULL)) {
             return false;
         }
     }
     return at == end;
 }
 
-int32_t wire_records_skip_valid(struct wire_cursor *cursor, int32_t first, int32_t end)
+__attribute__((always_inline)) static inline int32_t skip_records(struct wire_cursor *cursor,
+                                                                  int32_t first, int32_t end,
+                                                                  const struct wire_schema_ids *ids)
 {
     int32_t offset_delta = first;
     const uint8_t *record = cursor->position;
@@ -143,11 +167,22 @@ int32_t wire_records_skip_valid(struct wire_cursor *cursor, int32_t first, int32
         const uint8_t *at = record;
         const uint32_t length = take_number(&at, cursor->end);
         if (length == 0 || !length_fits(length, at, cursor->end) ||
-            !is_valid(at + 1, at + length / 2, offset_delta)) {
+            !is_valid(at + 1, at + length / 2, offset_delta, ids)) {
             break;
         }
         record = at + length / 2;
     }
     cursor->position = record;
     return offset_delta;
+}
+
+int32_t wire_records_skip_valid(struct wire_cursor *cursor, int32_t first, int32_t end)
+{
+    return skip_records(cursor, first, end, NULL);
+}
+
+int32_t wire_records_skip_noted(struct wire_cursor *cursor, int32_t first, int32_t end,
+                                const struct wire_schema_ids ids[WIRE_RECORD_PARTS])
+{
+    return skip_records(cursor, first, end, ids);
 }

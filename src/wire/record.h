@@ -10,7 +10,7 @@
 #ifndef WIRE_RECORD_H
 #define WIRE_RECORD_H
 
-#include "wire/batch.h"
+#include "wire/schema_id.h"
 
 /* Length, attributes, timestamp, offset, key, value and header count, of one byte each. */
 #define WIRE_RECORD_BYTES_MIN 7
@@ -29,8 +29,13 @@ bool wire_record_read(struct wire_record *record, const struct wire_batch *batch
  * and so on below end, and hold no number of more than four bytes.  Returns the offset of the next
  * record, which wire_record_read() has to judge. */
 int32_t wire_records_skip_valid(struct wire_cursor *cursor, int32_t first, int32_t end);
+/* Does the same, but stops also at a record that may have another schema id than the first noted
+ * one. */
+int32_t wire_records_skip_noted(struct wire_cursor *cursor, int32_t first, int32_t end,
+                                const struct wire_schema_ids ids[WIRE_RECORD_PARTS]);
 
-/* Walks the records of a whole uncompressed batch.  Returns what is wrong with them, or NULL. */
-const char *wire_batch_check_records(const struct wire_batch *batch);
+/* Walks the records of a whole uncompressed batch, and notes their schema ids unless ids is NULL.
+ * Returns what is wrong with them, or NULL. */
+const char *wire_batch_check_records(const struct wire_batch *batch, struct wire_schema_ids *ids);
 
 #endif

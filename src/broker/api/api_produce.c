@@ -135,16 +135,19 @@ static void gathered(struct scatter *scatter)
 /* ---- Checks ---- */
 
 /* Counts the records without a key: a compacted topic keeps the newest record of each key, so every
- * record needs one.  Writes the positions of the first ones, as many as capacity allows.  *is_read:
- * all records were read. */
-static int32_t find_null_keys(struct produce_work *work, const struct wire_batch *batch,
+ * record needs one.  Writes the positions of the first ones, as many as capacity allows. */
+static int32_t find_null_keys(struct produce_work *work, struct produce_item *item,
                               struct produce_response_batch_index_and_error_message *found,
-                              int32_t capacity, bool *is_read)
+                              int32_t capacity)
 {
     struct wire_record record;
     int32_t count = 0;
-    struct wire_record_reader *reader = wire_record_reader_open(batch, DECOMPRESSED_BYTES_MAX);
+    struct wire_record_reader *reader =
+        wire_record_reader_open(&item->batch, DECOMPRESSED_BYTES_MAX);
     for (int32_t i = 0; wire_record_reader_next(reader, &record); i++) {
+        if (item->schema_check != NULL) {
+            wire_schema_ids_note(item->schema_check->ids, &record);
+        }
         if (record.key.length >= 0) {
             continue;
         }
@@ -154,7 +157,7 @@ static int32_t find_null_keys(struct produce_work *work, const struct wire_batch
         }
         count++;
     }
-    *is_read = wire_record_reader_error(reader) == NULL;
+    item->is_read = wire_record_reader_error(reader) == NULL;
     work->unpacked_bytes += wire_record_reader_bytes(reader);
     wire_record_reader_close(reader);
     return count;
@@ -169,7 +172,7 @@ static bool has_null_keys(struct produce_work *work, struct produce_item *item)
         wire_batch_compression(&item->batch) != WIRE_COMPRESSION_NONE) {
         return false;
     }
-    int32_t count = find_null_keys(work, &item->batch, NULL, 0, &item->is_read);
+    int32_t count = find_null_keys(work, item, NULL, 0);
     if (count == 0) {
         return false;
     }
@@ -177,8 +180,7 @@ static bool has_null_keys(struct produce_work *work, struct produce_item *item)
         arena_allocate_array(&work->request->arena, (size_t)count, sizeof(*item->record_errors));
     if (item->record_errors != NULL) {
         item->record_error_count = count;
-        int32_t again =
-            find_null_keys(work, &item->batch, item->record_errors, count, &item->is_read);
+        int32_t again = find_null_keys(work, item, item->record_errors, count);
         ensure(again == count);
     }
     return true;
@@ -193,12 +195,14 @@ static enum wire_error check_batch(struct produce_work *work, const struct clust
     }
     /* The frame belongs to this broker, which will stamp the header of the batch in it. */
     item->data = work->request->body + (records->data - work->request->body);
-    enum wire_error error =
-        wire_batch_validate(&item->batch, item->data, (size_t)records->length, &item->message);
+    enum wire_error error = wire_batch_validate_noting(
+        &item->batch, item->data, (size_t)records->length,
+        item->schema_check != NULL ? item->schema_check->ids : NULL, &item->message);
     if (error != WIRE_ERROR_NONE) {
         return error;
     }
     item->message = NULL;
+    item->is_read = wire_batch_compression(&item->batch) == WIRE_COMPRESSION_NONE;
     if (wire_batch_compression(&item->batch) == WIRE_COMPRESSION_ZSTD &&
         work->request->version < ZSTD_MIN_VERSION) {
         item->message = "Zstandard needs Produce version 7 or later.";
@@ -294,7 +298,30 @@ find_topic(const struct request *request,
                : topic_place_allowed(request, requested->name, error);
 }
 
-static void check_items(struct produce_work *work)
+/* Gives the items of a topic with schema validation their checks.  Returns false after dropping the
+ * request. */
+static bool demand_schemas(struct request *request, const struct cluster_topic *topic,
+                           struct produce_item *items, int32_t count)
+{
+    if (topic == NULL || topic->config.count == 0 || count == 0) {
+        return true;
+    }
+    bool of_keys = topic_config_boolean(&topic->config, "confluent.key.schema.validation");
+    bool of_values = topic_config_boolean(&topic->config, "confluent.value.schema.validation");
+    if (!of_keys && !of_values) {
+        return true;
+    }
+    struct schema_check *checks = request_allocate(request, (size_t)count, sizeof *checks);
+    for (int32_t i = 0; checks != NULL && i < count; i++) {
+        checks[i].ids[WIRE_RECORD_KEY].is_wanted = of_keys;
+        checks[i].ids[WIRE_RECORD_VALUE].is_wanted = of_values;
+        items[i].schema_check = &checks[i];
+    }
+    return checks != NULL;
+}
+
+/* Returns false after dropping the request. */
+static bool check_items(struct produce_work *work)
 {
     const struct produce_request *body = work->body;
     struct produce_item *item = work->produce.scatter.items;
@@ -306,6 +333,9 @@ static void check_items(struct produce_work *work)
         const struct cluster_topic *topic =
             denial == WIRE_ERROR_NONE ? find_topic(work->request, &body->topic_data[i], &error)
                                       : NULL;
+        if (!demand_schemas(work->request, topic, item, body->topic_data[i].partition_data_count)) {
+            return false;
+        }
         bool is_denied =
             denial != WIRE_ERROR_NONE || error == WIRE_ERROR_TOPIC_AUTHORIZATION_FAILED;
         for (int32_t j = 0; j < body->topic_data[i].partition_data_count; j++, item++) {
@@ -320,6 +350,7 @@ static void check_items(struct produce_work *work)
             }
         }
     }
+    return true;
 }
 
 /* ---- The request ---- */
@@ -339,7 +370,9 @@ void api_produce(struct request *request, struct produce_request *body)
                      sizeof(struct produce_item)) == NULL) {
         return;
     }
-    check_items(work);
+    if (!check_items(work)) {
+        return;
+    }
     int64_t timeout_ms = body->timeout_ms;
     timeout_ms = timeout_ms < 0 ? 0 : timeout_ms > WAIT_MS_MAX ? WAIT_MS_MAX : timeout_ms;
     produce->received_ns = request->received_ns;

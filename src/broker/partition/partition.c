@@ -409,6 +409,7 @@ static struct partition *partition_new(struct broker_shard *shard,
     list_init(&partition->saves);
     list_init(&partition->held);
     partition->held_bytes_max = HELD_BYTES_MAX;
+    list_node_init(&partition->subject_wait);
     list_init(&partition->fetches);
     list_init(&partition->offsets);
     list_init(&partition->deletes);

@@ -8,8 +8,8 @@
  * the batch as possibly written, and the leader recognises an idempotent producer's retry.
  * NOT_LEADER_OR_FOLLOWER would promise too much.
  *
- * Order: when the log is full, a batch waits in line, and so do all batches after it.  So the
- * batches of a connection are appended in the order in which they came.
+ * Order: when the log is full or the schema registry is asked, a batch waits in line, and so do all
+ * batches after it.  So the batches of a connection are appended in the order in which they came.
  * Transactional batches pass verification_queue.c before, which keeps the order of each producer.
  *
  * Gaps: clients send several batches ahead.  Suppose that a leader refused the first batch for the
@@ -33,9 +33,11 @@
 #include "base/memory.h"
 #include "broker/partition/partition_compression.h"
 #include "broker/partition/partition_delay.h"
+#include "broker/partition/partition_schemas.h"
 #include "broker/partition/partition_tier.h"
 #include "broker/partition/produce_stages.h"
 #include "broker/partition/replica_error.h"
+#include "broker/partition/subject_cache.h"
 #include "broker/route/leader_table.h"
 #include "broker/state/broker_shard.h"
 
@@ -216,7 +218,7 @@ static enum wire_error check(const struct partition *partition, struct produce_i
 enum append_outcome {
     APPEND_DONE,     /* appended or refused: the item has left the line */
     APPEND_CHECKING, /* first in line until a majority has confirmed this leader */
-    APPEND_LATER,    /* the log is full, or the leader is not ready: the item stays where it is */
+    APPEND_LATER,    /* the log, the leader or a subject is not ready: the item stays in place */
 };
 
 /* Keeps the list ascending: a duplicate may belong before items that already wait. */
@@ -271,15 +273,19 @@ static enum append_outcome propose(struct partition *partition, struct produce_i
 {
     struct broker_shard *shard = partition->shard;
     struct wire_batch *batch = &item->batch;
-    if (partition->rules.delays) {
-        const char *message = NULL;
-        enum wire_error error =
-            partition_delay_admit(partition, item, request_of(item)->is_admitted, &message);
-        if (error != WIRE_ERROR_NONE) {
-            complete(item, error, message);
-            return APPEND_DONE;
-        }
-    } else if (partition->rules.log_append_time) {
+    const char *message = NULL;
+    enum wire_error error = WIRE_ERROR_NONE;
+    if (item->schema_check != NULL && !partition_schemas_judge(partition, item, &error, &message)) {
+        return APPEND_LATER;
+    }
+    if (error == WIRE_ERROR_NONE && partition->rules.delays) {
+        error = partition_delay_admit(partition, item, request_of(item)->is_admitted, &message);
+    }
+    if (error != WIRE_ERROR_NONE) {
+        complete(item, error, message);
+        return APPEND_DONE;
+    }
+    if (partition->rules.log_append_time && !partition->rules.delays) {
         item->append_time_ms = io_wall_ms(shard->loop);
         wire_batch_set_append_time(item->data, batch->total_bytes, item->append_time_ms);
         (void)wire_batch_read(batch, item->data, batch->total_bytes);
@@ -547,6 +553,9 @@ static void append(struct scatter_item *head)
         return;
     }
     producer_arrived(partition->producers, &item->batch);
+    if (item->schema_check != NULL) {
+        item->schema_check->arrival = subject_cache_now(partition->shard);
+    }
     const char *problem = partition_judge_compressed(partition, item);
     if (problem != NULL) {
         complete(item, WIRE_ERROR_INVALID_RECORD, problem);
@@ -561,7 +570,10 @@ static void expire(struct scatter_item *head)
 {
     struct produce_item *item = container_of(head, struct produce_item, head);
     if (item->holder != NULL) {
-        complete(item, WIRE_ERROR_NOT_ENOUGH_REPLICAS, "The replicas did not catch up in time.");
+        complete(item, WIRE_ERROR_NOT_ENOUGH_REPLICAS,
+                 list_is_linked(&item->holder->subject_wait)
+                     ? "The schema registry did not answer in time."
+                     : "The replicas did not catch up in time.");
     } else if (list_is_linked(&item->pending.node)) {
         verified(&item->pending, WIRE_ERROR_COORDINATOR_NOT_AVAILABLE);
     } else {
@@ -625,6 +637,7 @@ void partition_fail_produces(struct partition *partition)
     while ((item = first_item(&partition->held)) != NULL) {
         complete_not_leader(partition, item);
     }
+    list_remove(&partition->subject_wait);
     partition_fail_pending_writes(partition);
     partition_fail_markers(partition);
     partition_mirror_fail(partition);

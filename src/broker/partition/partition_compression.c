@@ -21,7 +21,7 @@
 
 /* Bytes that the leader decompresses of one request to check it.  Later batches are appended
  * unchecked, so that other clients of the shard do not wait for one client's very compressible
- * data. */
+ * data.  Schema validation refuses such batches for the moment. */
 #define CHECKED_BYTES_MAX (64u * 1024 * 1024)
 
 static struct produce_part *part_of(const struct produce_item *item)
@@ -67,10 +67,15 @@ static const char *check_records(struct produce_item *item, size_t record_bytes_
     while (problem == NULL && wire_record_reader_next(reader, &record)) {
         if ((size_t)record.encoded.length > record_bytes_max) {
             problem = "a decompressed record is larger than max.decompressed.message.bytes";
+        } else if (item->schema_check != NULL) {
+            wire_schema_ids_note(item->schema_check->ids, &record);
         }
     }
+    item->is_read = item->is_read || wire_record_reader_error(reader) == NULL;
     if (problem == NULL && !wire_record_reader_at_limit(reader)) {
         problem = wire_record_reader_error(reader);
+    } else if (problem == NULL && item->schema_check != NULL && bytes_max == CHECKED_BYTES_MAX) {
+        problem = "schema validation takes batches of at most 64 MiB when decompressed";
     }
     part->unpacked_bytes += wire_record_reader_bytes(reader);
     wire_record_reader_close(reader);
@@ -85,8 +90,9 @@ const char *partition_judge_compressed(const struct partition *partition, struct
                            part_of(item)->repacked_bytes < RECOMPRESS_BYTES_MAX;
     bool is_limited = rules->record_bytes_max < WIRE_RECORD_BYTES_MAX;
     bool must_check = compression != WIRE_COMPRESSION_NONE &&
-                      (is_limited || (!item->is_read && !must_recompress &&
-                                      partition->shard->config->check_compressed_batches));
+                      (is_limited || (!item->is_read && item->schema_check != NULL) ||
+                       (!item->is_read && !must_recompress &&
+                        partition->shard->config->check_compressed_batches));
     if ((!must_recompress && !must_check) || !may_be_appended(partition, item)) {
         return NULL;
     }

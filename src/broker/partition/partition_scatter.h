@@ -18,7 +18,7 @@
 #include "broker/state/shard_service.h"
 #include "io/loop.h"
 #include "log/log.h"
-#include "wire/batch.h"
+#include "wire/schema_id.h"
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -29,6 +29,13 @@ struct producer_description;
 
 /* ---- Append ---- */
 
+/* The state of a batch's schema validation (partition_schemas.h); in the request's arena. */
+struct schema_check {
+    struct wire_schema_ids ids[WIRE_RECORD_PARTS]; /* complete when the item is_read */
+    uint64_t arrival; /* subject_cache_now() when the batch came to its partition */
+    bool is_waiting;  /* for the registry */
+};
+
 struct produce_item {
     struct scatter_item head; /* first */
     struct list_node node;    /* in the partition's list of items that wait */
@@ -36,7 +43,7 @@ struct produce_item {
     struct wire_batch batch;
     bool is_read;        /* all records of the batch were read and are valid */
     const char *message; /* more about the error; static, may be NULL */
-    /* The records at fault, when the error concerns single records.  In the request's arena. */
+    /* The records at fault, when the error concerns single records.  In an arena of the request. */
     struct produce_response_batch_index_and_error_message *record_errors;
     int32_t record_error_count;
     int64_t base_offset;
@@ -50,9 +57,10 @@ struct produce_item {
     /* Number of the check with a majority whether this broker still leads (partition_append.c),
      * made because the batch does not follow the producer's last one. 0: not checked. */
     uint64_t leader_check_number;
-    struct pending_write pending; /* of a transactional batch */
-    bool has_valid_delays;        /* its records have passed the checks of a delay topic */
-    bool is_verified;             /* a marker for its transaction is still to come */
+    struct schema_check *schema_check; /* NULL: not demanded, or passed */
+    struct pending_write pending;      /* of a transactional batch */
+    bool has_valid_delays;             /* its records have passed the checks of a delay topic */
+    bool is_verified;                  /* a marker for its transaction is still to come */
 };
 
 /* The request, as all its parts see it.  A batch that is not safe at the deadline fails. */

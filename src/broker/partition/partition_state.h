@@ -95,15 +95,16 @@ struct partition {
     struct list saves;     /* produce items that wait for this broker's flush (acks=1) */
     struct list held; /* produce items that are not appended yet: they wait for space in the log, or
                          for the leader to be ready */
-    uint64_t held_bytes;       /* Invariant: the sum of their batches */
-    uint64_t held_bytes_max;   /* beyond this limit, batches are refused for the moment */
-    uint64_t leader_checks;    /* numbers the checks of the leadership (partition_append.c) */
-    struct list fetches;       /* fetch items that wait for data */
-    uint64_t fetch_pass;       /* the shard's last one that has read here */
-    uint32_t fetch_pass_items; /* items of that pass that name this partition */
-    struct list offsets;       /* offset items that wait for a leader that takes over */
-    struct list deletes;       /* delete items that wait for the log's start to move */
-    struct list observers;     /* partition_observer.h */
+    uint64_t held_bytes;           /* Invariant: the sum of their batches */
+    uint64_t held_bytes_max;       /* beyond this limit, batches are refused for the moment */
+    uint64_t leader_checks;        /* numbers the checks of the leadership (partition_append.c) */
+    struct list_node subject_wait; /* linked while a held batch waits for the registry */
+    struct list fetches;           /* fetch items that wait for data */
+    uint64_t fetch_pass;           /* the shard's last one that has read here */
+    uint32_t fetch_pass_items;     /* items of that pass that name this partition */
+    struct list offsets;           /* offset items that wait for a leader that takes over */
+    struct list deletes;           /* delete items that wait for the log's start to move */
+    struct list observers;         /* partition_observer.h */
     struct partition_traffic traffic;
     struct archive_list *tier;       /* the applied list of objects; NULL: never tiered */
     struct tier_leader *tier_leader; /* on the leader of a tiered partition, else NULL */

@@ -16,6 +16,8 @@
 #include <stdint.h>
 
 struct broker_shard;
+struct call_registry_request;
+struct call_registry_response;
 struct cluster_change;
 struct hosted_table;
 struct io_stream;
@@ -56,6 +58,11 @@ struct broker_hooks {
     void (*send_leader_calls)(struct broker_shard *shard, const struct leader_call_batch *batch);
     /* Passes a store to the coordinator of share state, on the shard of its partition. */
     void (*store_share_state)(struct broker_shard *shard, const struct share_message *message);
+    /* Calls the leader of the schema registry (coordinator/registry_call.h). */
+    void (*call_registry)(struct broker_shard *shard, const struct call_registry_request *request,
+                          void (*done)(void *context,
+                                       const struct call_registry_response *response),
+                          void *context);
     /* Asks the controller for an internal topic.  Calls done once, also after a failure. */
     void (*create_internal_topic)(struct broker_shard *shard, const char *name,
                                   void (*done)(struct broker_shard *shard));

@@ -7,6 +7,7 @@
 #include "base/buf.h"
 #include "fuzz/fuzz.h"
 #include "unit/wire/batches.h"
+#include "wire/schema_id.h"
 
 #include <string.h>
 
@@ -48,6 +49,26 @@ static void recompress(const struct wire_batch *batch, enum wire_compression com
     }
 }
 
+/* The quick walk over a valid, uncompressed batch notes the same schema ids as the reader. */
+static void compare_schema_ids(const struct wire_batch *batch)
+{
+    for (uint32_t wanted = 1; wanted <= 3; wanted++) {
+        struct wire_schema_ids quick[] = {{.is_wanted = wanted % 2}, {.is_wanted = wanted / 2}};
+        struct wire_schema_ids slow[] = {quick[0], quick[1]};
+        struct wire_batch again;
+        struct wire_record record;
+        const char *reason = NULL;
+        ensure(wire_batch_validate_noting(&again, batch->data, batch->total_bytes, quick,
+                                          &reason) == WIRE_ERROR_NONE);
+        struct wire_record_reader *reader = wire_record_reader_open(batch, 0);
+        while (wire_record_reader_next(reader, &record)) {
+            wire_schema_ids_note(slow, &record);
+        }
+        wire_record_reader_close(reader);
+        ensure(memcmp(quick, slow, sizeof quick) == 0);
+    }
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t length)
 {
     struct wire_batch batch;
@@ -70,6 +91,9 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t length)
     if (error == WIRE_ERROR_NONE) {
         const bool whole = read_records(&batch);
         ensure(whole || !plain);
+        if (plain) {
+            compare_schema_ids(&batch);
+        }
         recompress(&batch, WIRE_COMPRESSION_NONE);
         recompress(&batch, WIRE_COMPRESSION_LZ4);
     }

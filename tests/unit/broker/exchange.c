@@ -13,6 +13,7 @@
 #include "broker/partition/partition_compaction.h"
 #include "broker/partition/partition_retention.h"
 #include "broker/partition/partition_scatter.h"
+#include "broker/partition/subject_cache.h"
 #include "broker/route/delayed_operation.h"
 #include "broker/route/leader_call.h"
 #include "broker/share/share_fetch.h"
@@ -38,10 +39,16 @@ void shard_turn(struct broker_shard *shard)
 
 void shard_start_partition_services(struct broker_shard *shard)
 {
-    static const struct shard_service *const services[] = {
-        &leader_call_service, &appender_service,          &share_service,
-        &fetch_service,       &delayed_operation_service, &producer_id_service,
-        &retention_service,   &compaction_service,        NULL};
+    static const struct shard_service *const services[] = {&leader_call_service,
+                                                           &appender_service,
+                                                           &share_service,
+                                                           &fetch_service,
+                                                           &delayed_operation_service,
+                                                           &producer_id_service,
+                                                           &retention_service,
+                                                           &compaction_service,
+                                                           &subject_cache_service,
+                                                           NULL};
     age_clock_begin(&shard->age_clock, io_wall_ms(shard->loop), io_now_ns(shard->loop),
                     AGE_CLOCK_NOTHING_KNOWN);
     shard_services_make(shard, services);

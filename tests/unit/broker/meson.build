@@ -15,6 +15,8 @@ test('broker_fetch_session', executable('test_fetch_session', 'test_fetch_sessio
   link_whole: partition_test_library, dependencies: partition_base), suite: 'unit')
 test('broker_start_partition_raft_group', executable('test_start_partition_raft_group', 'test_start_partition_raft_group.c',
   link_whole: partition_test_library, dependencies: partition_base), suite: 'unit')
+test('broker_schema_validation', executable('test_schema_validation', 'test_schema_validation.c',
+  link_args: '-Wl,--wrap=io_now_ns', link_whole: partition_test_library, dependencies: partition_base), suite: 'unit')
 
 # The two sources that expand the table of internal topics are compiled again, with one row more.
 test('broker_toy_coordinator', executable('test_toy_coordinator', 'test_toy_coordinator.c', 'toy_coordinator/toy_machine.c',
