@@ -15,7 +15,8 @@
 #include <string.h>
 
 #define RANK_OF_GROUPS INT32_MAX
-#define RANK_OF_COORDINATORS (-1) /* of transactions, whose log no back-up needs */
+#define RANK_OF_SCHEMAS (-1)
+#define RANK_OF_COORDINATORS (-2) /* of transactions, whose log no back-up needs */
 
 struct backup_entry {
     manifest_partition record;  /* as last noted, without its objects */
@@ -194,9 +195,13 @@ void backup_plan_free(struct backup_plan *plan)
 /* ---- Steps ---- */
 
 /* A group's offsets are noted before the data that they point into, and a delay topic's progress
- * before the target that has received its records. */
+ * before the target that has received its records.  Schemas come last, so that no record lacks its
+ * own. */
 static int32_t rank_of(const struct cluster_metadata *metadata, const struct cluster_topic *topic)
 {
+    if (internal_topic_is_schemas(topic)) {
+        return RANK_OF_SCHEMAS;
+    }
     const struct internal_topic *internal = internal_topic_find(wire_string_from(topic->name));
     if (internal != NULL) {
         return internal->id == INTERNAL_TOPIC_TRANSACTIONS ? RANK_OF_COORDINATORS : RANK_OF_GROUPS;

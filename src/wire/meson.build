@@ -107,6 +107,7 @@ wire_messages = [
   'request_header',
   'response_header',
   'restore_metadata',
+  'restore_schemas',
   'sasl_authenticate',
   'sasl_handshake',
   'share_acknowledge',

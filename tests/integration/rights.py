@@ -174,6 +174,7 @@ def cluster_probes(topics, broker):
               {"topics": [{"name": name, "partitions": [{"replicas": [broker]}]} for name in topics]}),
         Probe("recommission_broker", alter, {"broker_id": broker}),
         Probe("restore_metadata", alter, {}),
+        Probe("restore_schemas", alter, {}),
         Probe("alter_backups", alter, {"deleted_name": "absent"}),
         Probe("describe_backups", describe, {}),
         Probe("update_features", alter, {"feature_updates": [{"feature": "absent", "max_version_level": 0}]}),

@@ -61,7 +61,8 @@ class Lab(Site):
         self.brokers = Brokers.of(cluster)
         self.versions = {row["api_key"]: range(row["min_version"], row["max_version"] + 1)
                          for row in self.admin.ask("api_versions", 0)["api_keys"]}
-        for name in ("recommission_broker", "alter_backups", "describe_backups", "restore_metadata", "mirror_append"):
+        for name in ("recommission_broker", "alter_backups", "describe_backups", "restore_metadata", "restore_schemas",
+                     "mirror_append"):
             self.versions[schema(name).type] = range(1)
         self.brokers.describe("makes the coordinator")
         self.brokers.group_offset("makes the coordinator", "any")

@@ -72,6 +72,7 @@ broker_sources += files(
   'api_recover_groups.c',
   'api_register_broker.c',
   'api_restore_metadata.c',
+  'api_restore_schemas.c',
   'api_sasl_authenticate.c',
   'api_sasl_handshake.c',
   'api_share_acknowledge.c',

@@ -55,6 +55,7 @@
     X(produce, PRODUCE_TYPE, 9) \
     X(recommission_broker, RECOMMISSION_BROKER_TYPE, 0) \
     X(restore_metadata, RESTORE_METADATA_TYPE, 0) \
+    X(restore_schemas, RESTORE_SCHEMAS_TYPE, 0) \
     X(share_acknowledge, SHARE_ACKNOWLEDGE_TYPE, 2) \
     X(share_fetch, SHARE_FETCH_TYPE, 2) \
     X(share_group_describe, SHARE_GROUP_DESCRIBE_TYPE, 1) \

@@ -68,7 +68,7 @@ static bool read_wishes(const struct tool_options *options, struct wishes *wishe
 
 static bool fill(struct restore *restore, const struct wishes *wishes)
 {
-    return (!restore->is_whole || restore_rules(restore)) &&
+    return (!restore->is_whole || (restore_rules(restore) && restore_schemas(restore))) &&
            restore_create_topics(restore, (int16_t)wishes->replication_factor, wishes->configs,
                                  wishes->config_count) &&
            restore_records(restore) && restore_check_retention(restore, wishes->expiry) &&

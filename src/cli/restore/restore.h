@@ -15,6 +15,7 @@
 #include "cli/client/backup_reader.h"
 #include "cli/client/mirror_topics.h"
 #include "cluster/cluster.h"
+#include "cluster/internal_topic.h"
 
 struct restored_topic {
     const struct cluster_topic *old;
@@ -75,6 +76,28 @@ bool restore_records(struct restore *restore);
 /* Calls visit for each batch of a partition up to the cut. */
 bool restore_walk(struct restore *restore, const manifest_partition *partition,
                   void (*visit)(const struct wire_batch *batch, void *context), void *context);
+
+/* ---- restore_replay.c ---- */
+
+struct restore_entry {
+    struct restore_entry *next; /* in an open transaction */
+    int64_t offset;
+    struct wire_bytes key;
+    /* Null: a tombstone, which still beats an earlier, later committed value. */
+    struct wire_bytes value;
+    uint8_t bytes[];
+};
+
+/* Calls restore_values for each partition of an internal topic, if the back-up has it.  newest maps
+ * each key to its newest committed entry. */
+bool restore_replay(struct restore *restore, enum internal_topic_id id,
+                    bool (*restore_values)(struct restore *restore, const struct map *newest));
+
+/* ---- restore_schemas.c ---- */
+
+/* Restores the schema registry with its ids.  Fails when the cluster has other schemas under them.
+ */
+bool restore_schemas(struct restore *restore);
 
 /* ---- restore_groups.c ---- */
 

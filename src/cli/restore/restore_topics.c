@@ -137,13 +137,15 @@ bool restore_choose_topics(struct restore *restore, const char *name, const char
 
 /* ---- Creation ---- */
 
-/* A copy of a delay topic would forward its records a second time. */
+/* A copy of a delay topic would forward its records a second time.  A copy under another name has
+ * no subjects. */
 static bool is_carried(const struct restored_topic *topic, const char *config,
                        const struct config_change *changes, int32_t change_count)
 {
+    bool needs_name = strncmp(config, "delay.", strlen("delay.")) == 0 ||
+                      strncmp(config, "confluent.", strlen("confluent.")) == 0;
     bool is_carried = strncmp(config, "mirror.", strlen("mirror.")) != 0 &&
-                      (strncmp(config, "delay.", strlen("delay.")) != 0 ||
-                       strcmp(topic->name, topic->old->name) == 0);
+                      (!needs_name || strcmp(topic->name, topic->old->name) == 0);
     for (int32_t i = 0; i < change_count; i++) {
         is_carried = is_carried && strcmp(changes[i].name, config) != 0;
     }

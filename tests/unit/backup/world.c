@@ -6,6 +6,7 @@
 
 #include "base/memory.h"
 #include "cluster/feature.h"
+#include "cluster/internal_topic.h"
 #include "cluster/record.h"
 #include "wire/features_raised.h"
 
@@ -65,6 +66,9 @@ struct tell_backup_request *world_add_topic(struct world *world, const char *nam
                                              target != NULL ? (int32_t)strlen(target) : 0};
     request.config = &entry;
     request.config_count = target != NULL;
+    if (strcmp(name, "_schemas") == 0) {
+        internal_topic_mark_schemas(&request.id);
+    }
     fixture_create(world->metadata, &request);
     struct tell_backup_request *leader = &world->leaders[id - CLUSTER_FIRST_PARTITION_GROUP_ID];
     leader->leader_term = 1;
