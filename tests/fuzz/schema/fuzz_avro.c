@@ -39,7 +39,7 @@ static struct schema *parse(struct schema_text text, const struct schema_text *r
     return schema;
 }
 
-/* Whatever is encoded can be decoded. */
+/* The decoder takes every payload that the encoder makes. */
 static void encode(const struct schema *schema, const char *text, size_t length)
 {
     struct schema_bytes payload;
