@@ -1,0 +1,151 @@
+"""Holds our Protobuf against protoc, Square's Wire and Google's runtime for Python.  SEED chooses other schemas."""
+import base64
+import importlib
+import json
+import os
+import pathlib
+import pkgutil
+import random
+import subprocess
+import sys
+
+import google.type
+import pytest
+from google.protobuf import descriptor_pb2, descriptor_pool, json_format, message_factory
+from protobuf_generator import OPTIONS_FILE, Generator, fill
+
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / "archive"))
+import maven
+
+SEED = int(os.environ.get("SEED", "1"))
+FILES = 1000
+
+
+def request(schema, options=OPTIONS_FILE):
+    return {"type": "PROTOBUF", "schema": schema, "references": [{"name": "options.proto", "schema": options}]}
+
+
+def in_base64(descriptor):
+    return base64.b64encode(descriptor.SerializeToString()).decode()
+
+
+def write_files(folder, texts):
+    for number, text in enumerate(texts):
+        (folder / f"{number}.proto").write_text(text)
+    return [f"{number}.proto" for number in range(len(texts))]
+
+
+def protoc(folder, texts, *flags):
+    """Returns the descriptors of all that the texts import, and then their own."""
+    (folder / "options.proto").write_text(OPTIONS_FILE)
+    subprocess.run(["protoc", "--include_imports", *flags, "-o", "set", *write_files(folder, texts)], cwd=folder, check=True)
+    return list(descriptor_pb2.FileDescriptorSet.FromString((folder / "set").read_bytes()).file)
+
+
+def messages_of(descriptors):
+    for message in descriptors:
+        if not message.options.map_entry:
+            yield message
+            yield from messages_of(message.nested_type)
+
+
+@pytest.fixture(scope="module")
+def texts():
+    return [Generator(random.Random(SEED * 1_000_000 + number), f"shop.p{number}").file() for number in range(FILES)]
+
+
+@pytest.fixture(scope="module")
+def ours(probe, texts):
+    responses = probe([request(text) for text in texts])
+    assert [response["error"] for response in responses if "error" in response] == []
+    return responses
+
+
+@pytest.fixture(scope="module")
+def compiled(tmp_path_factory, texts):
+    return protoc(tmp_path_factory.mktemp("original"), texts)
+
+
+def test_descriptors_of_protoc_print_as_their_texts_do(probe, texts, ours, compiled, tmp_path):
+    options = in_base64(next(file for file in compiled if file.name == "options.proto"))
+    with_comments = protoc(tmp_path, texts, "--include_source_info")[-FILES:]
+    as_python_sends = [descriptor_pb2.FileDescriptorProto.FromString(file.SerializeToString()) for file in compiled[-FILES:]]
+    for file in as_python_sends:
+        for field in (field for message in messages_of(file.message_type) for field in message.field):
+            if not field.json_name.startswith("J"):
+                field.ClearField("json_name")
+    for files in (with_comments, as_python_sends):
+        assert probe([request(in_base64(file), options) for file in files]) == ours
+
+
+def test_protoc_compiles_our_text_to_the_same_descriptor_and_we_serialize_it(ours, compiled, tmp_path):
+    again = protoc(tmp_path, [response["plain"] for response in ours])[-FILES:]
+    for response, original, printed in zip(ours, compiled[-FILES:], again, strict=True):
+        assert printed == original, response["plain"]
+        printed.name = "default"
+        assert descriptor_pb2.FileDescriptorProto.FromString(base64.b64decode(response["serialized"])) == printed
+    protoc(tmp_path, [response["normalized"] for response in ours])
+
+
+def test_wire_parses_our_text(ours, compiled, tmp_path):
+    target = maven.build("registry/wire") / "target"
+    names = write_files(tmp_path, [response["plain"] for response in ours])
+    lines = subprocess.run(["java", "-cp", f"{target}/classes:{target}/libraries/*", "Judge", *names], cwd=tmp_path,
+                           stdout=subprocess.PIPE, text=True, check=True).stdout.splitlines()
+    for line, file in zip(lines, compiled[-FILES:], strict=True):
+        assert line.split() == [word for message in messages_of(file.message_type)
+                                for word in (message.name, *(f"{field.name}={field.number}" for field in message.field))]
+
+
+def indexes_of(descriptor):
+    """Returns the message indexes as Confluent's serializer for Python counts them."""
+    path = []
+    while descriptor is not None:
+        outer = descriptor.containing_type
+        siblings = outer.nested_types if outer else descriptor.file.message_types_by_name.values()
+        path.insert(0, list(siblings).index(descriptor))
+        descriptor = outer
+    return bytes([0] if path == [0] else [2 * number for number in (len(path), *path)])
+
+
+def check_records(probe, cases):
+    """cases: pairs of a schema and a type of it."""
+    rng = random.Random(SEED)
+    messages, requests = [], []
+    for schema, descriptor in cases:
+        messages.append(message := message_factory.GetMessageClass(descriptor)())
+        fill(message, rng)
+        requests.append(request(schema) | {"decode": (indexes_of(descriptor) + message.SerializeToString()).hex(),
+                                           "encode": json_format.MessageToJson(message), "message": descriptor.full_name})
+    for message, asked, response in zip(messages, requests, probe(requests), strict=True):
+        assert {"json", "payload"} <= response.keys(), (asked, response)
+        assert json.loads(response["json"]) == json.loads(asked["encode"]), asked
+        indexes, payload = indexes_of(message.DESCRIPTOR), bytes.fromhex(response["payload"])
+        assert payload.startswith(indexes)
+        assert message.FromString(payload[len(indexes):]) == message, asked
+
+
+def test_records_equal_those_of_python(probe, ours, compiled):
+    pool = descriptor_pool.DescriptorPool()
+    files = [pool.AddSerializedFile(file.SerializeToString()) for file in compiled][-FILES:]
+    cases = [(response["plain"], message) for response, file in zip(ours, files, strict=True)
+             for message in file.message_types_by_name.values()]
+    for schema, message in cases:
+        cases += [(schema, inner) for inner in message.nested_types if not inner.GetOptions().map_entry]
+    assert len(cases) > 3 * FILES
+    check_records(probe, cases)
+
+
+def test_the_built_in_files_equal_those_of_google_and_confluent(probe):
+    modules = [f"google.type.{module.name}" for module in pkgutil.iter_modules(google.type.__path__)]
+    modules += [f"confluent_kafka.schema_registry.confluent.{name}_pb2" for name in ("meta", "type.decimal", "type.variant")]
+    files = [importlib.import_module(name).DESCRIPTOR for name in modules]
+    assert len(files) >= 20
+    user = descriptor_pb2.FileDescriptorProto(name="user.proto", syntax="proto3", dependency=[file.name for file in files])
+    holder = user.message_type.add(name="Holder")
+    for file in files:
+        for name, kind in (file.message_types_by_name | file.enum_types_by_name).items():
+            holder.field.add(name=name.lower(), number=len(holder.field) + 1, label="LABEL_REPEATED", type_name=f".{kind.full_name}",
+                             type="TYPE_MESSAGE" if name in file.message_types_by_name else "TYPE_ENUM")
+    built = descriptor_pool.Default().AddSerializedFile(user.SerializeToString())
+    check_records(probe, [(in_base64(user), built.message_types_by_name["Holder"])] * 100)
