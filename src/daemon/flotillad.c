@@ -20,6 +20,7 @@
 #include "daemon/log_sink.h"
 #include "daemon/ready_line.h"
 #include "daemon/service_manager.h"
+#include "schema/protobuf/loader.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -185,6 +186,9 @@ static int confine_and_run(const struct broker_config *config, const struct conf
 {
     char error[512];
     raise_descriptor_limit();
+    struct schema_error protobuf_error;
+    bool lacks_protobuf =
+        config->registry_port != 0 && !schema_protobuf_load("flotillad", &protobuf_error);
     enum confinement_result confinement = archive_store_prepare(config, error, sizeof error)
                                               ? confinement_enter(config, error, sizeof error)
                                               : CONFINEMENT_FAILED;
@@ -200,6 +204,10 @@ static int confine_and_run(const struct broker_config *config, const struct conf
     }
     if (confinement == CONFINEMENT_PARTIAL) {
         trace_warn("the broker runs without a part of its sandbox (%s)", error);
+    }
+    if (lacks_protobuf) {
+        trace_warn("the registry refuses Protobuf schemas until a restart (%s)",
+                   protobuf_error.message);
     }
     kafka_environment_warn(&sources->kafka_notes);
     int status = run(config, sources, sink);

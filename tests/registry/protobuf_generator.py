@@ -31,7 +31,7 @@ class Generator:
 
     def note(self, depth=0):
         more = [f"more {self.note(depth + 1)}" for _ in range(self.rng.randrange(3 - depth))]
-        return "{ " + " ".join([*self.some(f"text: {self.rng.choice(STRINGS)}", "weight: -0.5", "marks: [1, -2]"), *more]) + " }"
+        return "{ " + " ".join([*self.some(f"text: {self.rng.choice(STRINGS)}", "weight: -5e30", "marks: [1, -2]"), *more]) + " }"
 
     def field(self, labels):
         kind, label, number = self.rng.choice(self.types), self.rng.choice(labels), next(self.numbers)

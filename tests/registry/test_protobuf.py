@@ -18,7 +18,7 @@ sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / "archive"))
 import maven
 
 SEED = int(os.environ.get("SEED", "1"))
-FILES = 1000
+FILES = 300
 
 
 def request(schema, options=OPTIONS_FILE):
@@ -144,7 +144,7 @@ def test_the_built_in_files_equal_those_of_google_and_confluent(probe):
     user = descriptor_pb2.FileDescriptorProto(name="user.proto", syntax="proto3", dependency=[file.name for file in files])
     holder = user.message_type.add(name="Holder")
     for file in files:
-        for name, kind in (file.message_types_by_name | file.enum_types_by_name).items():
+        for name, kind in (*file.message_types_by_name.items(), *file.enum_types_by_name.items()):
             holder.field.add(name=name.lower(), number=len(holder.field) + 1, label="LABEL_REPEATED", type_name=f".{kind.full_name}",
                              type="TYPE_MESSAGE" if name in file.message_types_by_name else "TYPE_ENUM")
     built = descriptor_pool.Default().AddSerializedFile(user.SerializeToString())

@@ -46,6 +46,13 @@ static std::string quote(const std::string &text)
     return '"' + (is_utf8 ? pb::strings::Utf8SafeCEscape(text) : pb::CEscape(text)) + '"';
 }
 
+/* Java clients cannot parse the plus in 1e+10. */
+static std::string without_plus(std::string number)
+{
+    number.erase(std::remove(number.begin(), number.end(), '+'), number.end());
+    return number;
+}
+
 /* ---- Options ---- */
 
 static field_list fields_of(const pb::Message &message)
@@ -76,6 +83,8 @@ static text_list values_of(const pb::Message &message, const pb::FieldDescriptor
                                       : reflection.GetString(message, field));
         } else {
             pb::TextFormat::PrintFieldValueToString(message, field, is_list ? i : -1, &values[i]);
+            values[i] = field->type() == pb::FieldDescriptor::TYPE_BYTES ? values[i]
+                                                                         : without_plus(values[i]);
         }
     }
     if (field->is_map()) {
@@ -177,7 +186,7 @@ static void print_field(printer &out, const pb::FieldDescriptor *field)
         std::string value = copy.default_value(); /* bytes are escaped already */
         value = field->type() == pb::FieldDescriptor::TYPE_STRING  ? quote(value)
                 : field->type() == pb::FieldDescriptor::TYPE_BYTES ? '"' + value + '"'
-                                                                   : value;
+                                                                   : without_plus(value);
         options.insert(options.begin(), "default = " + value);
     }
     const char *label = field->is_map()                 ? ""

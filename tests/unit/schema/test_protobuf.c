@@ -153,12 +153,12 @@ static void test_the_printed_text_is_fixed(void **state)
                          "  }\n"
                          "}\n");
     assert_prints("message M{required string s=1[default='a\"\\377'];extensions 10 to max;"
-                  "optional bytes b=2[default='\\0'];optional float f=3[default=-inf];}"
+                  "optional bytes b=2[default='\\0'];optional float f=3[default=1e+10];}"
                   "extend M{repeated int32 more=10[packed=true];}",
                   PROTO2 "\nmessage M {\n"
                          "  required string s = 1 [default = \"a\\\"\\377\"];\n"
                          "  optional bytes b = 2 [default = \"\\000\"];\n"
-                         "  optional float f = 3 [default = -inf];\n"
+                         "  optional float f = 3 [default = 1e10];\n"
                          "  extensions 10 to max;\n"
                          "}\n"
                          "\nextend .M {\n  repeated int32 more = 10 [packed = true];\n}\n");
