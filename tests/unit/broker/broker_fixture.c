@@ -11,6 +11,7 @@
 #include "broker/api/fetch_session.h"
 #include "broker/partition/partition.h"
 #include "broker/state/shard_service.h"
+#include "cluster/internal_topic.h"
 #include "fake_group.h"
 
 #include <setjmp.h>
@@ -136,6 +137,9 @@ const struct cluster_topic *fixture_add_topic(struct fixture *fixture, const cha
         .live_brokers = live,
         .live_broker_count = 3,
     };
+    if (strcmp(name, "_schemas") == 0) {
+        internal_topic_mark_schemas(&request.id);
+    }
     struct wire_writer record;
     struct cluster_problem problem;
     struct cluster_change change;
