@@ -1,3 +1,6 @@
-# The load generator of `make race`, and the test of the benchmark's arithmetic.
+# The load generators of `make race`, and the tests of the benchmark's arithmetic and of the repeater.
 executable('bench_load', files('load.c'), dependencies: [dependency('rdkafka'), thread_dependency])
+bench_repeat = executable('bench_repeat', files('repeat.c'))
 test('bench_results', python, args: [files('test_results.py')], suite: 'unit')
+test('bench_usage', python, args: [files('test_usage.py')], suite: 'unit')
+test('bench_repeat', python, args: [files('test_repeat.py'), bench_repeat], suite: 'unit')

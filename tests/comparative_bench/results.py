@@ -4,9 +4,14 @@ import json
 import pathlib
 import re
 import statistics
+from collections.abc import Iterable, Mapping
+
+from usage import Usage, median_usage
 
 OURS = "Flotilla"
-PART = re.compile(r"(<!-- (chosen )?rows: ([\w ]+) -->\n)(.*?)(<!-- end -->)", re.DOTALL)
+PART = re.compile(r"(?P<mark><!-- (?P<chosen>chosen )?rows(?P<memory> on a memory disk)?: (?P<rows>[\w ]+) -->\n)"
+                  r"(?P<table>.*?)(?P<end><!-- end -->)", re.DOTALL)
+TABLE_LINE = re.compile(r"^\| (.+?) \| (.+?) \|", re.MULTILINE)
 
 
 @dataclasses.dataclass
@@ -15,10 +20,22 @@ class Figure:
     unit: str
     values: dict[str, list[float]]  # for each system, one value a round
     row: str  # the row of the benchmark that has measured it
+    usages: dict[str, list[Usage]] = dataclasses.field(default_factory=dict)  # likewise, if a load gave the values
 
     def ratios(self, system: str) -> list[float]:
         """Divides Flotilla's value by the system's within each round, so that a drift of the machine meets both."""
         return [ours / theirs for ours, theirs in zip(self.values[OURS], self.values[system], strict=True)]
+
+    def verdict(self, system: str) -> str:
+        return median_usage(self.usages[system]).verdict() if system in self.usages else ""
+
+    def cells(self, system: str) -> list[str]:
+        """Returns another system's median with its limit, and Flotilla's ratio to it."""
+        if not (values := self.values.get(system)):
+            return ["", ""]
+        verdict = self.verdict(system)
+        return [rounded(statistics.median(values)) + (f"; {verdict}" if verdict else ""),
+                with_spread(self.ratios(system)) if OURS in self.values and all(values) else ""]
 
 
 def rounded(value: float) -> str:
@@ -33,40 +50,48 @@ def with_spread(values: list[float]) -> str:
     return f"{median} ({rounded(min(values))}–{rounded(max(values))})" if len(values) > 1 else median
 
 
+def expanded(names: Iterable[str], groups: Mapping[str, list[str]]) -> set[str]:
+    return {row for name in names for row in groups.get(name, [name])}
+
+
+def table_of(figures: list[Figure]) -> str:
+    others = list(dict.fromkeys(name for figure in figures for name in figure.values if name != OURS))
+    has_limits = any(figure.usages for figure in figures)
+    lines = [["work", "unit", OURS, *["its limit"] * has_limits,
+              *(title for name in others for title in (name, f"{OURS} / {name}"))]]
+    lines.append(["---"] * len(lines[0]))
+    for figure in figures:
+        lines.append([figure.work, figure.unit, with_spread(figure.values[OURS]) if OURS in figure.values else "",
+                      *[figure.verdict(OURS)] * has_limits, *(cell for name in others for cell in figure.cells(name))])
+    return "".join(f"| {' | '.join(line)} |\n" for line in lines)
+
+
 class Results:
     def __init__(self) -> None:
         self.figures: dict[tuple[str, str], Figure] = {}
         self.row = ""  # the row that runs
 
-    def add(self, work: str, unit: str, system: str, value: float) -> None:
+    def add(self, work: str, unit: str, system: str, value: float, usage: Usage | None = None) -> None:
         figure = self.figures.setdefault((work, unit), Figure(work, unit, {}, self.row))
         figure.values.setdefault(system, []).append(value)
+        if usage:
+            figure.usages.setdefault(system, []).append(usage)
 
     def save(self, path: pathlib.Path) -> None:
         path.write_text("".join(json.dumps(dataclasses.asdict(figure)) + "\n" for figure in self.figures.values()))
 
-    def record(self, page: str, heading: str) -> str:
-        """Returns the page with a new table in each part whose rows have all run.  A part of "chosen rows" gets
-        only the figures that its table already has."""
+    def record(self, page: str, heading: str, groups: Mapping[str, list[str]], is_in_memory: bool = False) -> str:
+        """Returns the page with a new table in each part whose rows have all run on its kind of disk. A part of
+        "chosen rows" gets only the figures that its table already has, in that order."""
         def renewed(part: re.Match[str]) -> str:
-            rows, own = set(part[3].split()), Results()
-            own.figures = {key: figure for key, figure in self.figures.items() if figure.row in rows}
-            is_whole = {figure.row for figure in own.figures.values()} == rows
-            if part[2]:
-                own.figures = {(work, unit): figure for (work, unit), figure in own.figures.items()
-                               if f"\n| {work} | {unit} |" in part[4]}
-            return f"{part[1]}{heading}\n\n{own.table()}\n{part[5]}" if is_whole else part[0]
+            rows = expanded(part["rows"].split(), groups)
+            own = {key: figure for key, figure in self.figures.items() if figure.row in rows}
+            if {figure.row for figure in own.values()} != rows or bool(part["memory"]) != is_in_memory:
+                return part[0]
+            keys = TABLE_LINE.findall(part["table"]) if part["chosen"] else own
+            return f"{part['mark']}{heading}\n\n{table_of([own[key] for key in keys if key in own])}\n{part['end']}"
 
         return PART.sub(renewed, page)
 
     def table(self) -> str:
-        others = list(dict.fromkeys(name for figure in self.figures.values() for name in figure.values if name != OURS))
-        lines = [["work", "unit", OURS, *(title for name in others for title in (name, f"{OURS} / {name}"))]]
-        lines.append(["---"] * len(lines[0]))
-        for figure in self.figures.values():
-            line = [figure.work, figure.unit, with_spread(figure.values[OURS])]
-            for name in others:
-                values = figure.values.get(name)
-                line += [rounded(statistics.median(values)), with_spread(figure.ratios(name))] if values else ["", ""]
-            lines.append(line)
-        return "".join(f"| {' | '.join(line)} |\n" for line in lines)
+        return table_of(list(self.figures.values()))

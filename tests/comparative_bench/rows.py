@@ -1,26 +1,23 @@
 """The rows of the benchmark. All clusters of a row run at once and take the same load in turn."""
 import concurrent.futures
 import contextlib
-import dataclasses
 import functools
-import itertools
-import pathlib
 import time
 from collections.abc import Callable, Iterator
 
+import ceiling
 import machine
 import takeover
-from results import OURS, Results, rounded
-from systems import Answer, Flotilla, Kafka, KafkaSpeaker, Nats, Places, RabbitMq, System, run_generator, topic_on
+from contest import LARGE_WRITERS, P50, P99, RATE, Bench, Topic, with_flushing, with_partitions
+from results import OURS
+from systems import Answer, Flotilla, Kafka, KafkaSpeaker, Nats, RabbitMq, System, run_generator, topic_on
 
-RATE = "1,000 messages/s"
-CPU = "CPU s per million"
-P50, P99 = "p50 ms", "p99 ms"
 SIZES = {100: "100 B", 1024: "1 KiB"}
 MANY_PARTITIONS = 10_000
 COLD_MESSAGES = 1_000_000
 LONG_FACTOR = 7  # times the length of other loads
 IDLE_SECONDS = 3
+REST_SECONDS = 5  # in which a broker gives back the memory of a load
 GROUP_MEMBERS, GROUP_PARTITIONS = 500, 1000
 # No broker pauses on purpose, and no group of an earlier round expires.
 GROUP_CONFIGS = {"group.initial.rebalance.delay.ms": 0, "group.consumer.assignment.interval.ms": 0,
@@ -31,158 +28,159 @@ QUEUE_LOADS: dict[str, dict[str, object]] = {
     "jobs, 4 workers that acknowledge 500 at a time": {"workers": 4, "take": 500},
     "jobs, 16 workers that acknowledge each": {"workers": 16},
     "jobs of 10 ms, 200 workers, 1 % poison": {"workers": 200, "work-ms": 10, "poison-every": 100}}
-WARM_TRIES, WARM_MS = 12, 25  # a system is warm when single messages have such a p99
+FAN_OUT, FAN_OUT_MESSAGES = 20, 100_000
+JAVA_LEAD_IN_FACTOR = 3  # times the length of its load
+JAVA_PARTITION_BYTES = 5 * 16384  # in flight with the producer's defaults
+SINGLE_MESSAGES: dict[str, object] = {"rate": 1000, "linger.ms": 0}
 # librdkafka pauses for a second whenever its queue is full; a consumer with the default queue measures these pauses.
 DEEP_QUEUE = {"queued.min.messages": 10_000_000, "queued.max.messages.kbytes": 2_000_000}
 
 
-@dataclasses.dataclass
-class Bench:
-    places: Places
-    rounds: int
-    seconds: int
-    peers: list[str]
-    baseline: pathlib.Path | None  # another build of Flotilla
-    kafka_configs: dict[str, int]
-    results: Results = dataclasses.field(default_factory=Results)
-    topic_numbers: Iterator[int] = dataclasses.field(default_factory=itertools.count)
-
-    @contextlib.contextmanager
-    def clusters(self, size: int) -> Iterator[list[System]]:
-        """Yields a cluster of each contestant, Flotilla's first. None is started."""
-        with contextlib.ExitStack() as stack:
-            systems: list[System] = [stack.enter_context(Flotilla(OURS, self.places, size))]
-            if "kafka" in self.peers:
-                systems.append(kafka := stack.enter_context(Kafka("Kafka", self.places, size)))
-                for name, value in self.kafka_configs.items():
-                    kafka.configure(name, value)
-            if "nats" in self.peers:
-                systems.append(stack.enter_context(Nats("NATS", self.places, size)))
-            if self.baseline:
-                systems.append(stack.enter_context(Flotilla("baseline", self.places, size, programs=self.baseline)))
-            yield systems
-
-    def turns(self, systems: list[System]) -> Iterator[System]:
-        """Yields each system once a round, on a calm machine. Each round begins with another system."""
-        for number in range(self.rounds):
-            first = number % len(systems)
-            for system in systems[first:] + systems[:first]:
-                machine.calm()
-                yield system
-
-    def fresh_turns(self, systems: list[System], partitions: int) -> Iterator[tuple[System, dict[str, object]]]:
-        """Like turns(), with a new topic for each. A disk's speed can depend on the data that earlier turns have left."""
-        for system in self.turns(systems):
-            with topic_on([system], f"fresh-{next(self.topic_numbers)}", partitions) as topic:
-                machine.calm()
-                yield system, topic
-
-    def note(self, work: str, unit: str, system: str, value: float) -> None:
-        print(f"{work}: {system} {rounded(value)} {unit}", flush=True)
-        self.results.add(work, unit, system, value)
-
-    def note_throughput(self, work: str, system: System, answer: Answer) -> None:
-        self.note(work, RATE, system.name, answer["rate"] / 1000)
-        self.note(work, CPU, system.name, answer["cpu"] * 1e6 / answer["count"])
-
-    def note_client(self, work: str, system: System, answer: Answer) -> None:
-        self.note(work, "cores of the client", system.name, answer["client_cpu"] / answer["seconds"])
-
-    def produce(self, system: System, flags: dict[str, object]) -> Answer:
-        return system.load("produce", {"seconds": self.seconds, **flags})
-
-
-def with_partitions(systems: list[System]) -> list[System]:
-    return [system for system in systems if isinstance(system, KafkaSpeaker)]
-
-
-def warm_up(systems: list[System]) -> None:
-    """Starts the clusters and runs each kind of load. Kafka gets more time, because its JVM compiles meanwhile."""
+def warm_up(bench: Bench, systems: list[System]) -> None:
+    """Starts the clusters and gives each a first load. Kafka gets several kinds, for longer the more JVMs share the cores."""
+    loads = [ceiling.writer(bench, ceiling.random_batch(100, 10)), bench.producer(SINGLE_MESSAGES)]
     for system in systems:
-        seconds = 7 if isinstance(system, Kafka) else 1
-        with topic_on([system.start()], "warm", 12) as topic:
-            sent = system.load("produce", {**topic, "seconds": seconds})
-            for _ in range(WARM_TRIES):
-                if system.load("produce", {**topic, "seconds": seconds, "rate": 1000, "linger.ms": 0})["p99"] < WARM_MS:
-                    break
-            system.load("produce", {**topic, "seconds": seconds, "size": 1024})
-            if isinstance(system, KafkaSpeaker):
-                system.load("consume", {**topic, **DEEP_QUEUE, "count": sent["count"]})
+        with bench.fresh_topic(system.start(), 12) as topic:
+            system.load("produce", {**topic, "seconds": 1})
+        if isinstance(system, Kafka):
+            bench.warm(system.flushing(), 12, loads, bench.warm_seconds)
+            bench.warm(system, 12, loads, bench.warm_seconds * system.size)
 
 
-def throughput(bench: Bench, systems: list[System]) -> None:
-    for size, size_name in SIZES.items():
-        for partitions in (1, 12, 100):
-            runners = systems if partitions == 1 else with_partitions(systems)
-            work = f"produce {size_name}, {partitions} partition{'s' * (partitions > 1)}"
-            for system, topic in bench.fresh_turns(runners, partitions):
-                answer = bench.produce(system, {**topic, "size": size})
-                bench.note_throughput(work, system, answer)
-                if partitions == 12:
-                    bench.note_client(work, system, answer)
+def note_beside_plain_writers(bench: Bench, work: str, system: System, answer: Answer, seconds: int) -> None:
+    """Notes a load of 1 KiB. Plain writers run right after each of Flotilla's turns: of the load's shape, and three
+    with large flushes, which are the best case of the disk."""
+    if not isinstance(system, Flotilla) or system.is_in_memory:
+        bench.note_throughput(work, system, answer)
+        return
+    rates = {writers: bench.run_plain_writers(writers, seconds) for writers in dict.fromkeys([answer["writers"], LARGE_WRITERS])}
+    bench.note_throughput(work, system, answer)
+    for writers, rate in rates.items():
+        bench.note(work, f"share of {writers.files} plain writers' rate", system.name,
+                   answer["rate"] * 1024 * system.size / rate, answer)
+        bench.note(work, f"MB/s of {writers.files} plain writers", system.name, rate / 1e6)
+
+
+def produce(bench: Bench, systems: list[System], size: int, partitions: int) -> None:
+    work = f"produce {SIZES[size]}, {partitions} partition{'s' * (partitions > 1)}"
+    runners = with_flushing(systems if partitions == 1 else with_partitions(systems))
+    for system, answer in bench.contest(runners, partitions, bench.producer({"size": size})):
+        if size == 1024:
+            note_beside_plain_writers(bench, work, system, answer, bench.seconds)
+        else:
+            bench.note_throughput(work, system, answer)
+
+
+def produce_100b(bench: Bench, systems: list[System]) -> None:
+    for partitions in (1, 12):
+        produce(bench, systems, 100, partitions)
+
+
+def produce_1kib(bench: Bench, systems: list[System]) -> None:
+    for partitions in (1, 12):
+        produce(bench, systems, 1024, partitions)
+
+
+def produce_100_partitions(bench: Bench, systems: list[System]) -> None:
+    for size in SIZES:
+        produce(bench, systems, size, 100)
+
+
+def java(bench: Bench, systems: list[System]) -> None:
+    def load(system: System, topic: Topic) -> Answer:
+        answer = system.load("java", {**topic, "lead_in": JAVA_LEAD_IN_FACTOR * bench.seconds, "seconds": bench.seconds})
+        return {**answer, "writers": machine.writers_like(12, system.size, 12 * JAVA_PARTITION_BYTES)}
+
+    for system, answer in bench.contest(with_flushing(with_partitions(systems)), 12, load):
+        bench.note_throughput("Java producer with its defaults, 100 B, 12 partitions", system, answer)
 
 
 def consumed(bench: Bench, systems: list[System]) -> None:
     """Measures a load that a consumer follows. The leader then leaves all of it in the page cache."""
-    for system, topic in bench.fresh_turns(with_partitions(systems), 12):
+    def load(system: System, topic: Topic) -> Answer:
         flags = {**topic, "size": 1024, "count": COLD_MESSAGES}
         with concurrent.futures.ThreadPoolExecutor(1) as pool:
             consumer = pool.submit(system.load, "consume", {**flags, **DEEP_QUEUE})
-            system.load("produce", flags)
-        bench.note_throughput("produce and consume 1 KiB, 12 partitions", system, consumer.result())
+            producer = system.load("produce", flags)["usage"]
+        usage = consumer.result()["usage"]
+        usage.client += producer.client
+        usage.client_thread = max(usage.client_thread, producer.client_thread)
+        return consumer.result()
+
+    for system, answer in bench.contest(with_flushing(with_partitions(systems)), 12, load):
+        bench.note_throughput("produce and consume 1 KiB, 12 partitions", system, answer)
+
+
+def fan_out(bench: Bench, systems: list[System]) -> None:
+    """Each consumer reads the whole topic, as members of different groups do. Each delivery counts as a message."""
+    def load(system: System, topic: Topic) -> Answer:
+        flags = {**topic, "size": 1024, "count": FAN_OUT_MESSAGES, **DEEP_QUEUE}
+        system.load("produce", {**topic, "size": 1024, "count": FAN_OUT_MESSAGES, "spread": 1})
+        system.load("consume", flags)  # from now on the topic is in memory
+        machine.calm()
+        return system.load("consume", {**flags, "consumers": FAN_OUT})
+
+    for system, answer in bench.contest(with_partitions(systems), 12, load):
+        bench.note_throughput(f"{FAN_OUT} consumers of one topic, 1 KiB", system, answer)
 
 
 def lasting(bench: Bench, systems: list[System]) -> None:
     """Measures a load that outlasts the caches of kernel and disk."""
     seconds = LONG_FACTOR * bench.seconds
     work = f"produce 1 KiB, 12 partitions, for {seconds} s"
-    stored = []
-    for system, topic in bench.fresh_turns(with_partitions(systems), 12):
-        answer = bench.produce(system, {**topic, "size": 1024, "seconds": seconds})
-        bench.note_throughput(work, system, answer)
-        if system.name == OURS:
-            stored.append(answer["rate"] * 1024 * system.size / 1e6)
-    for megabytes, _ in zip(stored, bench.turns(systems[:1]), strict=True):
-        bench.note(work, "share of three plain writers' rate", OURS,
-                   megabytes / machine.plain_writers_megabytes(bench.places.work, seconds))
+    for system, answer in bench.contest(with_flushing(with_partitions(systems)), 12,
+                                        bench.producer({"size": 1024, "seconds": seconds})):
+        note_beside_plain_writers(bench, work, system, answer, seconds)
+
+
+def paced(bench: Bench, systems: list[System], work: str, flags: dict[str, object]) -> None:
+    if LARGE_WRITERS not in bench.plain_runs and not systems[0].is_in_memory:
+        bench.run_plain_writers(LARGE_WRITERS, bench.seconds)  # they would disturb a later turn
+    machine.await_steady_disk(bench.places.work)
+    for system, answer in bench.contest(with_flushing(systems), 12, bench.producer(flags)):
+        bench.note_latency(work, system, answer)
 
 
 def latency(bench: Bench, systems: list[System]) -> None:
-    with topic_on(systems, "latency", 12) as topic:
-        machine.await_steady_disk(bench.places.work)
-        for rate, linger in ((1000, 0), (10_000, 1), (10_000, 5)):
-            work = f"{rate:,} messages/s, linger {linger} ms"
-            for system in bench.turns(systems if linger < 5 else with_partitions(systems)):
-                answer = bench.produce(system, {**topic, "rate": rate, "linger.ms": linger})
-                bench.note(work, P50, system.name, answer["p50"])
-                bench.note(work, P99, system.name, answer["p99"])
+    for rate, linger in ((1000, 0), (10_000, 1), (10_000, 5)):
+        paced(bench, systems if linger < 5 else with_partitions(systems), f"{rate:,} messages/s, linger {linger} ms",
+              {"rate": rate, "linger.ms": linger})
+
+
+def end_to_end(bench: Bench, systems: list[System]) -> None:
+    """Measures the time until the consumers have a message."""
+    for consumers, rate, linger in ((1, 1000, 0), (FAN_OUT, 1000, 5)):
+        paced(bench, with_partitions(systems),
+              f"end to end, {rate:,} messages/s, linger {linger} ms, {consumers} consumer{'s' * (consumers > 1)}",
+              {"rate": rate, "linger.ms": linger, "consumers": consumers})
 
 
 def cold(bench: Bench, systems: list[System]) -> None:
-    systems = with_partitions(systems)
-    with topic_on(systems, "cold", 12) as topic:
-        for system in systems:
-            system.load("produce", {**topic, "size": 1024, "count": COLD_MESSAGES})
-        for system in bench.turns(systems):
-            machine.forget_pages(system.directory)
-            answer = system.load("consume", {**topic, **DEEP_QUEUE, "count": COLD_MESSAGES})
-            bench.note_throughput("consume 1 KiB from disk", system, answer)
-            bench.note_client("consume 1 KiB from disk", system, answer)
+    def load(system: System, topic: Topic) -> Answer:
+        system.load("produce", {**topic, "size": 1024, "count": COLD_MESSAGES})
+        machine.calm()
+        machine.forget_pages(system.directory)
+        return system.load("consume", {**topic, **DEEP_QUEUE, "count": COLD_MESSAGES})
+
+    for system, answer in bench.contest(with_partitions(systems), 12, load):
+        bench.note_throughput("consume 1 KiB from disk", system, answer)
 
 
 def tls(bench: Bench, systems: list[System]) -> None:
     with Flotilla("tls", bench.places, 3, tls=True) as encrypted:
         pair = [systems[0], encrypted.start()]
         for size, size_name in SIZES.items():
-            rates: dict[System, list[float]] = {system: [] for system in pair}
-            for system, topic in bench.fresh_turns(pair, 12):
-                rates[system].append(bench.produce(system, {**topic, "size": size})["rate"])
-            for off, on in zip(*rates.values(), strict=True):
-                bench.note(f"produce {size_name}, TLS between brokers", "share of the rate without", OURS, on / off)
+            answers: dict[System, list[Answer]] = {system: [] for system in pair}
+            for system, answer in bench.contest(pair, 12, bench.producer({"size": size})):
+                answers[system].append(answer)
+            for off, on in zip(*answers.values(), strict=True):
+                bench.note(f"produce {size_name}, TLS between brokers", "share of the rate without", OURS,
+                           on["rate"] / off["rate"], on)
 
 
 def idle(bench: Bench, systems: list[System]) -> None:
     with topic_on(systems, "idle", 12):
+        time.sleep(REST_SECONDS)
         for _ in bench.turns(systems[:1]):
             before = [system.cpu_seconds() for system in systems]
             time.sleep(IDLE_SECONDS)
@@ -193,14 +191,15 @@ def idle(bench: Bench, systems: list[System]) -> None:
 
 
 def busy(bench: Bench, systems: list[System]) -> None:
-    systems = with_partitions(systems)
+    load = bench.producer({"spread": 1})
     for partitions in (10, 1000):
-        with topic_on(systems, f"busy-{partitions}", partitions) as topic:
-            for system in bench.turns(systems):
-                work = f"produce 100 B to {partitions:,} partitions in turn"
-                answer = bench.produce(system, {**topic, "spread": 1})
-                bench.note(work, RATE, system.name, answer["rate"] / 1000)
-                bench.note_client(work, system, answer)
+        bench.warm_kafka(systems, 10, load)
+        with contextlib.ExitStack() as stack:  # the topics stay, because Kafka is slow to make and delete so many partitions
+            topics = {system: stack.enter_context(bench.fresh_topic(system, partitions))
+                      for system in with_flushing(with_partitions(systems))}
+            for system in bench.turns(list(topics)):
+                answer = load(system, topics[system])
+                bench.note(f"produce 100 B to {partitions:,} partitions in turn", RATE, system.name, answer["rate"] / 1000, answer)
 
 
 def failover(bench: Bench, systems: list[System]) -> None:
@@ -218,18 +217,26 @@ def failover(bench: Bench, systems: list[System]) -> None:
             bench.note("its restart, 50 MB behind", "s until in sync", system.name, time.monotonic() - begin)
 
 
-def alone(bench: Bench) -> None:
-    with bench.clusters(1) as everyone:
-        systems = with_partitions(everyone)
-        warm_up(systems)
-        for size, size_name in SIZES.items():
-            for system, topic in bench.fresh_turns(systems, 12):
-                answer = bench.produce(system, {**topic, "size": size})
-                bench.note_throughput(f"one broker, produce {size_name}", system, answer)
-                bench.note_client(f"one broker, produce {size_name}", system, answer)
-                if size == 1024:  # no pause: the load's pages may still be on their way to the disk
-                    answer = bench.produce(system, {**topic, "rate": 1000, "linger.ms": 0})
-                    bench.note("one broker, 1,000 messages/s after that", P99, system.name, answer["p99"])
+def alone_100b(bench: Bench, systems: list[System]) -> None:
+    for system, answer in bench.contest(with_flushing(systems), 12, bench.producer({})):
+        bench.note_throughput("one broker, produce 100 B", system, answer)
+
+
+def alone_1kib(bench: Bench, systems: list[System]) -> None:
+    def load(system: System, topic: Topic) -> Answer:
+        """Makes no pause: the pages of the first load may still be on their way to the disk."""
+        first = bench.producer({"size": 1024})(system, topic)
+        answer = {**bench.producer(SINGLE_MESSAGES)(system, topic), "first": first}
+        if isinstance(system, Flotilla):
+            answer["plain_p99"] = machine.paced_writer_p99_milliseconds(bench.places.work, 1000, bench.seconds)
+        return answer
+
+    work = "one broker, 1,000 messages/s after a load"
+    for system, answer in bench.contest(with_flushing(systems), 12, load):
+        bench.note_throughput("one broker, produce 1 KiB", system, answer["first"])
+        bench.note(work, P99, system.name, answer["p99"], answer)
+        if "plain_p99" in answer:
+            bench.note(work, "p99 ms of a plain writer that flushes", system.name, answer["plain_p99"])
 
 
 def start(bench: Bench) -> None:
@@ -289,8 +296,8 @@ def commit_rates(bench: Bench, systems: list[System], topic: dict[str, object]) 
         for system in bench.turns(systems):
             answer = system.load("transact", {**topic, "partitions": partitions, "producers": producers,
                                               "seconds": bench.seconds})
-            bench.note(work, "transactions/s", system.name, answer["rate"])
-            bench.note(work, "p50 ms of a commit", system.name, answer["p50"])
+            bench.note(work, "transactions/s", system.name, answer["rate"], answer)
+            bench.note(work, "p50 ms of a commit", system.name, answer["p50"], answer)
             bench.note(work, "CPU ms a transaction", system.name, answer["cpu"] * 1000 / answer["count"])
     for _ in bench.turns(systems[:1]):
         for writers in (1, 3):
@@ -331,7 +338,7 @@ def rebalance(bench: Bench) -> None:
             work = f"{GROUP_MEMBERS} members on {GROUP_PARTITIONS:,} partitions, {protocol} protocol"
             for system in bench.turns(systems):
                 answer = system.load("rebalance", {**flags, "protocol": protocol, "seconds": bench.seconds})
-                bench.note(work, "ms a rebalance", system.name, 1000 / answer["rate"])
+                bench.note(work, "ms a rebalance", system.name, 1000 / answer["rate"], answer)
                 bench.note(work, "CPU ms a rebalance", system.name, 1000 * answer["cpu"] / answer["count"])
 
 
@@ -355,7 +362,7 @@ def queues(bench: Bench) -> None:
                 finish_jobs(bench, system, {**flags, "seconds": 7 * bench.seconds if isinstance(system, Kafka) else 1})
             for system in bench.turns(systems):
                 answer = finish_jobs(bench, system, flags)
-                bench.note(work, "jobs/s", system.name, answer["rate"])
+                bench.note(work, "jobs/s", system.name, answer["rate"], answer)
                 bench.note(work, "CPU µs a job", system.name, answer["cpu"] * 1e6 / answer["count"])
 
 
@@ -373,23 +380,34 @@ def limits(bench: Bench) -> None:
         bench.note("machine: 100 B to librdkafka's mock brokers", RATE, OURS,
                    answer["count"] / answer["seconds"] / 1000)
         bench.note("machine: three plain writers that flush", "MB/s", OURS,
-                   machine.plain_writers_megabytes(bench.places.work, bench.seconds))
+                   machine.plain_writers_megabytes(bench.places.work, bench.seconds, LARGE_WRITERS))
 
 
-# These rows share their clusters of three. The fail-over comes last, because a restarted JVM is slow again.
-SHARED_ROWS: list[Callable[[Bench, list[System]], None]] = [throughput, consumed, lasting, cold, tls, latency, idle,
-                                                           busy, failover]
-OWN_ROWS: list[Callable[[Bench], None]] = [alone, start, limits, many, transactions, rebalance, queues]
-ROW_NAMES = [row.__name__ for row in SHARED_ROWS] + [row.__name__ for row in OWN_ROWS]
+SharedRow = Callable[[Bench, list[System]], None]
+# These rows share clusters of the given size. The fail-over comes last, because a restarted JVM is slow again.
+SHARED_ROWS: dict[int, list[SharedRow]] = {
+    3: [*ceiling.ROWS, produce_100b, produce_1kib, produce_100_partitions, java, consumed, fan_out, lasting, cold, tls,
+        latency, end_to_end, idle, busy, failover],
+    1: [alone_100b, alone_1kib]}
+OWN_ROWS: list[Callable[[Bench], None]] = [start, limits, many, transactions, rebalance, queues]
+ROW_NAMES = [row.__name__ for rows in (*SHARED_ROWS.values(), OWN_ROWS) for row in rows]
+DISK_ROWS = ["lasting", "cold", "limits"]  # these measure nothing on a memory disk
+GROUPS = {"summary": ["ceiling_100b", "ceiling_lz4", "ceiling_producers", "ceiling_reads", "produce_1kib", "idle",
+                      "alone_1kib"],
+          "ceiling": [row.__name__ for row in ceiling.ROWS],
+          "throughput": ["produce_100b", "produce_1kib", "produce_100_partitions"],
+          "alone": ["alone_100b", "alone_1kib"]}
 
 
-def run(bench: Bench, names: list[str]) -> None:
-    if shared := [row for row in SHARED_ROWS if row.__name__ in names]:
-        with bench.clusters(3) as systems:
-            warm_up(systems)
-            for row in shared:
-                bench.results.row = row.__name__
-                row(bench, systems)
+def run(bench: Bench, names: set[str]) -> None:
+    for size, rows in SHARED_ROWS.items():
+        if chosen := [row for row in rows if row.__name__ in names]:
+            with bench.clusters(size) as everyone:
+                systems = everyone if size > 1 else with_partitions(everyone)
+                warm_up(bench, systems)
+                for row in chosen:
+                    bench.results.row = row.__name__
+                    row(bench, systems)
     for own in OWN_ROWS:
         if own.__name__ in names:
             bench.results.row = own.__name__

@@ -1,23 +1,27 @@
 """The contestants: clusters of Flotilla, Apache Kafka, NATS and RabbitMQ behind one interface."""
 import abc
 import contextlib
+import copy
 import dataclasses
 import json
 import os
 import pathlib
+import re
 import secrets
 import shutil
 import socket
 import subprocess
 import threading
 import time
-from collections.abc import Callable, Iterator
+import urllib.request
+from collections.abc import Callable, Iterator, Mapping
 from typing import Any, Self
 
 import machine
 from cluster import PortLease, wait_for
 from confluent_kafka import KafkaException
 from confluent_kafka.admin import AdminClient, NewTopic
+from usage import Meter
 
 PATIENCE_SECONDS = 180
 PARTITIONS_POLLED_A_SECOND = 50_000  # faster polls would take a core from the brokers
@@ -26,6 +30,9 @@ KAFKA_CLUSTER_ID = "MkU3OEVBNTcwNTJENDM2Qg"
 KAFKA_JAVA = ["java", "-Xmx1G", "-Xms1G", "-server", "-XX:+UseG1GC", "-XX:MaxGCPauseMillis=20",
               "-XX:InitiatingHeapOccupancyPercent=35", "-XX:+ExplicitGCInvokesConcurrent", "-XX:MaxInlineLevel=15",
               "-Dorg.slf4j.simpleLogger.defaultLogLevel=warn"]
+MEMORY_DISK_SHARE = 1 / 3  # of the free memory, for the replicas of one load
+STAGE_SERIES = re.compile(r'^flotilla_produce_stage_seconds_(sum|count)\{stage="(\w+)"\} (\S+)$', re.MULTILINE)
+DIRECT = urllib.request.build_opener(urllib.request.ProxyHandler({}))
 
 Answer = dict[str, Any]
 
@@ -36,13 +43,15 @@ class LoadError(Exception):
 
 @dataclasses.dataclass
 class Places:
-    build: pathlib.Path  # Flotilla's programs and bench_load
+    build: pathlib.Path  # Flotilla's programs, bench_load and bench_repeat
     home: pathlib.Path  # the programs of the other systems
     work: pathlib.Path  # the data of all clusters
 
 
-def run_generator(command: list[str], when_ready: Callable[[], object] = lambda: None) -> Answer:
-    """Runs a load generator and returns its result. Calls when_ready() at the begin of the measurement."""
+def run_generator(command: list[str], when_ready: Callable[[], object] = lambda: None,
+                  meter: Meter | None = None) -> Answer:
+    """Runs a load generator and returns its result. Calls when_ready() at the begin of the measurement. A meter adds
+    "usage", and "cpu" with the processor seconds of the brokers."""
     with subprocess.Popen(command, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True) as process:
         assert process.stdout
         limit = threading.Timer(PATIENCE_SECONDS, process.kill)
@@ -52,8 +61,10 @@ def run_generator(command: list[str], when_ready: Callable[[], object] = lambda:
             for line in process.stdout:
                 if line == "ready\n":
                     when_ready()
+                    if meter:
+                        meter.begin(process.pid)
                 elif line.startswith("{"):
-                    return dict(json.loads(line))
+                    return {**json.loads(line), **(meter.end() if meter else {})}
         finally:
             limit.cancel()
             process.kill()
@@ -67,6 +78,7 @@ class System(abc.ABC):
         self.name, self.places, self.size = name, places, size
         self.directory = places.work / name.replace(" ", "-")
         self.directory.mkdir()
+        self.is_in_memory = self.directory.is_relative_to(machine.MEMORY_DISK)
         self.ports = PortLease()
         self.addresses = {number: self.new_address() for number in range(1, size + 1)}
         self.peers = {number: self.new_address() for number in self.addresses}
@@ -151,14 +163,26 @@ class System(abc.ABC):
 
         wait_for(are_led, f"{topic} on {self.name}", PATIENCE_SECONDS)
 
+    def bytes_max(self) -> int:
+        """Returns the bytes after which a load must end so that it fits a memory disk, and 0 on other disks."""
+        return int(machine.memory_disk_room() * MEMORY_DISK_SHARE / self.size) if self.is_in_memory else 0
+
+    def stage_totals(self) -> dict[tuple[str, str], float]:
+        """Returns "sum" and "count" for each stage of the produce path that the brokers time."""
+        return {}
+
+    def measure(self, command: list[str]) -> Answer:
+        return run_generator(command, meter=Meter([process.pid for process in self.processes.values()], self.directory))
+
     def load(self, mode: str, flags: dict[str, object]) -> Answer:
-        """Runs a load, and adds its rate and the processor seconds of the brokers to the result."""
-        before: list[float] = []
-        answer = run_generator(self.generator(mode, flags), lambda: before.append(self.cpu_seconds()))
-        return {**answer, "cpu": self.cpu_seconds() - before[0], "rate": answer["count"] / answer["seconds"]}
+        """Measures a load, and adds its rate to the result."""
+        answer = self.measure(self.generator(mode, flags))
+        return {**answer, "rate": answer["count"] / answer["seconds"]}
 
 
 class KafkaSpeaker(System):
+    topic_configs: Mapping[str, str] = {}
+
     @abc.abstractmethod
     def configure(self, name: str, value: int) -> None:
         """Sets a config of all brokers by Kafka's name, for their next start."""
@@ -169,11 +193,15 @@ class KafkaSpeaker(System):
         if mode in ("transact", "register", "rebalance"):
             return [str(self.places.home / "bench_franz_go"), mode, f"-servers={self.servers}",
                     *(f"-{key}={value}" for key, value in flags.items())]
+        if mode == "java":
+            return ["java", "-Dorg.slf4j.simpleLogger.defaultLogLevel=warn", "-cp",
+                    f"{self.places.home}/java:{self.places.home}/kafka/*", "DefaultProducer", self.servers,
+                    *(str(flags[key]) for key in ("topic", "size", "lead_in", "seconds")), str(self.bytes_max())]
         if mode == "probe":
             # With the leader's connection alone, librdkafka looks for the next leader up to a second late.
             mode, flags = "produce", {**flags, "linger.ms": 0, "enable.sparse.connections": "false"}
         return [str(self.places.build / "tests/comparative_bench/bench_load"), mode, f"servers={self.servers}",
-                *(f"{key}={value}" for key, value in flags.items())]
+                f"bytes_max={self.bytes_max()}", *(f"{key}={value}" for key, value in flags.items())]
 
     def admin(self) -> AdminClient:
         return AdminClient({"bootstrap.servers": self.servers, "allow.auto.create.topics": False, "log_level": 0})
@@ -181,8 +209,8 @@ class KafkaSpeaker(System):
     def create(self, topic: str, partitions: int) -> None:
         admin = self.admin()
         wait_for(lambda: len(admin.list_topics(timeout=PATIENCE_SECONDS).brokers) == self.size, "all brokers")
-        admin.create_topics([NewTopic(topic, partitions, self.size)], request_timeout=PATIENCE_SECONDS,
-                            operation_timeout=PATIENCE_SECONDS)[topic].result()
+        admin.create_topics([NewTopic(topic, partitions, self.size, config=dict(self.topic_configs))],
+                            request_timeout=PATIENCE_SECONDS, operation_timeout=PATIENCE_SECONDS)[topic].result()
         self.await_leaders(topic, partitions)
 
     def delete(self, topic: str) -> None:
@@ -202,12 +230,13 @@ class Flotilla(KafkaSpeaker):
                  programs: pathlib.Path | None = None) -> None:
         super().__init__(name, places, size)
         self.programs = programs or places.build
+        self.admins = {number: self.new_address() for number in self.addresses}
         if tls:
             subprocess.run([self.programs / "flotilla", "cert", "--cluster", "race", "--directory", self.directory,
                             "--for", ",".join(map(str, self.addresses))], check=True, capture_output=True)
         for number, address in self.addresses.items():
             keys = {"broker_id": number, "cluster_name": "race", "data_directory": self.directory / f"data{number}",
-                    "kafka_listener": address, "peer_listener": self.peers[number], "admin_listener": self.new_address(),
+                    "kafka_listener": address, "peer_listener": self.peers[number], "admin_listener": self.admins[number],
                     "controllers": json.dumps([f"{n}@{peer}" for n, peer in self.peers.items()]),
                     "shards": max(1, machine.CORES // size)}
             if tls:
@@ -221,6 +250,14 @@ class Flotilla(KafkaSpeaker):
 
     def command(self, number: int) -> list[str]:
         return [str(self.programs / "flotillad"), "--config", f"{number}.yaml"]
+
+    def stage_totals(self) -> dict[tuple[str, str], float]:
+        totals: dict[tuple[str, str], float] = {}
+        for number in self.processes:
+            with DIRECT.open(f"http://{self.admins[number]}/metrics", timeout=PATIENCE_SECONDS) as page:
+                for kind, stage, value in STAGE_SERIES.findall(page.read().decode()):
+                    totals[stage, kind] = totals.get((stage, kind), 0) + float(value)
+        return totals
 
 
 class Kafka(KafkaSpeaker):
@@ -244,6 +281,12 @@ class Kafka(KafkaSpeaker):
 
     def command(self, number: int) -> list[str]:
         return [*self.java, "kafka.Kafka", f"{number}.properties"]
+
+    def flushing(self) -> Self:
+        """Returns the same brokers as another contestant, whose topics make Flotilla's promise. It needs no start."""
+        twin = copy.copy(self)
+        twin.name, twin.topic_configs = "Kafka flush.messages=1", {"flush.messages": "1"}
+        return twin
 
 
 class Nats(System):

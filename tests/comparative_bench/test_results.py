@@ -2,6 +2,7 @@
 import unittest
 
 from results import Results, rounded
+from usage import Usage
 
 
 class TableTest(unittest.TestCase):
@@ -26,16 +27,46 @@ class TableTest(unittest.TestCase):
             results.row = row
             results.add(row, "s", "Flotilla", 1)
         page = "<!-- rows: cold idle -->\nold\n<!-- end -->\ntext\n<!-- rows: start -->\n{}\n<!-- end -->\n"
-        self.assertEqual(results.record(page.format("old"), "Today."),
+        self.assertEqual(results.record(page.format("old"), "Today.", {}),
                          page.format("Today.\n\n| work | unit | Flotilla |\n| --- | --- | --- |\n| start | s | 1 |\n"))
 
-    def test_a_part_of_chosen_rows_keeps_its_choice(self) -> None:
+    def test_a_part_of_chosen_rows_keeps_its_choice_and_order(self) -> None:
         results = Results()
         results.row = "start"
-        for unit in ("s", "MB"):
+        for unit in ("s", "%", "MB"):
             results.add("start", unit, "Flotilla", 1)
-        page = "<!-- chosen rows: start -->\nToday.\n\n| work | unit | Flotilla |\n| --- | --- | --- |\n{}\n\n<!-- end -->"
-        self.assertEqual(results.record(page.format("| start | MB | 7 |"), "Today."), page.format("| start | MB | 1 |"))
+        page = ("<!-- chosen rows: start -->\nToday.\n\n| work | unit | Flotilla |\n| --- | --- | --- |\n"
+                "| start | MB | {0} |\n| start | s | {0} |\n\n<!-- end -->")
+        self.assertEqual(results.record(page.format(7), "Today.", {}), page.format(1))
+
+    def test_a_group_stands_for_all_its_rows(self) -> None:
+        results = Results()
+        page, groups = "<!-- rows: both -->\n<!-- end -->", {"both": ["cold", "start"]}
+        for row, lines in (("cold", 0), ("start", 2)):
+            results.row = row
+            results.add(row, "s", "Flotilla", 1)
+            self.assertEqual(results.record(page, "Today.", groups).count("| s | 1 |"), lines)
+
+    def test_figures_of_a_memory_disk_stay_in_their_own_part(self) -> None:
+        results = Results()
+        results.row = "start"
+        results.add("start", "s", "Flotilla", 1)
+        for mark, is_in_memory in (("rows", False), ("rows on a memory disk", True)):
+            page = f"<!-- {mark}: start -->\n<!-- end -->"
+            self.assertIn("| start | s | 1 |", results.record(page, "Today.", {}, is_in_memory))
+            self.assertEqual(results.record(page, "Today.", {}, not is_in_memory), page)
+
+    def test_each_system_has_its_limit_and_warmth(self) -> None:
+        results = Results()
+        results.add("produce", "k/s", "Flotilla", 6, Usage(disk=0.95))
+        results.add("produce", "k/s", "Kafka", 2, Usage(client_thread=0.99, jit=0.2))
+        results.add("queue", "ms", "Flotilla", 1)
+        results.add("queue", "ms", "Kafka", 0)
+        results.add("flush", "ms", "Kafka", 1)
+        self.assertEqual(results.table().splitlines(), [
+            "| work | unit | Flotilla | its limit | Kafka | Flotilla / Kafka |", "| --- | --- | --- | --- | --- | --- |",
+            "| produce | k/s | 6 | disk 95 % (busy 0 %) | 2; client: 99 % of one thread; not warm: JIT 20 % | 3 |",
+            "| queue | ms | 1 |  | 0 |  |", "| flush | ms |  |  | 1 |  |"])
 
     def test_numbers_have_no_exponent(self) -> None:
         self.assertEqual([rounded(value) for value in (1234567, 999.9, 99.99, 1.234, 0.01234)],
