@@ -1,4 +1,5 @@
 """The schema registry's REST API: its routes, parameters, error codes and limits."""
+import base64
 import concurrent.futures
 import hashlib
 import json
@@ -180,12 +181,27 @@ def test_references_are_resolved_and_protect_their_versions(api, subject):
         assert api.code("POST", f"/subjects/{subject}/versions", {"schema": record("C", b="B"), "references": references}) == 42201
 
 
-def test_a_chain_of_references_has_a_limit(api, subject):
-    references = []
-    for number in range(101):
-        api.register(f"{subject}{number // 10}{number % 10}", record(f"T{number}"), references=references)
-        references = [reference(f"T{number}", f"{subject}{number // 10}{number % 10}")]
-    assert api.code("POST", f"/subjects/{subject}/versions", {"schema": NUMBER, "references": references}) == 42209
+def test_indirect_references_count_for_the_limit(api, subject):
+    api.register(subject + "Leaf", '"int"')
+    api.register(subject + "Node", NUMBER, references=[reference(f"T{number}", subject + "Leaf") for number in range(99)])
+    references = [reference("R", subject + "Node"), reference("One", subject + "Leaf")]
+    assert [api.code("POST", f"/subjects/{subject}/versions", {"schema": '"R"', "references": some})
+            for some in (references, references[:1])] == [42209, 200]
+
+
+def test_protobuf_is_one_schema_as_text_and_as_descriptor(api, subject):
+    api.register("dir/money.proto", 'syntax = "proto3"; message Money { int64 cents = 1; }', schemaType="PROTOBUF")
+    more = {"schemaType": "PROTOBUF", "references": [reference("money.proto", "dir/money.proto")]}
+    made = api.register(subject, 'syntax = "proto3"; import "money.proto"; message Order { Money price = 1; }', **more)
+    for _ in range(2):  # the second time from the cache
+        text, serialized = (api.get(f"/schemas/ids/{made}{query}") for query in ("", "?format=serialized"))
+        assert "message Order {" in text["schema"]
+        assert b"\x05Order" in base64.b64decode(serialized["schema"], validate=True)
+        assert more.items() <= serialized.items()
+    assert api.register(subject, serialized["schema"], **more) == made
+    assert api.get(f"/subjects/{subject}/versions/latest?format=serialized")["schema"] == serialized["schema"]
+    assert api.code("POST", f"/subjects/{subject}/versions", {"schema": "{}", "schemaType": "JSON"}) == 409
+    assert api.code("POST", f"/subjects/{subject}2/versions", {"schema": "{}", **more, "schemaType": "JSON"}) == 42201
 
 
 def test_a_version_is_hidden_and_then_removed(api, subject, own):
@@ -216,6 +232,13 @@ def test_a_subject_is_hidden_and_then_removed(api, subject):
     api.ok("DELETE", path)
     assert api.ok("DELETE", f"{path}?permanent=true") == [1, 2, 3]
     assert api.code("GET", f"{path}/versions?deleted=true") == 40401
+
+
+def test_a_deleted_version_takes_no_new_reference(api, subject):
+    api.register(subject + "A", record("A"))
+    api.ok("DELETE", f"/subjects/{subject}A")
+    body = {"schema": record(a="A"), "references": [reference("A", subject + "A")]}
+    assert [api.code("POST", f"/subjects/{subject}/versions{query}", body) for query in ("", "?deleted=true")] == [42201, 42201]
 
 
 @pytest.mark.parametrize(("route", "put", "got", "default", "value", "missing"), [

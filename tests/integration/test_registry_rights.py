@@ -52,7 +52,8 @@ def as_user(tmp_path_factory):
         return Registry(broker, login, authority.context())
 
     try:
-        cluster.start()
+        broker.start()
+        wait_for(broker.is_ready, "the broker")
         wait_for(lambda: client_of(ADMIN).send("GET", "/")[0] == 200, "the first administrator")
         with SaslClient(broker.kafka_port).log_in() as client:
             for user in USERS:

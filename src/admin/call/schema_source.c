@@ -184,6 +184,10 @@ static json_t *read_reference(struct resolution *resolution, const json_t *refer
             ? describe(answer.response.entries, resolution->failure)
             : NULL;
     registry_answer_free(&answer);
+    if (description == NULL && resolution->failure->code < REGISTRY_INVALID_SCHEMA) {
+        resolution->failure->code =
+            REGISTRY_INVALID_SCHEMA; /* 404 would deny the referring schema */
+    }
     return description;
 }
 

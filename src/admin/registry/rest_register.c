@@ -108,8 +108,10 @@ static int compare_references(const void *left, const void *right)
                                ((const struct call_registry_request_reference *)right)->name);
 }
 
-/* The caller frees the candidate in every case. */
-static bool read_candidate(struct rest_call *call, struct candidate *candidate)
+/* filter: of the versions that references may name.  The caller frees the candidate in every case.
+ */
+static bool read_candidate(struct rest_call *call, struct candidate *candidate,
+                           enum registry_filter filter)
 {
     *candidate =
         (struct candidate){.form = rest_flag(call, "normalize") ? SCHEMA_NORMALIZED : SCHEMA_PLAIN};
@@ -118,10 +120,9 @@ static bool read_candidate(struct rest_call *call, struct candidate *candidate)
     }
     json_t *references = json_object_get(call->body, "references");
     size_t count = json_array_size(references);
-    bool takes_deleted = candidate->is_importing || rest_flag(call, "deleted");
+    filter = candidate->is_importing ? REGISTRY_LIVE_OR_DELETED : filter;
     for (size_t i = 0; i < count; i++) {
-        if (!pin_reference(call, json_array_get(references, i),
-                           takes_deleted ? REGISTRY_LIVE_OR_DELETED : REGISTRY_LIVE,
+        if (!pin_reference(call, json_array_get(references, i), filter,
                            &candidate->references[i])) {
             return false;
         }
@@ -241,8 +242,9 @@ static json_t *find(struct rest_call *call, const struct candidate *candidate,
 json_t *rest_look_up(struct rest_call *call)
 {
     struct candidate candidate;
-    json_t *version =
-        read_candidate(call, &candidate) ? find(call, &candidate, rest_filter(call)) : NULL;
+    json_t *version = read_candidate(call, &candidate, REGISTRY_LIVE_OR_DELETED)
+                          ? find(call, &candidate, rest_filter(call))
+                          : NULL;
     candidate_free(&candidate);
     return version;
 }
@@ -317,7 +319,8 @@ static json_t *judge(struct rest_call *call, const struct candidate *candidate)
 json_t *rest_check(struct rest_call *call)
 {
     struct candidate candidate;
-    json_t *messages = read_candidate(call, &candidate) ? judge(call, &candidate) : NULL;
+    json_t *messages =
+        read_candidate(call, &candidate, REGISTRY_LIVE) ? judge(call, &candidate) : NULL;
     candidate_free(&candidate);
     json_t *verdict = messages == NULL
                           ? NULL
@@ -349,6 +352,12 @@ static bool is_compatible(struct rest_call *call, const struct candidate *candid
     return is_judged && count == 0;
 }
 
+static bool satisfies(const json_t *version, const struct call_registry_request *request)
+{
+    return (request->id <= 0 || request->id == member_number(version, "id")) &&
+           (request->version <= 0 || request->version == member_number(version, "version"));
+}
+
 static json_t *register_candidate(struct rest_call *call, const struct candidate *candidate)
 {
     struct call_registry_request request = rest_request(call, REGISTRY_REGISTER);
@@ -362,16 +371,13 @@ static json_t *register_candidate(struct rest_call *call, const struct candidate
     } else {
         /* Serializers register at every start, also with the right to read alone. */
         json_t *found = find(call, candidate, REGISTRY_LIVE);
-        if (found == NULL ? !is_unknown(call)
-                          : (request.id <= 0 || request.id == member_number(found, "id")) &&
-                                (request.version <= 0 ||
-                                 request.version == member_number(found, "version"))) {
+        if (found != NULL ? satisfies(found, &request) : !is_unknown(call)) {
             return found;
         }
         json_decref(found);
     }
-    enum acl_operation operation =
-        candidate->is_importing ? ACL_OPERATION_ALTER : ACL_OPERATION_WRITE;
+    /* The leader takes an id only in mode IMPORT, which may have begun meanwhile. */
+    enum acl_operation operation = request.id > 0 ? ACL_OPERATION_ALTER : ACL_OPERATION_WRITE;
     if (!rest_rights_check(call, operation, call->path.subject) ||
         (candidate->is_writable && request.id <= 0 && !is_compatible(call, candidate))) {
         return NULL;
@@ -389,7 +395,9 @@ json_t *rest_register(struct rest_call *call)
     json_t *version = NULL;
     do {
         struct candidate candidate;
-        version = read_candidate(call, &candidate) ? register_candidate(call, &candidate) : NULL;
+        version = read_candidate(call, &candidate, REGISTRY_LIVE)
+                      ? register_candidate(call, &candidate)
+                      : NULL;
         candidate_free(&candidate);
     } while (version == NULL && call->failure.code == REGISTRY_STALE);
     /* Python's client would keep a text of this response as the serialized form of the id. */

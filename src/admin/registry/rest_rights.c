@@ -135,7 +135,7 @@ bool rest_rights_filter(struct rest_call *call, const struct call_registry_respo
                         bool *is_readable)
 {
     size_t count = (size_t)page->entries_count;
-    if (is_exempt(call->request)) {
+    if (is_exempt(call->request) || *call->path.subject != '\0') {
         memset(is_readable, true, count);
         return true;
     }

@@ -23,7 +23,8 @@ bool rest_rights_allow_ids(const struct page_request *request);
 /* Checks an operation on the subject's topic, and logs a denial.  Subject "": the whole registry.
  * ACL_OPERATION_DESCRIBE stands for reading; ACL_OPERATION_ALTER needs the cluster's right. */
 bool rest_rights_check(struct rest_call *call, enum acl_operation operation, const char *subject);
-/* Tells for each entry whether the client may read its subject. */
+/* Tells for each entry whether the client may read its subject.  Below the path of a subject,
+ * whose right is checked already, the client gets all entries. */
 bool rest_rights_filter(struct rest_call *call, const struct call_registry_response *page,
                         bool *is_readable);
 
