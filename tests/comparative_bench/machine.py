@@ -150,11 +150,11 @@ def append_and_flush(path: pathlib.Path, size: int, seconds: float) -> list[floa
     return times
 
 
-def run_writers(directory: pathlib.Path, count: int, size: int, seconds: float) -> list[float]:
-    """Runs append_and_flush() on several files at once, and returns all times."""
+def run_writers(directory: pathlib.Path, count: int, size: int, seconds: float) -> list[list[float]]:
+    """Runs append_and_flush() on several files at once, and returns the times of each."""
     paths = [directory / f"writer{number}" for number in range(count)]
     with concurrent.futures.ThreadPoolExecutor(count) as pool:
-        times = [each for own in pool.map(lambda path: append_and_flush(path, size, seconds), paths) for each in own]
+        times = list(pool.map(lambda path: append_and_flush(path, size, seconds), paths))
     for path in paths:
         path.unlink()
     return times
@@ -162,13 +162,13 @@ def run_writers(directory: pathlib.Path, count: int, size: int, seconds: float) 
 
 def flush_milliseconds(directory: pathlib.Path, writers: int) -> float:
     """Returns the median time of a flushed append of 4 KiB."""
-    return statistics.median(run_writers(directory, writers, 4096, 1)) * 1000
+    return statistics.median(each for own in run_writers(directory, writers, PAGE_BYTES, 1) for each in own) * 1000
 
 
 def plain_writers_megabytes(directory: pathlib.Path, seconds: float, writers: Writers) -> float:
     """Returns the megabytes a second that the writers flush together."""
     times = run_writers(directory, writers.files, writers.flush_bytes, seconds)
-    return len(times) * writers.flush_bytes / max(seconds, sum(times) / writers.files) / 1e6
+    return sum(map(len, times)) * writers.flush_bytes / max(map(sum, times)) / 1e6
 
 
 def paced_writer_p99_milliseconds(directory: pathlib.Path, rate: int, seconds: int) -> float:

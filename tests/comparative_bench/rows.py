@@ -28,6 +28,7 @@ QUEUE_LOADS: dict[str, dict[str, object]] = {
     "jobs, 4 workers that acknowledge 500 at a time": {"workers": 4, "take": 500},
     "jobs, 16 workers that acknowledge each": {"workers": 16},
     "jobs of 10 ms, 200 workers, 1 % poison": {"workers": 200, "work-ms": 10, "poison-every": 100}}
+FIRST_WARM_FACTOR = 2  # times the warm-up of a load, for each broker of a new cluster
 FAN_OUT, FAN_OUT_MESSAGES = 20, 100_000
 JAVA_LEAD_IN_FACTOR = 3  # times the length of its load
 JAVA_PARTITION_BYTES = 5 * 16384  # in flight with the producer's defaults
@@ -44,7 +45,7 @@ def warm_up(bench: Bench, systems: list[System]) -> None:
             system.load("produce", {**topic, "seconds": 1})
         if isinstance(system, Kafka):
             bench.warm(system.flushing(), 12, loads, bench.warm_seconds)
-            bench.warm(system, 12, loads, bench.warm_seconds * system.size)
+            bench.warm(system, 12, loads, FIRST_WARM_FACTOR * system.size * bench.warm_seconds)
 
 
 def note_beside_plain_writers(bench: Bench, work: str, system: System, answer: Answer, seconds: int) -> None:
