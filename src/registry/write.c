@@ -397,7 +397,7 @@ static void change_setting(struct registry_work *work, enum registry_record_kind
 static void restore_record(void *context, const struct registry_record *record)
 {
     struct registry_work *work = context;
-    if (check_fit(work, record)) {
+    if (check_fit(work, record) && !work->request->is_dry_run) {
         (void)registry_record_write(record, &work->batch);
     }
 }

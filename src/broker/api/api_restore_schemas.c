@@ -20,7 +20,6 @@ static void restored(void *context, const struct call_registry_response *respons
 {
     struct request *request = context;
     if (response->error_code == WIRE_ERROR_NONE && response->code == REGISTRY_OK) {
-        audit_change(request, "restored schemas of a back-up");
         respond(request, WIRE_ERROR_NONE, wire_string_from(NULL));
         return;
     }
@@ -40,6 +39,7 @@ void api_restore_schemas(struct request *request, struct restore_schemas_request
         return;
     }
     struct call_registry_request call = {.action = REGISTRY_RESTORE,
+                                         .is_dry_run = body->is_dry_run,
                                          .records_count = body->records_count};
     call.records = request_allocate(request, (size_t)body->records_count, sizeof *call.records);
     if (call.records == NULL) {
@@ -48,6 +48,10 @@ void api_restore_schemas(struct request *request, struct restore_schemas_request
     for (int32_t i = 0; i < body->records_count; i++) {
         call.records[i].key = body->records[i].key;
         call.records[i].value = body->records[i].value;
+    }
+    if (!body->is_dry_run) {
+        audit_change(request, "sent %d records of a back-up to the schema registry",
+                     body->records_count);
     }
     registry_call(request->shard, &call, restored, request);
 }

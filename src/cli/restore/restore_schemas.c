@@ -3,7 +3,7 @@
  * restore_schemas.c -- restores the schema registry; see restore.h.
  *
  * The records of _schemas name nothing of the old cluster, so the registry takes them as they are.
- * They include the record of the highest id, which a deleted schema may have had.
+ * They include the ids of schemas that were deleted for good, which stay taken.
  */
 #include "wire/restore_schemas.h"
 #include "base/memory.h"
@@ -37,21 +37,13 @@ static bool send_records(struct restore *restore, const struct restore_schemas_r
     return restore_is_done(restore, "schemas", error);
 }
 
-static bool restore_records_of_schemas(struct restore *restore, const struct map *newest)
+static bool send_entries(struct restore *restore, const struct restore_entry **entries,
+                         size_t count, bool is_dry_run)
 {
-    const struct restore_entry **entries = memory_allocate(newest->count * sizeof(void *));
     struct restore_schemas_request_record records[RECORDS_PER_REQUEST];
-    size_t count = 0;
-    size_t position = 0;
-    for (const struct restore_entry *entry; (entry = map_next(newest, &position)) != NULL;) {
-        if (entry->value.length >= 0) {
-            entries[count++] = entry;
-        }
-    }
-    qsort(entries, count, sizeof(void *), compare_offsets);
     bool is_good = true;
     for (size_t next = 0; is_good && next < count;) {
-        struct restore_schemas_request request = {.records = records};
+        struct restore_schemas_request request = {.is_dry_run = is_dry_run, .records = records};
         int64_t bytes = 0;
         do {
             bytes += entries[next]->value.length;
@@ -61,11 +53,28 @@ static bool restore_records_of_schemas(struct restore *restore, const struct map
                  bytes + entries[next]->value.length <= REQUEST_BYTES);
         is_good = send_records(restore, &request);
     }
+    return is_good;
+}
+
+/* A registry never frees an id, so all records are checked before the first is written. */
+static bool restore_newest(struct restore *restore, const struct map *newest)
+{
+    const struct restore_entry **entries = memory_allocate(newest->count * sizeof(void *));
+    size_t count = 0;
+    size_t position = 0;
+    for (const struct restore_entry *entry; (entry = map_next(newest, &position)) != NULL;) {
+        if (entry->value.length >= 0) {
+            entries[count++] = entry;
+        }
+    }
+    qsort(entries, count, sizeof(void *), compare_offsets);
+    bool is_good =
+        send_entries(restore, entries, count, true) && send_entries(restore, entries, count, false);
     memory_free(entries);
     return is_good;
 }
 
 bool restore_schemas(struct restore *restore)
 {
-    return restore_replay(restore, INTERNAL_TOPIC_SCHEMAS, restore_records_of_schemas);
+    return restore_replay(restore, INTERNAL_TOPIC_SCHEMAS, restore_newest);
 }
