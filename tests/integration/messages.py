@@ -237,6 +237,11 @@ def crc32c(data):
     return crc ^ 0xffffffff
 
 
+def sized(part):
+    data = part.encode() if isinstance(part, str) else part
+    return varint(len(data)) + data
+
+
 def batch(values, key=None, first_timestamp=None, step_ms=0, base_offset=0, leader_epoch=-1, compress=False,
           producer=(-1, -1, -1), transactional=False, headers=None):
     """Builds a record batch; producer is (id, epoch, first sequence)."""
@@ -247,7 +252,7 @@ def batch(values, key=None, first_timestamp=None, step_ms=0, base_offset=0, lead
         body = b"\0" + varint(step_ms * i) + varint(i)
         body += varint(-1) if key is None else varint(len(key)) + key
         body += (varint(-1) if data is None else varint(len(data)) + data) + varint(len(headers or {}))
-        body += b"".join(varint(len(text)) + text.encode() for header in (headers or {}).items() for text in header)
+        body += b"".join(sized(part) for header in (headers or {}).items() for part in header)
         records += varint(len(body)) + body
     if compress:
         packer = zlib.compressobj(wbits=31)

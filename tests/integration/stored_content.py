@@ -3,6 +3,7 @@
 Run as a program, it makes an archive for released/ with any build of the broker:
 
     /usr/bin/python3 tests/integration/stored_content.py FLOTILLAD ARCHIVE [--no-users] [--no-transactions] [--no-queues] [--no-archive]
+        [--no-registry]
 
 Archives never change, so check() must go on accepting what fill() wrote at any time."""
 import argparse
@@ -16,6 +17,7 @@ import confluent_kafka
 
 import stored_archive
 import stored_queues
+import stored_schemas
 import stored_transactions
 from cluster import Cluster, wait_for
 from load import fetch_offsets
@@ -197,6 +199,8 @@ def make_archive(cluster, path, has_transactions, has_queues, has_archive):
         stored_queues.fill_delay(cluster, "in-snapshots")
     if has_archive:
         stored_archive.fill(cluster, "in-snapshots", needs_snapshots=True)
+    if cluster.has_registry:
+        stored_schemas.fill(cluster, "in-snapshots", 1)
     assert not cluster.stop_all()  # leaves snapshots of long logs
     cluster.start()
     if has_transactions:
@@ -207,6 +211,9 @@ def make_archive(cluster, path, has_transactions, has_queues, has_archive):
         stored_queues.fill_delay(cluster, "in-logs")
     if has_archive:
         stored_archive.fill(cluster, "in-logs", needs_snapshots=False)
+    if cluster.has_registry:
+        stored_schemas.fill(cluster, "in-logs", 1 + stored_schemas.IDS_OF_A_LAYER)
+        stored_schemas.check_snapshots(cluster)
     crash(cluster)
     with tarfile.open(path, "w:xz") as archive:
         for broker in cluster.brokers.values():
@@ -224,9 +231,10 @@ def main():
     parser.add_argument("--no-transactions", action="store_true", help="for builds without transactions")
     parser.add_argument("--no-queues", action="store_true", help="for builds without share groups")
     parser.add_argument("--no-archive", action="store_true", help="for builds without mirror topics and tiered storage")
+    parser.add_argument("--no-registry", action="store_true", help="for builds without the schema registry")
     options = parser.parse_args()
     with tempfile.TemporaryDirectory() as directory:
-        cluster = Cluster(directory, **CONFIG, **({} if options.no_users else USERS))
+        cluster = Cluster(directory, registry=not options.no_registry, **CONFIG, **({} if options.no_users else USERS))
         for broker in cluster.brokers.values():
             broker.program = options.program
             if not options.no_queues:

@@ -11,6 +11,7 @@ import pytest
 import stored_archive
 import stored_content
 import stored_queues
+import stored_schemas
 import stored_transactions
 from cluster import wait_for
 from levels import NEWEST, format_of, upgrade, wait_for_level
@@ -80,6 +81,15 @@ def test_stored_mirror_topics_and_tiered_topics_go_on(make_cluster):
     unpack(cluster, RELEASED / "format5-archive.tar.xz").start()
     for layer in stored_transactions.LAYERS:
         stored_archive.check(cluster, layer)
+    assert "damaged" not in cluster.all_logs()
+
+
+def test_stored_schemas_keep_their_ids_and_a_topic_still_demands_them(make_cluster):
+    cluster = make_cluster(registry=True, **stored_content.CONFIG, **stored_content.USERS)
+    unpack(cluster, RELEASED / "format6-registry.tar.xz").start()
+    stored_schemas.check(cluster, "in-snapshots", 1)
+    stored_schemas.check(cluster, "in-logs", 1 + stored_schemas.IDS_OF_A_LAYER)
+    stored_schemas.check_next_id(cluster, layers=2)
     assert "damaged" not in cluster.all_logs()
 
 
