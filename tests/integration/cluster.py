@@ -24,7 +24,7 @@ SANITIZER = os.environ.get("FLOTILLA_TEST_SANITIZER", "")
 # The developer's profiles and variables would lead the tool to a real cluster.
 os.environ["XDG_CONFIG_HOME"] = str(BUILD / "test-config")
 for variable in list(os.environ):
-    if re.match(r"FLOTILLA_(PROFILE|BROKERS|ADMIN|TLS|USER|PASSWORD|MECHANISM|TOKEN|ALLOW)", variable):
+    if re.match(r"FLOTILLA_(PROFILE|BROKERS|ADMIN|REGISTRY|TLS|USER|PASSWORD|MECHANISM|TOKEN|ALLOW)", variable):
         del os.environ[variable]
 
 # Log lines in which a broker or its sanitizer reports a fault of the broker.

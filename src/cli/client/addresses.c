@@ -26,6 +26,16 @@
 #define FRESH_MS 30000  /* a long command then looks for new brokers */
 #define ADDRESS_BYTES 300
 
+/* A kind of HTTP server that brokers have. */
+struct port {
+    const char *name;
+    const char *config;
+    const char *advice;
+    /* Returns whether the server is the broker's own, or else sets the admin client's error. */
+    bool (*verify)(struct admin_client *admin, const struct admin_broker *broker,
+                   const char *address);
+};
+
 static void append(char **list, const char *address)
 {
     char *before = *list;
@@ -37,7 +47,7 @@ static void append(char **list, const char *address)
 
 /* Turns the address at which a broker listens into one that the tool can dial.  Returns false with
  * the admin client's error. */
-static bool locate(struct admin_client *admin, const struct admin_broker *broker,
+static bool locate(struct admin_client *admin, const struct admin_broker *broker, const char *name,
                    const char *listener, char address[ADDRESS_BYTES])
 {
     char host[CHANNEL_HOST_BYTES];
@@ -47,10 +57,10 @@ static bool locate(struct admin_client *admin, const struct admin_broker *broker
     bool is_here = channel_find_peer(&broker->channel, peer);
     bool is_loopback = channel_host_is_loopback(host);
     if (port == 0) {
-        return admin_fail(admin, "it has no admin port");
+        return admin_fail(admin, "it has no %s", name);
     }
     if (is_loopback && !is_here) {
-        return admin_fail(admin, "its admin port %s is open only on its own machine", listener);
+        return admin_fail(admin, "its %s %s is open only on its own machine", name, listener);
     }
     /* A certificate is more likely to list the advertised name than an address. */
     bool is_same_host =
@@ -63,8 +73,8 @@ static bool locate(struct admin_client *admin, const struct admin_broker *broker
     return true;
 }
 
-static bool verify(struct admin_client *admin, const struct admin_broker *broker,
-                   const char *address)
+static bool verify_admin(struct admin_client *admin, const struct admin_broker *broker,
+                         const char *address)
 {
     struct admin_http_error error;
     json_t *view = admin_http_get(admin->options, address, "/v1/cluster", &error);
@@ -78,15 +88,42 @@ static bool verify(struct admin_client *admin, const struct admin_broker *broker
     return is_same || admin_fail(admin, "another broker answers at its admin address %s", address);
 }
 
-static bool find_admin_address(struct admin_client *admin, struct admin_broker *broker,
-                               char address[ADDRESS_BYTES])
+static bool verify_registry(struct admin_client *admin, const struct admin_broker *broker,
+                            const char *address)
 {
-    json_t *configs = configs_of_broker(admin, broker, "admin_listener");
+    struct admin_http_error error;
+    void *connection = NULL;
+    json_t *identity;
+    (void)broker;
+    int status = admin_http_ask_registry(admin->options, &connection, address, "GET",
+                                         "/v1/metadata/id", NULL, &identity, &error);
+    bool is_same = member_is(json_object_get(json_object_get(identity, "scope"), "clusters"),
+                             "kafka-cluster", admin->cluster_id);
+    admin_http_close(connection);
+    json_decref(identity);
+    if (status != 200) {
+        admin->is_refused = admin->is_refused || error.is_refusal;
+        return admin_fail(admin, "%s", error.text);
+    }
+    return is_same || admin_fail(admin, "the registry of another cluster answers at %s", address);
+}
+
+static const struct port admin_port = {"admin port", "admin_listener",
+                                       "--admin names an admin address by hand", verify_admin};
+static const struct port registry_port = {"registry_listener", "registry_listener",
+                                          "--registry names a schema registry by hand",
+                                          verify_registry};
+
+static bool find_address(struct admin_client *admin, struct admin_broker *broker,
+                         const struct port *port, char address[ADDRESS_BYTES])
+{
+    json_t *configs = configs_of_broker(admin, broker, port->config);
     const char *listener =
-        json_string_value(json_object_get(json_object_get(configs, "admin_listener"), "value"));
-    bool is_found = json_is_object(configs) &&
-                    locate(admin, broker, listener != NULL ? listener : ":0", address) &&
-                    verify(admin, broker, address);
+        json_string_value(json_object_get(json_object_get(configs, port->config), "value"));
+    bool is_found =
+        json_is_object(configs) &&
+        locate(admin, broker, port->name, listener != NULL ? listener : ":0", address) &&
+        port->verify(admin, broker, address);
     admin->is_refused = admin->is_refused || json_is_null(configs);
     json_decref(configs);
     return is_found;
@@ -139,8 +176,8 @@ static char *find_default_admin(const struct tool_options *options)
     return list;
 }
 
-static char *find_admin_addresses(const struct tool_options *options,
-                                  struct admin_http_error *error)
+static char *find_addresses(const struct tool_options *options, const struct port *port,
+                            struct admin_http_error *error)
 {
     struct tool_options impatient = *options;
     struct admin_client admin;
@@ -150,23 +187,23 @@ static char *find_admin_addresses(const struct tool_options *options,
     admin_init(&admin, &impatient);
     if (!admin_load_metadata(&admin)) {
         snprintf(error->text, sizeof error->text, "%.290s%s", admin.error,
-                 admin.is_refused
+                 admin.is_refused || port != &admin_port
                      ? ""
                      : "; a broker that waits for its cluster answers only with --admin HOST:PORT");
-        list = options->has_default_brokers ? NULL : find_default_admin(&impatient);
+        list = options->has_default_brokers || port != &admin_port ? NULL
+                                                                   : find_default_admin(&impatient);
     }
     if (list != NULL) {
         snprintf(error->text, sizeof error->text, "%.300s", options->brokers);
     }
     for (int32_t i = 0; i < admin.broker_count; i++) {
         char address[ADDRESS_BYTES];
-        if (find_admin_address(&admin, &admin.brokers[i], address)) {
+        if (find_address(&admin, &admin.brokers[i], port, address)) {
             append(&list, address);
         } else if (!error->is_refusal) {
             error->is_refusal = admin.is_refused;
-            snprintf(error->text, sizeof error->text,
-                     "broker %d: %.300s (--admin names an admin address by hand)",
-                     admin.brokers[i].id, admin.error);
+            snprintf(error->text, sizeof error->text, "broker %d: %.300s (%s)", admin.brokers[i].id,
+                     admin.error, port->advice);
         }
     }
     error->is_refusal = admin.is_refused;
@@ -184,7 +221,7 @@ const char *addresses_of_admin(const struct tool_options *options, struct admin_
         return options->admin_addresses;
     }
     if (units_monotonic_ms() >= stale_ms) {
-        char *list = find_admin_addresses(options, error);
+        char *list = find_addresses(options, &admin_port, error);
         if (list != NULL) {
             free(known);
             known = list;
@@ -196,6 +233,12 @@ const char *addresses_of_admin(const struct tool_options *options, struct admin_
     }
     *error = left_out;
     return known != NULL ? known : DEFAULT_ADMIN;
+}
+
+char *addresses_of_registry(const struct tool_options *options, struct admin_http_error *error)
+{
+    *error = (struct admin_http_error){0};
+    return find_addresses(options, &registry_port, error);
 }
 
 static bool names_default_admin(const char *list)

@@ -1,10 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * admin_http.c -- reads JSON from a broker's admin port, with libcurl.
+ * admin_http.c -- reads JSON from a broker's admin port or a schema registry, with libcurl.
  *
  * An address has TLS when the Kafka addresses have, unless it begins with http:// or https://.
  */
 #include "cli/client/admin_http.h"
+#include "base/assert.h"
 #include "cli/client/addresses.h"
 #include "cli/client/channel.h"
 #include "cli/client/client_tls.h"
@@ -26,6 +27,7 @@ struct call {
     const char *address; /* without the scheme */
     const char *method;  /* NULL: GET */
     const char *sent;    /* JSON; NULL: the request has no body */
+    CURL *registry;      /* the open handle of a schema registry; NULL: an admin port */
     bool uses_tls;
     CURLcode result;
     long status;
@@ -69,10 +71,11 @@ static bool may_send_secret(const struct call *call)
     return call->uses_tls || call->options->security->allows_plain_without_tls;
 }
 
-static void set_credentials(CURL *curl, const struct security *security)
+static void set_credentials(CURL *curl, const struct call *call)
 {
+    const struct security *security = call->options->security;
     struct secret token;
-    if (security->admin_token_file != NULL) {
+    if (security->admin_token_file != NULL && call->registry == NULL) {
         curl_easy_setopt(curl, CURLOPT_HTTPAUTH, CURLAUTH_BEARER);
         curl_easy_setopt(curl, CURLOPT_XOAUTH2_BEARER, security->admin_token.text);
     } else if (security->token_file != NULL) {
@@ -111,14 +114,15 @@ static CURLcode set_tls(CURL *curl, struct call *call)
 
 static void perform(struct call *call, const char *path, struct body *body)
 {
-    char url[512];
-    CURL *curl = curl_easy_init();
+    char url[ADMIN_HTTP_PATH_BYTES + 512];
+    CURL *curl = call->registry != NULL ? call->registry : curl_easy_init();
     if (curl == NULL) {
         call->result = CURLE_FAILED_INIT;
         return;
     }
     snprintf(url, sizeof url, "%s://%s%s", call->uses_tls ? "https" : "http", call->address, path);
     curl_easy_setopt(curl, CURLOPT_URL, url);
+    curl_easy_setopt(curl, CURLOPT_PATH_AS_IS, 1L); /* ".." may be a subject */
     curl_easy_setopt(curl, CURLOPT_NOPROXY, "*");
     curl_easy_setopt(curl, CURLOPT_NOSIGNAL, 1L);
     curl_easy_setopt(curl, CURLOPT_TIMEOUT_MS, (long)call->options->timeout_ms);
@@ -134,14 +138,18 @@ static void perform(struct call *call, const char *path, struct body *body)
     }
     call->result = call->uses_tls ? set_tls(curl, call) : CURLE_OK;
     if (may_send_secret(call)) {
-        set_credentials(curl, call->options->security);
+        set_credentials(curl, call);
     }
     sighandler_t handler = signal(SIGPIPE, SIG_IGN); /* OpenSSL may write to a closed socket */
     if (call->result == CURLE_OK) {
         call->result = curl_easy_perform(curl);
     }
     curl_easy_getinfo(curl, CURLINFO_RESPONSE_CODE, &call->status);
-    curl_easy_cleanup(curl);
+    if (call->registry != NULL) {
+        curl_easy_reset(curl); /* keeps the connection */
+    } else {
+        curl_easy_cleanup(curl);
+    }
     curl_slist_free_all(headers);
     signal(SIGPIPE, handler);
     if (call->result == CURLE_SSL_CERTPROBLEM) {
@@ -149,10 +157,27 @@ static void perform(struct call *call, const char *path, struct body *body)
     }
 }
 
+static const char *refusal_of_registry(const struct call *call)
+{
+    const struct security *security = call->options->security;
+    if (security->mechanism == NULL) {
+        return security->is_of_other_cluster
+                   ? "the registry wants authentication: add a --from-profile with a login"
+                   : "the registry wants authentication: add --user, --token-file or "
+                     "--tls-certificate";
+    }
+    return may_send_secret(call) ? "authentication failed: wrong user, password or token"
+                                 : "the registry wants a password or token but has no TLS: add "
+                                   "--allow-plain-without-tls to send it anyway";
+}
+
 /* Returns why the broker has refused the caller, or NULL for another HTTP status. */
 static const char *refusal_of_status(const struct call *call)
 {
     const struct security *security = call->options->security;
+    if (call->registry != NULL) {
+        return call->status == 401 ? refusal_of_registry(call) : NULL;
+    }
     if (call->status == 403) {
         return "you are not authorized: the admin port needs the right to describe the cluster";
     }
@@ -193,7 +218,9 @@ static const char *refusal_of_tls(const struct call *call)
     }
     if (!call->uses_tls && is_broken(result) &&
         channel_finds_tls(call->address, call->options->timeout_ms)) {
-        return "the admin port wants TLS: add --tls-ca FILE, or write https:// before the address";
+        return call->registry != NULL ? "the registry wants TLS: write https:// before the address"
+                                      : "the admin port wants TLS: add --tls-ca FILE, or write "
+                                        "https:// before the address";
     }
     return NULL;
 }
@@ -205,8 +232,10 @@ static void explain(const struct call *call, struct admin_http_error *error)
     if (refusal != NULL) {
         snprintf(error->text, sizeof error->text, "%s: %s", call->address, refusal);
     } else if (call->result == CURLE_OK) {
-        snprintf(error->text, sizeof error->text, "%s: HTTP status %ld%s", call->address,
-                 call->status, call->status == 404 ? "; the broker may run an older release" : "");
+        snprintf(
+            error->text, sizeof error->text, "%s: HTTP status %ld%s", call->address, call->status,
+            call->status == 404 && call->registry == NULL ? "; the broker may run an older release"
+                                                          : "");
     } else {
         snprintf(error->text, sizeof error->text, "%s: %s%s", call->address,
                  curl_easy_strerror(call->result),
@@ -290,6 +319,40 @@ json_t *admin_http_send(const struct tool_options *options, const char *address,
     }
     json_decref(response);
     return NULL;
+}
+
+int admin_http_ask_registry(const struct tool_options *options, void **connection,
+                            const char *address, const char *method, const char *path,
+                            const json_t *document, json_t **response,
+                            struct admin_http_error *error)
+{
+    char *sent = document != NULL ? json_dumps(document, JSON_COMPACT) : NULL;
+    *connection = *connection != NULL ? *connection : curl_easy_init();
+    ensure(*connection != NULL);
+    struct call call = {.options = options,
+                        .address = address,
+                        .method = method,
+                        .sent = sent,
+                        .registry = *connection,
+                        .uses_tls = options->security->uses_tls};
+    struct body body = {NULL, 0};
+    take_scheme(&call, "http://", false);
+    take_scheme(&call, "https://", true);
+    perform(&call, path, &body);
+    *response = call.result == CURLE_OK
+                    ? json_loadb(body.data, body.length, JSON_DECODE_ANY | JSON_ALLOW_NUL, NULL)
+                    : NULL;
+    free(body.data);
+    free(sent);
+    explain(&call, error);
+    return call.result == CURLE_OK ? (int)call.status : 0;
+}
+
+void admin_http_close(void *connection)
+{
+    sighandler_t handler = signal(SIGPIPE, SIG_IGN);
+    curl_easy_cleanup(connection);
+    signal(SIGPIPE, handler);
 }
 
 bool admin_http_is_plain(const struct tool_options *options, const char *address)

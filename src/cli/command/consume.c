@@ -30,11 +30,53 @@ bool consume_wants(const struct consumption *consumption, const rd_kafka_message
             holds(message->payload, message->len, text));
 }
 
-bool consume_show(struct consumption *consumption, const struct message *message)
+static bool decodes_any(const struct consumption *consumption)
 {
+    return consumption->decodes[SCHEMA_KEY] || consumption->decodes[SCHEMA_VALUE];
+}
+
+/* A decoded part is written as its text, so that long numbers keep their digits. */
+static void print_decoded_row(json_t *row, const struct message *message, const char *key_id,
+                              const char *value_id)
+{
+    const char *name;
+    json_t *member;
+    char separator = '{';
+    json_object_foreach(row, name, member)
+    {
+        bool is_key = strcmp(name, "key") == 0;
+        const char *id = is_key ? key_id : strcmp(name, "value") == 0 ? value_id : "";
+        printf("%c\"%s\":", separator, name);
+        if (*id != 0) {
+            const struct message_bytes text = is_key ? message->key : message->value;
+            tool_write_json_text(text.data, text.length);
+            printf(",\"%s_schema_id\":%s", name, id);
+        } else {
+            tool_write_json(member, JSON_COMPACT | JSON_ENCODE_ANY);
+        }
+        separator = ',';
+    }
+    putchar('}');
+}
+
+bool consume_show(struct consumption *consumption, const struct message *stored)
+{
+    struct message decoded = *stored;
+    const struct message *message = &decoded;
+    char ids[SCHEMA_PARTS][SCHEMA_ID_BYTES] = {"", ""};
+    for (enum schema_part part = SCHEMA_KEY; part < SCHEMA_PARTS; part++) {
+        if (consumption->decodes[part] && !schema_codec_decode(&consumption->codec, &decoded, part,
+                                                               ids[part], &consumption->arena)) {
+            return false;
+        }
+    }
     if (consumption->options->json) {
         json_t *row = message_to_json(message, &consumption->arena);
-        tool_write_json(row, JSON_COMPACT);
+        if (decodes_any(consumption)) {
+            print_decoded_row(row, message, ids[SCHEMA_KEY], ids[SCHEMA_VALUE]);
+        } else {
+            tool_write_json(row, JSON_COMPACT);
+        }
         json_decref(row);
         putchar('\n');
     } else {
@@ -56,8 +98,8 @@ bool consume_print(struct consumption *consumption, const rd_kafka_message_t *me
                             .timestamp_ms = rd_kafka_message_timestamp(message, NULL),
                             .key = {message->key, message->key_len},
                             .value = {message->payload, message->len}};
-    bool needs_headers =
-        consumption->options->json || strstr(consumption->format.pattern, "%h") != NULL;
+    bool needs_headers = consumption->options->json || decodes_any(consumption) ||
+                         strstr(consumption->format.pattern, "%h") != NULL;
     arena_reset(&consumption->arena);
     if (needs_headers && !headers_take(&consumption->headers, consumption->options, message, &shown,
                                        &consumption->arena)) {
@@ -151,20 +193,37 @@ static int check_group(const struct tool_options *options, struct position start
     return *group != 0 ? TOOL_DONE : tool_usage("--group needs the name of a group");
 }
 
+/* A pipe and -o json get the stored bytes unless --decode is given, so a profile that gains a
+ * registry changes no script and no backup. */
+static bool begin_decoding(const struct tool_options *options, struct consumption *consumption)
+{
+    bool decodes =
+        tool_has_flag(options, "--decode") ||
+        (options->registry_addresses != NULL && tool_output_is_terminal() && !options->json);
+    consumption->decodes[SCHEMA_KEY] = decodes && !tool_has_flag(options, "--key-encoding");
+    consumption->decodes[SCHEMA_VALUE] = decodes && !tool_has_flag(options, "--encoding");
+    return !decodes_any(consumption) || registry_http_open(&consumption->codec.registry, options);
+}
+
 static int consume(struct admin_client *admin, struct consumption *consumption)
 {
     const char *group = tool_take_option(admin->options, "--group");
-    if (!choice_take(admin, NULL)) {
+    if (!choice_take(admin, NULL) || !begin_decoding(admin->options, consumption)) {
         return TOOL_FAILED;
     }
     message_arena_init(&consumption->arena);
     int status = tool_has_flag(admin->options, "--share") ? consume_share(consumption, admin)
                  : group != NULL ? consume_as_member(consumption, admin, group)
                                  : consume_partitions(consumption, admin);
+    schema_codec_free(&consumption->codec);
     headers_source_free(&consumption->headers);
     arena_free(&consumption->arena);
     if (status == TOOL_DONE && consumption->exits && progress_is_interrupted()) {
         return tool_fail("interrupted before the end; the output is not complete");
+    }
+    if (consumption->codec.failure_count > 0) {
+        return tool_fail("%lld keys or values were printed without decoding",
+                         consumption->codec.failure_count);
     }
     return consumption->has_lost_headers ? TOOL_FAILED : status;
 }
@@ -199,7 +258,9 @@ const struct tool_command command_consume = {
                "@MILLISECONDS.\n"
                "PATTERN: %t topic, %p partition, %o offset, %d time, %T time in milliseconds, %k\n"
                "key, %v value, %h headers, %K and %V their sizes (-1: null), %%, \\t, \\n.  A\n"
-               "final \\c leaves out the line break.",
+               "final \\c leaves out the line break.\n"
+               "--decode leaves keys or values alone that are given an encoding.  With\n"
+               "--registry, a terminal gets decoded records even without the option.",
     .options = TOOL_OPTIONS(
         CHOICE_REGEX_OPTION, CHOICE_PARTITION_OPTION,
         {"--group", 'g', "NAME", "read as a member of this group, from its committed offsets"},
@@ -216,6 +277,7 @@ const struct tool_command command_consume = {
         {"--uncommitted", 0, NULL, "also print messages of open and aborted transactions"},
         {"--verbose", 'v', NULL, "also show topic, partition, offset, time, key and headers"},
         {"--format", 'F', "PATTERN", "print each message by this pattern"},
+        {"--decode", 0, NULL, "print Avro, Protobuf and JSON Schema records as JSON"},
         {"--encoding", 0, "text|hex|base64", "how values are written"},
         {"--key-encoding", 0, "text|hex|base64", "how keys are written"}),
     .examples = TOOL_EXAMPLES(

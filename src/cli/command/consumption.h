@@ -9,6 +9,7 @@
 
 #include "cli/client/headers.h"
 #include "cli/client/kafka_client.h"
+#include "cli/client/schema_codec.h"
 #include "cli/command/choice.h"
 #include "cli/tool/message_format.h"
 
@@ -24,6 +25,8 @@ struct consumption {
     bool exits;                       /* at the end of the partitions */
     bool reads_uncommitted;           /* also records of open and aborted transactions */
     bool has_lost_headers;
+    bool decodes[SCHEMA_PARTS];
+    struct schema_codec codec; /* open when a part is decoded */
     struct headers_source headers;
     struct arena arena; /* for one message at a time */
 };

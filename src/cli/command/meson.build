@@ -37,6 +37,8 @@ cli_command_sources = files(
   'queue_redrive.c',
   'queue_reset.c',
   'quota.c',
+  'schema.c',
+  'schema_import.c',
   'status.c',
   'top.c',
   'topic.c',

@@ -7,6 +7,7 @@
 #include "cli/client/admin_client.h"
 #include "cli/client/configs.h"
 #include "cli/client/delivery.h"
+#include "cli/client/schema_codec.h"
 #include "cli/command/command_table.h"
 #include "cli/command/produce_advice.h"
 #include "cli/tool/json_stream.h"
@@ -44,6 +45,7 @@ struct production {
     struct line_reader reader;
     struct delivery delivery;
     struct produce_advice advice;
+    struct schema_codec schemas;
 };
 
 static int fail_line(const struct production *production, const char *problem)
@@ -71,8 +73,8 @@ static void note_typed_separator(struct production *production, struct line text
     }
 }
 
-/* Returns false for a key or value that is not in its encoding. */
-static bool send_text(struct production *production, struct line text)
+/* Returns NULL, or why the key or value does not fit its encoding or schema. */
+static const char *send_text(struct production *production, struct line text)
 {
     const struct message_bytes separator = production->separator;
     struct message message = production->model;
@@ -93,10 +95,13 @@ static bool send_text(struct production *production, struct line text)
     arena_reset(&production->arena);
     if (!message_decode(&message.key, production->key_encoding, &production->arena) ||
         !message_decode(&message.value, production->value_encoding, &production->arena)) {
-        return false;
+        return "the key or value does not fit --key-encoding or --encoding";
     }
-    send_message(production, &message);
-    return true;
+    const char *problem = schema_codec_encode(&production->schemas, &message, &production->arena);
+    if (problem == NULL) {
+        send_message(production, &message);
+    }
+    return problem;
 }
 
 /* The search spares most lines the parser. */
@@ -109,7 +114,6 @@ static bool is_record(struct line line)
 
 static int send_texts(struct production *production)
 {
-    static const char problem[] = "the key or value does not fit --key-encoding or --encoding";
     const char *value = tool_take_option(production->options, "--value");
     struct line text = {value != NULL ? value : "", value != NULL ? strlen(value) : 0};
     if (production->input == INPUT_LINES) {
@@ -123,7 +127,8 @@ static int send_texts(struct production *production)
                 return fail_line(production, "a record of consume -o json follows lines that were "
                                              "sent as values; remove those, or add --input lines");
             }
-            if (!send_text(production, text)) {
+            const char *problem = send_text(production, text);
+            if (problem != NULL) {
                 return fail_line(production, problem);
             }
         }
@@ -132,7 +137,8 @@ static int send_texts(struct production *production)
     if (production->input == INPUT_WHOLE && !line_reader_rest(&production->reader, &text)) {
         return TOOL_FAILED;
     }
-    return send_text(production, text) ? TOOL_DONE : tool_fail("%s", problem);
+    const char *problem = send_text(production, text);
+    return problem == NULL ? TOOL_DONE : tool_fail("%s", problem);
 }
 
 /* ---- Records in JSON ---- */
@@ -161,7 +167,8 @@ static int read_record(struct production *production, struct line line, struct m
         strlen(message->topic) > TOPIC_BYTES_MAX) {
         return fail_line(production, "the record names no topic; name one on the command line");
     }
-    return TOOL_DONE;
+    const char *problem = schema_codec_encode(&production->schemas, message, &production->arena);
+    return problem == NULL ? TOOL_DONE : fail_line(production, problem);
 }
 
 /* A missing topic passes for partition 0, because the cluster may create it. */
@@ -343,7 +350,10 @@ static int read_options(struct production *production)
     struct message *model = &production->model;
     int64_t partition = MESSAGE_ANY_PARTITION;
     *model = (struct message){.topic = tool_positional(options, 0), .timestamp_ms = MESSAGE_NOW};
-    if (!read_words(production) || !tool_check_once(options, "--file --value --key") ||
+    if (!read_words(production) ||
+        !tool_check_once(options, "--file --value --key --schema --key-schema") ||
+        !tool_check_exclusive(options, "--schema --encoding") ||
+        !tool_check_exclusive(options, "--key-schema --key-encoding") ||
         !tool_check_exclusive(options, "--value --file --tombstone") ||
         !tool_check_exclusive(options, "--value --input --tombstone") ||
         !tool_check_exclusive(options, "--partition --repartition") ||
@@ -457,6 +467,26 @@ static int send_input(struct production *production)
     return admin_connect(admin) ? send_records(admin, production) : TOOL_FAILED;
 }
 
+static int choose_schemas(struct production *production)
+{
+    static const char *const names[SCHEMA_PARTS][2] = {
+        [SCHEMA_KEY] = {"--key-schema", "--key-message"},
+        [SCHEMA_VALUE] = {"--schema", "--message"}};
+    const struct tool_options *options = production->options;
+    for (enum schema_part part = SCHEMA_KEY; part < SCHEMA_PARTS; part++) {
+        const char *schema = tool_take_option(options, names[part][0]);
+        const char *message = tool_take_option(options, names[part][1]);
+        if (schema == NULL && message != NULL) {
+            return tool_usage("%s needs %s", names[part][1], names[part][0]);
+        }
+        if (schema != NULL && !(registry_http_open(&production->schemas.registry, options) &&
+                                schema_codec_choose(&production->schemas, part, schema, message))) {
+            return TOOL_FAILED;
+        }
+    }
+    return TOOL_DONE;
+}
+
 static int produce(struct production *production)
 {
     if (production->reader.error != NULL) {
@@ -483,11 +513,13 @@ static int run_produce(const struct tool_options *options)
     message_arena_init(&production.model_arena);
     message_arena_init(&production.arena);
     int status = read_options(&production);
+    status = status == TOOL_DONE ? choose_schemas(&production) : status;
     if (status == TOOL_DONE) {
         line_reader_open(&production.reader, path != NULL ? path : "-");
         status = produce(&production);
         line_reader_close(&production.reader);
     }
+    schema_codec_free(&production.schemas);
     arena_free(&production.arena);
     arena_free(&production.model_arena);
     return status;
@@ -502,7 +534,8 @@ const struct tool_command command_produce = {
                "returns to its own topic.  If Java's clients write the topic too, add\n"
                "--partitioner murmur2, so that a key goes to the same partition.\n"
                "TIME: 1h (ago), 2026-03-01T14:30 (local), 2026-03-01T14:30:00Z, or\n"
-               "@MILLISECONDS.",
+               "@MILLISECONDS.\n"
+               "SCHEMA: a SUBJECT for its latest version, SUBJECT:VERSION, or an id.",
     .options = TOOL_OPTIONS(
         {"--key", 'k', "TEXT", "the key of every message"},
         {"--key-separator", 'K', "TEXT",
@@ -519,6 +552,10 @@ const struct tool_command command_produce = {
          "a message is a line (default), a JSON record, or all input"},
         {"--encoding", 0, "text|hex|base64", "how values are written"},
         {"--key-encoding", 0, "text|hex|base64", "how keys are written"},
+        {"--schema", 0, "SCHEMA", "values are JSON; write them in this schema of the registry"},
+        {"--key-schema", 0, "SCHEMA", "the same for keys"},
+        {"--message", 0, "NAME", "the Protobuf message of values (default: the first)"},
+        {"--key-message", 0, "NAME", "the same for keys"},
         {"--repartition", 0, NULL, "ignore the partitions of JSON records"},
         {"--acks", 0, "all|1|0", "wait for a majority (default), the leader, or nobody"},
         {"--compression", 'z', "none|gzip|snappy|lz4|zstd", "compress the messages"}),
@@ -526,6 +563,7 @@ const struct tool_command command_produce = {
         TOOL_EXAMPLES("flotilla produce orders -k customer-7 -H source=shop -v 'two apples'",
                       "flotilla produce orders -K '\\t' < orders.tsv",
                       "flotilla produce orders.later --after 10m -v 'remind me'",
+                      "flotilla produce orders --schema orders-value < orders.ndjson",
                       "flotilla produce pictures -i whole -f cat.png",
                       "flotilla produce orders -i json < orders.jsonl"),
     .positionals_max = 1,

@@ -76,9 +76,7 @@ static int set(const struct tool_options *options, json_t *document, const char 
             return tool_usage("%s: %s", shared_options[i].name, strerror(errno));
         }
     }
-    bool has_address = profile_value(profile, SHARED_BROKERS) != NULL ||
-                       profile_value(profile, SHARED_ADMIN) != NULL;
-    return has_address ? TOOL_DONE : tool_usage("a profile needs --brokers");
+    return profile_has_address(profile) ? TOOL_DONE : tool_usage("a profile needs --brokers");
 }
 
 static int use(const struct tool_options *options, json_t *document, const char *name)
@@ -90,6 +88,9 @@ static int use(const struct tool_options *options, json_t *document, const char 
     if (!options->has_default_brokers || options->admin_addresses != NULL) {
         tool_fail(
             "FLOTILLA_BROKERS and FLOTILLA_ADMIN come before the current profile; unset them");
+    }
+    if (options->registry_addresses != NULL) {
+        tool_fail("FLOTILLA_REGISTRY comes before the current profile; unset it");
     }
     json_object_set_new(document, "current", json_string(name));
     return profile_find(document, name) != NULL ? TOOL_DONE : TOOL_USAGE;

@@ -204,7 +204,7 @@ int mirror_open(struct mirror *mirror, const struct tool_options *options)
     mirror->messages = json_object();
     mirror->source_options = (struct tool_options){.security = &mirror->source_security};
     admin_init(&mirror->source, &mirror->source_options);
-    if (!shared_options_take_other(&mirror->source_options, options,
+    if (!shared_options_take_other(&mirror->source_options, options, SHARED_BROKERS,
                                    tool_take_option(options, "--from"),
                                    tool_take_option(options, "--from-profile")) ||
         !security_prepare(&mirror->source_security)) {

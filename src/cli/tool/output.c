@@ -152,6 +152,11 @@ void tool_write_json(const json_t *document, size_t flags)
     json_dump_callback(document, write_json_piece, NULL, flags);
 }
 
+void tool_write_json_text(const char *text, size_t length)
+{
+    write_json_piece(text, length, NULL);
+}
+
 static bool fail_output(int cause)
 {
     static bool is_reported;

@@ -38,6 +38,8 @@ bool tool_output_is_terminal(void);
 void tool_write_value(const void *value, size_t length);
 /* Writes JSON to standard output, with all control characters escaped.  flags: those of jansson. */
 void tool_write_json(const json_t *document, size_t flags);
+/* Does the same for a text of valid JSON. */
+void tool_write_json_text(const char *text, size_t length);
 
 /* Returns whether standard output has taken everything so far.  Prints a message at the first
  * failure. */

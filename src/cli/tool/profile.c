@@ -24,6 +24,13 @@ const char *profile_value(const json_t *profile, int option)
     return json_is_true(value) ? "true" : json_string_value(value);
 }
 
+bool profile_has_address(const json_t *profile)
+{
+    return profile_value(profile, SHARED_BROKERS) != NULL ||
+           profile_value(profile, SHARED_ADMIN) != NULL ||
+           profile_value(profile, SHARED_REGISTRY) != NULL;
+}
+
 json_t *profile_find(const json_t *document, const char *name)
 {
     json_t *profile = json_object_get(json_object_get(document, "profiles"), name);
@@ -60,8 +67,7 @@ static bool check_profile(const char *name, json_t *profile, char error[PROFILE_
         }
     }
     snprintf(error, PROFILE_ERROR_BYTES, "profile %.60s needs \"brokers\"", name);
-    return profile_value(profile, SHARED_BROKERS) != NULL ||
-           profile_value(profile, SHARED_ADMIN) != NULL;
+    return profile_has_address(profile);
 }
 
 json_t *profile_parse(struct line text, char error[PROFILE_ERROR_BYTES])

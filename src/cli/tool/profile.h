@@ -28,5 +28,6 @@ json_t *profile_find(const json_t *document, const char *name);
 const char *profile_key(int option);
 /* Returns the value of a shared option as the environment would write it, or NULL. */
 const char *profile_value(const json_t *profile, int option);
+bool profile_has_address(const json_t *profile);
 
 #endif

@@ -17,6 +17,8 @@ const struct tool_option shared_options[SHARED_COUNT + 1] = {
     [SHARED_BROKERS] = {"--brokers", 'b', "LIST",
                         "Kafka addresses; one is enough (default 127.0.0.1:9092 to 9094)"},
     [SHARED_ADMIN] = {"--admin", 0, "LIST", "admin addresses (default: the brokers tell them)"},
+    [SHARED_REGISTRY] = {"--registry", 0, "LIST",
+                         "URLs of the schema registry (default: the brokers tell them)"},
     [SHARED_TLS] = {"--tls", 0, NULL, "use TLS, and trust the authorities of the system"},
     [SHARED_TLS_CA] = {"--tls-ca", 0, "FILE", "use TLS, and trust the authorities in this file"},
     [SHARED_TLS_CERTIFICATE] = {"--tls-certificate", 0, "FILE",
@@ -47,6 +49,7 @@ const char *shared_options_variable(int option)
     static const char *const variables[SHARED_COUNT] = {
         [SHARED_BROKERS] = "FLOTILLA_BROKERS",
         [SHARED_ADMIN] = "FLOTILLA_ADMIN",
+        [SHARED_REGISTRY] = "FLOTILLA_REGISTRY",
         [SHARED_TLS] = "FLOTILLA_TLS",
         [SHARED_TLS_CA] = "FLOTILLA_TLS_CA",
         [SHARED_TLS_CERTIFICATE] = "FLOTILLA_TLS_CERTIFICATE",
@@ -76,13 +79,15 @@ static bool find_profile(struct tool_options *options, const json_t **profile)
 {
     const char *name = options->shared[SHARED_PROFILE];
     if (name == NULL) {
-        if (options->shared[SHARED_BROKERS] != NULL || options->shared[SHARED_ADMIN] != NULL) {
+        if (options->shared[SHARED_BROKERS] != NULL || options->shared[SHARED_ADMIN] != NULL ||
+            options->shared[SHARED_REGISTRY] != NULL) {
             return true;
         }
         name = from_environment(SHARED_PROFILE);
     }
     if (name == NULL &&
-        (from_environment(SHARED_BROKERS) != NULL || from_environment(SHARED_ADMIN) != NULL)) {
+        (from_environment(SHARED_BROKERS) != NULL || from_environment(SHARED_ADMIN) != NULL ||
+         from_environment(SHARED_REGISTRY) != NULL)) {
         return true;
     }
     options->profiles = profile_load();
@@ -191,6 +196,7 @@ bool shared_options_take(struct tool_options *options, bool uses_profiles)
     }
     options->brokers = values[SHARED_BROKERS] != NULL ? values[SHARED_BROKERS] : DEFAULT_BROKERS;
     options->admin_addresses = values[SHARED_ADMIN];
+    options->registry_addresses = values[SHARED_REGISTRY];
     options->has_default_brokers = values[SHARED_BROKERS] == NULL;
     options->timeout_ms = (int)timeout_ms;
     options->reach_ms = values[SHARED_TIMEOUT] != NULL ? (int)timeout_ms : DEFAULT_REACH_MS;
@@ -200,9 +206,11 @@ bool shared_options_take(struct tool_options *options, bool uses_profiles)
 }
 
 bool shared_options_take_other(struct tool_options *other, const struct tool_options *first,
-                               const char *brokers, const char *profile_name)
+                               enum shared_option kind, const char *addresses,
+                               const char *profile_name)
 {
-    const char *values[SHARED_COUNT] = {[SHARED_BROKERS] = brokers};
+    const char *values[SHARED_COUNT] = {0};
+    values[kind] = addresses;
     if (profile_name != NULL) {
         other->profiles = profile_load();
         const json_t *profile =
@@ -212,11 +220,12 @@ bool shared_options_take_other(struct tool_options *other, const struct tool_opt
         }
         take_usual(values, profile);
     }
-    if (values[SHARED_BROKERS] == NULL) {
-        tool_usage("the profile %s has no --brokers", profile_name);
+    if (values[kind] == NULL) {
+        tool_usage("the profile %s has no %s", profile_name, shared_options[kind].name);
         return false;
     }
     other->brokers = values[SHARED_BROKERS];
+    other->registry_addresses = values[SHARED_REGISTRY];
     other->timeout_ms = first->timeout_ms;
     other->security->is_of_other_cluster = true;
     other->reach_ms = first->reach_ms;

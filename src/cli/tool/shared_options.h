@@ -13,6 +13,7 @@
 enum shared_option {
     SHARED_BROKERS,
     SHARED_ADMIN,
+    SHARED_REGISTRY,
     SHARED_TLS,
     SHARED_TLS_CA,
     SHARED_TLS_CERTIFICATE,
@@ -39,10 +40,11 @@ const char *shared_options_variable(int option);
 /* Fills the options and their security settings from options->shared, and from a profile or the
  * environment.  The caller releases options->profiles.  Returns false after a message. */
 bool shared_options_take(struct tool_options *options, bool uses_profiles);
-/* Fills the options for a second cluster from its addresses, a profile or both; either may be NULL.
- * The environment and the first cluster's login are not used.  Otherwise like the function above.
- */
+/* Fills the options for a second cluster from a profile, its addresses or both; either may be NULL.
+ * kind: SHARED_BROKERS or SHARED_REGISTRY.  The environment and the first cluster's login are not
+ * used.  Otherwise like the function above. */
 bool shared_options_take_other(struct tool_options *other, const struct tool_options *first,
-                               const char *brokers, const char *profile_name);
+                               enum shared_option kind, const char *addresses,
+                               const char *profile_name);
 
 #endif

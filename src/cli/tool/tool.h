@@ -48,9 +48,10 @@ enum partitioner {
 };
 
 struct tool_options {
-    const char *brokers;         /* bootstrap list */
-    const char *admin_addresses; /* separated by commas; NULL: the brokers name them */
-    bool has_default_brokers;    /* the user has not named any */
+    const char *brokers;            /* bootstrap list */
+    const char *admin_addresses;    /* separated by commas; NULL: the brokers name them */
+    const char *registry_addresses; /* the same for the schema registry */
+    bool has_default_brokers;       /* the user has not named any */
     bool json;
     bool prefers_tables; /* where a command also has plain lines for scripts */
     int timeout_ms;      /* longest wait for a response */
