@@ -145,7 +145,8 @@ def test_the_built_in_files_equal_those_of_google_and_confluent(probe):
     holder = user.message_type.add(name="Holder")
     for file in files:
         for name, kind in (*file.message_types_by_name.items(), *file.enum_types_by_name.items()):
-            holder.field.add(name=name.lower(), number=len(holder.field) + 1, label="LABEL_REPEATED", type_name=f".{kind.full_name}",
+            number = len(holder.field) + 1
+            holder.field.add(name=f"f{number}", number=number, label="LABEL_REPEATED", type_name=f".{kind.full_name}",
                              type="TYPE_MESSAGE" if name in file.message_types_by_name else "TYPE_ENUM")
     built = descriptor_pool.Default().AddSerializedFile(user.SerializeToString())
     check_records(probe, [(in_base64(user), built.message_types_by_name["Holder"])] * 100)

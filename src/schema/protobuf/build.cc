@@ -19,6 +19,7 @@ constexpr size_t LIST_MAX = 1000;     /* libprotobuf compares ranges, and option
 static const char own_name[] = "default"; /* clients expect this name of the schema's own file */
 static const char meta_name[] = "confluent/meta.proto";
 static const char no_editions[] = "editions are not supported: use syntax proto2 or proto3";
+static const char no_weak_fields[] = "weak fields are not supported";
 static const char no_range_options[] = "options of extension ranges are not supported";
 
 /* Keeps the first error of the parser or the linker. */
@@ -137,8 +138,11 @@ static void check_option(builder &state, pb::UninterpretedOption &option, bool i
         state.option_messages += c == '{' || c == '<';
     }
     state.option_messages += option.has_aggregate_value();
-    /* Kafka Connect writes these options without the import, and in packages that hide them. */
     std::string &name = *option.mutable_name(0)->mutable_name_part();
+    if (name == "weak" && !option.name(0).is_extension()) {
+        throw refusal{no_weak_fields};
+    }
+    /* Kafka Connect writes these options without the import, and in packages that hide them. */
     for (const char *kind : {"file", "message", "field", "enum", "enum_value"}) {
         if (name == std::string("confluent.") + kind + "_meta") {
             name.insert(0, ".");
@@ -162,6 +166,9 @@ static void check_definition(builder &state, pb::Message &part, bool is_text)
     } else if (auto *field = dynamic_cast<pb::FieldDescriptorProto *>(&part)) {
         if (field->type() == pb::FieldDescriptorProto::TYPE_GROUP) {
             throw refusal{"field " + field->name() + ": groups are not supported: use a message"};
+        }
+        if (field->options().weak()) {
+            throw refusal{no_weak_fields};
         }
     } else if (dynamic_cast<pb::ExtensionRangeOptions *>(&part) != nullptr) {
         throw refusal{no_range_options};

@@ -248,6 +248,7 @@ static void test_wrong_and_unsupported_schemas_are_refused(void **state)
         {PROTO3 "message M { N a = 1; }", "M.a: \"N\" is not defined"},
         {PROTO3 "message M { int32 a = 1; int32 b = 1; }", "has already been used"},
         {"import weak 'dep.proto';", "has no reference"},
+        {"message M { optional M m = 1 [weak = true]; }", "weak fields are not supported"},
         {"edition = \"2023\";", "editions are not supported"},
         {"message M { optional group G = 1 {} }", "field g: groups are not supported"},
         {"message M { extensions 1, 2 [(a) = 1]; }", "options of extension ranges"},
@@ -255,6 +256,7 @@ static void test_wrong_and_unsupported_schemas_are_refused(void **state)
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         assert_refused(rows[i][0], NULL, rows[i][1]);
     }
+    assert_descriptor_refused(BYTES("\x3a\x04\x42\x02\x50\x01"), NULL, "weak fields");
     assert_descriptor_refused(BYTES("\x62\10editions"), NULL, "editions are not supported");
     assert_descriptor_refused(BYTES("\x42\x03\xba\x3e\x00"), NULL, "uninterpreted option");
 }
