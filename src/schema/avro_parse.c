@@ -469,7 +469,7 @@ static void *avro_parse(struct schema_text text, const struct schema_text *refer
 
 const struct schema_format schema_avro_format = {
     .parse = avro_parse,
-    .free = avro_free,
+    .release = avro_free,
     .print = avro_print,
     .reads = avro_reads,
     .decode = avro_decode,

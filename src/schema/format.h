@@ -4,8 +4,7 @@
  *
  * schema.c has checked the sizes of texts, records and lists of references, and has zeroed *error
  * and *reasons.  Afterwards it makes all messages safe to print.  A format checks nesting and
- * steps. Results come from base/memory.h, but those of an installed format from malloc().  This
- * header needs no symbol of the program, so a shared object in C++ can include it.
+ * steps.  This header needs no symbol of the program, so a shared object in C++ can include it.
  *
  * Locality: any thread; several threads may use one parsed schema at once.
  */
@@ -25,7 +24,7 @@ extern "C" {
 struct schema_format {
     void *(*parse)(struct schema_text text, const struct schema_text *references,
                    size_t reference_count, struct schema_error *error);
-    void (*free)(void *parsed);
+    void (*release)(void *parsed);
     struct schema_bytes (*print)(const void *parsed, enum schema_form form);
     /* Adds no reason when the two are compatible. */
     void (*reads)(const void *reader, const void *writer, struct schema_reasons *reasons);
@@ -33,6 +32,8 @@ struct schema_format {
                    struct schema_bytes *json, struct schema_error *error);
     bool (*encode)(const void *parsed, const char *message, const char *json, size_t length,
                    struct schema_bytes *payload, struct schema_error *error);
+    /* Frees a result of print, decode or encode.  NULL: these use base/memory.h. */
+    void (*release_bytes)(struct schema_bytes bytes);
 };
 
 extern const struct schema_format schema_avro_format;

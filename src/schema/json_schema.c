@@ -681,4 +681,5 @@ static bool encode(const void *parsed, const char *message, const char *json, si
     return convert(((const struct json_schema *)parsed)->root, json, length, payload, error);
 }
 
-const struct schema_format schema_json_format = {parse, free_schema, print, reads, decode, encode};
+const struct schema_format schema_json_format = {parse,  free_schema, print, reads,
+                                                 decode, encode,      NULL};

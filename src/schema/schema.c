@@ -11,7 +11,6 @@
 #include "schema/json_text.h"
 
 #include <stdatomic.h>
-#include <stdlib.h>
 #include <string.h>
 
 struct schema {
@@ -64,12 +63,12 @@ static void make_plain(char *message)
 /* Moves the result of an installed format to the heap that the program counts. */
 static struct schema_bytes adopt(const struct schema *schema, struct schema_bytes bytes)
 {
-    if (formats[schema->type] != NULL) {
+    if (schema->format->release_bytes == NULL) {
         return bytes;
     }
     struct schema_output copy = {0};
     schema_output_add(&copy, bytes.data, bytes.length);
-    free(bytes.data);
+    schema->format->release_bytes(bytes);
     return copy.bytes;
 }
 
@@ -119,7 +118,7 @@ struct schema *schema_parse(enum schema_type type, struct schema_text text,
 void schema_free(struct schema *schema)
 {
     if (schema != NULL) {
-        schema->format->free(schema->parsed);
+        schema->format->release(schema->parsed);
         memory_free(schema);
     }
 }

@@ -5,7 +5,6 @@
 #include "schema/protobuf/loader.h"
 #include "schema/protobuf/protobuf.h"
 
-#include <cstdlib>
 #include <cstring>
 
 /* libprotobuf would write to standard error.  Its failed checks throw, and become refusals. */
@@ -26,12 +25,14 @@ template <typename step> static bool attempt(schema_error *error, step run)
 
 static schema_bytes bytes_of(const std::string &text)
 {
-    auto *data = static_cast<char *>(std::malloc(text.size() + 1));
-    if (data == nullptr) {
-        std::abort(); /* as base/memory.h does */
-    }
+    auto *data = new char[text.size() + 1];
     std::memcpy(data, text.c_str(), text.size() + 1);
     return {data, text.size()};
+}
+
+static void release_bytes(schema_bytes bytes)
+{
+    delete[] bytes.data;
 }
 
 static const protobuf_schema &schema_of(const void *parsed)
@@ -90,4 +91,5 @@ static bool encode(const void *parsed, const char *message, const char *json, si
     });
 }
 
-const schema_format schema_protobuf_format = {parse, release, print, reads, decode, encode};
+const schema_format schema_protobuf_format = {parse,  release, print,        reads,
+                                              decode, encode,  release_bytes};
