@@ -48,7 +48,7 @@ fuzz_targets = [
   ['log', 'recovery', log_fixture_dependency, {'prefix': 'log'}],
   ['log', 'wal', [log_dependency, wire_dependency, base_dependency], {}],
   ['producer', 'producers', producer_dependency, {}],
-  ['registry', 'records', registry_dependency, {}],
+  ['registry', 'schemas_topic', registry_dependency, {'prefix': 'records'}],
   ['replica', 'frame', replica_dependency, {}],
   ['schema', 'avro', schema_dependency, {}],
   ['schema', 'json_schema', schema_dependency, {}],

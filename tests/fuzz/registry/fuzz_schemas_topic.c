@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * fuzz_records.c -- a snapshot of _schemas, or its records as lines of key, tab and value. Whatever
- * the table takes must survive a snapshot, and a leader must be able to delete it.
+ * fuzz_schemas_topic.c -- a snapshot of _schemas, or its records as lines of key, tab and value.
+ * Whatever the table takes must survive a snapshot, and a leader must be able to delete it.
  */
 #include "base/assert.h"
 #include "fuzz/fuzz.h"
