@@ -10,7 +10,6 @@
 #include "base/escape.h"
 
 #include <jansson.h>
-#include <stdlib.h>
 #define OPENSSL_SUPPRESS_DEPRECATED /* a GUID protects nothing, and needs MD5 under FIPS too */
 #include <openssl/md5.h>
 
@@ -151,26 +150,35 @@ static json_t *value_of(const struct registry_record *record)
     }
 }
 
-/* Takes over the JSON.  Returns NULL for NULL. */
-static char *print(json_t *json)
+static int append(const char *text, size_t length, void *writer)
 {
-    char *text = json != NULL ? json_dumps(json, JSON_COMPACT) : NULL;
+    wire_write_raw(writer, text, length);
+    return 0;
+}
+
+/* Takes over the JSON.  Returns the length of its text, or -1 for NULL. */
+static int32_t print(json_t *json, struct wire_writer *writer)
+{
+    size_t start = wire_writer_length(writer);
+    bool is_printed = json != NULL && json_dump_callback(json, append, writer, JSON_COMPACT) == 0;
     json_decref(json);
-    return text;
+    return is_printed ? (int32_t)(wire_writer_length(writer) - start) : -1;
 }
 
 bool registry_record_write(const struct registry_record *record, struct wire_batch_writer *batch)
 {
-    char *key = print(key_of(record));
-    char *value = record->is_tombstone ? NULL : print(value_of(record));
-    bool is_written = record->is_tombstone || value != NULL;
-    ensure(key != NULL && (is_written || record->kind == REGISTRY_RECORD_SCHEMA));
+    struct wire_writer writer;
+    wire_writer_init(&writer, 256);
+    int32_t key_length = print(key_of(record), &writer);
+    int32_t value_length = print(record->is_tombstone ? NULL : value_of(record), &writer);
+    bool is_written = record->is_tombstone || value_length > 0;
+    ensure(key_length > 0 && (is_written || record->kind == REGISTRY_RECORD_SCHEMA));
     if (is_written) {
-        wire_batch_writer_add(batch, key, (int32_t)strlen(key), value,
-                              value != NULL ? (int32_t)strlen(value) : -1);
+        const uint8_t *key = writer.buf->data;
+        wire_batch_writer_add(batch, key, key_length, value_length > 0 ? key + key_length : NULL,
+                              value_length);
     }
-    free(key);
-    free(value);
+    wire_writer_free(&writer);
     return is_written;
 }
 

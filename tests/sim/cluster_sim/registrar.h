@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * registrar.h -- registers and reads schemas on random shards of random brokers, as the REST API
- * does.  Every schema is new.  Those of one subject stay, and the other subject is deleted for good
- * again and again.
+ * does.  Every schema is new.  The schemas of one subject stay, and the other subject is deleted
+ * for good again and again.
  *
  * - id-twice: two schemas got one id, or an id is read with another schema.
  * - id-unknown: a read that began after the registration's answer does not find the id.
