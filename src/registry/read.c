@@ -166,7 +166,7 @@ static const struct registry_entry *show_version(const struct registry_work *wor
 static const struct registry_entry *show_latest(const struct registry_work *work,
                                                 const struct registry_entry *entry)
 {
-    int filter = work->request->filter;
+    int filter = (uint8_t)work->request->filter;
     if (filter == REGISTRY_DELETED &&
         registry_version_find(work->table, INDEX_LIVE, entry->place.name, REGISTRY_LATEST) !=
             NULL) {

@@ -24,7 +24,7 @@ bool registry_refuse(struct registry_work *work, enum registry_code code, const 
 static bool check_subject(struct registry_work *work)
 {
     struct wire_string subject = work->request->subject;
-    int action = work->request->action;
+    int action = (uint8_t)work->request->action;
     bool needs_subject = action == REGISTRY_GET_VERSION || action == REGISTRY_LOOK_UP ||
                          action == REGISTRY_LIST_VERSIONS ||
                          (action >= REGISTRY_LIST_REFERRERS && action <= REGISTRY_DELETE_SUBJECT);
@@ -70,8 +70,8 @@ static bool take_schema(struct registry_work *work)
 
 static bool check(struct registry_work *work)
 {
-    int action = work->request->action;
-    if (action < 0 || action >= REGISTRY_ACTIONS) {
+    int action = (uint8_t)work->request->action;
+    if (action >= REGISTRY_ACTIONS) {
         return registry_refuse(work, REGISTRY_STORE_FAILED,
                                "The registry's leader does not know action %d.", action);
     }

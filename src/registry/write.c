@@ -422,7 +422,7 @@ static void restore(struct registry_work *work)
 
 void registry_write(struct registry_work *work)
 {
-    int action = work->request->action;
+    int action = (uint8_t)work->request->action;
     if (action == REGISTRY_SET_MODE) {
         change_setting(work, REGISTRY_RECORD_MODE);
     } else if (action == REGISTRY_RESTORE) {

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * fuzz_schemas_topic.c -- a snapshot of _schemas, or its records as lines of key, tab and value.
- * Whatever the table takes must survive a snapshot, and a leader must be able to delete it.
+ * Everything that the table takes must survive a snapshot, and a leader must be able to delete it.
  */
 #include "base/assert.h"
 #include "fuzz/fuzz.h"
@@ -46,7 +46,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t length)
         apply_lines(table, data, data + length);
     }
     check_snapshot(table);
-    for (int8_t action = 0; action < 2 * REGISTRY_ACTIONS; action++) {
+    for (int action = 0; action < 2 * REGISTRY_ACTIONS; action++) {
         const struct call_registry_request request = {.action = (int8_t)(action / 2),
                                                       .subject = wire_string_from("a"),
                                                       .version = 1,
