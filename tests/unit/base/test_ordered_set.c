@@ -5,7 +5,13 @@
 #include "base/memory.h"
 #include "base/ordered_set.h"
 #include "base/prng.h"
-#include "cluster_fixture.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include <cmocka.h>
 
 #define NUMBERS 200
 
