@@ -300,7 +300,7 @@ static size_t announced_body_bytes(const struct http_port *port, const struct pa
     return length != NULL ? strtoull(length, NULL, 10) : 0;
 }
 
-/* Part of the connections are never kept, so that idle senders leave some for others. */
+/* A port keeps only some of its connections, so that idle senders leave room for others. */
 static bool may_keep_alive(const struct http_port *port, const struct page_request *request)
 {
     const struct visit *visit = visit_of(request->connection);

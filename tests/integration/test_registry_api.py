@@ -8,7 +8,7 @@ import re
 import uuid
 
 import pytest
-from cluster import Cluster, wait_for
+from cluster import Cluster
 from registry_api import Registry, quoted, record
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
@@ -388,6 +388,6 @@ def test_a_broker_without_a_majority_serves_its_cache_and_calls_no_id_unknown(ma
     cluster.brokers[2].kill()
     waiting = api.connect()
     waiting.request("GET", "/subjects")
-    wait_for(lambda: api.send("GET", "/contexts")[0] == 200, "the port has taken both requests")
+    assert api.send("GET", f"/schemas/ids/{cached}")[0] == 200  # by now the port has read the other request
     assert cluster.brokers[1].stop() == 0
     waiting.close()

@@ -39,7 +39,10 @@ static enum rest_step add_item(struct rest_call *call,
         return REST_DONE;
     }
     json_t *item = listing->make(call, entry);
-    if (item != NULL && !json_equal(item, listing->last) && listing->offset-- <= 0) {
+    bool is_new = item != NULL && !json_equal(item, listing->last);
+    if (is_new && listing->offset > 0) {
+        listing->offset--;
+    } else if (is_new) {
         json_array_append(listing->items, item);
         listing->bytes += ITEM_BYTES + wire_string_bytes(entry->subject) +
                           json_string_length(json_object_get(item, "schema"));
@@ -61,7 +64,7 @@ static json_t *list(struct rest_call *call, struct call_registry_request request
     struct listing listing = {
         .make = make,
         .items = json_array(),
-        .offset = offset != NULL && *offset != '-' ? strtoll(offset, NULL, 10) : 0,
+        .offset = offset != NULL ? strtoll(offset, NULL, 10) : 0,
         .limit = limit != NULL && *limit != '\0' ? strtoll(limit, NULL, 10) : -1,
     };
     bool is_whole = rest_walk(call, request, add_item, &listing);
