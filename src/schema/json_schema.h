@@ -28,7 +28,7 @@ enum rule_kind {
     RULE_PATTERN,
     RULE_FORMAT,
     RULE_TUPLE,
-    RULE_ITEMS, /* those behind the tuple */
+    RULE_ITEMS, /* the items behind the tuple */
     RULE_UNIQUE,
     RULE_CONTAINS, /* with its minimum and maximum */
     RULE_PROPERTIES,

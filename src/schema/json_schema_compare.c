@@ -46,8 +46,9 @@ struct proof {
 /* Walks the facts' rules of one kind. */
 #define FOR_EACH_FACT(each, facts, wanted)                                                         \
     for (unsigned fact = 0; fact < (facts)->count; fact++)                                         \
-        for (const struct rule *each = (facts)->nodes[fact]->rules; each; each = each->next)       \
-            if (each->kind == (wanted))
+        for (const struct rule *(each) = (facts)->nodes[fact]->rules; (each);                      \
+             (each) = (each)->next)                                                                \
+            if ((each)->kind == (wanted))
 
 __attribute__((format(printf, 2, 3))) static bool refuse(struct proof *proof, const char *format,
                                                          ...)

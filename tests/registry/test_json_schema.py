@@ -34,7 +34,7 @@ def test_documents_of_the_writer_are_valid_for_every_reader_that_passed(probe, d
     pairs = [pair(maker) for _ in range(PAIRS)]
     responses = probe([request(reader, writer=request(writer)) for writer, reader in pairs])
     passed = changed = judged = refused = justified = 0
-    for (writer, reader), response in zip(pairs, responses):
+    for (writer, reader), response in zip(pairs, responses, strict=True):
         assert "reasons" in response, (writer, reader, response)
         writes, reads = validator(writer).is_valid, validator(reader).is_valid
         documents = {json.dumps(each): each for each in (maker.document(writer, writer) for _ in range(DOCUMENTS))}
@@ -62,7 +62,8 @@ def test_records_are_validated_as_the_judge_does(probe, draft):
     cases = [(schema, maker.document(schema, schema)) for schema in (maker.root() for _ in range(PAIRS // 2))
              for _ in range(5)]
     valid = 0
-    for (schema, document), response in zip(cases, probe([request(s, encode=json.dumps(d)) for s, d in cases])):
+    responses = probe([request(schema, encode=json.dumps(document)) for schema, document in cases])
+    for (schema, document), response in zip(cases, responses, strict=True):
         is_valid = validator(schema).is_valid(document)
         valid += is_valid
         if is_valid or not any(word in str(schema) for word in UNDECIDED):
