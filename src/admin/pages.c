@@ -117,11 +117,11 @@ static struct page serve_session(const struct page_request *request)
     const struct broker_config *config = request->broker->config;
     const char *changes_refused = console_refuses_change(config, sender, false);
     return page_of_json(MHD_HTTP_OK,
-                        json_pack("{so? sb sb ss? ss? sb}", "user", user, "may_monitor",
+                        json_pack("{so? sb sb ss? ss? sb sb}", "user", user, "may_monitor",
                                   !sender->is_restricted, "may_change", changes_refused == NULL,
                                   "changes_refused", changes_refused, "messages_refused",
                                   console_refuses_messages(config, sender), "fault_injection",
-                                  config->fault_injection));
+                                  config->fault_injection, "registry", request->schemas != NULL));
 }
 
 /* Only a browser gets the console at "/"; other programs get the list of pages. */

@@ -22,8 +22,8 @@ struct wire_schema_id wire_schema_id_of_guid(const struct uuid *guid)
     return id;
 }
 
-bool wire_record_schema_id(const struct wire_record *record, enum wire_record_part part,
-                           struct wire_schema_id *id)
+struct wire_bytes wire_record_schema_place(const struct wire_record *record,
+                                           enum wire_record_part part)
 {
     const char *name = part == WIRE_RECORD_KEY ? WIRE_SCHEMA_KEY_HEADER : WIRE_SCHEMA_VALUE_HEADER;
     struct wire_bytes place = wire_record_part(record, part);
@@ -34,6 +34,13 @@ bool wire_record_schema_id(const struct wire_record *record, enum wire_record_pa
             place = header.value;
         }
     }
+    return place;
+}
+
+bool wire_record_schema_id(const struct wire_record *record, enum wire_record_part part,
+                           struct wire_schema_id *id)
+{
+    struct wire_bytes place = wire_record_schema_place(record, part);
     *id = (struct wire_schema_id){0};
     if (place.length >= WIRE_SCHEMA_NUMBER_BYTES && place.data[0] == WIRE_SCHEMA_NUMBER) {
         memcpy(id->bytes, place.data, WIRE_SCHEMA_NUMBER_BYTES);

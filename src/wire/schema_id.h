@@ -29,6 +29,9 @@ struct wire_schema_id {
 struct wire_schema_id wire_schema_id_of_number(int32_t number);
 struct wire_schema_id wire_schema_id_of_guid(const struct uuid *guid);
 
+/* Returns the bytes that begin with the id, if there is one: a header's value, or the part. */
+struct wire_bytes wire_record_schema_place(const struct wire_record *record,
+                                           enum wire_record_part part);
 /* Returns false when the key or value, which must not be null, has no id. */
 bool wire_record_schema_id(const struct wire_record *record, enum wire_record_part part,
                            struct wire_schema_id *id);

@@ -10,11 +10,13 @@ import time
 import confluent_kafka
 import pytest
 from cluster import PATIENCE_SECONDS, wait_for
+from registry_api import Registry, record
 from secured import secure
 from selenium.webdriver.common.keys import Keys
 from test_admin_port import basic
 from test_console import commit, consumer, log_in
-from test_console_routes import guard_admin_ports
+from test_console_routes import guard_admin_ports, produce
+from test_console_schemas import avro, framed
 from test_console_workbench import acl, change
 
 FOLDER = pathlib.Path(__file__).resolve().parents[2] / "docs" / "pictures"
@@ -106,6 +108,22 @@ def test_pictures_of_a_topic(browser, make_cluster):
     browser.click("Configs")
     browser.sees("retention.ms")
     take(browser, "configs", height=520)
+
+
+def test_pictures_of_schemas(browser, make_cluster):
+    cluster = make_cluster(size=1, tls=False, cluster_name="shop", registry=True).start()
+    broker = cluster.brokers[1]
+    cluster.create_topic("orders", 6)
+    Registry(broker).register("orders-value", record("Order", number="int", item="string"))
+    order = Registry(broker).register("orders-value", record("Order", number="long", item="string", currency=("string", "EUR")))
+    produce(cluster, "orders", [{"key": f"customer-{4000 + 37 * n}", "value": framed(order, avro(48_200 + n, item, "EUR"))}
+                                for n, item in enumerate(["anchor", "compass", "lantern", "rope"] * 3)])
+    browser.open(broker, "topics?name=orders", "customer-")
+    browser.find("details:nth-child(2) summary").click()
+    browser.sees("Show raw")
+    take(browser, "decoded", height=800)
+    browser.open(broker, "schemas?name=orders-value", "Changes from version 1")
+    take(browser, "schemas", height=800)
 
 
 def test_pictures_of_access(browser, make_cluster):

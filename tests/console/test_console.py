@@ -10,10 +10,12 @@ import confluent_kafka
 import mirrored
 import pytest
 from cluster import PATIENCE_SECONDS, wait_for
-from secured import ADMIN, ADMIN_PASSWORD, secure
+from registry_api import Registry
+from secured import ADMIN, ADMIN_PASSWORD, SASL_WITHOUT_TLS, secure
 from selenium.webdriver.common.keys import Keys
 from test_admin_port import basic
 from test_console_routes import BEGIN_MS, guard_admin_ports, produce
+from test_console_schemas import ORDER, avro, framed
 from test_console_workbench import acl, change, transaction
 from transactional import Brokers
 
@@ -438,7 +440,10 @@ def test_mirror_lag_tiers_and_the_last_backup_are_shown(browser, trial):
 
 @pytest.fixture(scope="module")
 def guarded(make_cluster):
-    return guard_admin_ports(secure(make_cluster(size=1, authorization="true"))).brokers[1]
+    broker = secure(make_cluster(size=1, registry=True, authorization="true")).brokers[1]
+    own = {"name": "schemas", "for": "registry", "address": broker.registry, **SASL_WITHOUT_TLS}
+    broker.extra["listeners"] = json.dumps([*json.loads(broker.extra["listeners"]), own])
+    return guard_admin_ports(broker.cluster).brokers[1]
 
 
 def log_in(browser, broker, page, user=ADMIN, password=ADMIN_PASSWORD):
@@ -480,12 +485,13 @@ def test_a_user_with_rights_on_some_topics_logs_in_and_sees_these(browser, guard
     broker = guarded
     for name in ("hers", "theirs"):
         change(broker, "topics", {"name": name}, basic())
+        Registry(broker, (ADMIN, ADMIN_PASSWORD)).register(f"{name}-value", ORDER)
     change(broker, "records", {"topic": "hers", "value": "for Ann"}, basic())
     change(broker, "users", {"name": "ann", "password": "secret"}, basic())
     change(broker, "acls", acl("ann", "Read", "hers"), basic())
     log_in(browser, broker, "fleet", "ann", "secret")
     browser.sees("hers", "tbody")
-    assert (browser.texts("tbody a"), browser.texts("header nav a")) == (["hers"], ["Topics", "Groups", "Queues"])
+    assert (browser.texts("tbody a"), browser.texts("header nav a")) == (["hers"], ["Topics", "Groups", "Queues", "Schemas"])
     browser.click("hers")
     browser.sees("for Ann", VALUES)
     browser.click("Configs")
@@ -493,8 +499,94 @@ def test_a_user_with_rights_on_some_topics_logs_in_and_sees_these(browser, guard
     for page in ("Groups", "Queues"):
         browser.click(page)
         browser.sees(f"No {page.lower()}.")
+    browser.click("Schemas")
+    browser.sees("values of hers")
+    assert browser.texts("tbody a") == ["hers-value", "hers"]
+    browser.click("hers-value")
+    browser.sees('"name": "Order"', "pre")
     browser.click("read-only")
     browser.sees("Alter on the cluster", "dialog")
+
+
+@pytest.fixture(scope="module")
+def with_registry(make_cluster):
+    return make_cluster(size=1, tls=False, registry=True).start()
+
+
+def test_messages_are_decoded_searched_and_linked_to_their_schema(browser, with_registry):
+    broker = with_registry.brokers[1]
+    order = Registry(broker).register("sales-value", ORDER)
+    with_registry.create_topic("sales", 1)
+    produce(with_registry, "sales", [{"value": framed(9999, b"")}, {"value": framed(order, avro(7, "rope"))},
+                                     {"value": framed(order, avro(48213, MARKUP))}])
+    browser.open(broker, "topics?name=sales", '{"number":7,"item":"rope"}')
+    browser.find("details:last-child summary").click()
+    browser.sees("schema 9999 Not decoded: ")
+    check_page(browser)
+    browser.find("[type=search]").send_keys("48213", Keys.ENTER)
+    browser.sees("Found 1 message in the whole topic")
+    browser.find("summary").click()
+    browser.sees('"number": 48213,\n  "item": "<img', "pre")
+    check_page(browser)
+    browser.click("Show raw")
+    browser.sees(f"00 00 00 00 {order:02x} ", "pre")
+    browser.click(f"schema {order}")
+    browser.sees("sales-value\t1")
+    check_page(browser)
+    browser.click("sales-value")
+    browser.sees('"name": "Order"', "pre")
+
+
+def test_subjects_show_versions_differences_level_and_references(browser, with_registry):
+    broker = with_registry.brokers[1]
+    registry = Registry(broker)
+    with_registry.create_topic("parcels", 1)
+    fields = [{"name": f"field{n}", "type": "int", "default": n} for n in range(9)]
+    parcel = {"type": "record", "name": "Parcel", "fields": fields}
+    registry.register(MARKUP, json.dumps({"type": "fixed", "name": "Code", "size": 2, "doc": MARKUP}))
+    registry.register("parcels-archive-value", '"string"')
+    registry.register("parcels-value", json.dumps(parcel))
+    registry.register("parcels-value", json.dumps(parcel | {"doc": MARKUP}))
+    fields.append({"name": "code", "type": "Code", "default": "ab"})
+    registry.register("parcels-value", json.dumps(parcel), references=[{"name": "Code", "subject": MARKUP, "version": 1}])
+    browser.open(broker, "topics", "parcels")
+    browser.press("6")
+    browser.sees("parcels-value\tvalues of parcels")
+    check_page(browser)
+    browser.press("/", "ARCHIVE")
+    assert browser.texts("tbody a") == ["parcels-archive-value"]
+    browser.open(broker, "topics?name=parcels", "Overview")
+    browser.click("Schemas")
+    browser.sees("parcels-value")
+    assert browser.texts("tbody a") == ["parcels-value", "parcels"]
+    browser.click("parcels-value")
+    browser.sees("Changes from version 2 to 3")
+    assert [text.strip() for text in browser.texts("del")] == [f'-   "doc": {json.dumps(MARKUP)},']
+    assert ["code" in text for text in browser.texts("ins")] == [True]
+    assert "unchanged lines" in browser.texts("pre")[0]
+    assert browser.texts(".figures b") == ["Avro", "3", "BACKWARD"]
+    for scheme in ("dark", "light"):
+        browser.look(scheme)
+        check_page(browser)
+    browser.find("[name=other]").send_keys("1")
+    browser.sees("Changes from version 1 to 3")
+    assert browser.texts("del") == []
+    browser.find("[name=version]").send_keys("1")
+    browser.sees_no("ins")
+    browser.find("[name=version]").send_keys(Keys.HOME)
+    browser.sees("Changes from version 2 to 3")
+    browser.find("[aria-label=References] a").click()
+    browser.sees("Referenced by")
+    assert browser.texts("h1") == [MARKUP]
+    check_page(browser)
+    browser.open(broker, "schemas?name=unknown", "unknown")
+    wait_for(lambda: browser.texts(".empty") != ["Loading…"], "the refusal")
+
+
+def test_without_a_registry_the_pages_say_how_to_turn_it_on(browser, broker):
+    for page in ("schemas", "schemas?name=orders-value", "topics?name=orders&tab=schemas"):
+        browser.driver.get("about:blank")
+        browser.open(broker, page, "To turn it on, set registry_listener")
 
 
 def test_a_broker_with_fault_injection_says_so(browser, make_cluster):

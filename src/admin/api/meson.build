@@ -7,6 +7,7 @@ admin_sources += files(
   'kafka_call.c',
   'page.c',
   'queue_page.c',
+  'record_decoder.c',
   'record_page.c',
   'record_query.c',
   'record_range.c',

@@ -41,6 +41,7 @@ struct reading {
     struct record_query query;
     struct topic_client client;
     struct record_budget budget;
+    struct record_decoder decoder;
     bool is_forward;
     bool is_sample;
     bool fetches_stable; /* the running fetch is one with read_committed */
@@ -134,6 +135,7 @@ static void begin_attempt(struct reading *reading, int64_t limit)
         .unpacked_bytes = UNPACKED_BYTES_MAX,
         .kept_bytes = KEPT_BYTES_MAX,
         .filter = reading->query.filter,
+        .decoder = reading->decoder.source != NULL ? &reading->decoder : NULL,
     };
     for (uint32_t i = 0; i < reading->client.count; i++) {
         int64_t low = reading->lows[i];
@@ -335,7 +337,7 @@ static const char *find_parameter(const void *request, const char *name)
 
 struct page record_page_serve(const struct page_request *request)
 {
-    struct reading reading = {0};
+    struct reading reading = {.decoder.source = request->schemas};
     const struct record_query *query = &reading.query;
     const char *problem = record_query_read(&reading.query, find_parameter, request);
     if (problem != NULL) {
@@ -352,6 +354,7 @@ struct page record_page_serve(const struct page_request *request)
         json_decref(reading.ranges[i].records);
         memory_free(reading.held_back[i].transactions);
     }
+    record_decoder_end(&reading.decoder);
     topic_client_close(&reading.client);
     return page;
 }

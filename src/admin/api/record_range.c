@@ -55,12 +55,30 @@ static bool has_header(struct wire_bytes headers, const char *wanted)
     return false;
 }
 
-static bool passes(const struct record_filter *filter, const struct wire_record *record)
+static struct wire_bytes json_of(const struct decoded_part *part)
 {
-    return (filter->key == NULL || is_equal(record->key, filter->key, strlen(filter->key))) &&
+    return (struct wire_bytes){(const uint8_t *)part->json.data,
+                               part->json.data != NULL ? (int32_t)part->json.length : -1};
+}
+
+/* A key that decodes to a string is also found without its quotes. */
+static bool has_key(const struct wire_record *record, struct wire_bytes json, const char *key)
+{
+    size_t length = strlen(key);
+    return is_equal(record->key, key, length) || is_equal(json, key, length) ||
+           (json.length >= 2 && json.data[0] == '"' &&
+            is_equal((struct wire_bytes){json.data + 1, json.length - 2}, key, length));
+}
+
+static bool passes(const struct record_filter *filter, const struct wire_record *record,
+                   const struct decoded_part parts[WIRE_RECORD_PARTS])
+{
+    struct wire_bytes key = json_of(&parts[WIRE_RECORD_KEY]);
+    return (filter->key == NULL || has_key(record, key, filter->key)) &&
            (filter->header == NULL || has_header(record->headers, filter->header)) &&
            (filter->contains == NULL || contains(record->key, filter->contains) ||
-            contains(record->value, filter->contains));
+            contains(record->value, filter->contains) || contains(key, filter->contains) ||
+            contains(json_of(&parts[WIRE_RECORD_VALUE]), filter->contains));
 }
 
 /* ---- Transactions ---- */
@@ -166,16 +184,64 @@ static json_t *add_record(struct record_range *range, int64_t offset, int64_t ti
     return record;
 }
 
+static json_t *format_part(struct wire_bytes bytes, const struct decoded_part *part,
+                           struct record_budget *budget)
+{
+    size_t room = budget->shown_bytes;
+    json_t *shown = format_bytes(bytes, &room, budget);
+    decoded_part_describe(part, shown);
+    if (part->json.data != NULL) {
+        room = budget->shown_bytes;
+        json_object_set_new(shown, "decoded", format_bytes(json_of(part), &room, budget));
+    }
+    return shown;
+}
+
 static void describe_record(json_t *shown, const struct wire_record *record,
+                            const struct decoded_part parts[WIRE_RECORD_PARTS],
                             struct record_budget *budget)
 {
-    size_t key_room = budget->shown_bytes;
-    size_t value_room = budget->shown_bytes;
-    json_object_set_new(shown, "key", format_bytes(record->key, &key_room, budget));
-    json_object_set_new(shown, "value", format_bytes(record->value, &value_room, budget));
+    json_object_set_new(shown, "key", format_part(record->key, &parts[WIRE_RECORD_KEY], budget));
+    json_object_set_new(shown, "value",
+                        format_part(record->value, &parts[WIRE_RECORD_VALUE], budget));
     json_object_set_new(shown, "headers", format_headers(record, budget));
     json_object_set_new(shown, "header_count", json_integer(record->header_count));
     budget->kept_bytes -= 2 * (int64_t)OBJECT_BYTES;
+}
+
+/* Adds the record if it passes the filter.  Returns false when the range or the budget ends here.
+ */
+static bool take_record(struct record_range *range, struct record_budget *budget,
+                        const struct wire_record *record, int64_t offset, const char *transaction)
+{
+    const struct record_filter *filter = &budget->filter;
+    struct record_decoder *decoder = budget->decoder;
+    struct decoded_part parts[WIRE_RECORD_PARTS] = {0};
+    size_t work = 0;
+    if (decoder != NULL &&
+        (filter->header == NULL || has_header(record->headers, filter->header))) {
+        work += record_decoder_decode(decoder, record, WIRE_RECORD_KEY, &parts[WIRE_RECORD_KEY]);
+        if (filter->key == NULL || has_key(record, json_of(&parts[WIRE_RECORD_KEY]), filter->key)) {
+            work += record_decoder_decode(decoder, record, WIRE_RECORD_VALUE,
+                                          &parts[WIRE_RECORD_VALUE]);
+        }
+    }
+    if (passes(filter, record, parts)) {
+        json_t *shown = add_record(range, offset, record->timestamp_ms);
+        describe_record(shown, record, parts, budget);
+        json_object_set_new(shown, "transaction", json_pack("s?", transaction));
+    }
+    memory_free(parts[WIRE_RECORD_KEY].json.data);
+    memory_free(parts[WIRE_RECORD_VALUE].json.data);
+    range->next = offset + 1;
+    budget->unpacked_bytes -= (int64_t)work;
+    /* A search would miss a record that the decoder has no room for, so the next request goes on.
+     */
+    if (decoder != NULL && decoder->count + WIRE_RECORD_PARTS > RECORD_DECODER_SCHEMAS_MAX &&
+        (filter->key != NULL || filter->contains != NULL)) {
+        budget->unpacked_bytes = 0;
+    }
+    return !record_range_is_complete(range, budget) && !record_budget_is_spent(budget);
 }
 
 /* Returns false when the range or the budget has ended the walk before the batch's end. */
@@ -187,11 +253,8 @@ static bool take_records(struct record_range *range, struct record_budget *budge
     bool has_room = true;
     while (has_room && wire_record_reader_next(reader, &record)) {
         int64_t offset = batch->base_offset + record.offset_delta;
-        if (offset >= range->next && offset < end && passes(&budget->filter, &record)) {
-            json_t *shown = add_record(range, offset, record.timestamp_ms);
-            describe_record(shown, &record, budget);
-            json_object_set_new(shown, "transaction", json_pack("s?", transaction));
-            has_room = !record_range_is_complete(range, budget) && budget->kept_bytes > 0;
+        if (offset >= range->next && offset < end) {
+            has_room = take_record(range, budget, &record, offset, transaction);
         }
     }
     const char *error = wire_record_reader_at_limit(reader)

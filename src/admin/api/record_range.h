@@ -7,6 +7,7 @@
 #ifndef ADMIN_API_RECORD_RANGE_H
 #define ADMIN_API_RECORD_RANGE_H
 
+#include "admin/api/record_decoder.h"
 #include "admin/api/record_query.h"
 #include "wire/fetch.h"
 
@@ -14,12 +15,13 @@
 
 /* Shared by the ranges of one response.  The budget is spent when a rest is 0 or less. */
 struct record_budget {
-    size_t limit;          /* records of one range */
-    size_t shown_bytes;    /* as in record_query.h */
-    int64_t fetched_bytes; /* the rests */
-    int64_t unpacked_bytes;
+    size_t limit;           /* records of one range */
+    size_t shown_bytes;     /* as in record_query.h */
+    int64_t fetched_bytes;  /* the rests */
+    int64_t unpacked_bytes; /* decoded ones count too */
     int64_t kept_bytes;
     struct record_filter filter;
+    struct record_decoder *decoder; /* NULL: the registry is off */
 };
 
 struct record_range {

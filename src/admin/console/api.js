@@ -25,7 +25,8 @@ export async function ask(path, body) {
     if (answer.ok) return await answer.json();
     const text = await answer.text();
     status = answer.status;
-    message = text.startsWith("{") ? JSON.parse(text).error : text;
+    const refusal = text.startsWith("{") ? JSON.parse(text) : {};
+    message = refusal.error ?? refusal.message ?? text;
   } catch {
     if (body) message += " It may have made the change.";
   }

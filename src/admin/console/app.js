@@ -1,5 +1,5 @@
 // Chooses the page by the address, polls its documents, and draws the frame around it.
-// A page has paths(name), view(documents, state), and perhaps poll(documents, state). A page with
+// A page has paths(name, query), view(documents, state), and perhaps poll(documents, state). A page with
 // head(state) shows that also without its documents. The document "slow" is polled less often.
 import {aclsPage, quotasPage, usersPage} from "./access.js";
 import {ask, hasLogin, setLogin} from "./api.js";
@@ -10,14 +10,16 @@ import {clock} from "./format.js";
 import {groupPage, groupsPage} from "./groups.js";
 import {badge, button, field, form, heading, openDialog} from "./parts.js";
 import {queuePage, queuesPage} from "./queues.js";
+import {subjectPage, subjectsPage, topicSubjectsPage} from "./schemas.js";
 import {topicPage, topicsPage} from "./topics.js";
 
 const SECTIONS = [
   {id: "fleet", title: "Fleet", all: fleetPage, isForMonitors: true},
-  {id: "topics", title: "Topics", all: topicsPage, one: topicPage, tabs: {configs: configsPage}},
+  {id: "topics", title: "Topics", all: topicsPage, one: topicPage, tabs: {configs: configsPage, schemas: topicSubjectsPage}},
   {id: "groups", title: "Groups", all: groupsPage, one: groupPage},
   {id: "queues", title: "Queues", all: queuesPage, one: queuePage},
   {id: "access", title: "Access", all: usersPage, tabs: {acls: aclsPage, quotas: quotasPage}, isForMonitors: true},
+  {id: "schemas", title: "Schemas", all: subjectsPage, one: subjectPage},
 ];
 const MONITORS_PATHS = ["health", "brokers", "partitions", "history"]; // need Describe on the cluster
 const HEALTH = {ok: "Healthy", warning: "Needs attention", critical: "Critical"};
@@ -36,7 +38,8 @@ let polls = 0;
 let timer;
 
 const mayMonitor = () => answers.get("session")?.may_monitor !== false;
-const isOffered = path => mayMonitor() || !MONITORS_PATHS.includes(path);
+const isOffered = path => (path.startsWith("registry/") ? answers.get("session")?.registry !== false
+  : mayMonitor() || !MONITORS_PATHS.includes(path));
 const sections = () => SECTIONS.filter(section => mayMonitor() || !section.isForMonitors);
 const documents = () => Object.fromEntries(Object.entries(visit.paths)
   .filter(([, path]) => isOffered(path)).map(([name, path]) => [name, answers.get(path)]));
@@ -173,7 +176,7 @@ function navigate(event) {
   const name = section.one ? query.get("name") : null;
   const [, tab] = Object.entries(section.tabs ?? {}).find(([each]) => each === query.get("tab")) ?? [];
   const page = section.one && name === null ? section.all : tab ?? section.one ?? section.all;
-  const paths = {session: "session", health: "health", brokers: "brokers", ...page.paths(name)};
+  const paths = {session: "session", health: "health", brokers: "brokers", ...page.paths(name, query)};
   answers.delete(visit?.paths.one);
   answers.delete(visit?.paths.slow);
   if (visit) visit.state.isLeft = true;

@@ -3,6 +3,7 @@ import {ask, withQuery} from "./api.js";
 import {find, h, redraw} from "./dom.js";
 import {bytes, clock} from "./format.js";
 import {badge, button, field, matches, option} from "./parts.js";
+import {schemaOf} from "./schemas.js";
 import {PARTITIONS_AT_ONCE, searchFooter, searchForm} from "./search.js";
 import {messageLink} from "./transactions.js";
 import {inFull, inShort} from "./value.js";
@@ -94,10 +95,23 @@ export function followMessages({session}, state) {
   }
 }
 
+// Shows a key or a value as its schema decodes it, and on request as it is stored.
+function content(value) {
+  if (!value?.schema) return inFull(value);
+  function toggle() {
+    value.isRaw = !value.isRaw;
+    redraw();
+  }
+  return [
+    h("p.quiet.decoding", schemaOf(value.schema), " ", value.decoded
+      ? button(value.isRaw ? "Show decoded" : "Show raw", toggle) : h("span.warning", `Not decoded: ${value.undecoded}`)),
+    inFull((!value.isRaw && value.decoded) || value)];
+}
+
 function details(state, record) {
   const {partition, offset, headers, key, value} = record;
-  const all = [key, value, ...headers.map(header => header.value)];
-  const part = (label, content) => [h("dt", label), h("dd", content)];
+  const all = [key, value, key?.decoded, value?.decoded, ...headers.map(header => header.value)];
+  const part = (label, shown) => [h("dt", label), h("dd", shown)];
   async function showMore() {
     try {
       const {records: [whole]} = await read(state, {partition, offset, limit: 1, bytes: SHOWN_BYTES_MAX});
@@ -110,11 +124,11 @@ function details(state, record) {
   return h("dl",
     part("Time", h("code", new Date(record.time_ms).toJSON())),
     record.transaction && part("Transaction", TRANSACTIONS[record.transaction][1]),
-    part("Key", inFull(key)),
+    part("Key", content(key)),
     headers.length > 0 && part("Headers", [
       headers.map(header => h("div.header", h("code", inShort(header.key), ":"), inFull(header.value))),
       record.header_count > headers.length && `and ${record.header_count - headers.length} more`]),
-    part("Value", [inFull(value),
+    part("Value", [content(value),
       all.some(each => each?.cut) && !record.isWidened && button("Show up to 1 MiB", showMore)]),
     part("Link", messageLink(state.name, partition, offset, `${state.name}, partition ${partition}, offset ${offset}`)));
 }
@@ -190,7 +204,7 @@ function footer(state, list) {
 export function messages(topic, state) {
   const list = state.list ?? {records: [], isLive: true};
   const textOf = ({key, value, headers = []}) =>
-    [key?.text, value?.text, ...headers.map(textOf)].join(" ");
+    [...[key, value].map(part => (part?.decoded ?? part)?.text), ...headers.map(textOf)].join(" ");
   const shown = list.records.filter(record => list.search || matches(textOf(record), state.filter));
   const pace = list.isLive && !list.error && (isHeld(list) ? badge("quiet", "held") : badge("ok", "live"));
   return h("section.card",

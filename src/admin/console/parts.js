@@ -22,7 +22,7 @@ export const card = (title, ...content) => h("section.card", h("div.bar", h("h2"
 export const tabs = (page, {name, query}, ...list) => h("nav.tabs", {"aria-label": "Parts of the page"},
   list.map(([title, tab = null]) => h("a", {"aria-current": tab === query.get("tab") && "page",
     href: withQuery(`#${page}`, {...name && {name}, ...tab && {tab}})}, title)));
-export const topicTabs = state => tabs("topics", state, ["Overview"], ["Configs", "configs"]);
+export const topicTabs = state => tabs("topics", state, ["Overview"], ["Configs", "configs"], ["Schemas", "schemas"]);
 
 // Each figure is [label, value, more].
 export const figures = (...list) => h("dl.figures", list.map(([label, value, more]) =>

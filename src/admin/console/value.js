@@ -12,14 +12,14 @@ const dump = binary => (binary.match(/.{1,16}/gs) ?? [])
   .map(line => `${hex(line).padEnd(49)}${line.replace(/[^ -~]/g, ".")}`).join("\n");
 
 // Indents the text's own tokens, because JSON.stringify() would round long numbers.
-function indent(text) {
+export function indent(text, wantsColours = true) {
   try {
     JSON.parse(text);
   } catch {
     return text;
   }
   const tokens = text.match(JSON_TOKEN);
-  const hasColours = tokens.length <= COLOURED_TOKENS_MAX;
+  const hasColours = wantsColours && tokens.length <= COLOURED_TOKENS_MAX;
   let depth = 0;
   const newLine = step => `\n${"  ".repeat(Math.min(depth += step, DEPTH_MAX))}`;
   const pieces = tokens.map((token, i) => {
@@ -34,6 +34,7 @@ function indent(text) {
 }
 
 export function inShort(value) {
+  if (value?.decoded) return inShort(value.decoded);
   if (!value?.bytes) return h("i.quiet", value ? "empty" : "null");
   return value.text?.slice(0, SHORT_LETTERS) ??
     [h("i.quiet", "binary "), hex(atob(value.base64.slice(0, 64)))];

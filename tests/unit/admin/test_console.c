@@ -236,7 +236,7 @@ static void a_transaction_is_aborted_from_its_first_offset_to_its_marker(void **
         add_batch(&log, i, batches[i].producer_id, batches[i].attributes);
     }
     struct fetch_response_aborted_transaction aborted[] = {{7, 3}, {0, 0}};
-    struct record_budget budget = {9, 9, 9999, 9999, 99999, {0}};
+    struct record_budget budget = {9, 9, 9999, 9999, 99999, {0}, NULL};
     struct record_range range = {.to = 8, .records = json_array()};
     const struct wire_bytes bytes = {log.buf->data, (int32_t)wire_writer_length(&log)};
     record_range_take(&range, &budget, (struct record_batches){bytes, false, aborted, 2});
