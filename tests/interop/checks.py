@@ -214,4 +214,22 @@ SECURITY_KINDS = {
     "secured_tool": ("Users, ACLs and quotas with Apache Kafka's tools", SECURED_TOOL_CHECKS),
 }
 
-ALL_KINDS = KINDS | SCENARIO_KINDS | SECURITY_KINDS
+# The program of a registry's client gets the Kafka addresses, the URLs of the registry, the tool and a prefix for names.
+REGISTRY_CHECKS = {
+    "avro": "Avro, with and without references: written through one broker's registry, read through another's",
+    "json": "the same with JSON Schema",
+    "protobuf": "the same with Protobuf",
+    "guid": "the same with the schema's GUID in place of its id",
+    "consume": "flotilla consume --decode prints the client's records of all three formats",
+    "produce": "the client reads records that flotilla schema register and produce --schema have made",
+    "look_up": "a schema is found under its id, also in another spelling",
+    "evolution": "a compatible version is taken; an incompatible one is refused with 409",
+    "listing": "subjects and versions are listed",
+    "configs": "compatibility levels are set and read",
+    "deletion": "versions and subjects are soft-deleted, and then permanently",
+    "modes": "the mode READONLY refuses a schema, and IMPORT can be set",
+}
+
+REGISTRY_KINDS = {"registry": ("Schema registry", REGISTRY_CHECKS)}
+
+ALL_KINDS = KINDS | SCENARIO_KINDS | SECURITY_KINDS | REGISTRY_KINDS

@@ -98,6 +98,13 @@ def application(title, folder, libraries, package, kinds):
                 "-cp", f"target/classes:{libraries}/*"])
 
 
+def registry_client(client, *command, protoc=None):
+    """Makes a client one of the schema registry. protoc: what it needs of the files in schemas/."""
+    generate = [["protoc", "-I../schemas", *protoc, "customer.proto", "order.proto"]] if protoc else []
+    return dataclasses.replace(client, prepare=client.prepare + generate, command=list(command) or client.command,
+                               kinds=("registry",))
+
+
 RDKAFKA_ENVIRONMENT = {
     "PKG_CONFIG_PATH": f"{librdkafka_build.INSTALLED}/lib/pkgconfig", "CARGO_HOME": str(HOME / "cargo"),
     "LD_LIBRARY_PATH": f"{librdkafka_build.INSTALLED}/lib"}
@@ -172,6 +179,15 @@ TABLE = {
     "kafka-go": go_client(
         "segmentio/kafka-go", "kafka_go", "github.com/segmentio/kafka-go", kinds=("client", "compaction", "secured"),
         cannot=dict.fromkeys(["oauthbearer", "foreign_token"], "the client has no OAUTHBEARER")),
+    "registry-python": registry_client(
+        python_client("confluent-kafka (Python)", "registry_python", "confluent-kafka"), protoc=["--python_out=."]),
+    "registry-javascript": registry_client(
+        node_client("@confluentinc/schemaregistry", "registry_node", "@confluentinc/schemaregistry", NODE_24),
+        NODE_24, "confluent.js", protoc=["--include_imports", "--descriptor_set_out=order.descriptors"]),
+    "registry-kafkajs": registry_client(
+        node_client("@kafkajs/confluent-schema-registry", "registry_node", "@kafkajs/confluent-schema-registry", NODE_24),
+        NODE_24, "kafkajs.js"),
+    "registry-go": registry_client(go_client("franz-go sr", "registry_go", "github.com/twmb/franz-go/pkg/sr")),
 }
 
 
