@@ -103,45 +103,56 @@ static inline bool length_fits(uint32_t encoded, const uint8_t *at, const uint8_
     return encoded % 2 == 0 && encoded / 2 <= (size_t)(end - at);
 }
 
-/* Returns true when a key or value begins with the first of the noted ids, and that is a number. */
-static inline bool has_first_id(const uint8_t *part, size_t length,
-                                const struct wire_schema_ids *ids)
-{
-    return ids->count > 0 && length >= WIRE_SCHEMA_NUMBER_BYTES && *part == WIRE_SCHEMA_NUMBER &&
-           memcmp(part, ids->ids[0].bytes, WIRE_SCHEMA_NUMBER_BYTES) == 0;
-}
-
-/* The functions with ids are compiled twice, so that a walk with NULL pays nothing for them. */
-__attribute__((always_inline)) static inline bool
-skip_part(const uint8_t **at, const uint8_t *end, bool nullable, const struct wire_schema_ids *ids)
+__attribute__((always_inline)) static inline bool skip_part(const uint8_t **at, const uint8_t *end,
+                                                            bool nullable, struct wire_bytes *part)
 {
     const uint32_t length = take_number(at, end);
     if (!length_fits(length, *at, end)) {
+        *part = (struct wire_bytes){NULL, -1};
         return nullable && length == ENCODED_NULL;
     }
+    *part = (struct wire_bytes){*at, (int32_t)(length / 2)};
     *at += length / 2;
-    return ids == NULL || !ids->is_wanted || has_first_id(*at - length / 2, length / 2, ids);
+    return true;
 }
 
-/* at: the beginning of a header. */
-static inline bool may_name_schema(const uint8_t *at, const uint8_t *end)
+/* Lets a header with the given name take the place of a key or value, unless either is null. */
+static inline void prefer_header(struct wire_bytes *place, const struct wire_header *header,
+                                 const char *name)
 {
-    const uint32_t length = take_number(&at, end) / 2;
-    return length == sizeof WIRE_SCHEMA_KEY_HEADER - 1 ||
-           length == sizeof WIRE_SCHEMA_VALUE_HEADER - 1;
+    if ((size_t)header->key.length == strlen(name) && place->length >= 0 &&
+        header->value.length >= 0 && memcmp(header->key.data, name, strlen(name)) == 0) {
+        *place = header->value;
+    }
 }
 
-/* at: behind the record's attributes. */
+/* Returns true when the place adds nothing to the noted ids, because it has the first of them. */
+static inline bool is_noted(struct wire_bytes place, const struct wire_schema_ids *ids)
+{
+    const uint8_t *first = ids->ids[0].bytes;
+    if (!ids->is_wanted || place.length < 0) {
+        return true;
+    }
+    return *first == WIRE_SCHEMA_NUMBER
+               ? ids->count > 0 && place.length >= WIRE_SCHEMA_NUMBER_BYTES &&
+                     memcmp(place.data, first, WIRE_SCHEMA_NUMBER_BYTES) == 0
+               : place.length >= WIRE_SCHEMA_GUID_BYTES &&
+                     memcmp(place.data, first, WIRE_SCHEMA_GUID_BYTES) == 0;
+}
+
+/* at: behind the record's attributes.  Compiled twice, so that a walk without ids pays nothing for
+ * them. */
 __attribute__((always_inline)) static inline bool is_valid(const uint8_t *at, const uint8_t *end,
                                                            int32_t offset_delta,
                                                            const struct wire_schema_ids *ids)
 {
+    struct wire_bytes key;
+    struct wire_bytes value;
     const uint32_t timestamp_delta = take_number(&at, end);
     if (timestamp_delta == NO_NUMBER || take_number(&at, end) != 2 * (uint32_t)offset_delta) {
         return false;
     }
-    const bool has_key = skip_part(&at, end, true, ids != NULL ? &ids[WIRE_RECORD_KEY] : NULL);
-    if (!has_key || !skip_part(&at, end, true, ids != NULL ? &ids[WIRE_RECORD_VALUE] : NULL)) {
+    if (!skip_part(&at, end, true, &key) || !skip_part(&at, end, true, &value)) {
         return false;
     }
     const uint32_t header_count = take_number(&at, end);
@@ -149,10 +160,18 @@ __attribute__((always_inline)) static inline bool is_valid(const uint8_t *at, co
         return false;
     }
     for (uint32_t i = 0; i < header_count / 2; i++) {
-        if ((ids != NULL && may_name_schema(at, end)) || !skip_part(&at, end, false, NULL) ||
-            !skip_part(&at, end, true, NULL)) {
+        struct wire_header header;
+        if (!skip_part(&at, end, false, &header.key) || !skip_part(&at, end, true, &header.value)) {
             return false;
         }
+        if (ids != NULL) {
+            prefer_header(&key, &header, WIRE_SCHEMA_KEY_HEADER);
+            prefer_header(&value, &header, WIRE_SCHEMA_VALUE_HEADER);
+        }
+    }
+    if (ids != NULL &&
+        !(is_noted(key, &ids[WIRE_RECORD_KEY]) && is_noted(value, &ids[WIRE_RECORD_VALUE]))) {
+        return false;
     }
     return at == end;
 }

@@ -29,8 +29,7 @@ bool wire_record_read(struct wire_record *record, const struct wire_batch *batch
  * and so on below end, and hold no number of more than four bytes.  Returns the offset of the next
  * record, which wire_record_read() has to judge. */
 int32_t wire_records_skip_valid(struct wire_cursor *cursor, int32_t first, int32_t end);
-/* Does the same, but stops also at a record that may have another schema id than the first noted
- * one. */
+/* Does the same, but stops also at a record that lacks the first of the noted schema ids. */
 int32_t wire_records_skip_noted(struct wire_cursor *cursor, int32_t first, int32_t end,
                                 const struct wire_schema_ids ids[WIRE_RECORD_PARTS]);
 

@@ -268,7 +268,8 @@ static void records_at_fault_are_named_in_any_kind_of_batch(void **state)
         {"111", "111", "--9", "2"},     {"111", "1-1", "-9-", ""},
         {"111111", "123456", NULL, ""}, {"111111", "123459", NULL, "5"},
         {"1191x", "11111", NULL, "24"}, {"191", "119", NULL, "12"},
-        {"xx", "11", "11", "01"},
+        {"xx", "11", "11", "01"},       {"1111", "xxx1", "2229", "3"},
+        {"111", "xxx", "22-", "2"},
     };
     fixture_add_topic(&fixture, "both", 1, (const char *[]){KEYS, "true", VALUES, "true", NULL});
     fixture_add_topic(
