@@ -5,6 +5,7 @@ import itertools
 import pathlib
 import time
 from collections.abc import Callable, Iterator
+from typing import Any
 
 import machine
 from results import OURS, Results, rounded
@@ -19,7 +20,7 @@ FAR_SHARE = 0.05  # of the disk; a load below it needs no new run of the plain w
 LIBRDKAFKA_QUEUE = 100_000  # messages that a producer has in flight at most
 LARGE_WRITERS = machine.Writers()
 
-Topic = dict[str, object]  # the flags of a load that name its topic
+Topic = dict[str, Any]  # the flags of a load that name its topic
 Load = Callable[[System, Topic], Answer]
 
 
@@ -106,7 +107,8 @@ class Bench:
         """Returns their bytes a second."""
         machine.calm()
         rate = machine.plain_writers_megabytes(self.places.work, seconds, writers) * 1e6
-        print(f"{writers.files} plain writers that flush every {writers.flush_bytes >> 10:,} KiB: {rate / 1e6:.0f} MB/s", flush=True)
+        print(f"{writers.files} plain writers that flush every {writers.flush_bytes >> 10:,} KiB: {rate / 1e6:.0f} MB/s",
+              flush=True)
         self.plain_runs[writers] = rate, time.monotonic()
         return rate
 

@@ -34,7 +34,7 @@ JAVA_LEAD_IN_FACTOR = 3  # times the length of its load
 JAVA_PARTITION_BYTES = 5 * 16384  # in flight with the producer's defaults
 SINGLE_MESSAGES: dict[str, object] = {"rate": 1000, "linger.ms": 0}
 # librdkafka pauses for a second whenever its queue is full; a consumer with the default queue measures these pauses.
-DEEP_QUEUE = {"queued.min.messages": 10_000_000, "queued.max.messages.kbytes": 2_000_000}
+DEEP_QUEUE: dict[str, object] = {"queued.min.messages": 10_000_000, "queued.max.messages.kbytes": 2_000_000}
 
 
 def warm_up(bench: Bench, systems: list[System]) -> None:
@@ -115,7 +115,7 @@ def consumed(bench: Bench, systems: list[System]) -> None:
 def fan_out(bench: Bench, systems: list[System]) -> None:
     """Each consumer reads the whole topic, as members of different groups do. Each delivery counts as a message."""
     def load(system: System, topic: Topic) -> Answer:
-        flags = {**topic, "size": 1024, "count": FAN_OUT_MESSAGES, **DEEP_QUEUE}
+        flags = {**topic, "count": FAN_OUT_MESSAGES, **DEEP_QUEUE}
         system.load("produce", {**topic, "size": 1024, "count": FAN_OUT_MESSAGES, "spread": 1})
         system.load("consume", flags)  # from now on the topic is in memory
         machine.calm()
@@ -200,7 +200,8 @@ def busy(bench: Bench, systems: list[System]) -> None:
                       for system in with_flushing(with_partitions(systems))}
             for system in bench.turns(list(topics)):
                 answer = load(system, topics[system])
-                bench.note(f"produce 100 B to {partitions:,} partitions in turn", RATE, system.name, answer["rate"] / 1000, answer)
+                bench.note(f"produce 100 B to {partitions:,} partitions in turn", RATE, system.name,
+                           answer["rate"] / 1000, answer)
 
 
 def failover(bench: Bench, systems: list[System]) -> None:
@@ -391,7 +392,7 @@ SHARED_ROWS: dict[int, list[SharedRow]] = {
         latency, end_to_end, idle, busy, failover],
     1: [alone_100b, alone_1kib]}
 OWN_ROWS: list[Callable[[Bench], None]] = [start, limits, many, transactions, rebalance, queues]
-ROW_NAMES = [row.__name__ for rows in (*SHARED_ROWS.values(), OWN_ROWS) for row in rows]
+ROW_NAMES = [row.__name__ for rows in SHARED_ROWS.values() for row in rows] + [row.__name__ for row in OWN_ROWS]
 DISK_ROWS = ["lasting", "cold", "limits"]  # these measure nothing on a memory disk
 GROUPS = {"summary": ["ceiling_100b", "ceiling_lz4", "ceiling_producers", "ceiling_reads", "produce_1kib", "idle",
                       "alone_1kib"],

@@ -1,4 +1,4 @@
-"""What a load used of client, processor and disk; which of them limited it; and whether its JVMs were warm."""
+"""Measures how much a load uses of client, processor and disk. Names its limit, and says whether its JVMs were warm."""
 import dataclasses
 import pathlib
 import statistics
@@ -38,7 +38,8 @@ class Usage:
     def limit(self) -> str:
         """Names the resource that is nearest to its end. A client also limits by taking most of a busy processor."""
         stolen = f", stolen {percent(self.stolen)}" if self.stolen >= STOLEN_SHARE_SHOWN else ""
-        processor = f"processor {percent(self.processor)} (brokers {percent(self.brokers)}, client {percent(self.client)}{stolen})"
+        parts = f"brokers {percent(self.brokers)}, client {percent(self.client)}{stolen}"
+        processor = f"processor {percent(self.processor)} ({parts})"
         disk = "" if self.disk is None else f"disk {percent(self.disk)} (busy {percent(self.disk_busy)})"
         fullest = max(self.processor, self.disk or 0, self.client_thread)
         if fullest < NEAR_SHARE:
@@ -54,8 +55,8 @@ class Usage:
 
 
 def median_usage(rounds: list[Usage]) -> Usage:
-    columns = zip(*map(dataclasses.astuple, rounds), strict=True)
-    return Usage(*(None if None in column else statistics.median(column) for column in columns))
+    columns = {field.name: [getattr(each, field.name) for each in rounds] for field in dataclasses.fields(Usage)}
+    return Usage(**{name: statistics.median(column) for name, column in columns.items() if None not in column})
 
 
 def spent_between(before: machine.Threads, after: machine.Threads) -> tuple[list[float], float]:
