@@ -36,7 +36,7 @@ struct avro_member {
     const char *name;
     const struct avro_type *type; /* NULL for a symbol */
     const json_t *source;
-    const json_t *default_value; /* NULL: none */
+    const json_t *default_value; /* NULL: none, or one that does not fit the type */
     const char *order;           /* NULL: ascending */
     json_t *aliases;             /* the keys of an object; NULL: none */
 };
@@ -65,6 +65,7 @@ struct avro_schema {
     struct avro_type **types;
     uint32_t type_count;
     uint32_t type_capacity;
+    struct schema_error warning;
 };
 
 /* Floats and doubles are copied as they lie in memory. */

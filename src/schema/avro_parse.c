@@ -241,6 +241,24 @@ static bool is_valid_default(struct parser *parser, const struct avro_type *type
 static const struct avro_type *parse_type(struct parser *parser, const json_t *source,
                                           const struct avro_type *scope);
 
+/* A default that does not fit counts as none, and gives the schema a warning. */
+static bool parse_default(struct parser *parser, const struct avro_type *record,
+                          struct avro_member *field)
+{
+    const json_t *value = json_object_get(field->source, "default");
+    double real;
+    if (value == NULL ||
+        (avro_is_real(field->type) ? avro_real(value, &real)
+                                   : is_valid_default(parser, field->type, value))) {
+        field->default_value = value;
+    } else if (!parser->in_reference) {
+        schema_fail(&parser->schema->warning,
+                    "the default of field '%.100s' of '%.100s' does not fit its type %.100s",
+                    field->name, record->name, field->type->name);
+    }
+    return !parser->error->too_large;
+}
+
 static bool parse_field(struct parser *parser, const struct avro_type *record,
                         struct avro_member *field)
 {
@@ -255,14 +273,8 @@ static bool parse_field(struct parser *parser, const struct avro_type *record,
         (field->type = parse_type(parser, type, record)) == NULL) {
         return false;
     }
-    const json_t *value = field->default_value = json_object_get(field->source, "default");
-    double real;
-    if (value != NULL &&
-        !(avro_is_real(field->type) ? avro_real(value, &real)
-                                    : is_valid_default(parser, field->type, value))) {
-        return schema_fail(parser->error,
-                           "the default of field '%.100s' of '%.100s' does not fit its type %.100s",
-                           field->name, record->name, field->type->name);
+    if (!parse_default(parser, record, field)) {
+        return false;
     }
     const json_t *order = json_object_get(field->source, "order");
     size_t index = 0;
@@ -467,8 +479,14 @@ static void *avro_parse(struct schema_text text, const struct schema_text *refer
     return schema;
 }
 
+static const struct schema_error *avro_warning(const void *parsed)
+{
+    return &((const struct avro_schema *)parsed)->warning;
+}
+
 const struct schema_format schema_avro_format = {
     .parse = avro_parse,
+    .warning = avro_warning,
     .release = avro_free,
     .print = avro_print,
     .reads = avro_reads,

@@ -117,8 +117,8 @@ static void put_field(struct printer *printer, const struct avro_member *field,
         avro_real(field->default_value, &real)) {
         put(printer, ",\"default\":");
         json_text_real(&printer->output, real, false);
-    } else if (field->default_value != NULL) {
-        put_value(printer, ",\"default\":", field->default_value);
+    } else if (json_object_get(field->source, "default") != NULL) {
+        put_value(printer, ",\"default\":", json_object_get(field->source, "default"));
     }
     if (field->order != NULL) {
         put_string(printer, ",\"order\":", field->order);

@@ -34,6 +34,8 @@ struct schema_format {
                    struct schema_bytes *payload, struct schema_error *error);
     /* Frees a result of print, decode or encode.  NULL: these use base/memory.h. */
     void (*release_bytes)(struct schema_bytes bytes);
+    /* May be NULL.  The result has an empty message when there is no warning. */
+    const struct schema_error *(*warning)(const void *parsed);
 };
 
 extern const struct schema_format schema_avro_format;

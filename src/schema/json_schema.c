@@ -681,5 +681,11 @@ static bool encode(const void *parsed, const char *message, const char *json, si
     return convert(((const struct json_schema *)parsed)->root, json, length, payload, error);
 }
 
-const struct schema_format schema_json_format = {parse,  free_schema, print, reads,
-                                                 decode, encode,      NULL};
+const struct schema_format schema_json_format = {
+    .parse = parse,
+    .release = free_schema,
+    .print = print,
+    .reads = reads,
+    .decode = decode,
+    .encode = encode,
+};

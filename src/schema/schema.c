@@ -128,6 +128,14 @@ enum schema_type schema_type_of(const struct schema *schema)
     return schema->type;
 }
 
+bool schema_warns(const struct schema *schema, struct schema_error *warning)
+{
+    *warning = schema->format->warning != NULL ? *schema->format->warning(schema->parsed)
+                                               : (struct schema_error){0};
+    make_plain(warning->message);
+    return warning->message[0] != '\0';
+}
+
 struct schema_bytes schema_print(const struct schema *schema, enum schema_form form)
 {
     return adopt(schema, schema->format->print(schema->parsed, form));

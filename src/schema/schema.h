@@ -79,6 +79,9 @@ struct schema *schema_parse(enum schema_type type, struct schema_text text,
 /* Accepts NULL. */
 void schema_free(struct schema *schema);
 enum schema_type schema_type_of(const struct schema *schema);
+/* Returns true and fills *warning when the text has a mistake that other registries let pass.  Such
+ * a schema can be imported and used, but should not be registered. */
+bool schema_warns(const struct schema *schema, struct schema_error *warning);
 
 /* Prints the schema without its references.  Equal forms mean the same schema. */
 struct schema_bytes schema_print(const struct schema *schema, enum schema_form form);

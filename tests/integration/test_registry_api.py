@@ -280,6 +280,23 @@ def test_an_import_keeps_id_version_and_text(api, subject, own):
     assert api.code("POST", path, {"schema": own.replace("int", "long"), "id": wanted}) == 42207
 
 
+def test_an_avro_default_that_does_not_fit_can_be_imported_but_not_registered(api, subject):
+    def text(*fields):
+        return json.dumps({"type": "record", "name": "Imported", "doc": subject, "fields": list(fields)})
+
+    path, check = f"/subjects/{subject}/versions", f"/compatibility/subjects/{subject}/versions"
+    unfit = text({"name": "a", "type": "string", "default": None})
+    assert api.code("POST", path, {"schema": unfit}) == api.code("POST", check, {"schema": unfit}) == 42201
+    wanted = api.register(f"{subject}-other", text()) + 1000
+    api.ok("PUT", f"/mode/{subject}", {"mode": "IMPORT"})
+    api.ok("POST", path, {"schema": unfit, "id": wanted, "version": 1})
+    api.ok("DELETE", f"/mode/{subject}")
+    assert api.register(subject, unfit) == wanted, "a serializer finds its schema"
+    api.ok("PUT", f"/config/{subject}", {"compatibility": "FORWARD"})
+    assert api.code("POST", path, {"schema": text()}) == 409, "the default counts as none"
+    assert api.register(subject, text({"name": "a", "type": "string"})) == wanted + 1
+
+
 def test_a_version_number_skips_no_check(api, subject):
     api.register(subject, NUMBER)
     for more in ({"version": 2}, {"id": -1, "version": -1}, {"id": 0, "version": None}):

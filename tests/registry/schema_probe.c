@@ -34,6 +34,10 @@ static struct schema *parse(enum schema_type type, const json_t *request, json_t
     struct schema *schema =
         schema_parse(type, text_of(request), references, json_array_size(list), &error);
     memory_free(references);
+    if (schema != NULL && schema_warns(schema, &error)) { /* as at a registration */
+        schema_free(schema);
+        schema = NULL;
+    }
     if (schema == NULL) {
         json_object_set_new(response, error_key, json_string(error.message));
     }

@@ -300,6 +300,12 @@ static enum rest_step compare(struct rest_call *call,
  * the versions that the subject's level names. */
 static json_t *judge(struct rest_call *call, const struct candidate *candidate)
 {
+    struct schema_error warning;
+    if (schema_warns(candidate->schema, &warning)) {
+        schema_failure_set(&call->failure, REGISTRY_INVALID_SCHEMA, "Invalid %s schema: %s",
+                           schema_type_name(schema_type_of(candidate->schema)), warning.message);
+        return NULL;
+    }
     struct comparison comparison = {candidate, json_array()};
     bool is_transitive = call->path.version == 0 && strstr(candidate->level, "_TRANSITIVE") != NULL;
     const struct call_registry_request request = {

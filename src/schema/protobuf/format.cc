@@ -91,5 +91,5 @@ static bool encode(const void *parsed, const char *message, const char *json, si
     });
 }
 
-const schema_format schema_protobuf_format = {parse,  release, print,        reads,
-                                              decode, encode,  release_bytes};
+const schema_format schema_protobuf_format = {parse,  release, print,         reads,
+                                              decode, encode,  release_bytes, nullptr};

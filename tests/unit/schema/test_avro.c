@@ -149,9 +149,12 @@ static void invalid_schemas_are_refused_with_the_cause(void **state)
         {FIXED("-1"), "valid \"size\""},
     };
     for (size_t i = 0; i < COUNT(cases); i++) {
-        assert_null(parse_with(cases[i][0], NULL, 0));
+        struct schema *schema = parse_with(cases[i][0], NULL, 0);
+        bool is_warning = strstr(cases[i][1], "default of field") != NULL;
+        assert_true(is_warning ? schema != NULL && schema_warns(schema, &error) : schema == NULL);
         expect_part(error.message, cases[i][1]);
         assert_false(error.too_large);
+        schema_free(schema);
     }
 }
 
