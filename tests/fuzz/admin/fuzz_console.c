@@ -25,7 +25,7 @@ static const char *find(const void *context, const char *name)
 
 static void take_batches(struct wire_bytes bytes, struct record_filter filter)
 {
-    struct record_budget budget = {10, 16, 1 << 20, 1 << 20, 1 << 20, filter};
+    struct record_budget budget = {10, 16, 1 << 20, 1 << 20, 1 << 20, filter, NULL};
     struct record_range range = {.to = 100, .records = json_array()};
     struct fetch_response_aborted_transaction aborted[] = {{1, 5}, {0, 0}, {1, 2}};
     record_range_take(&range, &budget, (struct record_batches){bytes, false, aborted, 3});
