@@ -271,6 +271,19 @@ static void a_word_is_a_name_where_it_makes_no_sense_as_options(void **state)
     }
 }
 
+static void the_source_of_an_import_gets_no_login_of_the_environment(void **state)
+{
+    (void)state;
+    struct security security = {0};
+    struct tool_options source = {.security = &security};
+    setenv("FLOTILLA_USER", "alice", 1);
+    assert_true(shared_options_take_other(&source, &(struct tool_options){0}, SHARED_REGISTRY,
+                                          "old:8081", NULL));
+    unsetenv("FLOTILLA_USER");
+    assert_string_equal(source.registry_addresses, "old:8081");
+    assert_null(security.user);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -283,6 +296,7 @@ int main(void)
         cmocka_unit_test(a_cut_assignment_has_no_partitions),
         cmocka_unit_test(values_are_not_taken_for_options),
         cmocka_unit_test(a_word_is_a_name_where_it_makes_no_sense_as_options),
+        cmocka_unit_test(the_source_of_an_import_gets_no_login_of_the_environment),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
