@@ -513,6 +513,19 @@ static void truncate_data(struct log *log, uint64_t offset)
     }
 }
 
+int log_check_truncation(struct log *log, uint64_t from_index)
+{
+    if (from_index > log->last_index) {
+        return 0;
+    }
+    uint64_t offset = log_history_offset_after(&log->history, from_index - 1);
+    uint64_t position = 0;
+    uint64_t base_offset = 0;
+    return offset < log->next_offset
+               ? find_cut(log, log_segment_of_offset(log, offset), offset, &position, &base_offset)
+               : 0;
+}
+
 void log_truncate(struct log *log, uint64_t from_index)
 {
     require(from_index > log->commit_index && from_index >= log->history.first_index);

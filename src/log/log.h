@@ -119,6 +119,9 @@ void log_set_options(struct log *log, const struct log_options *options);
 void log_append_batch(struct log *log, const struct log_entry *entry);
 /* Appends an entry of any other kind, which takes one index and no offset. */
 void log_append_control(struct log *log, const struct log_entry *entry);
+/* Returns 0 when log_truncate() finds its cut, and otherwise the negative errno with which it would
+ * fail the stream: -EBADMSG when a batch before the cut is damaged.  May block. */
+int log_check_truncation(struct log *log, uint64_t from_index);
 /* Drops every entry with last_index >= from_index: in memory at once, on disk with the next submit.
  * from_index is above the commit index. */
 void log_truncate(struct log *log, uint64_t from_index);

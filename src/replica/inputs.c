@@ -189,6 +189,11 @@ void replica_group_receive(struct replica_group *group, const struct raft_messag
     struct raft_accepted accepted = {0};
     raft_receive(group->raft, message, replica_now_ticks(group->manager), &accepted);
     ensure(accepted.first_entry <= message->entry_count);
+    if (message->kind == RAFT_MESSAGE_APPEND && accepted.truncate_from != 0 &&
+        replica_read_met_damage(log_check_truncation(group->log, accepted.truncate_from))) {
+        replica_group_fail(group, REPLICA_DAMAGED, "a batch before a truncation cannot be read");
+        return;
+    }
     if (message->kind == RAFT_MESSAGE_APPEND &&
         !append_accepted(group, message, &accepted, payloads)) {
         replica_group_fail(group, REPLICA_DAMAGED,

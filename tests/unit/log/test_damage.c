@@ -135,12 +135,13 @@ static void find_time_from(int64_t timestamp_ms)
 }
 
 /* The batch before the cut is damaged, and its head may name any offset.  The log still ends at the
- * cut, and can be searched. */
+ * cut, and can be searched.  log_check_truncation() tells beforehand whether the stream fails. */
 static void test_damage_before_a_truncation(void **state)
 {
     (void)state;
     struct log_options coarse = options;
     coarse.index_interval_bytes = 4096; /* the search passes the damaged batch */
+    size_t failures = 0;
     for (size_t at = 2 * FIXTURE_BATCH_BYTES; at < 3 * FIXTURE_BATCH_BYTES; at++) {
         fake_reset();
         assert_int_equal(fixture_open(&coarse), 0);
@@ -151,12 +152,16 @@ static void test_damage_before_a_truncation(void **state)
         assert_int_equal(fixture_open(&coarse), 0);
         size_t size;
         fake_file(FIRST, &size)[at] ^= 0x10;
-        log_truncate(fixture.log, log_first_index(fixture.log) + 1 + 2 * 3);
+        uint64_t from_index = log_first_index(fixture.log) + 1 + 2 * 3;
+        int predicted = log_check_truncation(fixture.log, from_index);
+        log_truncate(fixture.log, from_index);
         assert_int_equal(log_next_offset(fixture.log), 2 * 3);
         find_time_from(1000);
-        (void)fixture_submit(2);
+        assert_int_equal(fixture_submit(2), predicted);
+        failures += predicted == -EBADMSG;
         fixture_close();
     }
+    assert_true(failures > 0);
     fake_reset();
 }
 
