@@ -17,7 +17,6 @@ INTERNAL_TOPIC(INTERNAL_TOPIC_OFFSETS, "__consumer_offsets", 0, 0, group_machine
                .configs = CONFIGS(CONFIG("cleanup.policy", "compact"),
                                   CONFIG("segment.bytes", "104857600")),
                .key_target = ACCESS_GROUP,
-               .missing_error = WIRE_ERROR_COORDINATOR_NOT_AVAILABLE,
                .is_restorable = true)
 
 INTERNAL_TOPIC(INTERNAL_TOPIC_TRANSACTIONS, "__transaction_state", 1, CLUSTER_LEVEL_TRANSACTIONS,

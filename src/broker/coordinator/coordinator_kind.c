@@ -72,8 +72,10 @@ uint64_t coordinator_raft_group(const struct broker_shard *shard, enum internal_
         *error = WIRE_ERROR_NONE;
     } else if (!shard->metadata_is_loaded || awaits_level) {
         *error = WIRE_ERROR_COORDINATOR_LOAD_IN_PROGRESS;
-    } else {
+    } else if (coordinator_kinds[id].missing_error != WIRE_ERROR_NONE) {
         *error = coordinator_kinds[id].missing_error;
+    } else {
+        *error = WIRE_ERROR_COORDINATOR_NOT_AVAILABLE;
     }
     return raft_group_id;
 }

@@ -25,7 +25,7 @@ struct coordinator_kind {
     bool has_one_partition;                                       /* in place of partitions */
     struct create_topics_request_creatable_topic_config *configs; /* ends with a zeroed one */
     enum access_target key_target; /* the resource that a key names */
-    enum wire_error missing_error; /* for requests while the topic or its level is missing */
+    enum wire_error missing_error; /* while the topic is missing; 0: COORDINATOR_NOT_AVAILABLE */
     const char *feature;           /* for the log while the level is too low */
     const char *level_message;     /* for clients, likewise */
     bool is_restorable;            /* tools may write to the topic although its coordinators run */

@@ -50,9 +50,8 @@ struct produce_item {
     int64_t last_offset;
     int64_t append_time_ms; /* -1 unless the topic stamps LogAppendTime */
     int64_t log_start_offset;
-    uint64_t received_ns; /* 0: produce_stages.h does not count the batch */
-    struct log_flush_times
-        flush;                /* made the batch durable here; set while it waits for followers */
+    uint64_t received_ns;         /* 0: produce_stages.h does not count the batch */
+    struct log_flush_times flush; /* its own, noted while it waits for followers */
     struct buf *recompressed; /* holds data when the topic uses another compression; a reference */
     struct partition *holder; /* the partition in which the item waits for space, else NULL */
     /* Number of the check with a majority whether this broker still leads (partition_append.c),

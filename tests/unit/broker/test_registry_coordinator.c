@@ -3,6 +3,7 @@
  * test_registry_coordinator.c -- when the leader of _schemas answers, and what it says when it
  * loses the lead.
  */
+#include "broker/coordinator/coordinator_kind.h"
 #include "broker/coordinator/registry_coordinator.h"
 #include "broker_fixture.h"
 #include "cluster/feature.h"
@@ -168,9 +169,25 @@ static void a_hard_deletion_is_answered_after_its_last_batch(void **state)
     fixture_close(&fixture);
 }
 
+/* A call can reach the leader before its metadata has the topic. */
+static void no_coordinator_is_found_without_an_error_while_its_topic_is_missing(void **state)
+{
+    (void)state;
+    struct fixture fixture;
+    fixture_open(&fixture);
+    for (enum internal_topic_id id = 0; id <= INTERNAL_TOPIC_SCHEMAS; id++) {
+        enum wire_error error = WIRE_ERROR_NONE;
+        assert_int_equal(coordinator_raft_group(&fixture.shard, id, wire_string_from(""), &error),
+                         0);
+        assert_true(wire_error_is_retriable(error));
+    }
+    fixture_close(&fixture);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(no_coordinator_is_found_without_an_error_while_its_topic_is_missing),
         cmocka_unit_test(a_replaced_leader_calls_no_id_unknown),
         cmocka_unit_test(only_a_proposed_write_has_an_unknown_outcome),
         cmocka_unit_test(a_hard_deletion_is_answered_after_its_last_batch),
