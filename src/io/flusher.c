@@ -25,6 +25,7 @@
 
 #define FLUSHER_STACK_BYTES (256 * 1024)
 #define LARGE_WRITE_BYTES (128u << 10)
+#define PIECE_BYTES (512u << 10)
 
 struct io_flusher {
     struct io_loop *loop;
@@ -48,7 +49,7 @@ static uint64_t large_write_end(const struct io_flush_step *step)
 
 /* The disk begins with a large write at once, while the next ones are copied.  The call does not
  * wait, so it takes no error of the disk away from the sync. */
-static int flusher_write(const struct io_flush_step *step)
+static int flusher_write_piece(const struct io_flush_step *step)
 {
     int result = io_file_write_slices(step->file, step->position, step->slices, step->slice_count);
     int descriptor = result == 0 && large_write_end(step) > 0 ? io_file_borrow(step->file) : -1;
@@ -60,6 +61,24 @@ static int flusher_write(const struct io_flush_step *step)
         result = -errno;
     }
     io_file_return(step->file);
+    return result;
+}
+
+/* Writes in pieces of whole slices, so that the disk does not wait for the copy of megabytes. */
+static int flusher_write(const struct io_flush_step *step)
+{
+    struct io_flush_step piece = *step;
+    int result = 0;
+    for (uint32_t first = 0; result == 0 && first < step->slice_count; first += piece.slice_count) {
+        uint64_t bytes = 0;
+        piece.slices = &step->slices[first];
+        piece.slice_count = 0;
+        while (bytes < PIECE_BYTES && first + piece.slice_count < step->slice_count) {
+            bytes += piece.slices[piece.slice_count++].length_bytes;
+        }
+        result = flusher_write_piece(&piece);
+        piece.position += bytes;
+    }
     return result;
 }
 

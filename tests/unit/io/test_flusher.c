@@ -271,12 +271,46 @@ static void test_large_writes_that_leave_the_page_cache_keep_every_byte(void **s
     directory_end(&directory);
 }
 
+static void test_a_write_of_megabytes_keeps_the_order_of_its_slices(void **state)
+{
+    (void)state;
+    enum { SLICE_BYTES = 200003, COUNT = 10, POSITION = 5 };
+    static uint8_t bytes[COUNT][SLICE_BYTES];
+    static uint8_t content[sizeof bytes + 1];
+    struct buf_slice slices[COUNT];
+    struct directory directory;
+    struct io_file *file = NULL;
+    struct one_flush one;
+    size_t done = 0;
+    directory_begin(&directory);
+    assert_int_equal(io_file_open(&file, directory_join(&directory, "f"), IO_OPEN_CREATE), 0);
+    for (int i = 0; i < COUNT; i++) {
+        slices[i] = (struct buf_slice){NULL, memset(bytes[i], i + 1, SLICE_BYTES), SLICE_BYTES};
+    }
+    struct io_flush_step step = {.kind = IO_FLUSH_WRITE,
+                                 .file = file,
+                                 .position = POSITION,
+                                 .slices = slices,
+                                 .slice_count = COUNT};
+    struct sequence sequence = {.loop = io_loop_new(1)};
+    one_submit(&one, &sequence, &step, 1);
+    io_loop_run(sequence.loop);
+    assert_int_equal(one.flush.result, 0);
+    assert_int_equal(io_file_read(file, POSITION, content, sizeof content, &done), 0);
+    assert_int_equal(done, sizeof bytes);
+    assert_memory_equal(content, bytes, sizeof bytes);
+    io_loop_free(sequence.loop);
+    io_file_release(file);
+    directory_end(&directory);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_flushes_finish_in_order_and_write_what_they_say),
         cmocka_unit_test(test_many_slices_and_all_kinds_of_steps),
         cmocka_unit_test(test_large_writes_that_leave_the_page_cache_keep_every_byte),
+        cmocka_unit_test(test_a_write_of_megabytes_keeps_the_order_of_its_slices),
         cmocka_unit_test(test_a_failed_write_is_for_good),
         cmocka_unit_test(test_a_failed_sync_among_others_is_for_good),
         cmocka_unit_test(test_every_sync_of_a_round_of_any_size_runs),
