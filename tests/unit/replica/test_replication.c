@@ -12,6 +12,7 @@
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>
@@ -144,9 +145,9 @@ static void an_uncommitted_move_of_the_start_is_undone(void **state)
     nodes_assert_equal(cluster, 1001);
 }
 
-static void uncommitted_tail_is_replaced(void **state)
+/* Cuts off the leader, which then takes batches that nobody else gets.  Returns its index. */
+static uint32_t diverge(void)
 {
-    (void)state;
     nodes_start_everywhere(cluster, 1001);
     nodes_write(cluster, 1001, 10, 100);
     uint32_t old = nodes_leader(cluster);
@@ -161,10 +162,48 @@ static void uncommitted_tail_is_replaced(void **state)
         buf_release(buf);
     }
     nodes_write(cluster, 1001, 10, 100);
+    return old;
+}
+
+static void uncommitted_tail_is_replaced(void **state)
+{
+    (void)state;
+    diverge();
     nodes_connect(cluster);
     cluster->wanted = 20;
     nodes_run_until(cluster, nodes_have_applied);
     nodes_assert_equal(cluster, 1001);
+}
+
+static bool the_wanted_node_has_failed(struct nodes *nodes)
+{
+    const struct node *node = &nodes->node[nodes->wanted];
+    size_t position = 0;
+    return node->disk_failures > 0 || replica_group_next_failed(node->manager, &position) != NULL;
+}
+
+/* After a restart the search for the cut reads the segment. */
+static void damage_before_a_truncation_fails_only_the_replica(void **state)
+{
+    (void)state;
+    static const uint8_t zeros[1024];
+    uint32_t old = diverge();
+    struct node *node = &cluster->node[old];
+    nodes_restart_manager(cluster, old);
+    struct replica_group_spec spec = nodes_spec(cluster, old, 1001, 3);
+    assert_int_equal(nodes_start_group(cluster, old, &spec), REPLICA_OK);
+    char path[REPLICA_PATH_SIZE];
+    struct io_file *file = NULL;
+    snprintf(path, sizeof path, "%s/groups/1001/00000000000000000000.log", node->directory);
+    assert_int_equal(io_file_open(&file, path, IO_OPEN_WRITE), 0);
+    assert_int_equal(io_file_write(file, 0, zeros, sizeof zeros), 0);
+    io_file_release(file);
+
+    nodes_connect(cluster);
+    cluster->wanted = old;
+    nodes_run_until(cluster, the_wanted_node_has_failed);
+    assert_int_equal(node->disk_failures, 0);
+    assert_true(replica_group_may_be_quarantined(node->manager, 1001));
 }
 
 static void restart_finds_everything(void **state)
@@ -501,6 +540,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_moved_start_reaches_every_replica_and_stays,
                                         nodes_setup_three, nodes_teardown),
         cmocka_unit_test_setup_teardown(an_uncommitted_move_of_the_start_is_undone,
+                                        nodes_setup_three, nodes_teardown),
+        cmocka_unit_test_setup_teardown(damage_before_a_truncation_fails_only_the_replica,
                                         nodes_setup_three, nodes_teardown),
         cmocka_unit_test_setup_teardown(uncommitted_tail_is_replaced, nodes_setup_three,
                                         nodes_teardown),
