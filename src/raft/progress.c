@@ -351,6 +351,12 @@ void raft_append_sent(struct raft *raft, uint32_t to, uint64_t last_index, uint6
  * verified none of its entries, and an acknowledgement may have been lost.  So the leader probes at
  * the beginning of its own term, after the unreadable entries.  A follower that really lacks them
  * refuses. */
+void raft_set_inflight_bytes_max(struct raft *raft, uint64_t bytes)
+{
+    require(bytes > 0);
+    raft->options.inflight_bytes_max = bytes;
+}
+
 void raft_append_unreadable(struct raft *raft, uint32_t to)
 {
     struct raft_progress *progress = take_report(raft, to);

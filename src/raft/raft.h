@@ -269,6 +269,9 @@ void raft_saved(struct raft *raft, uint64_t write_id, uint64_t now_ticks);
  * way. last_index == send.index: the host could send nothing and wants to be asked again. */
 void raft_append_sent(struct raft *raft, uint32_t to, uint64_t last_index, uint64_t bytes);
 
+/* Changes the option from the next collection on.  More may still be in flight from before. */
+void raft_set_inflight_bytes_max(struct raft *raft, uint64_t bytes);
+
 /* The host cannot carry out a send, because the first of its entries is damaged on disk, perhaps
  * for good.  Called in place of raft_append_sent().  A leader that cannot read the entries that a
  * majority lacks steps down after some election timeouts.  Before that the host transfers

@@ -117,6 +117,9 @@ static void send_entries(struct replica_group *group, const struct raft_send *se
         charge(group->manager, bytes);
     }
     raft_append_sent(group->raft, send->to, last_index, bytes);
+    if (send->bytes_max > 0 && bytes >= send->bytes_max) { /* a probe has no window */
+        send_window_filled(group);
+    }
     replica_group_touched(group);
 }
 
@@ -166,7 +169,8 @@ static void read_entries(struct replica_send *sending)
     memset(&sending->read, 0, sizeof sending->read);
     sending->read.after_index = sending->send.index;
     sending->read.last_index = sending->send.last_index_max;
-    sending->read.bytes_max = sending->send.bytes_max;
+    sending->read.bytes_max =
+        sending->send.bytes_max < SEND_WINDOW_BYTES ? sending->send.bytes_max : SEND_WINDOW_BYTES;
     sending->read.done = read_done;
     replica_group_hold(group);
     log_read(group->log, &sending->read);

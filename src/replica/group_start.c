@@ -16,7 +16,6 @@
 /* A longer quiet period makes idle groups cheaper, and a lost leader that heartbeats.c overlooks is
  * replaced later. */
 #define QUIESCE_MS 3000
-#define INFLIGHT_BYTES_MAX (4u << 20)
 #define UNCOMMITTED_BYTES_MAX (64u << 20)
 
 /* ---- The request ---- */
@@ -199,7 +198,7 @@ static struct raft *new_core(const struct replica_open *open,
         .election_ticks = (uint32_t)(manager->options.election_ms * 1000000ull / REPLICA_TICK_NS),
         .quiesce_ticks = (uint32_t)(QUIESCE_MS * 1000000ull / REPLICA_TICK_NS),
         .inflight_messages_max = INFLIGHT_MESSAGES_MAX,
-        .inflight_bytes_max = INFLIGHT_BYTES_MAX,
+        .inflight_bytes_max = SEND_WINDOW_BYTES,
         .uncommitted_bytes_max = UNCOMMITTED_BYTES_MAX,
         .first_candidate = open->first_candidate,
         /* Opening many groups takes long enough without an election timeout after it. */

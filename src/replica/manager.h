@@ -19,6 +19,7 @@
 #include "replica/peer.h"
 #include "replica/replica.h"
 #include "replica/scrubber.h"
+#include "replica/send_window.h"
 #include "replica/snapshot_budget.h"
 #include "replica/tombstones.h"
 
@@ -92,6 +93,8 @@ struct replica_manager {
     struct list learner_sends; /* of struct replica_send that wait for their time */
     uint64_t learner_due_ns;   /* time of the next send */
     struct io_timer learner_timer;
+
+    struct send_window_loan large_window;
 
     /* Opening and closing. */
     struct list opens_waiting;      /* of struct replica_open */

@@ -26,6 +26,7 @@ replica_sources = files(
   'quarantine.c',
   'receive.c',
   'scrubber.c',
+  'send_window.c',
   'snapshot_budget.c',
   'snapshot_install.c',
   'snapshot_send.c',

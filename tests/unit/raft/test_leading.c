@@ -491,6 +491,36 @@ static void writes_beyond_the_tracked_ones_are_merged(void **state)
     raft_free(raft);
 }
 
+/* Proposes an entry of 10 bytes, and returns bytes_max of the first send, or 0 without a send. */
+static uint64_t propose_and_send(struct raft *raft)
+{
+    struct raft_entry entry;
+    struct raft_effects effects;
+    assert_int_equal(raft_propose(raft, 1, 10, &entry), RAFT_OK);
+    assert_true(raft_collect(raft, &effects));
+    uint32_t send_count = effects.send_count;
+    uint64_t bytes_max = send_count > 0 ? effects.sends[0].bytes_max : 0;
+    raft_release(raft, &effects);
+    for (uint32_t to = 2; send_count > 0 && to <= 3; to++) {
+        raft_append_sent(raft, to, entry.last_index, 10);
+    }
+    raft_check(raft);
+    return bytes_max;
+}
+
+static void the_window_can_change_while_entries_are_in_flight(void **state)
+{
+    (void)state;
+    struct raft *raft = new_leader();
+    raft_set_inflight_bytes_max(raft, 100);
+    assert_int_equal(propose_and_send(raft), 100);
+    raft_set_inflight_bytes_max(raft, 5);
+    assert_int_equal(propose_and_send(raft), 0);
+    raft_set_inflight_bytes_max(raft, 50);
+    assert_int_equal(propose_and_send(raft), 40);
+    raft_free(raft);
+}
+
 /* The same members may be proposed again only with a later epoch, and epochs never fall. */
 static void membership_epoch_must_not_fall(void **state)
 {
@@ -613,6 +643,7 @@ int main(void)
         cmocka_unit_test(leader_probes_past_unreadable_entries),
         cmocka_unit_test(unreadable_entry_of_the_own_term_is_retried),
         cmocka_unit_test(a_snapshot_beyond_the_log_proves_nothing),
+        cmocka_unit_test(the_window_can_change_while_entries_are_in_flight),
         cmocka_unit_test(membership_epoch_must_not_fall),
         cmocka_unit_test(writes_beyond_the_tracked_ones_are_merged),
     };

@@ -627,7 +627,7 @@ bool nodes_have_applied(struct nodes *nodes)
 /* Returns false when the leader does not accept the batch now. */
 static bool propose_one(struct nodes *nodes, uint32_t leader, uint64_t number, int32_t size)
 {
-    static uint8_t value[1u << 20];
+    static uint8_t value[4u << 20];
     require(size >= 8 && (size_t)size <= sizeof value);
     memcpy(value, &number, sizeof number);
     struct buf *buf = wire_batch_build(NULL, -1, value, size, 1000);

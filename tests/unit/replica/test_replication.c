@@ -5,6 +5,7 @@
 #include "nodes.h"
 
 #include "base/assert.h"
+#include "raft/raft_private.h"
 #include "replica/group.h"
 #include "replica/manager.h"
 #include "wire/batch.h"
@@ -42,6 +43,49 @@ static void large_batches_arrive(void **state)
     nodes_start_everywhere(cluster, 1001);
     nodes_write(cluster, 1001, 30, 700000);
     nodes_assert_equal(cluster, 1001);
+}
+
+static uint64_t window_of(uint32_t index, uint64_t raft_group_id)
+{
+    return nodes_group(cluster, index, raft_group_id)->raft->options.inflight_bytes_max;
+}
+
+/* A batch above the window fills it, however fast the followers are. */
+static void a_leader_that_fills_its_window_gets_the_large_one(void **state)
+{
+    (void)state;
+    nodes_start_everywhere(cluster, 1001);
+    nodes_write(cluster, 1001, 3, 100);
+    uint32_t large_count = 0;
+    for (uint32_t i = 0; i < cluster->count; i++) {
+        assert_int_equal(window_of(i, 1001), SEND_WINDOW_BYTES);
+    }
+    nodes_write(cluster, 1001, 4, SEND_WINDOW_BYTES);
+    nodes_assert_equal(cluster, 1001);
+    for (uint32_t i = 0; i < cluster->count; i++) {
+        large_count += window_of(i, 1001) == SEND_WINDOW_LARGE_BYTES;
+    }
+    assert_true(large_count > 0);
+}
+
+static void a_shard_lends_its_large_window_to_one_group_at_a_time(void **state)
+{
+    (void)state;
+    struct send_window_loan *loan = &cluster->node[0].manager->large_window;
+    nodes_start_everywhere(cluster, 1001);
+    nodes_start_everywhere(cluster, 1002);
+    send_window_filled(nodes_group(cluster, 0, 1001));
+    send_window_filled(nodes_group(cluster, 0, 1002));
+    assert_int_equal(window_of(0, 1001), SEND_WINDOW_LARGE_BYTES);
+    assert_int_equal(window_of(0, 1002), SEND_WINDOW_BYTES);
+    loan->end_ns -= SEND_WINDOW_LOAN_NS;
+    send_window_filled(nodes_group(cluster, 0, 1002));
+    assert_int_equal(window_of(0, 1001), SEND_WINDOW_BYTES);
+    assert_int_equal(window_of(0, 1002), SEND_WINDOW_LARGE_BYTES);
+    assert_int_equal(nodes_stop_group(cluster, 0, 1002, false), REPLICA_OK);
+    loan->end_ns = 0;
+    send_window_filled(nodes_group(cluster, 0, 1001));
+    assert_int_equal(window_of(0, 1001), SEND_WINDOW_LARGE_BYTES);
 }
 
 static void only_commit_notices_wait_for_another_frame(void **state)
@@ -541,6 +585,10 @@ int main(void)
                                         nodes_setup_three, nodes_teardown),
         cmocka_unit_test_setup_teardown(an_uncommitted_move_of_the_start_is_undone,
                                         nodes_setup_three, nodes_teardown),
+        cmocka_unit_test_setup_teardown(a_leader_that_fills_its_window_gets_the_large_one,
+                                        nodes_setup_three, nodes_teardown),
+        cmocka_unit_test_setup_teardown(a_shard_lends_its_large_window_to_one_group_at_a_time,
+                                        nodes_setup_one, nodes_teardown),
         cmocka_unit_test_setup_teardown(damage_before_a_truncation_fails_only_the_replica,
                                         nodes_setup_three, nodes_teardown),
         cmocka_unit_test_setup_teardown(uncommitted_tail_is_replaced, nodes_setup_three,
