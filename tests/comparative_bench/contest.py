@@ -132,7 +132,7 @@ class Bench:
 
     def note_throughput(self, work: str, system: System, answer: Answer) -> None:
         self.note(work, RATE, system.name, answer["rate"] / 1000, answer)
-        self.note(work, CPU, system.name, answer["cpu"] * 1e6 / answer["count"], answer)
+        self.note(work, CPU, system.name, answer["cpu"] * 1e6 / answer["count"])
 
     def note_latency(self, work: str, system: System, answer: Answer) -> None:
         self.note(work, P50, system.name, answer["p50"], answer)
