@@ -201,6 +201,11 @@ def test_keys_tombstones_headers_and_stored_bytes(sh):
     assert '"colour"' not in sh.terminal(f"{configured} -o json") + sh.terminal("flotilla consume parts -n 3")
 
 
+def test_a_topic_with_schema_validation_names_the_option(sh):
+    sh("flotilla topic create validated -p 1 --config confluent.value.schema.validation=true")
+    assert "--schema" in sh.refusal("echo plain | flotilla produce validated")
+
+
 def test_what_does_not_fit_is_reported(sh):
     given = register(sh, "unfit-value", record("Unfit", id="long"))["id"]
     sh("flotilla topic create unfit -p 1")

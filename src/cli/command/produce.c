@@ -418,6 +418,10 @@ static const char *cause_of_loss(const struct production *production)
         produce_advice_needs_keys(production->options->admin, delivery->invalid_topic)) {
         return "the topic is compacted, so every message needs a key (--key, --key-separator)";
     }
+    if (*delivery->invalid_topic != 0 &&
+        produce_advice_needs_schema(production->options->admin, delivery->invalid_topic)) {
+        return "the topic takes only records with a schema of its subject (--schema, --key-schema)";
+    }
     if (delivery->is_too_large && !tool_has_flag(production->options, "--compression")) {
         return "a message is too large for the topic's max.message.bytes; it may fit with -z gzip";
     }

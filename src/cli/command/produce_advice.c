@@ -10,6 +10,7 @@
 
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 
 /* Returns "" for a config that is not known. */
 static const char *value_of(const json_t *configs, const char *name)
@@ -30,6 +31,16 @@ bool produce_advice_needs_keys(struct admin_client *admin, const char *topic)
     bool is_compacted = strstr(value_of(configs, "cleanup.policy"), "compact") != NULL;
     json_decref(configs);
     return is_compacted;
+}
+
+bool produce_advice_needs_schema(struct admin_client *admin, const char *topic)
+{
+    json_t *configs = read_configs(admin, topic);
+    bool is_validated =
+        strcasecmp(value_of(configs, "confluent.key.schema.validation"), "true") == 0 ||
+        strcasecmp(value_of(configs, "confluent.value.schema.validation"), "true") == 0;
+    json_decref(configs);
+    return is_validated;
 }
 
 void produce_advice_note(struct produce_advice *advice, const struct message *message)

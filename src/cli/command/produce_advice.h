@@ -30,5 +30,7 @@ void produce_advice_end(struct produce_advice *advice, bool is_any_stored);
 
 /* Returns whether the topic is compacted, and so refuses messages without a key. */
 bool produce_advice_needs_keys(struct admin_client *admin, const char *topic);
+/* Returns true when the topic has schema validation. */
+bool produce_advice_needs_schema(struct admin_client *admin, const char *topic);
 
 #endif
