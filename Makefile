@@ -54,7 +54,7 @@ package-test:
 
 # make image ARCH=arm64  cross-compiles;  make image PROGRAMS=DIRECTORY  takes both programs from there as they are.
 image:
-	@tools/setup $(if $(ARCH),image-$(ARCH),build)
+	@tools/setup image-$(or $(ARCH),$(shell dpkg --print-architecture))
 	@tools/build_image $(if $(ARCH),--architecture $(ARCH)) $(if $(PROGRAMS),--programs '$(PROGRAMS)')
 
 # Runs the image with podman, as root;  ARGS="-k python"  some of the tests.
