@@ -46,7 +46,7 @@ def test_leadership_returns_to_the_preferred_broker(make_cluster):
         assert elect(other, 1, TOPIC, 0) == PREFERRED_LEADER_NOT_AVAILABLE
         away.start()
         cluster.wait_until_ready()
-        assert elect(other, 1, TOPIC, 0, election_type=1) == ELECTION_NOT_NEEDED  # the partition has a leader already
+        wait_for(lambda: elect(other, 1, TOPIC, 0, election_type=1) == ELECTION_NOT_NEEDED, "a leader, and so no election")
         assert elect(other, 0, TOPIC, 0) == NONE
         line = f"User:ANONYMOUS has ordered the election of broker {away.number} for {TOPIC}-0"
         wait_for(lambda: line in cluster.all_logs(), "the change in the log")
