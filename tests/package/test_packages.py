@@ -33,9 +33,16 @@ def check_messages(machine):
     assert machine.run("flotilla consume orders --exit").split() == [str(n) for n in range(1, 1001)]
 
 
-def test_the_packages_are_small_hardened_and_follow_the_policy(from_tree, tmp_path):
-    packages = [next(from_tree.glob(f"flotilla-{name}_*.deb")) for name in ("server", "tools")]
-    assert sum(path.stat().st_size for path in packages) <= PACKAGES_BYTES_MAX
+def packages_in(folder):
+    return [next(folder.glob(f"flotilla-{name}_*.deb")) for name in ("server", "tools")]
+
+
+def test_the_packages_are_small(from_tree):
+    assert sum(path.stat().st_size for path in packages_in(from_tree)) <= PACKAGES_BYTES_MAX
+
+
+def test_the_packages_are_hardened_and_follow_the_policy(from_tree, tmp_path):
+    packages = packages_in(from_tree)
     run("sha256sum", "--check", "SHA256SUMS", cwd=from_tree)
     run("lintian", "--allow-root", "--fail-on=error,warning", *packages)
     for path in packages:
