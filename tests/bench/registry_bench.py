@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/python3
 """Measures the schema registry: its growth, a schema by id, the cost of validation, and its cost when it is off.
 
     ninja -C build tests/comparative_bench/bench_repeat
