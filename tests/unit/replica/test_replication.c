@@ -246,7 +246,7 @@ static void damage_before_a_truncation_fails_only_the_replica(void **state)
     nodes_connect(cluster);
     cluster->wanted = old;
     nodes_run_until(cluster, the_wanted_node_has_failed);
-    assert_int_equal(node->disk_failures, 0);
+    ensure(node->disk_failures == 0); /* the teardown would wait for a failed stream in vain */
     assert_true(replica_group_may_be_quarantined(node->manager, 1001));
 }
 
