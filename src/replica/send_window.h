@@ -17,8 +17,9 @@
 
 #define SEND_WINDOW_BYTES (4u << 20) /* also the most that one append carries */
 #define SEND_WINDOW_LARGE_BYTES (16u << 20)
-#define SEND_WINDOW_LOAN_NS 1000000000ull /* the least time for which a group keeps the large one  \
-                                           */
+#define SEND_WINDOW_LOAN_NS                                                                        \
+    1000000000ull /* the least time for which a group keeps the large one                          \
+                   */
 
 struct replica_group;
 
