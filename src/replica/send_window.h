@@ -17,9 +17,8 @@
 
 #define SEND_WINDOW_BYTES (4u << 20) /* also the most that one append carries */
 #define SEND_WINDOW_LARGE_BYTES (16u << 20)
-#define SEND_WINDOW_LOAN_NS                                                                        \
-    1000000000ull /* the least time for which a group keeps the large one                          \
-                   */
+/* A group keeps the large window for at least this time. */
+#define SEND_WINDOW_LOAN_NS 1000000000ull
 
 struct replica_group;
 
