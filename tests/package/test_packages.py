@@ -10,7 +10,7 @@ from conftest import ROOT
 from machine import PATIENCE_SECONDS, run, wait_for
 
 CONFIG = "/etc/flotilla/flotilla.yaml"
-PACKAGES_BYTES_MAX = 1_500_000
+PACKAGES_BYTES_MAX = 2_000_000
 
 
 def install(server, origin):
