@@ -45,6 +45,17 @@ def test_a_fetch_takes_whole_batches_or_exactly_its_limit(make_queue):
     assert (fetched[0]["acknowledge_error_code"], ranges(fetched)) == (0, [(23, 29, 1)])
 
 
+def test_a_session_goes_on_after_one_of_its_topics_is_deleted(make_queue):
+    queue = make_queue()
+    other_id = create_topic(queue.brokers, f"{queue.name}-other")
+    worker = queue.worker()
+    succeed(worker.ask("share_fetch", topics=[{"topic_id": other_id, "partitions": [{}]}])["error_code"])
+    succeed(first_error(worker.client.ask("delete_topics", 5, topic_names=[f"{queue.name}-other"], timeout_ms=60000)))
+    queue.send(2)
+    assert worker.take() == [(0, 1, 1)]
+    assert [each["error_code"] for each in worker.fetch()] == [UNKNOWN_TOPIC_ID]
+
+
 def test_wrong_acknowledgements_change_nothing(make_queue):
     queue = make_queue()
     queue.send(10)
