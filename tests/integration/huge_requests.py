@@ -1,7 +1,7 @@
 """Makes the largest and the most repetitive requests of an API from its schema and one ordinary request."""
 import struct
 
-from messages import Encoded, default_of, schema, section, uvarint, write_one
+from messages import Encoded, default_element, schema, section, uvarint, write_one
 
 FRAME_BYTES = 96 << 20  # just below request_bytes_max
 MARK = "#######"  # stands for the number of an element
@@ -19,7 +19,7 @@ def array_paths(shape, version):
 
 def first_element(field, parent):
     elements = parent.get(field.c_name)
-    return elements[0] if elements else default_of(type(field)(field.name, field.type, False, field.versions, struct=field.struct))
+    return elements[0] if elements else default_element(field)
 
 
 def renamed(field, element, version, name):

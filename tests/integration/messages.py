@@ -4,6 +4,7 @@ requests that no client library sends.
     answer = Client(port).ask("fetch", 12, max_wait_ms=100, topics=[{"topic": "t", "partitions": [...]}])
 
 Fields are named as in the schemas, in snake case; what is left out has its default."""
+import dataclasses
 import pathlib
 import struct
 import sys
@@ -16,6 +17,7 @@ ROOT = pathlib.Path(__file__).resolve().parent.parent.parent
 sys.path.insert(0, str(ROOT / "tools" / "wire_generator"))
 
 from schema import load  # noqa: E402
+from serving import CLIENT_CLASSES  # noqa: E402
 
 SCALARS = {"bool": ">?", "int8": ">b", "int16": ">h", "uint16": ">H", "int32": ">i", "uint32": ">I",
            "int64": ">q", "float64": ">d"}
@@ -26,6 +28,27 @@ def schema(name):
     if name not in SCHEMAS:
         SCHEMAS[name] = load(ROOT / "src" / "wire" / "schemas" / f"{name}.schema")
     return SCHEMAS[name]
+
+
+def client_apis():
+    """Returns the names of all requests that a client may send."""
+    names = sorted(path.stem for path in (ROOT / "src" / "wire" / "schemas").glob("*.schema"))
+    return [name for name in names if schema(name).serving and schema(name).serving.request_class in CLIENT_CLASSES]
+
+
+def values_in(message, *names):
+    """Returns the values of the fields with these names, at any depth of a message."""
+    if isinstance(message, list):
+        return [value for each in message for value in values_in(each, *names)]
+    if isinstance(message, dict):
+        return [message[name] for name in names if name in message] + values_in(
+            [each for each in message.values() if isinstance(each, (list, dict))], *names)
+    return []
+
+
+def error_codes(response):
+    """Returns every error code of a response, also those that are 0."""
+    return values_in(response, "error_code", "partition_error_code", "acknowledge_error_code")
 
 
 def uvarint(number):
@@ -54,6 +77,10 @@ def default_of(field):
     if field.type == "bool":
         return field.default == "true"
     return float(field.default or 0) if field.type == "float64" else int(field.default or "0", 0)
+
+
+def default_element(field):
+    return default_of(dataclasses.replace(field, is_array=False, default=None))
 
 
 class Reader:
