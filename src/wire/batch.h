@@ -150,7 +150,7 @@ enum wire_batch_rest {
     WIRE_BATCH_REST_ALL,     /* all: the batch stays as it is */
     WIRE_BATCH_REST_SOME,    /* some: they are in *rest */
     WIRE_BATCH_REST_NOTHING, /* none; also for an empty batch */
-    WIRE_BATCH_REST_UNKNOWN, /* unknown: the records cannot be read */
+    WIRE_BATCH_REST_UNKNOWN, /* unknown: the records cannot be read, or are too large to write */
 };
 /* Calls keeps() for every record of a whole batch that is not a control batch.  With SOME, *rest is
  * a new buf with the kept records at their offsets, in the same compression (plain when they do not

@@ -22,6 +22,10 @@ enum {
 
 #define MAGIC 2
 #define COMPRESSION_BITS 7
+#define KEPT_BYTES_MAX (256u << 20) /* uncompressed */
+/* Fewer records take more bytes if the producer's compression was stronger than ours.  Up to this
+ * size a batch fits into every frame between brokers. */
+#define GROWN_BYTES_MAX (16u << 20)
 
 static void patch_int64(struct wire_writer *writer, size_t position, int64_t value)
 {
@@ -46,12 +50,16 @@ struct kept {
     int32_t count;
     int32_t seen;
     int64_t max_timestamp_ms;
+    size_t bytes; /* above KEPT_BYTES_MAX, records lacks some */
 };
 
 static void keep_record(struct kept *kept, const struct wire_record *record)
 {
-    wire_write_varint(&kept->records, record->encoded.length);
-    wire_write_raw(&kept->records, record->encoded.data, (size_t)record->encoded.length);
+    kept->bytes += (size_t)record->encoded.length;
+    if (kept->bytes <= KEPT_BYTES_MAX) {
+        wire_write_varint(&kept->records, record->encoded.length);
+        wire_write_raw(&kept->records, record->encoded.data, (size_t)record->encoded.length);
+    }
     if (kept->count == 0 || record->timestamp_ms > kept->max_timestamp_ms) {
         kept->max_timestamp_ms = record->timestamp_ms;
     }
@@ -107,12 +115,19 @@ enum wire_batch_rest wire_batch_filter(const struct wire_batch *batch,
         result = WIRE_BATCH_REST_NOTHING;
     } else if (kept.count == kept.seen) {
         result = WIRE_BATCH_REST_ALL;
+    } else if (kept.bytes > KEPT_BYTES_MAX) {
+        result = WIRE_BATCH_REST_UNKNOWN;
     }
-    if (result == WIRE_BATCH_REST_SOME) {
-        *rest = build(batch, &kept);
-    } else {
+    if (result != WIRE_BATCH_REST_SOME) {
         wire_writer_free(&kept.records);
+        return result;
     }
+    struct buf *built = build(batch, &kept);
+    if (built->length_bytes > batch->total_bytes && built->length_bytes > GROWN_BYTES_MAX) {
+        buf_release(built);
+        return WIRE_BATCH_REST_UNKNOWN;
+    }
+    *rest = built;
     return result;
 }
 

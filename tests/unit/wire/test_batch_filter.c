@@ -12,6 +12,7 @@
 #include <string.h>
 
 #include <cmocka.h>
+#include <zstd.h>
 
 static const int compressions[] = {
     WIRE_COMPRESSION_NONE, WIRE_COMPRESSION_GZIP, WIRE_COMPRESSION_SNAPPY,
@@ -145,6 +146,43 @@ static void what_cannot_be_read_is_told_apart(void **state)
     buf_release(buf);
 }
 
+/* The records repeat their noise at a distance that only the producer's window spans. */
+static void a_batch_that_would_grow_beyond_a_frame_stays_as_it_is(void **state)
+{
+    (void)state;
+    enum { COUNT = 8 };
+    static uint8_t noise[3 << 20];
+    uint32_t chance = 1;
+    for (size_t i = 0; i < sizeof noise; i++) {
+        chance = chance * 1664525u + 1013904223u;
+        noise[i] = (uint8_t)(chance >> 24);
+    }
+    struct wire_batch_writer writer;
+    struct choice choice = {.asked = 0};
+    wire_batch_writer_begin(&writer, 1000);
+    for (int i = 0; i < COUNT; i++) {
+        wire_batch_writer_add(&writer, "key", 3, noise, sizeof noise);
+        choice.stays[i] = i > 0;
+    }
+    struct buf *plain = wire_batch_writer_finish(&writer);
+    static uint8_t body[4 << 20];
+    ZSTD_CCtx *packer = ZSTD_createCCtx();
+    ZSTD_CCtx_setParameter(packer, ZSTD_c_windowLog, 23);
+    ZSTD_CCtx_setParameter(packer, ZSTD_c_enableLongDistanceMatching, 1);
+    size_t length = ZSTD_compress2(packer, body, sizeof body, plain->data + WIRE_BATCH_HEAD_BYTES,
+                                   plain->length_bytes - WIRE_BATCH_HEAD_BYTES);
+    ZSTD_freeCCtx(packer);
+    assert_false(ZSTD_isError(length));
+    struct buf *buf = batch_from_body(body, length, COUNT, WIRE_COMPRESSION_ZSTD);
+    struct wire_batch whole = read_batch(buf);
+    struct buf *rest = NULL;
+    assert_int_equal(wire_batch_filter(&whole, stays, &choice, &rest), WIRE_BATCH_REST_UNKNOWN);
+    assert_int_equal(choice.asked, COUNT);
+    assert_null(rest);
+    buf_release(buf);
+    buf_release(plain);
+}
+
 static void records_that_nearly_vanish_stay_compressed(void **state)
 {
     (void)state;
@@ -228,6 +266,7 @@ int main(void)
         cmocka_unit_test(some_records_stay),
         cmocka_unit_test(all_or_nothing_makes_no_batch),
         cmocka_unit_test(what_cannot_be_read_is_told_apart),
+        cmocka_unit_test(a_batch_that_would_grow_beyond_a_frame_stays_as_it_is),
         cmocka_unit_test(records_that_nearly_vanish_stay_compressed),
         cmocka_unit_test(an_empty_batch_keeps_the_producer),
         cmocka_unit_test(a_filler_says_that_nothing_is_left),
