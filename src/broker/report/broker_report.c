@@ -196,6 +196,7 @@ static void report_continue(struct broker_shard *shard, const void *data)
         copy_groups(report, report->coordinators[--report->coordinator_count]);
     }
     struct survey_broker_response_shard *response = &report->part->response;
+    report->part->part.arena.limit_bytes = SIZE_MAX; /* the groups may have used it up */
     response->groups = allocate_rows(report, report->group_count * sizeof *response->groups);
     for (size_t i = 0; i < report->group_count; i++) {
         response->groups[response->groups_count++] = report->groups[i];
