@@ -79,6 +79,7 @@ static bool prepare_replicas(struct broker_shard *state, char *error, size_t err
         .scrub_bytes_per_second = fraction_of(state, state->config->scrub_bytes_per_second),
         .scrub_interval_ms = state->config->scrub_interval_ms,
         .open_files_max = descriptor_room_of_logs(state->broker->shard_count),
+        .frame_bytes_max = config_peer_frame_bytes_max(state->config),
         .commit_notice_ms = state->config->enable_follower_read ? 0 : COMMIT_NOTICE_MS,
         .disk_failed = disk_failed,
         .are_files_left = are_files_left,

@@ -14,7 +14,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-/* A larger batch is damage, as requests are limited to much less. */
+/* A larger batch is damage, as no leader proposes one. */
 #define LOG_BATCH_BYTES_MAX (256u << 20)
 
 struct log_scan {

@@ -3,9 +3,12 @@
  * proposals.c -- requests of a group's owner: proposals, transfers, and recovery.
  */
 #include "base/assert.h"
+#include "log/scan.h"
 #include "replica/manager.h"
 #include "replica/recovery.h"
 #include "wire/batch.h"
+
+#define FRAME_HEADERS_BYTES_MAX 4096 /* around a single batch */
 
 static enum replica_result result_of(enum raft_result result)
 {
@@ -50,12 +53,20 @@ static void note_refusal(struct replica_group *group, enum replica_result result
     group->was_full = group->was_full || result == REPLICA_FULL;
 }
 
+static bool is_too_large(const struct replica_group *group, size_t batch_length)
+{
+    uint64_t frame_bytes_max = group->manager->options.frame_bytes_max;
+    return batch_length > LOG_BATCH_BYTES_MAX ||
+           (frame_bytes_max != 0 && batch_length + FRAME_HEADERS_BYTES_MAX > frame_bytes_max);
+}
+
 enum replica_result replica_propose(struct replica_group *group, struct buf *buf, uint8_t *batch,
                                     size_t batch_length, uint32_t record_span,
                                     uint64_t *base_offset)
 {
     require(record_span > 0 && batch_length >= WIRE_BATCH_HEAD_BYTES);
-    enum replica_result result = check(group);
+    enum replica_result result =
+        is_too_large(group, batch_length) ? REPLICA_TOO_LARGE : check(group);
     if (result != REPLICA_OK) {
         return result;
     }

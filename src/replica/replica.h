@@ -61,6 +61,7 @@ struct replica_manager_options {
     uint64_t scrub_bytes_per_second;   /* rate at which the scrubber reads; 0: no scrubbing */
     uint64_t scrub_interval_ms;        /* minimum time between the starts of two passes */
     uint32_t open_files_max;           /* descriptors of all logs (io/file_pool.h); 0: no pool */
+    uint64_t frame_bytes_max;          /* that other brokers accept; 0: any */
     /* Time for which the news of a partition's commit may wait for another frame to its follower.
      */
     uint32_t commit_notice_ms;
@@ -89,6 +90,7 @@ enum replica_result {
     REPLICA_FULL,      /* too many uncommitted bytes; try again after proposable() */
     REPLICA_BUSY,
     REPLICA_BAD_REQUEST,
+    REPLICA_TOO_LARGE, /* the log or a follower would refuse the batch */
 };
 
 /* Returns the sentence for log lines and responses. */

@@ -23,6 +23,7 @@ static const char *const result_texts[] = {
     [REPLICA_FULL] = "too much is uncommitted in the Raft group",
     [REPLICA_BUSY] = "Raft group is busy with another change",
     [REPLICA_BAD_REQUEST] = "invalid request for the Raft group",
+    [REPLICA_TOO_LARGE] = "the record batch is too large to store and replicate",
 };
 
 const char *replica_result_text(enum replica_result result)

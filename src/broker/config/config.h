@@ -223,4 +223,10 @@ broker_config_registry_listener(const struct broker_config *config)
                                       : NULL;
 }
 
+/* A frame between brokers may contain a whole client request, or a coordinator's largest batch. */
+static inline uint64_t config_peer_frame_bytes_max(const struct broker_config *config)
+{
+    return config->request_bytes_max + (16u << 20);
+}
+
 #endif

@@ -27,10 +27,8 @@
 #define FRAME_BYTES_MIN 8              /* type, version, correlation id */
 #define FRAME_TYPE_END 6               /* behind the size and the type */
 #define FRAME_BYTES_UNPROVEN_MAX 65536 /* limit until a login or a PeerHello has succeeded */
-/* A frame between brokers may contain a whole client request. */
-#define PEER_FRAME_BYTES_EXTRA (16u << 20)
-#define UNSENT_BYTES_MAX (1u << 20) /* stops reading while more than this is unsent */
-#define UNSENT_RESPONSES_MAX 4096   /* a tiny response takes far more memory than its bytes */
+#define UNSENT_BYTES_MAX (1u << 20)    /* stops reading while more than this is unsent */
+#define UNSENT_RESPONSES_MAX 4096      /* a tiny response takes far more memory than its bytes */
 /* Limit for requests without a response.  A client that sends ahead waits here; otherwise a
  * partition whose replicas are behind would refuse some batches and take later ones, and the
  * client's retries would change the order of its records. */
@@ -310,9 +308,8 @@ static size_t frame_bytes_max(const struct connection *connection)
     if (!connection->is_peer) {
         return connection->shard->config->request_bytes_max;
     }
-    return connection->peer.broker_id == 0
-               ? FRAME_BYTES_UNPROVEN_MAX
-               : connection->shard->config->request_bytes_max + PEER_FRAME_BYTES_EXTRA;
+    return connection->peer.broker_id == 0 ? FRAME_BYTES_UNPROVEN_MAX
+                                           : config_peer_frame_bytes_max(connection->shard->config);
 }
 
 /* Returns "TLS" or "HTTP" when the client speaks that protocol, else NULL.  Read as a size, the

@@ -57,6 +57,9 @@ bool controller_view(const struct broker_shard *shard, struct replica_group_view
 
 static enum wire_error error_of(enum replica_result result)
 {
+    if (result == REPLICA_TOO_LARGE) {
+        return WIRE_ERROR_POLICY_VIOLATION;
+    }
     return result == REPLICA_FULL ? WIRE_ERROR_REQUEST_TIMED_OUT : WIRE_ERROR_NOT_CONTROLLER;
 }
 

@@ -314,6 +314,7 @@ static enum append_outcome propose(struct partition *partition, struct produce_i
     case REPLICA_DISK_FAILED:
     case REPLICA_NO_FILES:
     case REPLICA_BAD_REQUEST:
+    case REPLICA_TOO_LARGE:
         complete(item, replica_error(result), replica_result_text(result));
         return APPEND_DONE;
     }

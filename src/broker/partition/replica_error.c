@@ -33,6 +33,8 @@ enum wire_error replica_error(enum replica_result result)
     case REPLICA_FULL:
     case REPLICA_BUSY:
         return WIRE_ERROR_REQUEST_TIMED_OUT;
+    case REPLICA_TOO_LARGE:
+        return WIRE_ERROR_MESSAGE_TOO_LARGE;
     }
     unreachable_code();
 }
