@@ -6,6 +6,7 @@
 
 #include <stdbool.h>
 #include <stdint.h>
+#include <string.h>
 
 static bool is_plain(uint32_t code_point)
 {
@@ -49,4 +50,15 @@ size_t escape_byte(char escaped[ESCAPE_BYTES_MAX], unsigned char byte)
     escaped[2] = digits[byte >> 4];
     escaped[3] = digits[byte & 15];
     return 4;
+}
+
+void escape_mend_utf8(char *text)
+{
+    for (const char *end = text + strlen(text); text < end;) {
+        size_t length = escape_plain_bytes(text, (size_t)(end - text));
+        if (length == 0 && (unsigned char)*text >= 0x80) {
+            *text = '?';
+        }
+        text += length > 0 ? length : 1;
+    }
 }

@@ -5,6 +5,7 @@
  *
  * Locality: the shard of the partition.
  */
+#include "base/escape.h"
 #include "consumer/streams_private.h"
 
 #include <stdio.h>
@@ -58,6 +59,7 @@ static void list_statuses(struct streams_output *output, const struct modern_gro
                  streams->stopper.length < SHOWN_ID_BYTES_MAX ? streams->stopper.length
                                                               : SHOWN_ID_BYTES_MAX,
                  streams->stopper.data);
+        escape_mend_utf8(detail);
         add_status(output, response, STREAMS_SHUTDOWN_APPLICATION, detail);
     }
 }
