@@ -144,29 +144,23 @@ static void keep(struct consumer_group *group, struct consumer_commit *commit)
 {
     struct consumer_table *table = group->table;
     struct wire_batch_writer batch;
-    int32_t good = 0;
+    bool fits = true;
     wire_batch_writer_begin(&batch, table->wall_ms);
     for (int32_t i = 0; i < commit->offset_count; i++) {
         struct consumer_offset *offset = &commit->offsets[i];
         offset->error = check_offset(table, offset);
-        if (offset->error == WIRE_ERROR_NONE) {
+        if (offset->error == WIRE_ERROR_NONE && fits) {
             consumer_write_offset(group, offset, table->wall_ms, &batch);
-            good++;
+            fits = wire_writer_length(&batch.writer) <= table->limits.record_bytes_max;
         }
     }
-    if (good == 0) {
+    if (batch.record_count == 0 || !fits) {
         wire_batch_writer_drop(&batch);
-        (void)consumer_group_drop_if_idle(group);
-        commit->done(commit);
-        return;
-    }
-    struct buf *buf = wire_batch_writer_finish(&batch);
-    if (buf->length_bytes > table->limits.record_bytes_max) {
-        buf_release(buf);
         (void)consumer_group_drop_if_idle(group);
         respond_all(commit, WIRE_ERROR_INVALID_COMMIT_OFFSET_SIZE);
         return;
     }
+    struct buf *buf = wire_batch_writer_finish(&batch);
     if (commit->is_transactional) {
         wire_batch_set_transactional(buf, commit->producer_id, commit->producer_epoch);
         note_pending_writes(group, commit, pending_write_begin);

@@ -58,8 +58,9 @@ static void delete_offsets(struct consumer_group *group, struct consumer_group_d
         return;
     }
     struct wire_batch_writer batch;
+    bool fits = true;
     wire_batch_writer_begin(&batch, group->table->wall_ms);
-    for (int32_t i = 0; i < deletion->offset_count; i++) {
+    for (int32_t i = 0; i < deletion->offset_count && fits; i++) {
         struct consumer_offset *offset = &deletion->offsets[i];
         const struct kept_offset *kept =
             consumer_offset_find(group, offset->topic, offset->partition);
@@ -69,11 +70,12 @@ static void delete_offsets(struct consumer_group *group, struct consumer_group_d
         offset->error = check_offset(group, offset, is_free);
         if (offset->error == WIRE_ERROR_NONE && kept != NULL) {
             consumer_write_offset_tombstone(group, kept, &batch);
+            fits = wire_writer_length(&batch.writer) <= group->table->limits.record_bytes_max;
         }
     }
-    if (batch.record_count == 0) {
+    if (batch.record_count == 0 || !fits) {
         wire_batch_writer_drop(&batch);
-        respond(deletion, WIRE_ERROR_NONE);
+        respond(deletion, fits ? WIRE_ERROR_NONE : WIRE_ERROR_MESSAGE_TOO_LARGE);
         return;
     }
     group->is_remembered = true; /* tools ask for one partition after the other */
@@ -81,10 +83,9 @@ static void delete_offsets(struct consumer_group *group, struct consumer_group_d
                             deletion->offset_count, offsets_gone, &deletion->write);
 }
 
-/* A deletion has two parts, which end in any order: its own write, and the journal's tombstones of
- * modern records. */
+/* The parts of a deletion end in any order: its own writes, and the journal's tombstones of modern
+ * records. */
 struct consumer_group_deletion {
-    struct coordinator_write write;
     struct consumer_table *table;
     struct consumer_group_delete *request;
     int parts_left;
@@ -110,24 +111,56 @@ static void part_ended(void *context, enum wire_error part_error)
     respond(request, error);
 }
 
-static void consumer_group_gone(struct coordinator_write *write, enum wire_error error)
+struct tombstones_write {
+    struct coordinator_write write;
+    struct consumer_group_deletion *deletion;
+};
+
+static void tombstones_written(struct coordinator_write *write, enum wire_error error)
 {
-    part_ended(container_of(write, struct consumer_group_deletion, write), error);
+    struct tombstones_write *tombstones = container_of(write, struct tombstones_write, write);
+    part_ended(tombstones->deletion, error);
+    memory_free(tombstones);
+}
+
+static void append(struct consumer_group_deletion *deletion, struct wire_batch_writer *batch)
+{
+    const struct consumer_host *host = &deletion->table->host;
+    struct tombstones_write *tombstones = memory_allocate(sizeof *tombstones);
+    *tombstones = (struct tombstones_write){.write.done = tombstones_written, .deletion = deletion};
+    host->append(host->owner, wire_batch_writer_finish(batch), &tombstones->write);
+}
+
+/* Many commits have made the offsets of a group, so their tombstones may need many batches. */
+static void append_if_full(struct consumer_group_deletion *deletion,
+                           struct wire_batch_writer *batch)
+{
+    if (wire_writer_length(&batch->writer) > deletion->table->limits.record_bytes_max / 2) {
+        deletion->parts_left++;
+        append(deletion, batch);
+        wire_batch_writer_begin(batch, deletion->table->wall_ms);
+    }
 }
 
 /* Writes tombstones for everything that the log keeps of the group. */
-static void write_tombstones(const struct consumer_group *group, struct wire_batch_writer *batch)
+static void write_tombstones(const struct consumer_group *group,
+                             struct consumer_group_deletion *deletion)
 {
+    struct wire_batch_writer batch;
     size_t position = 0;
     const struct kept_offset *kept;
+    wire_batch_writer_begin(&batch, group->table->wall_ms);
     while ((kept = map_next(&group->offsets, &position)) != NULL) {
-        consumer_write_offset_tombstone(group, kept, batch);
+        consumer_write_offset_tombstone(group, kept, &batch);
+        append_if_full(deletion, &batch);
     }
     position = 0;
     while ((kept = pending_new_key_next(group, &position)) != NULL) {
-        consumer_write_offset_tombstone(group, kept, batch);
+        consumer_write_offset_tombstone(group, kept, &batch);
+        append_if_full(deletion, &batch);
     }
-    consumer_write_metadata_tombstone(group, batch);
+    consumer_write_metadata_tombstone(group, &batch);
+    append(deletion, &batch);
 }
 
 /* Promised member ids do not keep a group: clients that use them get new ones. */
@@ -146,18 +179,13 @@ static void delete_group(struct consumer_group *group, struct consumer_group_del
     }
     group->is_remembered = false;
     consumer_group_delete_kind(group);
-    struct wire_batch_writer batch;
     struct consumer_group_deletion *deletion = memory_allocate_zeroed(sizeof *deletion);
-    deletion->write.done = consumer_group_gone;
     deletion->table = group->table;
     deletion->request = request;
-    deletion->parts_left = 2;
+    deletion->parts_left = 2; /* the journal and the last write */
     modern_journal_respond(group, part_ended, deletion);
     consumer_group_enter(group, CONSUMER_GROUP_DEAD);
-    wire_batch_writer_begin(&batch, group->table->wall_ms);
-    write_tombstones(group, &batch);
-    group->table->host.append(group->table->host.owner, wire_batch_writer_finish(&batch),
-                              &deletion->write);
+    write_tombstones(group, deletion);
 }
 
 void consumer_group_delete(struct consumer_table *table, struct consumer_group_delete *deletion)

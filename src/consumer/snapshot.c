@@ -52,13 +52,18 @@ static void next_batch(struct snapshot *snapshot, const struct pending_offset *p
     snapshot->pending = pending;
 }
 
+static void next_batch_if_full(struct snapshot *snapshot)
+{
+    if (wire_writer_length(&snapshot->batch.writer) > BATCH_BYTES) {
+        next_batch(snapshot, snapshot->pending);
+    }
+}
+
 static void write_offset(const struct consumer_group *group, const struct kept_offset *kept,
                          struct snapshot *snapshot)
 {
     consumer_write_kept_offset(group, kept, &kept->topic_id, &snapshot->batch);
-    if (wire_writer_length(&snapshot->batch.writer) > BATCH_BYTES) {
-        next_batch(snapshot, snapshot->pending);
-    }
+    next_batch_if_full(snapshot);
 }
 
 static void write_pending(const struct consumer_group *group, bool is_overtaken,
@@ -87,9 +92,7 @@ static void write_modern(const struct consumer_group *group, struct snapshot *sn
     while ((kept = map_next(&group->modern_kept, &position)) != NULL) {
         wire_batch_writer_add(&snapshot->batch, kept->bytes, kept->key_length, kept->value.data,
                               kept->value.length);
-        if (wire_writer_length(&snapshot->batch.writer) > BATCH_BYTES) {
-            next_batch(snapshot, NULL);
-        }
+        next_batch_if_full(snapshot);
     }
 }
 
@@ -98,6 +101,7 @@ static void write_group(const struct consumer_group *group, struct snapshot *sna
 {
     if (group->kept_value.length >= 0) {
         consumer_write_kept_metadata(group, &snapshot->batch);
+        next_batch_if_full(snapshot);
     }
     write_modern(group, snapshot);
     write_pending(group, true, snapshot);
