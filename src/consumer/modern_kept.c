@@ -48,7 +48,7 @@ static bool read_key(int16_t type, struct wire_cursor *cursor, struct modern_nam
     } else if (!has_named_key(type) || !modern_named_key_record_decode(key, 0, cursor)) {
         return false;
     }
-    return wire_expect_end(cursor);
+    return key->group_id.length > 0 && wire_expect_end(cursor);
 }
 
 static void keep(struct consumer_group *group, int16_t type, int32_t name_length,

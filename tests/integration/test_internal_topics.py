@@ -5,12 +5,15 @@ from kafka import KafkaProducer
 from kafka.errors import KafkaError
 
 from cluster import wait_for
-from messages import Client, batch
+from messages import Client, batch, schema, section, write_struct
+from share_consumer import create_topic
 from test_groups import OFFSETS_TOPIC, fast_groups
+from transactional import GROUP, Brokers
 
 INVALID_TOPIC = 17
 INVALID_PARTITIONS = 37
 COMMIT_OF_READERS = b"\0\1\0\7readers\0\4work\0\0\0\0"
+TOPICS_OF_NAMELESS_SHARE_GROUP = b"\0\x0f\0\0"
 
 
 def commit(client):
@@ -53,3 +56,15 @@ def test_clients_cannot_change_what_groups_have_committed(make_cluster):
     assert committed(client) == 5
     restore("__admin_client")  # as in Kafka, this client id may write to internal topics
     assert committed(client) == -1
+
+
+def test_a_restored_share_group_without_an_id_is_left_out(make_cluster):
+    cluster = make_cluster(size=1, tls=False, offsets_topic_partitions=1).start()
+    topic = {"topic_id": create_topic(Brokers.of(cluster), "work"), "topic_name": "work"}
+    assert Brokers.of(cluster).group_offset("readers", "work") == -1
+    value = b"\0\0" + write_struct(section(schema("share_group_topics"), "record"), {"deleting_topics": [topic]}, 0, True)
+    client = Client(cluster.brokers[1].kafka_port)
+    client.client_id = b"__admin_client"
+    assert client.produce(OFFSETS_TOPIC, batch([value], key=TOPICS_OF_NAMELESS_SHARE_GROUP))["error_code"] == 0
+    cluster.kill_and_restart()
+    assert Brokers.of(cluster).ask((GROUP, "readers"), "list_groups", 5)["groups"] == []
