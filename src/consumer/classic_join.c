@@ -9,10 +9,14 @@
  * Locality: the shard of the partition.
  */
 #include "base/assert.h"
+#include "base/escape.h"
 #include "consumer/consumer_private.h"
 #include "consumer/modern_private.h"
 
 #include <stdio.h>
+
+/* Of one member.  The choice of a protocol compares each with all of the others. */
+#define PROTOCOLS_MAX 100
 
 /* ---- Responses ---- */
 
@@ -133,6 +137,7 @@ struct wire_string consumer_new_member_id(struct consumer_group *group,
     int written = snprintf(text, CONSUMER_MEMBER_ID_BYTES_MAX, "%.*s-%s", (int)length,
                            length > 0 ? prefix.data : "", unique);
     ensure(written > 0 && written < CONSUMER_MEMBER_ID_BYTES_MAX);
+    escape_mend_utf8(text);
     return (struct wire_string){text, written};
 }
 
@@ -185,6 +190,10 @@ static void join_again(struct consumer_group *group, struct consumer_member *mem
         }
         break;
     case CONSUMER_GROUP_STABLE:
+        if (member->join != NULL) { /* the log does not have this id of a static member yet */
+            consumer_refuse_join(join, WIRE_ERROR_REBALANCE_IN_PROGRESS);
+            return;
+        }
         if (is_unchanged && member != group->leader) {
             respond_at_once(group, member, join);
             return;
@@ -232,7 +241,8 @@ static enum wire_error check(const struct consumer_table *table, const struct co
         join->session_timeout_ms > table->limits.session_timeout_max_ms) {
         return WIRE_ERROR_INVALID_SESSION_TIMEOUT;
     }
-    if (join->protocol_type.length <= 0 || join->protocol_count <= 0) {
+    if (join->protocol_type.length <= 0 || join->protocol_count <= 0 ||
+        join->protocol_count > PROTOCOLS_MAX) {
         return WIRE_ERROR_INCONSISTENT_GROUP_PROTOCOL;
     }
     return WIRE_ERROR_NONE;
@@ -332,6 +342,9 @@ static void join_group(struct consumer_group *group, struct consumer_join *join)
     enum wire_error error = check_group(group, join);
     if (error != WIRE_ERROR_NONE) {
         consumer_refuse_join(join, error);
+    } else if (!consumer_member_fits_record(group, join)) {
+        (void)consumer_group_drop_if_idle(group);
+        consumer_refuse_join(join, WIRE_ERROR_GROUP_MAX_SIZE_REACHED);
     } else if (join->member_id.length > 0) {
         join_with_id(group, join);
     } else {

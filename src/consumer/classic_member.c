@@ -77,11 +77,38 @@ bool consumer_protocols_have(const struct member_protocol *protocols, int32_t co
     return false;
 }
 
+/* Returns the most bytes that the client's part of a join can add to the group's record. */
+static int64_t record_bytes_of(const struct consumer_join *join)
+{
+    int64_t metadata_bytes = 0;
+    for (int32_t i = 0; i < join->protocol_count; i++) {
+        int32_t length = join->protocols[i].metadata.length;
+        metadata_bytes = length > metadata_bytes ? length : metadata_bytes;
+    }
+    return metadata_bytes + join->instance_id.length + join->client_id.length;
+}
+
+bool consumer_member_fits_record(const struct consumer_group *group,
+                                 const struct consumer_join *join)
+{
+    const struct consumer_member *replaced = join->member_id.length > 0
+                                                 ? consumer_member_find(group, join->member_id)
+                                                 : consumer_member_static(group, join->instance_id);
+    int64_t bytes = record_bytes_of(join);
+    list_for_each(&group->members, node)
+    {
+        const struct consumer_member *member = container_of(node, struct consumer_member, node);
+        bytes += member != replaced ? member->id.length + member->record_bytes : 0;
+    }
+    return bytes <= group->table->limits.record_bytes_max;
+}
+
 void consumer_member_update(struct consumer_member *member, const struct consumer_join *join)
 {
     consumer_protocols_free(member->protocols, member->protocol_count);
     member->protocols = consumer_protocols_copy(join->protocols, join->protocol_count);
     member->protocol_count = join->protocol_count;
+    member->record_bytes = record_bytes_of(join);
     member->session_timeout_ms = join->session_timeout_ms;
     member->rebalance_timeout_ms = join->rebalance_timeout_ms;
     consumer_text_set(&member->client_id, join->client_id.data, join->client_id.length);

@@ -69,9 +69,8 @@ bool consumer_group_all_support(const struct consumer_group *group, struct wire_
     return true;
 }
 
-/* Returns the member's preferred protocol among those that all members support. */
-static const struct consumer_text *vote_of(const struct consumer_group *group,
-                                           const struct consumer_member *member)
+const struct consumer_text *consumer_group_vote_of(const struct consumer_group *group,
+                                                   const struct consumer_member *member)
 {
     for (int32_t i = 0; i < member->protocol_count; i++) {
         if (consumer_group_all_support(group, consumer_text_view(&member->protocols[i].name))) {
@@ -87,7 +86,7 @@ static int32_t count_votes(const struct consumer_group *group, const struct cons
     list_for_each(&group->members, node)
     {
         const struct consumer_text *vote =
-            vote_of(group, container_of(node, struct consumer_member, node));
+            consumer_group_vote_of(group, container_of(node, struct consumer_member, node));
         votes += vote != NULL && consumer_text_equal(vote, protocol->data, protocol->length);
     }
     return votes;

@@ -45,7 +45,9 @@ static void give_place_back(struct consumer_group *group, struct consumer_member
 {
     bool is_leader = group->leader == member;
     consumer_member_remove(group, member);
-    if (predecessor == NULL) {
+    /* Other members may have agreed with the successor on a protocol that the predecessor lacks. */
+    if (predecessor == NULL || consumer_group_vote_of(group, predecessor) == NULL) {
+        consumer_member_free(predecessor);
         return;
     }
     consumer_member_attach(group, predecessor);

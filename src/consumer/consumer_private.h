@@ -55,6 +55,7 @@ struct consumer_member {
     struct consumer_text client_host;
     struct member_protocol *protocols;
     int32_t protocol_count;
+    int64_t record_bytes; /* of its largest metadata, its instance id and its client id */
     struct consumer_text assignment;
     int32_t session_timeout_ms;
     int32_t rebalance_timeout_ms;
@@ -242,6 +243,9 @@ struct consumer_member *consumer_member_static(const struct consumer_group *grou
                                                struct wire_string instance_id);
 /* Updates the member from a new join, which may have other protocols and timeouts. */
 void consumer_member_update(struct consumer_member *member, const struct consumer_join *join);
+/* Returns false when the members would no longer fit into one batch after the join. */
+bool consumer_member_fits_record(const struct consumer_group *group,
+                                 const struct consumer_join *join);
 bool consumer_member_has_protocols(const struct consumer_member *member,
                                    const struct consumer_join *join);
 const struct consumer_text *consumer_member_metadata(const struct consumer_member *member,
@@ -293,6 +297,9 @@ void consumer_group_join_phase_is_over(struct consumer_group *group);
 bool consumer_group_keeps_protocol(const struct consumer_group *group);
 /* Returns true when every member supports the protocol. */
 bool consumer_group_all_support(const struct consumer_group *group, struct wire_string protocol);
+/* Returns the member's preferred protocol among those that all members support, or NULL. */
+const struct consumer_text *consumer_group_vote_of(const struct consumer_group *group,
+                                                   const struct consumer_member *member);
 /* Removes a member, and starts a rebalance or completes the join phase that waited for it. */
 void consumer_expel(struct consumer_group *group, struct consumer_member *member);
 

@@ -11,7 +11,7 @@ from test_throttling import NamedClient, quota
 
 METADATA_BYTES = 4000
 OFFSET = {"partition_index": 0, "committed_offset": 3, "committed_metadata": "m" * METADATA_BYTES}
-INVALID_EXPRESSION = 128
+INCONSISTENT_GROUP_PROTOCOL, INVALID_EXPRESSION = 23, 128
 
 
 @pytest.fixture(scope="module")
@@ -135,3 +135,17 @@ def test_a_deep_pattern_fits_the_stack_of_the_compute_thread(brokers, pattern):
     served(brokers, (1, "pay"), "init_producer_id", 4, transactional_id="pay", transaction_timeout_ms=60000)
     response = brokers.ask((1, "pay"), "list_transactions", 2, transactional_id_pattern=pattern)
     assert response["error_code"] in (0, INVALID_EXPRESSION)
+
+
+def test_a_member_offers_at_most_a_hundred_protocols(brokers):
+    errors = [brokers.ask((GROUP, "choosy"), "join_group", 3, group_id="choosy", session_timeout_ms=60000, protocol_type="any",
+                          protocols=[{"name": str(number)} for number in range(count)])["error_code"] for count in (101, 100)]
+    assert errors == [INCONSISTENT_GROUP_PROTOCOL, 0]
+
+
+@pytest.mark.parametrize("group", ["a", "ab"])
+def test_a_member_id_stays_utf8_when_its_instance_id_is_cut(brokers, group):
+    member = {"group_id": group, "group_instance_id": group + "ü" * 200}
+    joined = served(brokers, (GROUP, group), "join_group", 5, **member, session_timeout_ms=60000, rebalance_timeout_ms=60000,
+                    protocol_type="any", protocols=[{"name": "p"}])
+    served(brokers, (GROUP, group), "sync_group", 3, **member, member_id=joined["member_id"], generation_id=joined["generation_id"])

@@ -6,6 +6,7 @@
 
 #include <setjmp.h>
 #include <stdarg.h>
+#include <stdio.h>
 #include <string.h>
 
 #include <cmocka.h>
@@ -267,6 +268,40 @@ static void a_return_that_is_not_kept_did_not_happen(void **state)
     restart_free(&r);
 }
 
+/* DescribeGroups shows the new id before the log has it. */
+static void a_join_with_an_id_that_is_being_written_is_refused(void **state)
+{
+    (void)state;
+    struct restart r;
+    restart_init(&r);
+    group_of_two(&r.coordinator, &r.anna, &r.bert);
+    client_join(&r.coordinator, &r.again);
+    snprintf(r.bert.member_id, sizeof r.bert.member_id, "pod-1-00000000-0000-0000-0000-%012d",
+             r.coordinator.next_unique_id);
+    client_join(&r.coordinator, &r.bert);
+    assert_int_equal(r.bert.join.error, WIRE_ERROR_REBALANCE_IN_PROGRESS);
+    coordinator_commit(&r.coordinator);
+    assert_int_equal(client_heartbeat(&r.coordinator, &r.again), WIRE_ERROR_NONE);
+    restart_free(&r);
+}
+
+static void a_predecessor_without_a_common_protocol_stays_away(void **state)
+{
+    (void)state;
+    struct restart r;
+    restart_init(&r);
+    r.anna.protocols[1] = r.again.protocols[1] = "sticky";
+    group_of_two(&r.coordinator, &r.anna, &r.bert);
+    client_join(&r.coordinator, &r.again);
+    r.anna.protocols[0] = "sticky";
+    r.anna.protocols[1] = NULL;
+    client_join(&r.coordinator, &r.anna);
+    coordinator_fail(&r.coordinator, WIRE_ERROR_COORDINATOR_NOT_AVAILABLE);
+    assert_int_equal(r.anna.joins_open, 0);
+    assert_int_equal(r.anna.join.member_count, 1);
+    restart_free(&r);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -280,6 +315,8 @@ int main(void)
         cmocka_unit_test(a_restart_during_a_rebalance_is_known_to_the_next_coordinator),
         cmocka_unit_test(a_return_after_the_session_is_known_to_the_next_coordinator),
         cmocka_unit_test(a_return_that_is_not_kept_did_not_happen),
+        cmocka_unit_test(a_join_with_an_id_that_is_being_written_is_refused),
+        cmocka_unit_test(a_predecessor_without_a_common_protocol_stays_away),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
