@@ -406,13 +406,15 @@ static void batches_loaded(struct log_wait *wait)
 static void perform(struct scatter_part *base)
 {
     struct share_part *part = container_of(base, struct share_part, part);
-    const struct share_scatter *request = request_of(part);
+    struct share_scatter *request = request_of(part);
     bool is_first_round = base->type == &share_first_round;
     part->pending_count = 1;
     part->records_left = request->records_max;
     part->waits[0].resume = last_batch_loaded;
     part->waits[1].resume = batches_loaded;
-    part->next = is_first_round || base->is_stopped ? NULL : item_of(base->first);
+    /* A part that has returned without records does not keep this one from its look. */
+    bool is_served = base->is_stopped && atomic_load(&request->acquirer) != NULL;
+    part->next = is_first_round || is_served ? NULL : item_of(base->first);
     scatter_for_each_item(base, head)
     {
         struct share_item *item = item_of(head);
