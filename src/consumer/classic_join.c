@@ -15,7 +15,7 @@
 
 #include <stdio.h>
 
-/* Of one member.  The choice of a protocol compares each with all of the others. */
+/* A member may offer so many.  The choice of a protocol compares each with all others. */
 #define PROTOCOLS_MAX 100
 
 /* ---- Responses ---- */

@@ -61,7 +61,7 @@ struct replica_manager_options {
     uint64_t scrub_bytes_per_second;   /* rate at which the scrubber reads; 0: no scrubbing */
     uint64_t scrub_interval_ms;        /* minimum time between the starts of two passes */
     uint32_t open_files_max;           /* descriptors of all logs (io/file_pool.h); 0: no pool */
-    uint64_t frame_bytes_max;          /* that other brokers accept; 0: any */
+    uint64_t frame_bytes_max;          /* the limit of other brokers; 0: none */
     /* Time for which the news of a partition's commit may wait for another frame to its follower.
      */
     uint32_t commit_notice_ms;
