@@ -9,6 +9,7 @@ from collections.abc import Callable
 import cases
 import kafka
 import manual
+import mixed
 import modern_groups  # noqa: F401 (adds its cases)
 import security
 import share_groups  # noqa: F401 (adds its cases)
@@ -131,9 +132,14 @@ def run_secured(directory: pathlib.Path, libraries: pathlib.Path, only: re.Patte
         flotilla.end()
 
 
-def run(directory: pathlib.Path, libraries: pathlib.Path, only: re.Pattern[str]) -> list[Difference]:
+def run_mixed(directory: pathlib.Path, libraries: pathlib.Path, only: re.Pattern[str], records: bool) -> list[Difference]:
+    return [Difference(place, found, f"is tested against {recorded}") for place, found, recorded in mixed.run(directory, libraries, only, records)]
+
+
+def run(directory: pathlib.Path, libraries: pathlib.Path, only: re.Pattern[str], records: bool) -> list[Difference]:
     """Starts only the clusters that a chosen case needs."""
-    parts = ((run_open, ["versions", *sweep.REQUESTS, *cases.CASES]), (run_secured, list(security.CASES)))
+    parts = ((run_open, ["versions", *sweep.REQUESTS, *cases.CASES]), (run_secured, list(security.CASES)),
+             (functools.partial(run_mixed, records=records), list(mixed.CASES)))
     return [difference for part, names in parts if any(map(only.search, names))
             for difference in part(directory, libraries, only)]
 
