@@ -18,7 +18,7 @@ REF =
 ARCH =
 PROGRAMS =
 
-.PHONY: all build everything run packages package-test image container-test container-bench kubernetes-test archive-test registry-test test console-test bench interop interop-librdkafka compare race sim bugs soak chaos fuzz cover asan ubsan tsan lint format format-check setup setup-build setup-test clean
+.PHONY: all build everything run packages package-test image container-test container-bench kubernetes-test archive-test registry-test test console-test bench interop interop-librdkafka compare race sim bugs soak chaos fuzz fuzz-requests cover asan ubsan tsan lint format format-check setup setup-build setup-test clean
 
 all: build
 
@@ -132,6 +132,11 @@ soak: setup-test
 fuzz:
 	@tools/setup
 	tools/run_fuzz --seconds $(SECONDS_EACH)
+
+# A million requests of the stateful fuzzer, under ASan and UBSan;  ARGS="--seeds 5"  a tenth of them.
+fuzz-requests: setup-test
+	@tools/build build-instrumented instrumented flotillad
+	tools/run_request_fuzzer --build build-instrumented --seeds 50 $(ARGS)
 
 # Which branches the tests take, under ASan and UBSan; fails below tools/coverage_goals.
 cover: setup-test
