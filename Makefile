@@ -73,13 +73,15 @@ kubernetes-test: build image
 	FLOTILLA_BUILD=$(abspath $(BUILD)) /usr/bin/python3 -m pytest -v --tb=short -p no:cacheprovider tests/kubernetes $(ARGS)
 
 # Buckets of MinIO and Garage, and the mirror from Apache Kafka.
-archive-test: everything
+archive-test:
 	@tools/setup archive-test
+	@tools/build $(BUILD) tests integration_programs
 	FLOTILLA_BUILD=$(abspath $(BUILD)) /usr/bin/python3 -m pytest -v --tb=short -p no:cacheprovider tests/archive $(ARGS)
 
 # Schemas and their records, judged by the libraries of other projects;  SEED=2  other random schemas.
-registry-test: everything
+registry-test:
 	@tools/setup registry-test
+	@tools/build $(BUILD) tests tests/registry/schema_probe
 	FLOTILLA_BUILD=$(abspath $(BUILD)) SEED=$(SEED) build-registry/bin/python -m pytest -v --tb=short -p no:cacheprovider tests/registry $(ARGS)
 
 test: setup-test
@@ -94,7 +96,7 @@ bench: everything
 	tools/run_bench --build $(BUILD)
 
 # Real clients of other projects, fetched into build-interop/; make interop CLIENTS="kafkajs sarama"  some of them.
-interop: everything
+interop: build
 	@tools/setup interop
 	tools/run_interop --build $(BUILD) --clients $(CLIENTS)
 
@@ -109,7 +111,7 @@ race: everything
 	tools/run_comparative_bench --build $(BUILD) $(ROWS)
 
 # librdkafka's own test suite.
-interop-librdkafka: everything
+interop-librdkafka: build
 	@tools/setup interop
 	tools/run_librdkafka_tests --build $(BUILD)
 
@@ -169,4 +171,4 @@ format-check: setup-test
 clean:
 	rm -rf $(BUILD) build-asan build-ubsan build-tsan build-instrumented build-interop build-lint build-race build-soak \
 		build-before build-packages build-package-test build-prometheus build-image build-container-test \
-		build-compose build-kubernetes
+		build-compose build-kubernetes build-archive build-registry
