@@ -1,6 +1,7 @@
 # For LD_PRELOAD by test_disk_faults.py and test_fault_disk.py; into the broker under a sanitizer too, so without one itself.
 fault_disk = shared_module('fault_disk', 'fault_disk.c',
   name_prefix: '',
+  c_args: '-fno-sanitize=all', # test_fault_disk.py loads it into Python, which lacks libFuzzer's hooks
   dependencies: thread_dependency,
   override_options: ['b_sanitize=none'])
 # Likewise, by test_names.py.
