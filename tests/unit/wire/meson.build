@@ -5,8 +5,11 @@ wire_samples_source = custom_target('wire_samples',
   output: 'samples.c',
   command: [wire_generator, '--samples', '@INPUT@', '--output', '@OUTPUT@'],
   depend_files: [wire_generator_sources, files('../../../tools/wire_generator/emit_samples.py')])
+# The generated file has 25,000 lines.  Optimized, it is by far the slowest file of a build.
 wire_samples_library = static_library('wire_samples', wire_samples_source,
   'batches.c', 'sample_values.c',
+  override_options: ['optimization=0'],
+  c_args: '-U_FORTIFY_SOURCE',
   include_directories: wire_test_include,
   dependencies: [base_dependency, wire_dependency, wire_compression_dependencies])
 wire_samples_dependency = declare_dependency(link_with: wire_samples_library,
