@@ -18,6 +18,7 @@ sys.path.insert(0, str(pathlib.Path(__file__).parent))
 sys.path.append(str(pathlib.Path(__file__).parent.parent / "chaos"))  # the exactly-once loop
 
 from cluster import PATIENCE_SECONDS, Cluster  # noqa: E402
+from sanitizer_exclusions import pytest_itemcollected  # noqa: E402, F401
 
 # With two shards, requests cross from one shard to another as those of users do.
 Cluster.shards = int(os.environ.get("FLOTILLA_TEST_SHARDS", "2"))

@@ -70,8 +70,8 @@ def test_a_blank_after_the_first_password_gets_a_warning(tmp_path):
 
 
 def test_root_checks_as_the_owner_of_the_data():
-    if os.geteuid() != 0 or os.environ.get("FLOTILLA_TEST_SANITIZER"):
-        pytest.skip("needs root, and a sanitizer cannot trace a process that has changed its user")
+    if os.geteuid() != 0:
+        pytest.skip("needs root")
     with tempfile.TemporaryDirectory() as name:
         directory = pathlib.Path(name)
         (directory / "p").write_text("a long password\n")

@@ -1,13 +1,10 @@
 """A broker returns the memory of what was deleted to the system."""
-import pytest
-
-from cluster import SANITIZER, wait_for
+from cluster import wait_for
 from transactional import GROUP, Brokers, first_error
 
 GROUPS, PARTITIONS, NOTE_BYTES = 400, 16, 4000
 
 
-@pytest.mark.skipif(bool(SANITIZER), reason="a sanitizer has its own allocator")
 def test_the_memory_of_deleted_groups_is_returned(make_cluster):
     cluster = make_cluster(size=1, tls=False, shards=1, offsets_topic_partitions=1).start()
     cluster.create_topic("t", PARTITIONS)

@@ -11,7 +11,7 @@ import tempfile
 import pytest
 
 from certificate_authority import CertificateAuthority
-from cluster import SANITIZER, Cluster, wait_for
+from cluster import Cluster, wait_for
 from members import Member, settle
 from secured import SaslClient, secure
 from tokens import SigningKey, TokenServer, oauth_config
@@ -57,7 +57,6 @@ def test_a_broker_dumps_no_memory_by_default(shared_cluster):
     assert dumped_kinds_of_memory(process) == 0
 
 
-@pytest.mark.skipif(SANITIZER != "", reason="sanitizers need the forbidden calls")
 def test_every_thread_is_filtered_unless_the_sandbox_is_off(shared_cluster, make_cluster):
     free = make_cluster(size=1, tls=False, sandbox="off").start().brokers[1]
     (inherited,) = of_all_threads(free, "Seccomp_filters")

@@ -1,0 +1,19 @@
+"""The integration tests that cannot run under a sanitizer, each with its reason. .ci/full runs all others under each."""
+import pytest
+from cluster import SANITIZER
+
+# FILE::FUNCTION -> sanitizers, reason
+EXCLUSIONS = {
+    "test_config_check.py::test_root_checks_as_the_owner_of_the_data":
+        (["address"], "the leak check cannot trace a process that has changed its user"),
+    "test_freed_memory.py::test_the_memory_of_deleted_groups_is_returned":
+        (["address", "thread"], "the sanitizer replaces the allocator that the test measures"),
+    "test_sandbox.py::test_every_thread_is_filtered_unless_the_sandbox_is_off":
+        (["address", "thread"], "the sanitizer needs the forbidden system calls, so the broker filters none"),
+}
+
+
+def pytest_itemcollected(item):
+    sanitizers, reason = EXCLUSIONS.get(f"{item.path.name}::{item.originalname}", ((), ""))
+    if set(sanitizers) & set(SANITIZER.split(",")):
+        item.add_marker(pytest.mark.skip(reason=reason))
