@@ -1,17 +1,6 @@
 # shellcheck shell=bash
 # Runs the steps of .ci/run and .ci/full, counts their tests, and sums up.
 
-# The integration tests that run under sanitizers too: a cluster's whole life, real clients, bad input, the guard between
-# brokers, and all that an unauthenticated client can reach.
-sanitized_tests() {
-    echo "test_clients or test_bad_input or test_guard or test_group_flow" \
-        "or test_kill or test_dev_mode or test_metrics_health_and_status or test_groups or test_reassignment" \
-        "or test_authentication or test_authorization or test_client_tls or test_connection_limits or test_oauthbearer" \
-        "or test_admin_port or test_security_metadata or test_throttling or test_console_routes or test_cluster_view" \
-        "or test_fault_injection or test_peer_shards or test_write_ahead or test_many_partitions or test_store_" \
-        "or test_txn_coordinator or test_transactional_offsets or test_read_committed or test_consumer_protocol"
-}
-
 passed=0
 failed=0
 scratch=$(mktemp -d)

@@ -18,7 +18,7 @@ GROUP, TOPIC = "g", "t"
 REFUSAL = re.compile(r"more than \d+ |than a request may name|more memory than requests_bytes_max|beyond a limit")
 SERVED = {path.stem: schema(path.stem) for path in sorted((ROOT / "src/wire/schemas").glob("*.schema"))}
 APIS = [name for name, message in SERVED.items() if message.serving is not None and message.serving.permissions]
-if not os.environ.get("FLOTILLA_TEST_EVERY_API"):  # all of them are a step of .ci/run
+if not os.environ.get("FLOTILLA_TEST_EVERY_API"):  # all of them are a step of .ci/full
     APIS = ["describe_groups", "offset_commit"]
 
 
