@@ -118,11 +118,17 @@ def test_the_dialling_side_checks_the_certificate_of_its_peer(make_cluster):
     first, second, _ = cluster.brokers.values()
     tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
     tls.load_cert_chain(certs(cluster) / "broker3.pem", certs(cluster) / "broker3.key")
+
+    def accept():
+        try:
+            return tls.wrap_socket(listener.accept()[0], server_side=True)
+        except (ssl.SSLError, ConnectionError):  # the broker gives up a slow handshake, and dials again
+            return None
+
     with socket.create_server((second.host, second.peer_port)) as listener:
         listener.settimeout(PATIENCE_SECONDS)
         first.start()
-        plain, _ = listener.accept()
-        with tls.wrap_socket(plain, server_side=True) as reached:
+        with wait_for(accept, "a whole handshake") as reached:
             assert reached.recv(1) == b""
     wait_for(lambda: f"broker 2 at {second.host}:{second.peer_port} did not prove its identity: certificate"
              in first.log(),
