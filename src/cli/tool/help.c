@@ -43,7 +43,7 @@ void help_print_commands(FILE *out, const struct tool_command *const *commands, 
     fprintf(out, "Usage: flotilla COMMAND [ARGUMENTS] [OPTIONS]\n\nCommands:\n");
     for (; *commands != NULL; commands++) {
         if (group == NULL) {
-            fprintf(out, "  %-22s%s\n", help_words(*commands).text, (*commands)->text);
+            fprintf(out, "  %-23s  %s\n", help_words(*commands).text, (*commands)->text);
         } else if (strcmp(group, (*commands)->group) == 0) {
             print_usage(out, "  ", *commands);
             fprintf(out, "      %s\n", (*commands)->text);
