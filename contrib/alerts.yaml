@@ -112,6 +112,19 @@ groups:
         annotations:
           summary: "Producers wait more than 500 ms for {{ $labels.instance }}."
 
+      - alert: FlotillaShardBusy
+        expr: rate(flotilla_shard_busy_seconds_total[5m]) > 0.9
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "Shard {{ $labels.shard }} of {{ $labels.instance }} is busy for over 90 % of the time."
+
+      - alert: FlotillaLongTurns
+        expr: increase(flotilla_shard_turn_seconds_count[10m]) - ignoring (le) increase(flotilla_shard_turn_seconds_bucket{le="0.524288"}[10m]) > 3
+        labels: {severity: warning}
+        annotations:
+          summary: "Shards of {{ $labels.instance }} hold their clients up for over half a second."
+
       - alert: FlotillaOpenFilesHigh
         expr: process_open_fds{job=~"flotilla.*"} / process_max_fds > 0.8
         for: 10m

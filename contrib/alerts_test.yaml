@@ -212,6 +212,32 @@ tests:
 
   - interval: 1m
     input_series:
+      - {series: 'flotilla_shard_busy_seconds_total{job="flotilla",instance="a",shard="0"}', values: 0+50x90}
+      - {series: 'flotilla_shard_busy_seconds_total{job="flotilla",instance="a",shard="1"}', values: 0+58x90}
+    alert_rule_test:
+      - {alertname: FlotillaShardBusy, eval_time: 14m, exp_alerts: []}
+      - alertname: FlotillaShardBusy
+        eval_time: 22m
+        exp_alerts:
+          - exp_labels: {job: flotilla, severity: warning, instance: "a", shard: "1"}
+            exp_annotations: {summary: "Shard 1 of a is busy for over 90 % of the time."}
+
+  - interval: 1m
+    input_series:
+      - {series: 'flotilla_shard_turn_seconds_count{job="flotilla",instance="a"}', values: 0+1000x90}
+      - {series: 'flotilla_shard_turn_seconds_count{job="flotilla",instance="b"}', values: 0+1000x90}
+      - {series: 'flotilla_shard_turn_seconds_bucket{job="flotilla",instance="a",le="0.524288"}', values: 0+999x90}
+      - {series: 'flotilla_shard_turn_seconds_bucket{job="flotilla",instance="b",le="0.524288"}', values: 0+1000x4 4999+1000x85}
+    alert_rule_test:
+      - {alertname: FlotillaLongTurns, eval_time: 2m, exp_alerts: []}
+      - alertname: FlotillaLongTurns
+        eval_time: 11m
+        exp_alerts:
+          - exp_labels: {job: flotilla, severity: warning, instance: "a"}
+            exp_annotations: {summary: "Shards of a hold their clients up for over half a second."}
+
+  - interval: 1m
+    input_series:
       - {series: 'process_open_fds{job="flotilla",instance="a"}', values: 81x90}
       - {series: 'process_open_fds{job="flotilla",instance="b"}', values: 79x90}
       - {series: 'process_max_fds{job="flotilla",instance="a"}', values: 100x90}

@@ -14,6 +14,7 @@
 #include "base/assert.h"
 #include "base/buf.h"
 #include "base/memory.h"
+#include "base/task.h"
 #include "base/trace.h"
 #include "io/flusher.h"
 #include "io/loop_internal.h"
@@ -208,11 +209,10 @@ static int loop_wait_ms(const struct io_loop *loop)
     if (deadline_ns == UINT64_MAX) {
         return WAIT_MAX_MS;
     }
-    uint64_t clock_ns = io_clock_ns(loop);
-    if (deadline_ns <= clock_ns) {
+    if (deadline_ns <= loop->turn_end_ns) {
         return 0;
     }
-    uint64_t wait_ms = (deadline_ns - clock_ns + NS_PER_MS - 1) / NS_PER_MS;
+    uint64_t wait_ms = (deadline_ns - loop->turn_end_ns + NS_PER_MS - 1) / NS_PER_MS;
     return wait_ms < WAIT_MAX_MS ? (int)wait_ms : WAIT_MAX_MS;
 }
 
@@ -249,6 +249,7 @@ static void loop_serve_sources(struct io_loop *loop)
     {
         struct io_source *source = container_of(node, struct io_source, node);
         if (source->is_pending(source)) {
+            task_switch((struct task){"completion", (uintptr_t)source->deliver});
             source->deliver(source);
         }
     }
@@ -272,6 +273,7 @@ static void loop_run_hooks(struct io_loop *loop)
     while (node != &loop->hooks.head) {
         struct io_turn_hook *hook = container_of(node, struct io_turn_hook, node);
         loop->next_hook = node->next;
+        task_switch((struct task){"end_of_turn", (uintptr_t)hook->run});
         hook->run(hook);
         node = loop->next_hook;
     }
@@ -282,23 +284,34 @@ static void loop_turn(struct io_loop *loop)
 {
     loop_wait(loop);
     loop_take_time(loop);
+    task_meter_restart(&loop->meter.tasks, "receiving");
     loop_serve_watches(loop);
     io_streams_attend(loop);
     loop_serve_sources(loop);
     loop_publish_sources(loop);
     io_timers_fire(&loop->timers, loop->now_ns);
     loop_run_hooks(loop);
+    task_begin("sending");
     loop_publish_sources(loop);
     io_streams_send(loop);
+    loop->turn_end_ns = io_clock_ns(loop);
+    io_turn_meter_record(&loop->meter, loop->now_ns, loop->turn_end_ns);
 }
 
 void io_loop_run(struct io_loop *loop)
 {
     loop->is_stopped = false;
     loop->is_again_wanted = true; /* hooks and streams may have been given work already */
+    io_turn_meter_start(&loop->meter);
     while (!loop->is_stopped) {
         loop_turn(loop);
     }
+    io_turn_meter_stop();
+}
+
+const struct io_turn_stats *io_loop_turn_stats(const struct io_loop *loop)
+{
+    return &loop->meter.stats;
 }
 
 void io_loop_stop(struct io_loop *loop)

@@ -20,6 +20,7 @@
 #include "io/loop.h"
 #include "io/names.h"
 #include "io/timers.h"
+#include "io/turn_meter.h"
 
 #include <stdatomic.h>
 #include <stdbool.h>
@@ -72,6 +73,7 @@ struct io_loop {
     struct io_watch wake; /* an eventfd */
     uint64_t now_ns;
     int64_t wall_ms;
+    uint64_t turn_end_ns; /* of the last turn */
     bool is_stopped;
     bool is_again_wanted;
     struct prng prng;
@@ -79,6 +81,7 @@ struct io_loop {
     struct list hooks;
     struct list_node *next_hook; /* while hooks run */
     struct list sources;
+    struct io_turn_meter meter;
 
     struct epoll_event events[IO_EVENTS_PER_TURN];
     int event_count;

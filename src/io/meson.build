@@ -17,7 +17,7 @@ io_sources = io_trust_sources + io_store_sources + files(
   'sandbox_calls.c', 'sandbox_paths.c', 'sandbox_user.c', 'shard.c', 'side_by_side.c', 'stream.c',
   'stream_receive.c', 'stream_send.c', 'sync_pool.c', 'timer.c', 'tls.c', 'tls_outgoing.c',
   'tls_session.c', 'tls_subject.c', 'volume.c', 'worker.c',
-  'store_client.c', 'tls_bridge.c', 'tls_validity.c',
+  'store_client.c', 'tls_bridge.c', 'tls_validity.c', 'turn_meter.c',
 )
 io_dependencies = [base_dependency, openssl_dependency, seccomp_dependency, store_dependencies]
 io_library = static_library('io', io_sources, include_directories: source_include,

@@ -15,6 +15,7 @@
 
 #include "base/assert.h"
 #include "base/memory.h"
+#include "base/task.h"
 #include "base/trace.h"
 #include "io/flusher.h"
 #include "io/job_thread.h"
@@ -107,6 +108,7 @@ static void shard_deliver_outside(struct shard *shard)
         struct list_node *next = node->next;
         struct shard_message *message = container_of(node, struct shard_message, node);
         __atomic_store_n(&node->previous, NULL, __ATOMIC_RELEASE);
+        task_switch((struct task){"message", (uintptr_t)message->deliver});
         message->deliver(shard, message);
         node = next;
     }
@@ -126,6 +128,7 @@ static void shard_deliver(struct io_source *source)
         }
         shard->taken = node->next;
         struct shard_message *message = container_of(node, struct shard_message, node);
+        task_switch((struct task){"message", (uintptr_t)message->deliver});
         message->deliver(shard, message);
     }
     if (shard->taken != NULL) {

@@ -9,6 +9,7 @@
  */
 #include "base/assert.h"
 #include "base/memory.h"
+#include "base/task.h"
 #include "io/timers.h"
 
 #define TIMERS_CAPACITY_MIN 16
@@ -120,6 +121,7 @@ void io_timers_fire(struct io_timers *timers, uint64_t now_ns)
     while (io_timers_next_ns(timers) <= now_ns) {
         struct io_timer *timer = timers->heap[1];
         io_timers_stop(timers, timer);
+        task_switch((struct task){"timer", (uintptr_t)timer->fire});
         timer->fire(timer);
     }
     timers->is_firing = false;

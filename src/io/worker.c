@@ -7,6 +7,7 @@
 #include "io/worker.h"
 
 #include "base/assert.h"
+#include "base/task.h"
 #include "io/loop_internal.h"
 
 #define WORKER_STACK_BYTES (512 * 1024)
@@ -21,6 +22,7 @@ static void worker_run(void *owner, struct list_node *job)
 static void worker_done(struct list_node *job)
 {
     struct io_work *work = container_of(job, struct io_work, node);
+    task_switch((struct task){"completion", (uintptr_t)work->done});
     work->done(work);
 }
 

@@ -13,6 +13,7 @@
 
 #include "base/array.h"
 #include "base/assert.h"
+#include "base/task.h"
 #include "replica/manager.h"
 
 /* A collected group may be dirty again, because a send that was carried out at once asks for the
@@ -238,6 +239,7 @@ static void run(struct io_turn_hook *hook)
 {
     struct replica_manager *manager = container_of(hook, struct replica_manager, hook);
     require(!manager->is_in_hook);
+    task_begin("raft_groups");
     uint64_t begin_ns = io_clock_ns(manager->loop);
     manager->is_in_hook = true;
     tick_due_groups(manager);

@@ -53,4 +53,4 @@ def test_a_healthy_start_logs_no_warning(make_cluster):
     for broker in cluster.brokers.values():
         lines = broker.log().splitlines()
         assert [line for line in lines if "level=info" not in line] == []
-        assert len(lines) < 50, "two starts and a stop can be read"
+        assert sum("a long turn" not in line for line in lines) < 50, "two starts and a stop can be read"

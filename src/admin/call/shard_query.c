@@ -8,6 +8,7 @@
 #include "admin/call/shard_query.h"
 
 #include "base/memory.h"
+#include "base/task.h"
 
 #include <errno.h>
 #include <pthread.h>
@@ -32,6 +33,7 @@ static void free_ask(struct ask *ask)
 static void answer(struct shard *shard, struct shard_message *message)
 {
     struct ask *ask = container_of(message, struct ask, message);
+    task_switch((struct task){"admin_port", (uintptr_t)ask->call.run});
     ask->call.run(shard_owner(shard), ask->call.data);
     pthread_mutex_lock(&ask->mutex);
     ask->is_answered = true;

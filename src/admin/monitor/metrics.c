@@ -19,6 +19,7 @@
 #include "broker/state/broker_process.h"
 #include "broker/state/jwks_keeper.h"
 #include "io/process.h"
+#include "io/turn_meter.h"
 
 #include <dirent.h>
 #include <errno.h>
@@ -34,6 +35,8 @@
 /* Metrics that a function here computes for each request. */
 #define FLUSH_SECONDS "flotilla_log_flush_seconds"
 #define STAGE_SECONDS "flotilla_produce_stage_seconds"
+#define TURN_SECONDS "flotilla_shard_turn_seconds"
+#define BUSY_SECONDS "flotilla_shard_busy_seconds_total"
 #define REPLICAS_WITHOUT_VOTE "flotilla_replicas_without_vote"
 #define LAST_SCRUB "flotilla_scrub_last_pass_timestamp_seconds"
 #define REQUEST_SECONDS "flotilla_request_duration_seconds"
@@ -424,6 +427,10 @@ static const struct metric_row rows[] = {
         "Times that the files of logs were synced to free space in the write-ahead stream."),
     LOG("flotilla_wal_live_bytes", "", "gauge", wal_live_bytes,
         "Bytes of the write-ahead stream that a start after a crash would replay."),
+    COMPUTED(TURN_SECONDS, "", "histogram",
+             "Duration of a turn of a shard's event loop; new requests wait for its end."),
+    COMPUTED(BUSY_SECONDS, "shard=\"...\"", "counter",
+             "Time that a shard has spent in turns; the rate is its busy share."),
     COMPUTED(FLUSH_SECONDS, "", "histogram",
              "Duration of a flush, its wait for the disk included."),
     COMPUTED(STAGE_SECONDS, "stage=\"...\"", "histogram",
@@ -605,6 +612,21 @@ static void print_histogram(FILE *out, const char *name, const char *labels,
     fprintf(out, "%s_sum%s%s%s %.6f\n%s_count%s%s%s %" PRIu64 "\n", name, *bare ? "{" : "", bare,
             *bare ? "}" : "", (double)sum_us / 1e6, name, *bare ? "{" : "", bare, *bare ? "}" : "",
             below);
+}
+
+static void print_turns(FILE *out, struct broker *broker)
+{
+    const struct histogram *parts[SHARDS_MAX];
+    uint32_t count = broker_shard_count(broker);
+    print_head(out, BUSY_SECONDS);
+    for (uint32_t i = 0; i < count; i++) {
+        const struct io_turn_stats *stats = io_loop_turn_stats(broker_shard_at(broker, i)->loop);
+        parts[i] = &stats->length_us;
+        fprintf(out, BUSY_SECONDS "{shard=\"%" PRIu32 "\"} %.6f\n", i,
+                (double)counter_read(&stats->busy_ns) / 1e9);
+    }
+    print_head(out, TURN_SECONDS);
+    print_histogram(out, TURN_SECONDS, "", parts, count);
 }
 
 static void print_flush_times(FILE *out, struct broker *broker)
@@ -845,6 +867,7 @@ char *metrics_format(struct broker *broker, const struct admin_stats *admin,
     ensure(out != NULL);
     observer_print_metrics(observer, http_client, out);
     print_counters(out, broker, admin);
+    print_turns(out, broker);
     print_flush_times(out, broker);
     print_produce_stages(out, broker);
     print_votes(out, broker);

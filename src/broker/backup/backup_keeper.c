@@ -504,6 +504,7 @@ static void free_keeper(struct broker_shard *shard)
 }
 
 const struct shard_service backup_keeper_service = {
+    .name = "backup_keeper",
     .is_for_shard_0 = true,
     .make = make,
     .tick = tick,

@@ -12,6 +12,7 @@
  *
  * Locality: the shard of the connection.
  */
+#include "base/task.h"
 #include "base/trace.h"
 #include "broker/connection/connection_internal.h"
 #include "broker/connection/login.h"
@@ -150,6 +151,7 @@ static void serve(struct connection *connection, struct exchange *exchange)
 {
     struct request *request = &exchange->request;
     int16_t type = request->configuration->type;
+    struct task outer = task_begin(request->configuration->name);
     exchange_enqueue(connection, exchange);
     if (connection->is_peer) {
         note_peer_request(connection, request);
@@ -166,6 +168,7 @@ static void serve(struct connection *connection, struct exchange *exchange)
     if (unanswered != NULL) {
         connection_memory_charge(unanswered);
     }
+    task_switch(outer);
 }
 
 static void take_bare_token(struct connection *connection, struct buf *buf, const uint8_t *token,

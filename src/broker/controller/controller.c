@@ -8,6 +8,7 @@
 
 #include "base/assert.h"
 #include "base/memory.h"
+#include "base/task.h"
 #include "base/trace.h"
 #include "broker/controller/controller_applier.h"
 #include "broker/controller/founding.h"
@@ -116,6 +117,7 @@ void controller_confirm_leadership(struct broker_shard *shard,
 
 static void end_of_turn(struct io_turn_hook *hook)
 {
+    task_begin("controller");
     struct controller *controller = container_of(hook, struct controller, hook);
     struct list_node *node = NULL;
     while ((node = list_take_first(&controller->deferred)) != NULL) {

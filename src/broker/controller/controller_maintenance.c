@@ -270,6 +270,7 @@ static void controller_maintenance_free(struct broker_shard *shard)
 }
 
 const struct shard_service controller_maintenance_service = {
+    .name = "controller_maintenance",
     .is_for_shard_0 = true,
     .make = controller_maintenance_new,
     .tick = pass_due,

@@ -6,6 +6,7 @@
 
 #include "base/assert.h"
 #include "base/memory.h"
+#include "base/task.h"
 #include "broker/coordinator/coordinator_kind.h"
 #include "broker/coordinator/state_machine.h"
 #include "broker/partition/hosted_table.h"
@@ -107,6 +108,7 @@ static void end_writes(struct list *writes, uint64_t end_offset, enum wire_error
 
 static void timer_fired(struct io_timer *timer)
 {
+    task_begin("coordinator");
     struct coordinator *coordinator = container_of(timer, struct coordinator, timer);
     coordinator->timer_ms = INT64_MAX;
     (void)enter(coordinator);

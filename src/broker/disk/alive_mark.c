@@ -58,6 +58,7 @@ static void free_mark(struct broker_shard *shard)
 }
 
 const struct shard_service alive_mark_service = {
+    .name = "alive_mark",
     .is_for_shard_0 = true,
     .make = make,
     .tick = write_mark,

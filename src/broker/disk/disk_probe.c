@@ -47,4 +47,8 @@ static void check_flush(struct broker_shard *shard)
     }
 }
 
-const struct shard_service disk_probe_service = {.tick = check_flush, .tick_ns = LOOK_NS};
+const struct shard_service disk_probe_service = {
+    .name = "disk_probe",
+    .tick = check_flush,
+    .tick_ns = LOOK_NS,
+};

@@ -179,6 +179,7 @@ static void free_state(struct broker_shard *shard)
 }
 
 const struct shard_service disk_space_service = {
+    .name = "disk_space",
     .make = make,
     .start = start,
     .tick = look_due,

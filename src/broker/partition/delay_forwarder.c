@@ -11,6 +11,7 @@
  * Every event only sets the timer, and all work begins in take_turn().  Nothing changes while a
  * read is under way.
  */
+#include "base/task.h"
 #include "broker/partition/partition_delay.h"
 
 #include "base/memory.h"
@@ -435,6 +436,7 @@ static uint64_t work(struct delay_forwarder *forwarder, struct time_range time)
 
 static void take_turn(struct io_timer *timer)
 {
+    task_begin("delay_forwarder");
     struct delay_forwarder *forwarder = container_of(timer, struct delay_forwarder, timer);
     const struct partition *partition = forwarder->partition;
     struct broker_shard *shard = forwarder->shard;

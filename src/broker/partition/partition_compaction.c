@@ -10,6 +10,7 @@
 #include "archive/list.h"
 #include "base/assert.h"
 #include "base/memory.h"
+#include "base/task.h"
 #include "base/trace.h"
 #include "broker/partition/partition_state.h"
 #include "broker/state/broker_shard.h"
@@ -186,6 +187,7 @@ static void begin(struct partition_compactor *compactor, struct partition *parti
 
 static void due(struct io_timer *timer)
 {
+    task_begin("compaction");
     struct partition_compactor *compactor = container_of(timer, struct partition_compactor, timer);
     require(compactor->partition == NULL);
     struct partition *partition = choose(compactor->shard);

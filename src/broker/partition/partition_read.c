@@ -445,6 +445,7 @@ static bool is_idle(const struct broker_shard *shard)
 }
 
 const struct shard_service fetch_service = {
+    .name = "fetch",
     .make = make,
     .end_turn = read_due_parts,
     .is_idle = is_idle,

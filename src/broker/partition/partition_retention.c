@@ -111,4 +111,8 @@ static uint64_t pause_ns(const struct broker_shard *shard)
                                           : (uint64_t)shard->config->retention_check_ms * 1000000u;
 }
 
-const struct shard_service retention_service = {.tick = visit_partitions, .next_tick_ns = pause_ns};
+const struct shard_service retention_service = {
+    .name = "retention",
+    .tick = visit_partitions,
+    .next_tick_ns = pause_ns,
+};

@@ -4,6 +4,7 @@
  */
 #include "broker/partition/record_read.h"
 
+#include "base/task.h"
 #include "broker/partition/partition_observer.h"
 #include "broker/partition/partition_tier.h"
 #include "broker/partition/remote_read.h"
@@ -36,7 +37,9 @@ static bool visit_batch(struct record_read *read, const struct wire_batch *batch
 /* Visits a batch, and moves the offset behind it. */
 static enum wire_error take_batch(struct record_read *read, const struct wire_batch *batch)
 {
+    struct task outer = task_switch((struct task){"record_read", (uintptr_t)read->visit});
     bool is_readable = visit_batch(read, batch);
+    task_switch(outer);
     uint64_t end = (uint64_t)batch->base_offset + (uint64_t)batch->last_offset_delta + 1;
     read->offset = end < read->end_offset ? end : read->end_offset;
     return is_readable ? WIRE_ERROR_NONE : WIRE_ERROR_CORRUPT_MESSAGE;

@@ -243,4 +243,10 @@ static void release(struct broker_shard *shard)
 }
 
 const struct shard_service tier_service = {
-    .tick = tick, .next_tick_ns = pause_ns, .stop = stop, .is_idle = is_idle, .free = release};
+    .name = "tier",
+    .tick = tick,
+    .next_tick_ns = pause_ns,
+    .stop = stop,
+    .is_idle = is_idle,
+    .free = release,
+};

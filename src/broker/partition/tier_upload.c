@@ -7,6 +7,7 @@
  * object is stored.
  */
 #include "base/memory.h"
+#include "base/task.h"
 #include "base/trace.h"
 #include "broker/partition/range_upload.h"
 #include "broker/partition/tier_state.h"
@@ -266,6 +267,7 @@ static void begin_next(struct tier_leader *leader)
 
 static void run_queue(struct io_timer *timer)
 {
+    task_begin("tier_upload");
     struct tier_shard *tiers = container_of(timer, struct tier_shard, upload_timer);
     struct list_node *node;
     while (tiers->running_uploads < UPLOADS_A_SHARD &&

@@ -324,6 +324,7 @@ static void tombstone_rounds_free(struct broker_shard *shard)
 }
 
 const struct shard_service tombstone_rounds_service = {
+    .name = "tombstone_rounds",
     .make = tombstone_rounds_new,
     .tick = round_due,
     .next_tick_ns = round_pause_ns,

@@ -184,6 +184,7 @@ static void generation_keeper_free(struct broker_shard *shard)
 }
 
 const struct shard_service generation_keeper_service = {
+    .name = "generation_keeper",
     .is_for_shard_0 = true,
     .make = generation_keeper_new,
     .tick = raise_due,

@@ -10,6 +10,7 @@
 #include "broker/reconcile/leader_balance.h"
 
 #include "base/memory.h"
+#include "base/task.h"
 #include "base/trace.h"
 #include "broker/peer/peer_link.h"
 #include "broker/reconcile/leader_transfer.h"
@@ -66,6 +67,7 @@ static uint64_t take_flush_ns(struct leader_balance *balance)
 
 static void pass_due(struct io_timer *timer)
 {
+    task_begin("leader_balance");
     struct leader_balance *balance = container_of(timer, struct leader_balance, timer);
     struct broker_shard *shard = balance->shard;
     struct replica_group *group = NULL;

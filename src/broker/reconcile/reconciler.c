@@ -14,6 +14,7 @@
 
 #include "base/assert.h"
 #include "base/memory.h"
+#include "base/task.h"
 #include "base/trace.h"
 #include "broker/connection/descriptor_room.h"
 #include "broker/partition/partition.h"
@@ -347,6 +348,7 @@ static uint64_t again_ns(const struct broker_shard *shard)
 
 static void pass_due(struct io_timer *timer)
 {
+    task_begin("reconciler");
     struct reconciler *reconciler = container_of(timer, struct reconciler, timer);
     struct broker_shard *shard = reconciler->shard;
     bool is_moving = false;

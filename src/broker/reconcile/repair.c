@@ -377,6 +377,7 @@ static void repairs_free(struct broker_shard *shard)
 }
 
 const struct shard_service repair_service = {
+    .name = "repair",
     .make = repairs_new,
     .tick = attend_controller,
     .next_tick_ns = controller_pause_ns,

@@ -203,6 +203,7 @@ static void vote_watch_free(struct broker_shard *shard)
 }
 
 const struct shard_service vote_watch_service = {
+    .name = "vote_watch",
     .make = vote_watch_new,
     .start = look_due,
     .tick = look_due,

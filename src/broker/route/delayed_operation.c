@@ -64,6 +64,7 @@ static bool is_idle(const struct broker_shard *shard)
 }
 
 const struct shard_service delayed_operation_service = {
+    .name = "delayed_operation",
     .make = make,
     .end_turn = check_all,
     .close = check_soon,

@@ -273,6 +273,7 @@ static void leader_feed_free(struct broker_shard *shard)
 }
 
 const struct shard_service leader_feed_service = {
+    .name = "leader_feed",
     .make = leader_feed_new,
     .end_turn = end_of_turn,
     .free = leader_feed_free,

@@ -8,6 +8,7 @@
 #include "broker/route/scatter.h"
 
 #include "base/assert.h"
+#include "base/task.h"
 #include "broker/connection/request.h"
 #include "broker/fault/request_faults.h"
 #include "broker/state/broker_shard.h"
@@ -85,9 +86,18 @@ static void let_wait(struct scatter_part *part)
     }
 }
 
+/* Returns the task before.  The broker's own items have no request. */
+static struct task begin_task(const struct scatter *scatter)
+{
+    const struct request *request = scatter != NULL ? scatter->request : NULL;
+    bool has_api = request != NULL && request->configuration != NULL;
+    return task_begin(has_api ? request->configuration->name : "internal_request");
+}
+
 static void perform(struct shard_call *call)
 {
     struct scatter_part *part = container_of(call, struct scatter_part, call);
+    struct task outer = begin_task(part->scatter);
     io_timer_init(&part->timer, expire);
     part->pending_count = 1;
     if (part->type->perform_part != NULL) {
@@ -104,6 +114,7 @@ static void perform(struct shard_call *call)
         let_wait(part);
     }
     release_part(part);
+    task_switch(outer);
 }
 
 /* Finds the part by a number, because the part may have returned before the stop arrives.  So the
@@ -136,7 +147,9 @@ static void release_scatter(struct scatter *scatter)
         arenas[i] = scatter_part_at(scatter, i)->arena;
     }
     scatter->request->abandoned = NULL;
+    struct task outer = begin_task(scatter);
     scatter->gathered(scatter);
+    task_switch(outer);
     for (uint32_t i = 0; i < count; i++) {
         arena_free(&arenas[i]);
     }

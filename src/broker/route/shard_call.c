@@ -6,6 +6,7 @@
 
 #include "base/assert.h"
 #include "base/memory.h"
+#include "base/task.h"
 #include "broker/connection/request.h"
 #include "broker/quota/quota.h"
 #include "broker/state/broker_shard.h"
@@ -90,6 +91,7 @@ struct notification {
 static void deliver_notification(struct shard *shard, struct shard_message *message)
 {
     struct notification *notification = container_of(message, struct notification, message);
+    task_switch((struct task){"message", (uintptr_t)notification->handle});
     notification->handle(shard_owner(shard), notification->data);
     memory_free(notification);
 }

@@ -5,6 +5,7 @@
  *
  * Locality: the shard.
  */
+#include "base/task.h"
 #include "broker/share/share_partition.h"
 #include "broker/state/broker_shard.h"
 
@@ -76,6 +77,7 @@ static void find_oldest(struct share_partition *share)
 
 static void count_all(struct io_timer *timer)
 {
+    task_begin("share_gauges");
     struct share_shard *shares = container_of(timer, struct share_shard, gauges_timer);
     struct share_counts sum = {0};
     int64_t wall_ms = io_wall_ms(shares->shard->loop);

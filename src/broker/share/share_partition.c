@@ -6,6 +6,7 @@
 
 #include "base/assert.h"
 #include "base/memory.h"
+#include "base/task.h"
 #include "broker/config/group_bounds.h"
 #include "broker/partition/partition.h"
 #include "broker/state/broker_shard.h"
@@ -223,6 +224,7 @@ static void advance(struct share_partition *share)
 
 static void timer_fired(struct io_timer *timer)
 {
+    task_begin("share_partition");
     share_partition_mark_due(container_of(timer, struct share_partition, timer));
 }
 
@@ -418,6 +420,7 @@ static void free_shares(struct broker_shard *shard)
 }
 
 const struct shard_service share_service = {
+    .name = "share",
     .end_turn = advance_due,
     .close = drop_all,
     .is_idle = is_idle,

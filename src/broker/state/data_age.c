@@ -38,4 +38,8 @@ static void notice_clock_jumps(struct broker_shard *shard)
     (void)data_age_steady_time(shard);
 }
 
-const struct shard_service data_age_service = {.start = start, .end_turn = notice_clock_jumps};
+const struct shard_service data_age_service = {
+    .name = "data_age",
+    .start = start,
+    .end_turn = notice_clock_jumps,
+};

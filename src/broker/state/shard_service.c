@@ -4,7 +4,9 @@
  */
 #include "broker/state/shard_service.h"
 
+#include "base/assert.h"
 #include "base/memory.h"
+#include "base/task.h"
 #include "broker/state/broker_shard.h"
 
 /* A service on one shard. */
@@ -35,6 +37,7 @@ static void schedule_tick(struct service_slot *slot)
 static void tick(struct io_timer *timer)
 {
     struct service_slot *slot = container_of(timer, struct service_slot, timer);
+    task_begin(slot->service->name);
     slot->service->tick(slot->shard);
     schedule_tick(slot);
 }
@@ -42,6 +45,7 @@ static void tick(struct io_timer *timer)
 static void end_turn(struct io_turn_hook *hook)
 {
     struct service_slot *slot = container_of(hook, struct service_slot, hook);
+    task_begin(slot->service->name);
     slot->service->end_turn(slot->shard);
 }
 
@@ -54,6 +58,7 @@ void shard_services_make(struct broker_shard *shard, const struct shard_service 
     struct service_slot *slot = memory_allocate_zeroed((count + 1) * sizeof *slot);
     shard->services = slot;
     for (size_t i = 0; i < count; i++) {
+        require(table[i]->name != NULL || (table[i]->tick == NULL && table[i]->end_turn == NULL));
         if (table[i]->is_for_shard_0 && broker_shard_id(shard) != 0) {
             continue;
         }

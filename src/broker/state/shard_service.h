@@ -18,6 +18,7 @@ struct broker_shard;
 
 /* Every function may be NULL. */
 struct shard_service {
+    const char *name;    /* of the task (base/task.h); needed with end_turn or tick */
     bool is_for_shard_0; /* the other shards do not have the service */
     void (*make)(struct broker_shard *shard);
     void (*start)(struct broker_shard *shard);    /* before the first turn */

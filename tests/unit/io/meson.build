@@ -11,7 +11,7 @@ io_test_helpers = {
   'tls': files('certificates.c', 'directory.c', 'echo.c'),
 }
 foreach name : ['file', 'file_pool', 'file_systems', 'flusher', 'loop', 'names', 'processors', 'sandbox', 'shard',
-    'store', 'stream', 'threads', 'tls']
+    'store', 'stream', 'threads', 'tls', 'turn_meter']
   test('io_' + name,
     executable('test_io_' + name, 'test_' + name + '.c', io_test_helpers.get(name, []),
       dependencies: [io_dependency, cmocka_dependency]),
