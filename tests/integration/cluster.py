@@ -13,6 +13,8 @@ import time
 import urllib.error
 import urllib.request
 
+import stalls
+
 BUILD = pathlib.Path(os.environ.get("FLOTILLA_BUILD", "build")).resolve()
 # The range lies below the ephemeral ports, so no outgoing connection takes a port between its choice and its use.
 PORT_FIRST, PORT_LAST = 20000, 32000
@@ -112,6 +114,7 @@ class Broker:
         self.extra = {}  # config keys of this broker alone
         self.environment = {}  # environment variables of this broker alone
         self.is_wanted = False  # True between start() and kill() or stop()
+        stalls.WATCH.add(self)
 
     @property
     def kafka(self):
@@ -295,6 +298,7 @@ class Cluster:
         for broker in self.brokers.values():
             if broker.process is not None:
                 broker.kill()
+            stalls.WATCH.remove(broker)
         self.ports.release()
         faults += [f"broker {broker.number}:\n{faults_in(broker.log())}"
                    for broker in self.brokers.values() if faults_in(broker.log())]

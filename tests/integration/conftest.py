@@ -17,8 +17,11 @@ import pytest
 sys.path.insert(0, str(pathlib.Path(__file__).parent))
 sys.path.append(str(pathlib.Path(__file__).parent.parent / "chaos"))  # the exactly-once loop
 
+import stalls  # noqa: E402
 from cluster import PATIENCE_SECONDS, Cluster  # noqa: E402
 from sanitizer_exclusions import pytest_itemcollected  # noqa: E402, F401
+
+pytest.register_assert_rewrite("log_readers")
 
 # With two shards, requests cross from one shard to another as those of users do.
 Cluster.shards = int(os.environ.get("FLOTILLA_TEST_SHARDS", "2"))
@@ -28,6 +31,7 @@ def pytest_configure(config):
     config.addinivalue_line("markers", "alone: has a tight bound on time or memory; tools/run_tests runs nothing beside it")
     config.addinivalue_line("markers", "real_disk: is about files, so its data never lies on tmpfs")
     config.addinivalue_line("markers", "slow: takes about 15 seconds or more; begins early, so that no run ends waiting for it")
+    config.addinivalue_line("markers", "stalls(*tasks, reason): these tasks may hold a shard for long; see stalls.py")
 
 
 def has_module_fixture(item):
@@ -62,6 +66,14 @@ def pytest_runtest_protocol(item):
     watchdog.start()
     yield
     watchdog.cancel()
+
+
+@pytest.hookimpl(trylast=True)  # after the fixtures have ended their clusters
+def pytest_runtest_teardown(item):
+    """Fails a test in which a shard has stalled."""
+    for marker in item.iter_markers("stalls"):
+        stalls.WATCH.excuse(*marker.args, **marker.kwargs)
+    stalls.WATCH.check()
 
 
 def forget_locals(trace):

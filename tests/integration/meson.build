@@ -8,6 +8,10 @@ fault_disk = shared_module('fault_disk', 'fault_disk.c',
 slow_names = shared_module('slow_names', 'slow_names.c',
   name_prefix: '',
   override_options: ['b_sanitize=none'])
+# Likewise, by test_turns.py.
+shared_module('slow_inflate', 'slow_inflate.c',
+  name_prefix: '',
+  override_options: ['b_sanitize=none'])
 # For stores.py.
 store_driver = executable('store_driver', 'store_driver.c', c_args: '-D_GNU_SOURCE', dependencies: io_dependency)
 
