@@ -81,7 +81,8 @@ def refusal_of(broker, client):
     return wait_for(lambda: re.findall(rf"closing the connection .*:{port}\b(.*)", broker.log()), "the reason in the log")[-1]
 
 
-@pytest.mark.parametrize("api", APIS)
+@pytest.mark.parametrize("api", [pytest.param(api, marks=pytest.mark.stalls(
+    SERVED[api].name, reason="a request of 96 MiB runs in one turn, a known limit of docs/ROADMAP.md")) for api in APIS])
 def test_huge_requests_get_a_response_or_a_reason(broker, api):
     with Client(broker.kafka_port) as other:
         probe = next(each for each in probes({TOPIC: prepare(other)}, GROUP) if each.api == api)
