@@ -9,11 +9,13 @@ slow_names = shared_module('slow_names', 'slow_names.c',
   name_prefix: '',
   override_options: ['b_sanitize=none'])
 # Likewise, by test_turns.py.
-shared_module('slow_inflate', 'slow_inflate.c',
+slow_inflate = shared_module('slow_inflate', 'slow_inflate.c',
+  c_args: '-fno-sanitize=all',
   name_prefix: '',
   override_options: ['b_sanitize=none'])
 # For stores.py.
 store_driver = executable('store_driver', 'store_driver.c', c_args: '-D_GNU_SOURCE', dependencies: io_dependency)
 
 # All that the integration tests run.
-alias_target('integration_programs', flotillad, flotilla, topic_management, fault_disk, slow_names, store_driver)
+alias_target('integration_programs', flotillad, flotilla, topic_management, fault_disk, slow_names, slow_inflate,
+  store_driver)
