@@ -1,0 +1,105 @@
+"""Every reader (log_readers.py) meets every shape of log (log_shapes.py). Each cell writes a topic of its own."""
+import contextlib
+import shutil
+
+import pytest
+from cluster import Cluster
+from log_readers import COMMANDS, READERS, READERS_OF_GIGABYTES
+from log_shapes import SHAPES, Log, gigabytes
+from stalls import LONG_TURN
+from transactional import Brokers
+
+KEYS = {"size": 1, "tls": False, "retention_check_ms": 100, "compaction_check_ms": 50, "offsets_topic_partitions": 1,
+        "transaction_topic_partitions": 1, "share_topic_partitions": 1, "group_initial_rebalance_delay_ms": 0,
+        "group_share_assignment_interval_ms": 0, "group_share_heartbeat_interval_ms": 50, "group_share_min_heartbeat_interval_ms": 50}
+
+# The commands that read no records of a user's topic. bench reads only a topic of its own.
+OTHER_COMMANDS = {
+    "": "produce top bench cert completion manual",
+    "topic": "create list describe configure add-partitions delete reassign elect",
+    "group": "list describe delete-offsets delete",
+    "queue": "list describe configure",
+    "transaction": "list describe abort",
+    "schema": "list get register check delete import",
+    "mirror": "status",
+    "cluster": "status health config configure add decommission upgrade recover bundle",
+    "backup": "list delete",
+    "raft": "status",
+    "fault": "add list wait clear move-leader expire-member abort-transaction clean advance-clock",
+    "user": "create password list delete",
+    "acl": "add list remove check",
+    "quota": "set list remove",
+    "cert": "listener client",
+    "profile": "set use list delete",
+}
+
+UNBOUNDED_READ = "record_read.c decompresses a batch on the shard, without a limit"
+# Reader, the beginning of the shape's name, a text of the failure, and the fault. Any other result fails the cell.
+KNOWN_FAULTS = [
+    ("fetch_uncommitted", "archived_compacted", "two empty batches in a row",
+     "a read from the archive lacks the log's rule against empty batches in a row"),
+    ("mirror_verify", "archived", "missing in the source",
+     "the tool takes the empty response of a downloading broker for the end of the log"),
+    ("queue_redrive", "archived", "the topic has lost the record",
+     "the tool takes the empty response of a downloading broker for a deleted record"),
+    *((reader, "gigabytes", "task=record_read", UNBOUNDED_READ) for reader in ("queue_gauge", "last_dead_letter", "delay")),
+]
+
+
+@contextlib.contextmanager
+def known_faults(reader, shape):
+    """Is a strict expected failure that also demands the text of the failure."""
+    for name, shapes, text, fault in KNOWN_FAULTS:
+        if name == reader and shape.startswith(shapes):
+            with pytest.raises(AssertionError, match=text):
+                yield
+            pytest.xfail(fault)
+    yield
+
+
+@pytest.fixture(scope="module")
+def clusters(tmp_path_factory):
+    """The cluster of the logs, and one for their copies."""
+    with contextlib.ExitStack() as ends:
+        def start(directory):
+            cluster = Cluster(directory, archive_url=f"file://{directory}/archive", **KEYS)
+            ends.callback(shutil.rmtree, directory)
+            ends.callback(cluster.end)
+            return cluster.start()
+        yield start(tmp_path_factory.mktemp("logs")), start(tmp_path_factory.mktemp("copies"))
+
+
+def test_each_command_has_a_reader_or_reads_no_records(clusters):
+    listed = clusters[0].tool("--help").stdout.split("Commands:\n")[1].split("\n\n")[0]
+    others = [f"{group} {name}".strip() for group, names in OTHER_COMMANDS.items() for name in names.split()]
+    assert sorted(line.split("  ")[1] for line in listed.splitlines()) == sorted([*COMMANDS, *others])
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("shape", SHAPES)
+@pytest.mark.parametrize("reader", READERS)
+def test_a_reader_gets_the_records_of_the_model(clusters, reader, shape):
+    cluster, other = clusters
+    for write in SHAPES[shape]:
+        log = Log(cluster, Brokers.of(cluster), f"{reader}-{shape}")
+        try:
+            write(log)
+            with known_faults(reader, shape):
+                READERS[reader](log, other)
+        finally:
+            log.delete()
+
+
+@pytest.mark.alone  # beside other tests, a stall of seconds could outlast the timeouts of requests
+@pytest.mark.stalls("record_read", reason=UNBOUNDED_READ)
+@pytest.mark.parametrize("reader", READERS_OF_GIGABYTES)
+def test_a_batch_of_gigabytes_holds_up_no_shard(make_cluster, tmp_path, reader):
+    """Each cell has its own broker, whose limit on log lines no other cell has used up."""
+    cluster = make_cluster(archive_url=f"file://{tmp_path}/archive", **KEYS).start()
+    log = Log(cluster, Brokers.of(cluster), "dense")
+    gigabytes(log)
+    READERS_OF_GIGABYTES[reader](log, make_cluster(**KEYS).start())
+    assert not cluster.stop_all()  # completes the log
+    with known_faults(reader, "gigabytes"):
+        turns = [each[0] for each in LONG_TURN.finditer(cluster.all_logs()) if each.group("level", "task") == ("warn", "record_read")]
+        assert not turns, turns[0]
