@@ -108,6 +108,8 @@ def test_a_strict_cluster_works_with_names_and_linked_directories(make_cluster):
     other_disk.mkdir()
     first.directory.mkdir()
     (first.directory / "groups").symlink_to(other_disk)
+    for broker in cluster.brokers.values():  # an instrumented broker may write its counters nowhere else
+        broker.environment["LLVM_PROFILE_FILE"] = broker.directory / "counters.profraw"
     start_strictly(cluster).create_topic("kept", config="segment.bytes=16384")
     lines = "".join(f"{number}\n" for number in range(20000))
     cluster.tool("produce", "kept", stdin=lines)
