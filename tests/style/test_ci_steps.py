@@ -1,5 +1,6 @@
-""".ci/steps.sh fails a run whenever a step fails, whatever the step prints."""
+""".ci/steps.sh fails a run whenever a step fails, whatever the step prints. .ci/run names only tests that exist."""
 import pathlib
+import re
 import subprocess
 import unittest
 
@@ -26,6 +27,13 @@ class Steps(unittest.TestCase):
 
     def test_a_step_that_reports_failures_with_status_0_has_failed(self):
         self.assertEqual(run("echo 2 passed, 5 failed"), (1, "2 passed, 5 failed"))
+
+
+class Run(unittest.TestCase):
+    def test_every_sanitized_file_exists(self):
+        (listed,) = re.findall(r"^sanitized=\((.+?)^\)", (ROOT / ".ci/run").read_text(), re.M | re.S)
+        names = re.sub("#.*", "", listed).split()
+        self.assertEqual([name for name in names if not (ROOT / f"tests/integration/test_{name}.py").exists()], [])
 
 
 if __name__ == "__main__":
