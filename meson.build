@@ -33,7 +33,9 @@ if compiler.get_id() == 'clang' and get_option('b_sanitize').contains('address')
   add_project_arguments('-D__SANITIZE_ADDRESS__', language: languages)
 endif
 if get_option('branch_coverage')
-  add_project_arguments('-fprofile-instr-generate', '-fcoverage-mapping', language: 'c')
+  # A program writes its counters only if LLVM_PROFILE_FILE names a file.
+  add_project_arguments('-fprofile-instr-generate=/dev/null', language: languages)
+  add_project_arguments('-fcoverage-mapping', language: 'c')
   add_project_link_arguments('-fprofile-instr-generate', language: languages)
 endif
 if get_option('fuzz')
