@@ -49,6 +49,7 @@ struct commit_checkpoint {
     struct list syncing; /* slots that the running work confirms */
     bool is_dirty;
     bool needs_sync;
+    bool is_finishing; /* every write is synced from now on */
     struct io_timer timer;
     uint64_t next_write_ns;
 
@@ -224,7 +225,8 @@ static void write_due(struct io_timer *timer)
         }
     }
     copy_dirty_pages(checkpoint);
-    checkpoint->syncs = checkpoint->needs_sync || !list_is_empty(&checkpoint->syncing);
+    checkpoint->syncs =
+        checkpoint->needs_sync || checkpoint->is_finishing || !list_is_empty(&checkpoint->syncing);
     checkpoint->needs_sync = false;
     checkpoint->next_write_ns = io_now_ns(manager->loop) + WRITE_PAUSE_NS;
     manager->works++;
@@ -391,6 +393,10 @@ bool commit_checkpoint_is_written(const struct commit_checkpoint *checkpoint)
 
 bool commit_checkpoint_finish(struct commit_checkpoint *checkpoint)
 {
+    if (!checkpoint->is_finishing) {
+        checkpoint->is_finishing = true;
+        schedule(checkpoint); /* also without a dirty page, for the earlier writes */
+    }
     if (io_timer_is_running(&checkpoint->timer)) {
         io_timer_stop(checkpoint->manager->loop, &checkpoint->timer);
         write_due(&checkpoint->timer);

@@ -5,7 +5,7 @@
  *
  * The shard writes the changed pages at most ten times a second, off the loop, and no
  * acknowledgement waits for that.  It syncs only when a stale entry would do harm: when an entry
- * falls, and before a replica gets its vote back.
+ * falls, before a replica gets its vote back, and at a clean stop.
  *
  * Locality: the shard of its manager.
  */
@@ -23,7 +23,8 @@ struct replica_manager;
 int commit_checkpoint_new(struct commit_checkpoint **checkpoint, struct replica_manager *manager);
 /* Returns true when nothing is left to write. */
 bool commit_checkpoint_is_written(const struct commit_checkpoint *checkpoint);
-/* Returns the same, and writes what is left at once.  A stopping manager waits for true. */
+/* Writes what is left at once, and syncs the file.  A stopping manager calls this until it returns
+ * true. */
 bool commit_checkpoint_finish(struct commit_checkpoint *checkpoint);
 void commit_checkpoint_free(struct commit_checkpoint *checkpoint);
 
