@@ -28,6 +28,7 @@
 #include "broker/route/topic_place.h"
 #include "broker/shard_parts.h"
 #include "broker/state/broker_process.h"
+#include "io/file.h"
 
 #define REQUESTS_LOOK_NS 5000000ull
 #define REQUESTS_LOOKS_MAX 400 /* two seconds */
@@ -44,7 +45,8 @@
 
 struct shard_end {
     struct broker_shard *state;
-    struct io_timer timer; /* looks whether the present step is over */
+    struct io_timer timer;    /* looks whether the present step is over */
+    struct io_work last_work; /* ends after all earlier works of the shard */
     uint32_t requests_looks;
     uint32_t farewell_looks;
     uint32_t responses_looks;
@@ -106,6 +108,18 @@ static void shard_closed(struct broker_shard *state, const void *nothing)
 
 /* ---- Closing ---- */
 
+static void do_nothing(struct io_work *work)
+{
+    (void)work;
+}
+
+static void works_ended(struct io_work *work)
+{
+    struct shard_end *end = container_of(work, struct shard_end, last_work);
+    io_timer_start(end->state->loop, &end->timer, io_now_ns(end->state->loop));
+}
+
+/* The last look waits for a slow disk, because the process cannot end before its worker threads. */
 static void look_whether_closed(struct io_timer *timer)
 {
     struct shard_end *end = container_of(timer, struct shard_end, timer);
@@ -113,11 +127,15 @@ static void look_whether_closed(struct io_timer *timer)
     uint64_t now_ns = io_now_ns(state->loop);
     end->is_clean = shard_services_are_idle(state) &&
                     (state->controller == NULL || !state->broker->is_raising_format);
-    if (end->is_clean || ++end->closing_looks == CLOSING_LOOKS_MAX) {
+    if (end->is_clean || ++end->closing_looks > CLOSING_LOOKS_MAX) {
         shard_notify(state, 0, shard_closed, NULL, 0);
-        return;
+    } else if (end->closing_looks == CLOSING_LOOKS_MAX) {
+        end->last_work = (struct io_work){.run = do_nothing, .done = works_ended};
+        list_node_init(&end->last_work.node);
+        io_work_submit(state->loop, &end->last_work);
+    } else {
+        io_timer_start(state->loop, timer, now_ns + CLOSING_LOOK_NS);
     }
-    io_timer_start(state->loop, timer, now_ns + CLOSING_LOOK_NS);
 }
 
 static void close_shard(struct broker_shard *state, const void *nothing)
