@@ -7,6 +7,9 @@
  * has used it for HOLD_NS.  So many readers take turns, and do not evict each other's chunks before
  * these are read.  An object's trailer stays as long as any of its chunks.
  *
+ * A chunk may be larger than a part, so a shard may need memory that only others can free.  Such
+ * shards queue too.  All others evict for the first of them, and leave that memory alone.
+ *
  * Locality: see remote_cache.h.
  */
 #include "broker/partition/remote_cache.h"
@@ -18,12 +21,14 @@
 #include "broker/partition/partition_state.h"
 #include "broker/partition/partition_tier.h"
 #include "broker/state/archive_store.h"
+#include "broker/state/broker_process.h"
 
 #include <errno.h>
 #include <inttypes.h>
 
 #define DOWNLOADS_MAX 32 /* more would wait in the store, and seem slow */
 #define TICK_NS (100 * NS_PER_MS)
+#define QUICK_TICK_NS (10 * NS_PER_MS) /* while a shard waits for the broker's memory */
 #define HOLD_NS NS_PER_SECOND
 #define RETRY_NS NS_PER_SECOND      /* pause after a failed download */
 #define SLOW_NS (5 * NS_PER_SECOND) /* a longer download counts as failed, but goes on */
@@ -70,7 +75,10 @@ struct remote_cache {
     size_t bytes_max;
     uint32_t busy_count;
     uint32_t download_count;
-    uint64_t started_ns; /* of the newest download */
+    uint64_t started_ns;  /* of the newest download */
+    size_t refused_bytes; /* of the first queued piece, if only the broker's memory is lacking */
+    bool has_ticket;
+    uint64_t ticket;
     struct io_timer timer;
     struct line_limit lines;
 };
@@ -171,6 +179,53 @@ static bool evict_one(struct remote_cache *cache)
     return false;
 }
 
+/* ---- The memory of all shards ---- */
+
+static struct archive_read_queue *shard_queue(const struct remote_cache *cache)
+{
+    return &cache->shard->broker->archive_read_queue;
+}
+
+static bool any_shard_waits(const struct remote_cache *cache)
+{
+    return shard_queue(cache)->first_ticket != shard_queue(cache)->next_ticket;
+}
+
+static bool is_first_shard(const struct remote_cache *cache)
+{
+    return cache->has_ticket && cache->ticket == shard_queue(cache)->first_ticket;
+}
+
+/* Returns true when the first shard is another, and would lack memory with these bytes taken. */
+static bool must_yield(const struct remote_cache *cache, size_t bytes)
+{
+    const struct budget *budget = &cache->shard->broker->archive_memory[ARCHIVE_READ];
+    size_t wanted_bytes = shard_queue(cache)->wanted_bytes;
+    return wanted_bytes > 0 && !is_first_shard(cache) &&
+           budget_used_bytes(budget) + bytes + wanted_bytes > budget->limit_bytes;
+}
+
+static void end_turn_of_shard(struct remote_cache *cache)
+{
+    cache->has_ticket = false;
+    shard_queue(cache)->wanted_bytes = 0;
+    shard_queue(cache)->first_ticket++;
+}
+
+/* A shard keeps its ticket until it is first, even if it needs no memory by then. */
+static void update_ticket(struct remote_cache *cache)
+{
+    if (cache->refused_bytes > 0 && !cache->has_ticket) {
+        cache->has_ticket = true;
+        cache->ticket = shard_queue(cache)->next_ticket++;
+    }
+    if (is_first_shard(cache) && cache->refused_bytes > 0) {
+        shard_queue(cache)->wanted_bytes = cache->refused_bytes;
+    } else if (is_first_shard(cache)) {
+        end_turn_of_shard(cache);
+    }
+}
+
 /* Returns NULL when there is no room.  An idle cache takes a piece of any size.  Responses may
  * still hold evicted chunks, which archive_buf_new() counts. */
 static struct buf *make_room(struct remote_cache *cache, size_t bytes)
@@ -181,7 +236,13 @@ static struct buf *make_room(struct remote_cache *cache, size_t bytes)
         return NULL;
     }
     struct buf *buf;
-    while ((buf = archive_buf_new(cache->shard, ARCHIVE_READ, bytes)) == NULL && evict_one(cache)) {
+    do {
+        buf = must_yield(cache, bytes) ? NULL : archive_buf_new(cache->shard, ARCHIVE_READ, bytes);
+    } while (buf == NULL && evict_one(cache));
+    if (buf == NULL) {
+        cache->refused_bytes = bytes;
+    } else if (is_first_shard(cache)) {
+        end_turn_of_shard(cache);
     }
     return buf;
 }
@@ -303,6 +364,7 @@ static void downloaded(struct io_store_request *request)
 
 static void start_queued(struct remote_cache *cache)
 {
+    cache->refused_bytes = 0;
     while (!list_is_empty(&cache->queued) && cache->download_count < DOWNLOADS_MAX &&
            !cache->shard->is_closing) {
         struct piece *piece = container_of(list_first(&cache->queued), struct piece, node);
@@ -376,10 +438,14 @@ static void tick(struct io_timer *timer)
     drop_unused(&cache->queued, IDLE_NS);
     drop_unused(&cache->passed, IDLE_NS);
     drop_unused(&cache->others, IDLE_NS);
+    while (must_yield(cache, 0) && evict_one(cache)) {
+    }
     start_queued(cache);
+    update_ticket(cache);
     wake(cache, 0);
-    if (cache->objects.count > 0) {
-        io_timer_start(cache->shard->loop, timer, now_ns(cache) + TICK_NS);
+    if (cache->objects.count > 0 || cache->has_ticket) {
+        io_timer_start(cache->shard->loop, timer,
+                       now_ns(cache) + (any_shard_waits(cache) ? QUICK_TICK_NS : TICK_NS));
     }
 }
 
@@ -414,10 +480,15 @@ static void enqueue(struct piece *piece, struct cached_object *object, uint32_t 
     }
 }
 
-/* is_new: the caller has just queued the piece. */
+/* is_new: the caller has just queued the piece.  Reading ahead holds no piece while a download
+ * waits for memory, because the reader may need that download to get here. */
 static int use(struct piece *piece, enum remote_need need, bool is_new)
 {
     struct remote_cache *cache = piece->object->cache;
+    if (piece->state == PIECE_READY && need == REMOTE_AHEAD &&
+        (!list_is_empty(&cache->queued) || any_shard_waits(cache))) {
+        return 0;
+    }
     piece->used_ns = now_ns(cache);
     if (piece->state == PIECE_READY) {
         move_to(&cache->others, piece);

@@ -25,6 +25,13 @@ struct peer_guard_policy;
 struct quota_ledger;
 struct vote_watch;
 
+/* The shards that wait for the memory of archive reads, by ticket (partition/remote_cache.c). */
+struct archive_read_queue {
+    _Atomic uint64_t next_ticket;
+    _Atomic uint64_t first_ticket; /* equal to next_ticket: no shard waits */
+    _Atomic size_t wanted_bytes;   /* by the first shard */
+};
+
 struct broker {
     const struct broker_config *config;
     struct data_directory directory;
@@ -43,6 +50,7 @@ struct broker {
     struct budget request_pool;      /* for the requests of all clients */
     struct io_store *store;          /* NULL: no archive_url */
     struct budget archive_memory[2]; /* by enum archive_use */
+    struct archive_read_queue archive_read_queue;
     struct client_listener client_listeners[CLIENT_LISTENERS_MAX]; /* as in config->listeners */
     struct cluster_endpoint endpoints[CLUSTER_ENDPOINTS_MAX];      /* to be registered */
     size_t endpoint_count;
