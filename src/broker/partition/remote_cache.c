@@ -3,9 +3,9 @@
  * remote_cache.c -- downloads, checks and evicts the pieces of objects.
  *
  * Each shard has an equal part of the memory for reads.  When readers want more, their downloads
- * queue in the order of arrival.  A piece is evicted only when a reader has passed it, or nobody
- * has used it for HOLD_NS.  So many readers take turns, and do not evict each other's chunks before
- * these are read.  An object's trailer stays as long as any of its chunks.
+ * queue in the order of arrival.  A piece is usually evicted only when a reader has passed it, or
+ * nobody has used it for HOLD_NS.  So many readers take turns, and do not evict each other's chunks
+ * before these are read.  An object's trailer stays as long as any of its chunks.
  *
  * A chunk may be larger than a part, so a shard may need memory that only others can free.  Such
  * shards queue too.  All others evict for the first of them, and leave that memory alone.
@@ -27,6 +27,7 @@
 #include <inttypes.h>
 
 #define DOWNLOADS_MAX 32 /* more would wait in the store, and seem slow */
+#define SMALLER_TIMES 4  /* so many times smaller is a chunk that yields to a large one */
 #define TICK_NS (100 * NS_PER_MS)
 #define QUICK_TICK_NS (10 * NS_PER_MS) /* while a shard waits for the broker's memory */
 #define HOLD_NS NS_PER_SECOND
@@ -43,6 +44,7 @@ struct piece {
     uint32_t number; /* of a chunk */
     enum piece_state state;
     bool has_failed; /* stays set while the download is repeated */
+    bool is_awaited; /* a reader has asked for the piece, and has not got it since */
     uint64_t used_ns;
     uint64_t since_ns; /* start of the state */
     struct buf *batches;
@@ -161,8 +163,17 @@ static void drop(struct piece *piece)
     }
 }
 
-/* Returns false when nothing may be evicted. */
-static bool evict_one(struct remote_cache *cache)
+/* A download that needs most of the cache would otherwise wait HOLD_NS for every small chunk that a
+ * reader has left.  Loading that chunk again costs less. */
+static bool yields_at_once(const struct piece *piece, size_t awaited_bytes)
+{
+    return awaited_bytes > piece->object->cache->bytes_max / 2 && !is_trailer(piece) &&
+           !piece->is_awaited && held_bytes(piece) <= awaited_bytes / SMALLER_TIMES;
+}
+
+/* Returns false when nothing may be evicted.  awaited_bytes: of the download that needs the room; 0
+ * when no reader waits for it. */
+static bool evict_one(struct remote_cache *cache, size_t awaited_bytes)
 {
     if (!list_is_empty(&cache->passed)) {
         drop(container_of(list_first(&cache->passed), struct piece, node));
@@ -171,7 +182,8 @@ static bool evict_one(struct remote_cache *cache)
     list_for_each(&cache->others, node)
     {
         struct piece *piece = container_of(node, struct piece, node);
-        if (piece->state == PIECE_READY && may_drop(piece, HOLD_NS)) {
+        if (piece->state == PIECE_READY &&
+            (may_drop(piece, HOLD_NS) || yields_at_once(piece, awaited_bytes))) {
             drop(piece);
             return true;
         }
@@ -228,9 +240,10 @@ static void update_ticket(struct remote_cache *cache)
 
 /* Returns NULL when there is no room.  An idle cache takes a piece of any size.  Responses may
  * still hold evicted chunks, which archive_buf_new() counts. */
-static struct buf *make_room(struct remote_cache *cache, size_t bytes)
+static struct buf *make_room(struct remote_cache *cache, size_t bytes, bool is_awaited)
 {
-    while (cache->bytes + bytes > cache->bytes_max && evict_one(cache)) {
+    size_t awaited_bytes = is_awaited ? bytes : 0;
+    while (cache->bytes + bytes > cache->bytes_max && evict_one(cache, awaited_bytes)) {
     }
     if (cache->bytes + bytes > cache->bytes_max && cache->busy_count > 0) {
         return NULL;
@@ -238,7 +251,7 @@ static struct buf *make_room(struct remote_cache *cache, size_t bytes)
     struct buf *buf;
     do {
         buf = must_yield(cache, bytes) ? NULL : archive_buf_new(cache->shard, ARCHIVE_READ, bytes);
-    } while (buf == NULL && evict_one(cache));
+    } while (buf == NULL && evict_one(cache, awaited_bytes));
     if (buf == NULL) {
         cache->refused_bytes = bytes;
     } else if (is_first_shard(cache)) {
@@ -375,7 +388,7 @@ static void start_queued(struct remote_cache *cache)
             move_to(&cache->others, piece);
             continue;
         }
-        struct buf *body = make_room(cache, range.bytes);
+        struct buf *body = make_room(cache, range.bytes, piece->is_awaited);
         if (body == NULL) {
             return;
         }
@@ -438,7 +451,7 @@ static void tick(struct io_timer *timer)
     drop_unused(&cache->queued, IDLE_NS);
     drop_unused(&cache->passed, IDLE_NS);
     drop_unused(&cache->others, IDLE_NS);
-    while (must_yield(cache, 0) && evict_one(cache)) {
+    while (must_yield(cache, 0) && evict_one(cache, shard_queue(cache)->wanted_bytes)) {
     }
     start_queued(cache);
     update_ticket(cache);
@@ -490,6 +503,9 @@ static int use(struct piece *piece, enum remote_need need, bool is_new)
         return 0;
     }
     piece->used_ns = now_ns(cache);
+    if (need == REMOTE_NOW) {
+        piece->is_awaited = piece->state != PIECE_READY;
+    }
     if (piece->state == PIECE_READY) {
         move_to(&cache->others, piece);
         return 0;
