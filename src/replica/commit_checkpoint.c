@@ -263,22 +263,36 @@ void commit_checkpoint_forget(struct commit_checkpoint *checkpoint, uint64_t raf
     schedule(checkpoint);
 }
 
-void commit_checkpoint_attach(struct replica_group *group, bool was_empty)
+static struct commit_checkpoint_slot *find_or_add_slot(struct commit_checkpoint *checkpoint,
+                                                       uint64_t raft_group_id)
 {
-    struct commit_checkpoint *checkpoint = group->manager->checkpoint;
-    if (checkpoint->file == NULL) {
-        return;
-    }
-    struct commit_checkpoint_slot *slot = map_get(&checkpoint->slots, group->id);
+    struct commit_checkpoint_slot *slot = map_get(&checkpoint->slots, raft_group_id);
     if (slot == NULL) {
         if (list_is_empty(&checkpoint->unused)) {
             (void)add_page(checkpoint);
         }
         slot =
             container_of(list_take_first(&checkpoint->unused), struct commit_checkpoint_slot, node);
-        slot->entry.raft_group_id = group->id;
-        map_put(&checkpoint->slots, group->id, slot);
+        slot->entry.raft_group_id = raft_group_id;
+        map_put(&checkpoint->slots, raft_group_id, slot);
     }
+    return slot;
+}
+
+void commit_checkpoint_note_damaged(struct commit_checkpoint *checkpoint, uint64_t raft_group_id)
+{
+    if (checkpoint->file != NULL) {
+        (void)find_or_add_slot(checkpoint, raft_group_id);
+    }
+}
+
+void commit_checkpoint_attach(struct replica_group *group, bool was_empty)
+{
+    struct commit_checkpoint *checkpoint = group->manager->checkpoint;
+    if (checkpoint->file == NULL) {
+        return;
+    }
+    struct commit_checkpoint_slot *slot = find_or_add_slot(checkpoint, group->id);
     if (was_empty) {
         slot->entry.durable = (struct log_durable){0};
         slot->entry.snapshot_index = 0;

@@ -34,6 +34,9 @@ commit_checkpoint_find(const struct commit_checkpoint *checkpoint, uint64_t raft
 /* Walks all entries.  Begin with position 0. */
 const struct commit_checkpoint_entry *
 commit_checkpoint_next(const struct commit_checkpoint *checkpoint, size_t *position);
+/* Gives a replica that cannot be opened an entry, by which it is found when its topic is deleted.
+ * A replica has none if its broker died while creating it. */
+void commit_checkpoint_note_damaged(struct commit_checkpoint *checkpoint, uint64_t raft_group_id);
 /* Removes the entry of a deleted replica. */
 void commit_checkpoint_forget(struct commit_checkpoint *checkpoint, uint64_t raft_group_id);
 

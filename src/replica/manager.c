@@ -391,6 +391,7 @@ static void scan_group(struct scan *scan, const struct scanned *found,
         } /* else the replica has run, and its start reports the damage */
         break;
     case RECORD_DAMAGED:
+        commit_checkpoint_note_damaged(manager->checkpoint, raft_group_id);
         trace_error("group %llu: its file \"group\" is damaged; the directory stays",
                     (unsigned long long)raft_group_id);
         break;

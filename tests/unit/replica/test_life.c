@@ -9,6 +9,7 @@
 #include "io/file.h"
 #include "replica/commit_checkpoint_file.h"
 #include "replica/frame.h"
+#include "replica/group_vote.h"
 #include "wire/batch.h"
 
 #include <setjmp.h>
@@ -17,6 +18,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 
 #include <cmocka.h>
 
@@ -740,6 +742,25 @@ static void replica_in_doubt_starts_without_its_vote(void **state)
     }
 }
 
+static void damaged_directory_without_an_entry_can_be_deleted(void **state)
+{
+    (void)state;
+    const struct commit_checkpoint_owner owner = {.cluster_id = cluster->cluster_id,
+                                                  .broker_id = cluster->node[0].broker_id};
+    uint8_t garbage[8192];
+    memset(garbage, 'x', sizeof garbage);
+    nodes_stop_manager(cluster, 0);
+    assert_true(commit_checkpoint_create(cluster->node[0].directory, &owner, false) >= 0);
+    assert_int_equal(mkdir(path_of("groups/77"), 0700), 0);
+    assert_int_equal(io_path_replace(path_of("groups/77/group"), garbage, sizeof garbage), 0);
+    nodes_start_manager(cluster, 0);
+    assert_int_equal(scan().count, 0);
+    assert_int_equal(replica_next_unopened(manager(), &(size_t){0}), 77);
+    assert_int_equal(nodes_stop_group(cluster, 0, 77, true), REPLICA_OK);
+    assert_int_equal(replica_next_unopened(manager(), &(size_t){0}), 0);
+    assert_false(io_path_exists(path_of("groups/77")));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -770,6 +791,8 @@ int main(void)
                                         nodes_teardown),
         cmocka_unit_test_setup_teardown(foreign_directories_are_not_touched, begin, nodes_teardown),
         cmocka_unit_test_setup_teardown(replica_in_doubt_starts_without_its_vote, nodes_setup_three,
+                                        nodes_teardown),
+        cmocka_unit_test_setup_teardown(damaged_directory_without_an_entry_can_be_deleted, begin,
                                         nodes_teardown),
         cmocka_unit_test_setup_teardown(late_messages_start_nothing, begin, nodes_teardown),
         cmocka_unit_test_setup_teardown(stop_with_everything_under_way, begin, nodes_teardown),
