@@ -32,12 +32,15 @@
 #define SOON_MS 200
 #define FAR_MS 60000
 #define SILENT_BROKER 1
+#define NEW_BROKER 9 /* the metadata here has no address of it */
+#define NAMED_PORT 9192
 
 /* ---- Brokers that do not answer by themselves ---- */
 
 struct peer_client {
     struct list_node node; /* clients */
     uint32_t broker_id;
+    uint16_t port;
     void (*on_closed)(void *context);
     void *context;
     peer_response_handler answer; /* NULL: no request waits */
@@ -56,6 +59,7 @@ struct peer_client *peer_client_open(struct broker_shard *shard,
     (void)shard;
     struct peer_client *client = memory_allocate_zeroed(sizeof *client);
     client->broker_id = options->broker_id;
+    client->port = options->port;
     client->on_closed = options->on_closed;
     client->context = options->context;
     list_node_init(&client->node);
@@ -153,6 +157,8 @@ static void deny(uint32_t broker_id, uint32_t leader)
     forward_response_init(&response);
     response.error_code = WIRE_ERROR_NOT_CONTROLLER;
     response.leader_id = leader;
+    response.leader_host = wire_string_from("named");
+    response.leader_port = NAMED_PORT;
     wire_writer_init(&writer, 64);
     forward_response_encode(&response, 0, &writer);
     wire_cursor_init(&cursor, writer.buf->data, wire_writer_length(&writer), NULL);
@@ -203,7 +209,7 @@ bool peer_address_find(const struct broker_shard *shard, uint32_t broker_id,
     (void)shard;
     snprintf(host, CLUSTER_HOST_BYTES_MAX + 1, "peer%u", (unsigned)broker_id);
     *port = 1;
-    return true;
+    return broker_id != NEW_BROKER;
 }
 
 bool peer_link_responds(const struct peer_links *links, uint32_t broker_id)
@@ -386,6 +392,17 @@ static void test_a_leader_that_denies_is_left_only_for_a_broker_that_answers(voi
     close_all(&fixture);
 }
 
+static void test_a_leader_that_the_metadata_lacks_is_called_at_the_named_address(void **state)
+{
+    struct fixture fixture;
+    (void)state;
+    open(&fixture);
+    deny(ask(&fixture, FAR_MS), NEW_BROKER);
+    assert_int_equal(wait_until_asked(&fixture), NEW_BROKER);
+    assert_int_equal(client_to(NEW_BROKER)->port, NAMED_PORT);
+    close_all(&fixture);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -393,6 +410,7 @@ int main(void)
         cmocka_unit_test(test_a_named_leader_that_lets_an_ask_time_out_is_left),
         cmocka_unit_test(test_the_leader_that_the_group_here_knows_is_not_left),
         cmocka_unit_test(test_a_leader_that_denies_is_left_only_for_a_broker_that_answers),
+        cmocka_unit_test(test_a_leader_that_the_metadata_lacks_is_called_at_the_named_address),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
