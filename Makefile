@@ -115,9 +115,10 @@ interop-librdkafka: build
 	@tools/setup interop
 	tools/run_librdkafka_tests --build $(BUILD)
 
+# The worlds of broker_sim draw every feature from SWARM_FEATURES_FIRST_SEED on.
 sim: everything
 	$(BUILD)/tests/sim/raft/raft_sim --seed $(SEED) --seeds 1000
-	$(BUILD)/tests/sim/cluster_sim/broker_sim --seed $(SEED) --seconds 60
+	$(BUILD)/tests/sim/cluster_sim/broker_sim --seed $$((100000000 + $(SEED))) --seconds 60
 
 # Real brokers under kills, pauses, partitions, power cuts ...; tools/run_chaos --list names the faults.
 chaos: everything

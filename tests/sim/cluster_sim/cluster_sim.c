@@ -754,7 +754,7 @@ static bool make_progress(struct cluster_sim *sim)
     for (uint32_t i = 0; i < sim->client_count; i++) {
         client_be_wary(sim->clients[i]); /* from now on every client has a deadline */
     }
-    if (!run_until(sim, READ_NS, all_is_read)) {
+    if (!run_until(sim, READ_NS + tiering_download_ns(sim), all_is_read)) {
         return stuck(sim, "a reader does not reach the end");
     }
     check_nothing_lost(&sim->history);
@@ -952,6 +952,7 @@ bool cluster_sim_run(uint64_t seed, const char *with, bool is_verbose, const cha
     totals->digest = (totals->digest ^ sim_world_digest(sim->world)) * UINT64_C(0x9e3779b97f4a7c15);
     totals->steps += sim_world_steps(sim->world);
     totals->simulated_ns += sim_world_now_ns(sim->world);
+    totals->complete += swarm_has_every_feature(&sim->swarm);
     totals->acked += sim->history.acked;
     totals->read += sim->history.records_read;
     totals->faults += atlas_faults(sim->atlas);

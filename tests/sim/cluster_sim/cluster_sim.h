@@ -41,8 +41,8 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-/* At most 3 producers, 2 consumers, 3 members of the group, and one each of 9 other kinds. */
-#define CLUSTER_SIM_CLIENTS_MAX (18 + PIPELINE_CLIENTS_MAX)
+/* At most 3 producers, 2 consumers, 3 members of the group, and one each of 11 other kinds. */
+#define CLUSTER_SIM_CLIENTS_MAX (19 + PIPELINE_CLIENTS_MAX)
 #define CLUSTER_SIM_FIRST_CLIENT_HOST 20
 
 enum cluster_sim_phase {
@@ -127,6 +127,8 @@ struct cluster_sim_totals {
     uint64_t counted;     /* inputs that workers have processed */
     uint64_t assignments; /* received by members of the consumer protocol */
     uint64_t deliveries;  /* of jobs to the workers of a queue */
+    uint64_t invalid;     /* batches that schema validation has refused */
+    uint64_t complete;    /* worlds with every feature */
     uint64_t digest;      /* a hash of every event of every seed */
 };
 

@@ -10,6 +10,7 @@
 #include "base/murmur2.h"
 #include "broker/broker.h"
 #include "cluster_sim/cluster_sim.h"
+#include "cluster_sim/crossing.h"
 #include "cluster_sim/rest.h"
 #include "delay/due.h"
 #include "wire/create_topics.h"
@@ -98,19 +99,24 @@ static void make_topic(struct sim_delayer *delayer)
         pause_a_little(delayer);
         return;
     }
-    struct create_topics_request_creatable_topic_config configs[2][4] = {
+    struct create_topics_request_creatable_topic_config configs[2][4 + CROSSING_CONFIGS_MAX] = {
         [TARGET] = {{wire_string_from("retention.ms"), wire_string_from("-1")},
-                    {wire_string_from("max.message.bytes"), wire_string_from("1500")}},
+                    {wire_string_from("max.message.bytes"), wire_string_from("1500")},
+                    {wire_string_from("segment.bytes"), wire_string_from("8192")}},
         [SOURCE] = {{wire_string_from("retention.ms"), wire_string_from("1")},
                     {wire_string_from("segment.bytes"), wire_string_from("4096")},
                     {wire_string_from("delay.target"), wire_string_from(names[TARGET])},
                     {wire_string_from("delay.ms"), wire_string_from("1500")}}};
-    struct create_topics_request_creatable_topic topic = {
-        .name = wire_string_from(names[number]),
-        .num_partitions = (int32_t)partition_counts[number],
-        .replication_factor = 3,
-        .configs = configs[number],
-        .configs_count = number == SOURCE ? 4 : 2};
+    const struct swarm *swarm = &delayer->sim->swarm;
+    bool tiers = number == TARGET && swarm->has[SWARM_CROSS];
+    int32_t count = number == SOURCE ? 4 : 2 + tiers;
+    count += crossing_topic_configs(swarm, tiers, configs[number] + count);
+    struct create_topics_request_creatable_topic topic = {.name = wire_string_from(names[number]),
+                                                          .num_partitions =
+                                                              (int32_t)partition_counts[number],
+                                                          .replication_factor = 3,
+                                                          .configs = configs[number],
+                                                          .configs_count = count};
     const struct create_topics_request body = {
         .topics = &topic, .topics_count = 1, .timeout_ms = REQUEST_MS / 2};
     struct wire_writer writer;
@@ -145,17 +151,24 @@ static void add_record(struct sim_delayer *delayer, struct wire_batch_writer *wr
         .key = {(const uint8_t *)value, number % 3 == 0 ? -1 : (int32_t)sizeof number},
         .value = {(const uint8_t *)value,
                   (int32_t)(delayer->records[number].words * sizeof number)}};
-    wire_batch_writer_add_record(writer, &record, &header, kind != 0);
+    crossing_add_record(delayer->sim, writer, &record, kind != 0 ? &header : NULL);
 }
 
 static void produced(void *context, enum client_result result, struct wire_cursor *body)
 {
     struct sim_delayer *delayer = context;
     struct produce_response response;
-    bool is_acked =
+    enum wire_error error =
         result == CLIENT_ANSWERED &&
-        produce_response_decode(&response, client_version(delayer->client, CLIENT_PRODUCE), body) &&
-        response.responses[0].partition_responses[0].error_code == WIRE_ERROR_NONE;
+                produce_response_decode(&response, client_version(delayer->client, CLIENT_PRODUCE),
+                                        body)
+            ? (enum wire_error)response.responses[0].partition_responses[0].error_code
+            : WIRE_ERROR_REQUEST_TIMED_OUT;
+    bool is_acked = error == WIRE_ERROR_NONE;
+    if (error == WIRE_ERROR_INVALID_RECORD) {
+        sim_world_fail(delayer->sim->world, "valid-refused: delayed record %u",
+                       delayer->first_sent);
+    }
     for (uint32_t i = delayer->first_sent; is_acked && i < delayer->record_count; i++) {
         delayer->records[i].is_acked = true;
         delayer->missing++;

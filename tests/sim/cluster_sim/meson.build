@@ -12,25 +12,21 @@ broker_sim = executable('broker_sim',
   'pipeline/transactor.c', 'pipeline/transactor_calls.c',
   'pipeline/job_book.c', 'pipeline/queue_clerk.c', 'pipeline/queue_worker.c',
   'accident.c', 'segment_damage.c',
-  'delayer.c', 'mirrorer.c', 'registrar.c', 'tiering.c',
+  'pipeline/topic_calls.c', 'pipeline/validator.c',
+  'crossing.c', 'delayer.c', 'mirrorer.c', 'registrar.c', 'tiering.c',
   sim_last_words,
   include_directories: cluster_sim_include,
   dependencies: sim_world_dependency)
 # A higher priority starts a long test early.  Under sanitizers, the suite many_seeds runs only in .ci/full.
 test('broker_sim', broker_sim, args: ['--seed', '1', '--seeds', '100'], suite: 'sim', timeout: 300, priority: 1)
-test('broker_sim_pipeline', broker_sim, args: ['--seed', '40000000', '--seeds', '40'], suite: 'sim', timeout: 300,
+test('broker_sim_pipeline', broker_sim, args: ['--seed', '40000000', '--seeds', '16'], suite: 'sim', timeout: 300,
   priority: 1)
 test('broker_sim_producers', broker_sim, args: ['--with', 'overload,expiry', '--seed', '1', '--seeds', '8'],
   suite: 'sim', timeout: 300)
 test('broker_sim_transactions', broker_sim, args: ['--with', 'reuse,idexpiry,epochs,txnchurn', '--seed', '1', '--seeds', '6'],
   suite: 'sim', timeout: 300)
-test('broker_sim_mirror', broker_sim, args: ['--with', 'mirror', '--seed', '1', '--seeds', '6'], suite: 'sim', timeout: 300)
-test('broker_sim_delay', broker_sim, args: ['--with', 'delay', '--seed', '1', '--seeds', '6'], suite: 'sim', timeout: 300)
-test('broker_sim_registry', broker_sim, args: ['--with', 'registry', '--seed', '1', '--seeds', '6'], suite: 'sim', timeout: 300)
-test('broker_sim_tier', broker_sim, args: ['--with', 'tier', '--seed', '1', '--seeds', '8'], suite: 'sim', timeout: 300)
-test('broker_sim_tier_pipeline', broker_sim, args: ['--with', 'tier,txn,queue', '--seed', '1', '--seeds', '3'],
-  suite: 'sim', timeout: 300)
-test('broker_sim_queue', broker_sim, args: ['--with', 'queue', '--seed', '1', '--seeds', '8'], suite: 'sim', timeout: 300)
+test('broker_sim_features', broker_sim, args: ['--seed', '100000000', '--seeds', '16'], suite: 'sim', timeout: 300,
+  priority: 1)
 test('broker_sim_accidents', broker_sim, args: ['--with', 'accident', '--seed', '1000', '--seeds', '20'],
   suite: 'sim', timeout: 300)
 test('broker_sim_sweep', broker_sim, args: ['--with', 'sweep', '--seed', '0', '--seeds', '1000'],

@@ -8,6 +8,7 @@
 #include "base/memory.h"
 #include "cluster/cluster.h"
 #include "cluster_sim/cluster_sim.h"
+#include "cluster_sim/crossing.h"
 #include "cluster_sim/rest.h"
 #include "wire/create_topics.h"
 #include "wire/fetch.h"
@@ -110,15 +111,17 @@ static void make_topic(struct sim_mirrorer *mirrorer)
         pause_a_little(mirrorer);
         return;
     }
-    struct create_topics_request_creatable_topic_config configs[] = {
+    struct create_topics_request_creatable_topic_config configs[3 + CROSSING_CONFIGS_MAX] = {
         {wire_string_from("mirror.source"), wire_string_from("drawn")},
         {wire_string_from("retention.ms"), wire_string_from("-1")},
         {wire_string_from("segment.bytes"), wire_string_from("1024")}};
+    const struct swarm *swarm = &mirrorer->sim->swarm;
+    int32_t count = 3 + crossing_topic_configs(swarm, swarm->has[SWARM_CROSS], configs + 3);
     struct create_topics_request_creatable_topic topic = {.name = wire_string_from(name),
                                                           .num_partitions = 1,
                                                           .replication_factor = 3,
                                                           .configs = configs,
-                                                          .configs_count = 3};
+                                                          .configs_count = count};
     const struct create_topics_request body = {
         .topics = &topic, .topics_count = 1, .timeout_ms = REQUEST_MS / 2};
     struct wire_writer writer;
@@ -163,6 +166,18 @@ static struct buf *numbered(uint32_t number)
 {
     const uint32_t value[VALUE_WORDS] = {number};
     return wire_batch_build(NULL, -1, value, sizeof value, 1);
+}
+
+/* Unlike the source's batches, these must pass schema validation. */
+static struct buf *own_numbered(const struct sim_mirrorer *mirrorer, uint32_t number)
+{
+    const uint32_t value[VALUE_WORDS] = {number};
+    const struct wire_record record = {.key.length = -1,
+                                       .value = {(const uint8_t *)value, sizeof value}};
+    struct wire_batch_writer writer;
+    wire_batch_writer_begin(&writer, 1);
+    crossing_add_record(mirrorer->sim, &writer, &record, NULL);
+    return wire_batch_writer_finish(&writer);
 }
 
 /* ---- Copying ---- */
@@ -297,7 +312,7 @@ static void produced(void *context, enum client_result result, struct wire_curso
 /* Each batch has a producer of its own, whose id the source has used with a later epoch. */
 static void produce(struct sim_mirrorer *mirrorer, uint32_t leader)
 {
-    struct buf *bytes = numbered(COPIED + mirrorer->mirror.produced);
+    struct buf *bytes = own_numbered(mirrorer, COPIED + mirrorer->mirror.produced);
     wire_batch_set_producer(bytes, 1 + mirrorer->mirror.produced, 0);
     struct produce_request_partition_produce_data partition = {
         .records = {.data = bytes->data, .length = (int32_t)bytes->length_bytes}};
@@ -326,7 +341,8 @@ static void judge(struct sim_mirrorer *mirrorer, const struct wire_batch *batch)
     while (mirror->read < COPIED && !mirror->batches[mirror->read].is_visible) {
         mirror->read++;
     }
-    struct buf *expected = numbered(mirror->read);
+    struct buf *expected =
+        mirror->read < COPIED ? numbered(mirror->read) : own_numbered(mirrorer, mirror->read);
     if (batch->total_bytes != expected->length_bytes ||
         memcmp(batch->data + WIRE_BATCH_HEAD_BYTES, expected->data + WIRE_BATCH_HEAD_BYTES,
                batch->total_bytes - WIRE_BATCH_HEAD_BYTES) != 0 ||

@@ -11,13 +11,24 @@
 #include "broker/state/broker_process.h"
 #include "broker/state/broker_shard.h"
 #include "cluster_sim/cluster_sim.h"
+#include "cluster_sim/crossing.h"
+#include "cluster_sim/pipeline/validator.h"
 
 #define CALLS_MAX 30000
 #define WRITES_MAX 2000
 #define FINAL_READS 10 /* at each watch */
+#define VALIDATION_ONE_IN                                                                          \
+    4 /* watches with calls; lets a copy of a subject stay true for a while                        \
+       */
 
-enum subject { KEPT, SCRATCH, SUBJECTS };
-static const char *const names[SUBJECTS] = {"kept", "scratch"};
+/* The subjects from CROSSED on get one common schema during the setup. */
+enum subject { KEPT, SCRATCH, CROSSED, SUBJECTS = CROSSED + 11 };
+static const char *const names[SUBJECTS] = {
+    "kept",        "scratch",         "input-value", "output-value", "table-value",
+    "jobs-value",  "due.later-value", "copy0-value", "copy1-value",  "copy2-value",
+    "copy3-value", "copy4-value",     "copy5-value"};
+static const char *const validated_names[CROSSED] = {VALIDATOR_TOPIC "-value",
+                                                     VALIDATOR_TOPIC "-key"};
 
 struct call {
     struct shard_message message;
@@ -25,6 +36,8 @@ struct call {
     enum registry_action action;
     enum subject subject;
     int32_t id;
+    int32_t scratch_id; /* the newest when the call began */
+    struct uuid guid;   /* of an answered registration */
     bool is_permanent;
     bool is_final;
     char text[12]; /* of a registration: the number of the call */
@@ -39,6 +52,11 @@ struct sim_registrar {
     bool has_version[WRITES_MAX + 1];          /* in the kept subject */
     int32_t newest_id;                         /* likewise, as is the next */
     uint32_t unread;
+    int32_t scratch_id;
+    int32_t deleted_id; /* the first of the scratch subject that is surely deleted */
+    uint64_t deleted_ns;
+    int32_t common_id;
+    uint32_t lacking_common; /* a bit for each subject */
     int32_t final_id;
     uint32_t write_count;
     uint32_t call_count;
@@ -56,11 +74,13 @@ static void registered(struct call *call, const struct call_registry_response_en
 {
     struct sim_registrar *registrar = call->registrar;
     ensure(entry->id <= WRITES_MAX && entry->version <= WRITES_MAX);
-    if (registrar->owners[entry->id] != NULL) {
+    if (registrar->owners[entry->id] != NULL &&
+        strcmp(registrar->owners[entry->id]->text, call->text) != 0) {
         sim_world_fail(registrar->sim->world, "id-twice: schemas %s and %s have id %d",
                        registrar->owners[entry->id]->text, call->text, entry->id);
     }
     registrar->owners[entry->id] = call;
+    call->guid = entry->guid;
     if (call->subject == KEPT) {
         if (registrar->has_version[entry->version]) {
             sim_world_fail(registrar->sim->world, "version-twice: version %d", entry->version);
@@ -68,6 +88,11 @@ static void registered(struct call *call, const struct call_registry_response_en
         registrar->has_version[entry->version] = true;
         registrar->newest_id = entry->id;
         registrar->unread++;
+    } else if (call->subject == SCRATCH) {
+        registrar->scratch_id = entry->id;
+    } else {
+        registrar->common_id = entry->id;
+        registrar->lacking_common &= ~(1u << call->subject);
     }
 }
 
@@ -101,6 +126,9 @@ static void answered(void *context, const struct call_registry_response *respons
         was_read(call, response);
     } else if (call->action == REGISTRY_REGISTER && response->code == REGISTRY_OK) {
         registered(call, &response->entries[0]);
+    } else if (response->code == REGISTRY_OK && call->registrar->deleted_id == 0) {
+        call->registrar->deleted_id = call->scratch_id;
+        call->registrar->deleted_ns = sim_world_now_ns(call->registrar->sim->world);
     }
 }
 
@@ -109,9 +137,11 @@ static void answered(void *context, const struct call_registry_response *respons
 static void begin(struct shard *shard, struct shard_message *message)
 {
     struct call *call = container_of(message, struct call, message);
+    bool is_validated =
+        call->subject < CROSSED && call->registrar->sim->swarm.has[SWARM_VALIDATION];
     const struct call_registry_request request = {
         .action = (int8_t)call->action,
-        .subject = wire_string_from(names[call->subject]),
+        .subject = wire_string_from((is_validated ? validated_names : names)[call->subject]),
         .id = call->id,
         .schema = {.type = wire_string_from("AVRO"),
                    .text = {(const uint8_t *)call->text, (int32_t)strlen(call->text)}},
@@ -131,8 +161,10 @@ static void post(struct sim_registrar *registrar, struct call wanted)
     struct call *call = &registrar->calls[registrar->call_count++];
     *call = wanted;
     call->registrar = registrar;
+    call->scratch_id = registrar->scratch_id;
     call->message.deliver = begin;
-    snprintf(call->text, sizeof call->text, "%u", registrar->call_count);
+    snprintf(call->text, sizeof call->text, "%u",
+             call->subject < CROSSED ? registrar->call_count : 0);
     shard_post_from_outside(
         broker_shard_at(broker, draw(registrar, broker_shard_count(broker)))->shard,
         &call->message);
@@ -154,16 +186,26 @@ static void read_again(struct sim_registrar *registrar)
 void sim_registrar_watch(struct sim_registrar *registrar)
 {
     enum cluster_sim_phase phase = registrar->sim->phase;
-    if (phase == CLUSTER_SIM_PROGRESS) {
+    if (phase == CLUSTER_SIM_PROGRESS && registrar->unread > 0) {
         read_again(registrar);
     }
-    if (phase > CLUSTER_SIM_SAFETY || registrar->write_count >= WRITES_MAX) {
+    /* The trial of a crowd waits for a moment at which no group has an uncommitted entry. */
+    bool is_crowd_tried = phase == CLUSTER_SIM_SETUP && registrar->sim->crowd != NULL;
+    if (phase > CLUSTER_SIM_SAFETY || is_crowd_tried || registrar->write_count >= WRITES_MAX) {
         return;
+    }
+    if (registrar->sim->swarm.has[SWARM_VALIDATION] && draw(registrar, VALIDATION_ONE_IN) != 0) {
+        return;
+    }
+    for (enum subject subject = CROSSED; subject < SUBJECTS; subject++) {
+        if ((registrar->lacking_common >> subject & 1) != 0) {
+            post(registrar, (struct call){.action = REGISTRY_REGISTER, .subject = subject});
+        }
     }
     if (registrar->newest_id != 0) {
         post(registrar, (struct call){.action = REGISTRY_GET_SCHEMA, .id = registrar->newest_id});
     }
-    for (enum subject subject = KEPT; subject < SUBJECTS; subject++) {
+    for (enum subject subject = KEPT; subject < CROSSED; subject++) {
         bool deletes = subject == SCRATCH && draw(registrar, 2) == 0;
         registrar->write_count++;
         post(registrar,
@@ -177,16 +219,49 @@ struct sim_registrar *sim_registrar_new(struct cluster_sim *sim)
 {
     struct sim_registrar *registrar = memory_allocate_zeroed(sizeof *registrar);
     registrar->sim = sim;
+    registrar->lacking_common =
+        crossing_validates(&sim->swarm) ? (1u << SUBJECTS) - (1u << CROSSED) : 0;
     prng_init(&registrar->prng, sim->swarm.seed);
     return registrar;
 }
 
 bool sim_registrar_has_schema(const struct sim_registrar *registrar)
 {
-    return registrar->newest_id != 0;
+    return registrar->newest_id != 0 && registrar->lacking_common == 0;
 }
 
 bool sim_registrar_is_done(const struct sim_registrar *registrar)
 {
     return registrar->unread == 0;
+}
+
+/* ---- Ids for producers ---- */
+
+int32_t sim_registrar_common_id(const struct sim_registrar *registrar)
+{
+    return registrar->common_id;
+}
+
+struct wire_schema_id sim_registrar_draw_kept_id(struct sim_registrar *registrar)
+{
+    require(registrar->newest_id != 0);
+    int32_t id = draw(registrar, 8) == 0
+                     ? registrar->newest_id
+                     : 1 + (int32_t)draw(registrar, (uint32_t)registrar->newest_id);
+    while (registrar->owners[id] == NULL || registrar->owners[id]->subject != KEPT) {
+        id++;
+    }
+    return draw(registrar, 2) == 0 ? wire_schema_id_of_number(id)
+                                   : wire_schema_id_of_guid(&registrar->owners[id]->guid);
+}
+
+int32_t sim_registrar_scratch_id(const struct sim_registrar *registrar)
+{
+    return registrar->scratch_id;
+}
+
+int32_t sim_registrar_deleted_id(const struct sim_registrar *registrar, uint64_t age_ms)
+{
+    uint64_t age_ns = sim_world_now_ns(registrar->sim->world) - registrar->deleted_ns;
+    return age_ns >= age_ms * NS_PER_MS ? registrar->deleted_id : 0;
 }

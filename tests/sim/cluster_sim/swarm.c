@@ -187,6 +187,31 @@ static void draw_accidents(struct swarm *swarm, uint64_t seed)
         seed >= SWARM_ACCIDENT_FIRST_SEED && chance(&prng, fault_rows[SWARM_ACCIDENT].percent);
 }
 
+/* Six of eight seeds have every feature and one draws each.  The eighth adds none, because they
+ * exclude feature level 1 and most wrong clocks. */
+static void draw_features(struct swarm *swarm, uint64_t seed)
+{
+    struct prng prng;
+    prng_init(&prng, seed ^ 0x6665617475726573ull);
+    if (seed < SWARM_FEATURES_FIRST_SEED || seed % 8 == 7) {
+        return;
+    }
+    bool has_all = seed % 8 != 3;
+    swarm->has[SWARM_TRANSACTIONS] = has_all;
+    for (uint32_t i = SWARM_DELAY; i <= SWARM_CROSS; i++) {
+        swarm->has[i] = has_all || chance(&prng, fault_rows[i].percent);
+    }
+}
+
+bool swarm_has_every_feature(const struct swarm *swarm)
+{
+    bool has_all = swarm->has[SWARM_TRANSACTIONS];
+    for (uint32_t i = SWARM_DELAY; i <= SWARM_CROSS; i++) {
+        has_all = has_all && swarm->has[i];
+    }
+    return has_all;
+}
+
 uint32_t swarm_key_count(const struct swarm *swarm, uint32_t number)
 {
     require(swarm->topic_count > 0);
@@ -303,7 +328,8 @@ static void settle_losses(struct swarm *swarm)
 
 bool swarm_has_pipeline(const struct swarm *swarm)
 {
-    return swarm->has[SWARM_TRANSACTIONS] || swarm->has[SWARM_GROUPS] || swarm->has[SWARM_QUEUE];
+    return swarm->has[SWARM_TRANSACTIONS] || swarm->has[SWARM_GROUPS] || swarm->has[SWARM_QUEUE] ||
+           swarm->has[SWARM_VALIDATION];
 }
 
 bool swarm_has_true_clocks(const struct swarm *swarm)
@@ -418,6 +444,19 @@ static void settle_tier(struct swarm *swarm)
     swarm->topics[0].segment_bytes = between(&prng, 4096, 16384);
 }
 
+/* Lets transactions write the jobs of the queue. */
+static void settle_crossing(struct swarm *swarm)
+{
+    struct queue_plan *plan = &swarm->pipeline.queue;
+    struct prng prng;
+    prng_init(&prng, swarm->seed ^ 0x63726f7373ull);
+    if (swarm->has[SWARM_CROSS] && swarm->has[SWARM_QUEUE] && swarm->has[SWARM_TRANSACTIONS]) {
+        plan->source = between(&prng, QUEUE_FROM_CLERK,
+                               swarm->has[SWARM_DELAY] ? QUEUE_FROM_OUTPUT : QUEUE_FROM_INPUT);
+        plan->begins_late = plan->begins_late && plan->source == QUEUE_FROM_CLERK;
+    }
+}
+
 /* Mirror topics and the registry need the newest level. */
 static void settle_level(struct swarm *swarm)
 {
@@ -466,8 +505,10 @@ void swarm_draw(struct swarm *swarm, uint64_t seed, const char *names)
     draw_latest_faults(swarm, seed);
     draw_newest_faults(swarm, seed);
     draw_accidents(swarm, seed);
+    draw_features(swarm, seed);
     draw_group(swarm, &prng);
     add_faults(swarm, names);
+    swarm->has[SWARM_REGISTRY] |= swarm->has[SWARM_VALIDATION];
     settle_losses(swarm);
     settle_joins(swarm);
     settle_pace(swarm);
@@ -478,6 +519,7 @@ void swarm_draw(struct swarm *swarm, uint64_t seed, const char *names)
     settle_producers(swarm);
     settle_delay(swarm);
     settle_tier(swarm);
+    settle_crossing(swarm);
     settle_level(swarm);
     if (swarm->has[SWARM_SWEEP]) {
         settle_sweep(swarm);
@@ -515,6 +557,13 @@ void swarm_print(const struct swarm *swarm, FILE *file)
                 plan->partitions, plan->segment_bytes, plan->trims_output ? "r" : "",
                 plan->compacts_internal_topics ? "c" : "", plan->reads_followers ? "f" : "",
                 plan->members, plan->transaction_version, plan->delayed_percent);
+    }
+    if (swarm->pipeline.queue.source != QUEUE_FROM_CLERK) {
+        fprintf(file, " jobs=%s",
+                swarm->pipeline.queue.source == QUEUE_FROM_INPUT ? "input" : "output");
+    }
+    if (swarm->has[SWARM_TIER]) {
+        fprintf(file, " archive-memory=%u", swarm->tier.memory_bytes);
     }
     fprintf(file, " faults=");
     const char *separator = "";

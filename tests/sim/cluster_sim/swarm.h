@@ -74,12 +74,14 @@
     X(SWARM_ID_EXPIRY, "idexpiry", 35)   /* txn: transactional ids expire */                       \
     X(SWARM_EPOCHS, "epochs", 35)        /* txn: producer ids run out of epochs */                 \
     X(SWARM_TXN_CHURN, "txnchurn", 35)   /* txn: a topic is deleted inside transactions */         \
-    X(SWARM_DELAY, "delay", 0)           /* records pass a delay topic */                          \
-    X(SWARM_MIRROR, "mirror", 0)         /* mirror topics are filled and promoted */               \
+    X(SWARM_DELAY, "delay", 50)          /* records pass a delay topic */                          \
+    X(SWARM_MIRROR, "mirror", 50)        /* mirror topics are filled and promoted */               \
     X(SWARM_QUEUE, "queue", 40)          /* the pipeline has workers of a share group */           \
-    X(SWARM_TIER, "tier", 0)             /* old records move to a bucket */                        \
-    X(SWARM_REGISTRY, "registry", 0)     /* schemas are registered, read and deleted */            \
-    X(SWARM_SWEEP, "sweep", 0)           /* one broker, and a power cut at the seed's operation */
+    X(SWARM_TIER, "tier", 50)            /* old records move to a bucket */                        \
+    X(SWARM_REGISTRY, "registry", 50)    /* schemas are registered, read and deleted */            \
+    X(SWARM_VALIDATION, "validation", 40) /* topics demand schema ids */                           \
+    X(SWARM_CROSS, "cross", 75)           /* the features share their topics */                    \
+    X(SWARM_SWEEP, "sweep", 0)            /* one broker, and a power cut at the seed's operation */
 /* First of the kinds that were added later.  Half of all seeds have none of the first group, half
  * none of the second, and half none of the newest; those seeds keep their old worlds.  haste is
  * drawn apart: older seeds keep their world when they run with haste. */
@@ -94,6 +96,9 @@
 /* The same for the kinds from overload to txnchurn. */
 #define SWARM_PRODUCERS_FIRST_SEED SWARM_ACCIDENT_FIRST_SEED
 #define SWARM_QUEUE_FIRST_SEED 80000000
+/* From here on three seeds of four have txn and all kinds from delay to cross.  tools/run_soak
+ * reads this number. */
+#define SWARM_FEATURES_FIRST_SEED 100000000
 
 enum swarm_fault {
 #define SWARM_NAME(name, text, percent) name,
@@ -162,6 +167,7 @@ bool swarm_names_are_known(const char *names);
 void swarm_draw(struct swarm *swarm, uint64_t seed, const char *names);
 /* Returns whether every partition has enough replicas to continue without one. */
 bool swarm_bears_a_loss(const struct swarm *swarm);
+bool swarm_has_every_feature(const struct swarm *swarm);
 bool swarm_has_pipeline(const struct swarm *swarm);
 /* Returns whether all wall clocks are within 0.1 s of the true time. */
 bool swarm_has_true_clocks(const struct swarm *swarm);

@@ -16,6 +16,7 @@
 
 #define MS 1000000ull
 #define TICK_NS (100 * MS)
+#define CALM_DELAY_MAX_NS (10 * MS)
 #define GARBLED_MAX 16
 
 struct garbled_byte {
@@ -163,6 +164,11 @@ bool tiering_is_tidy(struct cluster_sim *sim)
     return count == sim_bucket_count(sim->world) && sim_bucket_pending_changes(sim->world) == 0;
 }
 
+uint64_t tiering_download_ns(struct cluster_sim *sim)
+{
+    return sim->tiering != NULL ? 2 * CALM_DELAY_MAX_NS * sim_bucket_count(sim->world) : 0;
+}
+
 uint64_t tiering_read_bytes(struct cluster_sim *sim)
 {
     uint64_t bytes = 0;
@@ -215,7 +221,7 @@ static uint32_t draw_ppm(struct sim_tiering *tiering)
 static void change_weather(struct sim_tiering *tiering, bool is_rough)
 {
     struct sim_world *world = tiering->sim->world;
-    struct sim_bucket_options options = {.delay_min_ns = MS, .delay_max_ns = 10 * MS};
+    struct sim_bucket_options options = {.delay_min_ns = MS, .delay_max_ns = CALM_DELAY_MAX_NS};
     flip_garbled(tiering);
     tiering->garbled_count = 0;
     if (is_rough) {

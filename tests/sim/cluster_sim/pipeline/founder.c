@@ -6,8 +6,10 @@
 
 #include "cluster/cluster.h"
 #include "cluster_sim/cluster_sim.h"
+#include "cluster_sim/crossing.h"
 #include "cluster_sim/pipeline/pipeline_internal.h"
 #include "cluster_sim/pipeline/scratch.h"
+#include "cluster_sim/pipeline/topic_calls.h"
 #include "cluster_sim/rest.h"
 #include "wire/create_topics.h"
 #include "wire/delete_topics.h"
@@ -16,7 +18,6 @@
 #include <stdio.h>
 #include <string.h>
 
-#define REPLICAS 3
 #define CONFIGS 5
 #define CONFIG_VALUE_SIZE 16
 #define RESOURCE_TOPIC 2
@@ -46,40 +47,29 @@ static void write_configs(const struct founder *founder, char values[CONFIGS][CO
     (void)snprintf(values[4], CONFIG_VALUE_SIZE, "0.1");
 }
 
-/* The next step looks for the topic, whatever the answer says. */
-static bool created(struct actor *actor, int16_t version, struct wire_cursor *body)
-{
-    struct create_topics_response response;
-    actor_retry(actor);
-    return create_topics_response_decode(&response, version, body);
-}
-
 static void create(struct founder *founder)
 {
     struct actor *actor = &founder->actor;
     char values[CONFIGS][CONFIG_VALUE_SIZE];
-    struct create_topics_request_creatable_topic_config
-        configs[CONFIGS + TIERING_TOPIC_CONFIGS_MAX];
-    struct create_topics_request_creatable_topic topic = {
-        .name = wire_string_from(actor_topic(actor, founder->topic)->name),
-        .num_partitions = (int32_t)actor->plan->partitions,
-        .replication_factor = REPLICAS,
-        .configs = configs,
-        .configs_count = CONFIGS,
-    };
-    struct create_topics_request body = {
-        .topics = &topic, .topics_count = 1, .timeout_ms = ACTOR_REQUEST_MS / 2};
-    struct wire_writer writer;
+    struct create_topics_request_creatable_topic_config configs[CONFIGS + 2 + CROSSING_CONFIGS_MAX];
+    int32_t count = CONFIGS;
     write_configs(founder, values);
     for (uint32_t i = 0; i < CONFIGS; i++) {
         configs[i].name = wire_string_from(config_names[i]);
         configs[i].value = wire_string_from(values[i]);
     }
-    if (founder->topic < PIPELINE_TABLE) {
-        topic.configs_count += tiering_topic_configs(&actor->plan->tier, configs + CONFIGS);
+    if (pipeline_delays(actor->plan, founder->topic)) {
+        configs[count++] = (struct create_topics_request_creatable_topic_config){
+            wire_string_from("delay.target"), wire_string_from(QUEUE_JOBS_TOPIC)};
+        configs[count++] = (struct create_topics_request_creatable_topic_config){
+            wire_string_from("delay.ms"), wire_string_from("700")};
     }
-    create_topics_request_encode(&body, actor_begin(actor, CLIENT_CREATE_TOPICS, &writer), &writer);
-    actor_send(actor, client_any_broker(actor->client), &writer, created);
+    if (founder->topic < PIPELINE_TOPICS) {
+        count +=
+            crossing_topic_configs(&actor->pipeline->sim->swarm,
+                                   pipeline_tiers(actor->plan, founder->topic), configs + count);
+    }
+    topic_create(actor, founder->topic, configs, count);
 }
 
 static bool altered(struct actor *actor, int16_t version, struct wire_cursor *body)
@@ -149,15 +139,8 @@ static void delete_scratch(struct founder *founder)
 static void churn(struct actor *actor)
 {
     struct founder *founder = founder_of(actor);
-    struct history_topic *topic = actor_topic(actor, PIPELINE_SCRATCH);
-    const struct cluster_metadata *metadata = rest_metadata(actor->pipeline->sim);
-    const struct cluster_topic *made =
-        metadata == NULL ? NULL : cluster_topic_find(metadata, topic->name, strlen(topic->name));
-    if (made != NULL) {
-        topic->id = made->id;
-        topic->state = HISTORY_TOPIC_LIVE;
-    }
-    if (made == NULL && metadata != NULL) {
+    const struct cluster_topic *made = topic_look_for(actor, PIPELINE_SCRATCH);
+    if (made == NULL && rest_metadata(actor->pipeline->sim) != NULL) {
         create(founder);
     } else if (made != NULL && actor_whim(actor, founder->is_urged ? 100 : DELETE_PERCENT)) {
         founder->is_urged = false;
@@ -178,17 +161,10 @@ static void found_next(struct actor *actor)
         actor_next(actor, churn, 0);
         return;
     }
-    struct history_topic *topic = actor_topic(actor, founder->topic);
-    const struct cluster_metadata *metadata = rest_metadata(actor->pipeline->sim);
-    const struct cluster_topic *made =
-        metadata == NULL ? NULL : cluster_topic_find(metadata, topic->name, strlen(topic->name));
+    const struct cluster_topic *made = topic_look_for(actor, founder->topic);
     bool is_internal = founder->topic >= PIPELINE_TOPICS;
-    if (made != NULL) {
-        topic->id = made->id;
-        topic->state = HISTORY_TOPIC_LIVE;
-        for (uint32_t i = 0; !is_internal && i < made->partition_count; i++) {
-            founder->group_ids[founder->topic][i] = made->partitions[i].raft_group_id;
-        }
+    for (uint32_t i = 0; made != NULL && !is_internal && i < made->partition_count; i++) {
+        founder->group_ids[founder->topic][i] = made->partitions[i].raft_group_id;
     }
     if (made == NULL && !is_internal) {
         create(founder);
@@ -208,12 +184,13 @@ void founder_start(struct founder *founder, struct pipeline *pipeline)
     actor_start(&founder->actor, pipeline, "founder", 0, found_next);
     const struct pipeline_plan *plan = founder->actor.plan;
     for (uint32_t i = 0; i < PIPELINE_TOPICS; i++) {
-        (void)history_topic_add(&pipeline->history, names[i], plan->partitions, REPLICAS);
+        (void)history_topic_add(&pipeline->history, names[i], plan->partitions, TOPIC_REPLICAS);
     }
-    (void)history_topic_add(&pipeline->history, "__consumer_offsets", 1, REPLICAS);
+    (void)history_topic_add(&pipeline->history, "__consumer_offsets", 1, TOPIC_REPLICAS);
     (void)history_topic_add(&pipeline->history, "__transaction_state", plan->coordinators,
-                            REPLICAS);
+                            TOPIC_REPLICAS);
     if (pipeline->sim->swarm.has[SWARM_TXN_CHURN]) {
-        (void)history_topic_add(&pipeline->history, SCRATCH_TOPIC, plan->partitions, REPLICAS);
+        (void)history_topic_add(&pipeline->history, SCRATCH_TOPIC, plan->partitions,
+                                TOPIC_REPLICAS);
     }
 }

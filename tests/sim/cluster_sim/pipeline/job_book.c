@@ -10,6 +10,7 @@
  * - too-early: a released job waits out its back-off.
  * - wrong-job: a delivery and a dead letter have the value that was written at their offset.
  * - needless-letter: only a rejected job, or one without further attempts, becomes a dead letter.
+ * - aborted-job, job-twice: a value of a transaction becomes a job only after its commit, and once.
  */
 #include "base/assert.h"
 #include "broker/broker.h"
@@ -33,11 +34,42 @@ static uint64_t at_least(uint64_t span_ms)
     return span_ms * (100 - DRIFT_PERCENT) / 100;
 }
 
+/* Returns PIPELINE_TOPICS when no transaction writes jobs. */
+static uint32_t source_topic(const struct queue *queue)
+{
+    static const uint32_t topics[] = {[QUEUE_FROM_CLERK] = PIPELINE_TOPICS,
+                                      [QUEUE_FROM_INPUT] = PIPELINE_INPUT,
+                                      [QUEUE_FROM_OUTPUT] = PIPELINE_OUTPUT};
+    return topics[queue->clerk.plan->queue.source];
+}
+
+/* Judges the first sight of a job that a transaction has written. */
+static void take_from_ledger(struct queue *queue, const struct delivery *seen)
+{
+    struct ledger *ledger = &queue->clerk.pipeline->ledger;
+    if (seen->value > ledger->value_count ||
+        ledger->values[seen->value].topic != source_topic(queue)) {
+        broken(queue, seen, "wrong-job", "has the value %u of another topic", seen->value);
+        return;
+    }
+    struct ledger_value *value = &ledger->values[seen->value];
+    if (value->is_job) {
+        broken(queue, seen, "job-twice", "has the value %u of another job", seen->value);
+    }
+    value->is_job = true;
+    if (value->topic == PIPELINE_INPUT) {
+        (void)ledger_place(ledger, seen->value, PIPELINE_INPUT, seen->partition, seen->offset);
+    }
+    ledger_committed(ledger, value->transaction, "aborted-job", "a value has become a job");
+}
+
 static struct job *job_of(struct queue *queue, const struct delivery *seen)
 {
     struct job *job = job_at(queue, seen->partition, seen->offset);
     if (seen->value == 0 || (job->value != 0 && job->value != seen->value)) {
         broken(queue, seen, "wrong-job", "has the value %u, and now %u", job->value, seen->value);
+    } else if (job->value == 0 && source_topic(queue) != PIPELINE_TOPICS) {
+        take_from_ledger(queue, seen);
     }
     job->value = seen->value;
     return job;
@@ -158,6 +190,14 @@ const char *job_book_finish(struct queue *queue)
 {
     if (!leaders_are_done(queue)) {
         return "the workers do not empty the queue";
+    }
+    const struct ledger *ledger = &queue->clerk.pipeline->ledger;
+    for (uint32_t i = 1; i <= ledger->value_count; i++) {
+        const struct ledger_value *value = &ledger->values[i];
+        if (value->topic == source_topic(queue) && !value->is_job &&
+            ledger->transactions[value->transaction].fate == LEDGER_COMMITTED) {
+            return "lost-job: a committed value does not become a job";
+        }
     }
     for (uint32_t partition = 0; partition < queue->clerk.plan->partitions; partition++) {
         int64_t offset =

@@ -35,6 +35,7 @@ struct ledger_value {
     uint32_t input;      /* an output: the value that it counts */
     uint32_t counted_by; /* an input: the committed transaction that counts it */
     int64_t offset;      /* -1: unknown */
+    bool is_job;         /* the queue has shown the value */
 };
 
 struct ledger_log {

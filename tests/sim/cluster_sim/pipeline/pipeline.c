@@ -20,6 +20,9 @@ struct pipeline *pipeline_new(struct cluster_sim *sim)
     list_init(&pipeline->courier.delayed);
     founder_start(&pipeline->founder, pipeline);
     pipeline->queue = sim->swarm.has[SWARM_QUEUE] ? queue_new(pipeline) : NULL;
+    if (sim->swarm.has[SWARM_VALIDATION]) {
+        validator_start(&pipeline->validator, pipeline);
+    }
     return pipeline;
 }
 
@@ -39,6 +42,7 @@ void pipeline_free(struct pipeline *pipeline)
     }
     actor_stop(&pipeline->auditor.reading.actor);
     actor_stop(&pipeline->founder.actor);
+    actor_stop(&pipeline->validator.actor);
     courier_stop(&pipeline->courier);
     ledger_free(&pipeline->ledger);
     history_free(&pipeline->history);
@@ -48,6 +52,7 @@ void pipeline_free(struct pipeline *pipeline)
 bool pipeline_has_topics(const struct pipeline *pipeline)
 {
     return pipeline->founder.topic >= PIPELINE_TOPICS &&
+           (!pipeline->sim->swarm.has[SWARM_VALIDATION] || pipeline->validator.has_topic) &&
            (pipeline->queue == NULL || pipeline->queue->is_configured);
 }
 
@@ -144,6 +149,9 @@ const char *pipeline_finish(struct pipeline *pipeline)
     if (!subscribers_own_all(pipeline->subscribers, swarm->pipeline.members)) {
         return "unowned: the members do not come to own each partition once";
     }
+    if (swarm->has[SWARM_VALIDATION] && !validator_is_done(&pipeline->validator)) {
+        return "valid-lost: a batch with valid schema ids is not taken, or not read";
+    }
     const char *awaited = pipeline->queue != NULL ? job_book_finish(pipeline->queue) : NULL;
     if (awaited != NULL) {
         return awaited;
@@ -173,6 +181,7 @@ bool pipeline_compacts(const struct pipeline *pipeline, const struct uuid *topic
 void pipeline_add_totals(const struct pipeline *pipeline, struct cluster_sim_totals *totals)
 {
     totals->transactions += pipeline->ledger.committed;
+    totals->invalid += pipeline->validator.refused_count;
     totals->aborts += pipeline->ledger.aborted;
     totals->counted += pipeline->ledger.counted;
     totals->assignments += pipeline->assignments;

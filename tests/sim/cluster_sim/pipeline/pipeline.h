@@ -15,8 +15,9 @@
 
 #include <stdbool.h>
 
-/* At most 3 sources, 4 workers, 4 members, and one each of 4 other kinds. */
-#define PIPELINE_CLIENTS_MAX 19
+/* At most 3 sources, 4 workers, 4 members, 3 workers of the queue, and one each of 6 other kinds.
+ */
+#define PIPELINE_CLIENTS_MAX 20
 
 struct cluster_sim;
 struct cluster_sim_totals;

@@ -12,6 +12,7 @@
 #include "cluster_sim/pipeline/pipeline.h"
 #include "cluster_sim/pipeline/queue.h"
 #include "cluster_sim/pipeline/transactor.h"
+#include "cluster_sim/pipeline/validator.h"
 
 #define PIPELINE_TRANSACTORS_MAX (3 + PIPELINE_MEMBERS_MAX)
 
@@ -28,6 +29,7 @@ struct pipeline {
     struct queue *queue;     /* NULL: the world has none */
     struct courier courier;
     struct auditor auditor;
+    struct validator validator;
     struct subscriber subscribers[PIPELINE_MEMBERS_MAX];
     struct transactor_id ids[PIPELINE_TRANSACTORS_MAX];
     struct transactor transactors[PIPELINE_TRANSACTORS_MAX];

@@ -13,6 +13,7 @@
 #define PIPELINE_GROUP "workers"
 #define PIPELINE_PARTITIONS_MAX 4
 #define PIPELINE_MEMBERS_MAX 4
+#define PIPELINE_VALUE_WORDS 16
 
 /* The numbers of the topics in the pipeline's own history.  The internal topics follow. */
 enum pipeline_topic { PIPELINE_INPUT, PIPELINE_OUTPUT, PIPELINE_TABLE, PIPELINE_TOPICS };
@@ -20,7 +21,14 @@ enum pipeline_topic { PIPELINE_INPUT, PIPELINE_OUTPUT, PIPELINE_TABLE, PIPELINE_
  * ledger ignores its values. */
 #define PIPELINE_SCRATCH (PIPELINE_TOPICS + 2)
 
+enum queue_source {
+    QUEUE_FROM_CLERK,
+    QUEUE_FROM_INPUT,  /* the share group reads the transactions of the sources */
+    QUEUE_FROM_OUTPUT, /* the output is a delay topic, whose target has the jobs */
+};
+
 struct queue_plan {
+    enum queue_source source;
     uint32_t lock_ms;
     uint32_t attempts;
     uint32_t unfinished_max;
@@ -49,5 +57,16 @@ struct pipeline_plan {
     bool compacts_internal_topics;
     struct queue_plan queue;
 };
+
+static inline bool pipeline_delays(const struct pipeline_plan *plan, uint32_t topic)
+{
+    return topic == PIPELINE_OUTPUT && plan->queue.source == QUEUE_FROM_OUTPUT;
+}
+
+/* Brokers refuse to tier a compacted topic or a delay topic. */
+static inline bool pipeline_tiers(const struct pipeline_plan *plan, uint32_t topic)
+{
+    return plan->tier.memory_bytes > 0 && topic < PIPELINE_TABLE && !pipeline_delays(plan, topic);
+}
 
 #endif

@@ -3,6 +3,7 @@
  * queue.h -- the part of a pipeline that uses a share group.
  *
  * A clerk sets up the topics and the group, writes jobs, and reads the dead letters at the end.
+ * In worlds with `cross` the jobs may come from transactions instead (enum queue_source).
  * Workers acquire jobs, and accept, release, reject, renew, overrun or abandon them.  Some jobs are
  * poison, which every worker releases.  job_book.c has the rules.
  */
@@ -13,11 +14,11 @@
 #include "share/window.h"
 
 #define QUEUE_GROUP "queue"
+#define QUEUE_JOBS_TOPIC "jobs"
 #define QUEUE_WORKERS 3
 #define QUEUE_HELD_MAX 64
 #define QUEUE_JOBS_MAX 4096 /* in a partition */
 
-/* Counted from queue.first_topic. */
 enum queue_topic { QUEUE_JOBS, QUEUE_LETTERS, QUEUE_STATE, QUEUE_TOPICS };
 
 /* One delivery of a job, as its worker knows it. */
@@ -59,7 +60,7 @@ struct queue_worker {
 
 struct queue {
     struct actor clerk;
-    uint32_t first_topic; /* in the pipeline's history */
+    uint32_t topics[QUEUE_TOPICS]; /* in the pipeline's history */
     bool is_configured;
     uint64_t letters_topic_ms; /* the dead-letter topic is missing until then */
     uint32_t partition;        /* of the clerk's request */

@@ -5,21 +5,16 @@
 #include "base/memory.h"
 #include "cluster/cluster.h"
 #include "cluster_sim/cluster_sim.h"
+#include "cluster_sim/crossing.h"
 #include "cluster_sim/pipeline/pipeline_internal.h"
-#include "cluster_sim/rest.h"
-#include "wire/create_topics.h"
-#include "wire/fetch.h"
+#include "cluster_sim/pipeline/topic_calls.h"
 #include "wire/incremental_alter_configs.h"
-#include "wire/produce.h"
 
 #include <stdlib.h>
 
-#define REPLICAS 3
 #define RESOURCE_GROUP 32
 #define BATCH_RECORDS_MAX 5
 #define PAUSE_MS_MAX 400
-#define PRODUCE_VERSION 9
-#define FETCH_VERSION 10 /* always served by the leader */
 #define LETTERS_TOPIC "dlq.jobs"
 
 static struct queue *queue_of(struct actor *actor)
@@ -32,46 +27,22 @@ static struct queue *queue_of(struct actor *actor)
 /* Returns true when the topic exists. */
 static bool look_for(struct queue *queue, enum queue_topic number)
 {
-    struct history_topic *topic = actor_topic(&queue->clerk, queue->first_topic + number);
-    const struct cluster_metadata *metadata = rest_metadata(queue->clerk.pipeline->sim);
-    const struct cluster_topic *made =
-        metadata == NULL ? NULL : cluster_topic_find(metadata, topic->name, strlen(topic->name));
-    if (made != NULL) {
-        topic->id = made->id;
-        topic->state = HISTORY_TOPIC_LIVE;
-        for (uint32_t i = 0; number == QUEUE_JOBS && i < made->partition_count; i++) {
-            queue->group_ids[i] = made->partitions[i].raft_group_id;
-        }
+    const struct cluster_topic *made = topic_look_for(&queue->clerk, queue->topics[number]);
+    for (uint32_t i = 0; made != NULL && number == QUEUE_JOBS && i < made->partition_count; i++) {
+        queue->group_ids[i] = made->partitions[i].raft_group_id;
     }
-    return topic->state == HISTORY_TOPIC_LIVE;
-}
-
-static bool created(struct actor *actor, int16_t version, struct wire_cursor *body)
-{
-    struct create_topics_response response;
-    actor_retry(actor);
-    return create_topics_response_decode(&response, version, body);
+    return actor_topic(&queue->clerk, queue->topics[number])->state == HISTORY_TOPIC_LIVE;
 }
 
 static void create(struct queue *queue, enum queue_topic number)
 {
     struct actor *actor = &queue->clerk;
-    const struct history_topic *wanted = actor_topic(actor, queue->first_topic + number);
-    struct create_topics_request_creatable_topic_config configs[3 + TIERING_TOPIC_CONFIGS_MAX] = {
+    struct create_topics_request_creatable_topic_config configs[3 + CROSSING_CONFIGS_MAX] = {
         {wire_string_from("errors.deadletterqueue.group.enable"), wire_string_from("true")},
         {wire_string_from("segment.bytes"), wire_string_from("4096")},
         {wire_string_from("retention.ms"), wire_string_from("-1")}};
-    struct create_topics_request_creatable_topic topic = {
-        .name = wire_string_from(wanted->name),
-        .num_partitions = (int32_t)wanted->partition_count,
-        .replication_factor = REPLICAS,
-        .configs = configs,
-        .configs_count = 3 + tiering_topic_configs(&actor->plan->tier, configs + 3)};
-    const struct create_topics_request body = {
-        .topics = &topic, .topics_count = 1, .timeout_ms = ACTOR_REQUEST_MS / 2};
-    struct wire_writer writer;
-    create_topics_request_encode(&body, actor_begin(actor, CLIENT_CREATE_TOPICS, &writer), &writer);
-    actor_send(actor, client_any_broker(actor->client), &writer, created);
+    topic_create(actor, queue->topics[number], configs,
+                 3 + crossing_topic_configs(&actor->pipeline->sim->swarm, true, configs + 3));
 }
 
 static bool configured(struct actor *actor, int16_t version, struct wire_cursor *body)
@@ -94,14 +65,16 @@ static void configure(struct actor *actor)
         {"errors.deadletterqueue.topic.name", LETTERS_TOPIC},
         {"errors.deadletterqueue.copy.record.enable", "true"},
         {"share.auto.offset.reset", actor->plan->queue.begins_late ? "latest" : "earliest"},
-        {"share.retry.backoff.ms", backoff}};
-    struct incremental_alter_configs_request_alterable_config configs[4] = {0};
-    for (uint32_t i = 0; i < 4; i++) {
+        {"share.retry.backoff.ms", backoff},
+        {"share.isolation.level", "read_committed"}};
+    int32_t count = actor->plan->queue.source == QUEUE_FROM_INPUT ? 5 : 4;
+    struct incremental_alter_configs_request_alterable_config configs[5] = {0};
+    for (int32_t i = 0; i < count; i++) {
         configs[i].name = wire_string_from(pairs[i][0]);
         configs[i].value = wire_string_from(pairs[i][1]);
     }
     struct incremental_alter_configs_request_alter_configs_resource resource = {
-        RESOURCE_GROUP, wire_string_from(QUEUE_GROUP), configs, 4};
+        RESOURCE_GROUP, wire_string_from(QUEUE_GROUP), configs, count};
     const struct incremental_alter_configs_request body = {.resources = &resource,
                                                            .resources_count = 1};
     struct wire_writer writer;
@@ -115,11 +88,7 @@ static void configure(struct actor *actor)
 static void take_error(struct queue *queue, enum queue_topic topic, uint32_t partition,
                        int16_t error)
 {
-    if (actor_error_is_temporary(error)) {
-        client_forget_leader(queue->clerk.client, queue->first_topic + topic, partition);
-    } else if (error != WIRE_ERROR_NONE) {
-        actor_reject(&queue->clerk, error);
-    }
+    topic_take_error(&queue->clerk, queue->topics[topic], partition, error);
     actor_next(&queue->clerk, queue->clerk.step, actor_draw(&queue->clerk, PAUSE_MS_MAX));
 }
 
@@ -144,7 +113,7 @@ static void produce(struct queue *queue)
 {
     struct actor *actor = &queue->clerk;
     queue->partition = actor_draw(actor, actor->plan->partitions);
-    uint32_t leader = actor_leader(actor, queue->first_topic, queue->partition);
+    uint32_t leader = actor_leader(actor, queue->topics[QUEUE_JOBS], queue->partition);
     if (leader == 0) {
         return;
     }
@@ -153,24 +122,12 @@ static void produce(struct queue *queue)
     queue->batch_count = 1 + actor_draw(actor, BATCH_RECORDS_MAX);
     for (uint32_t i = 0; i < queue->batch_count; i++) {
         queue->value_count++;
-        wire_batch_writer_add(&records, NULL, -1, &queue->value_count, sizeof queue->value_count);
+        const struct wire_record record = {
+            .key.length = -1,
+            .value = {(const uint8_t *)&queue->value_count, sizeof queue->value_count}};
+        crossing_add_record(actor->pipeline->sim, &records, &record, NULL);
     }
-    struct buf *batch = wire_batch_writer_finish(&records);
-    struct produce_request_partition_produce_data data = {
-        (int32_t)queue->partition, {batch->data, (int32_t)batch->length_bytes, NULL}};
-    struct produce_request_topic_produce_data topic = {
-        .name = wire_string_from(actor_topic(actor, queue->first_topic)->name),
-        .partition_data = &data,
-        .partition_data_count = 1};
-    const struct produce_request body = {.transactional_id.length = -1,
-                                         .acks = -1,
-                                         .timeout_ms = ACTOR_REQUEST_MS / 2,
-                                         .topic_data = &topic,
-                                         .topic_data_count = 1};
-    struct wire_writer writer;
-    produce_request_encode(&body, actor_begin(actor, CLIENT_PRODUCE, &writer), &writer);
-    buf_release(batch);
-    actor_send(actor, leader, &writer, produced);
+    topic_produce(actor, queue->topics[QUEUE_JOBS], queue->partition, &records, produced);
 }
 
 /* ---- Dead letters ---- */
@@ -191,6 +148,12 @@ static long number_in(const struct wire_record *record, const char *name)
     return -1;
 }
 
+static int32_t queue_value_bytes(const struct queue *queue)
+{
+    return (int32_t)sizeof(uint32_t) *
+           (queue->clerk.plan->queue.source == QUEUE_FROM_CLERK ? 1 : PIPELINE_VALUE_WORDS);
+}
+
 static void take_letters(struct queue *queue, const struct wire_batch *batch)
 {
     struct wire_record record;
@@ -200,7 +163,7 @@ static void take_letters(struct queue *queue, const struct wire_batch *batch)
             .partition = (uint32_t)number_in(&record, "__dlq.errors.partition"),
             .offset = number_in(&record, "__dlq.errors.offset"),
             .count = (int32_t)number_in(&record, "__dlq.errors.delivery.count")};
-        if (record.value.length == sizeof letter.value) {
+        if (record.value.length == queue_value_bytes(queue)) {
             memcpy(&letter.value, record.value.data, sizeof letter.value);
         }
         job_lettered(queue, &letter);
@@ -217,35 +180,11 @@ static bool letters_fetched(struct actor *actor, int16_t version, struct wire_cu
     }
     const struct fetch_response_partition_data *data = response.responses[0].partitions;
     struct wire_batch batch;
-    for (size_t at = 0;
-         wire_batch_read(&batch, data->records.data + at, (size_t)data->records.length - at);
-         at += batch.total_bytes) {
+    for (size_t at = 0; topic_next_batch(data->records, &at, &batch);) {
         take_letters(queue_of(actor), &batch);
     }
     take_error(queue_of(actor), QUEUE_LETTERS, 0, data->error_code);
     return true;
-}
-
-static void fetch_letters(struct queue *queue)
-{
-    struct actor *actor = &queue->clerk;
-    uint32_t leader = actor_leader(actor, queue->first_topic + QUEUE_LETTERS, 0);
-    if (leader == 0) {
-        return;
-    }
-    struct fetch_request_fetch_partition partition;
-    struct fetch_request_fetch_topic topic = {
-        .topic = wire_string_from(LETTERS_TOPIC), .partitions = &partition, .partitions_count = 1};
-    struct fetch_request body;
-    struct wire_writer writer;
-    fetch_request_fetch_partition_init(&partition);
-    partition.fetch_offset = queue->letters_read;
-    partition.partition_max_bytes = INT32_MAX;
-    fetch_request_init(&body);
-    body.topics = &topic;
-    body.topics_count = 1;
-    fetch_request_encode(&body, actor_begin(actor, CLIENT_FETCH, &writer), &writer);
-    actor_send(actor, leader, &writer, letters_fetched);
 }
 
 /* ---- Life ---- */
@@ -253,8 +192,13 @@ static void fetch_letters(struct queue *queue)
 static void step(struct actor *actor)
 {
     struct queue *queue = queue_of(actor);
+    enum queue_source source = actor->plan->queue.source;
     bool is_quiet = actor->pipeline->is_quiet;
     (void)look_for(queue, QUEUE_STATE); /* so that its replicas are moved too */
+    if (source == QUEUE_FROM_INPUT && actor->pipeline->founder.topic == PIPELINE_INPUT) {
+        actor_retry(actor);
+        return;
+    }
     if (!look_for(queue, QUEUE_JOBS)) {
         create(queue, QUEUE_JOBS);
     } else if (!queue->is_configured) {
@@ -263,8 +207,8 @@ static void step(struct actor *actor)
                (is_quiet || actor_now_ms(actor) >= queue->letters_topic_ms)) {
         create(queue, QUEUE_LETTERS);
     } else if (is_quiet) {
-        fetch_letters(queue);
-    } else if (queue->workers[0].actor.client != NULL &&
+        topic_fetch(actor, queue->topics[QUEUE_LETTERS], queue->letters_read, letters_fetched);
+    } else if (source == QUEUE_FROM_CLERK && queue->workers[0].actor.client != NULL &&
                queue->value_count + BATCH_RECORDS_MAX < QUEUE_JOBS_MAX) {
         produce(queue);
     } else {
@@ -277,12 +221,15 @@ struct queue *queue_new(struct pipeline *pipeline)
     struct queue *queue = memory_allocate_zeroed(sizeof *queue);
     struct actor *actor = &queue->clerk;
     actor_start(actor, pipeline, "clerk", 0, step);
-    client_speak(actor->client, CLIENT_PRODUCE, PRODUCE_VERSION);
-    client_speak(actor->client, CLIENT_FETCH, FETCH_VERSION);
-    queue->first_topic =
-        history_topic_add(&pipeline->history, "jobs", actor->plan->partitions, REPLICAS);
-    (void)history_topic_add(&pipeline->history, LETTERS_TOPIC, 1, REPLICAS);
-    (void)history_topic_add(&pipeline->history, "__share_group_state", 1, REPLICAS);
+    topic_speak(actor);
+    queue->topics[QUEUE_JOBS] = actor->plan->queue.source == QUEUE_FROM_INPUT
+                                    ? PIPELINE_INPUT
+                                    : history_topic_add(&pipeline->history, QUEUE_JOBS_TOPIC,
+                                                        actor->plan->partitions, TOPIC_REPLICAS);
+    queue->topics[QUEUE_LETTERS] =
+        history_topic_add(&pipeline->history, LETTERS_TOPIC, 1, TOPIC_REPLICAS);
+    queue->topics[QUEUE_STATE] =
+        history_topic_add(&pipeline->history, "__share_group_state", 1, TOPIC_REPLICAS);
     queue->letters_topic_ms = actor_whim(actor, 50) ? actor_draw(actor, 20000) : 0;
     for (uint32_t i = 0; i < PIPELINE_PARTITIONS_MAX; i++) {
         queue->first_delivered[i] = INT64_MAX;

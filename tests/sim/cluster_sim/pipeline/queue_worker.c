@@ -6,6 +6,7 @@
  */
 #include "cluster_sim/cluster_sim.h"
 #include "cluster_sim/pipeline/pipeline_internal.h"
+#include "cluster_sim/pipeline/topic_calls.h"
 #include "cluster_sim/rest.h"
 #include "replica/replica.h"
 #include "wire/share_acknowledge.h"
@@ -69,11 +70,7 @@ static bool take_session_error(struct queue_worker *worker, int16_t error)
 
 static void take_error(struct queue_worker *worker, uint32_t partition, int16_t error)
 {
-    if (actor_error_is_temporary(error)) {
-        client_forget_leader(worker->actor.client, queue_of(worker)->first_topic, partition);
-    } else if (error != WIRE_ERROR_NONE) {
-        actor_reject(&worker->actor, error);
-    }
+    topic_take_error(&worker->actor, queue_of(worker)->topics[QUEUE_JOBS], partition, error);
 }
 
 /* A new leader knows neither the locks nor the last deliveries of the one before. */
@@ -204,7 +201,7 @@ static void send_fetch(struct queue_worker *worker)
     struct share_fetch_request_acknowledgement_batch batches[QUEUE_HELD_MAX];
     struct share_fetch_request_fetch_partition partitions[PIPELINE_PARTITIONS_MAX];
     int32_t others[PIPELINE_PARTITIONS_MAX];
-    uint32_t jobs = queue_of(worker)->first_topic;
+    uint32_t jobs = queue_of(worker)->topics[QUEUE_JOBS];
     struct share_fetch_request_fetch_topic topic = {actor_topic(actor, jobs)->id, partitions, 0};
     struct share_fetch_request_forgotten_topic forgotten = {topic.topic_id, others, 0};
     for (uint32_t partition = 0, i = 0; partition < actor->plan->partitions; partition++) {
@@ -247,7 +244,7 @@ static void send_acknowledge(struct queue_worker *worker, bool renews)
     struct share_acknowledge_request_acknowledgement_batch batches[QUEUE_HELD_MAX];
     struct share_acknowledge_request_acknowledge_partition partitions[PIPELINE_PARTITIONS_MAX];
     struct share_acknowledge_request_acknowledge_topic topic = {
-        actor_topic(actor, queue_of(worker)->first_topic)->id, partitions, 0};
+        actor_topic(actor, queue_of(worker)->topics[QUEUE_JOBS])->id, partitions, 0};
     for (uint32_t i = 0; i < worker->held_count; i++) {
         struct delivery *held = &worker->held[i];
         if (i == 0 || held[-1].partition != held->partition) {
@@ -316,7 +313,7 @@ static void work(struct actor *actor)
 static void fetch(struct actor *actor)
 {
     struct queue_worker *worker = worker_of(actor);
-    uint32_t leader = actor_leader(actor, queue_of(worker)->first_topic,
+    uint32_t leader = actor_leader(actor, queue_of(worker)->topics[QUEUE_JOBS],
                                    actor_draw(actor, actor->plan->partitions));
     if (leader != 0) {
         uint32_t other = 1 + actor_draw(actor, actor->pipeline->sim->swarm.brokers);

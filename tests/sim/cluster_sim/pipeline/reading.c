@@ -157,7 +157,7 @@ static bool fetched(struct actor *actor, int16_t version, struct wire_cursor *bo
 
 static bool is_tiered(const struct reading *reading)
 {
-    return reading->actor.plan->tier.memory_bytes > 0 && reading->topic < PIPELINE_TABLE;
+    return pipeline_tiers(reading->actor.plan, reading->topic);
 }
 
 /* Moves the position to the start of the broker's replica.  The function looks into the broker,

@@ -9,6 +9,7 @@
 #include "cluster_sim/pipeline/transactor.h"
 
 #include "cluster_sim/cluster_sim.h"
+#include "cluster_sim/crossing.h"
 #include "cluster_sim/pipeline/epochs.h"
 #include "cluster_sim/pipeline/pipeline_internal.h"
 #include "cluster_sim/pipeline/scratch.h"
@@ -34,7 +35,6 @@
 #define BATCH_ATTRIBUTES 21 /* positions in a batch of format v2 */
 #define BATCH_PRODUCER_ID 43
 #define BATCH_TRANSACTIONAL 16
-#define VALUE_WORDS 16
 #define LOST_ANSWERS_PERCENT 10
 
 /* Returns true when the courier has the only copy.  The writer is freed then. */
@@ -240,10 +240,12 @@ static struct buf *build(const struct transactor_batch *batch)
     struct wire_batch_writer writer;
     wire_batch_writer_begin(&writer, io_wall_ms(client_loop(actor->client)));
     for (uint32_t i = 0; i < batch->count; i++) {
-        uint32_t value[VALUE_WORDS] = {batch->first_value + i};
+        uint32_t value[PIPELINE_VALUE_WORDS] = {batch->first_value + i};
         uint32_t key =
             batch->topic == PIPELINE_SCRATCH ? 0 : actor->pipeline->ledger.values[value[0]].key;
-        wire_batch_writer_add(&writer, &key, sizeof key, value, sizeof value);
+        const struct wire_record record = {.key = {(const uint8_t *)&key, sizeof key},
+                                           .value = {(const uint8_t *)value, sizeof value}};
+        crossing_add_record(actor->pipeline->sim, &writer, &record, NULL);
     }
     struct buf *bytes = wire_batch_writer_finish(&writer);
     store(bytes->data + BATCH_ATTRIBUTES, BATCH_TRANSACTIONAL, 2);
