@@ -5,7 +5,6 @@ pytest tests/sim/test_run_soak.py
 """
 import os
 import pathlib
-import re
 import subprocess
 import sys
 
@@ -36,16 +35,14 @@ while seed == first or time.monotonic() < end:
 print(f"seeds {{first}} to {{seed - 1}}, {{(seed - first) * 100}} steps, {{(seed - first) * 10}} simulated seconds")
 """
 
-ROW = re.compile(r"^\| 20\S+ \| \w+ \| raft_sim \| (\d+)-(\d+) \| (\d+) \| (\d+) \| (.*) \|$", re.M)
-TOTALS = re.compile(r"^\| raft_sim \| (\d+) \| \d+ \| ([\d.]+) \| (\d+) \| (.*) \|$", re.M)
-
 
 @pytest.fixture(name="soak")
 def make_soak(tmp_path):
-    fake = tmp_path / "tests/sim/raft/raft_sim"
-    fake.parent.mkdir(parents=True)
-    fake.write_text(FAKE_HARNESS)
-    fake.chmod(0o755)
+    for program in ("raft/raft_sim", "cluster_sim/broker_sim"):
+        fake = tmp_path / "tests/sim" / program
+        fake.parent.mkdir(parents=True)
+        fake.write_text(FAKE_HARNESS)
+        fake.chmod(0o755)
 
     def soak(*arguments, **ends):
         return subprocess.run([sys.executable, RUN_SOAK, "--build", tmp_path, "--harness", "raft_sim",
@@ -56,14 +53,15 @@ def make_soak(tmp_path):
     return soak
 
 
-def rows_of(ledger):
-    """From, to, steps, simulated seconds, failing seeds of each run."""
-    return ROW.findall(ledger.read_text())
+def row_of(ledger, harness="raft_sim"):
+    """Returns the only row of a harness, by the names of its columns."""
+    head, *rows = [line[2:-2].split(" | ") for line in ledger.read_text().splitlines() if line.startswith("| ")]
+    row, = [row for row in rows if row[0] == harness]
+    return dict(zip(head, row, strict=True))
 
 
-def totals_of(ledger):
-    """How many seeds, simulated years, failing ones, and which are open."""
-    return TOTALS.search(ledger.read_text()).groups()
+def cells_of(ledger, *columns):
+    return tuple(row_of(ledger)[column] for column in columns)
 
 
 def test_a_soak_goes_on_behind_a_signal_and_what_does_not_end(soak):
@@ -71,43 +69,50 @@ def test_a_soak_goes_on_behind_a_signal_and_what_does_not_end(soak):
     assert done.returncode == 1
     assert "raft_sim: seed 7 FAILED" in done.stdout
     assert "raft_sim: seed 9 FAILED" in done.stdout and "does not end" in done.stdout
-    (first, last, steps, simulated, failing), = rows_of(soak.ledger)
-    good = int(last) - int(first) + 1 - 2
-    assert first == "5" and int(last) >= 9
-    assert (int(steps), int(simulated), failing) == (good * 100, good * 10, "7 9")
-    seeds, _, failed, still_open = totals_of(soak.ledger)
-    assert (int(seeds), failed, still_open) == (good + 2, "2", "7 9")
+    good = int(row_of(soak.ledger)["distinct seeds"]) - 2
+    assert cells_of(soak.ledger, "ranges", "steps", "simulated s", "have failed", "open") == (
+        f"5-{good + 6}", str(good * 100), str(good * 10), "7 9", "7 9")
 
 
 def test_what_is_mended_is_open_no_more(soak):
     soak("--seconds", "1", "--seed", "5", ABORTS=[5, 6, 7])
     done = soak("--retry", ABORTS=[6])
     assert done.returncode == 1 and "1 failed" in done.stdout
-    assert totals_of(soak.ledger)[2:] == ("3", "6")
+    assert cells_of(soak.ledger, "have failed", "open") == ("5 6 7", "6")
     done = soak("--retry")
     assert done.returncode == 0
-    assert totals_of(soak.ledger)[2:] == ("3", "none")
+    assert cells_of(soak.ledger, "have failed", "open") == ("5 6 7", "none")
 
 
 def test_a_harness_that_says_nothing_ends_the_soak_and_what_came_before_stands(soak):
     done = soak("--seconds", "2", "--seed", "5", ABORTS=[7], DEAF=[8])
     assert done.returncode == 1
     assert "does not end" in done.stdout
-    assert rows_of(soak.ledger) == [("5", "7", "200", "20", "7")]
+    assert cells_of(soak.ledger, "ranges", "steps", "simulated s", "open") == ("5-7", "200", "20", "7")
 
 
-def test_a_soak_begins_behind_the_last_seed(soak):
+def test_a_soak_begins_behind_the_last_seed_and_where_worlds_have_every_feature(soak):
+    soak("--seconds", "1", "--seed", "5", "--harness", "broker_sim")
+    behind = 5 + int(row_of(soak.ledger)["distinct seeds"])
+    done = soak("--seconds", "1", "--harness", "broker_sim")
+    assert f"raft_sim: seeds {behind} to" in done.stdout
+    assert " " not in row_of(soak.ledger)["ranges"]
+    assert " 100000000-" in row_of(soak.ledger, "broker_sim")["ranges"]
+
+
+def test_a_seed_counts_once(soak):
+    soak("--seconds", "1", "--seed", "6")
     soak("--seconds", "1", "--seed", "5")
-    soak("--seconds", "1")
-    before, after = rows_of(soak.ledger)
-    assert int(after[0]) == int(before[1]) + 1
+    count = int(row_of(soak.ledger)["distinct seeds"])
+    assert cells_of(soak.ledger, "ranges", "steps") == (f"5-{count + 4}", str(count * 100))
 
 
 def test_runs_of_another_ledger_are_taken_once(soak, tmp_path):
     other = tmp_path / "other.md"
     soak("--seconds", "1", "--seed", "5")
     soak("--seconds", "1", "--seed", "105", "--ledger", other, ABORTS=[106])
+    mine, theirs = row_of(soak.ledger), row_of(other)
     for _ in range(2):
         assert soak("--take", other).returncode == 0
-        assert sorted(row[0] for row in rows_of(soak.ledger)) == ["105", "5"]
-        assert totals_of(soak.ledger)[3] == "106"
+        assert cells_of(soak.ledger, "ranges", "steps", "open") == (
+            f"{mine['ranges']} {theirs['ranges']}", str(int(mine["steps"]) + int(theirs["steps"])), "106")
