@@ -369,6 +369,7 @@ void io_store_submit(struct io_store_client *client, struct io_store_request *re
     uint64_t delay_ns = draw_delay_ns(bucket);
     if (client->is_stopped) {
         set_result(job, IO_STORE_CANCELLED, "the request was cancelled");
+        delay_ns = 1; /* the request never reaches the bucket */
     } else if (bucket->is_down) {
         set_result(job, IO_STORE_RETRIABLE, "the bucket is down");
         delay_ns += prng_below(&bucket->prng, DOWN_NS_MAX);
