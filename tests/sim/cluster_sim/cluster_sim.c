@@ -754,7 +754,7 @@ static bool make_progress(struct cluster_sim *sim)
     for (uint32_t i = 0; i < sim->client_count; i++) {
         client_be_wary(sim->clients[i]); /* from now on every client has a deadline */
     }
-    if (!run_until(sim, READ_NS + tiering_download_ns(sim), all_is_read)) {
+    if (!run_until(sim, READ_NS, all_is_read)) {
         return stuck(sim, "a reader does not reach the end");
     }
     check_nothing_lost(&sim->history);

@@ -164,11 +164,6 @@ bool tiering_is_tidy(struct cluster_sim *sim)
     return count == sim_bucket_count(sim->world) && sim_bucket_pending_changes(sim->world) == 0;
 }
 
-uint64_t tiering_download_ns(struct cluster_sim *sim)
-{
-    return sim->tiering != NULL ? 2 * CALM_DELAY_MAX_NS * sim_bucket_count(sim->world) : 0;
-}
-
 uint64_t tiering_read_bytes(struct cluster_sim *sim)
 {
     uint64_t bytes = 0;

@@ -44,9 +44,6 @@ void tiering_free(struct sim_tiering *tiering);
 bool tiering_is_tidy(struct cluster_sim *sim);
 /* Returns the log start of a tiered replica, as far as the replica knows it. */
 int64_t tiering_log_start(struct cluster_sim *sim, uint32_t host, uint64_t raft_group_id);
-/* Returns the time that the calm bucket may take for a trailer and a chunk of each object.  A cache
- * with room for one batch cannot overlap these requests. */
-uint64_t tiering_download_ns(struct cluster_sim *sim);
 /* Returns the bytes that the running brokers have downloaded for readers. */
 uint64_t tiering_read_bytes(struct cluster_sim *sim);
 
