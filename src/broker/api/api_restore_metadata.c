@@ -65,6 +65,7 @@ void api_restore_metadata(struct request *request, struct restore_metadata_reque
         .plan = plan_item, .committed = audit_item, .respond = respond};
     struct metadata_write *write = metadata_write_new(&type, request, body, ITEMS);
     if (write != NULL) {
+        write->awaits_brokers = body->credentials_count > 0;
         metadata_write_run(write);
     }
 }
