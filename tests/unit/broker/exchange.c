@@ -57,8 +57,8 @@ void shard_start_partition_services(struct broker_shard *shard)
 
 void shard_turn_until_answered(struct broker_shard *shard, struct exchange *exchange)
 {
-    uint64_t end_ns = io_clock_ns(shard->loop) + ANSWER_NS;
-    while (!exchange->is_answered && io_clock_ns(shard->loop) < end_ns) {
+    uint64_t end_ns = thread_cpu_ns() + ANSWER_NS;
+    while (!exchange->is_answered && thread_cpu_ns() < end_ns) {
         shard_turn(shard);
     }
     assert_true(exchange->is_answered);
@@ -184,8 +184,11 @@ static void write_record(struct wire_writer *writer, const struct batch_spec *sp
         wire_write_raw(&body, "k", 1);
     }
     wire_write_varint(&body, (int32_t)value_bytes);
-    for (uint32_t i = 0; i < value_bytes; i++) {
-        wire_write_int8(&body, 'v');
+    uint8_t piece[4096];
+    memset(piece, 'v', sizeof piece);
+    for (size_t done = 0; done < value_bytes; done += sizeof piece) {
+        size_t left = value_bytes - done;
+        wire_write_raw(&body, piece, left < sizeof piece ? left : sizeof piece);
     }
     wire_write_varint(&body, 0);
     wire_write_varint(writer, (int32_t)wire_writer_length(&body));

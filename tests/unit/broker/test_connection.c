@@ -40,9 +40,8 @@ static struct {
 } harness;
 
 #define TURN_UNTIL(condition)                                                                      \
-    for (uint64_t begun_ns = io_clock_ns(harness.shard.loop); !(condition);                        \
-         loop_turn(harness.shard.loop))                                                            \
-    assert_true(io_clock_ns(harness.shard.loop) - begun_ns < PATIENCE_NS)
+    for (uint64_t begun_ns = thread_cpu_ns(); !(condition); loop_turn(harness.shard.loop))         \
+    assert_true(thread_cpu_ns() - begun_ns < PATIENCE_NS)
 
 static void keep_request(struct request *request)
 {

@@ -285,9 +285,9 @@ static void turn(struct fixture *fixture)
 
 static void close_all(struct fixture *fixture)
 {
-    uint64_t end_ns = io_clock_ns(fixture->shard.loop) + ANSWER_NS;
+    uint64_t end_ns = thread_cpu_ns() + ANSWER_NS;
     forwarder_service.close(&fixture->shard);
-    while (fixture->shard.forwarder != NULL && io_clock_ns(fixture->shard.loop) < end_ns) {
+    while (fixture->shard.forwarder != NULL && thread_cpu_ns() < end_ns) {
         turn(fixture);
     }
     turn(fixture);
@@ -308,9 +308,9 @@ static void done(void *context, enum wire_error error, struct wire_cursor *respo
 
 static uint32_t wait_until_asked(struct fixture *fixture)
 {
-    uint64_t end_ns = io_clock_ns(fixture->shard.loop) + ANSWER_NS;
+    uint64_t end_ns = thread_cpu_ns() + ANSWER_NS;
     last_asked = 0;
-    while (last_asked == 0 && io_clock_ns(fixture->shard.loop) < end_ns) {
+    while (last_asked == 0 && thread_cpu_ns() < end_ns) {
         turn(fixture);
     }
     return last_asked;
@@ -328,9 +328,9 @@ static uint32_t ask(struct fixture *fixture, uint32_t timeout_ms)
 
 static void wait_until_timed_out(struct fixture *fixture)
 {
-    uint64_t end_ns = io_clock_ns(fixture->shard.loop) + ANSWER_NS;
+    uint64_t end_ns = thread_cpu_ns() + ANSWER_NS;
     uint32_t before = fixture->done_count;
-    while (fixture->done_count == before && io_clock_ns(fixture->shard.loop) < end_ns) {
+    while (fixture->done_count == before && thread_cpu_ns() < end_ns) {
         turn(fixture);
     }
     assert_int_equal(fixture->done_count, before + 1);

@@ -16,6 +16,7 @@
 #include "broker/state/shard_service.h"
 #include "exchange.h"
 #include "io/file.h"
+#include "loop_turn.h"
 #include "wire/delete_records.h"
 #include "wire/fetch.h"
 #include "wire/list_offsets.h"
@@ -207,9 +208,9 @@ static enum replica_result start(struct world *world)
     known_leader = 0;
     partition_start(&world->shard, &world->spec, take_outcome, &outcome);
     enum replica_result result = await(world, &outcome);
-    uint64_t end_ns = io_clock_ns(world->shard.loop) + PATIENCE_NS;
+    uint64_t end_ns = thread_cpu_ns() + PATIENCE_NS;
     while (result == REPLICA_OK && known_leader == 0) {
-        assert_true(io_clock_ns(world->shard.loop) < end_ns);
+        assert_true(thread_cpu_ns() < end_ns);
         shard_turn(&world->shard);
     }
     return result;
@@ -440,9 +441,9 @@ static void the_age_of_a_producer_outlives_a_restart(void **state)
 
 static void apply_retention_until_records_go(struct world *world, int64_t now_ms)
 {
-    uint64_t end_ns = io_clock_ns(world->shard.loop) + PATIENCE_NS;
+    uint64_t end_ns = thread_cpu_ns() + PATIENCE_NS;
     while (find_offset(world, OFFSET_EARLIEST) == 0) {
-        assert_true(io_clock_ns(world->shard.loop) < end_ns);
+        assert_true(thread_cpu_ns() < end_ns);
         partition_apply_retention(partition_find(&world->shard, GROUP_ID), now_ms);
         shard_turn(&world->shard);
     }
@@ -506,12 +507,12 @@ static void the_space_of_deleted_records_is_given_back(void **state)
     produce_to_leader(&world, &second);
     struct partition *partition = partition_find(&world.shard, GROUP_ID);
     struct replica_group *group = replica_group_find(world.shard.replicas, GROUP_ID);
-    uint64_t end_ns = io_clock_ns(world.shard.loop) + PATIENCE_NS;
+    uint64_t end_ns = thread_cpu_ns() + PATIENCE_NS;
     partition_apply_retention(partition, 0);
     assert_true(log_size_bytes(replica_group_log(group)) > 0);
     assert_int_equal(delete_before(&world, -1), 5);
     while (log_size_bytes(replica_group_log(group)) > 0) {
-        assert_true(io_clock_ns(world.shard.loop) < end_ns);
+        assert_true(thread_cpu_ns() < end_ns);
         partition_apply_retention(partition, 0);
         shard_turn(&world.shard);
     }

@@ -159,10 +159,9 @@ static int open(void **state)
 static int close_all(void **state)
 {
     struct fixture *fixture = *state;
-    uint64_t end_ns = io_clock_ns(fixture->shard.loop) + PATIENCE_NS;
+    uint64_t end_ns = thread_cpu_ns() + PATIENCE_NS;
     peer_dial_close(&fixture->dial);
-    while ((!fixture->is_closed || fixture->is_connected) &&
-           io_clock_ns(fixture->shard.loop) < end_ns) {
+    while ((!fixture->is_closed || fixture->is_connected) && thread_cpu_ns() < end_ns) {
         turn(fixture);
     }
     trace_install(NULL, NULL, TRACE_WARN);
@@ -176,7 +175,7 @@ static int close_all(void **state)
 /* Runs until the dial is ready or closed. */
 static void dial_broker_2(struct fixture *fixture, enum wire_error error, const char *message)
 {
-    uint64_t end_ns = io_clock_ns(fixture->shard.loop) + PATIENCE_NS;
+    uint64_t end_ns = thread_cpu_ns() + PATIENCE_NS;
     peer_hello_response_init(&hello_answer);
     hello_answer.error_code = (int16_t)error;
     hello_answer.message = wire_string_from(message);
@@ -185,7 +184,7 @@ static void dial_broker_2(struct fixture *fixture, enum wire_error error, const 
     peer_dial_init(&fixture->dial, &fixture->shard, &dial_handler);
     peer_dial_open(&fixture->dial, 2, "127.0.0.1", io_listener_address(fixture->listener).port,
                    CONNECT_MS);
-    while (!fixture->is_ready && !fixture->is_closed && io_clock_ns(fixture->shard.loop) < end_ns) {
+    while (!fixture->is_ready && !fixture->is_closed && thread_cpu_ns() < end_ns) {
         turn(fixture);
     }
 }

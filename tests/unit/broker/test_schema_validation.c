@@ -29,14 +29,16 @@ static struct broker_hooks hooks;
 
 /* ---- The clock and the registry ---- */
 
+/* The clock stands still between skips.  It is so far ahead of the loop that no timer expires. */
+#define CLOCK_BEGIN_NS (1ull << 60)
 static uint64_t skipped_ns;
 
 /* NOLINTBEGIN(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp): the linker's names */
-uint64_t __real_io_now_ns(const struct io_loop *loop);
 uint64_t __wrap_io_now_ns(const struct io_loop *loop);
 uint64_t __wrap_io_now_ns(const struct io_loop *loop)
 {
-    return __real_io_now_ns(loop) + skipped_ns;
+    (void)loop;
+    return CLOCK_BEGIN_NS + skipped_ns;
 }
 /* NOLINTEND(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp) */
 
