@@ -12,6 +12,7 @@
 #include "wire/cursor.h"
 #include "wire/writer.h"
 
+#include <inttypes.h>
 #include <signal.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -378,9 +379,26 @@ static void check_condition(struct io_turn_hook *hook)
     }
 }
 
+static void print_replicas(struct nodes *nodes)
+{
+    for (uint32_t i = 0; i < nodes->count; i++) {
+        struct replica_group *group = nodes_group(nodes, i, nodes->raft_group_id);
+        if (group == NULL) {
+            continue;
+        }
+        struct replica_group_view view;
+        replica_group_view(group, &view);
+        trace_error("node %u is %s in term %" PRIu64 ": log end offset %" PRIu64
+                    ", high watermark %" PRIu64 ", wanted %" PRIu64,
+                    i, view.role, view.term, view.log_end_offset, view.high_watermark,
+                    nodes->wanted);
+    }
+}
+
 static void out_of_time(struct io_timer *timer)
 {
     struct nodes *nodes = container_of(timer, struct nodes, deadline);
+    print_replicas(nodes);
     nodes->timed_out = true;
     io_loop_stop(nodes->loop);
 }
@@ -651,26 +669,48 @@ static bool at_once(struct nodes *nodes)
     return true;
 }
 
+static uint64_t term_of(struct nodes *nodes, uint32_t index)
+{
+    return replica_leadership(nodes_group(nodes, index, nodes->raft_group_id)).term;
+}
+
+static bool have_applied_or_new_leader(struct nodes *nodes)
+{
+    return nodes_have_applied(nodes) ||
+           (nodes_have_leader(nodes) && term_of(nodes, nodes_leader(nodes)) > nodes->term);
+}
+
+/* Proposes batches until the log has total of them or the leader takes no more, and waits for the
+ * outcome.  Returns true when all replicas have applied the total. */
+static bool write_in_one_term(struct nodes *nodes, uint64_t total, int32_t size)
+{
+    uint32_t leader = nodes_leader(nodes);
+    uint64_t turn_bytes = 0;
+    nodes->term = term_of(nodes, leader);
+    nodes->wanted = nodes_applier(nodes, leader, nodes->raft_group_id)->batches;
+    while (nodes->wanted < total && term_of(nodes, leader) == nodes->term &&
+           propose_one(nodes, leader, nodes->wanted, size)) {
+        nodes->wanted++;
+        /* On a slow machine, building many large batches takes longer than an election timeout.  A
+         * turn in between keeps the followers from replacing a healthy leader. */
+        turn_bytes += (uint64_t)size;
+        if (turn_bytes >= TURN_BYTES) {
+            turn_bytes -= TURN_BYTES;
+            nodes_run_until(nodes, at_once);
+        }
+    }
+    nodes_run_until(nodes, have_applied_or_new_leader);
+    return nodes->wanted >= total && nodes_have_applied(nodes);
+}
+
 void nodes_write(struct nodes *nodes, uint64_t raft_group_id, uint64_t batches, int32_t size)
 {
     nodes->raft_group_id = raft_group_id;
     nodes_run_until(nodes, nodes_have_leader);
-    uint32_t leader = nodes_leader(nodes);
-    nodes->wanted = nodes_applier(nodes, leader, raft_group_id)->batches;
-    for (uint64_t i = 0; i < batches; i++) {
-        while (!propose_one(nodes, leader, i, size)) {
-            nodes_run_until(nodes, nodes_have_applied); /* full: until what was taken is through */
-            nodes_run_until(nodes, nodes_have_leader);
-            leader = nodes_leader(nodes);
-        }
-        nodes->wanted++;
-        /* On a slow machine, building many large batches takes longer than an election timeout.  A
-         * turn in between keeps the followers from replacing a healthy leader. */
-        if ((i + 1) * (uint64_t)size / TURN_BYTES > i * (uint64_t)size / TURN_BYTES) {
-            nodes_run_until(nodes, at_once);
-        }
+    uint64_t total = nodes_applier(nodes, nodes_leader(nodes), raft_group_id)->batches + batches;
+    while (!write_in_one_term(nodes, total, size)) {
+        nodes_run_until(nodes, nodes_have_leader);
     }
-    nodes_run_until(nodes, nodes_have_applied);
 }
 
 void nodes_assert_equal(struct nodes *nodes, uint64_t raft_group_id)

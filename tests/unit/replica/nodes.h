@@ -80,6 +80,7 @@ struct nodes {
     /* Parameters of conditions. */
     uint64_t raft_group_id;
     uint64_t wanted;
+    uint64_t term;
 };
 
 /* Runs a shell command, which must succeed (copying and moving directory trees). */
@@ -129,7 +130,7 @@ bool nodes_have_leader(struct nodes *nodes);
  * batches. */
 bool nodes_have_applied(struct nodes *nodes);
 /* Proposes batches of one record of size bytes at the leader, as fast as it takes them, until
- * nodes->wanted are applied everywhere. */
+ * nodes->wanted are applied everywhere.  Repeats the proposals that an election drops. */
 void nodes_write(struct nodes *nodes, uint64_t raft_group_id, uint64_t batches, int32_t size);
 /* Proposes one batch at the given node.  Returns true when the node accepted it. */
 bool nodes_propose(struct nodes *nodes, uint32_t index, uint64_t raft_group_id, int32_t size);
