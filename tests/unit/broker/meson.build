@@ -9,7 +9,7 @@ partition_test_library = static_library('partition_test',
   dependencies: partition_base + [dependency('zlib')])
 foreach name : ['access', 'appender', 'configs', 'compactor', 'delete_records', 'describe_log_dirs', 'describe_quorum', 'elect_leaders', 'fencing', 'fetch', 'list_offsets', 'listings', 'metadata', 'mirror', 'offset_for_leader_epoch', 'partition_transactions', 'produce', 'reassignments', 'registry_coordinator', 'scatter', 'share_fetch', 'topics', 'txn_markers']
   test('broker_' + name, executable('test_' + name, 'test_' + name + '.c', 
-    link_whole: partition_test_library, dependencies: partition_base), suite: 'unit', timeout: 60)
+    link_whole: partition_test_library, dependencies: partition_base), suite: 'unit')
 endforeach
 test('broker_fetch_session', executable('test_fetch_session', 'test_fetch_session.c',
   link_whole: partition_test_library, dependencies: partition_base), suite: 'unit')
