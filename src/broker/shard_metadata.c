@@ -68,14 +68,37 @@ static void note_joined(struct broker_shard *state)
 
 /* ---- Following ---- */
 
+/* Names the first of the topics, because one default can concern thousands. */
+static void log_conflicts(const struct broker_shard *state, const struct cluster_topic *first,
+                          size_t count)
+{
+    if (first != NULL && first->rules.conflicts != 0 && broker_shard_id(state) == 0 &&
+        state->metadata_is_loaded) {
+        trace_warn("the configs of topic %s are in conflict: %s; change one of them (topics "
+                   "concerned: %zu)",
+                   first->name, topic_conflict_text(first->rules.conflicts), count);
+    }
+}
+
+static void log_all_conflicts(const struct broker_shard *state)
+{
+    const struct cluster_topic *first = NULL;
+    const struct cluster_topic *topic = NULL;
+    size_t position = 0;
+    size_t count = 0;
+    while ((topic = cluster_topic_next(state->metadata, &position)) != NULL) {
+        if (topic->rules.conflicts != 0 && count++ == 0) {
+            first = topic;
+        }
+    }
+    log_conflicts(state, first, count);
+}
+
 static void configure_partitions(struct broker_shard *state, const struct cluster_topic *topic)
 {
-    struct topic_config config;
-    effective_config_merge(state, &topic->config, &config);
     for (uint32_t i = 0; i < topic->partition_count; i++) {
-        partition_configure(state, topic->partitions[i].raft_group_id, &config);
+        partition_configure(state, topic->partitions[i].raft_group_id, &topic->rules);
     }
-    topic_config_clear(&config);
 }
 
 static void configure_all(struct broker_shard *state)
@@ -85,6 +108,7 @@ static void configure_all(struct broker_shard *state)
     while ((topic = cluster_topic_next(state->metadata, &position)) != NULL) {
         configure_partitions(state, topic);
     }
+    log_all_conflicts(state);
     broker_shard_limits_changed(state);
 }
 
@@ -121,6 +145,7 @@ static void follow_change(struct broker_shard *state, const struct cluster_chang
     case CLUSTER_CHANGE_PARTITIONS_ADDED:
     case CLUSTER_CHANGE_TOPIC_CONFIG:
         configure_partitions(state, change->topic);
+        log_conflicts(state, change->topic, 1);
         break;
     case CLUSTER_CHANGE_BROKER_CONFIG:
         if (change->broker_id == 0 || change->broker_id == state->broker_id) {
@@ -171,6 +196,7 @@ void broker_shard_metadata_changed(struct broker_shard *state, const struct clus
         state->metadata_loaded_ns = io_now_ns(state->loop);
         if (broker_shard_id(state) == 0) {
             note_joined(state);
+            log_all_conflicts(state);
             trace_info("The cluster's metadata is loaded: %zu topics, %zu brokers",
                        cluster_topic_count(state->metadata), cluster_broker_count(state->metadata));
         }

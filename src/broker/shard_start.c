@@ -101,6 +101,10 @@ bool broker_shard_prepare(struct broker_shard *state, char *error, size_t error_
     state->loop = shard_loop(state->shard);
     state->end = shard_end_new(state);
     state->metadata = cluster_metadata_new();
+    const struct cluster_owner owner = {.broker_id = state->broker_id,
+                                        .defaults = state->config->topic_defaults,
+                                        .has_archive = *state->config->archive_url != '\0'};
+    cluster_set_owner(state->metadata, &owner);
     state->limits = effective_broker_limits(state);
     state->leaders = leader_table_new();
     map_init(&state->partitions);

@@ -591,6 +591,13 @@ bool cluster_apply(struct cluster_metadata *metadata, const uint8_t *record, siz
         apply != NULL && version <= INT16_MAX && apply(metadata, &cursor, (int16_t)version, change);
     arena_free(&arena);
     ensure(applied || change->kind == CLUSTER_CHANGE_NONE);
+    if (change->kind == CLUSTER_CHANGE_TOPIC_CREATED ||
+        change->kind == CLUSTER_CHANGE_TOPIC_CONFIG) {
+        metadata_resolve_rules(metadata, change->topic);
+    } else if (change->kind == CLUSTER_CHANGE_BROKER_CONFIG ||
+               change->kind == CLUSTER_CHANGE_BROKER_REMOVED) {
+        metadata_resolve_rules(metadata, NULL);
+    }
     return applied;
 }
 

@@ -21,7 +21,7 @@
 #include "base/buf.h"
 #include "base/map.h"
 #include "base/uuid.h"
-#include "cluster/topic_config.h"
+#include "cluster/topic_rules.h"
 #include "wire/cursor.h"
 #include "wire/error.h"
 #include "wire/writer.h"
@@ -132,12 +132,25 @@ struct cluster_topic {
     uint32_t partition_count;
     struct cluster_partition *partitions; /* position = partition number */
     struct topic_config config;           /* overrides of the defaults */
+    struct topic_rules rules;             /* on the broker that owns this copy; always up to date */
 };
 
 struct cluster_metadata;
 
 struct cluster_metadata *cluster_metadata_new(void);
 void cluster_metadata_free(struct cluster_metadata *metadata);
+
+/* The broker that owns a copy of the metadata, as far as the rules of topics depend on it. */
+struct cluster_owner {
+    uint32_t broker_id;
+    struct topic_config defaults; /* of its config file; borrowed */
+    bool has_archive;
+};
+
+void cluster_set_owner(struct cluster_metadata *metadata, const struct cluster_owner *owner);
+/* Returns the rules that a topic with these overrides has on the owner. */
+struct topic_rules cluster_rules_of(const struct cluster_metadata *metadata,
+                                    const struct topic_config *own, bool is_internal);
 
 /* The kind of change that a record made, for the code that reacts to it.  Changes of ACLs,
  * credentials and quotas give NONE: their readers compare change counters. */
@@ -211,6 +224,14 @@ const char *cluster_mirror_source(const struct cluster_topic *topic);
 /* Returns the topic that the config delay.target of this one names.  Returns NULL when there is
  * none, or when the targets form a loop. */
 const struct cluster_topic *cluster_delay_target(const struct cluster_metadata *metadata,
+                                                 const struct uuid *topic_id);
+/* The limits for a record that passes all targets of a delay topic, one after the other. */
+struct cluster_delay_limits {
+    int64_t message_bytes_max;
+    bool needs_key;
+};
+/* A missing target counts as a topic without configs. */
+struct cluster_delay_limits cluster_delay_limits(const struct cluster_metadata *metadata,
                                                  const struct uuid *topic_id);
 size_t cluster_topic_count(const struct cluster_metadata *metadata);
 /* Finds the partition of a group.  Returns false when no partition has this group. */

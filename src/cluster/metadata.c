@@ -63,11 +63,13 @@ static void metadata_clear(struct cluster_metadata *metadata)
 
 void cluster_reset(struct cluster_metadata *metadata)
 {
+    const struct cluster_owner owner = metadata->owner;
     struct security_changes changes = metadata->changes;
     metadata_clear(metadata);
     metadata_init(metadata);
     metadata->changes = changes;
     metadata->changes.resets++;
+    metadata->owner = owner;
 }
 
 void cluster_metadata_free(struct cluster_metadata *metadata)

@@ -72,6 +72,7 @@ struct cluster_metadata {
     struct ordered_set group_configs;
     struct tiering_state tiering;
     struct security_changes changes;
+    struct cluster_owner owner; /* in no record and no snapshot */
     struct topic_entry
         *departed; /* deleted by the last record; kept for the code that reacts to the change */
 };
@@ -81,6 +82,12 @@ struct topic_entry *metadata_find_alike(const struct cluster_metadata *metadata,
                                         size_t name_length);
 struct topic_entry *metadata_find_id(const struct cluster_metadata *metadata,
                                      const struct uuid *id);
+
+/* Resolves the rules of a topic again, or with NULL of all topics. */
+void metadata_resolve_rules(struct cluster_metadata *metadata, const struct cluster_topic *topic);
+/* Returns true when the chain of delay targets from target on reaches the topic with this name. */
+bool metadata_delay_leads_to(const struct cluster_metadata *metadata, struct wire_string name,
+                             const char *target);
 
 /* Adds the broker or replaces the one with its id. */
 void metadata_put_broker(struct cluster_metadata *metadata, const struct cluster_broker *broker);

@@ -186,13 +186,9 @@ bool plan_check_value(const struct topic_config_row *row, const struct topic_con
     return true;
 }
 
-bool plan_check_together(const struct topic_config *config, struct cluster_problem *problem)
+bool plan_values_differ(const char *before, const char *after)
 {
-    const char *contradiction = topic_config_contradiction(config);
-    if (contradiction != NULL) {
-        plan_refuse(problem, WIRE_ERROR_INVALID_CONFIG, "%s", contradiction);
-    }
-    return contradiction == NULL;
+    return before == NULL || after == NULL ? before != after : strcmp(before, after) != 0;
 }
 
 const struct topic_config_row *plan_check_config(const struct topic_config_entry *entry,

@@ -63,33 +63,15 @@ const struct topic_config_row *plan_check_config(const struct topic_config_entry
 bool plan_check_value(const struct topic_config_row *row, const struct topic_config_entry *entry,
                       struct cluster_problem *problem);
 
-/* Checks that the values do not contradict each other.  Returns false when refused. */
-bool plan_check_together(const struct topic_config *config, struct cluster_problem *problem);
+/* Compares two overrides, of which each may be NULL. */
+bool plan_values_differ(const char *before, const char *after);
 
-/* Copies the configs after checking that every value is valid and no config is given twice. */
-bool plan_take_configs(const struct topic_config_entry *entries, size_t count,
-                       struct topic_config *config, struct cluster_problem *problem);
-/* Fills altered, which is empty, with the topic's configs after the alterations.  Returns false
- * when refused; the caller clears altered in any case. */
-bool plan_alter_configs(const struct cluster_topic *topic,
-                        const struct cluster_config_alteration *alterations, size_t count,
-                        bool replace, struct topic_config *altered,
-                        struct cluster_problem *problem);
-
-/* Checks delay.target and delay.ms among all configs of the topic with this name.  Returns false
- * when refused. */
-bool plan_check_delay(const struct cluster_metadata *metadata, struct wire_string name,
-                      const struct topic_config *config, struct cluster_problem *problem);
-/* Does the same for the configs of schema validation. */
-bool plan_check_validation(const struct cluster_metadata *metadata, struct wire_string name,
-                           const struct topic_config *config, struct cluster_problem *problem);
-
-/* Checks mirror.source among all configs of the new or existing topic with this name.  Returns
- * false when refused. */
-bool plan_check_mirror(const struct cluster_metadata *metadata, struct wire_string name,
-                       const struct topic_config *config, struct cluster_problem *problem);
-/* Gives config the topic's mirror.source, so that replacing all configs is no promotion. */
-void plan_keep_mirror(const struct cluster_topic *topic, struct topic_config *config);
+/* Checks all overrides of the new or existing topic with this name.  Returns false when refused. */
+bool plan_check_topic_rules(const struct cluster_metadata *metadata, struct wire_string name,
+                            const struct topic_config *config, struct cluster_problem *problem);
+/* Does the same for the dynamic configs of brokers.  No topic stands in their way. */
+bool plan_check_defaults(const struct cluster_metadata *metadata, const struct topic_config *config,
+                         struct cluster_problem *problem);
 
 /* Finds the row of a config by its name.  Returns NULL when refused. */
 const struct topic_config_row *plan_find_config(const struct topic_config_entry *entry,

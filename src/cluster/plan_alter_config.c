@@ -8,8 +8,6 @@
  * Locality: the shard that owns the copy.
  */
 #include "cluster/dynamic_config.h"
-#include "cluster/feature.h"
-#include "cluster/internal_topic.h"
 #include "cluster/plan.h"
 #include "cluster/record.h"
 
@@ -194,15 +192,10 @@ static bool alter_all(struct topic_config *config, find_row find,
             return false;
         }
     }
-    return plan_check_together(config, problem);
+    return true;
 }
 
 /* ---- The records ---- */
-
-static bool differs(const char *before, const char *after)
-{
-    return before == NULL || after == NULL ? before != after : strcmp(before, after) != 0;
-}
 
 static void write_topic_record(const struct cluster_topic *topic,
                                const struct topic_config *altered, struct wire_writer *writer)
@@ -215,7 +208,7 @@ static void write_topic_record(const struct cluster_topic *topic,
     for (size_t i = 0; i < rows; i++) {
         const char *name = topic_config_row(i)->name;
         const char *after = topic_config_override(altered, name);
-        if (differs(topic_config_override(&topic->config, name), after)) {
+        if (plan_values_differ(topic_config_override(&topic->config, name), after)) {
             record.changes[record.changes_count].name = wire_string_from(name);
             record.changes[record.changes_count].value = wire_string_from(after);
             record.changes_count++;
@@ -256,24 +249,14 @@ static void write_broker_record(uint32_t broker_id, const struct topic_config *b
 
 /* ---- The plans ---- */
 
-bool plan_alter_configs(const struct cluster_topic *topic,
-                        const struct cluster_config_alteration *alterations, size_t count,
-                        bool replace, struct topic_config *altered, struct cluster_problem *problem)
+/* Replacing all configs is no promotion. */
+static void keep_mirror(const struct cluster_topic *topic, struct topic_config *config)
 {
-    if (!replace) {
-        topic_config_copy(altered, &topic->config);
+    const char *source = cluster_mirror_source(topic);
+    if (source != NULL) {
+        topic_config_set(config, topic_config_find("mirror.source", strlen("mirror.source")),
+                         source, strlen(source));
     }
-    plan_keep_mirror(topic, altered);
-    if (!alter_all(altered, plan_find_config, alterations, count, problem)) {
-        return false;
-    }
-    if (internal_topic_is_schemas(topic) &&
-        strcmp(topic_config_text(altered, "cleanup.policy"), "compact") != 0) {
-        plan_refuse(problem, WIRE_ERROR_INVALID_CONFIG,
-                    "the topic holds the schema registry, and needs cleanup.policy=compact");
-        return false;
-    }
-    return true;
 }
 
 void cluster_plan_alter_topic_config(const struct cluster_metadata *metadata, const struct uuid *id,
@@ -287,32 +270,16 @@ void cluster_plan_alter_topic_config(const struct cluster_metadata *metadata, co
         return;
     }
     struct topic_config altered = {0};
-    if (plan_alter_configs(topic, alterations, alteration_count, replace, &altered, problem) &&
-        plan_check_mirror(metadata, wire_string_from(topic->name), &altered, problem) &&
-        plan_check_validation(metadata, wire_string_from(topic->name), &altered, problem) &&
-        plan_check_delay(metadata, wire_string_from(topic->name), &altered, problem)) {
+    if (!replace) {
+        topic_config_copy(&altered, &topic->config);
+    }
+    keep_mirror(topic, &altered);
+    if (alter_all(&altered, plan_find_config, alterations, alteration_count, problem) &&
+        plan_check_topic_rules(metadata, wire_string_from(topic->name), &altered, problem)) {
         write_topic_record(topic, &altered, record);
         plan_accept(problem);
     }
     topic_config_clear(&altered);
-}
-
-/* Builds without tiered storage cannot read the names of its defaults in a record. */
-static bool check_level(const struct cluster_metadata *metadata, const struct topic_config *config,
-                        struct cluster_problem *problem)
-{
-    bool is_upgraded =
-        cluster_feature_level(metadata, CLUSTER_FEATURE_FLOTILLA) >= CLUSTER_LEVEL_ARCHIVE;
-    for (size_t i = 0; i < config->count && !is_upgraded; i++) {
-        const struct topic_config_row *row = config->overrides[i].row;
-        if (strstr(row->name, "local.retention.") != NULL || strstr(row->name, "remote.") != NULL) {
-            plan_refuse(problem, WIRE_ERROR_INVALID_CONFIG,
-                        "%s needs flotilla.version 5: run `flotilla cluster upgrade`",
-                        row->broker_name);
-            return false;
-        }
-    }
-    return true;
 }
 
 void cluster_plan_alter_broker_config(const struct cluster_metadata *metadata, uint32_t broker_id,
@@ -331,7 +298,7 @@ void cluster_plan_alter_broker_config(const struct cluster_metadata *metadata, u
         topic_config_copy(&altered, before);
     }
     if (alter_all(&altered, find_broker_config, alterations, alteration_count, problem) &&
-        check_level(metadata, &altered, problem)) {
+        plan_check_defaults(metadata, &altered, problem)) {
         write_broker_record(broker_id, before, &altered, record);
         plan_accept(problem);
     }

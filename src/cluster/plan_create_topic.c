@@ -60,8 +60,8 @@ static bool check_id(const struct cluster_metadata *metadata,
     return true;
 }
 
-bool plan_take_configs(const struct topic_config_entry *entries, size_t count,
-                       struct topic_config *config, struct cluster_problem *problem)
+static bool take_configs(const struct topic_config_entry *entries, size_t count,
+                         struct topic_config *config, struct cluster_problem *problem)
 {
     for (size_t i = 0; i < count; i++) {
         const struct topic_config_row *row = plan_check_config(&entries[i], problem);
@@ -83,11 +83,8 @@ static bool check_configs(const struct cluster_metadata *metadata,
 {
     struct topic_config config = {0};
     const struct wire_string name = {request->name, (int32_t)request->name_length};
-    bool is_good = plan_take_configs(request->config, request->config_count, &config, problem) &&
-                   plan_check_together(&config, problem) &&
-                   plan_check_mirror(metadata, name, &config, problem) &&
-                   plan_check_validation(metadata, name, &config, problem) &&
-                   plan_check_delay(metadata, name, &config, problem);
+    bool is_good = take_configs(request->config, request->config_count, &config, problem) &&
+                   plan_check_topic_rules(metadata, name, &config, problem);
     topic_config_clear(&config);
     return is_good;
 }

@@ -357,5 +357,6 @@ bool cluster_snapshot_restore(struct cluster_metadata *metadata, const uint8_t *
         cluster_reset(metadata);
         return false;
     }
+    metadata_resolve_rules(metadata, NULL);
     return true;
 }

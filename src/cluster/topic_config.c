@@ -382,10 +382,8 @@ const char *topic_config_override(const struct topic_config *config, const char 
 
 bool topic_config_is_listed(const struct topic_config *config, const struct topic_config_row *row)
 {
-    bool is_own = strncmp(row->name, "confluent.", strlen("confluent.")) == 0 ||
-                  strncmp(row->name, "delay.", strlen("delay.")) == 0 ||
-                  strncmp(row->name, "mirror.", strlen("mirror.")) == 0;
-    return !is_own || topic_config_override_of(config, row) != NULL;
+    return !topic_config_traits_of(row).is_extension ||
+           topic_config_override_of(config, row) != NULL;
 }
 
 int64_t topic_config_number(const struct topic_config *config, const char *name)
@@ -408,15 +406,6 @@ bool topic_config_boolean(const struct topic_config *config, const char *name)
     bool parsed = parse_boolean(text, strlen(text), &truth);
     ensure(parsed);
     return truth;
-}
-
-const char *topic_config_contradiction(const struct topic_config *config)
-{
-    if (topic_config_number(config, "min.compaction.lag.ms") >
-        topic_config_number(config, "max.compaction.lag.ms")) {
-        return "min.compaction.lag.ms is more than max.compaction.lag.ms";
-    }
-    return NULL;
 }
 
 const char *topic_config_text(const struct topic_config *config, const char *name)

@@ -53,6 +53,18 @@ const struct topic_config_row *topic_config_row(size_t position);
 /* Returns NULL when there is no such config. */
 const struct topic_config_row *topic_config_find(const char *name, size_t length);
 
+/* The properties that the configs of one feature share. */
+struct topic_config_traits {
+    int16_t topic_level;  /* of flotilla.version, from which on a topic may have the config */
+    int16_t broker_level; /* the same for its broker config */
+    bool is_extension;    /* Apache Kafka lacks it */
+    bool is_local;        /* depends on the cluster, so a mirror does not copy it */
+    bool needs_name;      /* a restore under another name leaves it out */
+    bool marks_copy;      /* is the state of a mirror or a restore, which no restore brings back */
+};
+
+struct topic_config_traits topic_config_traits_of(const struct topic_config_row *row);
+
 /* The overrides of one topic, or of brokers (dynamic_config.h).  All values have passed
  * topic_config_check(). */
 struct topic_config {
@@ -95,8 +107,6 @@ const char *topic_config_override(const struct topic_config *config, const char 
 /* Returns false for a config that Kafka lacks and the topic does not set.  Responses leave such a
  * config out, because tools write all that they have read to other clusters. */
 bool topic_config_is_listed(const struct topic_config *config, const struct topic_config_row *row);
-/* Returns NULL, or how the values contradict each other although each is valid by itself. */
-const char *topic_config_contradiction(const struct topic_config *config);
 /* Return the effective value: the override or the default. */
 int64_t topic_config_number(const struct topic_config *config, const char *name);
 bool topic_config_boolean(const struct topic_config *config, const char *name);

@@ -11,6 +11,10 @@
  */
 #include "cluster/topic_config.h"
 
+#include "cluster/feature.h"
+
+#include <string.h>
+
 #define MIN INT64_MIN
 #define MAX INT64_MAX
 
@@ -168,6 +172,40 @@ static const struct topic_config_row rows[] = {
 };
 
 _Static_assert(sizeof rows / sizeof rows[0] <= TOPIC_CONFIG_ROWS_MAX, "a word holds a set");
+
+/* By the beginning of the name.  Under another name, a delay topic would forward its records a
+ * second time, and a topic has no subjects. */
+static const struct {
+    const char *prefix;
+    struct topic_config_traits traits;
+} families[] = {
+    {"confluent.",
+     {.topic_level = CLUSTER_LEVEL_REGISTRY,
+      .is_extension = true,
+      .is_local = true,
+      .needs_name = true}},
+    {"delay.", {.topic_level = CLUSTER_LEVEL_QUEUES, .is_extension = true, .needs_name = true}},
+    {"follower.replication.", {.is_local = true}},
+    {"leader.replication.", {.is_local = true}},
+    {"local.", {.broker_level = CLUSTER_LEVEL_ARCHIVE, .is_local = true}},
+    {"min.insync.replicas", {.is_local = true}},
+    {"mirror.",
+     {.topic_level = CLUSTER_LEVEL_ARCHIVE,
+      .is_extension = true,
+      .is_local = true,
+      .marks_copy = true}},
+    {"remote.", {.broker_level = CLUSTER_LEVEL_ARCHIVE, .is_local = true}},
+};
+
+struct topic_config_traits topic_config_traits_of(const struct topic_config_row *row)
+{
+    for (size_t i = 0; i < sizeof families / sizeof families[0]; i++) {
+        if (strncmp(row->name, families[i].prefix, strlen(families[i].prefix)) == 0) {
+            return families[i].traits;
+        }
+    }
+    return (struct topic_config_traits){0};
+}
 
 size_t topic_config_row_count(void)
 {

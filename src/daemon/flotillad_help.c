@@ -9,6 +9,7 @@
 #include "broker/config/listener_table.h"
 #include "daemon/config_sources.h"
 #include "daemon/kafka_config_page.h"
+#include "daemon/topic_rules_page.h"
 #include "help/completion.h"
 #include "help/roff.h"
 
@@ -234,6 +235,8 @@ bool flotillad_help_print(const char *flag, const char *next)
         print_markdown();
     } else if (strcmp(flag, "--help-kafka-markdown") == 0) {
         kafka_config_page_print(stdout);
+    } else if (strcmp(flag, "--help-rules-markdown") == 0) {
+        topic_rules_page_print(stdout);
     } else if (strcmp(flag, "--help-metrics-markdown") == 0) {
         metrics_print_markdown(stdout);
     } else if (strcmp(flag, "--help-manual") == 0) {

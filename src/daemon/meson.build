@@ -11,4 +11,5 @@ flotillad_sources = help_sources + kafka_environment_sources + files(
   'log_sink.c',
   'ready_line.c',
   'service_manager.c',
+  'topic_rules_page.c',
 )

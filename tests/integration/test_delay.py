@@ -99,9 +99,11 @@ def test_records_arrive_whole_in_the_partition_of_their_key_and_not_early(cluste
 def test_a_produce_is_refused_with_the_reason(cluster):
     make(cluster, "strict", "cleanup.policy=compact", "max.message.bytes=1000")
     make(cluster, "strict.later", "delay.target=strict")
+    make(cluster, "strict.latest", "delay.target=strict.later")
     for record, error in [({"headers": [("deliver-at", b"tomorrow")]}, INVALID_RECORD), ({"key": None}, INVALID_RECORD),
                           ({"headers": [("deliver-after", b"367d")]}, INVALID_RECORD), ({"value": b"x" * 2000}, MESSAGE_TOO_LARGE)]:
-        assert send(cluster, "strict.later", [{"key": b"k", **record}], **{"compression.type": "gzip"}) == [error]
+        for topic in ("strict.later", "strict.latest"):
+            assert send(cluster, topic, [{"key": b"k", **record}], **{"compression.type": "gzip"}) == [error]
     reasons = ("neither milliseconds", "needs a key", "366 days", "larger than max.message.bytes")
     wait_for(lambda: all(reason in cluster.all_logs() for reason in reasons), "the reasons in the log")
     answer = Brokers.of(cluster).ask(("strict.later", 0), "produce", 9, acks=-1, timeout_ms=10000, topic_data=[

@@ -81,6 +81,7 @@ def test_the_config_page_is_up_to_date():
 def test_the_page_of_kafkas_configs_is_up_to_date():
     page = __import__("pathlib").Path(__file__).parents[2] / "docs" / "KAFKA_CONFIGS.md"
     assert page.read_text() == flotillad("--help-kafka-markdown").stdout
+    assert page.with_name("TOPIC_RULES.md").read_text() == flotillad("--help-rules-markdown").stdout
 
 
 def test_the_page_of_metrics_is_the_table():

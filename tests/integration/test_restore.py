@@ -192,6 +192,23 @@ def test_a_tiered_topic_comes_back_with_both_tiers(make_cluster, tmp_path):
     assert Brokers.of(without_archive).read("years", offset=130) == values[130:]
 
 
+def test_a_topic_comes_back_although_a_default_contradicts_it(make_cluster, tmp_path):
+    keys = {"archive_url": f"file://{tmp_path}/archive", **SMALL}
+    old = make_cluster(**keys).start()
+    brokers = Brokers.of(old)
+    create_topic(brokers, "week", configs={"remote.storage.enable": "true", "local.retention.ms": str(5 * DAY_MS)})
+    succeed(produce(brokers, "week", batch(["kept"])))
+    old.tool("cluster", "configure", f"log.retention.ms={DAY_MS}")
+    wait_for(lambda: "the configs of topic week are in conflict: local.retention.ms" in old.all_logs(), "the warning")
+    back_up(old)
+    destroy(old)
+
+    new = make_cluster(**keys).start()
+    restore(new, tmp_path / "archive")
+    assert Brokers.of(new).read("week") == ["kept"]
+    assert f"local.retention.ms={5 * DAY_MS}" in new.tool("topic", "describe", "week").stdout
+
+
 def test_only_a_user_whom_no_acl_can_lock_out_restores_acls(make_cluster, tmp_path):
     def start(**keys):
         cluster = secure(make_cluster(authorization="true", **SMALL, **keys), open={}, sasl=SASL_WITHOUT_TLS).start()

@@ -14,7 +14,6 @@
 #include "broker/api/audit.h"
 #include "broker/api/config_resource.h"
 #include "broker/api/delay_access.h"
-#include "broker/api/tier_config.h"
 #include "broker/config/config_table.h"
 #include "broker/config/group_bounds.h"
 #include "broker/config/kafka_config_table.h"
@@ -60,10 +59,6 @@ static void plan_topic(const struct request *request, const struct resource *res
             !delay_access_check(request, topic, &alteration->entry, &plan->problem)) {
             return;
         }
-    }
-    if (topic != NULL && !tier_config_check_altered(shard, topic, resource->alterations,
-                                                    resource->count, replaces, &plan->problem)) {
-        return;
     }
     if (topic != NULL) {
         cluster_plan_alter_topic_config(shard->metadata, &topic->id, resource->alterations,

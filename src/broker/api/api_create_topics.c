@@ -8,7 +8,6 @@
 #include "broker/access/access.h"
 #include "broker/api/api.h"
 #include "broker/api/delay_access.h"
-#include "broker/api/tier_config.h"
 #include "broker/api/topic_growth.h"
 #include "broker/connection/client.h"
 #include "broker/controller/controller.h"
@@ -96,10 +95,6 @@ static void create_topics_plan(struct metadata_write *write, uint32_t position,
         if (!delay_access_check(write->request, NULL, &configs[i], &plan->problem)) {
             return;
         }
-    }
-    if (!tier_config_check_new(shard, topic->name, configs, (size_t)topic->configs_count,
-                               &plan->problem)) {
-        return;
     }
     uint32_t live[CLUSTER_BROKERS_MAX];
     struct cluster_topic_request request = {

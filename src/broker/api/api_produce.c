@@ -19,8 +19,6 @@
 #include "cluster/feature.h"
 #include "wire/produce.h"
 
-#include <string.h>
-
 #define ZSTD_MIN_VERSION 7
 #define ABORTABLE_MIN_VERSION 11
 #define ADDS_PARTITIONS_MIN_VERSION 12
@@ -220,9 +218,8 @@ static enum wire_error check_batch(struct produce_work *work, const struct clust
         wire_batch_set_create_time(item->data, item->batch.total_bytes);
         (void)wire_batch_read(&item->batch, item->data, item->batch.total_bytes);
     }
-    const char *policy =
-        effective_config_text(work->request->shard, &topic->config, "cleanup.policy");
-    if (strstr(policy, "compact") != NULL && has_null_keys(work, item)) {
+    if (topic->rules.compacts && topic_check_binds(TOPIC_CHECK_KEYS, TOPIC_WRITER_PRODUCER) &&
+        has_null_keys(work, item)) {
         item->message = "The topic is compacted, so every record needs a key.";
         return WIRE_ERROR_INVALID_RECORD;
     }
@@ -243,7 +240,7 @@ static void check_partition(struct produce_work *work, const struct cluster_topi
         item->message = "The topic is internal: only brokers write to it.";
         return;
     }
-    if (cluster_mirror_source(topic) != NULL) {
+    if (topic->rules.is_mirror) {
         item->head.error = WIRE_ERROR_INVALID_TOPIC_EXCEPTION;
         item->message =
             "The topic is a mirror: it takes producers after `flotilla mirror promote`.";
@@ -303,11 +300,12 @@ find_topic(const struct request *request,
 static bool demand_schemas(struct request *request, const struct cluster_topic *topic,
                            struct produce_item *items, int32_t count)
 {
-    if (topic == NULL || topic->config.count == 0 || count == 0) {
+    if (topic == NULL || count == 0 ||
+        !topic_check_binds(TOPIC_CHECK_SCHEMAS, TOPIC_WRITER_PRODUCER)) {
         return true;
     }
-    bool of_keys = topic_config_boolean(&topic->config, "confluent.key.schema.validation");
-    bool of_values = topic_config_boolean(&topic->config, "confluent.value.schema.validation");
+    bool of_keys = topic->rules.validates_keys;
+    bool of_values = topic->rules.validates_values;
     if (!of_keys && !of_values) {
         return true;
     }
@@ -380,6 +378,7 @@ void api_produce(struct request *request, struct produce_request *body)
     produce->frame = request->frame;
     produce->transactional_id = body->transactional_id;
     produce->adds_partitions = request->version >= ADDS_PARTITIONS_MIN_VERSION;
+    produce->writer = TOPIC_WRITER_PRODUCER;
     produce->acks = body->acks;
     scatter_send(&produce->scatter, &produce_scatter_type, gathered);
 }

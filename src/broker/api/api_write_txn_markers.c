@@ -90,7 +90,7 @@ static struct marker_item *fill_items(const struct request *request,
             refusal == WIRE_ERROR_NONE
                 ? topic_place_by_name(request->shard, requested->topics[i].name, &error)
                 : NULL;
-        if (topic != NULL && cluster_mirror_source(topic) != NULL) {
+        if (topic != NULL && topic->rules.is_mirror) {
             error = WIRE_ERROR_INVALID_TOPIC_EXCEPTION;
             topic = NULL;
         }

@@ -109,7 +109,6 @@ broker_sources += files(
   'security_request.c',
   'share_request.c',
   'share_session.c',
-  'tier_config.c',
   'topic_creation.c',
   'topic_growth.c',
 )

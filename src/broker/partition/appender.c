@@ -12,8 +12,6 @@
 #include "wire/append_batch.h"
 #include "wire/marker.h"
 
-#include <string.h>
-
 #define VERSION 0
 /* Time for which the leader keeps an attempt.  The sender repeats it after a second. */
 #define ATTEMPT_NS (2 * 1000000000ull)
@@ -122,16 +120,13 @@ static enum wire_error check(const struct append *append, const struct cluster_t
     if (topic == NULL || topic_place_group(topic, append->partition) == 0) {
         return WIRE_ERROR_UNKNOWN_TOPIC_ID;
     }
-    if (topic->is_internal || cluster_mirror_source(topic) != NULL) {
+    if (topic->is_internal || topic->rules.is_mirror) {
         return WIRE_ERROR_INVALID_TOPIC_EXCEPTION;
     }
-    if (append->is_admitted || append->call.attempts > 0) {
-        return WIRE_ERROR_NONE;
-    }
-    const char *policy =
-        effective_config_text(append->call.shard, &topic->config, "cleanup.policy");
-    return strstr(policy, "compact") != NULL && lacks_key(append->batch) ? WIRE_ERROR_INVALID_RECORD
-                                                                         : WIRE_ERROR_NONE;
+    bool needs_keys = topic->rules.compacts && topic_check_binds(TOPIC_CHECK_KEYS, append->writer);
+    return needs_keys && append->call.attempts == 0 && lacks_key(append->batch)
+               ? WIRE_ERROR_INVALID_RECORD
+               : WIRE_ERROR_NONE;
 }
 
 static bool route(struct leader_call *call)
@@ -159,7 +154,7 @@ static void send_attempt(const struct leader_call *call, uint32_t broker_id)
     const struct append_batch_request message = {
         .call_id = call->id,
         .raft_group_id = (int64_t)call->raft_group_id,
-        .is_admitted = append->is_admitted,
+        .is_admitted = append->writer == TOPIC_WRITER_DELAY,
         .batch = {append->batch->data, (int32_t)append->batch->length_bytes},
     };
     if (broker_id != shard->broker_id) {
@@ -250,7 +245,7 @@ bool appender_serve(struct broker_shard *shard, uint32_t from_broker_id, struct 
         .produce = {.scatter.deadline_ns = io_now_ns(shard->loop) + ATTEMPT_NS,
                     .frame = buf_reference(body.buf),
                     .acks = -1,
-                    .is_admitted = message.is_admitted},
+                    .writer = message.is_admitted ? TOPIC_WRITER_DELAY : TOPIC_WRITER_DEAD_LETTERS},
         .item = {.head.raft_group_id = (uint64_t)message.raft_group_id,
                  .data = (uint8_t *)message.batch.data,
                  .batch = batch},

@@ -19,6 +19,7 @@
 #include "base/uuid.h"
 #include "broker/route/leader_call.h"
 #include "broker/state/broker_hooks.h"
+#include "cluster/topic_rules.h"
 
 struct append_producer {
     int64_t id;
@@ -30,9 +31,7 @@ struct append {
     struct uuid topic_id;
     int32_t partition;
     struct buf *batch; /* from wire_batch_writer_finish(); the append takes over the reference */
-    /* The owner has checked the records, so the topic's rules for size, timestamps and keys do not
-     * apply. */
-    bool is_admitted;
+    enum topic_writer writer; /* DEAD_LETTERS or DELAY */
     /* Set by an owner that repeats the append after a crash.  Otherwise the appender lends one. */
     bool has_producer;
     struct append_producer producer;

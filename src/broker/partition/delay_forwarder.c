@@ -195,7 +195,7 @@ static void send_batches(struct delay_forwarder *forwarder, int64_t time_ms)
 {
     const struct delay_route *route = &forwarder->schedule.progress.route;
     struct append append = {.topic_id = route->target_id,
-                            .is_admitted = true,
+                            .writer = TOPIC_WRITER_DELAY,
                             .has_producer = true,
                             .producer = {route->producer_id, route->producer_epoch},
                             .done = appended};
@@ -245,9 +245,9 @@ static uint64_t load(struct delay_forwarder *forwarder)
 
 static size_t round_bytes_max(const struct delay_forwarder *forwarder)
 {
-    const struct cluster_topic *target = target_of(forwarder);
-    int64_t bytes = effective_config_number(
-        forwarder->shard, target != NULL ? &target->config : NULL, "max.message.bytes");
+    int64_t bytes =
+        cluster_delay_limits(forwarder->shard->metadata, &forwarder->partition->spec.topic_id)
+            .message_bytes_max;
     return (size_t)(bytes < ROUND_BYTES_MAX ? bytes : ROUND_BYTES_MAX);
 }
 

@@ -22,9 +22,6 @@
 #include "broker/state/broker_shard.h"
 #include "wire/batch.h"
 
-#include <stdlib.h>
-#include <string.h>
-
 /* The applier writes a snapshot (the producer table) each time the log has grown by this many
  * bytes, so that a restart applies little again. */
 #define SNAPSHOT_BYTES (64u * 1024 * 1024)
@@ -249,109 +246,37 @@ static const struct applier_type partition_applier = {
 
 /* ---- Configs ---- */
 
-static bool list_has(const char *list, const char *word)
+static struct log_options log_options_of(const struct partition *partition)
 {
-    size_t length = strlen(word);
-    for (const char *at = list; (at = strstr(at, word)) != NULL; at += length) {
-        bool begins = at == list || at[-1] == ',' || at[-1] == ' ';
-        bool ends = at[length] == '\0' || at[length] == ',' || at[length] == ' ';
-        if (begins && ends) {
-            return true;
-        }
-    }
-    return false;
+    return (struct log_options){
+        .segment_bytes = (uint64_t)partition->rules.segment.bytes,
+        .segment_ms = (uint64_t)partition->rules.segment.ms,
+        .index_interval_bytes = (uint64_t)partition->rules.index_interval_bytes,
+        .page_cache_keep_ms = (uint32_t)partition->shard->config->page_cache_keep_ms,
+    };
 }
 
-/* Returns the codec that compression.type names, and its level. */
-static void set_compression(struct partition_rules *rules, const struct topic_config *config)
+static void configure_log(const struct partition *partition)
 {
-    static const struct {
-        const char *type;
-        int compression;
-        const char *level_name;
-    } rows[] = {
-        {"uncompressed", WIRE_COMPRESSION_NONE, NULL},
-        {"gzip", WIRE_COMPRESSION_GZIP, "compression.gzip.level"},
-        {"snappy", WIRE_COMPRESSION_SNAPPY, NULL},
-        {"lz4", WIRE_COMPRESSION_LZ4, "compression.lz4.level"},
-        {"zstd", WIRE_COMPRESSION_ZSTD, "compression.zstd.level"},
-    };
-    const char *type = topic_config_text(config, "compression.type");
-    rules->compression = -1;
-    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
-        if (strcmp(type, rows[i].type) == 0) {
-            rules->compression = rows[i].compression;
-            rules->compression_level = rows[i].level_name != NULL
-                                           ? (int)topic_config_number(config, rows[i].level_name)
-                                           : 0;
-        }
-    }
-}
-
-static struct partition_rules rules_of(const struct broker_shard *shard,
-                                       const struct topic_config *config)
-{
-    const char *timestamp_type = topic_config_text(config, "message.timestamp.type");
-    const char *policy = topic_config_text(config, "cleanup.policy");
-    /* A delay topic is not compacted even where the brokers' default says so. */
-    bool delays = *topic_config_text(config, "delay.target") != '\0';
-    bool compacts = list_has(policy, "compact") && !delays;
-    bool has_limits = list_has(policy, "delete") || (delays && *policy != '\0');
-    /* A mirror deletes what its source has deleted, and nothing else. */
-    bool is_mirror = topic_config_override(config, "mirror.source") != NULL;
-    bool has_retention = has_limits && !is_mirror;
-    int64_t segment_ms = topic_config_number(config, "segment.ms");
-    int64_t max_lag_ms = topic_config_number(config, "max.compaction.lag.ms");
-    struct partition_rules rules = {
-        .is_mirror = is_mirror,
-        .log_append_time = strcmp(timestamp_type, "LogAppendTime") == 0 || delays,
-        .delays = delays,
-        .delay_ms = topic_config_number(config, "delay.ms"),
-        .deletes_old =
-            has_limits || !compacts, /* without limits only records that a client has deleted */
-        .compacts = compacts,
-        .compaction = {.min_lag_ms = topic_config_number(config, "min.compaction.lag.ms"),
-                       .max_lag_ms = max_lag_ms,
-                       .delete_retention_ms = topic_config_number(config, "delete.retention.ms"),
-                       .dirty_ratio_min =
-                           strtod(topic_config_text(config, "min.cleanable.dirty.ratio"), NULL)},
-        .message_bytes_max = topic_config_number(config, "max.message.bytes"),
-        .record_bytes_max = (size_t)topic_config_number(config, "max.decompressed.message.bytes"),
-        .timestamp_before_max_ms = topic_config_number(config, "message.timestamp.before.max.ms"),
-        .timestamp_after_max_ms = topic_config_number(config, "message.timestamp.after.max.ms"),
-        .insync_replicas_min = (uint32_t)topic_config_number(config, "min.insync.replicas"),
-        .retention = {.retention_ms =
-                          has_retention ? topic_config_number(config, "retention.ms") : -1,
-                      .retention_bytes =
-                          has_retention ? topic_config_number(config, "retention.bytes") : -1},
-        .log = {.segment_bytes = (uint64_t)topic_config_number(config, "segment.bytes"),
-                /* Compaction reaches closed segments only. */
-                .segment_ms =
-                    (uint64_t)(compacts && max_lag_ms < segment_ms ? max_lag_ms : segment_ms),
-                .index_interval_bytes =
-                    (uint64_t)topic_config_number(config, "index.interval.bytes"),
-                .page_cache_keep_ms = (uint32_t)shard->config->page_cache_keep_ms},
-    };
-    set_compression(&rules, config);
-    partition_tier_set_rules(&rules, shard, config);
-    return rules;
+    const struct log_options options = log_options_of(partition);
+    log_set_options(replica_group_log(partition->group), &options);
 }
 
 void partition_configure(struct broker_shard *shard, uint64_t raft_group_id,
-                         const struct topic_config *config)
+                         const struct topic_rules *rules)
 {
     struct partition *partition = partition_find(shard, raft_group_id);
     if (partition == NULL) {
         return;
     }
-    bool may_have_been_mirror = partition->rules.is_mirror || !partition->rules.is_known;
-    partition->rules = rules_of(shard, config);
-    partition->rules.is_known = true;
+    bool may_have_been_mirror = partition->rules.is_mirror || !partition->knows_rules;
+    partition->rules = *rules;
+    partition->knows_rules = true;
     delay_forwarder_follow(partition);
     /* When the broker stops, groups end before partitions. */
     if (partition->state == PARTITION_RUNNING &&
         replica_group_is_running(shard->replicas, raft_group_id)) {
-        log_set_options(replica_group_log(partition->group), &partition->rules.log);
+        configure_log(partition);
         if (may_have_been_mirror) { /* a promotion may begin, or held markers go on */
             replica_request_proposable(partition->group);
         }
@@ -416,11 +341,10 @@ static struct partition *partition_new(struct broker_shard *shard,
     list_init(&partition->observers);
 
     const struct cluster_topic *topic = cluster_topic_find_id(shard->metadata, &spec->topic_id);
-    struct topic_config config;
-    effective_config_merge(shard, topic != NULL ? &topic->config : NULL, &config);
-    partition->rules = rules_of(shard, &config);
-    partition->rules.is_known = topic != NULL;
-    topic_config_clear(&config);
+    partition->rules = topic != NULL
+                           ? topic->rules
+                           : cluster_rules_of(shard->metadata, &(struct topic_config){0}, false);
+    partition->knows_rules = topic != NULL;
     return partition;
 }
 
@@ -453,7 +377,7 @@ static void started(void *context, enum replica_result result, struct replica_gr
     if (result == REPLICA_OK) {
         partition->group = group;
         partition->state = PARTITION_RUNNING;
-        log_set_options(replica_group_log(group), &partition->rules.log);
+        configure_log(partition);
     } else {
         map_take(&partition->shard->partitions, partition->spec.raft_group_id);
         partition_free(partition);
@@ -488,7 +412,7 @@ void partition_start(struct broker_shard *shard, const struct partition_spec *sp
         .join = spec->join,
         .first_candidate = spec->preferred,
         .applier = &partition->applier,
-        .log = partition->rules.log,
+        .log = log_options_of(partition),
         .description = description,
         .description_length = partition_spec_encode(spec, description),
         .snapshot_bytes = SNAPSHOT_BYTES,

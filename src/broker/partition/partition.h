@@ -12,7 +12,7 @@
 #define BROKER_PARTITION_PARTITION_H
 
 #include "base/uuid.h"
-#include "cluster/topic_config.h"
+#include "cluster/topic_rules.h"
 #include "io/shard.h"
 #include "replica/replica.h"
 #include "wire/error.h"
@@ -58,9 +58,9 @@ void partition_remove(struct broker_shard *shard, uint64_t raft_group_id, uint32
  * replica. */
 void partition_quarantine(struct broker_shard *shard, const struct partition_spec *spec,
                           void (*done)(void *context, enum replica_result result), void *context);
-/* Takes new values of the topic's configs.  config: the values in force (effective_config.h). */
+/* Copies the topic's new rules. */
 void partition_configure(struct broker_shard *shard, uint64_t raft_group_id,
-                         const struct topic_config *config);
+                         const struct topic_rules *rules);
 struct partition *partition_find(struct broker_shard *shard, uint64_t raft_group_id);
 const struct partition_spec *partition_spec_of(const struct partition *partition);
 

@@ -128,7 +128,7 @@ static void complete_appended(const struct partition *partition, struct produce_
 
 /* Returns true when the time is within the topic's bounds.  Times before 1970 are negative; -1 is
  * none. */
-static bool is_in_bounds(const struct partition_rules *rules, int64_t timestamp_ms, int64_t now_ms)
+static bool is_in_bounds(const struct topic_rules *rules, int64_t timestamp_ms, int64_t now_ms)
 {
     if (timestamp_ms == NO_TIMESTAMP) {
         return true;
@@ -141,7 +141,7 @@ static bool is_in_bounds(const struct partition_rules *rules, int64_t timestamp_
 }
 
 /* Checks the first and the largest timestamp of a batch, which are in the batch's header. */
-static bool timestamps_are_in_bounds(const struct partition_rules *rules,
+static bool timestamps_are_in_bounds(const struct topic_rules *rules,
                                      const struct wire_batch *batch, int64_t now_ms)
 {
     return is_in_bounds(rules, batch->base_timestamp, now_ms) &&
@@ -191,7 +191,7 @@ static bool knows_rules(const struct partition *partition)
 static enum wire_error check(const struct partition *partition, struct produce_item *item,
                              const char **message)
 {
-    const struct partition_rules *rules = &partition->rules;
+    const struct topic_rules *rules = &partition->rules;
     enum wire_error error = partition_leads(partition, &item->head);
     if (error != WIRE_ERROR_NONE) {
         return error;
@@ -199,18 +199,21 @@ static enum wire_error check(const struct partition *partition, struct produce_i
     if (request_of(item)->scatter.request == NULL && !knows_rules(partition)) {
         return WIRE_ERROR_LEADER_NOT_AVAILABLE;
     }
-    bool is_admitted = request_of(item)->is_admitted;
-    if (!is_admitted && item->batch.total_bytes > rules->message_bytes_max) {
+    enum topic_writer writer = request_of(item)->writer;
+    if (topic_check_binds(TOPIC_CHECK_SIZE, writer) &&
+        item->batch.total_bytes > rules->message_bytes_max) {
         *message = "The batch is larger than max.message.bytes of the topic.";
         return WIRE_ERROR_MESSAGE_TOO_LARGE;
     }
-    if (!is_admitted && !rules->log_append_time &&
+    if (topic_check_binds(TOPIC_CHECK_TIMESTAMPS, writer) && !rules->log_append_time &&
         !timestamps_are_in_bounds(rules, &item->batch, io_wall_ms(partition->shard->loop))) {
         *message = "A timestamp is outside what message.timestamp.before.max.ms and "
                    "message.timestamp.after.max.ms allow.";
         return WIRE_ERROR_INVALID_TIMESTAMP;
     }
-    return partition_check_replicas(partition, request_of(item)->acks == -1, message);
+    bool needs_all =
+        request_of(item)->acks == -1 && topic_check_binds(TOPIC_CHECK_REPLICAS, writer);
+    return partition_check_replicas(partition, needs_all, message);
 }
 
 /* ---- The append ---- */
@@ -279,7 +282,7 @@ static enum append_outcome propose(struct partition *partition, struct produce_i
         return APPEND_LATER;
     }
     if (error == WIRE_ERROR_NONE && partition->rules.delays) {
-        error = partition_delay_admit(partition, item, request_of(item)->is_admitted, &message);
+        error = partition_delay_admit(partition, item, request_of(item)->writer, &message);
     }
     if (error != WIRE_ERROR_NONE) {
         complete(item, error, message);

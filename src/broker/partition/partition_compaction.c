@@ -55,6 +55,25 @@ static uint64_t applied_index(const struct partition *partition)
                             partition_decided_offset(partition));
 }
 
+static struct log_compaction_rules rules_of(const struct partition *partition)
+{
+    return (struct log_compaction_rules){
+        .min_lag_ms = partition->rules.compaction.min_lag_ms,
+        .max_lag_ms = partition->rules.compaction.max_lag_ms,
+        .delete_retention_ms = partition->rules.compaction.delete_retention_ms,
+        .dirty_ratio_min = partition->rules.compaction.dirty_ratio_min,
+    };
+}
+
+static struct log_compaction_extent measure(const struct partition *partition)
+{
+    const struct log_compaction_rules rules = rules_of(partition);
+    struct log_compaction_extent extent;
+    log_compaction_measure(replica_group_log(partition->group), &rules, applied_index(partition),
+                           data_age_time_ms(partition->shard), &extent);
+    return extent;
+}
+
 /* Returns the partition with the largest uncompacted fraction among those that are due, or NULL.
  * Also counts the compacted and uncompacted bytes. */
 static struct partition *choose(struct broker_shard *shard)
@@ -69,9 +88,7 @@ static struct partition *choose(struct broker_shard *shard)
         if (!may_compact(partition)) {
             continue;
         }
-        struct log_compaction_extent extent;
-        log_compaction_measure(replica_group_log(partition->group), &partition->rules.compaction,
-                               applied_index(partition), data_age_time_ms(shard), &extent);
+        const struct log_compaction_extent extent = measure(partition);
         clean_bytes += extent.clean_bytes;
         dirty_bytes += extent.dirty_bytes;
         if (!extent.is_due) {
@@ -168,7 +185,7 @@ static void begin(struct partition_compactor *compactor, struct partition *parti
                          : 0;
     int64_t now_ms = data_age_time_ms(shard);
     compactor->compaction = (struct log_compaction){
-        .rules = partition->rules.compaction,
+        .rules = rules_of(partition),
         .applied_index = applied_index(partition),
         .now_ms = now_ms,
         .clock_lag_ms = io_wall_ms(shard->loop) - now_ms,
@@ -205,13 +222,11 @@ bool partition_compact_now(struct partition *partition)
     }
     struct broker_shard *shard = partition->shard;
     struct log *log = replica_group_log(partition->group);
-    struct log_compaction_extent extent;
     if (shard->compactor->partition != NULL ||
         log_compaction_awaits_disk(log, applied_index(partition))) {
         return false;
     }
-    log_compaction_measure(log, &partition->rules.compaction, applied_index(partition),
-                           data_age_time_ms(shard), &extent);
+    const struct log_compaction_extent extent = measure(partition);
     if (extent.end_offset <= extent.dirty_offset) {
         return true;
     }

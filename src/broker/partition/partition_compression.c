@@ -37,7 +37,7 @@ static bool may_be_appended(const struct partition *partition, struct produce_it
             partition_leads(partition, &item->head) == WIRE_ERROR_NONE);
 }
 
-static const char *recompress(const struct partition_rules *rules, struct produce_item *item)
+static const char *recompress(const struct topic_rules *rules, struct produce_item *item)
 {
     const char *reason = NULL;
     require(item->recompressed == NULL && item->holder == NULL);
@@ -84,7 +84,7 @@ static const char *check_records(struct produce_item *item, size_t record_bytes_
 
 const char *partition_judge_compressed(const struct partition *partition, struct produce_item *item)
 {
-    const struct partition_rules *rules = &partition->rules;
+    const struct topic_rules *rules = &partition->rules;
     int compression = wire_batch_compression(&item->batch);
     bool must_recompress = rules->compression >= 0 && compression != rules->compression &&
                            part_of(item)->repacked_bytes < RECOMPRESS_BYTES_MAX;

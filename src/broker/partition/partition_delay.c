@@ -2,7 +2,7 @@
  *
  * partition_delay.c -- admits batches to a delay topic, and keeps the progress on every replica.
  *
- * The leader refuses now whatever the target would refuse later.  A record that can never be
+ * The leader refuses now whatever a target would refuse later.  A record that can never be
  * forwarded would otherwise hold up all others.
  */
 #include "broker/partition/partition_delay.h"
@@ -35,23 +35,18 @@ static uint64_t waiting_on_broker(const struct broker_shard *shard)
 static enum wire_error check_records(const struct partition *partition, struct produce_item *item,
                                      const char **message)
 {
-    const struct broker_shard *shard = partition->shard;
-    const struct cluster_topic *target =
-        cluster_delay_target(shard->metadata, &partition->spec.topic_id);
-    const struct topic_config *config = target != NULL ? &target->config : NULL;
-    bool needs_key =
-        strstr(effective_config_text(shard, config, "cleanup.policy"), "compact") != NULL;
-    int64_t bytes_max = effective_config_number(shard, config, "max.message.bytes");
+    const struct cluster_delay_limits limits =
+        cluster_delay_limits(partition->shard->metadata, &partition->spec.topic_id);
     enum wire_error error = WIRE_ERROR_INVALID_RECORD;
     struct wire_record record;
     struct wire_record_reader *reader = wire_record_reader_open(&item->batch, BATCH_BYTES_MAX);
     while (*message == NULL && wire_record_reader_next(reader, &record)) {
         int64_t due_ms;
-        if (record.encoded.length + WIRE_BATCH_HEAD_BYTES > bytes_max) {
+        if (record.encoded.length + WIRE_BATCH_HEAD_BYTES > limits.message_bytes_max) {
             error = WIRE_ERROR_MESSAGE_TOO_LARGE;
-            *message = "A record is larger than max.message.bytes of the topic in delay.target.";
-        } else if (needs_key && record.key.length < 0) {
-            *message = "The topic in delay.target is compacted, so every record needs a key.";
+            *message = "A record is larger than max.message.bytes of a topic behind delay.target.";
+        } else if (limits.needs_key && record.key.length < 0) {
+            *message = "A topic behind delay.target is compacted, so every record needs a key.";
         } else {
             *message = delay_record_due(&item->batch, &record, &due_ms);
         }
@@ -82,9 +77,10 @@ static void log_refusal(const struct partition *partition, const char *message)
 }
 
 enum wire_error partition_delay_admit(struct partition *partition, struct produce_item *item,
-                                      bool is_admitted, const char **message)
+                                      enum topic_writer writer, const char **message)
 {
     struct broker_shard *shard = partition->shard;
+    bool is_checked = topic_check_binds(TOPIC_CHECK_DELAY, writer);
     struct time_range time;
     if (!cluster_time(shard, &time) || time.latest_ms - time.earliest_ms > DOUBT_MS_MAX) {
         *message = "The brokers do not agree on the time yet: compare their clocks.";
@@ -93,14 +89,14 @@ enum wire_error partition_delay_admit(struct partition *partition, struct produc
     if (waiting_on_broker(shard) >= shard->config->delayed_records_max) {
         counter_add(&shard->stats.delay.refused, 1);
         *message = "As many delayed records wait on the leader as delayed_records_max allows.";
-        return is_admitted ? WIRE_ERROR_NOT_ENOUGH_REPLICAS : WIRE_ERROR_POLICY_VIOLATION;
+        return is_checked ? WIRE_ERROR_POLICY_VIOLATION : WIRE_ERROR_NOT_ENOUGH_REPLICAS;
     }
     int64_t stamp_ms = delay_next_stamp(partition->delay_stamp_ms, time.latest_ms);
     item->append_time_ms = partition->delay_stamp_ms = stamp_ms;
     wire_batch_set_base_time(item->data, stamp_ms + partition->rules.delay_ms);
     wire_batch_set_append_time(item->data, item->batch.total_bytes, stamp_ms);
     (void)wire_batch_read(&item->batch, item->data, item->batch.total_bytes);
-    if (is_admitted || item->has_valid_delays) {
+    if (!is_checked || item->has_valid_delays) {
         return WIRE_ERROR_NONE;
     }
     if (container_of(item->head.part, struct produce_part, part)->delayed_bytes >=

@@ -18,7 +18,7 @@
 /* Stamps the item's batch with its times (delay/due.h) and checks its records.  Returns NONE, or
  * the refusal with a static message. */
 enum wire_error partition_delay_admit(struct partition *partition, struct produce_item *item,
-                                      bool is_admitted, const char **message);
+                                      enum topic_writer writer, const char **message);
 /* Takes a committed control batch, or the part of a snapshot behind the producers. */
 void partition_delay_apply(struct partition *partition, const struct wire_batch *batch);
 bool partition_delay_restore(struct partition *partition, const uint8_t *content, size_t length);

@@ -145,7 +145,7 @@ bool partition_mirror_copies(const struct partition *partition)
 
 bool partition_may_be_new_mirror(const struct partition *partition)
 {
-    return !partition->rules.is_known && log_end(partition) == 0;
+    return !partition->knows_rules && log_end(partition) == 0;
 }
 
 bool partition_awaits_promotion(const struct partition *partition)
@@ -199,7 +199,7 @@ static void promote(struct partition *partition)
         return;
     }
     if (state.phase == MIRROR_COPYING) {
-        if (partition->rules.is_known && !partition->rules.is_mirror) {
+        if (partition->knows_rules && !partition->rules.is_mirror) {
             (void)propose_state(partition, (struct mirror_state){MIRROR_PROMOTING, -1});
         }
     } else if (!is_all_committed(partition)) {
@@ -344,7 +344,7 @@ static enum wire_error check(const struct partition *partition, struct mirror_it
     if (!leads(partition)) {
         return WIRE_ERROR_NOT_LEADER_OR_FOLLOWER;
     }
-    if (!partition->rules.is_known) {
+    if (!partition->knows_rules) {
         return WIRE_ERROR_LEADER_NOT_AVAILABLE;
     }
     if (!partition_mirror_copies(partition)) {
@@ -359,8 +359,9 @@ static enum wire_error check(const struct partition *partition, struct mirror_it
         item->message = "A request moves the end of a log by at most 2^42 offsets.";
         return WIRE_ERROR_POLICY_VIOLATION;
     }
+    bool needs_all = topic_check_binds(TOPIC_CHECK_REPLICAS, TOPIC_WRITER_MIRROR);
     return item->to_offset > log_end(partition)
-               ? partition_check_replicas(partition, true, &item->message)
+               ? partition_check_replicas(partition, needs_all, &item->message)
                : WIRE_ERROR_NONE;
 }
 

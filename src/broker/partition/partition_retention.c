@@ -30,7 +30,8 @@ static bool is_running(const struct partition *partition)
 
 static struct log_retention retention_of(const struct partition *partition)
 {
-    struct log_retention retention = partition->rules.retention;
+    struct log_retention retention = {.retention_ms = partition->rules.retention.ms,
+                                      .retention_bytes = partition->rules.retention.bytes};
     if (producer_open_count(partition->producers) > 0) {
         retention.kept_offsets = log_next_offset(replica_group_log(partition->group)) -
                                  partition_stable_offset(partition);

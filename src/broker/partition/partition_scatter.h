@@ -16,6 +16,7 @@
 #include "broker/partition/verification_queue.h"
 #include "broker/route/scatter.h"
 #include "broker/state/shard_service.h"
+#include "cluster/topic_rules.h"
 #include "io/loop.h"
 #include "log/log.h"
 #include "wire/schema_id.h"
@@ -70,8 +71,8 @@ struct produce_scatter {
     struct wire_string transactional_id;
     uint64_t received_ns; /* of a client's request; 0 for the broker's own appends */
     bool adds_partitions; /* the client speaks transactions v2 */
-    bool is_admitted;     /* see struct append */
-    int16_t acks;         /* -1, 0, 1 */
+    enum topic_writer writer;
+    int16_t acks; /* -1, 0, 1 */
 };
 
 struct produce_part {

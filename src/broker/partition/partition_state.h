@@ -28,36 +28,6 @@
 
 enum partition_state { PARTITION_STARTING, PARTITION_RUNNING, PARTITION_STOPPING };
 
-struct tier_rules {
-    bool is_enabled;            /* remote.storage.enable */
-    bool copies;                /* not remote.log.copy.disable */
-    struct log_retention local; /* local.retention.* */
-    struct log_retention lag;   /* the segments that this would drop are due for upload */
-};
-
-/* The topic's configs as numbers, looked up once for each change. */
-struct partition_rules {
-    bool is_known; /* the rules are the topic's; false: defaults, as the metadata lacks the topic */
-    bool is_mirror; /* the topic has a mirror.source */
-    bool log_append_time;
-    bool delays; /* the topic has a delay.target */
-    int64_t delay_ms;
-    int compression; /* enum wire_compression; -1: as the producer chose */
-    int compression_level;
-    bool deletes_old; /* retention deletes whole segments; false where only compaction may delete */
-    bool compacts;    /* cleanup.policy says compact */
-    struct log_compaction_rules compaction;
-    int64_t message_bytes_max;
-    size_t record_bytes_max; /* of a record in a compressed batch, decompressed */
-    int64_t timestamp_before_max_ms;
-    int64_t timestamp_after_max_ms;
-    uint32_t insync_replicas_min;
-    struct log_retention retention;
-    bool tiers; /* tier.is_enabled, and this broker can do it */
-    struct tier_rules tier;
-    struct log_options log;
-};
-
 struct archive_list;
 struct delay_forwarder;
 struct delay_progress;
@@ -70,7 +40,8 @@ struct partition {
     struct applier applier;
     struct broker_shard *shard;
     struct partition_spec spec;
-    struct partition_rules rules;
+    struct topic_rules rules;
+    bool knows_rules; /* false: they are the defaults, as the metadata lacks the topic */
     enum partition_state state;
     struct partition_stopping
         *stopping; /* a stop in progress, or one that waits for the start; else NULL */

@@ -10,7 +10,6 @@
 
 /* Begins a snapshot with a list.  Without one, a snapshot begins with a version or a length. */
 #define SNAPSHOT_MARK (-1)
-#define AS_TOTAL_RETENTION (-2)
 
 uint64_t partition_log_start(const struct partition *partition)
 {
@@ -49,39 +48,9 @@ struct log_retention partition_local_retention(const struct partition *partition
                                                             : partition->tier_probed_offset);
     /* The list of a new replica is ahead of its log. */
     uint64_t unarchived = next_offset > archived_end ? next_offset - archived_end : 0;
-    struct log_retention local = partition->rules.tier.local;
+    struct log_retention local = tier_retention_of(partition->rules.tier.local);
     local.kept_offsets = unarchived > total->kept_offsets ? unarchived : total->kept_offsets;
     return local;
-}
-
-static int64_t local_limit(const struct topic_config *config, const char *name, int64_t total)
-{
-    int64_t limit = topic_config_number(config, name);
-    return limit == AS_TOTAL_RETENTION ? total : limit;
-}
-
-void partition_tier_set_rules(struct partition_rules *rules, const struct broker_shard *shard,
-                              const struct topic_config *config)
-{
-    const struct log_retention local = {
-        .retention_ms = local_limit(config, "local.retention.ms", rules->retention.retention_ms),
-        .retention_bytes =
-            local_limit(config, "local.retention.bytes", rules->retention.retention_bytes),
-        .caps_timestamps = true,
-    };
-    int64_t lag_ms = topic_config_number(config, "remote.copy.lag.ms");
-    rules->tier = (struct tier_rules){
-        .is_enabled = topic_config_boolean(config, "remote.storage.enable"),
-        .copies = !topic_config_boolean(config, "remote.log.copy.disable"),
-        .local = local,
-        /* A size of 0 takes all closed segments, and spares the active one. */
-        .lag = {.retention_ms = lag_ms > 0 ? lag_ms : -1,
-                .retention_bytes =
-                    lag_ms == 0 ? 0 : topic_config_number(config, "remote.copy.lag.bytes"),
-                .caps_timestamps = true},
-    };
-    rules->tiers =
-        rules->tier.is_enabled && shard->store != NULL && !rules->compacts && !rules->delays;
 }
 
 /* ---- The applied list ---- */

@@ -26,9 +26,12 @@ struct log_retention partition_local_retention(const struct partition *partition
 /* Looks for the newest object in the archive, unless this replica has found it (tier_probe.c). */
 void partition_tier_probe(struct partition *partition);
 
-/* Fills in rules->tiers and rules->tier; the other rules are set. */
-void partition_tier_set_rules(struct partition_rules *rules, const struct broker_shard *shard,
-                              const struct topic_config *config);
+/* A timestamp in the future must keep no record on the disk. */
+static inline struct log_retention tier_retention_of(struct topic_limits limits)
+{
+    return (struct log_retention){
+        .retention_ms = limits.ms, .retention_bytes = limits.bytes, .caps_timestamps = true};
+}
 
 /* The applier's part.  A note of another kind is ignored. */
 void partition_tier_apply(struct partition *partition, const uint8_t *note, size_t length);

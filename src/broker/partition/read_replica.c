@@ -21,10 +21,9 @@ static bool stands_in(const struct broker_shard *shard, uint32_t broker_id, stru
  * been deleted. */
 static bool is_kept_by_all(const struct partition *partition, int64_t offset)
 {
-    const struct log_retention *retention = &partition->rules.retention;
+    const struct topic_limits *retention = &partition->rules.retention;
     bool is_cut = partition->rules.tiers ||
-                  (partition->rules.deletes_old &&
-                   (retention->retention_ms >= 0 || retention->retention_bytes >= 0));
+                  (partition->rules.deletes_old && (retention->ms >= 0 || retention->bytes >= 0));
     int64_t start = (int64_t)log_start_offset(replica_group_log(partition->group));
     int64_t end = (int64_t)replica_high_watermark(partition->group);
     return offset >= start && (!is_cut || offset - start >= (end - start) / 4);

@@ -145,13 +145,14 @@ static int64_t expired_end(const struct partition *partition, const struct log_r
 /* Returns the offset below which the records are due for upload. */
 static int64_t due_end(const struct partition *partition, int64_t now_ms)
 {
-    const struct tier_rules *rules = &partition->rules.tier;
+    const struct log_retention lag = tier_retention_of(partition->rules.tier.lag);
+    const struct log_retention local = tier_retention_of(partition->rules.tier.local);
     const struct log *log = replica_group_log(partition->group);
-    if (!partition->rules.tiers || !rules->copies) {
+    if (!partition->rules.tiers || !partition->rules.tier.copies) {
         return 0;
     }
-    int64_t end = larger((int64_t)log_retention_end(log, &rules->lag, now_ms),
-                         (int64_t)log_retention_end(log, &rules->local, now_ms));
+    int64_t end = larger((int64_t)log_retention_end(log, &lag, now_ms),
+                         (int64_t)log_retention_end(log, &local, now_ms));
     return smaller(end, (int64_t)partition_decided_offset(partition));
 }
 

@@ -18,7 +18,6 @@
 
 #include <inttypes.h>
 #include <stdio.h>
-#include <stdlib.h>
 
 /* As in Kafka, the prefix and a config of the topic stand in for the permission to write. */
 #define TOPIC_PREFIX "dlq."
@@ -216,13 +215,13 @@ static void start_round(struct dead_letters *round, const struct share_configs *
         return;
     }
     round->copies_records = configs->copies_records;
-    round->bytes_max =
-        strtoul(effective_config_text(shard, &topic->config, "max.message.bytes"), NULL, 10);
+    round->bytes_max = (size_t)topic->rules.message_bytes_max;
     round->next_offset = round->ranges[0].first_offset;
     round->append =
         (struct append){.topic_id = topic->id,
                         .partition = (int32_t)(partition_spec_of(share->partition)->partition %
                                                topic->partition_count),
+                        .writer = TOPIC_WRITER_DEAD_LETTERS,
                         .done = appended};
     round->read = (struct record_read){
         .offset = (uint64_t)round->next_offset,

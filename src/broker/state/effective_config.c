@@ -60,25 +60,6 @@ const char *effective_config_text(const struct broker_shard *shard,
     return values[0].text;
 }
 
-int64_t effective_config_number(const struct broker_shard *shard, const struct topic_config *topic,
-                                const char *name)
-{
-    return strtoll(effective_config_text(shard, topic, name), NULL, 10);
-}
-
-void effective_config_merge(const struct broker_shard *shard, const struct topic_config *topic,
-                            struct topic_config *merged)
-{
-    struct layer layers[LAYERS];
-    find_layers(shard, topic, layers);
-    *merged = (struct topic_config){0};
-    for (size_t i = LAYERS; i-- > 0;) {
-        if (layers[i].config != NULL) {
-            topic_config_add(merged, layers[i].config);
-        }
-    }
-}
-
 /* ---- Limits ---- */
 
 /* Returns the value set while the broker runs, or else the one that it was started with. */

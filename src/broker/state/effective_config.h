@@ -3,7 +3,8 @@
  * effective_config.h -- the value of a config that is in force on this broker, and its source.
  *
  * The first value that exists is in force: the topic's own; the one set for this broker while it
- * runs; the one set for all brokers while they run; the config file's; the default.
+ * runs; the one set for all brokers while they run; the config file's; the default.  These
+ * texts are for showing.  Decisions rest on a topic's rules (cluster/topic_rules.h).
  *
  * Locality: the owner of the shard, whose copy of the metadata is read.
  */
@@ -41,12 +42,6 @@ size_t effective_config_values(const struct broker_shard *shard, const struct to
 /* Returns the value in force, by a name of the topic table. */
 const char *effective_config_text(const struct broker_shard *shard,
                                   const struct topic_config *topic, const char *name);
-int64_t effective_config_number(const struct broker_shard *shard, const struct topic_config *topic,
-                                const char *name);
-/* Merges the values of all sources, as if each were set for the topic.  The caller clears merged.
- */
-void effective_config_merge(const struct broker_shard *shard, const struct topic_config *topic,
-                            struct topic_config *merged);
 
 /* This broker's limits that can change while it runs (dynamic_config.h).  They are computed again
  * after each change. */

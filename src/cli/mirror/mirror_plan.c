@@ -19,14 +19,6 @@ static bool begins_with(const char *text, const char *prefix)
     return strncmp(text, prefix, strlen(prefix)) == 0;
 }
 
-/* Returns true for a config that depends on the brokers, storage or registry of a cluster. */
-static bool is_local(const char *name)
-{
-    return begins_with(name, "mirror.") || begins_with(name, "remote.") ||
-           begins_with(name, "local.") || begins_with(name, "confluent.") ||
-           strstr(name, ".replicas") != NULL;
-}
-
 /* A topic also gets the value that it has from the source's brokers, where the target's differs.
  * Otherwise a longer default retention would be lost. */
 static int32_t find_changes(const struct config_values *from, const struct config_values *to,
@@ -40,8 +32,9 @@ static int32_t find_changes(const struct config_values *from, const struct confi
         bool is_set = (to->overrides >> i & 1) != 0;
         bool differs =
             value != NULL && (to->values[i] == NULL || strcmp(value, to->values[i]) != 0);
-        bool is_removed = value == NULL && is_set && begins_with(row->name, "delay.");
-        if (!is_local(row->name) &&
+        const struct topic_config_traits traits = topic_config_traits_of(row);
+        bool is_removed = value == NULL && is_set && traits.is_extension;
+        if (!traits.is_local &&
             (is_removed ||
              (is_override ? differs || !is_set : differs && (row->honoured || is_set)))) {
             changes[count++] = (struct config_change){row->name, value};

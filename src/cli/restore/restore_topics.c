@@ -137,17 +137,14 @@ bool restore_choose_topics(struct restore *restore, const char *name, const char
 
 /* ---- Creation ---- */
 
-/* A copy of a delay topic would forward its records a second time.  A copy under another name has
- * no subjects. */
-static bool is_carried(const struct restored_topic *topic, const char *config,
+static bool is_carried(const struct restored_topic *topic, const struct topic_config_row *row,
                        const struct config_change *changes, int32_t change_count)
 {
-    bool needs_name = strncmp(config, "delay.", strlen("delay.")) == 0 ||
-                      strncmp(config, "confluent.", strlen("confluent.")) == 0;
-    bool is_carried = strncmp(config, "mirror.", strlen("mirror.")) != 0 &&
-                      (!needs_name || strcmp(topic->name, topic->old->name) == 0);
+    const struct topic_config_traits traits = topic_config_traits_of(row);
+    bool is_carried =
+        !traits.marks_copy && (!traits.needs_name || strcmp(topic->name, topic->old->name) == 0);
     for (int32_t i = 0; i < change_count; i++) {
-        is_carried = is_carried && strcmp(changes[i].name, config) != 0;
+        is_carried = is_carried && strcmp(changes[i].name, row->name) != 0;
     }
     return is_carried;
 }
@@ -162,7 +159,7 @@ static bool create(struct restore *restore, const struct restored_topic *topic,
     int32_t count = 0;
     for (size_t i = 0; i < old->config.count; i++) {
         const struct topic_config_override *set = &old->config.overrides[i];
-        if (is_carried(topic, set->row->name, changes, change_count)) {
+        if (is_carried(topic, set->row, changes, change_count)) {
             configs[count++] = (struct config_change){set->row->name, set->value};
         }
     }

@@ -61,11 +61,11 @@ static struct buf *batch_of(const char *letters)
     return wire_batch_writer_finish(&writer);
 }
 
-static void start(struct bench *bench, struct buf *batch, bool is_admitted)
+static void start(struct bench *bench, struct buf *batch, enum topic_writer writer)
 {
     bench->is_done = false;
     bench->append = (struct append){
-        .topic_id = bench->topic->id, .batch = batch, .is_admitted = is_admitted, .done = appended};
+        .topic_id = bench->topic->id, .batch = batch, .writer = writer, .done = appended};
     append_start(&bench->fixture.shard, &bench->append);
     assert_false(bench->is_done);
 }
@@ -126,7 +126,7 @@ static void a_batch_outlasts_a_leader_and_is_done_when_committed(void **state)
     (void)state;
     struct bench bench;
     open_bench(&bench, NULL);
-    start(&bench, batch_of("ab"), false);
+    start(&bench, batch_of("ab"), TOPIC_WRITER_DEAD_LETTERS);
     turn_until_end(&bench, 2);
     fake_group_follow(bench.group, 2, FIXTURE_TERM + 1);
     fake_group_lead(bench.group, FIXTURE_TERM + 2);
@@ -134,7 +134,7 @@ static void a_batch_outlasts_a_leader_and_is_done_when_committed(void **state)
     assert_int_equal(finish(&bench), WIRE_ERROR_NONE);
     assert_string_equal(read_range(&bench, 0, UINT64_MAX), "ab");
 
-    start(&bench, batch_of("c"), false);
+    start(&bench, batch_of("c"), TOPIC_WRITER_DEAD_LETTERS);
     assert_int_equal(finish(&bench), WIRE_ERROR_NONE);
     assert_string_equal(read_range(&bench, 0, UINT64_MAX), "abc");
     assert_int_equal(bench.producer_id, FIRST_PRODUCER_ID);
@@ -163,7 +163,7 @@ static void the_repeat_of_an_owner_is_appended_once(void **state)
     fixture_close(&bench.fixture);
 }
 
-static void the_rules_of_the_topic_hold_unless_the_batch_is_admitted(void **state)
+static void the_rules_of_the_topic_bind_dead_letters_but_not_due_records(void **state)
 {
     (void)state;
     static const struct {
@@ -177,9 +177,9 @@ static void the_rules_of_the_topic_hold_unless_the_batch_is_admitted(void **stat
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         struct bench bench;
         open_bench(&bench, rows[i].config);
-        start(&bench, batch_of("a"), false);
+        start(&bench, batch_of("a"), TOPIC_WRITER_DEAD_LETTERS);
         assert_int_equal(finish(&bench), rows[i].error);
-        start(&bench, batch_of("b"), true);
+        start(&bench, batch_of("b"), TOPIC_WRITER_DELAY);
         assert_int_equal(finish(&bench), WIRE_ERROR_NONE);
         assert_string_equal(read_range(&bench, 0, UINT64_MAX), "b");
         fixture_close(&bench.fixture);
@@ -191,12 +191,12 @@ static void a_missing_partition_ends_an_append_and_a_cancelled_one_is_silent(voi
     (void)state;
     struct bench bench;
     open_bench(&bench, NULL);
-    start(&bench, batch_of("a"), false);
+    start(&bench, batch_of("a"), TOPIC_WRITER_DEAD_LETTERS);
     bench.append.partition = 1;
     assert_int_equal(finish(&bench), WIRE_ERROR_UNKNOWN_TOPIC_ID);
     append_cancel(&bench.append);
 
-    start(&bench, batch_of("a"), false);
+    start(&bench, batch_of("a"), TOPIC_WRITER_DEAD_LETTERS);
     turn_until_end(&bench, 1);
     append_cancel(&bench.append);
     fake_group_commit_all(bench.group);
@@ -212,9 +212,9 @@ static void single_records_are_read_from_compressed_batches(void **state)
     (void)state;
     struct bench bench;
     open_bench(&bench, (const char *const[]){"compression.type", "zstd", NULL});
-    start(&bench, batch_of("abc"), false);
+    start(&bench, batch_of("abc"), TOPIC_WRITER_DEAD_LETTERS);
     assert_int_equal(finish(&bench), WIRE_ERROR_NONE);
-    start(&bench, batch_of("de"), false);
+    start(&bench, batch_of("de"), TOPIC_WRITER_DEAD_LETTERS);
     turn_until_end(&bench, 5);
     assert_string_equal(read_range(&bench, 1, 5), "bc"); /* the rest is not committed */
     assert_int_equal(bench.read.offset, 3);
@@ -258,7 +258,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_batch_outlasts_a_leader_and_is_done_when_committed),
         cmocka_unit_test(the_repeat_of_an_owner_is_appended_once),
-        cmocka_unit_test(the_rules_of_the_topic_hold_unless_the_batch_is_admitted),
+        cmocka_unit_test(the_rules_of_the_topic_bind_dead_letters_but_not_due_records),
         cmocka_unit_test(a_missing_partition_ends_an_append_and_a_cancelled_one_is_silent),
         cmocka_unit_test(single_records_are_read_from_compressed_batches),
         cmocka_unit_test(a_damaged_message_is_refused),

@@ -757,7 +757,7 @@ static void what_is_dropped_next_is_read_from_the_leader(void **state)
     assert_int_equal(fetch_in_rack(&fixture, "b", 0).preferred_read_replica, 2);
     const struct cluster_topic *cut = cluster_topic_find(fixture.shard.metadata, "u", 1);
     const struct cluster_topic *whole = cluster_topic_find(fixture.shard.metadata, "t", 1);
-    partition_configure(&fixture.shard, whole->partitions[0].raft_group_id, &cut->config);
+    partition_configure(&fixture.shard, whole->partitions[0].raft_group_id, &cut->rules);
     assert_int_equal(fetch_in_rack(&fixture, "b", 1).preferred_read_replica, -1);
     assert_int_equal(fetch_in_rack(&fixture, "b", 2).preferred_read_replica, 2);
     fixture_close(&fixture);

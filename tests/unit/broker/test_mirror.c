@@ -39,8 +39,9 @@ static void apply(struct wire_writer *record)
 
 static void configure(bool is_mirror)
 {
-    partition_configure(&fixture.shard, hosted->spec.raft_group_id,
-                        is_mirror ? &mirror_config : &(struct topic_config){0});
+    const struct topic_rules rules = cluster_rules_of(
+        fixture.shard.metadata, is_mirror ? &mirror_config : &(struct topic_config){0}, false);
+    partition_configure(&fixture.shard, hosted->spec.raft_group_id, &rules);
 }
 
 /* Handlers then see a promoted topic, and the partition does after configure(). */
@@ -252,7 +253,7 @@ static void a_coordinator_ends_no_transaction_of_the_source(void **state)
 {
     (void)state;
     struct marking marking;
-    hosted->rules.is_known = hosted->rules.is_mirror = false;
+    hosted->knows_rules = hosted->rules.is_mirror = false;
     mark(&marking);
     assert_int_equal(fake_group_end(group), 0);
     configure(true);
@@ -306,7 +307,7 @@ static void a_leader_that_lacks_the_topic_promotes_nothing(void **state)
     (void)state;
     struct exchange exchange;
     copy_first();
-    hosted->rules.is_known = hosted->rules.is_mirror = false;
+    hosted->knows_rules = hosted->rules.is_mirror = false;
     elect_again();
     commit(3);
     configure(true);

@@ -645,18 +645,18 @@ static void a_deletion_leaves_a_later_start_alone(void **state)
 static void a_partition_outlives_its_group(void **state)
 {
     (void)state;
-    static const struct topic_config config;
     struct world world;
     bool is_stopped = false;
     world_open(&world);
     assert_int_equal(start(&world), REPLICA_OK);
+    const struct topic_rules rules = partition_find(&world.shard, GROUP_ID)->rules;
     replica_manager_stop(world.shard.replicas, set_flag, &is_stopped);
     while (!is_stopped) {
-        partition_configure(&world.shard, GROUP_ID, &config);
+        partition_configure(&world.shard, GROUP_ID, &rules);
         partition_apply_retention(partition_find(&world.shard, GROUP_ID), 1000);
         shard_turn(&world.shard);
     }
-    partition_configure(&world.shard, GROUP_ID, &config);
+    partition_configure(&world.shard, GROUP_ID, &rules);
     partition_apply_retention(partition_find(&world.shard, GROUP_ID), 1000);
     assert_int_equal(stop(&world, false), REPLICA_NOT_RUNNING);
     assert_null(partition_find(&world.shard, GROUP_ID));

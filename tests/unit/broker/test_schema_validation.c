@@ -445,9 +445,9 @@ static bool may_have(const char *topic, const char *name)
 {
     struct topic_config config = {0};
     struct cluster_problem problem;
-    topic_config_set(&config, topic_config_find(name, strlen(name)), "false", strlen("false"));
+    topic_config_set(&config, topic_config_find(name, strlen(name)), "true", strlen("true"));
     bool is_good =
-        plan_check_validation(fixture.shard.metadata, wire_string_from(topic), &config, &problem);
+        plan_check_topic_rules(fixture.shard.metadata, wire_string_from(topic), &config, &problem);
     topic_config_clear(&config);
     return is_good;
 }

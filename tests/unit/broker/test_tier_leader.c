@@ -249,10 +249,13 @@ static void configure(const char *name, const char *value)
     wire_writer_init(&record, 64);
     cluster_plan_alter_topic_config(world.shard.metadata, &world.partition.spec.topic_id,
                                     &alteration, 1, false, &record, &problem);
-    world.partition.rules = (struct partition_rules){
-        .deletes_old = true, .retention = {.retention_ms = -1, .retention_bytes = -1}};
-    partition_tier_set_rules(&world.partition.rules, &world.shard,
-                             &fixture_apply(world.shard.metadata, &record).topic->config);
+    world.partition.rules = fixture_apply(world.shard.metadata, &record).topic->rules;
+}
+
+static void switch_off(void)
+{
+    configure("remote.log.delete.on.disable", "true");
+    configure("remote.storage.enable", "false");
 }
 
 /* Answers the requests of the running sweep for a folder with one object.  Returns true when the
@@ -309,6 +312,7 @@ static int set_up(void **state)
     };
     const struct cluster_topic_request request = fixture_request("t", 1, 1, 1, 1);
     world.shard.metadata->raised_levels[CLUSTER_FEATURE_FLOTILLA] = CLUSTER_LEVEL_ARCHIVE;
+    cluster_set_owner(world.shard.metadata, &(struct cluster_owner){.has_archive = true});
     (void)fixture_create(world.shard.metadata, &request);
     configure("remote.storage.enable", "true");
     return 0;
@@ -399,7 +403,7 @@ static void replicas_keep_all_that_is_not_archived(void **state)
     assert_int_equal(partition_local_retention(&world.partition, &total).kept_offsets, 1000);
     world.partition.tier_probed_offset = 20;
     assert_int_equal(partition_local_retention(&world.partition, &total).kept_offsets, 980);
-    configure("remote.storage.enable", "false"); /* or this broker has old metadata */
+    switch_off(); /* or this broker has old metadata */
     assert_true(partition_is_tiered(&world.partition));
 }
 
@@ -431,8 +435,9 @@ static void old_configs_delete_nothing(void **state)
 {
     (void)state;
     archive_up_to(10);
-    configure("remote.storage.enable", "false");
-    world.partition.tier->config_version++; /* an earlier leader has seen the next change */
+    switch_off();
+    /* An earlier leader has seen the next change. */
+    world.partition.tier->config_version = world.shard.metadata->tiering.config_version + 1;
     look_with(1, 0);
     assert_int_equal(world.note_count, world.applied_count);
     assert_int_equal(world.proposed_start, 0);
@@ -447,7 +452,7 @@ static void switching_on_again_waits_for_the_empty_list(void **state)
     (void)state;
     archive_up_to(20);
     world.local_start = 10;
-    configure("remote.storage.enable", "false");
+    switch_off();
     look();
     configure("remote.storage.enable", "true");
     world.closed_end = 30;

@@ -134,20 +134,6 @@ static void test_overrides(void **state)
     assert_int_equal(copy.count, 0);
 }
 
-static void test_values_may_not_contradict_each_other(void **state)
-{
-    (void)state;
-    struct topic_config config = {0};
-    assert_null(topic_config_contradiction(&config));
-    topic_config_set(&config, row_of("min.compaction.lag.ms"), "100", 3);
-    assert_null(topic_config_contradiction(&config));
-    topic_config_set(&config, row_of("max.compaction.lag.ms"), "100", 3);
-    assert_null(topic_config_contradiction(&config));
-    topic_config_set(&config, row_of("max.compaction.lag.ms"), "99", 2);
-    assert_non_null(topic_config_contradiction(&config));
-    topic_config_clear(&config);
-}
-
 static void test_blanks_around_values_do_not_count(void **state)
 {
     (void)state;
@@ -183,7 +169,6 @@ int main(void)
         cmocka_unit_test(test_words),
         cmocka_unit_test(test_value_may_not_hide_bytes),
         cmocka_unit_test(test_overrides),
-        cmocka_unit_test(test_values_may_not_contradict_each_other),
         cmocka_unit_test(test_blanks_around_values_do_not_count),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,0 +1,189 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * plan_topic_rules.c -- decides whether a topic or the brokers may get these configs.
+ *
+ * A request answers only for the conflicts that it adds (topic_rules.h).  A copy adds none: its
+ * configs have existed together in the source.  So every topic can be altered, restored and
+ * mirrored, whatever has become of the defaults.
+ *
+ * Locality: the shard that owns the copy.
+ */
+#include "cluster/internal_topic.h"
+#include "cluster/metadata.h"
+#include "cluster/plan.h"
+
+#include <string.h>
+
+struct change {
+    const struct cluster_metadata *metadata;
+    struct wire_string name;
+    const struct cluster_topic *topic; /* NULL: a new one */
+    const struct topic_config *before;
+    const struct topic_config *after;
+    struct topic_rules rules; /* afterwards */
+};
+
+static int16_t level_of(const struct cluster_metadata *metadata)
+{
+    return cluster_feature_level(metadata, CLUSTER_FEATURE_FLOTILLA);
+}
+
+static bool alters(const struct change *change, const char *name)
+{
+    return plan_values_differ(topic_config_override(change->before, name),
+                              topic_config_override(change->after, name));
+}
+
+/* Returns true when the change makes a mirror topic, or alters only what a mirror copies. */
+static bool is_copy(const struct change *change)
+{
+    if (!change->rules.is_mirror) {
+        return false;
+    }
+    for (size_t i = 0; change->topic != NULL && i < topic_config_row_count(); i++) {
+        const struct topic_config_row *row = topic_config_row(i);
+        if (topic_config_traits_of(row).is_local && alters(change, row->name)) {
+            return false;
+        }
+    }
+    return true;
+}
+
+/* ---- Objections: each function returns the reason to refuse the change, or NULL ---- */
+
+static const char *conflict_objection(const struct change *change)
+{
+    uint32_t present = change->topic != NULL ? change->topic->rules.conflicts : 0;
+    return is_copy(change) ? NULL : topic_conflict_text(change->rules.conflicts & ~present);
+}
+
+/* A topic has mirror.source from its creation or never, and loses it for good.  So any copy of the
+ * metadata that has the topic without the config proves that the topic takes producers. */
+static const char *mirror_objection(const struct change *change)
+{
+    const char *source = topic_config_override(change->after, "mirror.source");
+    if (source == NULL) {
+        return topic_config_override(change->after, "mirror.error") != NULL
+                   ? "only a mirror topic can have a mirror.error; a promotion deletes both configs"
+                   : NULL;
+    }
+    if (change->topic != NULL && alters(change, "mirror.source")) {
+        return "only a new topic can get a mirror.source, or two histories would mix";
+    }
+    return *source == '\0' ? "mirror.source must name the source" : NULL;
+}
+
+/* The target is a name, and need not exist.  So every loop is closed by a change that comes here.
+ * Two changes at the same moment can still close one together, so the forwarder looks again. */
+static const char *delay_objection(const struct change *change)
+{
+    const char *target = topic_config_text(change->after, "delay.target");
+    if (*target == '\0') {
+        return topic_config_number(change->after, "delay.ms") > 0 ? "delay.ms needs a delay.target"
+                                                                  : NULL;
+    }
+    if (cluster_topic_name_error(target, strlen(target)) != NULL) {
+        return "delay.target is no valid name of a topic";
+    }
+    if (!alters(change, "delay.target") || is_copy(change)) {
+        return NULL;
+    }
+    if (internal_topic_has_name(change->metadata, wire_string_from(target))) {
+        return "an internal topic cannot be a delay.target";
+    }
+    return metadata_delay_leads_to(change->metadata, change->name, target)
+               ? "delay.target leads back to this topic, so records would go round for ever"
+               : NULL;
+}
+
+/* Releases without tiered storage have accepted remote.storage.enable and ignored it.  So only a
+ * change of the config is judged. */
+static const char *tier_objection(const struct change *change)
+{
+    bool is_enabled = topic_config_boolean(change->after, "remote.storage.enable");
+    if (is_enabled == topic_config_boolean(change->before, "remote.storage.enable")) {
+        return NULL;
+    }
+    if (level_of(change->metadata) < CLUSTER_LEVEL_ARCHIVE) {
+        return is_enabled ? "remote.storage.enable needs flotilla.version 5: run `flotilla cluster "
+                            "upgrade`"
+                          : NULL;
+    }
+    if (is_enabled) {
+        return change->metadata->owner.has_archive
+                   ? NULL
+                   : "remote.storage.enable needs an archive: set archive_url on all brokers";
+    }
+    return topic_config_boolean(change->after, "remote.log.delete.on.disable")
+               ? NULL
+               : "switching remote.storage.enable off deletes the records in the archive, and "
+                 "needs "
+                 "remote.log.delete.on.disable=true; remote.log.copy.disable=true keeps them";
+}
+
+/* No default may decide whether schemas are kept. */
+static const char *registry_objection(const struct change *change)
+{
+    const struct topic_facts alone = {.own = change->after, .defaults = &(struct topic_config){0}};
+    return change->topic != NULL && internal_topic_is_schemas(change->topic) &&
+                   topic_rules_resolve(&alone).deletes_old
+               ? "the topic holds the schema registry, and needs cleanup.policy=compact"
+               : NULL;
+}
+
+/* ---- The checks ---- */
+
+static bool passes(const char *objection, struct cluster_problem *problem)
+{
+    if (objection != NULL) {
+        plan_refuse(problem, WIRE_ERROR_INVALID_CONFIG, "%s", objection);
+    }
+    return objection == NULL;
+}
+
+/* A build cannot apply a record with the name of a config that it lacks. */
+static bool check_levels(const struct cluster_metadata *metadata, const struct topic_config *config,
+                         bool is_of_topic, struct cluster_problem *problem)
+{
+    for (size_t i = 0; i < config->count; i++) {
+        const struct topic_config_row *row = config->overrides[i].row;
+        const struct topic_config_traits traits = topic_config_traits_of(row);
+        int level = is_of_topic ? traits.topic_level : traits.broker_level;
+        if (level_of(metadata) < level) {
+            plan_refuse(problem, WIRE_ERROR_INVALID_CONFIG,
+                        "%s needs flotilla.version %d: run `flotilla cluster upgrade`",
+                        is_of_topic ? row->name : row->broker_name, level);
+            return false;
+        }
+    }
+    return true;
+}
+
+bool plan_check_topic_rules(const struct cluster_metadata *metadata, struct wire_string name,
+                            const struct topic_config *config, struct cluster_problem *problem)
+{
+    static const struct topic_config none;
+    const struct cluster_topic *topic =
+        cluster_topic_find(metadata, name.data, (size_t)name.length);
+    const struct change change = {
+        .metadata = metadata,
+        .name = name,
+        .topic = topic,
+        .before = topic != NULL ? &topic->config : &none,
+        .after = config,
+        .rules = cluster_rules_of(metadata, config, internal_topic_has_name(metadata, name)),
+    };
+    return check_levels(metadata, config, true, problem) &&
+           passes(tier_objection(&change), problem) && passes(mirror_objection(&change), problem) &&
+           passes(delay_objection(&change), problem) &&
+           passes(conflict_objection(&change), problem) &&
+           passes(registry_objection(&change), problem);
+}
+
+bool plan_check_defaults(const struct cluster_metadata *metadata, const struct topic_config *config,
+                         struct cluster_problem *problem)
+{
+    return check_levels(metadata, config, false, problem) &&
+           passes(topic_conflict_text(cluster_rules_of(metadata, config, false).conflicts),
+                  problem);
+}
