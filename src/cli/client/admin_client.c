@@ -7,7 +7,6 @@
 #include "base/assert.h"
 #include "cli/client/addresses.h"
 #include "cli/client/broker_connection.h"
-#include "wire/api_versions.h"
 
 #include <stdarg.h>
 #include <stdio.h>
@@ -109,6 +108,13 @@ int admin_check_error(const char *subject, int16_t error, struct wire_string mes
     return tool_fail("%s: %s", subject, admin_error_text(error));
 }
 
+int admin_check_result(const struct admin_client *admin, const char *subject, int16_t error)
+{
+    return error == WIRE_ERROR_NETWORK_EXCEPTION
+               ? admin_report(admin)
+               : admin_check_error(subject, error, wire_string_from(admin->error));
+}
+
 /* ---- Requests ---- */
 
 struct wire_writer *admin_begin_request(struct admin_client *admin)
@@ -186,6 +192,9 @@ bool admin_receive(struct admin_client *admin, struct admin_broker *broker, int1
 bool admin_exchange(struct admin_client *admin, struct admin_broker *broker, int16_t type,
                     int16_t version)
 {
+    if (broker == &admin->bootstrap && *broker->address == 0) {
+        return admin_exchange_any(admin, type, version);
+    }
     return admin_send(admin, broker, type, version) && admin_receive(admin, broker, type);
 }
 
@@ -205,14 +214,21 @@ bool admin_exchange_any(struct admin_client *admin, int16_t type, int16_t versio
     return has_response;
 }
 
+bool admin_request_versions(struct admin_client *admin, struct admin_broker *broker,
+                            int16_t version, struct api_versions_response *response)
+{
+    const struct api_versions_request request = {
+        .client_software_name = wire_string_from("flotilla"),
+        .client_software_version = wire_string_from("tool"),
+    };
+    return ADMIN_CALL_VERSION(admin, broker, api_versions, version, &request, response);
+}
+
 int16_t admin_check_serves(struct admin_client *admin, struct admin_broker *broker, int16_t type,
                            int16_t version)
 {
-    const struct api_versions_request request = {.client_software_name =
-                                                     wire_string_from("flotilla"),
-                                                 .client_software_version = wire_string_from("0")};
     struct api_versions_response response;
-    if (!ADMIN_CALL(admin, broker, api_versions, &request, &response)) {
+    if (!admin_request_versions(admin, broker, admin_version_of_api_versions, &response)) {
         return WIRE_ERROR_NETWORK_EXCEPTION;
     }
     for (int32_t i = 0; i < response.api_keys_count; i++) {

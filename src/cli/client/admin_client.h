@@ -16,6 +16,7 @@
 #include "cli/client/admin_apis.h"
 #include "cli/client/kafka_exchange.h"
 #include "cli/tool/tool.h"
+#include "wire/api_versions.h"
 #include "wire/error.h"
 
 struct admin_broker {
@@ -86,8 +87,10 @@ struct admin_client {
     char error[640];
     bool is_refused; /* TLS, authentication or encoding has failed: another try is useless */
 
-    struct admin_broker bootstrap; /* at an address that the user has named */
-    int64_t lost_connections;      /* count of open ones that have failed */
+    /* At an address that the user has named.  Until the client loads the metadata, an ADMIN_CALL to
+     * this broker is an ADMIN_CALL_ANY. */
+    struct admin_broker bootstrap;
+    int64_t lost_connections; /* count of open ones that have failed */
     struct map topics_by_name;
     struct arena arena;
     struct wire_writer body;
@@ -141,10 +144,8 @@ struct admin_partition *admin_find_partition(const struct admin_client *admin,
 /* Does the same at the first bootstrap broker that lets the tool in, and needs no metadata.  Every
  * call has a connection of its own, so a command that polls outlasts the end of a broker. */
 #define ADMIN_CALL_ANY(admin, api, request, response)                                              \
-    ADMIN_CALL_ANY_VERSION(admin, api, admin_version_of_##api, request, response)
-#define ADMIN_CALL_ANY_VERSION(admin, api, version, request, response)                             \
-    ADMIN_CODEC(admin, api, version, request, response,                                            \
-                admin_exchange_any(admin, admin_type_of_##api, version))
+    ADMIN_CODEC(admin, api, admin_version_of_##api, request, response,                             \
+                admin_exchange_any(admin, admin_type_of_##api, admin_version_of_##api))
 /* The halves of ADMIN_CALL, for requests that overlap.  A broker responds in the order of the
  * requests.  After a failure no response to an earlier request comes. */
 #define ADMIN_SEND(admin, broker, api, request)                                                    \
@@ -154,6 +155,9 @@ struct admin_partition *admin_find_partition(const struct admin_client *admin,
     (admin_receive(admin, broker, admin_type_of_##api) &&                                          \
      admin_expect(admin, api##_response_decode(decoded, admin_version_of_##api,                    \
                                                &(admin)->response.cursor)))
+/* Sends ApiVersions.  Returns false with the client's error. */
+bool admin_request_versions(struct admin_client *admin, struct admin_broker *broker,
+                            int16_t version, struct api_versions_response *response);
 /* Returns UNSUPPORTED_VERSION when the broker lacks the request, at which it would close the
  * connection.  Returns NETWORK_EXCEPTION with the client's error. */
 int16_t admin_check_serves(struct admin_client *admin, struct admin_broker *broker, int16_t type,
@@ -189,6 +193,8 @@ int16_t admin_take_error(struct admin_client *admin, int16_t error, struct wire_
 /* Returns TOOL_DONE for the error code 0.  Otherwise prints the broker's message about the subject,
  * or the text of the code, and returns TOOL_FAILED. */
 int admin_check_error(const char *subject, int16_t error, struct wire_string message);
+/* Does the same for the error code of an operation that has left the reason in the client. */
+int admin_check_result(const struct admin_client *admin, const char *subject, int16_t error);
 
 /* Tries the settings for TLS and authentication.  Returns true, after a message, when they are the
  * reason why no broker responds. */

@@ -138,16 +138,18 @@ const char *config_value(const struct config_values *configs, const char *name)
     return configs->values[topic_config_find(name, strlen(name)) - topic_config_row(0)];
 }
 
-int16_t configs_change(struct admin_client *admin, enum config_resource type,
-                       struct wire_string name, const struct config_change *changes, int32_t count)
+/* ---- Changes ---- */
+
+static int16_t alter(struct admin_client *admin, enum config_resource type, struct wire_string name,
+                     const struct config_change *changes, int32_t count, bool only_validates)
 {
     struct incremental_alter_configs_request_alter_configs_resource resource = {
         .resource_type = (int8_t)type,
         .resource_name = name,
         .configs = admin_allocate(admin, (size_t)count, sizeof *resource.configs),
         .configs_count = count};
-    const struct incremental_alter_configs_request request = {.resources = &resource,
-                                                              .resources_count = 1};
+    const struct incremental_alter_configs_request request = {
+        .resources = &resource, .resources_count = 1, .validate_only = only_validates};
     struct incremental_alter_configs_response response;
     for (int32_t i = 0; i < count; i++) {
         resource.configs[i] = (struct incremental_alter_configs_request_alterable_config){
@@ -161,6 +163,19 @@ int16_t configs_change(struct admin_client *admin, enum config_resource type,
     }
     return admin_take_error(admin, response.responses->error_code,
                             response.responses->error_message);
+}
+
+int16_t configs_change(struct admin_client *admin, enum config_resource type,
+                       struct wire_string name, const struct config_change *changes, int32_t count)
+{
+    return alter(admin, type, name, changes, count, false);
+}
+
+int16_t configs_validate(struct admin_client *admin, enum config_resource type,
+                         struct wire_string name, const struct config_change *changes,
+                         int32_t count)
+{
+    return alter(admin, type, name, changes, count, true);
 }
 
 int16_t configs_change_topic(struct admin_client *admin, const char *topic,

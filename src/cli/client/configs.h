@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * configs.h -- reads the configs of topics, groups and brokers, and changes those of a topic.
+ * configs.h -- reads and changes the configs of topics, groups and brokers.
  *
  * Locality: main thread; blocks.
  */
@@ -41,10 +41,14 @@ struct config_change {
     const char *value; /* NULL: the topic returns to the default */
 };
 
-/* Both return the broker's error code; the client then has the reason. */
+/* These three return the broker's error code; the client then has the reason. */
 int16_t configs_change(struct admin_client *admin, enum config_resource type,
                        struct wire_string name, const struct config_change *changes, int32_t count);
 int16_t configs_change_topic(struct admin_client *admin, const char *topic,
                              const struct config_change *changes, int32_t count);
+/* Asks whether the broker would accept the changes. */
+int16_t configs_validate(struct admin_client *admin, enum config_resource type,
+                         struct wire_string name, const struct config_change *changes,
+                         int32_t count);
 
 #endif

@@ -7,9 +7,9 @@
 #include "base/memory.h"
 #include "base/murmur2.h"
 #include "cli/client/partitions.h"
+#include "cli/client/transactions.h"
 #include "cli/tool/units.h"
 #include "wire/batch.h"
-#include "wire/init_producer_id.h"
 #include "wire/produce.h"
 
 #include <librdkafka/rdkafka.h>
@@ -128,15 +128,14 @@ bool direct_producer_flush(struct direct_producer *producer, long long *acknowle
 static bool begin_session(struct direct_producer *producer)
 {
     struct admin_client *admin = &producer->admin;
-    const struct init_producer_id_request request = {
-        .transactional_id = wire_string_from(NULL), .producer_id = -1, .producer_epoch = -1};
     struct init_producer_id_response response;
     int64_t deadline_ms = units_monotonic_ms() + admin->options->timeout_ms;
     if (!admin_connect(admin)) {
         return false;
     }
     do {
-        if (!ADMIN_CALL(admin, &admin->bootstrap, init_producer_id, &request, &response)) {
+        if (!transactions_init_producer(admin, &admin->bootstrap, wire_string_from(NULL), 0,
+                                        &response)) {
             admin_report(admin);
             return false;
         }

@@ -22,6 +22,7 @@ cli_client_sources = files(
   'mirror_topics.c',
   'partitions.c',
   'queues.c',
+  'quotas.c',
   'reassignment.c',
   'records.c',
   'registry_http.c',
@@ -29,5 +30,6 @@ cli_client_sources = files(
   'schema_codec.c',
   'scram_client.c',
   'share_consumer.c',
+  'topics.c',
   'transactions.c',
 )

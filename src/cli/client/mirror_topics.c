@@ -6,7 +6,7 @@
 
 #include "base/memory.h"
 #include "cli/client/partitions.h"
-#include "wire/create_topics.h"
+#include "cli/client/topics.h"
 #include "wire/mirror_append.h"
 
 /* ---- Topics ---- */
@@ -15,25 +15,21 @@ int16_t mirror_topic_create(struct admin_client *admin, const char *name, const 
                             int32_t partition_count, int16_t replication_factor,
                             const struct config_change *configs, int32_t config_count)
 {
-    struct create_topics_request_creatable_topic topic = {
-        .name = wire_string_from(name),
-        .num_partitions = partition_count,
+    const struct topic_settings settings = {
+        .partition_count = partition_count,
         .replication_factor = replication_factor,
-        .configs = admin_allocate(admin, (size_t)config_count + 1, sizeof *topic.configs),
-        .configs_count = config_count + 1};
-    const struct create_topics_request request = {
-        .topics = &topic, .topics_count = 1, .timeout_ms = admin->options->timeout_ms};
-    struct create_topics_response response;
-    for (int32_t i = 0; i <= config_count; i++) {
-        topic.configs[i].name =
-            wire_string_from(i < config_count ? configs[i].name : MIRROR_SOURCE_CONFIG);
-        topic.configs[i].value = wire_string_from(i < config_count ? configs[i].value : source);
+        .configs = admin_allocate(admin, (size_t)config_count + 1, sizeof *configs),
+        .config_count = config_count + 1};
+    for (int32_t i = 0; i < config_count; i++) {
+        settings.configs[i] = configs[i];
     }
-    if (!ADMIN_CALL(admin, &admin->bootstrap, create_topics, &request, &response) ||
-        !admin_expect(admin, response.topics_count == 1)) {
+    settings.configs[config_count] = (struct config_change){MIRROR_SOURCE_CONFIG, source};
+    const struct topic_result *result =
+        topics_create(admin, &admin->bootstrap, &name, 1, &settings, false);
+    if (result == NULL) {
         return WIRE_ERROR_NETWORK_EXCEPTION;
     }
-    return admin_take_error(admin, response.topics->error_code, response.topics->error_message);
+    return admin_take_error(admin, result->error, result->message);
 }
 
 int16_t mirror_topic_promote(struct admin_client *admin, const char *name)

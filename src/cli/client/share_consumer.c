@@ -9,7 +9,6 @@
 #include "cli/client/records.h"
 #include "cli/tool/progress.h"
 #include "cli/tool/units.h"
-#include "wire/metadata.h"
 #include "wire/share_acknowledge.h"
 #include "wire/share_fetch.h"
 #include "wire/share_group_heartbeat.h"
@@ -19,7 +18,6 @@
 #include <string.h>
 #include <sys/param.h>
 
-#define METADATA_VERSION 12 /* has topic ids */
 #define EPOCH_LEAVE (-1)
 #define SESSION_CLOSE (-1)
 #define MODE_EXACT_COUNT 1 /* KIP-1206 */
@@ -128,34 +126,19 @@ static bool beat(struct member *member)
                              &member->coordinator, request_beat, member);
 }
 
-static bool find_topic_ids(struct member *member)
+static void subscribe(struct member *member)
 {
     struct admin_client *admin = member->admin;
-    struct metadata_request_metadata_request_topic *asked =
-        admin_allocate(admin, (size_t)admin->topic_count, sizeof *asked);
+    require(admin->loads_topic_ids);
     member->topics = admin_allocate(admin, (size_t)admin->topic_count, sizeof *member->topics);
     member->topic_ids =
         admin_allocate(admin, (size_t)admin->topic_count, sizeof *member->topic_ids);
-    struct metadata_request request = {.topics = asked};
     for (int32_t i = 0; i < admin->topic_count; i++) {
         if (admin->topics[i].is_chosen) {
-            asked[request.topics_count++].name = wire_string_from(admin->topics[i].name);
+            member->topics[member->topic_count] = wire_string_from(admin->topics[i].name);
+            member->topic_ids[member->topic_count++] = admin->topics[i].id;
         }
     }
-    struct metadata_response response;
-    if (!ADMIN_CALL_ANY_VERSION(admin, metadata, METADATA_VERSION, &request, &response) ||
-        !admin_expect(admin, response.topics_count <= request.topics_count)) {
-        (void)admin_report(admin);
-        return false;
-    }
-    for (; member->topic_count < response.topics_count; member->topic_count++) {
-        const struct metadata_response_metadata_response_topic *topic =
-            &response.topics[member->topic_count];
-        member->topics[member->topic_count] =
-            wire_string_from(admin_copy_string(admin, topic->name));
-        member->topic_ids[member->topic_count] = topic->topic_id;
-    }
-    return true;
 }
 
 /* ---- A visit at one leader ---- */
@@ -420,7 +403,8 @@ bool share_consume(struct admin_client *admin, struct share_reading *reading)
     }
     snprintf(member.id, sizeof member.id, "%016llx%016llx", random[0], random[1]);
     message_arena_init(&member.arena);
-    bool is_good = find_topic_ids(&member) && read_rounds(&member);
+    subscribe(&member);
+    bool is_good = read_rounds(&member);
     if (member.epoch > 0) {
         member.epoch = EPOCH_LEAVE;
         (void)beat(&member);

@@ -7,7 +7,6 @@
 #include "base/array.h"
 #include "cli/client/coordinators.h"
 #include "wire/describe_transactions.h"
-#include "wire/init_producer_id.h"
 #include "wire/list_transactions.h"
 
 #include <stdlib.h>
@@ -145,17 +144,24 @@ bool transactions_describe(struct admin_client *admin, struct transaction *trans
                              &transaction->coordinator, request_state, transaction);
 }
 
+bool transactions_init_producer(struct admin_client *admin, struct admin_broker *broker,
+                                struct wire_string id, int32_t timeout_ms,
+                                struct init_producer_id_response *response)
+{
+    const struct init_producer_id_request request = {.transactional_id = id,
+                                                     .transaction_timeout_ms = timeout_ms,
+                                                     .producer_id = -1,
+                                                     .producer_epoch = -1};
+    return ADMIN_CALL(admin, broker, init_producer_id, &request, response);
+}
+
 static int16_t request_epoch(struct admin_client *admin, struct admin_broker *coordinator,
                              void *context)
 {
     const struct transaction *transaction = context;
-    const struct init_producer_id_request request = {.transactional_id = transaction->id,
-                                                     .transaction_timeout_ms =
-                                                         transaction->timeout_ms,
-                                                     .producer_id = -1,
-                                                     .producer_epoch = -1};
     struct init_producer_id_response response;
-    if (!ADMIN_CALL(admin, coordinator, init_producer_id, &request, &response)) {
+    if (!transactions_init_producer(admin, coordinator, transaction->id, transaction->timeout_ms,
+                                    &response)) {
         return WIRE_ERROR_NETWORK_EXCEPTION;
     }
     return response.error_code;

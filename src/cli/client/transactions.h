@@ -10,6 +10,7 @@
 #define CLI_CLIENT_TRANSACTIONS_H
 
 #include "cli/client/admin_client.h"
+#include "wire/init_producer_id.h"
 
 struct transaction_partition {
     const char *topic;
@@ -45,6 +46,12 @@ void transactions_free(struct transactions *transactions);
 bool transactions_describe(struct admin_client *admin, struct transaction *transaction);
 /* Gives a described id a new epoch.  The coordinator aborts an ongoing transaction before that. */
 bool transactions_fence(struct admin_client *admin, struct transaction *transaction);
+
+/* Sends InitProducerId; the id is null for a producer without transactions.  Returns false with the
+ * admin client's error, and prints nothing. */
+bool transactions_init_producer(struct admin_client *admin, struct admin_broker *broker,
+                                struct wire_string id, int32_t timeout_ms,
+                                struct init_producer_id_response *response);
 
 /* Returns whether a transaction has begun, and not all of its markers are written. */
 bool transactions_is_open(const struct transaction *transaction);

@@ -74,12 +74,8 @@ static int take_levels(struct upgrade *upgrade, const struct api_versions_respon
 
 static int request_levels(struct admin_client *admin, struct upgrade *upgrade)
 {
-    const struct api_versions_request request = {
-        .client_software_name = wire_string_from("flotilla"),
-        .client_software_version = wire_string_from("tool"),
-    };
     struct api_versions_response response;
-    return ADMIN_CALL_ANY_VERSION(admin, api_versions, API_VERSIONS_VERSION, &request, &response)
+    return admin_request_versions(admin, &admin->bootstrap, API_VERSIONS_VERSION, &response)
                ? take_levels(upgrade, &response)
                : admin_report(admin);
 }

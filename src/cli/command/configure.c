@@ -3,33 +3,24 @@
  * configure.c -- flotilla topic, queue and cluster configure: set configs or return them to
  * their defaults, and keep the others.
  */
-#include "base/memory.h"
+#include "base/array.h"
 #include "cli/client/configs.h"
 #include "cli/command/command_table.h"
 #include "cli/tool/names.h"
 #include "cli/tool/output.h"
 #include "cli/tool/units.h"
-#include "wire/incremental_alter_configs.h"
 
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
-
-#define OPERATION_SET 0
-#define OPERATION_DELETE 1
-
-typedef struct incremental_alter_configs_request_alterable_config alterable_config;
-typedef struct incremental_alter_configs_response_alter_configs_resource_response resource_result;
 
 struct configuration {
     enum config_resource type;
-    const char *name;          /* of the resource; "" for all brokers */
-    const char *subject;       /* the same for people */
-    alterable_config *configs; /* point into texts and the command line */
-    int32_t count;
+    const char *name;    /* of the resource; "" for all brokers */
+    const char *subject; /* the same for people */
+    struct config_change *changes;
+    size_t count;
+    size_t capacity;
     struct names deletions;
-    struct units_text *numbers; /* for each argument: its value without a unit */
-    bool is_dry_run;
 };
 
 static const char *noun_of(const struct configuration *configuration, const char *of_brokers)
@@ -40,20 +31,10 @@ static const char *noun_of(const struct configuration *configuration, const char
     return configuration->type == CONFIG_RESOURCE_TOPIC ? "topic" : "queue";
 }
 
-static alterable_config *add_config(struct configuration *configuration, const char *name,
-                                    size_t length, int8_t operation)
+static void add_change(struct configuration *configuration, const char *name, const char *value)
 {
-    configuration->configs = realloc(configuration->configs, (size_t)(configuration->count + 1) *
-                                                                 sizeof(*configuration->configs));
-    if (configuration->configs == NULL) {
-        abort();
-    }
-    alterable_config *config = &configuration->configs[configuration->count++];
-    incremental_alter_configs_request_alterable_config_init(config);
-    config->name = (struct wire_string){name, (int32_t)length};
-    config->config_operation = operation;
-    config->value = (struct wire_string){NULL, -1};
-    return config;
+    array_reserve(configuration->changes, configuration->capacity, configuration->count + 1);
+    configuration->changes[configuration->count++] = (struct config_change){name, value};
 }
 
 /* Reads the command line.  Returns false after a message. */
@@ -61,7 +42,6 @@ static bool read_arguments(const struct tool_options *options, struct configurat
 {
     const char *pair;
     int cursor = 0;
-    configuration->is_dry_run = tool_has_flag(options, "--dry-run");
     if (configuration->type != CONFIG_RESOURCE_BROKER) {
         tool_next_value(options, NULL, &cursor); /* the name */
     }
@@ -71,17 +51,16 @@ static bool read_arguments(const struct tool_options *options, struct configurat
             tool_usage("'%s' is not KEY=VALUE", pair);
             return false;
         }
-        alterable_config *config =
-            add_config(configuration, pair, (size_t)(equals - pair), OPERATION_SET);
-        config->value = wire_string_from(units_config_value(
-            pair, (size_t)(equals - pair), equals + 1, &configuration->numbers[cursor - 1]));
+        const char *name =
+            admin_copy_string(options->admin, (struct wire_string){pair, (int32_t)(equals - pair)});
+        struct units_text *number = admin_allocate(options->admin, 1, sizeof *number);
+        add_change(configuration, name, units_config_value(name, strlen(name), equals + 1, number));
     }
     for (cursor = 0; (pair = tool_next_value(options, "--delete", &cursor)) != NULL;) {
         names_add_list(&configuration->deletions, pair);
     }
     for (size_t i = 0; i < configuration->deletions.count; i++) {
-        const char *name = configuration->deletions.items[i];
-        add_config(configuration, name, strlen(name), OPERATION_DELETE);
+        add_change(configuration, configuration->deletions.items[i], NULL);
     }
     if (configuration->count == 0) {
         tool_usage("%s configure needs KEY=VALUE or --delete KEY",
@@ -91,49 +70,30 @@ static bool read_arguments(const struct tool_options *options, struct configurat
     return true;
 }
 
-static int report(const struct tool_options *options, const struct configuration *configuration,
-                  const resource_result *result)
+static int alter(struct admin_client *admin, const struct configuration *configuration)
 {
-    const char *done = configuration->is_dry_run ? "would configure" : "configured";
-    if (result->error_code != WIRE_ERROR_NONE) {
-        return admin_check_error(configuration->subject, result->error_code, result->error_message);
+    bool is_dry_run = tool_has_flag(admin->options, "--dry-run");
+    const char *done = is_dry_run ? "would configure" : "configured";
+    int16_t error = (is_dry_run ? configs_validate : configs_change)(
+        admin, configuration->type, wire_string_from(configuration->name), configuration->changes,
+        (int32_t)configuration->count);
+    if (error != WIRE_ERROR_NONE) {
+        return admin_check_result(admin, configuration->subject, error);
     }
-    return tool_report(options,
+    return tool_report(admin->options,
                        json_pack("{so ss}", noun_of(configuration, "subject"),
                                  tool_json_text(configuration->subject), "result", done),
                        "%s %s\n", done, tool_shown(configuration->subject));
 }
 
-static int alter(struct admin_client *admin, const struct configuration *configuration)
-{
-    struct incremental_alter_configs_request_alter_configs_resource resource = {
-        .resource_type = (int8_t)configuration->type,
-        .resource_name = wire_string_from(configuration->name),
-        .configs = configuration->configs,
-        .configs_count = configuration->count};
-    const struct incremental_alter_configs_request request = {
-        .resources = &resource, .resources_count = 1, .validate_only = configuration->is_dry_run};
-    struct incremental_alter_configs_response response;
-    if (!ADMIN_CALL_ANY(admin, incremental_alter_configs, &request, &response) ||
-        !admin_expect(admin, response.responses_count == 1)) {
-        return admin_report(admin);
-    }
-    return report(admin->options, configuration, response.responses);
-}
-
 static int configure(const struct tool_options *options, enum config_resource type,
                      const char *name, const char *subject)
 {
-    struct configuration configuration = {
-        .type = type,
-        .name = name,
-        .subject = subject,
-        .numbers = memory_allocate((size_t)options->argument_count * sizeof(struct units_text))};
+    struct configuration configuration = {.type = type, .name = name, .subject = subject};
     int status = read_arguments(options, &configuration) ? alter(options->admin, &configuration)
                                                          : TOOL_USAGE;
     names_free(&configuration.deletions);
-    memory_free(configuration.numbers);
-    free(configuration.configs);
+    memory_free(configuration.changes);
     return status;
 }
 

@@ -245,6 +245,7 @@ static int run_consume(const struct tool_options *options)
     if (!is_good) {
         return TOOL_USAGE;
     }
+    options->admin->loads_topic_ids = tool_has_flag(options, "--share");
     return admin_connect(options->admin) ? consume(options->admin, &consumption) : TOOL_FAILED;
 }
 

@@ -4,10 +4,9 @@
  * addresses.  JSON has Kafka's names for entities and quotas.
  */
 #include "cluster/quota.h"
-#include "cli/client/admin_client.h"
+#include "cli/client/quotas.h"
 #include "cli/command/command_table.h"
 #include "cli/tool/output.h"
-#include "wire/alter_client_quotas.h"
 #include "wire/describe_client_quotas.h"
 
 #include <stdio.h>
@@ -231,14 +230,7 @@ static int alter(struct admin_client *admin, struct change *change)
                                                            .entity_count = change->part_count,
                                                            .ops = change->steps,
                                                            .ops_count = change->step_count};
-    const struct alter_client_quotas_request request = {.entries = &entry, .entries_count = 1};
-    struct alter_client_quotas_response response;
-    if (!ADMIN_CALL_ANY(admin, alter_client_quotas, &request, &response) ||
-        !admin_expect(admin, response.entries_count == 1)) {
-        return admin_report(admin);
-    }
-    int status =
-        admin_check_error("quotas", response.entries->error_code, response.entries->error_message);
+    int status = admin_check_result(admin, "quotas", quotas_alter(admin, &entry, 1));
     if (status == TOOL_DONE) {
         print_change(admin->options, change);
     }

@@ -3,30 +3,20 @@
  * topic.c -- flotilla topic create and delete.
  */
 #include "cli/command/topic.h"
+#include "cli/client/topics.h"
 #include "cli/command/choice.h"
 #include "cli/command/command_table.h"
 #include "cli/tool/names.h"
 #include "cli/tool/output.h"
 #include "cli/tool/units.h"
-#include "wire/create_topics.h"
-#include "wire/delete_topics.h"
 
 #include <string.h>
-
-typedef struct create_topics_request_creatable_topic new_topic;
 
 static void report(const struct tool_options *options, const char *name, const char *done)
 {
     tool_report(options, json_pack("{so ss}", "topic", tool_json_text(name), "result", done),
                 "%s %s\n", done, tool_shown(name));
 }
-
-/* The controller's result for one topic. */
-struct result {
-    struct wire_string name;
-    int16_t error;
-    struct wire_string message;
-};
 
 /* Returns the result of an error that the command line accepts, or NULL. */
 static const char *accepted_as(const struct tool_options *options, int16_t error)
@@ -39,24 +29,18 @@ static const char *accepted_as(const struct tool_options *options, int16_t error
                : NULL;
 }
 
-/* Prints the results in the order of the names, which Kafka's responses do not keep.  done NULL:
- * only errors. */
-static int report_results(struct admin_client *admin, const struct names *names,
-                          struct result *results, int32_t count, const char *done)
+/* results NULL: the request has failed.  done NULL: prints only errors. */
+static int report_results(const struct admin_client *admin, const struct names *names,
+                          const struct topic_result *results, const char *done)
 {
     int status = TOOL_DONE;
-    struct map by_name;
-    map_init(&by_name);
-    for (int32_t i = 0; i < count; i++) {
-        const char *name = admin_copy_string(admin, results[i].name);
-        map_put_bytes(&by_name, name, strlen(name) + 1, &results[i]);
+    if (results == NULL) {
+        return admin_report(admin);
     }
     for (size_t i = 0; i < names->count; i++) {
         const char *name = names->items[i];
-        const struct result *result = map_get_bytes(&by_name, name, strlen(name) + 1);
-        if (result == NULL) {
-            status = tool_fail("%s: " KAFKA_RESPONSE_UNREADABLE, name);
-        } else if (accepted_as(admin->options, result->error) != NULL) {
+        const struct topic_result *result = &results[i];
+        if (accepted_as(admin->options, result->error) != NULL) {
             report(admin->options, name, accepted_as(admin->options, result->error));
         } else if (result->error != WIRE_ERROR_NONE) {
             status = admin_check_error(name, result->error, result->message);
@@ -64,7 +48,6 @@ static int report_results(struct admin_client *admin, const struct names *names,
             report(admin->options, name, done);
         }
     }
-    map_free(&by_name);
     return status;
 }
 
@@ -72,7 +55,7 @@ static int report_results(struct admin_client *admin, const struct names *names,
 
 /* Adds the configs of "key=value,key=value".  A value may hold commas, so a part without '='
  * belongs to the value before.  Returns false after a message. */
-static bool add_configs(struct admin_client *admin, new_topic *topic, const char *text)
+static bool add_configs(struct admin_client *admin, struct topic_settings *topic, const char *text)
 {
     for (const char *pair = text; pair != NULL;) {
         pair += strspn(pair, TOOL_LIST_SEPARATORS);
@@ -90,18 +73,17 @@ static bool add_configs(struct admin_client *admin, new_topic *topic, const char
         const char *value =
             admin_copy_string(admin, (struct wire_string){equals + 1, (int32_t)(end - equals - 1)});
         struct units_text *number = admin_allocate(admin, 1, sizeof *number);
-        topic->configs[topic->configs_count++] =
-            (struct create_topics_request_creatable_topic_config){
-                .name = {pair, (int32_t)(equals - pair)},
-                .value = wire_string_from(
-                    units_config_value(pair, (size_t)(equals - pair), value, number))};
+        const char *name =
+            admin_copy_string(admin, (struct wire_string){pair, (int32_t)(equals - pair)});
+        topic->configs[topic->config_count++] =
+            (struct config_change){name, units_config_value(name, strlen(name), value, number)};
         pair = next;
     }
     return true;
 }
 
 /* Reads all but the name of a new topic.  Returns false after a message. */
-static bool read_new_topic(const struct tool_options *options, new_topic *topic)
+static bool read_new_topic(const struct tool_options *options, struct topic_settings *topic)
 {
     int64_t partitions = -1;
     int64_t factor = -1;
@@ -114,10 +96,10 @@ static bool read_new_topic(const struct tool_options *options, new_topic *topic)
     for (int cursor = 0; (text = tool_next_value(options, "--config", &cursor)) != NULL;) {
         configs_max += strlen(text);
     }
-    *topic =
-        (new_topic){.num_partitions = (int32_t)partitions,
-                    .replication_factor = (int16_t)factor,
-                    .configs = admin_allocate(options->admin, configs_max, sizeof *topic->configs)};
+    *topic = (struct topic_settings){
+        .partition_count = (int32_t)partitions,
+        .replication_factor = (int16_t)factor,
+        .configs = admin_allocate(options->admin, configs_max, sizeof *topic->configs)};
     for (int cursor = 0; (text = tool_next_value(options, "--config", &cursor)) != NULL;) {
         if (!add_configs(options->admin, topic, text)) {
             return false;
@@ -126,46 +108,34 @@ static bool read_new_topic(const struct tool_options *options, new_topic *topic)
     return true;
 }
 
-/* Creates a topic like the model for each name. */
-static int create(struct admin_client *admin, const struct names *names, new_topic model,
-                  const char *done)
+static int create(struct admin_client *admin, const struct names *names,
+                  const struct topic_settings *settings, const char *done)
 {
-    const struct create_topics_request request = {
-        .topics = admin_allocate(admin, names->count, sizeof model),
-        .topics_count = (int32_t)names->count,
-        .timeout_ms = admin->options->timeout_ms,
-        .validate_only = tool_has_flag(admin->options, "--dry-run")};
-    struct create_topics_response response;
-    for (size_t i = 0; i < names->count; i++) {
-        request.topics[i] = model;
-        request.topics[i].name = wire_string_from(names->items[i]);
-    }
     struct admin_broker *controller = admin_reach_controller(admin);
-    if (controller == NULL || !ADMIN_CALL(admin, controller, create_topics, &request, &response)) {
+    if (controller == NULL) {
         return admin_report(admin);
     }
-    struct result *results = admin_allocate(admin, (size_t)response.topics_count, sizeof *results);
-    for (int32_t i = 0; i < response.topics_count; i++) {
-        results[i] = (struct result){response.topics[i].name, response.topics[i].error_code,
-                                     response.topics[i].error_message};
-    }
-    return report_results(admin, names, results, response.topics_count, done);
+    const struct topic_result *results =
+        topics_create(admin, controller, (const char *const *)names->items, names->count, settings,
+                      tool_has_flag(admin->options, "--dry-run"));
+    return report_results(admin, names, results, done);
 }
 
 bool topic_create_quietly(struct admin_client *admin, char *name, int partitions, int replicas)
 {
-    const new_topic model = {.num_partitions = partitions, .replication_factor = (int16_t)replicas};
-    return create(admin, &(struct names){.items = &name, .count = 1}, model, NULL) == TOOL_DONE;
+    const struct topic_settings settings = {.partition_count = partitions,
+                                            .replication_factor = (int16_t)replicas};
+    return create(admin, &(struct names){.items = &name, .count = 1}, &settings, NULL) == TOOL_DONE;
 }
 
 static int run_topic_create(const struct tool_options *options)
 {
     struct names names = {0};
-    new_topic model;
+    struct topic_settings settings;
     if (tool_positional(options, 0) == NULL) {
         return tool_usage("topic create needs a name");
     }
-    if (!read_new_topic(options, &model)) {
+    if (!read_new_topic(options, &settings)) {
         return TOOL_USAGE;
     }
     int status = TOOL_DONE;
@@ -177,7 +147,7 @@ static int run_topic_create(const struct tool_options *options)
         }
     }
     if (status == TOOL_DONE) {
-        status = create(options->admin, &names, model,
+        status = create(options->admin, &names, &settings,
                         tool_has_flag(options, "--dry-run") ? "would create" : "created");
     }
     names_free(&names);
@@ -188,25 +158,13 @@ static int run_topic_create(const struct tool_options *options)
 
 static int delete_named(struct admin_client *admin, const struct names *names, const char *done)
 {
-    const struct delete_topics_request request = {
-        .topic_names = admin_allocate(admin, names->count, sizeof *request.topic_names),
-        .topic_names_count = (int32_t)names->count,
-        .timeout_ms = admin->options->timeout_ms};
-    struct delete_topics_response response;
-    for (size_t i = 0; i < names->count; i++) {
-        request.topic_names[i] = wire_string_from(names->items[i]);
-    }
     struct admin_broker *controller = admin_reach_controller(admin);
-    if (controller == NULL || !ADMIN_CALL(admin, controller, delete_topics, &request, &response)) {
+    if (controller == NULL) {
         return admin_report(admin);
     }
-    struct result *results =
-        admin_allocate(admin, (size_t)response.responses_count, sizeof *results);
-    for (int32_t i = 0; i < response.responses_count; i++) {
-        results[i] = (struct result){response.responses[i].name, response.responses[i].error_code,
-                                     response.responses[i].error_message};
-    }
-    return report_results(admin, names, results, response.responses_count, done);
+    const struct topic_result *results =
+        topics_delete(admin, controller, (const char *const *)names->items, names->count);
+    return report_results(admin, names, results, done);
 }
 
 bool topic_delete_quietly(struct admin_client *admin, char *name)

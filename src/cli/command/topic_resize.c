@@ -3,11 +3,11 @@
  * topic_resize.c -- flotilla topic add-partitions and trim.
  */
 #include "cli/client/partitions.h"
+#include "cli/client/topics.h"
 #include "cli/command/choice.h"
 #include "cli/command/command_table.h"
 #include "cli/tool/output.h"
 #include "cli/tool/units.h"
-#include "wire/create_partitions.h"
 #include "wire/delete_records.h"
 
 #include <stdio.h>
@@ -24,28 +24,16 @@ static int grow(struct admin_client *admin, int32_t number)
     if (topic == NULL) {
         return TOOL_FAILED;
     }
-    struct create_partitions_request_create_partitions_topic requested = {
-        .name = wire_string_from(topic->name),
-        .count = number + (tool_has_flag(options, "--total") ? 0 : topic->partition_count),
-        .assignments_count = -1};
-    const struct create_partitions_request request = {.topics = &requested,
-                                                      .topics_count = 1,
-                                                      .timeout_ms = options->timeout_ms,
-                                                      .validate_only =
-                                                          tool_has_flag(options, "--dry-run")};
-    struct create_partitions_response response;
-    if (!ADMIN_CALL(admin, &admin->bootstrap, create_partitions, &request, &response) ||
-        !admin_expect(admin, response.results_count == 1)) {
-        return admin_report(admin);
-    }
-    int status = admin_check_error(topic->name, response.results->error_code,
-                                   response.results->error_message);
+    int32_t total = number + (tool_has_flag(options, "--total") ? 0 : topic->partition_count);
+    bool is_dry_run = tool_has_flag(options, "--dry-run");
+    int status = admin_check_result(admin, topic->name,
+                                    topics_add_partitions(admin, topic->name, total, is_dry_run));
     if (status == TOOL_DONE) {
         tool_report(options,
                     json_pack("{so si sb}", "topic", tool_json_text(topic->name), "partitions",
-                              requested.count, "dry_run", request.validate_only),
+                              total, "dry_run", is_dry_run),
                     "%s %s %d partitions\n", tool_shown(topic->name),
-                    request.validate_only ? "would have" : "has", requested.count);
+                    is_dry_run ? "would have" : "has", total);
     }
     return status;
 }

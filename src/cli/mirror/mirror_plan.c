@@ -5,9 +5,9 @@
  */
 #include "cli/mirror/mirror.h"
 
+#include "cli/client/topics.h"
 #include "cli/tool/output.h"
 #include "cli/tool/progress.h"
-#include "wire/create_partitions.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -60,22 +60,6 @@ static void copy_configs(struct mirror *mirror, const char *name, const struct c
 
 /* ---- Topics and partitions ---- */
 
-static int16_t add_partitions(struct admin_client *target, const struct admin_topic *from)
-{
-    struct create_partitions_request_create_partitions_topic topic = {
-        .name = wire_string_from(from->name),
-        .count = from->partition_count,
-        .assignments_count = -1};
-    const struct create_partitions_request request = {
-        .topics = &topic, .topics_count = 1, .timeout_ms = target->options->timeout_ms};
-    struct create_partitions_response response;
-    if (!ADMIN_CALL(target, &target->bootstrap, create_partitions, &request, &response) ||
-        !admin_expect(target, response.results_count == 1)) {
-        return WIRE_ERROR_NETWORK_EXCEPTION;
-    }
-    return admin_take_error(target, response.results->error_code, response.results->error_message);
-}
-
 /* Creates the topic, or its missing partitions.  Returns whether the target has changed. */
 static bool grow(struct mirror *mirror, const struct mirror_topic *topic)
 {
@@ -88,7 +72,7 @@ static bool grow(struct mirror *mirror, const struct mirror_topic *topic)
     }
     int16_t error =
         topic->to != NULL
-            ? add_partitions(mirror->target, from)
+            ? topics_add_partitions(mirror->target, from->name, from->partition_count, false)
             : mirror_topic_create(mirror->target, from->name, topic->origin, from->partition_count,
                                   (int16_t)mirror->replication_factor, NULL, 0);
     if (error != WIRE_ERROR_NONE) {

@@ -4,12 +4,12 @@
  */
 #include "wire/restore_metadata.h"
 #include "cli/client/acl_request.h"
+#include "cli/client/quotas.h"
 #include "cli/restore/restore.h"
 #include "cluster/credential.h"
 #include "cluster/group_config.h"
 #include "cluster/producer_ids.h"
 #include "cluster/quota.h"
-#include "wire/alter_client_quotas.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -177,21 +177,13 @@ bool restore_limits(struct restore *restore)
 {
     struct admin_client *admin = restore->admin;
     struct alter_client_quotas_request_entry_data rows[ITEMS_PER_REQUEST];
-    struct alter_client_quotas_response response;
     for (const struct cluster_quota *at = cluster_quota_next(restore->old, NULL); at != NULL;) {
-        struct alter_client_quotas_request request = {.entries = rows};
-        for (; at != NULL && request.entries_count < ITEMS_PER_REQUEST;
-             at = cluster_quota_next(restore->old, at)) {
-            rows[request.entries_count++] = entry_of(admin, at);
+        int32_t count = 0;
+        for (; at != NULL && count < ITEMS_PER_REQUEST; at = cluster_quota_next(restore->old, at)) {
+            rows[count++] = entry_of(admin, at);
         }
-        if (!ADMIN_CALL(admin, &admin->bootstrap, alter_client_quotas, &request, &response)) {
-            return restore_is_done(restore, "quotas", WIRE_ERROR_NETWORK_EXCEPTION);
-        }
-        for (int32_t i = 0; i < response.entries_count; i++) {
-            if (admin_check_error("quotas", response.entries[i].error_code,
-                                  response.entries[i].error_message) != TOOL_DONE) {
-                return false;
-            }
+        if (!restore_is_done(restore, "quotas", quotas_alter(admin, rows, count))) {
+            return false;
         }
     }
     return restore_broker_configs(restore, false);
