@@ -15,7 +15,7 @@ from secured import ADMIN, secure
 from shell import Shell
 from transactional import GROUP, Brokers, Producer, first_error, succeed
 
-CONFIG = {**BROKER_CONFIG, "offsets_topic_partitions": 1, "group_initial_rebalance_delay_ms": 0}
+CONFIG = {**BROKER_CONFIG, "offsets_topic_partitions": 1, "group_initial_rebalance_delay_ms": 0, "fault_injection": "true"}
 FAILED, USAGE, UNWELL = 1, 2, 3
 # As docs/MOVING_FROM_KAFKA.md lists them.
 RIGHTS = {"old": ["read,describe-configs --topic '*'", "describe --group '*' --cluster"],
@@ -365,6 +365,29 @@ def test_verify_changes_nothing_and_counts_lag(pair):
     assert pair.shell.json(pair.line("verify behind"))[0].items() >= {"lag": 2, "result": "equal"}.items()
     pair.source.tool("topic", "configure", "behind", "retention.ms=-1")
     assert "retention.ms is not that of the source" in pair.refusal("verify behind")
+
+
+def test_verify_begins_again_when_both_sides_delete_unread_records(pair):
+    pair.source.create_topic("overtaken")
+    pair.write("overtaken", *"abcde")
+    pair.catch_up("overtaken")
+    pair.source.tool("fault", "add", "--name", "held", "--api", "Fetch", "--topic", "overtaken", "--error", "NOT_LEADER_OR_FOLLOWER")
+    with pair.shell.background(pair.line("verify overtaken -o json")) as (process, output):
+        pair.source.tool("fault", "wait", "held")
+        for cluster in (pair.source, pair.target):
+            cluster.tool("topic", "trim", "overtaken", "--before", 2)
+        pair.source.tool("fault", "clear", "held")
+        assert process.wait(PATIENCE_SECONDS) == 0
+        assert json.loads(output())[0].items() >= {"records": 3, "result": "equal"}.items()
+
+
+@pytest.mark.parametrize("side", ["source", "target"])
+def test_verify_fails_when_it_cannot_read_a_side(pair, topic_name, side):
+    pair.source.create_topic(topic_name)
+    pair.write(topic_name, "a")
+    pair.catch_up(topic_name)
+    getattr(pair, side).tool("fault", "add", "--api", "Fetch", "--topic", topic_name, "--error", "UNKNOWN_SERVER_ERROR")
+    assert f"{topic_name}-0 could not be compared" in pair.refusal(f"verify {topic_name}")
 
 
 # ---- Promotion and status ----

@@ -38,10 +38,6 @@ UNBOUNDED_READ = "record_read.c decompresses a batch on the shard, without a lim
 KNOWN_FAULTS = [
     ("fetch_uncommitted", "archived_compacted", "two empty batches in a row",
      "a read from the archive lacks the log's rule against empty batches in a row"),
-    ("mirror_verify", "archived", "missing in the source",
-     "the tool takes the empty response of a downloading broker for the end of the log"),
-    ("queue_redrive", "archived", "the topic has lost the record",
-     "the tool takes the empty response of a downloading broker for a deleted record"),
     *((reader, "gigabytes", "task=record_read", UNBOUNDED_READ) for reader in ("queue_gauge", "last_dead_letter", "delay")),
 ]
 

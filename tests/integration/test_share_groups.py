@@ -16,7 +16,7 @@ KEYS = {"tls": False, "offsets_topic_partitions": 1, "share_topic_partitions": 1
 
 @pytest.fixture(scope="module")
 def cluster(tmp_path_factory):
-    made = Cluster(tmp_path_factory.mktemp("share_groups"), size=1, **KEYS)
+    made = Cluster(tmp_path_factory.mktemp("share_groups"), size=1, fault_injection="true", **KEYS)
     try:
         yield made.start()
     finally:
@@ -161,6 +161,26 @@ def test_redrive_sends_each_dead_letter_back_once(cluster, make_queue, copies):
         cluster.tool("produce", letters, "-H", f"__dlq.errors.group={group}", "-H", f"__dlq.errors.topic={letters}",
                      "-H", "__dlq.errors.partition=0", stdin="made up\n")
     assert redrive() == (0, 1)
+
+
+def test_redrive_passes_a_letter_only_when_its_job_is_deleted(cluster, make_queue):
+    queue = make_queue()
+    letters = f"dlq.{queue.name}"
+    create_topic(queue.brokers, letters, configs={"errors.deadletterqueue.group.enable": "true"})
+    cluster.tool("queue", "configure", queue.name, f"errors.deadletterqueue.topic.name={letters}")
+    cluster.tool("produce", queue.name, "-k", "k", stdin="a\nb\nc\n")
+    jobs = work(cluster, queue, "-n", 3, "--acknowledge", "reject")
+    wait_for(lambda: offsets(queue) == [(3, 0)], "the dead letters")
+    cluster.tool("topic", "trim", queue.name, "--before", 1)
+
+    def redrive(error, count):
+        cluster.tool("fault", "add", "--api", "Fetch", "--topic", queue.name, "--error", error, "--count", count)
+        return cluster.tool("queue", "redrive", queue.name, "-o", "json", check=False)
+
+    failed = redrive("UNKNOWN_SERVER_ERROR", 1)
+    assert failed.returncode == 1 and "left out" not in failed.stderr
+    assert json.loads(redrive("OFFSET_OUT_OF_RANGE", 2).stdout).items() >= {"sent": 2, "skipped": 1}.items()
+    assert work(cluster, queue, "-n", 2) == jobs[1:]
 
 
 def test_share_groups_wait_for_the_upgrade_and_outlast_a_crash(make_cluster):

@@ -7,6 +7,9 @@
  * librdkafka cannot take its place: that library lacks many requests, and asks for the offsets of
  * one partition at a time.
  *
+ * The metadata holds only what Metadata responses say.  Operations take their topics and partitions
+ * as arguments, and return their results.
+ *
  * Locality: main thread; blocks.
  */
 #ifndef CLI_CLIENT_ADMIN_CLIENT_H
@@ -31,45 +34,26 @@ struct admin_ids {
     int32_t count;
 };
 
-enum admin_offset {
-    OFFSET_START,
-    OFFSET_END,
-    OFFSET_STABLE,
-    OFFSET_TARGET,
-    OFFSET_LOCAL_START,
-    OFFSET_KINDS
-};
-
-/* The source of a mirror topic's partition, as its leader knows it; -1: unknown. */
-struct admin_mirror {
-    int32_t source_epoch;
-    int64_t source_end_offset;
-    int64_t silent_ms; /* since the leader has heard that offset, or was elected */
-};
-
 struct admin_partition {
-    struct admin_topic *topic;
+    const struct admin_topic *topic;
     int32_t index;
     int32_t leader; /* -1: none */
     int32_t leader_epoch;
     struct admin_ids replicas;
     struct admin_ids in_sync;
-    bool is_chosen;                /* by the command, for the functions of partitions.h */
-    int16_t error;                 /* of the last request about the partition */
-    const char *error_message;     /* the broker's words for that error; NULL or "": none */
-    int64_t offsets[OFFSET_KINDS]; /* -1: unknown */
-    int64_t bytes;                 /* of the largest replica; -1: unknown */
-    int64_t disk_bytes;            /* of all replicas on running brokers; -1: unknown */
-    struct admin_mirror mirror;    /* see mirror_topics.h */
 };
 
 struct admin_topic {
     const char *name;
     struct uuid id; /* zero without loads_topic_ids */
     bool is_internal;
-    bool is_chosen;
     int32_t partition_count;
     struct admin_partition *partitions; /* a part of the admin client's */
+};
+
+struct topic_list {
+    const struct admin_topic **items;
+    int32_t count;
 };
 
 struct admin_client {
@@ -127,9 +111,13 @@ bool admin_refresh(struct admin_client *admin, int64_t deadline_ms);
 
 /* Each returns NULL for something that the cluster does not have. */
 struct admin_broker *admin_find_broker(const struct admin_client *admin, int32_t id);
-struct admin_topic *admin_find_topic(const struct admin_client *admin, struct wire_string name);
-struct admin_partition *admin_find_partition(const struct admin_client *admin,
-                                             struct wire_string topic, int32_t index);
+const struct admin_topic *admin_find_topic(const struct admin_client *admin,
+                                           struct wire_string name);
+const struct admin_partition *admin_find_partition(const struct admin_client *admin,
+                                                   struct wire_string topic, int32_t index);
+
+/* Returns an empty list in the client's memory, with room for all topics. */
+struct topic_list admin_new_topic_list(struct admin_client *admin);
 
 /* ---- Requests ---- */
 

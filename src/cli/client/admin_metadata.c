@@ -32,18 +32,31 @@ struct admin_broker *admin_find_broker(const struct admin_client *admin, int32_t
     return NULL;
 }
 
-struct admin_topic *admin_find_topic(const struct admin_client *admin, struct wire_string name)
+const struct admin_topic *admin_find_topic(const struct admin_client *admin,
+                                           struct wire_string name)
 {
     return name.length > 0 ? map_get_bytes(&admin->topics_by_name, name.data, (size_t)name.length)
                            : NULL;
 }
 
-struct admin_partition *admin_find_partition(const struct admin_client *admin,
-                                             struct wire_string topic, int32_t index)
+static struct admin_partition *find_partition(const struct admin_client *admin,
+                                              struct wire_string topic, int32_t index)
 {
-    struct admin_topic *found = admin_find_topic(admin, topic);
+    const struct admin_topic *found = admin_find_topic(admin, topic);
     return found != NULL && index >= 0 && index < found->partition_count ? &found->partitions[index]
                                                                          : NULL;
+}
+
+const struct admin_partition *admin_find_partition(const struct admin_client *admin,
+                                                   struct wire_string topic, int32_t index)
+{
+    return find_partition(admin, topic, index);
+}
+
+struct topic_list admin_new_topic_list(struct admin_client *admin)
+{
+    return (struct topic_list){
+        .items = admin_allocate(admin, (size_t)admin->topic_count, sizeof(struct admin_topic *))};
 }
 
 /* ---- The response ---- */
@@ -112,12 +125,7 @@ static void take_topics(struct admin_client *admin, const struct metadata_respon
         map_put_bytes(&admin->topics_by_name, topic->name, strlen(topic->name), topic);
         topic->partitions = next;
         for (int32_t index = 0; index < topic->partition_count; index++) {
-            *next++ = (struct admin_partition){.topic = topic,
-                                               .index = index,
-                                               .leader = -1,
-                                               .offsets = {-1, -1, -1, -1, -1},
-                                               .bytes = -1,
-                                               .disk_bytes = -1};
+            *next++ = (struct admin_partition){.topic = topic, .index = index, .leader = -1};
         }
     }
 }
@@ -140,7 +148,7 @@ static void take_leaders(struct admin_client *admin, const struct metadata_respo
         for (int32_t j = 0; j < topic->partitions_count; j++) {
             const listed_partition *listed = &topic->partitions[j];
             struct admin_partition *partition =
-                admin_find_partition(admin, topic->name, listed->partition_index);
+                find_partition(admin, topic->name, listed->partition_index);
             if (partition != NULL) {
                 partition->leader = listed->leader_id;
                 partition->leader_epoch = listed->leader_epoch;

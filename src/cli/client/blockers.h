@@ -10,7 +10,7 @@
 #ifndef CLI_CLIENT_BLOCKERS_H
 #define CLI_CLIENT_BLOCKERS_H
 
-#include "cli/client/admin_client.h"
+#include "cli/client/partition_set.h"
 
 enum blocker_verdict {
     BLOCKER_UNKNOWN, /* no transactional id that the user may describe has this producer */
@@ -19,8 +19,9 @@ enum blocker_verdict {
 };
 
 struct blocker {
-    struct admin_partition *partition;
+    const struct admin_partition *partition;
     int64_t start_offset;
+    int64_t end_offset; /* of the partition */
     int64_t producer_id;
     int32_t producer_epoch;
     int32_t coordinator_epoch; /* of the producer's last marker; -1: none */
@@ -37,9 +38,9 @@ struct blockers {
     size_t capacity;
 };
 
-/* Asks the leaders of the chosen partitions, and measures OFFSET_END.  Only partitions with open
- * transactions stay chosen.  Keeps what it has found after a failure. */
-bool blockers_find(struct admin_client *admin, struct blockers *blockers);
+/* Asks the leaders.  Keeps what it has found after a failure. */
+bool blockers_find(struct admin_client *admin, const struct partition_set *partitions,
+                   struct blockers *blockers);
 /* Asks the coordinators for the verdicts, and drops blockers that have ended meanwhile. */
 bool blockers_classify(struct admin_client *admin, struct blockers *blockers);
 /* Writes a marker that aborts the transaction in this partition alone. */

@@ -102,22 +102,22 @@ static void take_values(struct admin_client *admin, struct config_values *config
     }
 }
 
-struct config_values *configs_of_chosen(struct admin_client *admin)
+struct config_values *configs_of_topics(struct admin_client *admin, const struct topic_list *topics)
 {
     struct config_values *all = admin_allocate(admin, (size_t)admin->topic_count, sizeof *all);
     struct describe_configs_request_describe_configs_resource resources[TOPICS_PER_REQUEST_MAX];
     struct describe_configs_response response;
-    for (int32_t next = 0; next < admin->topic_count;) {
+    for (int32_t i = 0; i < admin->topic_count; i++) {
+        all[i].error = WIRE_ERROR_UNKNOWN_TOPIC_OR_PARTITION;
+    }
+    for (int32_t next = 0; next < topics->count;) {
         struct describe_configs_request request = {.resources = resources};
-        for (; next < admin->topic_count && request.resources_count < TOPICS_PER_REQUEST_MAX;
-             next++) {
-            all[next].error = WIRE_ERROR_UNKNOWN_TOPIC_OR_PARTITION;
-            resources[request.resources_count] =
+        for (; next < topics->count && request.resources_count < TOPICS_PER_REQUEST_MAX; next++) {
+            resources[request.resources_count++] =
                 (struct describe_configs_request_describe_configs_resource){
                     .resource_type = CONFIG_RESOURCE_TOPIC,
-                    .resource_name = wire_string_from(admin->topics[next].name),
+                    .resource_name = wire_string_from(topics->items[next]->name),
                     .configuration_keys_count = -1};
-            request.resources_count += admin->topics[next].is_chosen;
         }
         if (!ADMIN_CALL(admin, &admin->bootstrap, describe_configs, &request, &response)) {
             return NULL;

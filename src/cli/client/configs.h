@@ -30,9 +30,10 @@ struct config_values {
     const char *values[TOPIC_CONFIG_ROWS_MAX]; /* NULL: not listed */
 };
 
-/* Reads the configs of all chosen topics into the client's memory.  Returns a row for each topic of
+/* Reads the configs of some topics into the client's memory.  Returns a row for each topic of
  * the client, or NULL with the client's error. */
-struct config_values *configs_of_chosen(struct admin_client *admin);
+struct config_values *configs_of_topics(struct admin_client *admin,
+                                        const struct topic_list *topics);
 /* name: one of the table.  Returns NULL for a config that the broker has not listed. */
 const char *config_value(const struct config_values *configs, const char *name);
 

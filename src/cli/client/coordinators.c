@@ -55,6 +55,12 @@ bool coordinators_call(struct admin_client *admin, enum coordinators_kind kind,
                        void *context)
 {
     int16_t error = coordinators_try(admin, kind, key, coordinator, call, context);
+    return coordinators_check_error(admin, key, error);
+}
+
+bool coordinators_check_error(const struct admin_client *admin, struct wire_string key,
+                              int16_t error)
+{
     if (error != WIRE_ERROR_NONE) {
         tool_fail("%.*s: %s", (int)key.length, key.data, error_text(admin, error));
     }

@@ -26,6 +26,9 @@ bool coordinators_call(struct admin_client *admin, enum coordinators_kind kind,
 int16_t coordinators_try(struct admin_client *admin, enum coordinators_kind kind,
                          struct wire_string key, int32_t *coordinator, coordinators_request *call,
                          void *context);
+/* Returns false after a message, unless such an error is NONE. */
+bool coordinators_check_error(const struct admin_client *admin, struct wire_string key,
+                              int16_t error);
 /* Asks all brokers for their parts of a list, and calls clear before each new try.  Returns false
  * after a message when a part may be missing. */
 bool coordinators_list(struct admin_client *admin, enum coordinators_kind kind,

@@ -6,7 +6,7 @@
 
 #include "base/memory.h"
 #include "base/murmur2.h"
-#include "cli/client/partitions.h"
+#include "cli/client/leaders.h"
 #include "cli/client/transactions.h"
 #include "cli/tool/units.h"
 #include "wire/batch.h"
@@ -25,8 +25,8 @@ struct direct_producer {
     bool has_failed;
     int64_t id;
     int16_t epoch;
-    int32_t *sequences;                /* the next of each partition of the admin client */
-    struct admin_partition *partition; /* of the batch; NULL: there is no batch */
+    int32_t *sequences;                      /* the next of each partition of the admin client */
+    const struct admin_partition *partition; /* of the batch; NULL: there is no batch */
     struct wire_batch_writer batch;
 };
 
@@ -57,29 +57,30 @@ void direct_producer_free(struct direct_producer *producer)
 
 /* ---- Sending ---- */
 
-static bool request_produce(struct admin_client *admin, struct admin_broker *leader,
-                            struct admin_partition **partitions, int32_t count, void *context)
+static bool request_produce(struct admin_client *admin, const struct leader_part *part,
+                            void *context)
 {
-    (void)count;
+    const struct admin_partition *partition = part->partitions.items[0];
     const struct buf *batch = context;
     struct produce_request_partition_produce_data data = {
-        partitions[0]->index, {.data = batch->data, .length = (int32_t)batch->length_bytes}};
-    struct produce_request_topic_produce_data topic = {
-        .name = wire_string_from(partitions[0]->topic->name),
-        .partition_data = &data,
-        .partition_data_count = 1};
+        partition->index, {.data = batch->data, .length = (int32_t)batch->length_bytes}};
+    struct produce_request_topic_produce_data topic = {.name =
+                                                           wire_string_from(partition->topic->name),
+                                                       .partition_data = &data,
+                                                       .partition_data_count = 1};
     const struct produce_request request = {.transactional_id = wire_string_from(NULL),
                                             .acks = -1,
                                             .timeout_ms = admin->options->timeout_ms,
                                             .topic_data = &topic,
                                             .topic_data_count = 1};
     struct produce_response response;
-    if (!ADMIN_CALL(admin, leader, produce, &request, &response) ||
+    if (!ADMIN_CALL(admin, part->leader, produce, &request, &response) ||
         !admin_expect(admin, response.responses_count == 1 &&
                                  response.responses->partition_responses_count == 1)) {
         return false;
     }
-    partitions[0]->error = response.responses->partition_responses->error_code;
+    leaders_take_result(admin, part, topic.name, partition->index,
+                        response.responses->partition_responses->error_code);
     return true;
 }
 
@@ -104,7 +105,7 @@ static struct buf *finish_batch(struct direct_producer *producer)
 
 bool direct_producer_flush(struct direct_producer *producer, long long *acknowledged)
 {
-    struct admin_partition *partition = producer->partition;
+    const struct admin_partition *partition = producer->partition;
     if (partition == NULL) {
         return !producer->has_failed;
     }
@@ -114,9 +115,8 @@ bool direct_producer_flush(struct direct_producer *producer, long long *acknowle
     *sequence = (int32_t)(((int64_t)*sequence + count) & INT32_MAX);
     struct buf *batch = finish_batch(producer);
     producer->partition = NULL;
-    partition->is_chosen = true;
-    producer->has_failed = !partitions_call_leaders(&producer->admin, request_produce, batch);
-    partition->is_chosen = false;
+    const struct partition_set one = partition_set_of(&partition);
+    producer->has_failed = !leaders_call(&producer->admin, &one, request_produce, batch, NULL);
     buf_release(batch);
     *acknowledged += producer->has_failed ? 0 : count;
     return !producer->has_failed;
@@ -151,8 +151,8 @@ static bool begin_session(struct direct_producer *producer)
 }
 
 /* Chooses as librdkafka does, but keeps messages without a key together. */
-static struct admin_partition *find_partition(const struct admin_client *admin,
-                                              const struct message *message)
+static const struct admin_partition *find_partition(const struct admin_client *admin,
+                                                    const struct message *message)
 {
     const struct wire_string name = wire_string_from(message->topic);
     const struct admin_topic *topic = admin_find_topic(admin, name);
@@ -168,10 +168,10 @@ static struct admin_partition *find_partition(const struct admin_client *admin,
 }
 
 /* Returns NULL after a message. */
-static struct admin_partition *place(struct direct_producer *producer,
-                                     const struct message *message, long long *acknowledged)
+static const struct admin_partition *place(struct direct_producer *producer,
+                                           const struct message *message, long long *acknowledged)
 {
-    struct admin_partition *partition = find_partition(&producer->admin, message);
+    const struct admin_partition *partition = find_partition(&producer->admin, message);
     if (partition != NULL) {
         return partition;
     }
@@ -219,7 +219,7 @@ static void write_record(struct wire_batch_writer *batch, const struct message *
 bool direct_producer_add(struct direct_producer *producer, const struct message *message,
                          long long *acknowledged)
 {
-    struct admin_partition *partition =
+    const struct admin_partition *partition =
         producer->has_failed ? NULL : place(producer, message, acknowledged);
     if (partition == NULL) {
         producer->has_failed = true;

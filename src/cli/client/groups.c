@@ -5,6 +5,7 @@
 #include "cli/client/groups.h"
 
 #include "base/array.h"
+#include "cli/client/group_offsets.h"
 #include "cli/client/partitions.h"
 #include "cli/tool/assignment.h"
 #include "cli/tool/output.h"
@@ -12,7 +13,6 @@
 #include "wire/consumer_group_describe.h"
 #include "wire/describe_groups.h"
 #include "wire/list_groups.h"
-#include "wire/offset_fetch.h"
 #include "wire/streams_group_describe.h"
 
 #include <stdlib.h>
@@ -310,21 +310,18 @@ static int16_t request_members(struct admin_client *admin, struct admin_broker *
 static int16_t request_offsets(struct admin_client *admin, struct admin_broker *coordinator,
                                const struct group *group, json_t *rows)
 {
-    const struct offset_fetch_request request = {.group_id = group->name, .topics_count = -1};
-    struct offset_fetch_response response;
-    if (!ADMIN_CALL(admin, coordinator, offset_fetch, &request, &response)) {
+    struct group_offsets offsets = {.group = group->name};
+    if (!group_offsets_fetch(admin, coordinator, &offsets, 1, false)) {
         return WIRE_ERROR_NETWORK_EXCEPTION;
     }
-    for (int32_t i = 0; i < response.topics_count; i++) {
-        const struct offset_fetch_response_offset_fetch_response_topic *topic = &response.topics[i];
-        json_t *name = tool_json_view(topic->name);
-        for (int32_t j = 0; j < topic->partitions_count; j++) {
-            json_object_set_new(row_of(rows, name, topic->partitions[j].partition_index), "offset",
-                                tool_json_number(topic->partitions[j].committed_offset));
-        }
-        json_decref(name);
+    for (int32_t i = 0; i < offsets.count; i++) {
+        const struct group_offset *item = &offsets.items[i];
+        json_t *topic = tool_json_text(item->topic);
+        json_object_set_new(row_of(rows, topic, item->partition), "offset",
+                            tool_json_number(item->offset));
+        json_decref(topic);
     }
-    return response.error_code;
+    return offsets.error;
 }
 
 static int16_t describe(struct admin_client *admin, struct admin_broker *coordinator, void *context)
@@ -374,33 +371,72 @@ bool groups_describe(struct admin_client *admin, struct groups *groups)
     return true;
 }
 
-/* ---- Lag ---- */
-
-struct admin_partition *groups_partition(const struct admin_client *admin, const json_t *row)
+const struct admin_partition *groups_partition(const struct admin_client *admin, const json_t *row)
 {
     return admin_find_partition(admin,
                                 wire_string_from(json_string_value(json_object_get(row, "topic"))),
                                 (int32_t)member_number(row, "partition"));
 }
 
-static void add_lag(const struct admin_client *admin, json_t *document)
+void groups_add_partitions(struct admin_client *admin, const json_t *rows,
+                           struct partition_set *partitions)
+{
+    FOR_EACH_ITEM (row, rows) {
+        const struct admin_partition *partition = groups_partition(admin, row);
+        if (partition != NULL) {
+            partition_set_add(admin, partitions, partition);
+        }
+    }
+}
+
+void groups_add_topics(struct admin_client *admin, const json_t *rows,
+                       struct partition_set *partitions)
+{
+    struct partition_set named = {0};
+    groups_add_partitions(admin, rows, &named);
+    for (int32_t i = 0; i < named.count; i++) {
+        if (partition_set_begins_topic(&named, i)) {
+            partition_set_add_topic(admin, partitions, named.items[i]->topic);
+        }
+    }
+}
+
+int64_t *groups_committed(struct admin_client *admin, const struct group *group,
+                          const struct partition_set *partitions)
+{
+    int64_t *offsets = admin_allocate(admin, (size_t)partitions->count, sizeof *offsets);
+    for (int32_t i = 0; i < partitions->count; i++) {
+        offsets[i] = -1;
+    }
+    FOR_EACH_ITEM (row, json_object_get(group->document, "offsets")) {
+        int32_t position = partition_set_find(partitions, groups_partition(admin, row));
+        if (position >= 0) {
+            offsets[position] = member_number(row, "offset");
+        }
+    }
+    return offsets;
+}
+
+/* ---- Lag ---- */
+
+static void add_lag(const struct admin_client *admin, const struct partition_set *partitions,
+                    const struct offset_range *ranges, json_t *document)
 {
     const json_t *rows = json_object_get(document, "offsets");
     bool is_known = rows != NULL;
     int64_t lag = 0;
     int64_t uncommitted = 0;
     FOR_EACH_ITEM (row, rows) {
-        const struct admin_partition *partition = groups_partition(admin, row);
+        int32_t position = partition_set_find(partitions, groups_partition(admin, row));
         int64_t offset = member_number(row, "offset");
         json_object_set_new(row, offset >= 0 ? "uncommitted" : "lag", json_integer(0));
-        if (partition == NULL || partition->offsets[OFFSET_END] < 0) {
-            is_known = is_known && partition == NULL;
+        if (position < 0 || ranges[position].end < 0) {
+            is_known = is_known && position < 0;
             continue;
         }
-        int64_t next =
-            MAX(offset, partition->offsets[OFFSET_START]); /* deleted records are no lag */
-        int64_t unread = MAX(partition->offsets[OFFSET_END] - next, 0);
-        json_object_set_new(row, "end", json_integer(partition->offsets[OFFSET_END]));
+        int64_t next = MAX(offset, ranges[position].start); /* deleted records are no lag */
+        int64_t unread = MAX(ranges[position].end - next, 0);
+        json_object_set_new(row, "end", json_integer(ranges[position].end));
         json_object_set_new(row, offset >= 0 ? "lag" : "uncommitted", json_integer(unread));
         *(offset >= 0 ? &lag : &uncommitted) += unread;
     }
@@ -410,17 +446,13 @@ static void add_lag(const struct admin_client *admin, json_t *document)
 
 void groups_add_lag(struct admin_client *admin, struct groups *groups)
 {
+    struct partition_set partitions = {0};
     for (size_t i = 0; i < groups->count; i++) {
-        const json_t *rows = json_object_get(groups->items[i].document, "offsets");
-        for (size_t j = 0; j < json_array_size(rows); j++) {
-            struct admin_partition *partition = groups_partition(admin, json_array_get(rows, j));
-            if (partition != NULL) {
-                partition->is_chosen = true;
-            }
-        }
+        groups_add_partitions(admin, json_object_get(groups->items[i].document, "offsets"),
+                              &partitions);
     }
-    partitions_try_offsets(admin);
+    const struct offset_range *ranges = partitions_try_ranges(admin, &partitions, NULL);
     for (size_t i = 0; i < groups->count; i++) {
-        add_lag(admin, groups->items[i].document);
+        add_lag(admin, &partitions, ranges, groups->items[i].document);
     }
 }

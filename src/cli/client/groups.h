@@ -8,6 +8,7 @@
 #define CLI_CLIENT_GROUPS_H
 
 #include "cli/client/coordinators.h"
+#include "cli/client/partition_set.h"
 
 struct group {
     struct wire_string name;
@@ -37,13 +38,21 @@ bool groups_try_list(struct admin_client *admin, struct groups *groups);
  * assignor, epochs and targets.  Returns false after a message. */
 bool groups_describe(struct admin_client *admin, struct groups *groups);
 /* Adds end, lag and uncommitted to the offsets, and the sums of the last two.  The records of a
- * partition without an offset count as uncommitted, and its lag is 0.  Changes the admin client's
- * choice of partitions. */
+ * partition without an offset count as uncommitted, and its lag is 0. */
 void groups_add_lag(struct admin_client *admin, struct groups *groups);
 void groups_free(struct groups *groups);
 
 /* Returns the partition of a row of offsets, or NULL when its topic is gone. */
-struct admin_partition *groups_partition(const struct admin_client *admin, const json_t *row);
+const struct admin_partition *groups_partition(const struct admin_client *admin, const json_t *row);
+/* Adds the partitions of such rows to a set. */
+void groups_add_partitions(struct admin_client *admin, const json_t *rows,
+                           struct partition_set *partitions);
+/* Does the same with all partitions of their topics. */
+void groups_add_topics(struct admin_client *admin, const json_t *rows,
+                       struct partition_set *partitions);
+/* Returns the commits of a described group in the partitions, in the client's memory; -1: none. */
+int64_t *groups_committed(struct admin_client *admin, const struct group *group,
+                          const struct partition_set *partitions);
 
 /* Does what coordinators_call() does, with the group as the context. */
 bool groups_call(struct admin_client *admin, struct group *group, coordinators_request *request);

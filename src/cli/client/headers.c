@@ -4,8 +4,6 @@
  */
 #include "cli/client/headers.h"
 
-#include "cli/client/records.h"
-
 #include <string.h>
 
 #define CHECKED_HEADERS_MAX 100 /* the check takes quadratic time, so more are always fetched */
@@ -55,63 +53,50 @@ static bool take_consumed(const rd_kafka_message_t *consumed, struct message *me
 
 /* ---- From the leader ---- */
 
-static void drop_batch(struct headers_source *source)
-{
-    if (source->reader != NULL) {
-        wire_record_reader_close(source->reader);
-        source->reader = NULL;
-    }
-}
-
 void headers_source_free(struct headers_source *source)
 {
-    drop_batch(source);
+    log_cursor_close(&source->cursor);
     if (source->admin.options != NULL) {
         admin_free(&source->admin);
     }
 }
 
-/* Leaves the source without a reader when the batch of the message cannot be had. */
-static void find_batch(struct headers_source *source, const struct message *message)
+/* Returns false when the cluster does not show the message's partition. */
+static bool seek(struct headers_source *source, const struct message *message)
 {
     const struct wire_string topic = wire_string_from(message->topic);
     struct admin_client *admin = &source->admin;
-    struct admin_partition *partition = admin_find_partition(admin, topic, message->partition);
-    if (source->reader != NULL && partition == source->partition &&
-        message->offset >= source->next_offset &&
-        message->offset - source->batch.base_offset <= source->batch.last_offset_delta) {
-        return;
-    }
-    drop_batch(source);
+    struct log_cursor *cursor = &source->cursor;
+    const struct admin_partition *partition =
+        admin_find_partition(admin, topic, message->partition);
     if (partition == NULL && admin_connect(admin)) {
         partition = admin_find_partition(admin, topic, message->partition);
     }
-    struct wire_bytes bytes;
-    source->partition = partition;
-    source->next_offset = message->offset;
-    if (partition != NULL && records_fetch(admin, partition, message->offset, 1, &bytes) &&
-        bytes.length > 0 && wire_batch_read(&source->batch, bytes.data, (size_t)bytes.length) &&
-        source->batch.data != NULL && wire_batch_crc_matches(&source->batch)) {
-        source->reader = wire_record_reader_open(&source->batch, SIZE_MAX / 2);
+    bool has_batch = cursor->state == LOG_CURSOR_READING && cursor->partition == partition &&
+                     message->offset >= cursor->next_offset &&
+                     message->offset < cursor->batch_end_offset;
+    if (partition != NULL && !has_batch) {
+        log_cursor_close(cursor);
+        log_cursor_open(cursor, admin, partition, (struct offset_range){message->offset, INT64_MAX},
+                        1);
     }
+    return partition != NULL;
 }
 
-static bool take_fetched(struct headers_source *source, struct message *message,
-                         struct arena *arena)
+static bool take_fetched(struct headers_source *source, struct message *message)
 {
-    struct wire_record record = {0};
-    find_batch(source, message);
-    do {
-        if (source->reader == NULL || !wire_record_reader_next(source->reader, &record)) {
-            drop_batch(source);
-            return false;
-        }
-        source->next_offset = source->batch.base_offset + record.offset_delta + 1;
-    } while (source->next_offset <= message->offset);
-    if (source->next_offset - 1 != message->offset) {
-        return false; /* compaction has removed the record */
+    const struct message *fetched;
+    if (!seek(source, message)) {
+        return false;
     }
-    records_take_headers(record, message, arena);
+    do {
+        fetched = log_cursor_next(&source->cursor);
+    } while (fetched != NULL && fetched->offset < message->offset);
+    if (fetched == NULL || fetched->offset != message->offset) {
+        return false;
+    }
+    message->headers = fetched->headers;
+    message->header_count = fetched->header_count;
     return true;
 }
 
@@ -124,5 +109,5 @@ bool headers_take(struct headers_source *source, const struct tool_options *opti
     if (source->admin.options == NULL) {
         admin_init(&source->admin, options);
     }
-    return take_fetched(source, message, arena);
+    return take_fetched(source, message);
 }

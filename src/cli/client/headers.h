@@ -10,19 +10,14 @@
 #ifndef CLI_CLIENT_HEADERS_H
 #define CLI_CLIENT_HEADERS_H
 
-#include "cli/client/admin_client.h"
-#include "cli/tool/message.h"
-#include "wire/batch.h"
+#include "cli/client/log_cursor.h"
 
 #include <librdkafka/rdkafka.h>
 
 /* Begins as {0}.  Keeps the last fetched batch, whose further records may be needed too. */
 struct headers_source {
     struct admin_client admin; /* without options until the first fetch */
-    struct wire_batch batch;
-    struct wire_record_reader *reader;       /* NULL: no batch */
-    const struct admin_partition *partition; /* of the batch */
-    int64_t next_offset;                     /* the reader has passed all records before */
+    struct log_cursor cursor;
 };
 
 /* Fills the headers of a message, which has its topic, partition and offset already.  They borrow

@@ -5,7 +5,6 @@
 #include "cli/client/mirror_topics.h"
 
 #include "base/memory.h"
-#include "cli/client/partitions.h"
 #include "cli/client/topics.h"
 #include "wire/mirror_append.h"
 
@@ -41,7 +40,8 @@ int16_t mirror_topic_promote(struct admin_client *admin, const char *name)
 
 /* ---- Appends ---- */
 
-struct mirror_append mirror_append_nothing(struct admin_partition *partition, const char *source)
+struct mirror_append mirror_append_nothing(const struct admin_partition *partition,
+                                           const char *source)
 {
     return (struct mirror_append){.partition = partition,
                                   .source = source,
@@ -82,22 +82,23 @@ bool mirror_append_send(struct admin_client *admin, struct admin_broker *leader,
     return is_sent;
 }
 
-static void take_result(struct admin_client *admin, struct admin_partition *partition,
-                        const struct mirror_append_response_partition_result *result)
+static void take_result(struct admin_client *admin,
+                        const struct mirror_append_response_partition_result *result,
+                        struct mirror_state *state)
 {
-    partition->error = result->error_code;
     if (result->error_code != WIRE_ERROR_NONE) {
-        partition->error_message = admin_copy_string(admin, result->error_message);
+        state->error = (struct partition_error){result->error_code,
+                                                admin_copy_string(admin, result->error_message)};
         return;
     }
-    partition->offsets[OFFSET_START] = result->log_start_offset;
-    partition->offsets[OFFSET_END] = result->end_offset;
-    partition->mirror =
-        (struct admin_mirror){result->source_epoch, result->source_end_offset, result->silent_ms};
+    *state = (struct mirror_state){.range = {result->log_start_offset, result->end_offset},
+                                   .source_epoch = result->source_epoch,
+                                   .source_end_offset = result->source_end_offset,
+                                   .silent_ms = result->silent_ms};
 }
 
-/* unanswered: the error of the partitions that wait for this response. */
-static bool receive(struct admin_client *admin, struct admin_broker *leader, int16_t unanswered)
+bool mirror_append_receive(struct admin_client *admin, struct admin_broker *leader,
+                           const struct partition_set *partitions, struct mirror_state *states)
 {
     struct mirror_append_response response;
     if (!ADMIN_RECEIVE(admin, leader, mirror_append, &response)) {
@@ -106,50 +107,77 @@ static bool receive(struct admin_client *admin, struct admin_broker *leader, int
     for (int32_t i = 0; i < response.topics_count; i++) {
         const struct mirror_append_response_topic_result *topic = &response.topics[i];
         for (int32_t j = 0; j < topic->partitions_count; j++) {
-            struct admin_partition *partition =
-                admin_find_partition(admin, topic->name, topic->partitions[j].index);
-            if (partition != NULL && partition->error == unanswered) {
-                take_result(admin, partition, &topic->partitions[j]);
+            int32_t position = partition_set_find(
+                partitions, admin_find_partition(admin, topic->name, topic->partitions[j].index));
+            if (position >= 0 && states[position].error.code == WIRE_ERROR_NONE) {
+                take_result(admin, &topic->partitions[j], &states[position]);
             }
         }
     }
     return true;
 }
 
-bool mirror_append_receive(struct admin_client *admin, struct admin_broker *leader)
-{
-    return receive(admin, leader, WIRE_ERROR_NONE);
-}
+struct appending {
+    const struct mirror_append *appends;
+    struct mirror_state *states;
+};
 
-static bool request_append(struct admin_client *admin, struct admin_broker *leader,
-                           struct admin_partition **partitions, int32_t count, void *append)
+static bool request_appends(struct admin_client *admin, const struct leader_part *part,
+                            void *context)
 {
-    (void)partitions;
-    return mirror_append_send(admin, leader, append, count) &&
-           receive(admin, leader, WIRE_ERROR_NETWORK_EXCEPTION);
-}
-
-bool mirror_append(struct admin_client *admin, const struct mirror_append *append)
-{
-    append->partition->is_chosen = true;
-    bool is_appended = partitions_call_leaders(admin, request_append, (void *)append);
-    append->partition->is_chosen = false;
-    return is_appended;
-}
-
-static bool request_query(struct admin_client *admin, struct admin_broker *leader,
-                          struct admin_partition **partitions, int32_t count, void *context)
-{
-    const char *const *sources = context;
-    struct mirror_append queries[PARTITIONS_PER_REQUEST_MAX];
-    for (int32_t i = 0; i < count; i++) {
-        queries[i] =
-            mirror_append_nothing(partitions[i], sources[partitions[i]->topic - admin->topics]);
+    const struct appending *appending = context;
+    struct mirror_append appends[PARTITIONS_PER_REQUEST_MAX];
+    struct mirror_append_response response;
+    for (int32_t i = 0; i < part->partitions.count; i++) {
+        appends[i] = appending->appends[part->positions[i]];
     }
-    return request_append(admin, leader, partitions, count, queries);
+    if (!mirror_append_send(admin, part->leader, appends, part->partitions.count) ||
+        !ADMIN_RECEIVE(admin, part->leader, mirror_append, &response)) {
+        return false;
+    }
+    for (int32_t i = 0; i < response.topics_count; i++) {
+        const struct mirror_append_response_topic_result *topic = &response.topics[i];
+        for (int32_t j = 0; j < topic->partitions_count; j++) {
+            const struct mirror_append_response_partition_result *result = &topic->partitions[j];
+            int32_t position =
+                leaders_take_result(admin, part, topic->name, result->index, result->error_code);
+            if (position >= 0) {
+                take_result(admin, result, &appending->states[position]);
+                part->errors[position].message = appending->states[position].error.message;
+            }
+        }
+    }
+    return true;
 }
 
-void mirror_query(struct admin_client *admin, const char *const *sources)
+bool mirror_append(struct admin_client *admin, const struct mirror_append *append,
+                   struct offset_range *range)
 {
-    partitions_try_leaders(admin, request_query, (void *)sources);
+    const struct admin_partition *partition = append->partition;
+    const struct partition_set one = partition_set_of(&partition);
+    struct mirror_state state = {0};
+    if (!leaders_call(admin, &one, request_appends, &(struct appending){append, &state}, NULL)) {
+        return false;
+    }
+    *range = state.range;
+    return true;
+}
+
+struct mirror_state *mirror_query(struct admin_client *admin,
+                                  const struct partition_set *partitions,
+                                  const char *const *sources)
+{
+    size_t count = (size_t)partitions->count;
+    struct mirror_append *queries = admin_allocate(admin, count, sizeof *queries);
+    struct mirror_state *states = admin_allocate(admin, count, sizeof *states);
+    struct partition_error *errors = admin_allocate(admin, count, sizeof *errors);
+    for (size_t i = 0; i < count; i++) {
+        queries[i] = mirror_append_nothing(partitions->items[i], sources[i]);
+    }
+    leaders_try(admin, partitions, leaders_short_wait(admin), request_appends,
+                &(struct appending){queries, states}, errors);
+    for (size_t i = 0; i < count; i++) {
+        states[i].error = errors[i];
+    }
+    return states;
 }

@@ -9,6 +9,7 @@
 #define CLI_CLIENT_MIRROR_TOPICS_H
 
 #include "cli/client/configs.h"
+#include "cli/client/partitions.h"
 
 #define MIRROR_SOURCE_CONFIG "mirror.source"
 #define MIRROR_ERROR_CONFIG "mirror.error"
@@ -25,10 +26,9 @@ int16_t mirror_topic_promote(struct admin_client *admin, const char *name);
 
 /* ---- Appends ---- */
 
-/* The fields are those of wire/schemas/mirror_append.schema.  Appends are idempotent.  A response
- * sets the partition's error, OFFSET_START, OFFSET_END and mirror. */
+/* The fields are those of wire/schemas/mirror_append.schema.  Appends are idempotent. */
 struct mirror_append {
-    struct admin_partition *partition;
+    const struct admin_partition *partition;
     const char *source;
     int64_t from_offset;       /* the end of what was appended before; 0 at first */
     struct wire_bytes records; /* whole batches, or none */
@@ -37,20 +37,36 @@ struct mirror_append {
     int64_t source_end_offset;
 };
 
-/* Returns an append that changes nothing. */
-struct mirror_append mirror_append_nothing(struct admin_partition *partition, const char *source);
+/* A partition of a mirror topic, as its leader has last reported it. */
+struct mirror_state {
+    struct partition_error error; /* an error leaves the other fields as they were */
+    struct offset_range range;
+    int32_t source_epoch; /* -1: unknown, as in the next two */
+    int64_t source_end_offset;
+    int64_t silent_ms; /* since the leader has heard that offset, or was elected */
+};
 
-/* Waits for the leader, and tries again after errors that pass.  No partition may be chosen.
- * Returns false after a message. */
-bool mirror_append(struct admin_client *admin, const struct mirror_append *append);
-/* Asks the leaders that respond soon about the chosen partitions.  sources: of each topic. */
-void mirror_query(struct admin_client *admin, const char *const *sources);
+/* Returns an append that changes nothing. */
+struct mirror_append mirror_append_nothing(const struct admin_partition *partition,
+                                           const char *source);
+
+/* Waits for the leader, and tries again after errors that pass.  Sets *range to the offsets that
+ * the partition has afterwards.  Returns false after a message. */
+bool mirror_append(struct admin_client *admin, const struct mirror_append *append,
+                   struct offset_range *range);
+/* Asks the leaders that respond soon, and returns the states in the client's memory.  sources: for
+ * each partition. */
+struct mirror_state *mirror_query(struct admin_client *admin,
+                                  const struct partition_set *partitions,
+                                  const char *const *sources);
 
 /* The halves of a request to one leader, for appends that overlap.  Both return false with the
  * client's error.  The records are not copied, and not needed after the call. */
 bool mirror_append_send(struct admin_client *admin, struct admin_broker *leader,
                         const struct mirror_append *appends, int32_t count);
-/* Takes the oldest response.  A partition keeps an error that it has already. */
-bool mirror_append_receive(struct admin_client *admin, struct admin_broker *leader);
+/* Takes the oldest response into the states of the partitions.  A state keeps an error that it has
+ * already. */
+bool mirror_append_receive(struct admin_client *admin, struct admin_broker *leader,
+                           const struct partition_set *partitions, struct mirror_state *states);
 
 #endif

@@ -4,193 +4,155 @@
  */
 #include "cli/client/partitions.h"
 
-#include "cli/tool/units.h"
 #include "wire/describe_log_dirs.h"
 #include "wire/list_offsets.h"
 
 #include <sys/param.h>
 
 #define TIME_OF_END (-1)
-#define LOCAL_START_VERSION 8 /* of ListOffsets */
-#define TIME_OF_LOCAL_START (-4)
 #define TIME_OF_START (-2)
-
-/* ---- Requests to leaders ---- */
-
-static bool is_pending(const struct admin_partition *partition)
-{
-    return partition->is_chosen && partition->error != WIRE_ERROR_NONE &&
-           wire_error_is_retriable((enum wire_error)partition->error);
-}
-
-static void call_leader(struct admin_client *admin, struct admin_broker *leader,
-                        partitions_request *call, void *context)
-{
-    struct admin_partition *led[PARTITIONS_PER_REQUEST_MAX];
-    int32_t count;
-    int32_t next = 0;
-    do {
-        for (count = 0; next < admin->partition_count && count < PARTITIONS_PER_REQUEST_MAX;
-             next++) {
-            struct admin_partition *partition = &admin->partitions[next];
-            if (partition->leader == leader->id && is_pending(partition)) {
-                partition->error = WIRE_ERROR_NETWORK_EXCEPTION;
-                partition->error_message = NULL;
-                led[count++] = partition;
-            }
-        }
-    } while (count > 0 && call(admin, leader, led, count, context));
-}
-
-static void call_leaders(struct admin_client *admin, bool awaits_leaders, int64_t deadline_ms,
-                         partitions_request *call, void *context)
-{
-    bool is_any_pending;
-    for (int32_t i = 0; i < admin->partition_count; i++) {
-        admin->partitions[i].error = WIRE_ERROR_LEADER_NOT_AVAILABLE;
-    }
-    do {
-        for (int32_t i = 0; i < admin->broker_count; i++) {
-            call_leader(admin, &admin->brokers[i], call, context);
-        }
-        is_any_pending = false;
-        for (int32_t i = 0; i < admin->partition_count && !is_any_pending; i++) {
-            const struct admin_partition *partition = &admin->partitions[i];
-            is_any_pending = is_pending(partition) && (awaits_leaders || partition->leader >= 0);
-        }
-    } while (is_any_pending && admin_refresh(admin, deadline_ms));
-}
-
-void partitions_try_leaders(struct admin_client *admin, partitions_request *call, void *context)
-{
-    call_leaders(admin, false, units_monotonic_ms() + admin->options->reach_ms, call, context);
-}
-
-const char *partition_error_text(const struct admin_client *admin,
-                                 const struct admin_partition *partition)
-{
-    if (partition->error == WIRE_ERROR_NETWORK_EXCEPTION) {
-        return admin->error;
-    }
-    bool has_message = partition->error_message != NULL && *partition->error_message != 0;
-    return has_message ? partition->error_message : admin_error_text(partition->error);
-}
-
-bool partitions_call_leaders(struct admin_client *admin, partitions_request *call, void *context)
-{
-    call_leaders(admin, true, units_monotonic_ms() + admin->options->timeout_ms, call, context);
-    for (int32_t i = 0; i < admin->partition_count; i++) {
-        const struct admin_partition *partition = &admin->partitions[i];
-        if (partition->is_chosen && partition->error != WIRE_ERROR_NONE) {
-            tool_fail("%s-%d: %s", partition->topic->name, partition->index,
-                      partition_error_text(admin, partition));
-            return false;
-        }
-    }
-    return true;
-}
+#define TIME_OF_LOCAL_START (-4)
+#define LOCAL_START_VERSION 8 /* of ListOffsets */
 
 /* ---- Offsets ---- */
 
 struct search {
-    enum admin_offset kind;
     int64_t time_ms;
+    bool reads_committed;
+    int64_t *offsets;
 };
 
-static bool request_offsets(struct admin_client *admin, struct admin_broker *leader,
-                            struct admin_partition **partitions, int32_t count, void *context)
+static struct search new_search(struct admin_client *admin, const struct partition_set *partitions,
+                                int64_t time_ms)
+{
+    int64_t *offsets = admin_allocate(admin, (size_t)partitions->count, sizeof *offsets);
+    for (int32_t i = 0; i < partitions->count; i++) {
+        offsets[i] = -1;
+    }
+    return (struct search){.time_ms = time_ms, .offsets = offsets};
+}
+
+static bool request_offsets(struct admin_client *admin, const struct leader_part *part,
+                            void *context)
 {
     const struct search *search = context;
     struct list_offsets_request_list_offsets_topic topics[PARTITIONS_PER_REQUEST_MAX];
     struct list_offsets_request_list_offsets_partition requested[PARTITIONS_PER_REQUEST_MAX];
-    struct list_offsets_request request = {.replica_id = -1,
-                                           .isolation_level =
-                                               (int8_t)(search->kind == OFFSET_STABLE),
-                                           .topics = topics};
+    struct list_offsets_request request = {
+        .replica_id = -1, .isolation_level = (int8_t)search->reads_committed, .topics = topics};
     struct list_offsets_response response;
-    for (int32_t i = 0; i < count; i++) {
-        if (i == 0 || partitions[i]->topic != partitions[i - 1]->topic) {
+    for (int32_t i = 0; i < part->partitions.count; i++) {
+        const struct admin_partition *partition = part->partitions.items[i];
+        if (partition_set_begins_topic(&part->partitions, i)) {
             topics[request.topics_count++] = (struct list_offsets_request_list_offsets_topic){
-                .name = wire_string_from(partitions[i]->topic->name), .partitions = &requested[i]};
+                .name = wire_string_from(partition->topic->name), .partitions = &requested[i]};
         }
         topics[request.topics_count - 1].partitions_count++;
         list_offsets_request_list_offsets_partition_init(&requested[i]);
-        requested[i].partition_index = partitions[i]->index;
+        requested[i].partition_index = partition->index;
         requested[i].timestamp = search->time_ms;
     }
-    int16_t version =
-        search->kind == OFFSET_LOCAL_START ? LOCAL_START_VERSION : admin_version_of_list_offsets;
-    if (!ADMIN_CODEC(admin, list_offsets, version, &request, &response,
-                     admin_exchange(admin, leader, LIST_OFFSETS_TYPE, version))) {
+    int16_t version = search->time_ms == TIME_OF_LOCAL_START ? LOCAL_START_VERSION
+                                                             : admin_version_of_list_offsets;
+    if (!ADMIN_CALL_VERSION(admin, part->leader, list_offsets, version, &request, &response)) {
         return false;
     }
     for (int32_t i = 0; i < response.topics_count; i++) {
         const struct list_offsets_response_list_offsets_topic_response *topic = &response.topics[i];
         for (int32_t j = 0; j < topic->partitions_count; j++) {
-            struct admin_partition *partition =
-                admin_find_partition(admin, topic->name, topic->partitions[j].partition_index);
-            if (partition != NULL) {
-                partition->error = topic->partitions[j].error_code;
-                partition->offsets[search->kind] =
-                    partition->error == WIRE_ERROR_NONE ? topic->partitions[j].offset : -1;
+            int16_t error = topic->partitions[j].error_code;
+            int32_t position = leaders_take_result(admin, part, topic->name,
+                                                   topic->partitions[j].partition_index, error);
+            if (position >= 0 && error == WIRE_ERROR_NONE) {
+                search->offsets[position] = topic->partitions[j].offset;
             }
         }
     }
     return true;
 }
 
-void partitions_try_offsets(struct admin_client *admin)
+static struct offset_range *join(struct admin_client *admin, int32_t count, const int64_t *starts,
+                                 const int64_t *ends)
 {
-    int64_t deadline_ms = units_monotonic_ms() + admin->options->reach_ms;
-    call_leaders(admin, false, deadline_ms, request_offsets,
-                 &(struct search){OFFSET_START, TIME_OF_START});
-    call_leaders(admin, false, deadline_ms, request_offsets,
-                 &(struct search){OFFSET_END, TIME_OF_END});
-    for (int32_t i = 0; i < admin->partition_count; i++) {
-        int64_t *offsets = admin->partitions[i].offsets;
-        if (offsets[OFFSET_START] < 0 || offsets[OFFSET_END] < 0) {
-            offsets[OFFSET_START] = offsets[OFFSET_END] = -1;
-        }
+    struct offset_range *ranges = admin_allocate(admin, (size_t)count, sizeof *ranges);
+    for (int32_t i = 0; i < count; i++) {
+        ranges[i] = starts[i] >= 0 && ends[i] >= 0 ? (struct offset_range){starts[i], ends[i]}
+                                                   : (struct offset_range){-1, -1};
     }
+    return ranges;
 }
 
-void partitions_try_local_starts(struct admin_client *admin)
+struct offset_range *partitions_try_ranges(struct admin_client *admin,
+                                           const struct partition_set *partitions,
+                                           struct partition_error *errors)
 {
-    call_leaders(admin, false, units_monotonic_ms() + admin->options->reach_ms, request_offsets,
-                 &(struct search){OFFSET_LOCAL_START, TIME_OF_LOCAL_START});
+    const struct leaders_wait wait = leaders_short_wait(admin);
+    struct search starts = new_search(admin, partitions, TIME_OF_START);
+    struct search ends = new_search(admin, partitions, TIME_OF_END);
+    if (errors == NULL) {
+        errors = admin_allocate(admin, (size_t)partitions->count, sizeof *errors);
+    }
+    leaders_try(admin, partitions, wait, request_offsets, &starts, errors);
+    leaders_try(admin, partitions, wait, request_offsets, &ends, errors);
+    return join(admin, partitions->count, starts.offsets, ends.offsets);
 }
 
-bool partitions_list_offsets(struct admin_client *admin)
+int64_t *partitions_try_local_starts(struct admin_client *admin,
+                                     const struct partition_set *partitions)
 {
-    return partitions_call_leaders(admin, request_offsets,
-                                   &(struct search){OFFSET_START, TIME_OF_START}) &&
-           partitions_call_leaders(admin, request_offsets,
-                                   &(struct search){OFFSET_END, TIME_OF_END});
+    struct search search = new_search(admin, partitions, TIME_OF_LOCAL_START);
+    struct partition_error *errors =
+        admin_allocate(admin, (size_t)partitions->count, sizeof *errors);
+    leaders_try(admin, partitions, leaders_short_wait(admin), request_offsets, &search, errors);
+    return search.offsets;
 }
 
-bool partitions_list_stable(struct admin_client *admin)
+static bool list(struct admin_client *admin, const struct partition_set *partitions,
+                 struct search search)
 {
-    return partitions_call_leaders(admin, request_offsets,
-                                   &(struct search){OFFSET_STABLE, TIME_OF_END});
+    return leaders_call(admin, partitions, request_offsets, &search, NULL);
 }
 
-bool partition_is_blocked(const struct admin_partition *partition)
+bool partitions_list_ranges(struct admin_client *admin, const struct partition_set *partitions,
+                            struct offset_range **ranges)
 {
-    return partition->offsets[OFFSET_STABLE] >= 0 &&
-           partition->offsets[OFFSET_STABLE] < partition->offsets[OFFSET_END];
+    const struct search starts = new_search(admin, partitions, TIME_OF_START);
+    const struct search ends = new_search(admin, partitions, TIME_OF_END);
+    bool is_listed = list(admin, partitions, starts) && list(admin, partitions, ends);
+    *ranges = join(admin, partitions->count, starts.offsets, ends.offsets);
+    return is_listed;
 }
 
-/* The end was measured first, so no record that arrives meanwhile counts as older than the time. */
-bool partitions_search_time(struct admin_client *admin, int64_t time_ms)
+bool partition_list_range(struct admin_client *admin, const struct admin_partition *partition,
+                          struct offset_range *range)
 {
-    if (!partitions_call_leaders(admin, request_offsets,
-                                 &(struct search){OFFSET_TARGET, time_ms})) {
+    const struct partition_set one = partition_set_of(&partition);
+    *range = (struct offset_range){-1, -1};
+    return list(admin, &one, (struct search){.time_ms = TIME_OF_START, .offsets = &range->start}) &&
+           list(admin, &one, (struct search){.time_ms = TIME_OF_END, .offsets = &range->end});
+}
+
+bool partitions_list_stable(struct admin_client *admin, const struct partition_set *partitions,
+                            int64_t **offsets)
+{
+    struct search search = new_search(admin, partitions, TIME_OF_END);
+    search.reads_committed = true;
+    *offsets = search.offsets;
+    return list(admin, partitions, search);
+}
+
+/* The end was listed first, so no record that arrives meanwhile counts as older than the time. */
+bool partitions_search_time(struct admin_client *admin, const struct partition_set *partitions,
+                            const struct offset_range *ranges, int64_t time_ms, int64_t **offsets)
+{
+    const struct search search = new_search(admin, partitions, time_ms);
+    *offsets = search.offsets;
+    if (!list(admin, partitions, search)) {
         return false;
     }
-    for (int32_t i = 0; i < admin->partition_count; i++) {
-        int64_t *offsets = admin->partitions[i].offsets;
-        if (offsets[OFFSET_TARGET] < 0 || offsets[OFFSET_TARGET] > offsets[OFFSET_END]) {
-            offsets[OFFSET_TARGET] = offsets[OFFSET_END];
+    for (int32_t i = 0; i < partitions->count; i++) {
+        if (search.offsets[i] < 0 || search.offsets[i] > ranges[i].end) {
+            search.offsets[i] = ranges[i].end;
         }
     }
     return true;
@@ -198,24 +160,31 @@ bool partitions_search_time(struct admin_client *admin, int64_t time_ms)
 
 /* ---- Sizes ---- */
 
-static void take_sizes(struct admin_client *admin,
-                       const struct describe_log_dirs_response_describe_log_dirs_topic *topic)
+static void take_sizes(const struct admin_client *admin, const struct partition_set *partitions,
+                       const struct describe_log_dirs_response_describe_log_dirs_topic *topic,
+                       struct partition_size *sizes)
 {
     for (int32_t i = 0; i < topic->partitions_count; i++) {
         int64_t bytes = topic->partitions[i].partition_size;
-        struct admin_partition *partition =
-            admin_find_partition(admin, topic->name, topic->partitions[i].partition_index);
-        if (partition != NULL) {
-            partition->bytes = MAX(partition->bytes, bytes);
-            partition->disk_bytes = MAX(partition->disk_bytes, 0) + bytes;
+        int32_t position = partition_set_find(
+            partitions,
+            admin_find_partition(admin, topic->name, topic->partitions[i].partition_index));
+        if (position >= 0) {
+            sizes[position].bytes = MAX(sizes[position].bytes, bytes);
+            sizes[position].disk_bytes = MAX(sizes[position].disk_bytes, 0) + bytes;
         }
     }
 }
 
-void partitions_describe_sizes(struct admin_client *admin)
+struct partition_size *partitions_try_sizes(struct admin_client *admin,
+                                            const struct partition_set *partitions)
 {
     const struct describe_log_dirs_request request = {.topics_count = -1};
     struct describe_log_dirs_response response;
+    struct partition_size *sizes = admin_allocate(admin, (size_t)partitions->count, sizeof *sizes);
+    for (int32_t i = 0; i < partitions->count; i++) {
+        sizes[i] = (struct partition_size){-1, -1};
+    }
     for (int32_t i = 0; i < admin->broker_count; i++) {
         if (!ADMIN_CALL(admin, &admin->brokers[i], describe_log_dirs, &request, &response)) {
             tool_fail("the sizes leave out broker %d: %s", admin->brokers[i].id, admin->error);
@@ -223,8 +192,9 @@ void partitions_describe_sizes(struct admin_client *admin)
         }
         for (int32_t j = 0; j < response.results_count; j++) {
             for (int32_t k = 0; k < response.results[j].topics_count; k++) {
-                take_sizes(admin, &response.results[j].topics[k]);
+                take_sizes(admin, partitions, &response.results[j].topics[k], sizes);
             }
         }
     }
+    return sizes;
 }

@@ -1,46 +1,59 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * partitions.h -- asks the brokers for offsets and sizes of the chosen partitions of an admin
- * client.
+ * partitions.h -- asks the brokers for the offsets and sizes of partitions.
+ *
+ * A result lies in the client's memory, and has an element for each partition of the set, also
+ * after a failure.  An unknown number is -1.
  *
  * Locality: main thread; blocks.
  */
 #ifndef CLI_CLIENT_PARTITIONS_H
 #define CLI_CLIENT_PARTITIONS_H
 
-#include "cli/client/admin_client.h"
+#include "cli/client/leaders.h"
 
-/* Fills OFFSET_START and OFFSET_END where a leader responds soon. */
-void partitions_try_offsets(struct admin_client *admin);
-/* Fills OFFSET_LOCAL_START in the same way: the first offset on the leader's disk. */
-void partitions_try_local_starts(struct admin_client *admin);
-/* Fills OFFSET_START and OFFSET_END for every chosen partition, and waits for leaders.  Returns
- * false after a message. */
-bool partitions_list_offsets(struct admin_client *admin);
-/* Sets OFFSET_STABLE to the last stable offset, at which readers with read_committed stop.  Returns
- * false after a message. */
-bool partitions_list_stable(struct admin_client *admin);
-/* Returns whether a transaction is open before OFFSET_END, which was measured first. */
-bool partition_is_blocked(const struct admin_partition *partition);
-/* Sets OFFSET_TARGET to the first record at or after a time, or else to the end.  Follows
- * partitions_list_offsets().  Returns false after a message. */
-bool partitions_search_time(struct admin_client *admin, int64_t time_ms);
-/* Fills the sizes, which stay unknown to a user without the permission to describe the cluster. */
-void partitions_describe_sizes(struct admin_client *admin);
+struct offset_range {
+    int64_t start;
+    int64_t end; /* behind the last offset */
+};
 
-/* Sends one request about partitions, which are sorted by topic, and sets the error of each.
- * Returns false with the admin client's error. */
-typedef bool partitions_request(struct admin_client *admin, struct admin_broker *leader,
-                                struct admin_partition **partitions, int32_t count, void *context);
-/* Asks the leaders about all chosen partitions, and again after errors that pass.  Returns false
- * after a message. */
-bool partitions_call_leaders(struct admin_client *admin, partitions_request *call, void *context);
-/* Does the same with the leaders that respond soon, and leaves the errors in the partitions. */
-void partitions_try_leaders(struct admin_client *admin, partitions_request *call, void *context);
-/* Returns the partition's error in words. */
-const char *partition_error_text(const struct admin_client *admin,
-                                 const struct admin_partition *partition);
+struct partition_size {
+    int64_t bytes;      /* of the largest replica */
+    int64_t disk_bytes; /* of all replicas on running brokers */
+};
 
-#define PARTITIONS_PER_REQUEST_MAX 2000 /* of one request */
+/* ---- From the brokers that respond soon ---- */
+
+/* Returns log start offsets and high watermarks; a range has both or neither.  errors may be NULL.
+ */
+struct offset_range *partitions_try_ranges(struct admin_client *admin,
+                                           const struct partition_set *partitions,
+                                           struct partition_error *errors);
+/* Returns the first offsets on the leaders' disks. */
+int64_t *partitions_try_local_starts(struct admin_client *admin,
+                                     const struct partition_set *partitions);
+/* The sizes stay unknown to a user without the permission to describe the cluster. */
+struct partition_size *partitions_try_sizes(struct admin_client *admin,
+                                            const struct partition_set *partitions);
+
+/* ---- From all leaders; these functions return false after a message ---- */
+
+bool partitions_list_ranges(struct admin_client *admin, const struct partition_set *partitions,
+                            struct offset_range **ranges);
+/* Does the same for one partition, and keeps no memory. */
+bool partition_list_range(struct admin_client *admin, const struct admin_partition *partition,
+                          struct offset_range *range);
+/* Lists the last stable offsets, at which readers with read_committed stop. */
+bool partitions_list_stable(struct admin_client *admin, const struct partition_set *partitions,
+                            int64_t **offsets);
+/* Finds the first record at or after a time, or else the end of a range that was listed before. */
+bool partitions_search_time(struct admin_client *admin, const struct partition_set *partitions,
+                            const struct offset_range *ranges, int64_t time_ms, int64_t **offsets);
+
+/* Returns whether a transaction is open in a range that was listed before the stable offset. */
+static inline bool partition_is_blocked(struct offset_range range, int64_t stable_offset)
+{
+    return stable_offset >= 0 && stable_offset < range.end;
+}
 
 #endif

@@ -4,14 +4,12 @@
  */
 #include "cli/client/records.h"
 
-#include "cli/client/partitions.h"
-#include "wire/fetch.h"
+#define BASE_OFFSET_MAX (INT64_MAX / 2) /* leaves room for sums */
 
 void records_open(struct records *records, const char *topic, int32_t partition,
                   struct wire_bytes bytes)
 {
-    *records = (struct records){
-        .message = {.topic = topic, .partition = partition}, .end_offset = -1, .rest = bytes};
+    *records = (struct records){.message = {.topic = topic, .partition = partition}, .rest = bytes};
     message_arena_init(&records->arena);
 }
 
@@ -21,6 +19,7 @@ static void close_batch(struct records *records)
         wire_record_reader_close(records->reader);
         records->reader = NULL;
     }
+    records->batch.data = NULL;
 }
 
 void records_close(struct records *records)
@@ -29,22 +28,54 @@ void records_close(struct records *records)
     arena_free(&records->arena);
 }
 
-/* A response may end inside a batch. */
-static bool open_batch(struct records *records)
+static const char *find_damage(const struct wire_batch *batch)
 {
-    struct wire_batch *batch = &records->batch;
-    if (records->rest.length <= 0 ||
-        !wire_batch_read(batch, records->rest.data, (size_t)records->rest.length) ||
-        batch->data == NULL) {
-        return false;
+    if (batch->magic != 2) {
+        return "a batch has an unknown format";
     }
     if (!wire_batch_crc_matches(batch)) {
-        records->error = "a batch has a wrong checksum";
+        return "a batch has a wrong checksum";
+    }
+    if (batch->base_offset < 0 || batch->base_offset > BASE_OFFSET_MAX ||
+        batch->last_offset_delta < 0) {
+        return "a batch has impossible offsets";
+    }
+    return NULL;
+}
+
+bool records_next_batch(struct records *records)
+{
+    struct wire_batch batch;
+    close_batch(records);
+    if (records->error != NULL || records->rest.length <= 0 ||
+        !wire_batch_read(&batch, records->rest.data, (size_t)records->rest.length) ||
+        batch.data == NULL) {
         return false;
     }
-    records->rest.data += batch->total_bytes;
-    records->rest.length -= (int32_t)batch->total_bytes;
-    records->reader = wire_record_reader_open(batch, SIZE_MAX / 2);
+    records->error = find_damage(&batch);
+    if (records->error != NULL) {
+        return false;
+    }
+    records->batch = batch;
+    records->rest.data += batch.total_bytes;
+    records->rest.length -= (int32_t)batch.total_bytes;
+    return true;
+}
+
+bool records_next_in_batch(struct records *records)
+{
+    if (records->batch.data == NULL) {
+        return false;
+    }
+    if (records->reader == NULL) {
+        records->reader = wire_record_reader_open(&records->batch, SIZE_MAX / 2);
+    }
+    if (!wire_record_reader_next(records->reader, &records->record)) {
+        records->error = wire_record_reader_error(records->reader);
+        close_batch(records);
+        return false;
+    }
+    records->offset = records->batch.base_offset + records->record.offset_delta;
     return true;
 }
 
@@ -56,11 +87,18 @@ static struct message_bytes bytes_of(struct wire_bytes bytes)
                : (struct message_bytes){0};
 }
 
-void records_take_headers(struct wire_record record, struct message *message, struct arena *arena)
+void records_decode(struct records *records)
 {
+    struct wire_record record = records->record;
+    struct message *message = &records->message;
     struct wire_header header;
-    message->headers =
-        arena_allocate_array(arena, (size_t)record.header_count, sizeof *message->headers);
+    message->offset = records->offset;
+    message->timestamp_ms = record.timestamp_ms;
+    message->key = bytes_of(record.key);
+    message->value = bytes_of(record.value);
+    arena_reset(&records->arena);
+    message->headers = arena_allocate_array(&records->arena, (size_t)record.header_count,
+                                            sizeof *message->headers);
     message->header_count = 0;
     while (wire_header_take(&record.headers, &header)) {
         message->headers[message->header_count++] =
@@ -70,73 +108,11 @@ void records_take_headers(struct wire_record record, struct message *message, st
 
 bool records_next(struct records *records)
 {
-    const struct wire_batch *batch = &records->batch;
-    struct wire_record record;
-    while (records->error == NULL && (records->reader != NULL || open_batch(records))) {
-        if (!wire_batch_is_control(batch) && wire_record_reader_next(records->reader, &record)) {
-            records->message.offset = batch->base_offset + record.offset_delta;
-            records->message.timestamp_ms = record.timestamp_ms;
-            records->message.key = bytes_of(record.key);
-            records->message.value = bytes_of(record.value);
-            arena_reset(&records->arena);
-            records_take_headers(record, &records->message, &records->arena);
-            return true;
+    while (wire_batch_is_control(&records->batch) || !records_next_in_batch(records)) {
+        if (!records_next_batch(records)) {
+            return false;
         }
-        records->error = wire_record_reader_error(records->reader);
-        if (records->error == NULL) {
-            records->end_offset = batch->base_offset + batch->last_offset_delta + 1;
-        }
-        close_batch(records);
     }
-    return false;
-}
-
-/* ---- Fetching ---- */
-
-struct fetch {
-    int64_t offset;
-    int32_t bytes_max;
-    struct wire_bytes bytes;
-};
-
-static bool request_records(struct admin_client *admin, struct admin_broker *leader,
-                            struct admin_partition **partitions, int32_t count, void *context)
-{
-    (void)count;
-    struct fetch *fetch = context;
-    struct fetch_request_fetch_partition place;
-    struct fetch_request_fetch_topic topic = {.topic = wire_string_from(partitions[0]->topic->name),
-                                              .partitions = &place,
-                                              .partitions_count = 1};
-    struct fetch_request request;
-    struct fetch_response response;
-    fetch_request_fetch_partition_init(&place);
-    place.partition = partitions[0]->index;
-    place.fetch_offset = fetch->offset;
-    place.partition_max_bytes = fetch->bytes_max;
-    fetch_request_init(&request);
-    request.topics = &topic;
-    request.topics_count = 1;
-    /* A client above its quota gets a response without partitions. */
-    if (!ADMIN_CALL(admin, leader, fetch, &request, &response) ||
-        !admin_expect(admin,
-                      response.responses_count == 1 && response.responses->partitions_count == 1)) {
-        return false;
-    }
-    const struct fetch_response_partition_data *data = response.responses->partitions;
-    bool is_outside = data->error_code == WIRE_ERROR_OFFSET_OUT_OF_RANGE;
-    partitions[0]->error = (int16_t)(is_outside ? WIRE_ERROR_NONE : data->error_code);
-    fetch->bytes = (struct wire_bytes){data->records.data, is_outside ? 0 : data->records.length};
+    records_decode(records);
     return true;
-}
-
-bool records_fetch(struct admin_client *admin, struct admin_partition *partition, int64_t offset,
-                   int32_t bytes_max, struct wire_bytes *bytes)
-{
-    struct fetch fetch = {.offset = offset, .bytes_max = bytes_max};
-    partition->is_chosen = true;
-    bool has_response = partitions_call_leaders(admin, request_records, &fetch);
-    partition->is_chosen = false;
-    *bytes = fetch.bytes;
-    return has_response;
 }

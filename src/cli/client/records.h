@@ -1,40 +1,41 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * records.h -- reads the records that the admin client has fetched.
+ * records.h -- checks and walks the batches and records in the bytes of a response.
  *
- * Locality: main thread; blocks.
+ * Locality: main thread.
  */
 #ifndef CLI_CLIENT_RECORDS_H
 #define CLI_CLIENT_RECORDS_H
 
-#include "cli/client/admin_client.h"
 #include "cli/tool/message.h"
 #include "wire/batch.h"
 
-/* Walks the records of whole batches, without transaction markers. */
+/* Batch, record and message are valid until the next step. */
 struct records {
-    struct message message; /* the present one, until the next call */
-    int64_t end_offset;     /* behind the batches that were read to their end */
+    struct wire_batch batch;
+    struct wire_record record;
+    int64_t offset;         /* of the record */
+    struct message message; /* see records_decode() */
     const char *error;      /* why the walk has ended early, or NULL */
     /* Private: */
     struct wire_bytes rest;
-    struct wire_batch batch;
-    struct wire_record_reader *reader;
+    struct wire_record_reader *reader; /* NULL before the batch's first record */
     struct arena arena;
 };
 
-/* Borrows topic and bytes. */
+/* Borrows topic and bytes.  The walk leaves out a last batch that is cut off. */
 void records_open(struct records *records, const char *topic, int32_t partition,
                   struct wire_bytes bytes);
-bool records_next(struct records *records);
 void records_close(struct records *records);
-/* Gives the message the headers of a record.  They point into the record and the arena. */
-void records_take_headers(struct wire_record record, struct message *message, struct arena *arena);
 
-/* Fetches batches from the one that holds the offset on, and at least that one.  The bytes are
- * empty when the offset is outside of the partition, and valid until the client's next request.
- * No partition may be chosen.  Returns false after a message. */
-bool records_fetch(struct admin_client *admin, struct admin_partition *partition, int64_t offset,
-                   int32_t bytes_max, struct wire_bytes *bytes);
+/* Goes to the next record that is no transaction marker, and decodes it. */
+bool records_next(struct records *records);
+
+/* Goes to the next batch, and decompresses nothing. */
+bool records_next_batch(struct records *records);
+/* Goes to the next record or marker of the present batch. */
+bool records_next_in_batch(struct records *records);
+/* Fills the message from the present record. */
+void records_decode(struct records *records);
 
 #endif

@@ -129,15 +129,14 @@ static bool beat(struct member *member)
 static void subscribe(struct member *member)
 {
     struct admin_client *admin = member->admin;
+    const struct topic_list *topics = &member->reading->topics;
     require(admin->loads_topic_ids);
-    member->topics = admin_allocate(admin, (size_t)admin->topic_count, sizeof *member->topics);
-    member->topic_ids =
-        admin_allocate(admin, (size_t)admin->topic_count, sizeof *member->topic_ids);
-    for (int32_t i = 0; i < admin->topic_count; i++) {
-        if (admin->topics[i].is_chosen) {
-            member->topics[member->topic_count] = wire_string_from(admin->topics[i].name);
-            member->topic_ids[member->topic_count++] = admin->topics[i].id;
-        }
+    member->topic_count = topics->count;
+    member->topics = admin_allocate(admin, (size_t)topics->count, sizeof *member->topics);
+    member->topic_ids = admin_allocate(admin, (size_t)topics->count, sizeof *member->topic_ids);
+    for (int32_t i = 0; i < topics->count; i++) {
+        member->topics[i] = wire_string_from(topics->items[i]->name);
+        member->topic_ids[i] = topics->items[i]->id;
     }
 }
 

@@ -18,6 +18,7 @@ enum share_outcome { SHARE_GAP, SHARE_ACCEPT, SHARE_RELEASE, SHARE_REJECT };
 
 struct share_reading {
     const char *group;
+    struct topic_list topics;   /* from a client with loads_topic_ids */
     enum share_outcome outcome; /* of the records that were taken and flushed */
     int64_t count_left;         /* -1: no limit */
     bool exits;                 /* when no leader has a record for this member */
@@ -27,7 +28,7 @@ struct share_reading {
     void *context;
 };
 
-/* Reads the chosen topics until the count is reached or the user interrupts the program.  Returns
+/* Reads the topics until the count is reached or the user interrupts the program.  Returns
  * false after a message. */
 bool share_consume(struct admin_client *admin, struct share_reading *reading);
 

@@ -4,7 +4,6 @@
  */
 #include "cli/command/choice.h"
 
-#include "cli/client/partitions.h"
 #include "cli/tool/names.h"
 #include "cli/tool/units.h"
 #include "help/suggestion.h"
@@ -15,10 +14,10 @@
 
 /* ---- Topics and partitions ---- */
 
-struct admin_topic *choice_find_topic(const struct admin_client *admin, const char *name)
+const struct admin_topic *choice_find_topic(const struct admin_client *admin, const char *name)
 {
     const struct security *security = admin->options->security;
-    struct admin_topic *topic = admin_find_topic(admin, wire_string_from(name));
+    const struct admin_topic *topic = admin_find_topic(admin, wire_string_from(name));
     if (topic == NULL) {
         struct suggestion suggestion = {.typed = name};
         bool has_principal = security->mechanism != NULL || security->tls_certificate != NULL;
@@ -48,7 +47,7 @@ static bool compile(regex_t *expression, const char *pattern)
     return error == 0;
 }
 
-static bool choose_matches(struct admin_client *admin, const char *pattern)
+static bool mark_matches(const struct admin_client *admin, const char *pattern, bool *is_named)
 {
     regex_t expression;
     bool is_any = false;
@@ -56,11 +55,11 @@ static bool choose_matches(struct admin_client *admin, const char *pattern)
         return false;
     }
     for (int32_t i = 0; i < admin->topic_count; i++) {
-        struct admin_topic *topic = &admin->topics[i];
+        const struct admin_topic *topic = &admin->topics[i];
         regmatch_t match;
         if (!topic->is_internal && regexec(&expression, topic->name, 1, &match, 0) == 0 &&
             match.rm_so == 0 && topic->name[match.rm_eo] == 0) {
-            topic->is_chosen = is_any = true;
+            is_named[i] = is_any = true;
         }
     }
     regfree(&expression);
@@ -72,7 +71,8 @@ static bool choose_matches(struct admin_client *admin, const char *pattern)
     return true;
 }
 
-static bool choose_topics(struct admin_client *admin, const char *option)
+/* is_named: for each topic of the client. */
+static bool mark_topics(const struct admin_client *admin, const char *option, bool *is_named)
 {
     const struct tool_options *options = admin->options;
     struct names names = {0};
@@ -81,15 +81,15 @@ static bool choose_topics(struct admin_client *admin, const char *option)
     if (tool_has_flag(options, "--regex")) {
         for (int cursor = 0;
              is_good && (pattern = tool_next_value(options, option, &cursor)) != NULL;) {
-            is_good = choose_matches(admin, pattern);
+            is_good = mark_matches(admin, pattern, is_named);
         }
         return is_good;
     }
     names_add_arguments(&names, options, option);
     for (size_t i = 0; i < names.count; i++) {
-        struct admin_topic *topic = admin_find_topic(admin, wire_string_from(names.items[i]));
+        const struct admin_topic *topic = admin_find_topic(admin, wire_string_from(names.items[i]));
         if (topic != NULL) {
-            topic->is_chosen = true;
+            is_named[topic - admin->topics] = true;
         } else if (!tool_has_flag(options, "--if-exists")) {
             choice_find_topic(admin, names.items[i]); /* for its message */
             is_good = false;
@@ -99,25 +99,28 @@ static bool choose_topics(struct admin_client *admin, const char *option)
     return is_good;
 }
 
-/* topic NULL: only checks the numbers. */
-static bool choose_partitions(struct admin_topic *topic, const struct names *numbers)
+static bool parse_partition(const char *text, int64_t *index)
 {
-    for (int32_t i = 0; topic != NULL && i < topic->partition_count; i++) {
-        topic->partitions[i].is_chosen = numbers->count == 0;
+    return tool_parse_number("--partition", text, 0, INT32_MAX, index);
+}
+
+static bool add_partitions(struct admin_client *admin, const struct admin_topic *topic,
+                           const struct names *numbers, struct partition_set *partitions)
+{
+    if (numbers->count == 0) {
+        partition_set_add_topic(admin, partitions, topic);
     }
     for (size_t i = 0; i < numbers->count; i++) {
         int64_t index;
-        if (!tool_parse_number("--partition", numbers->items[i], 0, INT32_MAX, &index)) {
+        if (!parse_partition(numbers->items[i], &index)) {
             return false;
         }
-        if (topic != NULL && index >= topic->partition_count) {
+        if (index >= topic->partition_count) {
             tool_fail("%s: partition %lld does not exist: the topic has %d", topic->name,
                       (long long)index, topic->partition_count);
             return false;
         }
-        if (topic != NULL) {
-            topic->partitions[index].is_chosen = true;
-        }
+        partition_set_add(admin, partitions, &topic->partitions[index]);
     }
     return true;
 }
@@ -136,37 +139,31 @@ bool choice_check(const struct tool_options *options, const char *option)
         regfree(&expression);
     }
     names_add_arguments(&numbers, options, "--partition");
-    bool is_good = choose_partitions(NULL, &numbers);
+    bool is_good = true;
+    for (size_t i = 0; is_good && i < numbers.count; i++) {
+        int64_t index;
+        is_good = parse_partition(numbers.items[i], &index);
+    }
     names_free(&numbers);
     return is_good;
 }
 
-bool choice_take(struct admin_client *admin, const char *option)
+bool choice_take(struct admin_client *admin, const char *option, struct choice *choice)
 {
     struct names numbers = {0};
+    bool *is_named = admin_allocate(admin, (size_t)admin->topic_count, sizeof *is_named);
     bool takes_all = tool_take_option(admin->options, option) == NULL;
-    bool is_good = choose_topics(admin, option);
+    bool is_good = mark_topics(admin, option, is_named);
+    *choice = (struct choice){.topics = admin_new_topic_list(admin)};
     names_add_arguments(&numbers, admin->options, "--partition");
     for (int32_t i = 0; i < admin->topic_count && is_good; i++) {
-        struct admin_topic *topic = &admin->topics[i];
-        topic->is_chosen = topic->is_chosen || takes_all;
-        is_good = !topic->is_chosen || choose_partitions(topic, &numbers);
+        if (is_named[i] || takes_all) {
+            choice->topics.items[choice->topics.count++] = &admin->topics[i];
+            is_good = add_partitions(admin, &admin->topics[i], &numbers, &choice->partitions);
+        }
     }
     names_free(&numbers);
     return is_good;
-}
-
-struct admin_partition *choice_next(const struct admin_client *admin,
-                                    struct admin_partition *partition)
-{
-    const struct admin_partition *end = admin->partitions + admin->partition_count;
-    for (partition = partition != NULL ? partition + 1 : admin->partitions; partition < end;
-         partition++) {
-        if (partition->is_chosen) {
-            return partition;
-        }
-    }
-    return NULL;
 }
 
 /* ---- Offsets ---- */
@@ -201,33 +198,36 @@ bool choice_read_position(const struct tool_options *options, const char *option
     return true;
 }
 
-bool choice_locate(struct admin_client *admin, struct position position)
+bool choice_locate(struct admin_client *admin, const struct partition_set *partitions,
+                   struct position position, struct targets *targets)
 {
-    if (!partitions_list_offsets(admin)) {
+    targets->partitions = *partitions;
+    if (!partitions_list_ranges(admin, partitions, &targets->ranges)) {
         return false;
     }
     if (position.kind == POSITION_TIME) {
-        return partitions_search_time(admin, position.number);
+        return partitions_search_time(admin, partitions, targets->ranges, position.number,
+                                      &targets->offsets);
     }
-    for (struct admin_partition *at = NULL; (at = choice_next(admin, at)) != NULL;) {
-        int64_t *offsets = at->offsets;
+    targets->offsets = admin_allocate(admin, (size_t)partitions->count, sizeof *targets->offsets);
+    for (int32_t i = 0; i < partitions->count; i++) {
+        const struct offset_range range = targets->ranges[i];
         if (position.kind == POSITION_BEFORE_END) {
-            offsets[OFFSET_TARGET] =
-                MAX(offsets[OFFSET_END] - position.number, offsets[OFFSET_START]);
+            targets->offsets[i] = MAX(range.end - position.number, range.start);
         } else {
-            offsets[OFFSET_TARGET] =
-                position.kind == POSITION_OFFSET ? position.number : offsets[OFFSET_START];
+            targets->offsets[i] = position.kind == POSITION_OFFSET ? position.number : range.start;
         }
     }
     return true;
 }
 
-bool choice_check_targets(const struct admin_client *admin)
+bool choice_check_targets(const struct targets *targets)
 {
-    for (struct admin_partition *at = NULL; (at = choice_next(admin, at)) != NULL;) {
-        long long target = at->offsets[OFFSET_TARGET];
-        long long start = at->offsets[OFFSET_START];
-        long long end = at->offsets[OFFSET_END];
+    for (int32_t i = 0; i < targets->partitions.count; i++) {
+        const struct admin_partition *at = targets->partitions.items[i];
+        long long target = targets->offsets[i];
+        long long start = targets->ranges[i].start;
+        long long end = targets->ranges[i].end;
         if (target < start || target > end) {
             tool_fail("%s-%d has the offsets from %lld to %lld, not %lld; nothing was changed",
                       at->topic->name, at->index, start, end, target);
@@ -235,4 +235,17 @@ bool choice_check_targets(const struct admin_client *admin)
         }
     }
     return true;
+}
+
+struct group_offsets choice_group_offsets(struct admin_client *admin, struct wire_string group,
+                                          const struct targets *targets)
+{
+    int32_t count = targets->partitions.count;
+    struct group_offset *items = admin_allocate(admin, (size_t)count, sizeof *items);
+    for (int32_t i = 0; i < count; i++) {
+        const struct admin_partition *at = targets->partitions.items[i];
+        items[i] = (struct group_offset){
+            .topic = at->topic->name, .partition = at->index, .offset = targets->offsets[i]};
+    }
+    return (struct group_offsets){.group = group, .items = items, .count = count};
 }

@@ -101,11 +101,12 @@ static json_t *gather_topics(struct bundle *bundle, struct admin_client *admin)
 {
     json_t *rows = json_array();
     bool reads_configs = true;
-    for (int32_t i = 0; i < admin->partition_count; i++) {
-        admin->partitions[i].is_chosen = true;
+    struct topic_view view = {0};
+    for (int32_t i = 0; i < admin->topic_count; i++) {
+        partition_set_add_topic(admin, &view.partitions, &admin->topics[i]);
     }
-    partitions_try_offsets(admin);
-    partitions_describe_sizes(admin);
+    view.ranges = partitions_try_ranges(admin, &view.partitions, NULL);
+    view.sizes = partitions_try_sizes(admin, &view.partitions);
     for (int32_t i = 0; i < admin->topic_count; i++) {
         const struct admin_topic *topic = &admin->topics[i];
         json_t *configs = reads_configs ? configs_of_topic(admin, topic->name) : NULL;
@@ -115,8 +116,8 @@ static json_t *gather_topics(struct bundle *bundle, struct admin_client *admin)
         }
         progress_show("%d of %d topics", i, admin->topic_count);
         json_array_append_new(rows, json_pack("{so so so}", "topic", tool_json_text(topic->name),
-                                              "partitions", topic_view_partitions(topic), "configs",
-                                              changed_configs(configs, false)));
+                                              "partitions", topic_view_partitions(&view, topic),
+                                              "configs", changed_configs(configs, false)));
     }
     return rows;
 }

@@ -208,13 +208,14 @@ static bool begin_decoding(const struct tool_options *options, struct consumptio
 static int consume(struct admin_client *admin, struct consumption *consumption)
 {
     const char *group = tool_take_option(admin->options, "--group");
-    if (!choice_take(admin, NULL) || !begin_decoding(admin->options, consumption)) {
+    if (!choice_take(admin, NULL, &consumption->choice) ||
+        !begin_decoding(admin->options, consumption)) {
         return TOOL_FAILED;
     }
     message_arena_init(&consumption->arena);
     int status = tool_has_flag(admin->options, "--share") ? consume_share(consumption, admin)
-                 : group != NULL ? consume_as_member(consumption, admin, group)
-                                 : consume_partitions(consumption, admin);
+                 : group != NULL                          ? consume_as_member(consumption, group)
+                                                          : consume_partitions(consumption, admin);
     schema_codec_free(&consumption->codec);
     headers_source_free(&consumption->headers);
     arena_free(&consumption->arena);

@@ -18,13 +18,11 @@ struct membership {
     rd_kafka_topic_partition_list_t *ended; /* partitions whose end was reached */
 };
 
-static bool join(struct membership *membership, const struct admin_client *admin)
+static bool join(struct membership *membership, const struct topic_list *chosen)
 {
     rd_kafka_topic_partition_list_t *topics = rd_kafka_topic_partition_list_new(1);
-    for (int32_t i = 0; i < admin->topic_count; i++) {
-        if (admin->topics[i].is_chosen) {
-            rd_kafka_topic_partition_list_add(topics, admin->topics[i].name, RD_KAFKA_PARTITION_UA);
-        }
+    for (int32_t i = 0; i < chosen->count; i++) {
+        rd_kafka_topic_partition_list_add(topics, chosen->items[i]->name, RD_KAFKA_PARTITION_UA);
     }
     rd_kafka_poll_set_consumer(membership->client);
     rd_kafka_resp_err_t error = rd_kafka_subscribe(membership->client, topics);
@@ -133,8 +131,7 @@ static int leave(struct membership *membership)
     return status;
 }
 
-int consume_as_member(struct consumption *consumption, const struct admin_client *admin,
-                      const char *group)
+int consume_as_member(struct consumption *consumption, const char *group)
 {
     const char *const set[] = {"group.id",
                                group,
@@ -161,7 +158,7 @@ int consume_as_member(struct consumption *consumption, const struct admin_client
     progress_catch_interrupts();
     membership.ended = rd_kafka_topic_partition_list_new(1);
     int status = TOOL_FAILED;
-    if (join(&membership, admin)) {
+    if (join(&membership, &consumption->choice.topics)) {
         status = take_messages(&membership);
         int left = leave(&membership);
         status = status == TOOL_DONE ? left : status;

@@ -28,6 +28,9 @@
 #define WIDENING 8
 
 struct range {
+    const struct admin_partition *partition;
+    struct offset_range log; /* at the start of the command; -1: unknown, as in the next field */
+    int64_t stable_offset;
     rd_kafka_topic_t *topic;
     int64_t from;  /* an offset, or librdkafka's beginning or end */
     int64_t to;    /* the first offset that is not read */
@@ -48,7 +51,8 @@ struct reading {
     struct admin_client *admin;
     rd_kafka_t *client;
     rd_kafka_queue_t *queue;
-    struct range *ranges; /* for each partition of the admin client */
+    struct range *ranges; /* for each chosen partition */
+    struct range *ranges_end;
     int32_t running_count;
     int64_t read_count;
     int64_t expected_count; /* 0: no progress is shown */
@@ -57,12 +61,6 @@ struct reading {
     size_t kept_count;
     size_t kept_capacity;
 };
-
-static struct range *range_of(const struct reading *reading,
-                              const struct admin_partition *partition)
-{
-    return &reading->ranges[partition - reading->admin->partitions];
-}
 
 /* ---- The newest messages ---- */
 
@@ -104,15 +102,15 @@ static void keep(struct reading *reading, struct range *range, rd_kafka_message_
 
 /* ---- Reading the ranges ---- */
 
-static bool start(struct reading *reading, const struct admin_partition *partition)
+static bool start(struct reading *reading, struct range *range)
 {
-    struct range *range = range_of(reading, partition);
+    const struct admin_partition *partition = range->partition;
     range->count = range->newest_ms = 0;
     if (range->from >= range->to) {
         return true;
     }
     /* Retention may have moved the start since it was measured. */
-    bool is_at_start = range->from >= 0 && range->from == partition->offsets[OFFSET_START];
+    bool is_at_start = range->from >= 0 && range->from == range->log.start;
     if (range->topic == NULL ||
         rd_kafka_consume_start_queue(range->topic, partition->index,
                                      is_at_start ? RD_KAFKA_OFFSET_BEGINNING : range->from,
@@ -126,11 +124,10 @@ static bool start(struct reading *reading, const struct admin_partition *partiti
     return true;
 }
 
-static void stop(struct reading *reading, const struct admin_partition *partition)
+static void stop(struct reading *reading, struct range *range)
 {
-    struct range *range = range_of(reading, partition);
     if (range->is_running) {
-        rd_kafka_consume_stop(range->topic, partition->index);
+        rd_kafka_consume_stop(range->topic, range->partition->index);
         range->is_running = false;
         reading->running_count--;
     }
@@ -152,18 +149,19 @@ static bool take(struct reading *reading, rd_kafka_message_t *message)
     const char *topic = message->rkt != NULL ? rd_kafka_topic_name(message->rkt) : "";
     const struct admin_partition *partition =
         admin_find_partition(reading->admin, wire_string_from(topic), message->partition);
+    int32_t position = partition_set_find(&reading->consumption->choice.partitions, partition);
     bool is_record = message->err == RD_KAFKA_RESP_ERR_NO_ERROR;
-    if (partition == NULL || (!is_record && message->err != RD_KAFKA_RESP_ERR__PARTITION_EOF)) {
+    if (position < 0 || (!is_record && message->err != RD_KAFKA_RESP_ERR__PARTITION_EOF)) {
         rd_kafka_poll(reading->client, 0); /* reports a refusal */
         report_error(topic, message);
         rd_kafka_message_destroy(message);
         return false;
     }
-    struct range *range = range_of(reading, partition);
+    struct range *range = &reading->ranges[position];
     bool is_in_range = is_record && range->is_running && message->offset < range->to;
     bool is_wanted = is_in_range && consume_wants(reading->consumption, message);
     if (message->offset + is_record >= range->to) {
-        stop(reading, partition);
+        stop(reading, range);
     }
     range->count += is_wanted;
     if (is_wanted && reading->keeps) {
@@ -183,11 +181,13 @@ static bool take(struct reading *reading, rd_kafka_message_t *message)
  * that is demanded. */
 static void report_transaction(const struct reading *reading, bool must_run, const char *result)
 {
-    for (struct admin_partition *at = NULL; (at = choice_next(reading->admin, at)) != NULL;) {
-        if (partition_is_blocked(at) && (!must_run || range_of(reading, at)->is_running)) {
+    for (struct range *range = reading->ranges; range < reading->ranges_end; range++) {
+        if (partition_is_blocked(range->log, range->stable_offset) &&
+            (!must_run || range->is_running)) {
             tool_fail("%s-%d: %s the open transaction at offset %lld; see flotilla transaction "
                       "list --blocking, or add --uncommitted",
-                      at->topic->name, at->index, result, (long long)at->offsets[OFFSET_STABLE]);
+                      range->partition->topic->name, range->partition->index, result,
+                      (long long)range->stable_offset);
             return;
         }
     }
@@ -195,13 +195,13 @@ static void report_transaction(const struct reading *reading, bool must_run, con
 
 static void report_silence(const struct reading *reading)
 {
-    struct admin_partition *at = choice_next(reading->admin, NULL);
-    while (!range_of(reading, at)->is_running) {
-        at = choice_next(reading->admin, at);
+    const struct range *range = reading->ranges;
+    while (!range->is_running) {
+        range++;
     }
     tool_fail("%s-%d: no record has come for %s, so the output is not complete; flotilla cluster "
               "health may say why",
-              at->topic->name, at->index,
+              range->partition->topic->name, range->partition->index,
               units_duration(reading->consumption->options->timeout_ms).text);
 }
 
@@ -238,13 +238,12 @@ static bool take_all(struct reading *reading)
 static bool read_ranges(struct reading *reading)
 {
     bool is_good = true;
-    for (struct admin_partition *at = NULL;
-         is_good && (at = choice_next(reading->admin, at)) != NULL;) {
-        is_good = start(reading, at);
+    for (struct range *range = reading->ranges; is_good && range < reading->ranges_end; range++) {
+        is_good = start(reading, range);
     }
     is_good = is_good && take_all(reading);
-    for (struct admin_partition *at = NULL; (at = choice_next(reading->admin, at)) != NULL;) {
-        stop(reading, at);
+    for (struct range *range = reading->ranges; range < reading->ranges_end; range++) {
+        stop(reading, range);
     }
     return is_good;
 }
@@ -257,11 +256,10 @@ static bool find_last(struct reading *reading)
     int64_t wanted = reading->consumption->last_count;
     for (bool is_first = true; !progress_is_interrupted(); is_first = false) {
         bool is_widened = false;
-        for (struct admin_partition *at = NULL; (at = choice_next(reading->admin, at)) != NULL;) {
-            struct range *range = range_of(reading, at);
-            if (is_first || (range->count < wanted && range->from > at->offsets[OFFSET_START])) {
+        for (struct range *range = reading->ranges; range < reading->ranges_end; range++) {
+            if (is_first || (range->count < wanted && range->from > range->log.start)) {
                 int64_t span = is_first ? wanted : (range->to - range->from) * WIDENING;
-                range->from = MAX(range->to - span, at->offsets[OFFSET_START]);
+                range->from = MAX(range->to - span, range->log.start);
                 is_widened = true;
             }
         }
@@ -281,9 +279,9 @@ static bool find_last(struct reading *reading)
 static bool read_last(struct reading *reading)
 {
     struct consumption *consumption = reading->consumption;
-    for (struct admin_partition *at = NULL; (at = choice_next(reading->admin, at)) != NULL;) {
-        if (partition_is_blocked(at)) {
-            range_of(reading, at)->to = MIN(range_of(reading, at)->to, at->offsets[OFFSET_STABLE]);
+    for (struct range *range = reading->ranges; range < reading->ranges_end; range++) {
+        if (partition_is_blocked(range->log, range->stable_offset)) {
+            range->to = MIN(range->to, range->stable_offset);
         }
     }
     report_transaction(reading, false, "newer records wait behind");
@@ -296,9 +294,9 @@ static bool read_last(struct reading *reading)
     }
     keep_newest(reading, 0);
     memory_free(reading->kept);
-    for (struct admin_partition *at = NULL; (at = choice_next(reading->admin, at)) != NULL;) {
-        range_of(reading, at)->from = range_of(reading, at)->to;
-        range_of(reading, at)->to = NO_END;
+    for (struct range *range = reading->ranges; range < reading->ranges_end; range++) {
+        range->from = range->to;
+        range->to = NO_END;
     }
     return is_good && (consumption->exits || read_ranges(reading));
 }
@@ -312,38 +310,59 @@ static bool writes_file(void)
     return fstat(STDOUT_FILENO, &status) == 0 && S_ISREG(status.st_mode);
 }
 
+/* Makes the ranges of a command that only follows. */
+static void make_ranges(struct reading *reading)
+{
+    const struct partition_set *partitions = &reading->consumption->choice.partitions;
+    bool begins_at_end = reading->consumption->start.kind == POSITION_BEFORE_END;
+    reading->ranges =
+        admin_allocate(reading->admin, (size_t)partitions->count, sizeof *reading->ranges);
+    reading->ranges_end = reading->ranges + partitions->count;
+    for (int32_t i = 0; i < partitions->count; i++) {
+        reading->ranges[i] =
+            (struct range){.partition = partitions->items[i],
+                           .log = {-1, -1},
+                           .stable_offset = -1,
+                           .from = begins_at_end ? RD_KAFKA_OFFSET_END : RD_KAFKA_OFFSET_BEGINNING,
+                           .to = NO_END};
+    }
+}
+
 static bool find_ranges(struct reading *reading)
 {
     const struct consumption *consumption = reading->consumption;
+    const struct partition_set *partitions = &consumption->choice.partitions;
     struct admin_client *admin = reading->admin;
-    const struct position start = consumption->start;
     bool has_end = consumption->exits || consumption->last_count > 0;
+    struct targets starts;
+    int64_t *stable_offsets = NULL;
+    int64_t *until_offsets = NULL;
+    make_ranges(reading);
     /* A command that only follows needs no offsets, and so waits for no missing leader. */
-    bool needs_offsets = has_end || start.number != 0;
-    if (needs_offsets && !choice_locate(admin, start)) {
+    if (!has_end && consumption->start.number == 0) {
+        return true;
+    }
+    if (!choice_locate(admin, partitions, consumption->start, &starts)) {
         return false;
     }
-    if (has_end && !consumption->reads_uncommitted && !partitions_list_stable(admin)) {
+    if (has_end && !consumption->reads_uncommitted &&
+        !partitions_list_stable(admin, partitions, &stable_offsets)) {
         return false;
     }
-    for (struct admin_partition *at = NULL; (at = choice_next(admin, at)) != NULL;) {
-        struct range *range = range_of(reading, at);
-        range->to = has_end ? at->offsets[OFFSET_END] : NO_END;
-        if (needs_offsets) {
-            range->from = MAX(at->offsets[OFFSET_TARGET], at->offsets[OFFSET_START]);
-            range->from = MIN(range->from, at->offsets[OFFSET_END]);
-        } else {
-            range->from =
-                start.kind == POSITION_BEFORE_END ? RD_KAFKA_OFFSET_END : RD_KAFKA_OFFSET_BEGINNING;
-        }
-    }
-    if (consumption->until_ms >= 0 && !partitions_search_time(admin, consumption->until_ms)) {
+    if (consumption->until_ms >= 0 &&
+        !partitions_search_time(admin, partitions, starts.ranges, consumption->until_ms,
+                                &until_offsets)) {
         return false;
     }
     bool shows_progress = consumption->exits && writes_file();
-    for (struct admin_partition *at = NULL; (at = choice_next(admin, at)) != NULL;) {
-        struct range *range = range_of(reading, at);
-        range->to = consumption->until_ms >= 0 ? at->offsets[OFFSET_TARGET] : range->to;
+    for (int32_t i = 0; i < partitions->count; i++) {
+        struct range *range = &reading->ranges[i];
+        range->log = starts.ranges[i];
+        range->stable_offset = stable_offsets != NULL ? stable_offsets[i] : -1;
+        range->from = MIN(MAX(starts.offsets[i], range->log.start), range->log.end);
+        if (has_end) {
+            range->to = until_offsets != NULL ? until_offsets[i] : range->log.end;
+        }
         reading->expected_count += shows_progress ? MAX(range->to - range->from, 0) : 0;
     }
     return true;
@@ -353,8 +372,8 @@ static bool find_ranges(struct reading *reading)
 static void open_topics(struct reading *reading)
 {
     const rd_kafka_metadata_t *metadata;
-    for (struct admin_partition *at = NULL; (at = choice_next(reading->admin, at)) != NULL;) {
-        range_of(reading, at)->topic = rd_kafka_topic_new(reading->client, at->topic->name, NULL);
+    for (struct range *range = reading->ranges; range < reading->ranges_end; range++) {
+        range->topic = rd_kafka_topic_new(reading->client, range->partition->topic->name, NULL);
     }
     if (rd_kafka_metadata(reading->client, 0, NULL, &metadata,
                           reading->consumption->options->reach_ms) == RD_KAFKA_RESP_ERR_NO_ERROR) {
@@ -374,10 +393,7 @@ int consume_partitions(struct consumption *consumption, struct admin_client *adm
         "fetch.wait.max.ms", consumption->exits ? "10" : NULL,
         NULL};
     /* clang-format on */
-    struct reading reading = {
-        .consumption = consumption,
-        .admin = admin,
-        .ranges = admin_allocate(admin, (size_t)admin->partition_count, sizeof *reading.ranges)};
+    struct reading reading = {.consumption = consumption, .admin = admin};
     reading.client = find_ranges(&reading)
                          ? tool_client(consumption->options, RD_KAFKA_CONSUMER, set, NULL)
                          : NULL;
@@ -389,7 +405,7 @@ int consume_partitions(struct consumption *consumption, struct admin_client *adm
     reading.queue = rd_kafka_queue_new(reading.client);
     bool is_good = consumption->last_count > 0 ? read_last(&reading) : read_ranges(&reading);
     rd_kafka_queue_destroy(reading.queue);
-    for (int32_t i = 0; i < admin->partition_count; i++) {
+    for (int32_t i = 0; i < consumption->choice.partitions.count; i++) {
         if (reading.ranges[i].topic != NULL) {
             rd_kafka_topic_destroy(reading.ranges[i].topic);
         }

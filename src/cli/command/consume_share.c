@@ -63,6 +63,7 @@ int consume_share(struct consumption *consumption, struct admin_client *admin)
 {
     struct share_reading reading = {
         .group = tool_take_option(admin->options, "--share"),
+        .topics = consumption->choice.topics,
         .outcome = outcome_of(admin->options),
         .count_left = consumption->count_left,
         .exits = consumption->exits,

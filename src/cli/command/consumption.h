@@ -15,6 +15,7 @@
 
 struct consumption {
     const struct tool_options *options;
+    struct choice choice;
     struct message_format format;
     struct message_bytes wanted_key;  /* of --key, or null */
     struct message_bytes wanted_text; /* of --contains, or null */
@@ -41,11 +42,10 @@ bool consume_show(struct consumption *consumption, const struct message *message
 /* Returns the value for librdkafka's isolation.level. */
 const char *consume_isolation(const struct consumption *consumption);
 
-/* Each reads what is chosen in the admin client, and returns a tool status. */
+/* Each reads the consumption's choice, and returns a tool status. */
 int consume_partitions(struct consumption *consumption, struct admin_client *admin);
 /* Commits the printed messages. */
-int consume_as_member(struct consumption *consumption, const struct admin_client *admin,
-                      const char *group);
+int consume_as_member(struct consumption *consumption, const char *group);
 /* Acknowledges the printed messages in the share group of --share. */
 int consume_share(struct consumption *consumption, struct admin_client *admin);
 /* Checks --share and --acknowledge.  Returns false after a message. */

@@ -2,71 +2,40 @@
  *
  * group_offsets.c -- flotilla group delete-offsets: makes a group forget topics that it has read.
  */
+#include "cli/client/group_offsets.h"
 #include "cli/client/groups.h"
 #include "cli/command/choice.h"
 #include "cli/command/command_table.h"
 #include "cli/tool/output.h"
-#include "wire/offset_delete.h"
 
-/* Sets the error of each chosen partition. */
-static int16_t request_deletion(struct admin_client *admin, struct admin_broker *coordinator,
-                                void *context)
+/* Leaves out the partitions without a committed offset. */
+static struct group_offsets find_committed(struct admin_client *admin, const struct group *group,
+                                           const struct partition_set *partitions)
 {
-    const struct group *group = context;
-    struct offset_delete_request_offset_delete_request_partition *next =
-        admin_allocate(admin, (size_t)admin->partition_count, sizeof *next);
-    struct offset_delete_request request = {
-        .group_id = group->name,
-        .topics = admin_allocate(admin, (size_t)admin->topic_count, sizeof *request.topics)};
-    struct offset_delete_response response;
-    const struct admin_topic *topic = NULL;
-    for (struct admin_partition *at = NULL; (at = choice_next(admin, at)) != NULL; next++) {
-        if (at->topic != topic) {
-            topic = at->topic;
-            request.topics[request.topics_count].name = wire_string_from(topic->name);
-            request.topics[request.topics_count++].partitions = next;
-        }
-        request.topics[request.topics_count - 1].partitions_count++;
-        next->partition_index = at->index;
-        at->error = WIRE_ERROR_UNKNOWN_SERVER_ERROR;
-    }
-    if (!ADMIN_CALL(admin, coordinator, offset_delete, &request, &response)) {
-        return WIRE_ERROR_NETWORK_EXCEPTION;
-    }
-    for (int32_t i = 0; i < response.topics_count; i++) {
-        for (int32_t j = 0; j < response.topics[i].partitions_count; j++) {
-            struct admin_partition *partition = admin_find_partition(
-                admin, response.topics[i].name, response.topics[i].partitions[j].partition_index);
-            if (partition != NULL) {
-                partition->error = response.topics[i].partitions[j].error_code;
-            }
+    const int64_t *committed = groups_committed(admin, group, partitions);
+    struct group_offsets offsets = {
+        .group = group->name,
+        .items = admin_allocate(admin, (size_t)partitions->count, sizeof *offsets.items)};
+    for (int32_t i = 0; i < partitions->count; i++) {
+        const struct admin_partition *at = partitions->items[i];
+        if (committed[i] >= 0) {
+            offsets.items[offsets.count++] = (struct group_offset){
+                .topic = at->topic->name, .partition = at->index, .offset = committed[i]};
         }
     }
-    return response.error_code;
+    return offsets;
 }
 
-/* Keeps the partitions chosen that have a committed offset, which becomes their OFFSET_TARGET. */
-static void choose_committed(struct admin_client *admin, const struct group *group)
+static int report(const struct admin_client *admin, const struct group_offsets *offsets,
+                  const char *done)
 {
-    FOR_EACH_ITEM (row, json_object_get(group->document, "offsets")) {
-        struct admin_partition *partition = groups_partition(admin, row);
-        if (partition != NULL) {
-            partition->offsets[OFFSET_TARGET] = member_number(row, "offset");
-        }
-    }
-    for (struct admin_partition *at = NULL; (at = choice_next(admin, at)) != NULL;) {
-        at->is_chosen = at->offsets[OFFSET_TARGET] >= 0;
-        at->error = WIRE_ERROR_NONE;
-    }
-}
-
-static int report(const struct admin_client *admin, const char *group, const char *done)
-{
+    const char *group = offsets->group.data;
     int status = TOOL_DONE;
-    for (struct admin_partition *at = NULL; (at = choice_next(admin, at)) != NULL;) {
-        long long offset = at->offsets[OFFSET_TARGET];
+    for (int32_t i = 0; i < offsets->count; i++) {
+        const struct group_offset *at = &offsets->items[i];
+        long long offset = at->offset;
         if (at->error != WIRE_ERROR_NONE) {
-            status = tool_fail("%s-%d: %s", at->topic->name, at->index,
+            status = tool_fail("%s-%d: %s", at->topic, at->partition,
                                at->error == WIRE_ERROR_GROUP_SUBSCRIBED_TO_TOPIC
                                    ? "a member of the group reads this topic: stop it first"
                                    : admin_error_text(at->error));
@@ -74,35 +43,38 @@ static int report(const struct admin_client *admin, const char *group, const cha
         }
         tool_report(admin->options,
                     json_pack("{so so si sI ss}", "group", tool_json_text(group), "topic",
-                              tool_json_text(at->topic->name), "partition", at->index, "offset",
+                              tool_json_text(at->topic), "partition", at->partition, "offset",
                               offset, "result", done),
                     "%s offset %lld of %s in %s-%d\n", done, offset, tool_shown(group),
-                    tool_shown(at->topic->name), at->index);
+                    tool_shown(at->topic), at->partition);
     }
     return status;
 }
 
-static int delete_offsets(struct admin_client *admin, struct group *group)
+static int delete_offsets(struct admin_client *admin, struct group *group,
+                          const struct partition_set *partitions)
 {
     const char *name = group->name.data;
     if (member_is(group->document, "state", "Dead")) {
         return tool_fail("%s: there is no such group", name);
     }
-    choose_committed(admin, group);
-    if (choice_next(admin, NULL) == NULL) {
+    struct group_offsets offsets = find_committed(admin, group, partitions);
+    if (offsets.count == 0) {
         return tool_fail("%s has no offsets in these partitions; nothing was changed", name);
     }
     if (tool_has_flag(admin->options, "--dry-run")) {
-        return report(admin, name, "would delete");
+        return report(admin, &offsets, "would delete");
     }
-    return groups_call(admin, group, request_deletion) ? report(admin, name, "deleted")
-                                                       : TOOL_FAILED;
+    return group_offsets_change_each(admin, GROUP_OFFSETS_DELETE, &offsets, &group->coordinator)
+               ? report(admin, &offsets, "deleted")
+               : TOOL_FAILED;
 }
 
 static int run_group_delete_offsets(const struct tool_options *options)
 {
     struct admin_client *admin = options->admin;
     struct groups groups = {0};
+    struct choice choice;
     if (tool_positional(options, 0) == NULL || !tool_has_flag(options, "--topic")) {
         return tool_usage("group delete-offsets needs a group and --topic");
     }
@@ -110,9 +82,9 @@ static int run_group_delete_offsets(const struct tool_options *options)
         return TOOL_USAGE;
     }
     struct group *group = groups_add(&groups, wire_string_from(tool_positional(options, 0)));
-    bool is_found =
-        admin_connect(admin) && choice_take(admin, "--topic") && groups_describe(admin, &groups);
-    int status = is_found ? delete_offsets(admin, group) : TOOL_FAILED;
+    bool is_found = admin_connect(admin) && choice_take(admin, "--topic", &choice) &&
+                    groups_describe(admin, &groups);
+    int status = is_found ? delete_offsets(admin, group, &choice.partitions) : TOOL_FAILED;
     groups_free(&groups);
     return status;
 }

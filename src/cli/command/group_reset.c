@@ -3,6 +3,7 @@
  * group_reset.c -- flotilla group reset-offsets.  All new offsets are checked before one request
  * commits them.
  */
+#include "cli/client/group_offsets.h"
 #include "cli/client/groups.h"
 #include "cli/client/partitions.h"
 #include "cli/command/choice.h"
@@ -10,7 +11,6 @@
 #include "cli/tool/offset_file.h"
 #include "cli/tool/output.h"
 #include "cli/tool/table.h"
-#include "wire/offset_commit.h"
 
 #include <sys/param.h>
 
@@ -21,40 +21,41 @@ struct reset {
     int64_t shift;
     const char *path; /* of the file with offsets, or NULL */
     bool is_dry_run;
-    int64_t *committed; /* for each partition of the admin client; -1: no offset */
 };
 
 /* ---- The new offsets ---- */
 
-/* Returns NULL, or what is wrong with the line. */
-static const char *take_line(struct admin_client *admin, struct line line)
+/* Returns NULL, or what is wrong with the line.  offsets: for each partition of the client. */
+static const char *take_line(struct admin_client *admin, struct line line,
+                             struct partition_set *partitions, int64_t *offsets)
 {
     struct offset_row row;
     enum offset_line kind = offset_file_read_line(line, &row);
     if (kind != OFFSET_LINE_ROW) {
         return kind == OFFSET_LINE_EMPTY ? NULL : "write topic,partition,offset with plain numbers";
     }
-    struct admin_partition *partition =
+    const struct admin_partition *partition =
         admin_find_partition(admin, wire_string_from(row.topic), row.partition);
     if (partition == NULL) {
         return "there is no such topic or partition";
     }
-    if (partition->is_chosen) {
+    if (!partition_set_add(admin, partitions, partition)) {
         return "the partition stands twice";
     }
-    partition->is_chosen = true;
-    partition->offsets[OFFSET_TARGET] = row.offset;
+    offsets[partition - admin->partitions] = row.offset;
     return NULL;
 }
 
-static bool take_file(struct admin_client *admin, const char *path)
+static bool take_file(struct admin_client *admin, const char *path, struct targets *targets)
 {
+    struct partition_set *partitions = &targets->partitions;
+    int64_t *offsets = admin_allocate(admin, (size_t)admin->partition_count, sizeof *offsets);
     struct line_reader reader;
     struct line line;
     const char *problem = NULL;
     line_reader_open(&reader, path);
     while (problem == NULL && line_reader_next_text(&reader, &line)) {
-        problem = take_line(admin, line);
+        problem = take_line(admin, line, partitions, offsets);
     }
     if (problem != NULL) {
         tool_fail("%s:%llu: '%.*s': %s", reader.name, reader.number, (int)MIN(line.length, 100),
@@ -63,119 +64,62 @@ static bool take_file(struct admin_client *admin, const char *path)
         tool_fail("%s: %s", reader.name, reader.error);
     }
     line_reader_close(&reader);
-    return problem == NULL && reader.error == NULL;
+    targets->offsets = admin_allocate(admin, (size_t)partitions->count, sizeof *targets->offsets);
+    for (int32_t i = 0; i < partitions->count; i++) {
+        targets->offsets[i] = offsets[partitions->items[i] - admin->partitions];
+    }
+    return problem == NULL && reader.error == NULL &&
+           partitions_list_ranges(admin, partitions, &targets->ranges);
 }
 
-static void take_committed(struct admin_client *admin, const struct group *group,
-                           struct reset *reset)
+static bool shift(struct admin_client *admin, const struct group *group,
+                  const struct partition_set *chosen, int64_t distance, struct targets *targets)
 {
-    reset->committed =
-        admin_allocate(admin, (size_t)admin->partition_count, sizeof *reset->committed);
-    for (int32_t i = 0; i < admin->partition_count; i++) {
-        reset->committed[i] = -1;
-    }
-    FOR_EACH_ITEM (row, json_object_get(group->document, "offsets")) {
-        struct admin_partition *partition = groups_partition(admin, row);
-        if (partition != NULL) {
-            reset->committed[partition - admin->partitions] = member_number(row, "offset");
-            partition->topic->is_chosen = tool_has_flag(admin->options, "--all-topics");
-        }
-    }
-    for (int32_t i = 0; i < admin->partition_count; i++) {
-        admin->partitions[i].is_chosen = admin->partitions[i].topic->is_chosen;
-    }
-}
-
-static void shift(struct admin_client *admin, const struct reset *reset)
-{
-    for (struct admin_partition *at = NULL; (at = choice_next(admin, at)) != NULL;) {
-        int64_t committed = reset->committed[at - admin->partitions];
-        int64_t target = MIN(committed, SHIFT_MAX) + reset->shift;
-        target = MAX(target, at->offsets[OFFSET_START]);
-        at->offsets[OFFSET_TARGET] = MIN(target, at->offsets[OFFSET_END]);
-        if (committed < 0) {
+    const int64_t *committed = groups_committed(admin, group, chosen);
+    for (int32_t i = 0; i < chosen->count; i++) {
+        const struct admin_partition *at = chosen->items[i];
+        if (committed[i] >= 0) {
+            partition_set_add(admin, &targets->partitions, at);
+        } else {
             tool_fail("%s-%d is left out, as it has no committed offset", at->topic->name,
                       at->index);
-            at->is_chosen = false;
         }
     }
-}
-
-static bool find_targets(struct admin_client *admin, const struct reset *reset)
-{
-    if (reset->path != NULL) {
-        return take_file(admin, reset->path) && partitions_list_offsets(admin);
-    }
-    if ((tool_has_flag(admin->options, "--topic") && !choice_take(admin, "--topic")) ||
-        !choice_locate(admin, reset->position)) {
+    if (!partitions_list_ranges(admin, &targets->partitions, &targets->ranges)) {
         return false;
     }
-    if (tool_has_flag(admin->options, "--shift")) {
-        shift(admin, reset);
+    targets->offsets = groups_committed(admin, group, &targets->partitions);
+    for (int32_t i = 0; i < targets->partitions.count; i++) {
+        int64_t shifted = MIN(targets->offsets[i], SHIFT_MAX) + distance;
+        targets->offsets[i] = MIN(MAX(shifted, targets->ranges[i].start), targets->ranges[i].end);
     }
     return true;
 }
 
+static bool find_targets(struct admin_client *admin, const struct group *group,
+                         const struct reset *reset, struct targets *targets)
+{
+    struct choice choice = {0};
+    if (reset->path != NULL) {
+        return take_file(admin, reset->path, targets);
+    }
+    if (tool_has_flag(admin->options, "--all-topics")) {
+        groups_add_topics(admin, json_object_get(group->document, "offsets"), &choice.partitions);
+    } else if (!choice_take(admin, "--topic", &choice)) {
+        return false;
+    }
+    return tool_has_flag(admin->options, "--shift")
+               ? shift(admin, group, &choice.partitions, reset->shift, targets)
+               : choice_locate(admin, &choice.partitions, reset->position, targets);
+}
+
 /* ---- The commit ---- */
 
-/* Leaves final errors in the partitions, as the broker may take some offsets and refuse others. */
-static int16_t take_results(struct admin_client *admin,
-                            const struct offset_commit_response *response)
+static int report(const struct admin_client *admin, const struct reset *reset,
+                  const struct group_offsets *offsets, const int64_t *previous,
+                  const struct offset_range *ranges)
 {
-    for (int32_t i = 0; i < response->topics_count; i++) {
-        const struct offset_commit_response_offset_commit_response_topic *topic =
-            &response->topics[i];
-        for (int32_t j = 0; j < topic->partitions_count; j++) {
-            int16_t error = topic->partitions[j].error_code;
-            struct admin_partition *partition =
-                admin_find_partition(admin, topic->name, topic->partitions[j].partition_index);
-            if (error == WIRE_ERROR_UNKNOWN_MEMBER_ID) {
-                return WIRE_ERROR_NON_EMPTY_GROUP;
-            }
-            if (error == WIRE_ERROR_GROUP_AUTHORIZATION_FAILED ||
-                wire_error_is_retriable((enum wire_error)error)) {
-                return error;
-            }
-            if (partition != NULL) {
-                partition->error = error;
-            }
-        }
-    }
-    return WIRE_ERROR_NONE;
-}
-
-static int16_t request_commit(struct admin_client *admin, struct admin_broker *coordinator,
-                              void *context)
-{
-    struct group *group = context;
-    struct offset_commit_request_offset_commit_request_partition *next =
-        admin_allocate(admin, (size_t)admin->partition_count, sizeof *next);
-    const struct admin_topic *topic = NULL;
-    struct offset_commit_request request;
-    struct offset_commit_response response;
-    offset_commit_request_init(&request);
-    request.group_id = group->name;
-    request.topics = admin_allocate(admin, (size_t)admin->topic_count, sizeof *request.topics);
-    for (struct admin_partition *at = NULL; (at = choice_next(admin, at)) != NULL; next++) {
-        if (at->topic != topic) {
-            topic = at->topic;
-            request.topics[request.topics_count].name = wire_string_from(topic->name);
-            request.topics[request.topics_count++].partitions = next;
-        }
-        request.topics[request.topics_count - 1].partitions_count++;
-        offset_commit_request_offset_commit_request_partition_init(next);
-        next->partition_index = at->index;
-        next->committed_offset = at->offsets[OFFSET_TARGET];
-        at->error = WIRE_ERROR_UNKNOWN_SERVER_ERROR;
-    }
-    if (!ADMIN_CALL(admin, coordinator, offset_commit, &request, &response)) {
-        return WIRE_ERROR_NETWORK_EXCEPTION;
-    }
-    return take_results(admin, &response);
-}
-
-static int report(const struct admin_client *admin, const char *name, const struct reset *reset)
-{
+    const char *name = offsets->group.data;
     const struct table_column columns[] = {
         {"TOPIC", .text = "topic"},
         {">PARTITION", .number = "partition"},
@@ -185,25 +129,24 @@ static int report(const struct admin_client *admin, const char *name, const stru
         {0}};
     json_t *rows = json_array();
     int status = TOOL_DONE;
-    for (struct admin_partition *at = NULL; (at = choice_next(admin, at)) != NULL;) {
+    for (int32_t i = 0; i < offsets->count; i++) {
+        const struct group_offset *at = &offsets->items[i];
         if (at->error != WIRE_ERROR_NONE) {
-            status =
-                tool_fail("%s-%d: %s", at->topic->name, at->index, admin_error_text(at->error));
+            status = tool_fail("%s-%d: %s", at->topic, at->partition, admin_error_text(at->error));
             continue;
         }
-        long long offset = at->offsets[OFFSET_TARGET];
+        long long offset = at->offset;
         json_t *row =
             json_pack("{so so si sI so sb}", "group", tool_json_text(name), "topic",
-                      tool_json_text(at->topic->name), "partition", at->index, "offset", offset,
-                      "previous", tool_json_number(reset->committed[at - admin->partitions]),
-                      "dry_run", reset->is_dry_run);
+                      tool_json_text(at->topic), "partition", at->partition, "offset", offset,
+                      "previous", tool_json_number(previous[i]), "dry_run", reset->is_dry_run);
         if (admin->options->prefers_tables) {
-            json_object_set_new(row, "lag", json_integer(at->offsets[OFFSET_END] - offset));
+            json_object_set_new(row, "lag", json_integer(ranges[i].end - offset));
             json_array_append_new(rows, row);
         } else {
             tool_report(admin->options, row, "%s %s %s-%d from %lld\n", tool_shown(name),
-                        reset->is_dry_run ? "would read" : "reads", tool_shown(at->topic->name),
-                        at->index, offset);
+                        reset->is_dry_run ? "would read" : "reads", tool_shown(at->topic),
+                        at->partition, offset);
         }
     }
     if (admin->options->prefers_tables) {
@@ -213,7 +156,7 @@ static int report(const struct admin_client *admin, const char *name, const stru
     return status;
 }
 
-static int reset_group(struct admin_client *admin, struct group *group, struct reset *reset)
+static int reset_group(struct admin_client *admin, struct group *group, const struct reset *reset)
 {
     const char *name = group->name.data;
     if (member_length(group->document, "members") > 0) {
@@ -223,20 +166,22 @@ static int reset_group(struct admin_client *admin, struct group *group, struct r
             return TOOL_FAILED;
         }
     }
-    take_committed(admin, group, reset);
-    if (!find_targets(admin, reset) || !choice_check_targets(admin)) {
+    struct targets targets = {0};
+    if (!find_targets(admin, group, reset, &targets) || !choice_check_targets(&targets)) {
         return TOOL_FAILED;
     }
-    if (choice_next(admin, NULL) == NULL) {
+    if (targets.partitions.count == 0) {
         return tool_fail("%s has no offsets; nothing was changed",
                          reset->path != NULL ? reset->path : name);
     }
-    return reset->is_dry_run || groups_call(admin, group, request_commit)
-               ? report(admin, name, reset)
-               : TOOL_FAILED;
+    const int64_t *previous = groups_committed(admin, group, &targets.partitions);
+    struct group_offsets offsets = choice_group_offsets(admin, group->name, &targets);
+    bool is_done = reset->is_dry_run || group_offsets_change_each(admin, GROUP_OFFSETS_COMMIT,
+                                                                  &offsets, &group->coordinator);
+    return is_done ? report(admin, reset, &offsets, previous, targets.ranges) : TOOL_FAILED;
 }
 
-static int find_and_reset(struct admin_client *admin, struct reset *reset)
+static int find_and_reset(struct admin_client *admin, const struct reset *reset)
 {
     struct groups groups = {0};
     struct group *group = groups_add(&groups, wire_string_from(tool_positional(admin->options, 0)));

@@ -146,57 +146,68 @@ static int run_mirror_run(const struct tool_options *options)
 
 /* ---- status ---- */
 
-/* Chooses the target's mirror topics that the command line names.  Returns the configs of all
- * topics, or NULL after a message. */
-static const struct config_values *choose_mirrors(struct admin_client *admin,
-                                                  const struct mirror_choice *choice)
+/* The target's mirror topics that the command line names. */
+struct mirrors {
+    struct topic_list topics;
+    const struct config_values *configs; /* for each topic of the client */
+};
+
+static const char *origin_of(const struct admin_client *admin, const struct mirrors *mirrors,
+                             const struct admin_topic *topic)
 {
-    if (!admin_connect(admin)) {
-        return NULL;
-    }
-    for (int32_t i = 0; i < admin->topic_count; i++) {
-        admin->topics[i].is_chosen = mirror_choice_has(choice, &admin->topics[i]);
-    }
-    const struct config_values *configs = configs_of_chosen(admin);
-    if (configs == NULL) {
+    return config_value(&mirrors->configs[topic - admin->topics], MIRROR_SOURCE_CONFIG);
+}
+
+/* Returns false after a message. */
+static bool find_mirrors(struct admin_client *admin, const struct mirror_choice *choice,
+                         struct mirrors *mirrors)
+{
+    const struct topic_list chosen = mirror_choice_list(choice, admin);
+    *mirrors = (struct mirrors){admin_new_topic_list(admin), configs_of_topics(admin, &chosen)};
+    if (mirrors->configs == NULL) {
         admin_report(admin);
-        return NULL;
+        return false;
     }
-    for (int32_t i = 0; i < admin->topic_count; i++) {
-        admin->topics[i].is_chosen = config_value(&configs[i], MIRROR_SOURCE_CONFIG) != NULL;
+    for (int32_t i = 0; i < chosen.count; i++) {
+        if (origin_of(admin, mirrors, chosen.items[i]) != NULL) {
+            mirrors->topics.items[mirrors->topics.count++] = chosen.items[i];
+        }
     }
     for (size_t i = 0; i < choice->names.count; i++) {
         const struct admin_topic *topic = choice_find_topic(admin, choice->names.items[i]);
-        if (topic == NULL || !topic->is_chosen) {
-            int16_t error = (int16_t)(topic != NULL ? configs[topic - admin->topics].error : 0);
-            if (topic != NULL) {
-                tool_fail("%s: %s", topic->name,
-                          error != 0 ? admin_error_text(error) : "this is no mirror topic");
-            }
-            return NULL;
+        if (topic == NULL) {
+            return false;
+        }
+        if (origin_of(admin, mirrors, topic) == NULL) {
+            int16_t error = mirrors->configs[topic - admin->topics].error;
+            tool_fail("%s: %s", topic->name,
+                      error != 0 ? admin_error_text(error) : "this is no mirror topic");
+            return false;
         }
     }
-    return configs;
+    return true;
 }
 
+/* partitions: the states of the topic's partitions. */
 static json_t *status_row(struct admin_client *admin, const struct admin_topic *topic,
-                          const struct config_values *configs)
+                          const struct config_values *configs,
+                          const struct mirror_state *partitions)
 {
     const char *error = config_value(configs, MIRROR_ERROR_CONFIG);
     const char *state = error != NULL ? "stopped" : "copying";
     int64_t lag = 0;
     int64_t silent_ms = -1;
     for (int32_t i = 0; i < topic->partition_count; i++) {
-        const struct admin_partition *partition = &topic->partitions[i];
-        if (partition->error != WIRE_ERROR_NONE && error == NULL) {
-            error = partition_error_text(admin, partition);
+        const struct mirror_state *partition = &partitions[i];
+        if (partition->error.code != WIRE_ERROR_NONE && error == NULL) {
+            error = partition_error_text(admin, partition->error);
             state = "unknown";
         }
-        silent_ms = MAX(silent_ms, partition->mirror.silent_ms);
-        if (partition->error != WIRE_ERROR_NONE || partition->mirror.source_end_offset < 0) {
+        silent_ms = MAX(silent_ms, partition->silent_ms);
+        if (partition->error.code != WIRE_ERROR_NONE || partition->source_end_offset < 0) {
             lag = -1;
         } else if (lag >= 0) {
-            lag += MAX(partition->mirror.source_end_offset - partition->offsets[OFFSET_END], 0);
+            lag += MAX(partition->source_end_offset - partition->range.end, 0);
         }
     }
     if (error == NULL && (silent_ms > SILENT_MS || lag < 0)) {
@@ -238,24 +249,25 @@ static void print_status(const json_t *rows)
     }
 }
 
-static int show_status(struct admin_client *admin, const struct config_values *configs)
+static int show_status(struct admin_client *admin, const struct mirrors *mirrors)
 {
-    const char **origins = admin_allocate(admin, (size_t)admin->topic_count, sizeof *origins);
+    struct partition_set partitions = {0};
+    for (int32_t i = 0; i < mirrors->topics.count; i++) {
+        partition_set_add_topic(admin, &partitions, mirrors->topics.items[i]);
+    }
+    const char **origins = admin_allocate(admin, (size_t)partitions.count, sizeof *origins);
+    for (int32_t i = 0; i < partitions.count; i++) {
+        origins[i] = origin_of(admin, mirrors, partitions.items[i]->topic);
+    }
+    const struct mirror_state *states = mirror_query(admin, &partitions, origins);
     json_t *rows = json_array();
     bool is_well = true;
-    for (int32_t i = 0; i < admin->partition_count; i++) {
-        const struct admin_topic *topic = admin->partitions[i].topic;
-        admin->partitions[i].is_chosen = topic->is_chosen;
-        origins[topic - admin->topics] =
-            config_value(&configs[topic - admin->topics], MIRROR_SOURCE_CONFIG);
-    }
-    mirror_query(admin, origins);
-    for (int32_t i = 0; i < admin->topic_count; i++) {
-        if (admin->topics[i].is_chosen) {
-            json_t *row = status_row(admin, &admin->topics[i], &configs[i]);
-            is_well &= colour_of_state(row) != COLOUR_RED;
-            json_array_append_new(rows, row);
-        }
+    for (int32_t i = 0; i < mirrors->topics.count; i++) {
+        const struct admin_topic *topic = mirrors->topics.items[i];
+        json_t *row = status_row(admin, topic, &mirrors->configs[topic - admin->topics], states);
+        states += topic->partition_count;
+        is_well &= colour_of_state(row) != COLOUR_RED;
+        json_array_append_new(rows, row);
     }
     tool_print(admin->options, rows, print_status);
     return is_well ? TOOL_DONE : TOOL_UNWELL;
@@ -263,15 +275,17 @@ static int show_status(struct admin_client *admin, const struct config_values *c
 
 /* Lets act() use the target's mirror topics, without the source. */
 static int with_topics(const struct tool_options *options,
-                       int (*act)(struct admin_client *admin, const struct config_values *configs))
+                       int (*act)(struct admin_client *admin, const struct mirrors *mirrors))
 {
     struct mirror_choice choice;
     if (!mirror_choice_take(&choice, options)) {
         return TOOL_USAGE;
     }
-    const struct config_values *configs = choose_mirrors(options->admin, &choice);
+    struct mirrors mirrors;
+    bool is_found =
+        admin_connect(options->admin) && find_mirrors(options->admin, &choice, &mirrors);
     mirror_choice_free(&choice);
-    return configs != NULL ? act(options->admin, configs) : TOOL_FAILED;
+    return is_found ? act(options->admin, &mirrors) : TOOL_FAILED;
 }
 
 static int run_mirror_status(const struct tool_options *options)
@@ -313,15 +327,15 @@ static void print_promoted(const json_t *row)
     printf("promoted %s\n", member_text(row, "topic"));
 }
 
-static int promote_chosen(struct admin_client *admin)
+static int promote(struct admin_client *admin, const struct topic_list *topics)
 {
     int status = TOOL_DONE;
     json_t *rows = json_array();
-    for (int32_t i = 0; i < admin->topic_count; i++) {
-        const char *name = admin->topics[i].name;
-        if (admin->topics[i].is_chosen && mirror_topic_promote(admin, name) != WIRE_ERROR_NONE) {
+    for (int32_t i = 0; i < topics->count; i++) {
+        const char *name = topics->items[i]->name;
+        if (mirror_topic_promote(admin, name) != WIRE_ERROR_NONE) {
             status = tool_fail("%s: %s", name, admin->error);
-        } else if (admin->topics[i].is_chosen) {
+        } else {
             json_array_append_new(
                 rows, json_pack("{so ss}", "topic", tool_json_text(name), "result", "promoted"));
         }
@@ -334,16 +348,18 @@ static int promote_chosen(struct admin_client *admin)
     return status;
 }
 
-static int promote_by_force(struct admin_client *admin, const struct config_values *configs)
+static int promote_by_force(struct admin_client *admin, const struct mirrors *mirrors)
 {
     bool is_named =
         tool_positional(admin->options, 0) != NULL && !tool_has_flag(admin->options, "--regex");
-    for (int32_t i = 0; i < admin->topic_count && !is_named; i++) {
-        const char *origin = config_value(&configs[i], MIRROR_SOURCE_CONFIG);
-        admin->topics[i].is_chosen &=
-            origin != NULL && strncmp(origin, BACKUP_PREFIX, strlen(BACKUP_PREFIX)) != 0;
+    struct topic_list topics = admin_new_topic_list(admin);
+    for (int32_t i = 0; i < mirrors->topics.count; i++) {
+        const char *origin = origin_of(admin, mirrors, mirrors->topics.items[i]);
+        if (is_named || strncmp(origin, BACKUP_PREFIX, strlen(BACKUP_PREFIX)) != 0) {
+            topics.items[topics.count++] = mirrors->topics.items[i];
+        }
     }
-    return promote_chosen(admin);
+    return promote(admin, &topics);
 }
 
 /* Pauses, catches up, and writes what still goes on in the source, or "".  Returns false after a
@@ -355,10 +371,8 @@ static bool find_activity(struct mirror *mirror, char *text, size_t size)
         return false;
     }
     snprintf(text, size, "%s", mirror->copied_offsets > copied_offsets ? "producers write" : "");
-    for (int32_t i = 0; i < mirror->partition_count; i++) {
-        mirror->partitions[i].from->is_chosen = true;
-    }
-    if (!partitions_list_stable(&mirror->source)) {
+    int64_t *stable_offsets;
+    if (!partitions_list_stable(&mirror->source, &mirror->source_partitions, &stable_offsets)) {
         return false;
     }
     if (mirror->busy_group.length >= 0) {
@@ -367,8 +381,8 @@ static bool find_activity(struct mirror *mirror, char *text, size_t size)
     }
     for (int32_t i = 0; i < mirror->partition_count; i++) {
         const struct mirror_partition *partition = &mirror->partitions[i];
-        bool has_grown = partition->from->offsets[OFFSET_STABLE] > partition->next_offset;
-        if (has_grown || partition->from->offsets[OFFSET_STABLE] < partition->next_offset) {
+        bool has_grown = stable_offsets[i] > partition->next_offset;
+        if (has_grown || stable_offsets[i] < partition->next_offset) {
             snprintf(text, size, "%s %s", partition->from->topic->name,
                      has_grown ? "gets records" : "has an open transaction");
         }
@@ -399,13 +413,13 @@ static int promote_at_rest(struct mirror *mirror)
         return tool_fail("nothing was promoted%s%s; --force promotes without the source",
                          is_good ? ", because in the source " : "", is_good ? activity : "");
     }
-    for (int32_t i = 0; i < target->topic_count; i++) {
-        const struct admin_topic *from =
-            admin_find_topic(&mirror->source, wire_string_from(target->topics[i].name));
-        target->topics[i].is_chosen =
-            from != NULL && mirror->topics[from - mirror->source.topics].is_copied;
+    struct topic_list topics = admin_new_topic_list(target);
+    for (int32_t i = 0; i < mirror->source.topic_count; i++) {
+        if (mirror->topics[i].is_copied) {
+            topics.items[topics.count++] = mirror->topics[i].to;
+        }
     }
-    return promote_chosen(target);
+    return promote(target, &topics);
 }
 
 static int run_mirror_promote(const struct tool_options *options)

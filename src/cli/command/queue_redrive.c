@@ -6,19 +6,16 @@
  * group QUEUE.redrive.  It commits after all messages are acknowledged.  So an interrupted run
  * loses no letter, and the next run may send some again.
  */
-#include "base/memory.h"
 #include "cli/client/configs.h"
 #include "cli/client/delivery.h"
-#include "cli/client/partitions.h"
+#include "cli/client/group_offsets.h"
+#include "cli/client/log_cursor.h"
 #include "cli/client/queues.h"
-#include "cli/client/records.h"
 #include "cli/command/command_table.h"
 #include "cli/tool/output.h"
-#include "wire/offset_commit.h"
 
 #include <stdio.h>
 #include <string.h>
-#include <sys/param.h>
 
 #define HEADER_PREFIX "__dlq.errors."
 #define TOPIC_CONFIG "errors.deadletterqueue.topic.name"
@@ -28,7 +25,9 @@ struct redrive {
     struct admin_client *admin;
     struct group *queue;
     struct group *progress;
-    struct admin_topic *letters; /* OFFSET_TARGET of its partitions: the next letter */
+    struct partition_set jobs;    /* the partitions of the queue's topics */
+    struct partition_set letters; /* the partitions of the dead-letter topic */
+    struct offset_range *unread;  /* in each of these */
     struct delivery delivery;
     bool is_dry_run;
     int64_t count_left;
@@ -96,26 +95,23 @@ static void skip(struct redrive *redrive, const struct message *letter, const ch
 
 /* A letter without key and value only names its record.  Returns false after a message. */
 static bool send_original(struct redrive *redrive, const struct message *letter,
-                          struct admin_partition *partition)
+                          const struct admin_partition *partition)
 {
     int64_t offset = number_of(letter, HEADER_PREFIX "offset", INT64_MAX);
-    struct wire_bytes bytes = {0};
-    if (offset >= 0 && !records_fetch(redrive->admin, partition, offset, 1, &bytes)) {
-        return false;
+    const struct message *original = NULL;
+    struct log_cursor cursor = {0};
+    if (offset >= 0) {
+        log_cursor_open(&cursor, redrive->admin, partition,
+                        (struct offset_range){offset, offset + 1}, 1);
+        original = log_cursor_next(&cursor);
     }
-    struct records records;
-    bool is_found = false;
-    records_open(&records, partition->topic->name, partition->index, bytes);
-    while (!is_found && records_next(&records)) {
-        is_found = records.message.offset == offset;
-    }
-    if (is_found) {
-        send_back(redrive, records.message, partition);
-    } else {
+    if (original != NULL) {
+        send_back(redrive, *original, partition);
+    } else if (cursor.state != LOG_CURSOR_FAILED) {
         skip(redrive, letter, "it has no copy of its record, and the topic has lost the record");
     }
-    records_close(&records);
-    return true;
+    log_cursor_close(&cursor);
+    return cursor.state != LOG_CURSOR_FAILED;
 }
 
 /* Any writer of the dead-letter topic can make up headers, so only the queue's topics count. */
@@ -124,10 +120,10 @@ static bool take_letter(struct redrive *redrive, const struct message *letter)
     if (!wire_string_equal(header_of(letter, HEADER_PREFIX "group"), redrive->queue->name.data)) {
         return true;
     }
-    struct admin_partition *partition =
+    const struct admin_partition *partition =
         admin_find_partition(redrive->admin, header_of(letter, HEADER_PREFIX "topic"),
                              (int32_t)number_of(letter, HEADER_PREFIX "partition", INT32_MAX));
-    if (partition == NULL || !partition->topic->is_chosen) {
+    if (partition_set_find(&redrive->jobs, partition) < 0) {
         skip(redrive, letter, "the queue does not read its partition");
     } else if (letter->key.data == NULL && letter->value.data == NULL) {
         return send_original(redrive, letter, partition);
@@ -139,53 +135,33 @@ static bool take_letter(struct redrive *redrive, const struct message *letter)
 
 /* ---- The dead-letter topic ---- */
 
-static bool wants_more(const struct redrive *redrive, const struct admin_partition *partition)
+/* Moves the start of the range behind the letters that were sent or left out. */
+static bool read_partition(struct redrive *redrive, const struct admin_partition *partition,
+                           struct offset_range *unread)
 {
-    return redrive->count_left > 0 && redrive->delivery.failed == 0 &&
-           partition->offsets[OFFSET_TARGET] < partition->offsets[OFFSET_END];
-}
-
-/* Works on a copy of the batches, because fetching an original replaces the response. */
-static bool take_batches(struct redrive *redrive, struct admin_partition *partition,
-                         struct wire_bytes bytes)
-{
-    int64_t *next = &partition->offsets[OFFSET_TARGET];
-    int64_t first = *next;
-    size_t length = (size_t)MAX(bytes.length, 0);
-    uint8_t *copy = memory_allocate(length + 1);
-    bytes.data = length > 0 ? memcpy(copy, bytes.data, length) : copy;
-    struct records records;
-    bool is_good = true;
-    records_open(&records, partition->topic->name, partition->index, bytes);
-    while (is_good && wants_more(redrive, partition) && records_next(&records)) {
-        if (records.message.offset >= *next) {
-            is_good = take_letter(redrive, &records.message);
-            *next = records.message.offset + is_good;
-        }
+    struct log_cursor cursor;
+    bool is_taken = true;
+    log_cursor_open(&cursor, redrive->admin, partition, *unread, FETCH_BYTES);
+    while (is_taken && cursor.state == LOG_CURSOR_READING && redrive->count_left > 0 &&
+           redrive->delivery.failed == 0) {
+        const struct message *letter = log_cursor_next(&cursor);
+        is_taken = letter == NULL || take_letter(redrive, letter);
+        unread->start = is_taken ? cursor.next_offset : letter->offset;
     }
-    *next = MAX(*next, records.end_offset);
-    if (is_good && (records.error != NULL || *next == first)) {
-        is_good =
-            tool_fail("%s-%d: cannot read on at offset %lld: %s", partition->topic->name,
-                      partition->index, (long long)*next,
-                      records.error != NULL ? records.error : "the letters are gone") == TOOL_DONE;
+    log_cursor_close(&cursor);
+    if (cursor.state == LOG_CURSOR_DELETED) {
+        tool_fail("%s-%d: cannot read on at offset %lld: the letters are gone",
+                  partition->topic->name, partition->index, (long long)unread->start);
+        return false;
     }
-    records_close(&records);
-    memory_free(copy);
-    return is_good;
+    return is_taken && cursor.state != LOG_CURSOR_FAILED;
 }
 
 static bool read_letters(struct redrive *redrive)
 {
-    for (int32_t i = 0; i < redrive->letters->partition_count; i++) {
-        struct admin_partition *partition = &redrive->letters->partitions[i];
-        struct wire_bytes bytes;
-        while (wants_more(redrive, partition)) {
-            if (!records_fetch(redrive->admin, partition, partition->offsets[OFFSET_TARGET],
-                               FETCH_BYTES, &bytes) ||
-                !take_batches(redrive, partition, bytes)) {
-                return false;
-            }
+    for (int32_t i = 0; i < redrive->letters.count; i++) {
+        if (!read_partition(redrive, redrive->letters.items[i], &redrive->unread[i])) {
+            return false;
         }
     }
     return true;
@@ -200,14 +176,16 @@ static bool find_letters(struct redrive *redrive)
         return admin_report(admin) == TOOL_DONE;
     }
     const char *topic = member_text(json_object_get(configs, TOPIC_CONFIG), "value");
-    redrive->letters = admin_find_topic(admin, wire_string_from(topic));
+    const struct admin_topic *letters = admin_find_topic(admin, wire_string_from(topic));
     if (*topic == 0) {
         tool_fail("%s has no dead-letter topic: its config " TOPIC_CONFIG " is empty", name);
-    } else if (redrive->letters == NULL) {
+    } else if (letters == NULL) {
         tool_fail("%s: the dead-letter topic does not exist", topic);
+    } else {
+        partition_set_add_topic(admin, &redrive->letters, letters);
     }
     json_decref(configs);
-    return redrive->letters != NULL;
+    return letters != NULL;
 }
 
 /* ---- The progress ---- */
@@ -215,65 +193,34 @@ static bool find_letters(struct redrive *redrive)
 /* An offset beyond the end belongs to an earlier topic of this name. */
 static bool find_starts(struct redrive *redrive)
 {
-    struct admin_partition *partitions = redrive->letters->partitions;
-    for (int32_t i = 0; i < redrive->letters->partition_count; i++) {
-        partitions[i].is_chosen = true;
-    }
-    if (!partitions_list_offsets(redrive->admin)) {
+    if (!partitions_list_ranges(redrive->admin, &redrive->letters, &redrive->unread)) {
         return false;
     }
-    for (int32_t i = 0; i < redrive->letters->partition_count; i++) {
-        partitions[i].is_chosen = false;
-        partitions[i].offsets[OFFSET_TARGET] = partitions[i].offsets[OFFSET_START];
-    }
-    FOR_EACH_ITEM (row, json_object_get(redrive->progress->document, "offsets")) {
-        struct admin_partition *at = groups_partition(redrive->admin, row);
-        int64_t committed = member_number(row, "offset");
-        if (at != NULL && committed > at->offsets[OFFSET_START] &&
-            committed <= at->offsets[OFFSET_END]) {
-            at->offsets[OFFSET_TARGET] = committed;
+    const int64_t *committed =
+        groups_committed(redrive->admin, redrive->progress, &redrive->letters);
+    for (int32_t i = 0; i < redrive->letters.count; i++) {
+        struct offset_range *unread = &redrive->unread[i];
+        if (committed[i] > unread->start && committed[i] <= unread->end) {
+            unread->start = committed[i];
         }
     }
     return true;
 }
 
-static int16_t request_commit(struct admin_client *admin, struct admin_broker *coordinator,
-                              void *context)
-{
-    const struct redrive *redrive = context;
-    const struct admin_topic *letters = redrive->letters;
-    struct offset_commit_request_offset_commit_request_topic topic = {
-        .name = wire_string_from(letters->name),
-        .partitions =
-            admin_allocate(admin, (size_t)letters->partition_count, sizeof *topic.partitions),
-        .partitions_count = letters->partition_count};
-    for (int32_t i = 0; i < letters->partition_count; i++) {
-        offset_commit_request_offset_commit_request_partition_init(&topic.partitions[i]);
-        topic.partitions[i].partition_index = i;
-        topic.partitions[i].committed_offset = letters->partitions[i].offsets[OFFSET_TARGET];
-    }
-    struct offset_commit_request request;
-    struct offset_commit_response response;
-    offset_commit_request_init(&request);
-    request.group_id = redrive->progress->name;
-    request.topics = &topic;
-    request.topics_count = 1;
-    if (!ADMIN_CALL(admin, coordinator, offset_commit, &request, &response) ||
-        !admin_expect(admin, response.topics_count == 1)) {
-        return WIRE_ERROR_NETWORK_EXCEPTION;
-    }
-    int16_t error = WIRE_ERROR_NONE;
-    for (int32_t i = 0; error == WIRE_ERROR_NONE && i < response.topics->partitions_count; i++) {
-        error = response.topics->partitions[i].error_code;
-    }
-    return error;
-}
-
 static bool commit(struct redrive *redrive)
 {
-    struct group *progress = redrive->progress;
-    return coordinators_call(redrive->admin, COORDINATORS_OF_GROUPS, progress->name,
-                             &progress->coordinator, request_commit, redrive);
+    const struct partition_set *letters = &redrive->letters;
+    struct group_offsets offsets = {
+        .group = redrive->progress->name,
+        .items = admin_allocate(redrive->admin, (size_t)letters->count, sizeof *offsets.items),
+        .count = letters->count};
+    for (int32_t i = 0; i < letters->count; i++) {
+        offsets.items[i] = (struct group_offset){.topic = letters->items[i]->topic->name,
+                                                 .partition = letters->items[i]->index,
+                                                 .offset = redrive->unread[i].start};
+    }
+    return group_offsets_change_all(redrive->admin, GROUP_OFFSETS_COMMIT, &offsets,
+                                    &redrive->progress->coordinator);
 }
 
 /* ---- The command ---- */
@@ -304,12 +251,8 @@ static int redrive_queue(struct redrive *redrive)
         !find_letters(redrive) || !groups_describe(admin, &progress) || !find_starts(redrive)) {
         return TOOL_FAILED;
     }
-    FOR_EACH_ITEM (row, json_object_get(redrive->queue->document, "partitions")) {
-        const struct admin_partition *partition = groups_partition(admin, row);
-        if (partition != NULL) {
-            partition->topic->is_chosen = true;
-        }
-    }
+    groups_add_topics(admin, json_object_get(redrive->queue->document, "partitions"),
+                      &redrive->jobs);
     if (!(redrive->is_dry_run ? read_letters(redrive) : send_and_commit(redrive))) {
         return TOOL_FAILED;
     }

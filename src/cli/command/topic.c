@@ -175,13 +175,12 @@ bool topic_delete_quietly(struct admin_client *admin, char *name)
 /* Adds the existing topics that the command line names or matches. */
 static int find_names(struct admin_client *admin, struct names *names)
 {
-    if (!admin_connect(admin) || !choice_take(admin, NULL)) {
+    struct choice choice;
+    if (!admin_connect(admin) || !choice_take(admin, NULL, &choice)) {
         return TOOL_FAILED;
     }
-    for (int32_t i = 0; i < admin->topic_count; i++) {
-        if (admin->topics[i].is_chosen) {
-            names_add_list(names, admin->topics[i].name);
-        }
+    for (int32_t i = 0; i < choice.topics.count; i++) {
+        names_add_list(names, choice.topics.items[i]->name);
     }
     return TOOL_DONE;
 }

@@ -55,54 +55,53 @@ static int run_topic_add_partitions(const struct tool_options *options)
 /* ---- trim ---- */
 
 /* All partitions are of one topic.  The request names offsets, so a repetition does no harm. */
-static bool request_deletion(struct admin_client *admin, struct admin_broker *leader,
-                             struct admin_partition **partitions, int32_t count, void *unused)
+static bool request_deletion(struct admin_client *admin, const struct leader_part *part,
+                             void *context)
 {
-    (void)unused;
+    const int64_t *offsets = context;
+    const struct partition_set *partitions = &part->partitions;
     struct delete_records_request_delete_records_partition requested[PARTITIONS_PER_REQUEST_MAX];
     struct delete_records_request_delete_records_topic topic = {
-        .name = wire_string_from(partitions[0]->topic->name),
+        .name = wire_string_from(partitions->items[0]->topic->name),
         .partitions = requested,
-        .partitions_count = count};
+        .partitions_count = partitions->count};
     const struct delete_records_request request = {
         .topics = &topic, .topics_count = 1, .timeout_ms = admin->options->timeout_ms};
     struct delete_records_response response;
-    for (int32_t i = 0; i < count; i++) {
+    for (int32_t i = 0; i < partitions->count; i++) {
         requested[i] = (struct delete_records_request_delete_records_partition){
-            .partition_index = partitions[i]->index,
-            .offset = partitions[i]->offsets[OFFSET_TARGET]};
+            .partition_index = partitions->items[i]->index, .offset = offsets[part->positions[i]]};
     }
-    if (!ADMIN_CALL(admin, leader, delete_records, &request, &response) ||
+    if (!ADMIN_CALL(admin, part->leader, delete_records, &request, &response) ||
         !admin_expect(admin, response.topics_count == 1)) {
         return false;
     }
     for (int32_t i = 0; i < response.topics->partitions_count; i++) {
-        struct admin_partition *partition =
-            admin_find_partition(admin, topic.name, response.topics->partitions[i].partition_index);
-        if (partition != NULL) {
-            partition->error = response.topics->partitions[i].error_code;
-        }
+        leaders_take_result(admin, part, topic.name, response.topics->partitions[i].partition_index,
+                            response.topics->partitions[i].error_code);
     }
     return true;
 }
 
-static void report_trim(const struct admin_client *admin, bool is_dry_run)
+static void report_trim(const struct admin_client *admin, const struct targets *targets,
+                        const struct partition_error *errors, bool is_dry_run)
 {
     json_t *rows = json_array();
-    for (struct admin_partition *at = NULL; (at = choice_next(admin, at)) != NULL;) {
-        long long start = at->offsets[OFFSET_TARGET];
-        long long deleted = start - at->offsets[OFFSET_START];
-        if (at->error == WIRE_ERROR_POLICY_VIOLATION) {
+    for (int32_t i = 0; i < targets->partitions.count; i++) {
+        const struct admin_partition *at = targets->partitions.items[i];
+        long long start = targets->offsets[i];
+        long long deleted = start - targets->ranges[i].start;
+        if (errors[i].code == WIRE_ERROR_POLICY_VIOLATION) {
             tool_fail("%s: only a topic whose cleanup.policy includes delete can be trimmed",
                       at->topic->name);
             break;
         }
-        if (at->error == WIRE_ERROR_NONE && admin->options->json) {
+        if (errors[i].code == WIRE_ERROR_NONE && admin->options->json) {
             json_array_append_new(rows, json_pack("{so si sI sI sb}", "topic",
                                                   tool_json_text(at->topic->name), "partition",
                                                   at->index, "start_offset", start, "deleted",
                                                   deleted, "dry_run", is_dry_run));
-        } else if (at->error == WIRE_ERROR_NONE) {
+        } else if (errors[i].code == WIRE_ERROR_NONE) {
             printf("%s-%d: %s %lld record%s before offset %lld\n", tool_shown(at->topic->name),
                    at->index, is_dry_run ? "would delete" : "deleted", deleted,
                    deleted == 1 ? "" : "s", start);
@@ -117,19 +116,25 @@ static void report_trim(const struct admin_client *admin, bool is_dry_run)
 static int trim(struct admin_client *admin, struct position position)
 {
     bool is_dry_run = tool_has_flag(admin->options, "--dry-run");
+    struct choice choice;
+    struct targets targets;
     /* The first check refuses a list of topics. */
     if (choice_find_topic(admin, tool_positional(admin->options, 0)) == NULL ||
-        !choice_take(admin, NULL) || !choice_locate(admin, position)) {
+        !choice_take(admin, NULL, &choice) ||
+        !choice_locate(admin, &choice.partitions, position, &targets)) {
         return TOOL_FAILED;
     }
-    for (struct admin_partition *at = NULL; (at = choice_next(admin, at)) != NULL;) {
-        at->offsets[OFFSET_TARGET] = MAX(at->offsets[OFFSET_TARGET], at->offsets[OFFSET_START]);
+    for (int32_t i = 0; i < targets.partitions.count; i++) {
+        targets.offsets[i] = MAX(targets.offsets[i], targets.ranges[i].start);
     }
-    if (!choice_check_targets(admin)) {
+    if (!choice_check_targets(&targets)) {
         return TOOL_FAILED;
     }
-    bool is_done = is_dry_run || partitions_call_leaders(admin, request_deletion, NULL);
-    report_trim(admin, is_dry_run);
+    struct partition_error *errors =
+        admin_allocate(admin, (size_t)targets.partitions.count, sizeof *errors);
+    bool is_done = is_dry_run || leaders_call(admin, &targets.partitions, request_deletion,
+                                              targets.offsets, errors);
+    report_trim(admin, &targets, errors, is_dry_run);
     return is_done ? TOOL_DONE : TOOL_FAILED;
 }
 

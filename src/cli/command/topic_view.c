@@ -5,7 +5,6 @@
 #include "cli/command/topic_view.h"
 
 #include "cli/client/configs.h"
-#include "cli/client/partitions.h"
 #include "cli/command/choice.h"
 #include "cli/command/command_table.h"
 #include "cli/tool/output.h"
@@ -22,10 +21,14 @@ static bool is_under_replicated(const struct admin_partition *partition)
     return partition->leader < 0 || partition->in_sync.count < partition->replicas.count;
 }
 
-static int64_t count_records(const struct admin_partition *partition)
+static struct offset_range range_at(const struct topic_view *view, int32_t position)
 {
-    const int64_t *offsets = partition->offsets;
-    return offsets[OFFSET_END] >= 0 ? offsets[OFFSET_END] - offsets[OFFSET_START] : -1;
+    return view->ranges != NULL ? view->ranges[position] : (struct offset_range){-1, -1};
+}
+
+static struct partition_size size_at(const struct topic_view *view, int32_t position)
+{
+    return view->sizes != NULL ? view->sizes[position] : (struct partition_size){-1, -1};
 }
 
 /* ---- list ---- */
@@ -36,7 +39,8 @@ static void add_known(int64_t *sum, int64_t part)
     *sum = *sum >= 0 && part >= 0 ? *sum + part : -1;
 }
 
-static json_t *summarize(const struct admin_topic *topic)
+/* The view has all partitions of the topic. */
+static json_t *summarize(const struct topic_view *view, const struct admin_topic *topic)
 {
     int32_t replicas = topic->partition_count > 0 ? INT32_MAX : 0;
     int32_t leaderless = 0;
@@ -46,12 +50,14 @@ static json_t *summarize(const struct admin_topic *topic)
     int64_t disk_bytes = 0;
     for (int32_t i = 0; i < topic->partition_count; i++) {
         const struct admin_partition *partition = &topic->partitions[i];
+        int32_t position = partition_set_find(&view->partitions, partition);
+        const struct offset_range range = range_at(view, position);
         replicas = MIN(replicas, partition->replicas.count);
         leaderless += partition->leader < 0;
         under_replicated += is_under_replicated(partition);
-        add_known(&records, count_records(partition));
-        add_known(&bytes, partition->bytes);
-        add_known(&disk_bytes, partition->disk_bytes);
+        add_known(&records, range.end >= 0 ? range.end - range.start : -1);
+        add_known(&bytes, size_at(view, position).bytes);
+        add_known(&disk_bytes, size_at(view, position).disk_bytes);
     }
     return json_pack("{so si si si si so so so}", "name", tool_json_text(topic->name), "partitions",
                      topic->partition_count, "replication_factor", replicas,
@@ -110,22 +116,22 @@ static int list(struct admin_client *admin)
     bool is_by_size = tool_has_flag(options, "--by-size");
     bool is_quiet = tool_has_flag(options, "--quiet");
     bool is_table = !is_quiet && (options->prefers_tables || is_by_size);
-    if (!choice_take(admin, NULL)) {
+    struct choice choice;
+    if (!choice_take(admin, NULL, &choice)) {
         return TOOL_FAILED;
     }
+    struct topic_view view = {.partitions = choice.partitions};
     if (options->json || is_table || is_by_size) {
-        partitions_try_offsets(admin);
-        partitions_describe_sizes(admin);
+        view.ranges = partitions_try_ranges(admin, &view.partitions, NULL);
+        view.sizes = partitions_try_sizes(admin, &view.partitions);
     }
     json_t *by_name = json_array();
-    for (int32_t i = 0; i < admin->topic_count; i++) {
-        if (admin->topics[i].is_chosen) {
-            json_t *row = summarize(&admin->topics[i]);
-            if (!options->json) {
-                json_object_set_new(row, "internal", json_boolean(admin->topics[i].is_internal));
-            }
-            json_array_append_new(by_name, row);
+    for (int32_t i = 0; i < choice.topics.count; i++) {
+        json_t *row = summarize(&view, choice.topics.items[i]);
+        if (!options->json) {
+            json_object_set_new(row, "internal", json_boolean(choice.topics.items[i]->is_internal));
         }
+        json_array_append_new(by_name, row);
     }
     json_t *rows = is_by_size ? document_sort_rows(by_name, weigh_topic) : json_incref(by_name);
     if (options->json) {
@@ -150,21 +156,23 @@ static int run_topic_list(const struct tool_options *options)
 
 /* ---- describe ---- */
 
-json_t *topic_view_partitions(const struct admin_topic *topic)
+json_t *topic_view_partitions(const struct topic_view *view, const struct admin_topic *topic)
 {
     json_t *rows = json_array();
     for (int32_t i = 0; i < topic->partition_count; i++) {
         const struct admin_partition *at = &topic->partitions[i];
-        if (at->is_chosen) {
+        int32_t position = partition_set_find(&view->partitions, at);
+        if (position >= 0) {
+            const struct offset_range range = range_at(view, position);
+            const struct partition_size size = size_at(view, position);
             json_array_append_new(
                 rows,
                 json_pack("{si si so so so so so so}", "partition", at->index, "leader", at->leader,
                           "replicas", tool_json_ids(at->replicas.ids, at->replicas.count),
                           "in_sync", tool_json_ids(at->in_sync.ids, at->in_sync.count),
-                          "start_offset", tool_json_number(at->offsets[OFFSET_START]), "end_offset",
-                          tool_json_number(at->offsets[OFFSET_END]), "bytes",
-                          tool_json_number(at->bytes), "disk_bytes",
-                          tool_json_number(at->disk_bytes)));
+                          "start_offset", tool_json_number(range.start), "end_offset",
+                          tool_json_number(range.end), "bytes", tool_json_number(size.bytes),
+                          "disk_bytes", tool_json_number(size.disk_bytes)));
         }
     }
     return rows;
@@ -177,15 +185,16 @@ static bool is_tiered(const json_t *configs)
 }
 
 /* Returns the same rows; those of a tiered topic also have local_start_offset. */
-static json_t *described_partitions(const struct admin_topic *topic, const json_t *configs)
+static json_t *described_partitions(const struct topic_view *view, const struct admin_topic *topic,
+                                    const json_t *configs)
 {
-    json_t *rows = topic_view_partitions(topic);
-    size_t position = 0;
+    json_t *rows = topic_view_partitions(view, topic);
+    size_t next = 0;
     for (int32_t i = 0; is_tiered(configs) && i < topic->partition_count; i++) {
-        const struct admin_partition *at = &topic->partitions[i];
-        if (at->is_chosen) {
-            json_object_set_new(json_array_get(rows, position++), "local_start_offset",
-                                tool_json_number(at->offsets[OFFSET_LOCAL_START]));
+        int32_t position = partition_set_find(&view->partitions, &topic->partitions[i]);
+        if (position >= 0) {
+            json_object_set_new(json_array_get(rows, next++), "local_start_offset",
+                                tool_json_number(view->local_starts[position]));
         }
     }
     return rows;
@@ -241,10 +250,10 @@ static const struct table_column tiered_columns[] = {
     {">LOCAL SIZE", .size = "bytes"},
     {0}};
 
-static void print_topic(const struct tool_options *options, const struct admin_topic *topic,
-                        json_t *configs)
+static void print_topic(const struct tool_options *options, const struct topic_view *view,
+                        const struct admin_topic *topic, json_t *configs)
 {
-    json_t *rows = described_partitions(topic, configs);
+    json_t *rows = described_partitions(view, topic, configs);
     const char *name;
     json_t *config;
     printf("%s: %d partition%s\n", tool_shown(topic->name), topic->partition_count,
@@ -266,8 +275,8 @@ static void print_topic(const struct tool_options *options, const struct admin_t
     }
 }
 
-static int describe_topic(struct admin_client *admin, const struct admin_topic *topic,
-                          bool *has_local_starts)
+static int describe_topic(struct admin_client *admin, struct topic_view *view,
+                          const struct admin_topic *topic)
 {
     json_t *configs = configs_of_topic(admin, topic->name);
     if (configs == NULL) {
@@ -277,15 +286,14 @@ static int describe_topic(struct admin_client *admin, const struct admin_topic *
         tool_fail("%s: the configs are left out, as they need the right describe-configs",
                   topic->name);
     }
-    if (is_tiered(configs) && !*has_local_starts) {
-        partitions_try_local_starts(admin);
-        *has_local_starts = true;
+    if (is_tiered(configs) && view->local_starts == NULL) {
+        view->local_starts = partitions_try_local_starts(admin, &view->partitions);
     }
     if (admin->options->json) {
         tool_print_json(json_pack("{so so sO}", "topic", tool_json_text(topic->name), "partitions",
-                                  described_partitions(topic, configs), "configs", configs));
+                                  described_partitions(view, topic, configs), "configs", configs));
     } else {
-        print_topic(admin->options, topic, configs);
+        print_topic(admin->options, view, topic, configs);
     }
     json_decref(configs);
     return TOOL_DONE;
@@ -296,28 +304,29 @@ static int describe(struct admin_client *admin)
     const struct tool_options *options = admin->options;
     bool wants_short = tool_has_flag(options, "--under-replicated");
     bool wants_leaderless = tool_has_flag(options, "--leaderless");
-    const struct admin_topic *shown = NULL;
-    bool has_local_starts = false;
+    struct topic_view view = {0};
     int status = TOOL_DONE;
-    if (!choice_take(admin, NULL)) {
+    struct choice choice;
+    if (!choice_take(admin, NULL, &choice)) {
         return TOOL_FAILED;
     }
-    for (struct admin_partition *at = NULL; (at = choice_next(admin, at)) != NULL;) {
-        at->is_chosen = wants_short ? is_under_replicated(at) : !wants_leaderless || at->leader < 0;
-    }
-    partitions_try_offsets(admin);
-    if (options->json || options->prefers_tables) {
-        partitions_describe_sizes(admin);
-    }
-    for (struct admin_partition *at = NULL;
-         status == TOOL_DONE && (at = choice_next(admin, at)) != NULL;) {
-        if (at->topic != shown) {
-            fputs(shown != NULL && options->prefers_tables ? "\n" : "", stdout);
-            shown = at->topic;
-            status = describe_topic(admin, shown, &has_local_starts);
+    for (int32_t i = 0; i < choice.partitions.count; i++) {
+        const struct admin_partition *at = choice.partitions.items[i];
+        if (wants_short ? is_under_replicated(at) : !wants_leaderless || at->leader < 0) {
+            partition_set_add(admin, &view.partitions, at);
         }
     }
-    if (shown == NULL) {
+    view.ranges = partitions_try_ranges(admin, &view.partitions, NULL);
+    if (options->json || options->prefers_tables) {
+        view.sizes = partitions_try_sizes(admin, &view.partitions);
+    }
+    for (int32_t i = 0; status == TOOL_DONE && i < view.partitions.count; i++) {
+        if (partition_set_begins_topic(&view.partitions, i)) {
+            fputs(i > 0 && options->prefers_tables ? "\n" : "", stdout);
+            status = describe_topic(admin, &view, view.partitions.items[i]->topic);
+        }
+    }
+    if (view.partitions.count == 0) {
         fprintf(stderr, "no partition is %s\n",
                 wants_short ? "under-replicated" : "without a leader");
     }

@@ -113,10 +113,11 @@ static void print_blockers(const json_t *rows)
 static int list_blockers(struct admin_client *admin)
 {
     struct blockers blockers = {0};
-    if (!choice_take(admin, "--topic")) {
+    struct choice choice;
+    if (!choice_take(admin, "--topic", &choice)) {
         return TOOL_FAILED;
     }
-    bool is_complete = blockers_find(admin, &blockers);
+    bool is_complete = blockers_find(admin, &choice.partitions, &blockers);
     is_complete = blockers_classify(admin, &blockers) && is_complete;
     json_t *rows = json_array();
     for (size_t i = 0; i < blockers.count; i++) {
@@ -167,10 +168,13 @@ static bool locate(struct admin_client *admin, const struct transaction *transac
                    const json_t *rows)
 {
     struct blockers blockers = {0};
+    struct partition_set partitions = {0};
     for (int32_t i = 0; i < admin->partition_count; i++) {
-        admin->partitions[i].is_chosen = transactions_includes(transaction, &admin->partitions[i]);
+        if (transactions_includes(transaction, &admin->partitions[i])) {
+            partition_set_add(admin, &partitions, &admin->partitions[i]);
+        }
     }
-    bool is_complete = blockers_find(admin, &blockers);
+    bool is_complete = blockers_find(admin, &partitions, &blockers);
     size_t next = 0; /* blockers and rows have the same order */
     for (int32_t i = 0; i < transaction->partition_count; i++) {
         const struct transaction_partition *each = &transaction->partitions[i];

@@ -87,10 +87,11 @@ static int abort_at(struct admin_client *admin, const struct blockers *blockers,
 static int abort_by_place(struct admin_client *admin, const struct place *place)
 {
     struct blockers blockers = {0};
+    struct choice choice;
     /* The first check refuses a list of topics. */
-    bool is_classified = choice_find_topic(admin, place->topic) != NULL &&
-                         choice_take(admin, "--topic") && blockers_find(admin, &blockers) &&
-                         blockers_classify(admin, &blockers);
+    bool is_classified =
+        choice_find_topic(admin, place->topic) != NULL && choice_take(admin, "--topic", &choice) &&
+        blockers_find(admin, &choice.partitions, &blockers) && blockers_classify(admin, &blockers);
     int status = is_classified ? abort_at(admin, &blockers, place) : TOOL_FAILED;
     blockers_free(&blockers);
     return status;

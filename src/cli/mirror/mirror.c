@@ -5,7 +5,7 @@
 #include "cli/mirror/mirror.h"
 
 #include "base/assert.h"
-#include "cli/client/partitions.h"
+#include "cli/client/fetch.h"
 #include "cli/tool/output.h"
 #include "cli/tool/shared_options.h"
 #include "cli/tool/units.h"
@@ -81,6 +81,17 @@ bool mirror_choice_has(const struct mirror_choice *choice, const struct admin_to
            regexec(&choice->excluded, topic->name, 0, NULL, 0) != 0;
 }
 
+struct topic_list mirror_choice_list(const struct mirror_choice *choice, struct admin_client *admin)
+{
+    struct topic_list topics = admin_new_topic_list(admin);
+    for (int32_t i = 0; i < admin->topic_count; i++) {
+        if (mirror_choice_has(choice, &admin->topics[i])) {
+            topics.items[topics.count++] = &admin->topics[i];
+        }
+    }
+    return topics;
+}
+
 void mirror_choice_free(struct mirror_choice *choice)
 {
     names_free(&choice->names);
@@ -127,15 +138,14 @@ void mirror_take_error(struct mirror *mirror, const struct admin_client *side, c
 }
 
 bool mirror_partition_is_well(struct mirror *mirror, struct mirror_partition *partition,
-                              const struct admin_client *side)
+                              const struct admin_client *side, struct partition_error error)
 {
-    const struct admin_partition *own = side == mirror->target ? partition->to : partition->from;
-    if (own->error != WIRE_ERROR_NONE) {
-        mirror_take_error(mirror, side, own->topic->name, own->error,
-                          partition_error_text(side, own));
+    if (error.code != WIRE_ERROR_NONE) {
+        mirror_take_error(mirror, side, partition->from->topic->name, error.code,
+                          partition_error_text(side, error));
         partition->is_checked = false;
     }
-    return own->error == WIRE_ERROR_NONE;
+    return error.code == WIRE_ERROR_NONE;
 }
 
 void mirror_report_stop(struct mirror *mirror, const char *topic, const char *reason)
@@ -184,7 +194,7 @@ static int connect_source(struct mirror *mirror)
                          source->is_refused ? " (for the source, in the profile of --from-profile)"
                                             : "");
     }
-    if (admin_check_serves(source, &source->bootstrap, FETCH_TYPE, MIRROR_FETCH_VERSION) ==
+    if (admin_check_serves(source, &source->bootstrap, FETCH_TYPE, FETCH_VERSION_WITH_IDS) ==
         WIRE_ERROR_UNSUPPORTED_VERSION) {
         return tool_fail(
             "the source cannot fetch by topic id; a mirror needs Apache Kafka 3.1 or later");
@@ -243,8 +253,7 @@ static bool has_reached_ends(const struct mirror *mirror)
     for (int32_t i = 0; i < mirror->partition_count; i++) {
         const struct mirror_partition *partition = &mirror->partitions[i];
         if (mirror_partition_is_copied(partition) &&
-            (!partition->was_fetched ||
-             partition->to->offsets[OFFSET_END] < partition->from->offsets[OFFSET_END])) {
+            (!partition->was_fetched || partition->copy->range.end < partition->round_end_offset)) {
             return false;
         }
     }

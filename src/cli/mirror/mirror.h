@@ -22,8 +22,6 @@
 
 #include <regex.h>
 
-#define MIRROR_FETCH_VERSION 13 /* the first that names topics by id, from Kafka 3.1 on */
-
 /* The topics that a command line names; without names all but the internal ones. */
 struct mirror_choice {
     struct names names; /* none with --regex */
@@ -32,8 +30,8 @@ struct mirror_choice {
 };
 
 struct mirror_topic {
-    struct admin_topic *from;
-    struct admin_topic *to;
+    const struct admin_topic *from;
+    const struct admin_topic *to;
     const char *origin; /* the value of mirror.source: cluster id and topic id of the source */
     bool is_compacted;
     bool is_copied; /* in this round */
@@ -42,11 +40,13 @@ struct mirror_topic {
 
 struct mirror_partition {
     struct mirror_topic *topic;
-    struct admin_partition *from; /* with the start and the end at the beginning of the round */
-    struct admin_partition *to;   /* with the start and the end that the target has acknowledged */
-    int64_t next_offset;          /* behind the batches that were sent */
-    int32_t epoch;                /* the source's leader epoch before that offset; -1: unknown */
-    int64_t source_start_offset;  /* in the last response of the source, as the next field */
+    const struct admin_partition *from;
+    const struct admin_partition *to;
+    struct mirror_state *copy;   /* as the target has acknowledged it */
+    int64_t round_end_offset;    /* the source's end at the beginning of the round */
+    int64_t next_offset;         /* behind the batches that were sent */
+    int32_t epoch;               /* the source's leader epoch before that offset; -1: unknown */
+    int64_t source_start_offset; /* in the last response of the source, as the next field */
     int64_t source_end_offset;
     bool is_checked;  /* and has not failed since */
     bool was_fetched; /* in this round, so the source has accepted the epoch */
@@ -75,10 +75,13 @@ struct mirror {
     struct map checked;       /* the ends up to which the source is known to continue the copy */
     int64_t checked_lost_connections;
 
-    /* The present round, in the memory of the source's client: */
+    /* The present round, in the memory of the two clients: */
     struct mirror_topic *topics; /* one for each topic of the source */
     struct mirror_partition *partitions;
     int32_t partition_count;
+    struct partition_set source_partitions; /* in the same order, as the next two */
+    struct partition_set target_partitions;
+    struct mirror_state *copies;
     int32_t topic_count;           /* of those that are copied */
     struct map commits;            /* name of a group -> its commits in the source */
     struct wire_string busy_group; /* reads these topics, and is active in the source */
@@ -90,6 +93,9 @@ struct mirror {
 /* Reads the arguments, --regex and --exclude.  Returns false after a message. */
 bool mirror_choice_take(struct mirror_choice *choice, const struct tool_options *options);
 bool mirror_choice_has(const struct mirror_choice *choice, const struct admin_topic *topic);
+/* Returns the chosen topics of a cluster, in the memory of its client. */
+struct topic_list mirror_choice_list(const struct mirror_choice *choice,
+                                     struct admin_client *admin);
 void mirror_choice_free(struct mirror_choice *choice);
 
 /* Connects to the target, and to the source of --from and --from-profile.  Returns an exit status.
@@ -128,9 +134,9 @@ void mirror_wait(struct mirror *mirror, const char *format, ...) MIRROR_FORMAT(2
 /* Does one of the two for an error code of the side, which is the source or the target. */
 void mirror_take_error(struct mirror *mirror, const struct admin_client *side, const char *subject,
                        int16_t error, const char *text);
-/* Takes the partition out of the round if the side has an error for it.  Returns false then. */
+/* Takes the partition out of the round after an error of the side.  Returns false then. */
 bool mirror_partition_is_well(struct mirror *mirror, struct mirror_partition *partition,
-                              const struct admin_client *side);
+                              const struct admin_client *side, struct partition_error error);
 /* Stops a topic for good, by writing the reason into its config mirror.error. */
 void mirror_stop(struct mirror *mirror, struct mirror_topic *topic, const char *format, ...)
     MIRROR_FORMAT(3);

@@ -15,13 +15,11 @@
 
 #include "base/crc32c.h"
 #include "base/memory.h"
-#include "cli/client/partitions.h"
+#include "cli/client/fetch.h"
 #include "wire/batch.h"
-#include "wire/fetch.h"
 
 #include <sys/param.h>
 
-#define FETCH_BYTES_MAX (16 << 20)
 #define BATCH_BYTES_USUAL (1 << 20) /* a larger batch comes when it is the first of a response */
 
 /* The last record of the target's partition, and then the source's record at its offset. */
@@ -30,6 +28,15 @@ struct last_record {
     int32_t batch_bytes;
     bool is_found;
     uint32_t checksum;
+};
+
+/* The last records that one side is asked for.  The arrays go with the set. */
+struct lookup {
+    struct admin_client *side;
+    struct partition_set partitions;
+    struct fetch_start *starts;
+    struct last_record *records;
+    struct partition_error *errors;
 };
 
 struct checked_end {
@@ -54,76 +61,60 @@ static uint32_t checksum_of(const struct wire_record *record)
     return checksum;
 }
 
-/* Takes the batch's last record that is not behind the offset. */
-static void take_record(struct last_record *last, const struct wire_batch *batch)
+/* Takes the first batch's last record that is not behind the fetched offset. */
+static void take_record(void *context, int32_t position, struct wire_bytes batches)
 {
-    struct wire_record_reader *reader = wire_record_reader_open(batch, SIZE_MAX / 2);
+    const struct lookup *lookup = context;
+    struct wire_batch batch;
     struct wire_record record;
-    int64_t limit = last->offset;
+    if (!wire_batch_read(&batch, batches.data, (size_t)batches.length) || batch.magic != 2 ||
+        batch.base_offset < 0) {
+        return;
+    }
+    struct wire_record_reader *reader = wire_record_reader_open(&batch, SIZE_MAX / 2);
     while (wire_record_reader_next(reader, &record) &&
-           batch->base_offset <= limit - record.offset_delta) {
-        *last = (struct last_record){batch->base_offset + record.offset_delta,
-                                     (int32_t)batch->total_bytes, true, checksum_of(&record)};
+           batch.base_offset <= lookup->starts[position].offset - record.offset_delta) {
+        lookup->records[position] =
+            (struct last_record){batch.base_offset + record.offset_delta,
+                                 (int32_t)batch.total_bytes, true, checksum_of(&record)};
     }
     wire_record_reader_close(reader);
 }
 
-/* A partition that has found no room in the response keeps its error, and is asked again. */
-static void take_data(struct admin_partition *partition, struct last_record *last,
-                      const struct fetch_response_partition_data *data)
+static struct lookup lookup_new(const struct mirror *mirror, struct admin_client *side)
 {
-    struct wire_batch batch;
-    if (data->error_code != WIRE_ERROR_NONE) {
-        partition->error = data->error_code;
-    } else if (data->records.length > 0 &&
-               wire_batch_read(&batch, data->records.data, (size_t)data->records.length) &&
-               batch.data != NULL) {
-        partition->error = WIRE_ERROR_NONE;
-        if (batch.magic == 2 && batch.base_offset >= 0) {
-            take_record(last, &batch);
-        }
-    }
+    size_t count = (size_t)mirror->partition_count;
+    return (struct lookup){.side = side,
+                           .starts = admin_allocate(side, count, sizeof(struct fetch_start)),
+                           .records = admin_allocate(side, count, sizeof(struct last_record)),
+                           .errors = admin_allocate(side, count, sizeof(struct partition_error))};
 }
 
-/* context: a last_record for each partition of the client. */
-static bool request_records(struct admin_client *admin, struct admin_broker *leader,
-                            struct admin_partition **partitions, int32_t count, void *context)
+/* Takes the partitions in ascending order. */
+static void lookup_add(struct lookup *lookup, const struct admin_partition *partition,
+                       int64_t offset, int32_t batch_bytes)
 {
-    struct last_record *lasts = context;
-    struct fetch_request_fetch_topic topics[PARTITIONS_PER_REQUEST_MAX];
-    struct fetch_request_fetch_partition places[PARTITIONS_PER_REQUEST_MAX];
-    struct fetch_request request;
-    struct fetch_response response;
-    fetch_request_init(&request);
-    request.max_bytes = FETCH_BYTES_MAX;
-    request.topics = topics;
-    for (int32_t i = 0; i < count; i++) {
-        const struct last_record *last = &lasts[partitions[i] - admin->partitions];
-        if (i == 0 || partitions[i]->topic != partitions[i - 1]->topic) {
-            topics[request.topics_count++] = (struct fetch_request_fetch_topic){
-                .topic = wire_string_from(partitions[i]->topic->name), .partitions = &places[i]};
-        }
-        topics[request.topics_count - 1].partitions_count++;
-        fetch_request_fetch_partition_init(&places[i]);
-        places[i].partition = partitions[i]->index;
-        places[i].fetch_offset = last->offset;
-        places[i].partition_max_bytes = last->batch_bytes;
-    }
-    if (!ADMIN_CALL(admin, leader, fetch, &request, &response)) {
-        return false;
-    }
-    admin_fail(admin, "the leader has not sent the last record yet");
-    for (int32_t i = 0; i < response.responses_count; i++) {
-        const struct fetch_response_fetchable_topic_response *topic = &response.responses[i];
-        for (int32_t j = 0; j < topic->partitions_count; j++) {
-            struct admin_partition *partition =
-                admin_find_partition(admin, topic->topic, topic->partitions[j].partition_index);
-            if (partition != NULL) {
-                take_data(partition, &lasts[partition - admin->partitions], &topic->partitions[j]);
-            }
-        }
-    }
-    return true;
+    lookup->starts[lookup->partitions.count] = (struct fetch_start){offset, batch_bytes};
+    partition_set_add(lookup->side, &lookup->partitions, partition);
+}
+
+/* A cursor for each partition would cost a round trip each. */
+static void lookup_fetch(struct lookup *lookup)
+{
+    fetch_batches(lookup->side, &lookup->partitions, lookup->starts,
+                  leaders_short_wait(lookup->side), take_record, lookup, lookup->errors);
+}
+
+/* Returns NULL without a record.  An error takes the partition out of the round. */
+static const struct last_record *lookup_result(struct mirror *mirror, const struct lookup *lookup,
+                                               struct mirror_partition *partition)
+{
+    int32_t position = partition_set_find(
+        &lookup->partitions, lookup->side == mirror->target ? partition->to : partition->from);
+    bool is_fetched =
+        position >= 0 && mirror_partition_is_copied(partition) &&
+        mirror_partition_is_well(mirror, partition, lookup->side, lookup->errors[position]);
+    return is_fetched && lookup->records[position].is_found ? &lookup->records[position] : NULL;
 }
 
 static struct checked_key key_of(const struct mirror_partition *partition)
@@ -137,42 +128,35 @@ static bool needs_comparing(const struct mirror *mirror, const struct mirror_par
     const struct checked_end *checked = map_get_bytes(&mirror->checked, &key, sizeof key);
     return mirror_partition_is_copied(partition) &&
            partition->next_offset >
-               MAX(partition->to->offsets[OFFSET_START], partition->source_start_offset) &&
+               MAX(partition->copy->range.start, partition->source_start_offset) &&
            (checked == NULL || checked->offset != partition->next_offset);
 }
 
 static void compare_last_records(struct mirror *mirror)
 {
-    struct admin_client *source = &mirror->source;
-    struct admin_client *target = mirror->target;
-    struct last_record *ours =
-        admin_allocate(target, (size_t)target->partition_count, sizeof *ours);
-    struct last_record *theirs =
-        admin_allocate(source, (size_t)source->partition_count, sizeof *theirs);
+    struct lookup ours = lookup_new(mirror, mirror->target);
+    struct lookup theirs = lookup_new(mirror, &mirror->source);
     struct mirror_partition *end = mirror->partitions + mirror->partition_count;
     for (struct mirror_partition *at = mirror->partitions; at < end; at++) {
-        at->to->is_chosen = needs_comparing(mirror, at);
-        ours[at->to - target->partitions] =
-            (struct last_record){.offset = at->next_offset - 1, .batch_bytes = BATCH_BYTES_USUAL};
+        if (needs_comparing(mirror, at)) {
+            lookup_add(&ours, at->to, at->next_offset - 1, BATCH_BYTES_USUAL);
+        }
     }
-    partitions_try_leaders(target, request_records, ours);
+    lookup_fetch(&ours);
     for (struct mirror_partition *at = mirror->partitions; at < end; at++) {
-        const struct last_record *our = &ours[at->to - target->partitions];
-        at->from->is_chosen = at->to->is_chosen && mirror_partition_is_well(mirror, at, target) &&
-                              our->is_found && our->offset >= at->source_start_offset;
-        theirs[at->from - source->partitions] =
-            (struct last_record){.offset = our->offset, .batch_bytes = our->batch_bytes};
+        const struct last_record *our = lookup_result(mirror, &ours, at);
+        if (our != NULL && our->offset >= at->source_start_offset) {
+            lookup_add(&theirs, at->from, our->offset, our->batch_bytes);
+        }
     }
-    partitions_try_leaders(source, request_records, theirs);
+    lookup_fetch(&theirs);
     for (struct mirror_partition *at = mirror->partitions; at < end; at++) {
-        const struct last_record *our = &ours[at->to - target->partitions];
-        const struct last_record *their = &theirs[at->from - source->partitions];
-        if (at->from->is_chosen && at->topic->is_copied &&
-            mirror_partition_is_well(mirror, at, source) && their->is_found &&
-            their->offset == our->offset && their->checksum != our->checksum) {
+        const struct last_record *our = lookup_result(mirror, &ours, at);
+        const struct last_record *their = lookup_result(mirror, &theirs, at);
+        if (our != NULL && their != NULL && their->offset == our->offset &&
+            their->checksum != our->checksum) {
             mirror_diverge(mirror, at, our->offset);
         }
-        at->to->error = at->from->error = WIRE_ERROR_NONE;
     }
 }
 
@@ -193,45 +177,47 @@ void mirror_keep_checked(struct mirror *mirror)
 
 /* ---- The ends ---- */
 
-static void take_ends(struct mirror *mirror, struct mirror_partition *partition)
+static void take_ends(struct mirror *mirror, struct mirror_partition *partition,
+                      struct offset_range from, struct partition_error source_error)
 {
-    const int64_t *from = partition->from->offsets;
-    const int64_t *to = partition->to->offsets;
+    const struct offset_range to = partition->copy->range;
     if (!partition->topic->is_copied ||
-        !mirror_partition_is_well(mirror, partition, mirror->target) ||
-        !mirror_partition_is_well(mirror, partition, &mirror->source)) {
+        !mirror_partition_is_well(mirror, partition, mirror->target, partition->copy->error) ||
+        !mirror_partition_is_well(mirror, partition, &mirror->source, source_error)) {
         return;
     }
-    if (from[OFFSET_END] < 0) {
+    if (from.end < 0) {
         mirror_wait(mirror, "%s has no leader in the source", partition->from->topic->name);
         return;
     }
-    partition->next_offset = to[OFFSET_END];
-    partition->epoch = partition->to->mirror.source_epoch;
-    partition->source_start_offset = from[OFFSET_START];
-    partition->source_end_offset = from[OFFSET_END];
+    partition->next_offset = to.end;
+    partition->epoch = partition->copy->source_epoch;
+    partition->source_start_offset = from.start;
+    partition->source_end_offset = partition->round_end_offset = from.end;
     partition->is_checked = true;
-    if (from[OFFSET_END] < to[OFFSET_END]) {
-        mirror_diverge(mirror, partition, from[OFFSET_END]);
-    } else if (partition->from->leader_epoch < partition->epoch &&
-               from[OFFSET_START] < to[OFFSET_END]) {
-        mirror_diverge(mirror, partition, to[OFFSET_END] - 1);
+    if (from.end < to.end) {
+        mirror_diverge(mirror, partition, from.end);
+    } else if (partition->from->leader_epoch < partition->epoch && from.start < to.end) {
+        mirror_diverge(mirror, partition, to.end - 1);
     }
 }
 
 void mirror_check(struct mirror *mirror)
 {
-    struct admin_client *target = mirror->target;
-    const char **origins = admin_allocate(target, (size_t)target->topic_count, sizeof *origins);
-    for (int32_t i = 0; i < mirror->partition_count; i++) {
-        const struct mirror_partition *partition = &mirror->partitions[i];
-        partition->from->is_chosen = partition->to->is_chosen = true;
-        origins[partition->to->topic - target->topics] = partition->topic->origin;
+    struct admin_client *source = &mirror->source;
+    size_t count = (size_t)mirror->partition_count;
+    const char **origins = admin_allocate(source, count, sizeof *origins);
+    struct partition_error *errors = admin_allocate(source, count, sizeof *errors);
+    for (size_t i = 0; i < count; i++) {
+        origins[i] = mirror->partitions[i].topic->origin;
     }
-    mirror_query(target, origins); /* first, because a second mirror may be appending */
-    partitions_try_offsets(&mirror->source);
-    for (int32_t i = 0; i < mirror->partition_count; i++) {
-        take_ends(mirror, &mirror->partitions[i]);
+    /* The target comes first, because a second mirror may be appending. */
+    mirror->copies = mirror_query(mirror->target, &mirror->target_partitions, origins);
+    const struct offset_range *ranges =
+        partitions_try_ranges(source, &mirror->source_partitions, errors);
+    for (size_t i = 0; i < count; i++) {
+        mirror->partitions[i].copy = &mirror->copies[i];
+        take_ends(mirror, &mirror->partitions[i], ranges[i], errors[i]);
     }
     if (mirror->checked_lost_connections != mirror->source.lost_connections) {
         mirror->checked_lost_connections = mirror->source.lost_connections;

@@ -8,10 +8,10 @@
  */
 #include "cli/mirror/mirror.h"
 
+#include "cli/client/fetch.h"
 #include "cli/tool/progress.h"
 #include "cli/tool/units.h"
 #include "wire/batch.h"
-#include "wire/fetch.h"
 
 #include <poll.h>
 #include <sys/param.h>
@@ -40,10 +40,9 @@ struct copy {
     int32_t *appends_under_way; /* for each broker of the target */
     struct map topics_by_id;
     /* Each has room for all partitions: */
-    struct fetch_request_fetch_topic *fetch_topics;
-    struct fetch_request_fetch_partition *fetch_places;
-    struct mirror_append *appends; /* of the present response */
-    struct mirror_append *sent;    /* their part for one broker */
+    struct fetch_partition *wanted; /* of the next fetch */
+    struct mirror_append *appends;  /* of the present response */
+    struct mirror_append *sent;     /* their part for one broker */
     int32_t append_count;
 };
 
@@ -53,12 +52,12 @@ struct copy {
 static bool goes_on(struct mirror *mirror, struct mirror_partition *partition)
 {
     if (mirror_partition_is_copied(partition) &&
-        partition->to->error == WIRE_ERROR_OFFSET_OUT_OF_RANGE) {
+        partition->copy->error.code == WIRE_ERROR_OFFSET_OUT_OF_RANGE) {
         /* A batch of the source lies across the target's end. */
-        mirror_diverge(mirror, partition, partition->to->offsets[OFFSET_END] - 1);
+        mirror_diverge(mirror, partition, partition->copy->range.end - 1);
     }
     return mirror_partition_is_copied(partition) &&
-           mirror_partition_is_well(mirror, partition, mirror->target);
+           mirror_partition_is_well(mirror, partition, mirror->target, partition->copy->error);
 }
 
 static void lose_appends(struct copy *copy, int32_t position)
@@ -78,7 +77,8 @@ static bool await_appends(struct copy *copy, int32_t position, int32_t count_max
 {
     struct admin_client *target = copy->mirror->target;
     for (; copy->appends_under_way[position] > count_max; copy->appends_under_way[position]--) {
-        if (!mirror_append_receive(target, &target->brokers[position])) {
+        if (!mirror_append_receive(target, &target->brokers[position],
+                                   &copy->mirror->target_partitions, copy->mirror->copies)) {
             lose_appends(copy, position);
             return false;
         }
@@ -114,55 +114,41 @@ static void lose_feed(struct copy *copy, struct feed *feed)
     }
 }
 
-static void add_place(struct fetch_request *request, struct fetch_request_fetch_partition *place,
-                      const struct mirror_partition *partition)
+static struct fetch_partition next_fetch_of(const struct mirror_partition *partition)
 {
-    const struct uuid *id = &partition->from->topic->id;
-    if (request->topics_count == 0 ||
-        !uuid_equal(&request->topics[request->topics_count - 1].topic_id, id)) {
-        request->topics[request->topics_count++] =
-            (struct fetch_request_fetch_topic){.topic_id = *id, .partitions = place};
-    }
-    request->topics[request->topics_count - 1].partitions_count++;
-    fetch_request_fetch_partition_init(place);
-    place->partition = partition->from->index;
-    place->current_leader_epoch = partition->from->leader_epoch;
-    place->fetch_offset = MAX(partition->next_offset, partition->source_start_offset);
-    place->partition_max_bytes = FETCH_BYTES_MAX;
     /* Below the source's start the target keeps nothing, so there is no history to compare. */
-    place->last_fetched_epoch =
-        partition->next_offset > partition->source_start_offset ? partition->epoch : -1;
+    bool has_history = partition->next_offset > partition->source_start_offset;
+    return (struct fetch_partition){
+        .partition = partition->from,
+        .start = {MAX(partition->next_offset, partition->source_start_offset), FETCH_BYTES_MAX},
+        .current_leader_epoch = partition->from->leader_epoch,
+        .last_fetched_epoch = has_history ? partition->epoch : -1};
 }
 
 static void send_fetch(struct copy *copy, struct feed *feed)
 {
     struct mirror *mirror = copy->mirror;
-    struct fetch_request_fetch_partition *place = copy->fetch_places;
-    struct fetch_request request;
+    struct fetch fetch = {.version = FETCH_VERSION_WITH_IDS,
+                          .partitions = copy->wanted,
+                          .bytes_max = FETCH_BYTES_MAX};
     bool is_first = false;
     bool is_behind = false;
-    fetch_request_init(&request);
-    request.topics = copy->fetch_topics;
     for (int32_t i = 0; i < feed->count; i++) {
         struct mirror_partition *partition = feed->partitions[(feed->first + i) % feed->count];
         if (goes_on(mirror, partition)) {
-            add_place(&request, place++, partition);
+            copy->wanted[fetch.count++] = next_fetch_of(partition);
             is_first |= !partition->was_fetched;
-            is_behind |= partition->next_offset < partition->from->offsets[OFFSET_END];
+            is_behind |= partition->next_offset < partition->round_end_offset;
         }
     }
     feed->sent_ms = units_monotonic_ms();
     bool has_time = feed->sent_ms < copy->deadline_ms && !progress_is_interrupted();
-    if (request.topics_count == 0 || !has_time ||
-        (mirror->stops_at_ends && !is_first && !is_behind)) {
+    if (fetch.count == 0 || !has_time || (mirror->stops_at_ends && !is_first && !is_behind)) {
         return;
     }
-    request.max_bytes = FETCH_BYTES_MAX;
-    request.min_bytes = is_behind ? 1 : FETCH_BYTES_MIN;
-    request.max_wait_ms =
-        is_first ? 0 : (int32_t)MIN(FETCH_WAIT_MS, copy->deadline_ms - feed->sent_ms);
-    fetch_request_encode(&request, MIRROR_FETCH_VERSION, admin_begin_request(&mirror->source));
-    if (admin_send(&mirror->source, feed->broker, FETCH_TYPE, MIRROR_FETCH_VERSION)) {
+    fetch.bytes_min = is_behind ? 1 : FETCH_BYTES_MIN;
+    fetch.wait_ms = is_first ? 0 : (int32_t)MIN(FETCH_WAIT_MS, copy->deadline_ms - feed->sent_ms);
+    if (fetch_send(&mirror->source, feed->broker, &fetch)) {
         copy->sockets[feed - copy->feeds].fd = feed->broker->channel.descriptor;
     } else {
         lose_feed(copy, feed);
@@ -201,8 +187,8 @@ static struct wire_bytes take_batches(struct mirror *mirror, struct mirror_parti
 static bool continues(struct mirror *mirror, struct mirror_partition *partition,
                       const struct fetch_response_partition_data *data)
 {
-    partition->from->error = data->error_code;
-    if (!mirror_partition_is_well(mirror, partition, &mirror->source)) {
+    const struct partition_error error = {.code = data->error_code};
+    if (!mirror_partition_is_well(mirror, partition, &mirror->source, error)) {
         return false;
     }
     if (data->diverging_epoch.end_offset >= partition->next_offset) {
@@ -263,10 +249,7 @@ static void receive_fetch(struct copy *copy, struct feed *feed)
 {
     struct admin_client *source = &copy->mirror->source;
     struct fetch_response response;
-    if (!admin_receive(source, feed->broker, FETCH_TYPE) ||
-        !admin_expect(source, fetch_response_decode(&response, MIRROR_FETCH_VERSION,
-                                                    &source->response.cursor)) ||
-        admin_take_error(source, response.error_code, wire_string_from(NULL)) != WIRE_ERROR_NONE) {
+    if (!fetch_receive(source, feed->broker, FETCH_VERSION_WITH_IDS, &response)) {
         lose_feed(copy, feed);
         return;
     }
@@ -327,8 +310,7 @@ static void prepare(struct copy *copy)
     copy->sockets = admin_allocate(source, (size_t)source->broker_count, sizeof *copy->sockets);
     copy->appends_under_way =
         admin_allocate(source, (size_t)mirror->target->broker_count, sizeof(int32_t));
-    copy->fetch_topics = admin_allocate(source, count, sizeof *copy->fetch_topics);
-    copy->fetch_places = admin_allocate(source, count, sizeof *copy->fetch_places);
+    copy->wanted = admin_allocate(source, count, sizeof *copy->wanted);
     copy->appends = admin_allocate(source, count, sizeof *copy->appends);
     copy->sent = admin_allocate(source, count, sizeof *copy->sent);
     for (size_t i = 0; i < count; i++) {

@@ -8,16 +8,13 @@
 #include "cli/mirror/mirror.h"
 
 #include "cli/client/acl_request.h"
+#include "cli/client/group_offsets.h"
 #include "cli/client/groups.h"
 #include "cli/tool/document.h"
-#include "wire/offset_commit.h"
-#include "wire/offset_fetch.h"
 
 #include <stdio.h>
 #include <sys/param.h>
 
-#define OFFSET_FETCH_VERSION 8 /* the first with many groups */
-#define GROUPS_PER_REQUEST_MAX 100
 #define ACLS_PER_REQUEST_MAX 1000
 
 struct commit {
@@ -37,11 +34,6 @@ struct commits {
 
 /* ---- Reading ---- */
 
-static struct wire_string keep(struct mirror *mirror, struct wire_string text)
-{
-    return (struct wire_string){admin_copy_string(&mirror->source, text), MAX(text.length, 0)};
-}
-
 static void take_error(struct mirror *mirror, struct admin_client *side, struct wire_string group,
                        int16_t error)
 {
@@ -54,30 +46,24 @@ static void take_error(struct mirror *mirror, struct admin_client *side, struct 
 
 /* Returns the first error. */
 static int16_t take_commits(struct mirror *mirror, struct commits *commits,
-                            const struct offset_fetch_response_offset_fetch_response_group *row)
+                            const struct group_offsets *fetched)
 {
-    size_t count = 0;
-    int16_t error = row->error_code;
-    for (int32_t i = 0; i < row->topics_count; i++) {
-        count += (size_t)row->topics[i].partitions_count;
-    }
-    commits->items = admin_allocate(&mirror->source, count, sizeof *commits->items);
+    struct admin_client *source = &mirror->source;
+    int16_t error = fetched->error;
+    commits->items = admin_allocate(source, (size_t)fetched->count, sizeof *commits->items);
     commits->count = 0;
-    for (int32_t i = 0; i < row->topics_count; i++) {
-        const struct admin_topic *from = admin_find_topic(&mirror->source, row->topics[i].name);
-        const struct mirror_topic *topic =
-            from != NULL ? &mirror->topics[from - mirror->source.topics] : NULL;
-        for (int32_t j = 0;
-             topic != NULL && topic->is_copied && j < row->topics[i].partitions_count; j++) {
-            const struct offset_fetch_response_offset_fetch_response_partitions *place =
-                &row->topics[i].partitions[j];
-            error = (int16_t)(error != WIRE_ERROR_NONE ? error : place->error_code);
-            if (place->committed_offset >= 0 && place->partition_index >= 0 &&
-                place->partition_index < from->partition_count) {
-                commits->items[commits->count++] = (struct commit){
-                    &topic->partitions[place->partition_index], place->committed_offset,
-                    keep(mirror, place->metadata), place->committed_leader_epoch >= 0};
-            }
+    for (int32_t i = 0; i < fetched->count; i++) {
+        const struct group_offset *item = &fetched->items[i];
+        int32_t position = partition_set_find(
+            &mirror->source_partitions,
+            admin_find_partition(source, wire_string_from(item->topic), item->partition));
+        if (position < 0 || !mirror->partitions[position].topic->is_copied) {
+            continue;
+        }
+        error = (int16_t)(error != WIRE_ERROR_NONE ? error : item->error);
+        if (item->offset >= 0) {
+            commits->items[commits->count++] = (struct commit){
+                &mirror->partitions[position], item->offset, item->metadata, item->has_epoch};
         }
     }
     return error;
@@ -87,31 +73,23 @@ static int16_t take_commits(struct mirror *mirror, struct commits *commits,
 static bool fetch_commits(struct mirror *mirror, struct admin_client *side, int32_t coordinator,
                           const struct wire_string *names, int32_t count, const struct map *all)
 {
-    struct offset_fetch_request_offset_fetch_request_group groups[GROUPS_PER_REQUEST_MAX];
-    const struct offset_fetch_request request = {.groups = groups,
-                                                 .groups_count = count,
-                                                 .require_stable = mirror->needs_stable_commits &&
-                                                                   side != mirror->target};
-    struct offset_fetch_response response;
+    struct group_offsets groups[GROUPS_PER_REQUEST_MAX];
     for (int32_t i = 0; i < count; i++) {
-        groups[i] = (struct offset_fetch_request_offset_fetch_request_group){.group_id = names[i],
-                                                                             .topics_count = -1};
+        groups[i].group = names[i];
     }
-    if (!ADMIN_CALL_VERSION(side, admin_find_broker(side, coordinator), offset_fetch,
-                            OFFSET_FETCH_VERSION, &request, &response)) {
+    if (!group_offsets_fetch(side, admin_find_broker(side, coordinator), groups, count,
+                             mirror->needs_stable_commits && side != mirror->target)) {
         take_error(mirror, side, *names, WIRE_ERROR_NETWORK_EXCEPTION);
         return false;
     }
     bool is_whole = true;
-    for (int32_t i = 0; i < response.groups_count; i++) {
-        struct wire_string name = wire_string_or_empty(response.groups[i].group_id);
-        struct commits *commits = map_get_bytes(all, name.data, wire_string_bytes(name));
-        int16_t error =
-            (int16_t)(commits != NULL ? take_commits(mirror, commits, &response.groups[i]) : 0);
+    for (int32_t i = 0; i < count; i++) {
+        struct commits *commits = map_get_bytes(all, names[i].data, wire_string_bytes(names[i]));
+        int16_t error = take_commits(mirror, commits, &groups[i]);
         if (error == WIRE_ERROR_UNSTABLE_OFFSET_COMMIT) {
             mirror->busy_group = commits->group.name;
         } else if (error != WIRE_ERROR_NONE) {
-            take_error(mirror, side, name, error);
+            take_error(mirror, side, names[i], error);
             is_whole &= error == WIRE_ERROR_GROUP_AUTHORIZATION_FAILED;
         }
     }
@@ -178,10 +156,10 @@ static bool choose_changes(const struct mirror *mirror, struct commits *commits,
     for (int32_t i = 0; i < commits->count; i++) {
         struct commit commit = commits->items[i];
         const struct commit *old = held[commit.partition - mirror->partitions];
-        const int64_t *ends = commit.partition->to->offsets;
+        const struct offset_range range = commit.partition->copy->range;
         bool is_reset =
             old != NULL && commit.offset < old->offset && may_go_back && !old->has_epoch;
-        commit.offset = MIN(MAX(commit.offset, ends[OFFSET_START]), ends[OFFSET_END]);
+        commit.offset = MIN(MAX(commit.offset, range.start), range.end);
         bool is_change = old == NULL || commit.offset > old->offset ||
                          (commit.offset < old->offset
                               ? is_reset
@@ -196,41 +174,25 @@ static bool choose_changes(const struct mirror *mirror, struct commits *commits,
     return goes_back;
 }
 
-static int16_t request_commit(struct admin_client *admin, struct admin_broker *coordinator,
-                              void *context)
+static int16_t send_commits(struct admin_client *target, const struct commits *commits,
+                            int32_t coordinator)
 {
-    const struct commits *commits = context;
-    struct offset_commit_request_offset_commit_request_partition *rows =
-        admin_allocate(admin, (size_t)commits->count, sizeof *rows);
-    struct offset_commit_request request;
-    struct offset_commit_response response;
-    offset_commit_request_init(&request);
-    request.group_id = commits->group.name;
-    request.topics = admin_allocate(admin, (size_t)commits->count, sizeof *request.topics);
+    if (commits->count == 0) {
+        return WIRE_ERROR_NONE;
+    }
+    struct group_offsets offsets = {
+        .group = commits->group.name,
+        .items = admin_allocate(target, (size_t)commits->count, sizeof *offsets.items),
+        .count = commits->count};
     for (int32_t i = 0; i < commits->count; i++) {
         const struct commit *commit = &commits->items[i];
-        if (i == 0 || commit->partition->topic != commit[-1].partition->topic) {
-            request.topics[request.topics_count].name =
-                wire_string_from(commit->partition->to->topic->name);
-            request.topics[request.topics_count++].partitions = &rows[i];
-        }
-        request.topics[request.topics_count - 1].partitions_count++;
-        offset_commit_request_offset_commit_request_partition_init(&rows[i]);
-        rows[i].partition_index = commit->partition->to->index;
-        rows[i].committed_offset = commit->offset;
-        rows[i].committed_metadata = commit->metadata;
+        offsets.items[i] = (struct group_offset){.topic = commit->partition->to->topic->name,
+                                                 .partition = commit->partition->to->index,
+                                                 .offset = commit->offset,
+                                                 .metadata = commit->metadata};
     }
-    if (!ADMIN_CALL(admin, coordinator, offset_commit, &request, &response)) {
-        return WIRE_ERROR_NETWORK_EXCEPTION;
-    }
-    int16_t error = WIRE_ERROR_NONE;
-    for (int32_t i = 0; i < response.topics_count; i++) {
-        for (int32_t j = 0; error == WIRE_ERROR_NONE && j < response.topics[i].partitions_count;
-             j++) {
-            error = response.topics[i].partitions[j].error_code;
-        }
-    }
-    bool has_members = error == WIRE_ERROR_UNKNOWN_MEMBER_ID; /* since the groups were listed */
+    int16_t error = group_offsets_try_change(target, GROUP_OFFSETS_COMMIT, &offsets, &coordinator);
+    bool has_members = error == WIRE_ERROR_NON_EMPTY_GROUP; /* since the groups were listed */
     return (int16_t)(has_members ? WIRE_ERROR_NONE : error);
 }
 
@@ -253,12 +215,7 @@ static bool write_group(struct mirror *mirror, struct commits *commits, const st
     for (int32_t i = 0; i < old->count; i++) {
         held[old->items[i].partition - mirror->partitions] = NULL;
     }
-    int32_t coordinator = old->group.coordinator;
-    int16_t error =
-        (int16_t)(commits->count == 0
-                      ? WIRE_ERROR_NONE
-                      : coordinators_try(mirror->target, COORDINATORS_OF_GROUPS, group->name,
-                                         &coordinator, request_commit, commits));
+    int16_t error = send_commits(mirror->target, commits, old->group.coordinator);
     if (error != WIRE_ERROR_NONE) {
         take_error(mirror, mirror->target, group->name, error);
     }

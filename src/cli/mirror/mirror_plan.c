@@ -157,11 +157,11 @@ static bool pair_topic(struct mirror *mirror, struct mirror_topic *topic,
 static const struct config_values *load(struct mirror *mirror, struct admin_client *side)
 {
     side->is_refused = false; /* certificates and passwords may be renewed while the mirror runs */
-    bool is_loaded = admin_reload(side) || admin_load_metadata(side);
-    for (int32_t i = 0; is_loaded && i < side->topic_count; i++) {
-        side->topics[i].is_chosen = mirror_choice_has(&mirror->choice, &side->topics[i]);
+    const struct config_values *configs = NULL;
+    if (admin_reload(side) || admin_load_metadata(side)) {
+        const struct topic_list chosen = mirror_choice_list(&mirror->choice, side);
+        configs = configs_of_topics(side, &chosen);
     }
-    const struct config_values *configs = is_loaded ? configs_of_chosen(side) : NULL;
     if (configs == NULL) {
         mirror_wait(mirror, "the %s: %s", side == mirror->target ? "target" : "source",
                     side->error);
@@ -183,7 +183,7 @@ static bool pair_topics(struct mirror *mirror, const struct config_values *sourc
         snprintf(origin, origin_bytes, "%s/%s", source->cluster_id,
                  uuid_format(&source->topics[i].id, id));
         mirror->topics[i] = (struct mirror_topic){.from = &source->topics[i], .origin = origin};
-        if (source->topics[i].is_chosen) {
+        if (mirror_choice_has(&mirror->choice, &source->topics[i])) {
             has_grown |= pair_topic(mirror, &mirror->topics[i], &sources[i], targets, may_grow);
         }
     }
@@ -210,6 +210,7 @@ static void report_missing(struct mirror *mirror, const struct config_values *ta
     }
 }
 
+/* Both clients sort their topics by name, so a pair has the same position in both sets. */
 static void pair_partitions(struct mirror *mirror)
 {
     struct admin_client *source = &mirror->source;
@@ -224,6 +225,9 @@ static void pair_partitions(struct mirror *mirror)
                 (struct mirror_partition){.topic = topic,
                                           .from = &topic->from->partitions[j],
                                           .to = &topic->to->partitions[j]};
+            partition_set_add(source, &mirror->source_partitions, &topic->from->partitions[j]);
+            partition_set_add(mirror->target, &mirror->target_partitions,
+                              &topic->to->partitions[j]);
         }
     }
 }
@@ -231,6 +235,7 @@ static void pair_partitions(struct mirror *mirror)
 bool mirror_plan(struct mirror *mirror)
 {
     mirror->topic_count = mirror->partition_count = 0;
+    mirror->source_partitions = mirror->target_partitions = (struct partition_set){0};
     const struct config_values *sources = load(mirror, &mirror->source);
     const struct config_values *targets = sources != NULL ? load(mirror, mirror->target) : NULL;
     if (targets != NULL && pair_topics(mirror, sources, targets, true)) {

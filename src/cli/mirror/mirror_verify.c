@@ -9,8 +9,7 @@
 
 #include "base/hash.h"
 #include "base/memory.h"
-#include "cli/client/partitions.h"
-#include "cli/client/records.h"
+#include "cli/client/log_cursor.h"
 #include "cli/tool/output.h"
 #include "cli/tool/progress.h"
 #include "cli/tool/units.h"
@@ -24,15 +23,12 @@
 /* Reads one side's batches, and their records where that is necessary. */
 struct side {
     struct admin_client *admin;
-    struct admin_partition *partition;
-    int64_t offset; /* of the record, or else of the batch; INT64_MAX at the end */
-    int64_t fetch_offset;
-    struct wire_bytes rest;
-    struct wire_batch batch;
-    struct wire_record_reader *reader; /* NULL before the batch's first record */
-    struct wire_record record;
+    const struct admin_partition *partition;
+    struct offset_range log;
+    struct log_cursor cursor;
+    bool is_at_record;       /* false before the batch's first record */
+    int64_t offset;          /* of the record, or else of the batch; INT64_MAX at the end */
     struct map transactions; /* producer id -> whether its open transaction is aborted */
-    bool has_failed;
 };
 
 /* A record that only one side has, and that nothing has replaced so far. */
@@ -53,69 +49,46 @@ struct comparison {
     const char *difference;
 };
 
+enum outcome {
+    OUTCOME_COMPARED,  /* up to the end, or to a difference */
+    OUTCOME_OVERTAKEN, /* a side has deleted records before they were read */
+    OUTCOME_FAILED,    /* after a message */
+};
+
 /* ---- One side ---- */
 
 static bool measure(struct side *side)
 {
-    side->partition->is_chosen = true;
-    side->has_failed |= !partitions_list_offsets(side->admin);
-    side->partition->is_chosen = false;
-    return !side->has_failed;
+    return partition_list_range(side->admin, side->partition, &side->log);
 }
 
-static bool take_batch(struct side *side)
+static const struct wire_batch *batch_of(const struct side *side)
 {
-    struct wire_batch *batch = &side->batch;
-    if (side->rest.length <= 0 ||
-        !wire_batch_read(batch, side->rest.data, (size_t)side->rest.length) ||
-        batch->data == NULL) {
-        return false;
-    }
-    side->rest = (struct wire_bytes){side->rest.data + batch->total_bytes,
-                                     side->rest.length - (int32_t)batch->total_bytes};
-    if (batch->magic != 2 || !wire_batch_crc_matches(batch) || batch->base_offset < 0 ||
-        batch->base_offset > INT64_MAX / 2) {
-        tool_fail("%s-%d: the batch after offset %lld is damaged", side->partition->topic->name,
-                  side->partition->index, (long long)side->fetch_offset);
-        side->has_failed = true;
-        return false;
-    }
-    side->fetch_offset =
-        MAX(side->fetch_offset + 1, batch->base_offset + batch->last_offset_delta + 1);
-    return true;
+    return &side->cursor.records.batch;
 }
 
 static void next_batch(struct side *side)
 {
-    if (side->reader != NULL) {
-        wire_record_reader_close(side->reader);
-        side->reader = NULL;
-    }
-    bool has_batch = side->fetch_offset < side->partition->offsets[OFFSET_END] && take_batch(side);
-    if (!has_batch && !side->has_failed &&
-        side->fetch_offset < side->partition->offsets[OFFSET_END]) {
-        side->has_failed = !records_fetch(side->admin, side->partition, side->fetch_offset,
-                                          FETCH_BYTES_MAX, &side->rest);
-        has_batch = !side->has_failed && take_batch(side);
-    }
-    side->offset = has_batch ? side->batch.base_offset : INT64_MAX;
+    side->is_at_record = false;
+    side->offset = log_cursor_next_batch(&side->cursor) ? batch_of(side)->base_offset : INT64_MAX;
 }
 
 /* Goes to the next record, or else to the next batch. */
 static void advance(struct side *side)
 {
-    if (side->reader == NULL) {
-        side->reader = wire_record_reader_open(&side->batch, SIZE_MAX / 2);
+    if (log_cursor_next_in_batch(&side->cursor)) {
+        side->is_at_record = true;
+        side->offset = side->cursor.records.offset;
+    } else {
+        next_batch(side);
     }
-    if (wire_record_reader_next(side->reader, &side->record)) {
-        side->offset = side->batch.base_offset + side->record.offset_delta;
-        return;
-    }
-    if (wire_record_reader_error(side->reader) != NULL) {
-        tool_fail("%s-%d: offset %lld: %s", side->partition->topic->name, side->partition->index,
-                  (long long)side->offset, wire_record_reader_error(side->reader));
-        side->has_failed = true;
-    }
+}
+
+static void seek(struct side *side, int64_t offset)
+{
+    log_cursor_close(&side->cursor);
+    log_cursor_open(&side->cursor, side->admin, side->partition,
+                    (struct offset_range){offset, side->log.end}, FETCH_BYTES_MAX);
     next_batch(side);
 }
 
@@ -150,9 +123,9 @@ static void differ_alone(struct comparison *comparison, int64_t offset, const st
 /* Takes the side's record, which the other side has too or not. */
 static void take_compacted(struct comparison *comparison, struct side *side, bool is_alone)
 {
-    const struct wire_record *record = &side->record;
-    uint64_t producer_id = (uint64_t)side->batch.producer_id;
-    if (wire_batch_is_control(&side->batch)) {
+    const struct wire_record *record = &side->cursor.records.record;
+    uint64_t producer_id = (uint64_t)batch_of(side)->producer_id;
+    if (wire_batch_is_control(batch_of(side))) {
         bool *is_aborted = map_take(&side->transactions, producer_id);
         if (is_aborted != NULL) {
             *is_aborted = record->key.length > MARKER_TYPE_POSITION &&
@@ -164,7 +137,7 @@ static void take_compacted(struct comparison *comparison, struct side *side, boo
         record->key.length > 0 ? hash_bytes(record->key.data, (size_t)record->key.length) : 0;
     memory_free(map_take(&comparison->unmatched, key));
     if (is_alone && record->value.length >= 0 && record->key.length >= 0) {
-        bool is_transactional = wire_batch_is_transactional(&side->batch);
+        bool is_transactional = wire_batch_is_transactional(batch_of(side));
         if (is_transactional && map_get(&side->transactions, producer_id) == NULL) {
             map_put(&side->transactions, producer_id, admin_allocate(side->admin, 1, sizeof(bool)));
         }
@@ -182,26 +155,27 @@ static void take_next(struct comparison *comparison, bool is_compacted)
     struct side *source = &comparison->sides[0];
     struct side *target = &comparison->sides[1];
     struct side *low = source->offset < target->offset ||
-                               (source->offset == target->offset && source->reader == NULL)
+                               (source->offset == target->offset && !source->is_at_record)
                            ? source
                            : target;
     bool is_pair = source->offset == target->offset;
     bool is_inside =
         low->offset >= comparison->start_offset && low->offset < comparison->end_offset;
-    if (is_pair && is_inside && source->reader == NULL && target->reader == NULL &&
+    if (is_pair && is_inside && !source->is_at_record && !target->is_at_record &&
         comparison->unmatched.count == 0 &&
-        is_same(checksummed(&source->batch), checksummed(&target->batch))) {
-        comparison->records += wire_batch_is_control(&low->batch) ? 0 : low->batch.record_count;
+        is_same(checksummed(batch_of(source)), checksummed(batch_of(target)))) {
+        comparison->records +=
+            wire_batch_is_control(batch_of(low)) ? 0 : batch_of(low)->record_count;
         next_batch(source);
         next_batch(target);
         return;
     }
-    if (low->reader == NULL) {
+    if (!low->is_at_record) {
         advance(low);
         return;
     }
-    const struct wire_record *theirs = &source->record;
-    const struct wire_record *ours = &target->record;
+    const struct wire_record *theirs = &source->cursor.records.record;
+    const struct wire_record *ours = &target->cursor.records.record;
     if (is_pair &&
         !(theirs->timestamp_ms == ours->timestamp_ms && is_same(theirs->key, ours->key) &&
           is_same(theirs->value, ours->value) && is_same(theirs->headers, ours->headers))) {
@@ -209,7 +183,7 @@ static void take_next(struct comparison *comparison, bool is_compacted)
     } else if (!is_pair && is_inside && !is_compacted) {
         differ_alone(comparison, low->offset, low);
     }
-    comparison->records += is_pair && is_inside && !wire_batch_is_control(&low->batch);
+    comparison->records += is_pair && is_inside && !wire_batch_is_control(batch_of(low));
     for (struct side *side = source; side <= target; side++) {
         if (side == low || is_pair) {
             if (is_compacted) {
@@ -220,17 +194,25 @@ static void take_next(struct comparison *comparison, bool is_compacted)
     }
 }
 
-static void read_to_ends(struct comparison *comparison, bool is_compacted)
+static bool is_any(const struct side *sides, enum log_cursor_state state)
 {
-    struct side *sides = comparison->sides;
-    next_batch(&sides[0]);
-    next_batch(&sides[1]);
-    for (uint32_t step = 0;
-         comparison->differing_offset < 0 && !sides[0].has_failed && !sides[1].has_failed; step++) {
+    return sides[0].cursor.state == state || sides[1].cursor.state == state;
+}
+
+static enum outcome read_to_ends(struct comparison *comparison, bool is_compacted)
+{
+    const struct side *sides = comparison->sides;
+    for (uint32_t step = 0; comparison->differing_offset < 0; step++) {
+        if (is_any(sides, LOG_CURSOR_FAILED)) {
+            return OUTCOME_FAILED;
+        }
+        if (is_any(sides, LOG_CURSOR_DELETED)) {
+            return OUTCOME_OVERTAKEN;
+        }
         int64_t offset = MIN(sides[0].offset, sides[1].offset);
         if (offset == INT64_MAX ||
             (offset >= comparison->end_offset && comparison->unmatched.count == 0)) {
-            return;
+            break;
         }
         if (step % 256 == 0 && tool_shows_progress(comparison->mirror->target->options)) {
             progress_show("comparing %s-%d, %s offsets to go", sides->partition->topic->name,
@@ -239,43 +221,59 @@ static void read_to_ends(struct comparison *comparison, bool is_compacted)
         }
         take_next(comparison, is_compacted);
     }
+    return OUTCOME_COMPARED;
 }
 
-/* Returns false when a side has failed. */
-static bool compare(struct comparison *comparison, bool is_compacted)
+static bool has_unmatched(const struct comparison *comparison, enum outcome outcome)
 {
-    struct side *sides = comparison->sides;
-    const int64_t *theirs = sides[0].partition->offsets;
-    const int64_t *ours = sides[1].partition->offsets;
+    return outcome == OUTCOME_COMPARED && comparison->differing_offset < 0 &&
+           comparison->unmatched.count > 0;
+}
+
+/* Compaction may have used records that have come since the ends were measured.  A record that none
+ * of these replaces is a difference. */
+static enum outcome settle_unmatched(struct comparison *comparison)
+{
     const struct unmatched *unmatched;
-    if (!measure(&sides[1]) || !measure(&sides[0])) {
-        return false;
+    for (struct side *side = comparison->sides; side < comparison->sides + 2; side++) {
+        if (!measure(side)) {
+            return OUTCOME_FAILED;
+        }
+        seek(side, side->cursor.next_offset);
     }
-    comparison->start_offset = sides[0].fetch_offset = sides[1].fetch_offset =
-        MAX(theirs[OFFSET_START], ours[OFFSET_START]);
-    comparison->end_offset = ours[OFFSET_END];
-    if (theirs[OFFSET_END] < ours[OFFSET_END]) {
-        differ_alone(comparison, theirs[OFFSET_END], &sides[1]);
-        return true;
+    enum outcome outcome = read_to_ends(comparison, true);
+    if (!has_unmatched(comparison, outcome)) {
+        return outcome;
     }
-    if (ours[OFFSET_START] > theirs[OFFSET_START]) {
-        differ_alone(comparison, theirs[OFFSET_START], &sides[0]);
-        return true;
-    }
-    read_to_ends(comparison, is_compacted);
-    /* Compaction may have used records that have come since the ends were measured. */
-    if (comparison->unmatched.count > 0 && measure(&sides[0]) && measure(&sides[1])) {
-        sides[0].rest.length = sides[1].rest.length = 0;
-        read_to_ends(comparison, is_compacted);
-    }
-    bool is_whole = comparison->differing_offset < 0;
-    for (size_t position = 0;
-         is_whole && (unmatched = map_next(&comparison->unmatched, &position)) != NULL;) {
+    for (size_t position = 0; (unmatched = map_next(&comparison->unmatched, &position)) != NULL;) {
         if (unmatched->is_aborted == NULL || !*unmatched->is_aborted) {
             differ_alone(comparison, unmatched->offset, unmatched->side);
         }
     }
-    return !sides[0].has_failed && !sides[1].has_failed;
+    return OUTCOME_COMPARED;
+}
+
+static enum outcome compare(struct comparison *comparison, bool is_compacted)
+{
+    struct side *source = &comparison->sides[0];
+    struct side *target = &comparison->sides[1];
+    if (!measure(target) || !measure(source)) {
+        return OUTCOME_FAILED;
+    }
+    comparison->start_offset = MAX(source->log.start, target->log.start);
+    comparison->end_offset = target->log.end;
+    if (source->log.end < target->log.end) {
+        differ_alone(comparison, source->log.end, target);
+        return OUTCOME_COMPARED;
+    }
+    if (target->log.start > source->log.start) {
+        differ_alone(comparison, source->log.start, source);
+        return OUTCOME_COMPARED;
+    }
+    seek(source, comparison->start_offset);
+    seek(target, comparison->start_offset);
+    enum outcome outcome = read_to_ends(comparison, is_compacted);
+    return has_unmatched(comparison, outcome) ? settle_unmatched(comparison) : outcome;
 }
 
 /* Returns whether both sides are equal, and adds to the counts. */
@@ -283,25 +281,21 @@ static bool verify_partition(struct mirror *mirror, struct mirror_partition *par
                              int64_t *records, int64_t *lag)
 {
     struct comparison comparison;
-    bool is_compared;
-    do { /* again if retention has overtaken a reader */
+    enum outcome outcome;
+    do {
         comparison =
             (struct comparison){.mirror = mirror,
                                 .differing_offset = -1,
                                 .sides = {{.admin = &mirror->source, .partition = partition->from},
                                           {.admin = mirror->target, .partition = partition->to}}};
-        is_compared = compare(&comparison, partition->topic->is_compacted);
+        outcome = compare(&comparison, partition->topic->is_compacted);
         for (struct side *side = comparison.sides; side < comparison.sides + 2; side++) {
-            if (side->reader != NULL) {
-                wire_record_reader_close(side->reader);
-            }
+            log_cursor_close(&side->cursor);
             map_free(&side->transactions);
         }
         map_free_with_values(&comparison.unmatched);
-    } while (is_compared && comparison.differing_offset >= 0 && measure(comparison.sides) &&
-             MIN(comparison.sides[0].fetch_offset, comparison.sides[1].fetch_offset) <
-                 partition->from->offsets[OFFSET_START]);
-    if (!is_compared) {
+    } while (outcome == OUTCOME_OVERTAKEN);
+    if (outcome == OUTCOME_FAILED) {
         mirror_fail(mirror, "%s-%d could not be compared", partition->from->topic->name,
                     partition->from->index);
     } else if (comparison.differing_offset >= 0) {
@@ -310,10 +304,9 @@ static bool verify_partition(struct mirror *mirror, struct mirror_partition *par
                     comparison.difference);
     }
     *records += comparison.records;
-    *lag += MAX(partition->from->offsets[OFFSET_END] -
-                    MAX(comparison.end_offset, comparison.start_offset),
-                0);
-    return is_compared && comparison.differing_offset < 0;
+    *lag +=
+        MAX(comparison.sides[0].log.end - MAX(comparison.end_offset, comparison.start_offset), 0);
+    return outcome == OUTCOME_COMPARED && comparison.differing_offset < 0;
 }
 
 json_t *mirror_verify(struct mirror *mirror)

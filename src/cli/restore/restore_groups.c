@@ -7,11 +7,9 @@
  * of each key to the new coordinator as a client would.
  */
 #include "base/memory.h"
-#include "cli/client/coordinators.h"
+#include "cli/client/group_offsets.h"
 #include "cli/restore/restore.h"
 #include "share/records.h"
-#include "wire/alter_share_group_offsets.h"
-#include "wire/offset_commit.h"
 #include "wire/offset_commit_key.h"
 #include "wire/offset_commit_value.h"
 
@@ -23,8 +21,7 @@
 
 struct commit {
     struct wire_string group;
-    const struct restored_topic *topic;
-    struct offset_commit_request_offset_commit_request_partition partition;
+    struct group_offset offset; /* without its leader epoch, because terms begin anew */
 };
 
 /* Returns false for other records, and for the commit of a topic that is not restored. */
@@ -45,15 +42,17 @@ static bool read_commit(const struct restore *restore, const struct restore_entr
         !offset_commit_value_record_decode(&value, version, &values)) {
         return false;
     }
-    *commit = (struct commit){
-        key.group,
-        map_get_bytes(&restore->topics_by_old_name, key.topic.data, (size_t)key.topic.length),
-        {.partition_index = key.partition,
-         .committed_offset = value.offset,
-         .committed_leader_epoch = -1, /* terms begin anew */
-         .committed_metadata = value.metadata}};
-    return commit->topic != NULL && (uint32_t)key.partition < commit->topic->old->partition_count &&
-           (uuid_is_zero(&value.topic_id) || uuid_equal(&value.topic_id, &commit->topic->old->id));
+    const struct restored_topic *topic =
+        map_get_bytes(&restore->topics_by_old_name, key.topic.data, (size_t)key.topic.length);
+    if (topic == NULL || (uint32_t)key.partition >= topic->old->partition_count) {
+        return false;
+    }
+    commit->group = key.group;
+    commit->offset = (struct group_offset){.topic = topic->name,
+                                           .partition = key.partition,
+                                           .offset = value.offset,
+                                           .metadata = value.metadata};
+    return uuid_is_zero(&value.topic_id) || uuid_equal(&value.topic_id, &topic->old->id);
 }
 
 static int compare_groups(const void *left, const void *right)
@@ -62,28 +61,10 @@ static int compare_groups(const void *left, const void *right)
                                ((const struct commit *)right)->group);
 }
 
-static int16_t request_commits(struct admin_client *admin, struct admin_broker *coordinator,
-                               void *request)
-{
-    struct offset_commit_response response;
-    if (!ADMIN_CALL(admin, coordinator, offset_commit, request, &response)) {
-        return WIRE_ERROR_NETWORK_EXCEPTION;
-    }
-    for (int32_t i = 0; i < response.topics_count; i++) {
-        for (int32_t k = 0; k < response.topics[i].partitions_count; k++) {
-            int16_t error = response.topics[i].partitions[k].error_code;
-            if (error != WIRE_ERROR_NONE) {
-                return error == WIRE_ERROR_UNKNOWN_MEMBER_ID ? WIRE_ERROR_NON_EMPTY_GROUP : error;
-            }
-        }
-    }
-    return WIRE_ERROR_NONE;
-}
-
 static bool restore_commits(struct restore *restore, const struct map *newest)
 {
     struct commit *commits = memory_allocate(newest->count * sizeof *commits);
-    struct offset_commit_request_offset_commit_request_topic topics[COMMITS_PER_REQUEST];
+    struct group_offset items[COMMITS_PER_REQUEST];
     size_t count = 0;
     size_t position = 0;
     for (const struct restore_entry *entry; (entry = map_next(newest, &position)) != NULL;) {
@@ -92,22 +73,15 @@ static bool restore_commits(struct restore *restore, const struct map *newest)
     qsort(commits, count, sizeof *commits, compare_groups);
     bool is_good = true;
     for (struct commit *at = commits; is_good && at < commits + count;) {
-        struct offset_commit_request request;
-        offset_commit_request_init(&request);
-        request.group_id = at->group;
-        request.topics = topics;
-        for (; at < commits + count && request.topics_count < COMMITS_PER_REQUEST &&
-               wire_string_same(at->group, request.group_id);
+        struct group_offsets offsets = {.group = at->group, .items = items};
+        for (; at < commits + count && offsets.count < COMMITS_PER_REQUEST &&
+               wire_string_same(at->group, offsets.group);
              at++) {
-            topics[request.topics_count++] =
-                (struct offset_commit_request_offset_commit_request_topic){
-                    .name = wire_string_from(at->topic->name),
-                    .partitions = &at->partition,
-                    .partitions_count = 1};
+            items[offsets.count++] = at->offset;
         }
         int32_t coordinator = -1;
-        is_good = coordinators_call(restore->admin, COORDINATORS_OF_GROUPS, request.group_id,
-                                    &coordinator, request_commits, &request);
+        is_good =
+            group_offsets_change_all(restore->admin, GROUP_OFFSETS_COMMIT, &offsets, &coordinator);
     }
     restore->commit_count += (int64_t)count;
     memory_free(commits);
@@ -115,17 +89,6 @@ static bool restore_commits(struct restore *restore, const struct map *newest)
 }
 
 /* ---- Share groups ---- */
-
-static int16_t request_state(struct admin_client *admin, struct admin_broker *coordinator,
-                             void *request)
-{
-    struct alter_share_group_offsets_response response;
-    if (!ADMIN_CALL(admin, coordinator, alter_share_group_offsets, request, &response)) {
-        return WIRE_ERROR_NETWORK_EXCEPTION;
-    }
-    bool has_partition = response.responses_count == 1 && response.responses->partitions_count == 1;
-    return has_partition ? response.responses->partitions->error_code : response.error_code;
-}
 
 static bool restore_state(struct restore *restore, const struct restore_entry *entry)
 {
@@ -144,20 +107,15 @@ static bool restore_state(struct restore *restore, const struct restore_entry *e
     if (topic == NULL || (uint32_t)key.partition >= old->partition_count) {
         return true;
     }
-    struct alter_share_group_offsets_request request = {
-        .group_id = key.group_id,
-        .topics =
-            &(struct alter_share_group_offsets_request_topic){
-                .topic_name = wire_string_from(topic->name),
-                .partitions =
-                    &(struct alter_share_group_offsets_request_partition){
-                        key.partition, state.start_offset, entry->value},
-                .partitions_count = 1},
-        .topics_count = 1};
+    struct group_offset item = {.topic = topic->name,
+                                .partition = key.partition,
+                                .offset = state.start_offset,
+                                .share_state = entry->value};
+    struct group_offsets offsets = {.group = key.group_id, .items = &item, .count = 1};
     int32_t coordinator = -1;
     restore->share_count++;
-    return coordinators_call(restore->admin, COORDINATORS_OF_GROUPS, key.group_id, &coordinator,
-                             request_state, &request);
+    return group_offsets_change_all(restore->admin, GROUP_OFFSETS_ALTER_SHARE, &offsets,
+                                    &coordinator);
 }
 
 static bool restore_states(struct restore *restore, const struct map *newest)

@@ -72,18 +72,25 @@ bool restore_walk(struct restore *restore, const manifest_partition *partition,
 
 struct copy {
     struct restore *restore;
+    struct partition_set partitions;
+    struct offset_range *ranges; /* the offsets that they have so far */
     struct backup_downloads *downloads;
     const struct backup_download *download; /* the next; NULL after the last */
     int64_t bytes;
     int64_t total_bytes;
 };
 
+static struct offset_range *range_of(const struct copy *copy, const struct mirror_append *append)
+{
+    return &copy->ranges[partition_set_find(&copy->partitions, append->partition)];
+}
+
 static bool append_object(struct copy *copy, struct mirror_append *append)
 {
-    const int64_t *end_offset = &append->partition->offsets[OFFSET_END];
+    struct offset_range *range = range_of(copy, append);
     struct batches batches;
     struct wire_batch batch;
-    if (!open_batches(copy->download, *end_offset, &batches)) {
+    if (!open_batches(copy->download, range->end, &batches)) {
         return false;
     }
     for (;;) {
@@ -94,9 +101,9 @@ static bool append_object(struct copy *copy, struct mirror_append *append)
             copy->bytes += copy->download->object.batch_bytes;
             return true;
         }
-        append->from_offset = *end_offset;
+        append->from_offset = range->end;
         append->records = (struct wire_bytes){first, (int32_t)(batches.data - first)};
-        if (!mirror_append(copy->restore->admin, append)) {
+        if (!mirror_append(copy->restore->admin, append, range)) {
             return false;
         }
         int64_t bytes = copy->bytes + (batches.data - copy->download->request.body->data);
@@ -110,7 +117,7 @@ static bool append_object(struct copy *copy, struct mirror_append *append)
 static bool append_partition(struct copy *copy, struct mirror_append append,
                              const manifest_partition *old)
 {
-    const int64_t *offsets = append.partition->offsets;
+    struct offset_range *range = range_of(copy, &append);
     append.log_start_offset = old->start_offset;
     for (; copy->download != NULL && copy->download->partition == old;
          copy->download = backup_downloads_next(copy->downloads)) {
@@ -118,18 +125,17 @@ static bool append_partition(struct copy *copy, struct mirror_append append,
             return false;
         }
     }
-    append.from_offset = offsets[OFFSET_END];
+    append.from_offset = range->end;
     append.records = (struct wire_bytes){NULL, 0};
     append.to_offset = old->end_offset;
-    return (offsets[OFFSET_END] == old->end_offset && offsets[OFFSET_START] >= old->start_offset) ||
-           mirror_append(copy->restore->admin, &append);
+    return (range->end == old->end_offset && range->start >= old->start_offset) ||
+           mirror_append(copy->restore->admin, &append, range);
 }
 
 static bool queue_partition(struct copy *copy, struct mirror_append append,
                             const manifest_partition *old)
 {
-    int64_t offset = MAX(append.partition->offsets[OFFSET_END], old->start_offset);
-    append.partition->is_chosen = false;
+    int64_t offset = MAX(range_of(copy, &append)->end, old->start_offset);
     if (offset < old->end_offset) {
         backup_downloads_add(copy->downloads, old, offset);
         for (size_t i = 0; i < manifest_object_count(old); i++) {
@@ -140,12 +146,11 @@ static bool queue_partition(struct copy *copy, struct mirror_append append,
     return true;
 }
 
-static bool choose_partition(struct copy *copy, struct mirror_append append,
-                             const manifest_partition *old)
+static bool add_partition(struct copy *copy, struct mirror_append append,
+                          const manifest_partition *old)
 {
-    (void)copy;
     (void)old;
-    append.partition->is_chosen = true;
+    partition_set_add(copy->restore->admin, &copy->partitions, append.partition);
     return true;
 }
 
@@ -157,7 +162,7 @@ static bool for_each_partition(struct copy *copy,
     for (const struct restored_topic *topic = restore->topics;
          topic < restore->topics + restore->topic_count; topic++) {
         for (uint32_t i = 0; i < topic->old->partition_count; i++) {
-            struct admin_partition *partition =
+            const struct admin_partition *partition =
                 admin_find_partition(restore->admin, wire_string_from(topic->name), (int32_t)i);
             if (partition == NULL) {
                 return tool_fail("topic %s has lost partition %u", topic->name, i) == TOOL_DONE;
@@ -175,8 +180,8 @@ bool restore_records(struct restore *restore)
 {
     struct copy copy = {.restore = restore,
                         .downloads = backup_downloads_new(restore->store, restore->backup)};
-    bool is_good = for_each_partition(&copy, choose_partition) &&
-                   partitions_list_offsets(restore->admin) &&
+    bool is_good = for_each_partition(&copy, add_partition) &&
+                   partitions_list_ranges(restore->admin, &copy.partitions, &copy.ranges) &&
                    for_each_partition(&copy, queue_partition);
     copy.download = is_good ? backup_downloads_next(copy.downloads) : NULL;
     is_good = is_good && for_each_partition(&copy, append_partition);

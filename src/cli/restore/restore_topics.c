@@ -22,24 +22,36 @@ bool restore_is_done(const struct restore *restore, const char *subject, int16_t
            tool_fail("%s: %s", subject, restore->admin->error) == TOOL_DONE;
 }
 
-static struct admin_topic *find(const struct restore *restore, const struct restored_topic *topic)
+static const struct admin_topic *find(const struct restore *restore,
+                                      const struct restored_topic *topic)
 {
     return admin_find_topic(restore->admin, wire_string_from(topic->name));
 }
 
-/* Chooses the restored topics that exist, and returns their configs, or NULL after a message. */
+/* Returns the topic that gets this name, or NULL.  Only a single topic can get a new name. */
+static const struct restored_topic *find_restored(const struct restore *restore, const char *name)
+{
+    if (restore->is_whole) {
+        return map_get_bytes(&restore->topics_by_old_name, name, strlen(name));
+    }
+    return strcmp(restore->topics->name, name) == 0 ? restore->topics : NULL;
+}
+
+/* Returns the configs of the restored topics that exist, or NULL after a message. */
 static const struct config_values *read_configs(struct restore *restore)
 {
     struct admin_client *admin = restore->admin;
-    for (int32_t i = 0; i < restore->topic_count; i++) {
-        if (find(restore, &restore->topics[i]) != NULL) {
-            find(restore, &restore->topics[i])->is_chosen = true;
+    struct topic_list topics = admin_new_topic_list(admin);
+    for (int32_t i = 0; i < admin->topic_count; i++) {
+        if (find_restored(restore, admin->topics[i].name) != NULL) {
+            topics.items[topics.count++] = &admin->topics[i];
         }
     }
-    const struct config_values *configs = configs_of_chosen(admin);
-    for (int32_t i = 0; configs != NULL && i < admin->topic_count; i++) {
-        if (admin->topics[i].is_chosen && configs[i].error != WIRE_ERROR_NONE) {
-            tool_fail("%s: %s", admin->topics[i].name, admin_error_text(configs[i].error));
+    const struct config_values *configs = configs_of_topics(admin, &topics);
+    for (int32_t i = 0; configs != NULL && i < topics.count; i++) {
+        int16_t error = configs[topics.items[i] - admin->topics].error;
+        if (error != WIRE_ERROR_NONE) {
+            tool_fail("%s: %s", topics.items[i]->name, admin_error_text(error));
             return NULL;
         }
     }
@@ -96,21 +108,16 @@ static bool check_cluster(struct restore *restore, const struct config_values *c
     struct admin_client *admin = restore->admin;
     for (int32_t i = 0; i < restore->topic_count; i++) {
         struct restored_topic *topic = &restore->topics[i];
-        struct admin_topic *found = find(restore, topic);
+        const struct admin_topic *found = find(restore, topic);
         const struct config_values *own = found != NULL ? &configs[found - admin->topics] : NULL;
         topic->exists = own != NULL && has_value(own, MIRROR_SOURCE_CONFIG, topic->source);
         restore->is_promoting =
             topic->exists && has_value(own, MIRROR_ERROR_CONFIG, PROMOTING_NOTE);
-        if (topic->exists) {
-            found->is_chosen = false;
-        }
     }
     for (int32_t i = 0; !restore->is_promoting && i < admin->topic_count; i++) {
         const struct admin_topic *topic = &admin->topics[i];
-        bool is_wanted =
-            restore->is_whole &&
-            map_get_bytes(&restore->topics_by_old_name, topic->name, strlen(topic->name)) != NULL;
-        if (topic->is_chosen || (restore->is_whole && !is_wanted && !topic->is_internal)) {
+        const struct restored_topic *restored = find_restored(restore, topic->name);
+        if (restored != NULL ? !restored->exists : restore->is_whole && !topic->is_internal) {
             return refuse_topic(restore, topic->name,
                                 config_value(&configs[i], MIRROR_SOURCE_CONFIG));
         }
@@ -223,23 +230,24 @@ static int64_t number_of(const struct config_values *configs, const char *name)
 }
 
 /* Sets *is_exceeded when a partition begins with a record that is older than the limit. */
-static bool check_age(struct admin_client *admin, struct admin_topic *topic, int64_t limit_ms,
+static bool check_age(struct admin_client *admin, const struct admin_topic *topic, int64_t limit_ms,
                       bool *is_exceeded)
 {
-    int64_t *firsts = admin_allocate(admin, (size_t)topic->partition_count, sizeof *firsts);
-    for (int32_t i = 0; i < topic->partition_count; i++) {
-        topic->partitions[i].is_chosen = true;
+    struct partition_set partitions = {0};
+    struct offset_range *ranges;
+    int64_t *firsts;
+    int64_t *first_kept;
+    partition_set_add_topic(admin, &partitions, topic);
+    if (!partitions_list_ranges(admin, &partitions, &ranges) ||
+        !partitions_search_time(admin, &partitions, ranges, 0, &firsts) ||
+        !partitions_search_time(admin, &partitions, ranges, units_now_ms() - limit_ms,
+                                &first_kept)) {
+        return false;
     }
-    bool is_known = partitions_list_offsets(admin) && partitions_search_time(admin, 0);
-    for (int32_t i = 0; i < topic->partition_count; i++) {
-        firsts[i] = topic->partitions[i].offsets[OFFSET_TARGET];
+    for (int32_t i = 0; i < partitions.count; i++) {
+        *is_exceeded = *is_exceeded || first_kept[i] > firsts[i];
     }
-    is_known = is_known && partitions_search_time(admin, units_now_ms() - limit_ms);
-    for (int32_t i = 0; i < topic->partition_count; i++) {
-        *is_exceeded = *is_exceeded || topic->partitions[i].offsets[OFFSET_TARGET] > firsts[i];
-        topic->partitions[i].is_chosen = false;
-    }
-    return is_known;
+    return true;
 }
 
 static bool exceeds_size(const struct restore *restore, const struct cluster_topic *old,
@@ -282,7 +290,7 @@ bool restore_check_retention(struct restore *restore, enum restore_expiry expiry
     const struct config_values *all = await_topics(restore) ? read_configs(restore) : NULL;
     bool is_any = false;
     for (int32_t i = 0; all != NULL && i < restore->topic_count; i++) {
-        struct admin_topic *topic = find(restore, &restore->topics[i]);
+        const struct admin_topic *topic = find(restore, &restore->topics[i]);
         const struct config_values *configs = &all[topic - admin->topics];
         int64_t limit_ms = number_of(configs, "retention.ms");
         int64_t limit_bytes = number_of(configs, "retention.bytes");

@@ -11,3 +11,11 @@ test('cli_tool_input',
     c_args: ['-D_GNU_SOURCE'],
     dependencies: [auth_dependency, wire_dependency, dependency('jansson'), cmocka_dependency]),
   suite: 'unit')
+test('cli_log_cursor',
+  executable('test_cli_log_cursor', 'test_log_cursor.c',
+    files('../../../src/cli/client/fetch.c', '../../../src/cli/client/leaders.c', '../../../src/cli/client/log_cursor.c',
+      '../../../src/cli/client/partition_set.c', '../../../src/cli/client/partitions.c', '../../../src/cli/client/records.c',
+      '../../../src/cli/tool/message.c'),
+    c_args: ['-D_GNU_SOURCE'],
+    dependencies: [auth_dependency, wire_dependency, dependency('jansson'), cmocka_dependency]),
+  suite: 'unit')
