@@ -2,7 +2,8 @@
 """Refuses an include that goes up: docs/ARCHITECTURE.md says which module may include which.
 
 A module is a folder of src that holds sources, such as raft or broker/api.  A header whose head has a line
-"Private: ..." is for its own folder, and for the sources right above that folder, which put its parts together.
+"Private: ..." is for its own folder, and for the sources right above that folder, which put its parts together.  Any
+other module needs the header itself in its row.
 
 Every build runs this check first and writes a stamp; tools/check_style runs it, too.
 """
@@ -46,7 +47,8 @@ def objection(root: pathlib.Path, module: str, target: str, layers: dict[str, se
         return (f"{module} may not include {target}; the layers block of docs/ARCHITECTURE.md allows: "
                 f"{' '.join(sorted(layers[module]))}")
     header = root / "src" / target
-    if other.rpartition("/")[0] != module and header.exists() and PRIVATE.search(header.read_text()):
+    is_invited = other.rpartition("/")[0] == module or target in layers[module]
+    if not is_invited and header.exists() and PRIVATE.search(header.read_text()):
         return f"{target} is private to src/{other}"
     return None
 

@@ -20,7 +20,6 @@
 #include "broker/connection/admission.h"
 #include "broker/connection/listener_address.h"
 #include "broker/controller/first_admin.h"
-#include "broker/coordinator/coordinator.h"
 #include "broker/coordinator/registry_call.h"
 #include "broker/coordinator/share_coordinator.h"
 #include "broker/coordinator/txn_message.h"
@@ -79,7 +78,7 @@ static const struct broker_hooks broker_hooks = {
     .metadata_changed = broker_shard_metadata_changed,
     .take_producer_id = producer_ids_take,
     .await_producer_ids = producer_ids_await_block,
-    .new_hosted_table = coordinator_new,
+    .partition_features = partition_feature_table,
     .send_leader_calls = txn_message_send,
     .store_share_state = share_coordinator_store,
     .call_registry = registry_call,

@@ -1,6 +1,7 @@
 # The broker, in folders of which each includes only those before it (docs/ARCHITECTURE.md).
 broker_sources = files(
   'broker.c',
+  'partition_feature_table.c',
   'shard_end.c',
   'shard_format.c',
   'shard_hooks.c',
@@ -10,7 +11,8 @@ broker_sources = files(
   'shard_start.c',
   'start_check.c',
 )
-foreach folder : ['config', 'state', 'disk', 'peer', 'quota', 'connection', 'fault', 'access', 'route', 'partition', 'share', 'coordinator', 'report', 'controller',
+foreach folder : ['config', 'state', 'disk', 'peer', 'quota', 'connection', 'fault', 'access', 'route', 'partition',
+                  'compaction', 'tier', 'mirror', 'delay', 'validation', 'share', 'coordinator', 'report', 'controller',
                   'backup', 'reconcile', 'api']
   subdir(folder)
 endforeach

@@ -12,6 +12,8 @@
 
 /* shard_service_table.c, shard_partitions.c */
 extern const struct shard_service *const shard_service_table[];
+/* Ends with NULL. */
+extern const struct partition_feature *const partition_feature_table[];
 extern const struct shard_service stored_partitions_service;
 
 /* shard_start.c */

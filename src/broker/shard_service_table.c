@@ -6,6 +6,8 @@
 #include "broker/api/producer_ids.h"
 #include "broker/backup/backup_keeper.h"
 #include "broker/backup/backup_pins.h"
+#include "broker/compaction/partition_compaction.h"
+#include "broker/compaction/tombstone_rounds.h"
 #include "broker/connection/connection.h"
 #include "broker/connection/connection_trim.h"
 #include "broker/controller/controller_applier.h"
@@ -21,13 +23,9 @@
 #include "broker/disk/disk_probe.h"
 #include "broker/disk/disk_space.h"
 #include "broker/partition/appender.h"
-#include "broker/partition/partition_compaction.h"
 #include "broker/partition/partition_retention.h"
 #include "broker/partition/partition_scatter.h"
 #include "broker/partition/remote_cache.h"
-#include "broker/partition/subject_cache.h"
-#include "broker/partition/tier_leader.h"
-#include "broker/partition/tombstone_rounds.h"
 #include "broker/peer/generation_keeper.h"
 #include "broker/peer/peer_link.h"
 #include "broker/peer/peer_presence.h"
@@ -42,6 +40,8 @@
 #include "broker/share/share_fetch.h"
 #include "broker/state/archive_store.h"
 #include "broker/state/data_age.h"
+#include "broker/tier/tier_leader.h"
+#include "broker/validation/subject_cache.h"
 
 static void start_connections(struct broker_shard *shard)
 {

@@ -159,15 +159,15 @@ static struct topic_limits local_limits_of(const struct topic_config *config,
 
 static void set_log_limits(struct topic_rules *rules, const struct topic_config *config)
 {
+    const struct topic_limits none = {-1, -1};
     /* Retention takes the place of a compaction that has yielded. */
     bool expires =
         policy_has(config, "delete") || (policy_has(config, "compact") && !rules->compacts);
-    /* An empty policy leaves the deletion to DeleteRecords, and a mirror to its source. */
+    /* An empty policy leaves the deletion to DeleteRecords. */
     rules->deletes_old = expires || !rules->compacts;
-    rules->retention = expires && !rules->is_mirror
-                           ? limits_of(config, "retention.ms", "retention.bytes")
-                           : (struct topic_limits){-1, -1};
-    rules->tier.local = local_limits_of(config, rules->retention);
+    rules->retention = expires ? limits_of(config, "retention.ms", "retention.bytes") : none;
+    /* The total retention of a mirror topic rests until the promotion. */
+    rules->tier.local = local_limits_of(config, rules->is_mirror ? none : rules->retention);
     rules->tier.lag = limits_of(config, "remote.copy.lag.ms", "remote.copy.lag.bytes");
     if (rules->tier.lag.ms == 0) {
         rules->tier.lag = (struct topic_limits){-1, 0}; /* all segments but the active one */

@@ -69,6 +69,9 @@ const readers = ({groups}) => [
   groups.length > GROUPS_SHOWN && h("span.quiet", `and ${groups.length - GROUPS_SHOWN} more`),
 ];
 
+const hold = ({held_by: holder, held_offset: offset}) =>
+  holder !== undefined && h("div.quiet", `held by ${holder} from offset ${exact(offset)}`);
+
 export const topicsPage = {
   paths: () => ({list: "topics"}),
 
@@ -122,7 +125,7 @@ export const topicPage = {
         replicas.map((id, i) => [i > 0 && ", ", inSync.includes(id) ? id : badge("warning", `broker ${id} is behind`)])],
       ["First offset", "start_offset", exact, ".number.wide"],
       ["Next offset", "end_offset", exact, ".number.wide"],
-      ["Size", "bytes", (_, partition) => size(partition), ".number"],
+      ["Size", "bytes", (_, partition) => [size(partition), hold(partition)], ".number"],
       ["Messages/s", "records_in_per_second", count, ".number.wide"],
     ], partitions)),
   ],

@@ -279,6 +279,10 @@ static bool write_topic(const struct writing *writing)
         if (reported != NULL) {
             set_tiers(row, reported->size_bytes, reported->remote_bytes);
         }
+        if (reported != NULL && reported->holder.length > 0) {
+            set(row, "held_by", clients_text(reported->holder));
+            set(row, "held_offset", number(reported->held_offset));
+        }
         set_rates(writing, row, &partition->traffic);
     }
     double values[HISTORY_SAMPLES];

@@ -39,7 +39,8 @@ static void lay_profile(struct cluster_view *view, struct view_broker *broker,
                         ? keep_address(view, profile->admin_host, profile->admin_port)
                         : NULL;
     broker->is_too_old = !peer_profile_serves(profile, SURVEY_BROKER_TYPE, 0);
-    broker->report_version = peer_profile_serves(profile, SURVEY_BROKER_TYPE, 2)   ? 2
+    broker->report_version = peer_profile_serves(profile, SURVEY_BROKER_TYPE, 3)   ? 3
+                             : peer_profile_serves(profile, SURVEY_BROKER_TYPE, 2) ? 2
                              : peer_profile_serves(profile, SURVEY_BROKER_TYPE, 1) ? 1
                                                                                    : 0;
     broker->lag_version = peer_profile_serves(profile, MEASURE_LAG_TYPE, 1) ? 1 : 0;

@@ -24,6 +24,7 @@ struct log_dirs_work {
     struct scatter scatter;  /* of struct size_item, with space for every requested partition */
     described_topic *topics; /* their partitions are counted first and filled in at the end */
     int32_t topic_count;
+    bool wants_holds;
     uint32_t used;   /* number of items in use */
     struct map seen; /* the groups of requested partitions; each is described once */
 };
@@ -50,6 +51,10 @@ static bool describe_topic(struct log_dirs_work *work, described_topic *topic,
         describe_log_dirs_response_describe_log_dirs_partition_init(partition);
         partition->partition_index = (*item)->partition;
         partition->partition_size = (int64_t)(*item)->size_bytes;
+        if ((*item)->hold.holder != NULL) {
+            partition->holder = wire_string_from((*item)->hold.holder);
+            partition->held_offset = (int64_t)(*item)->hold.offset;
+        }
         /* offset_lag stays 0: a local log is never behind what this broker knows to be
          * committed. */
     }
@@ -101,6 +106,7 @@ static void add_partition(struct log_dirs_work *work, const struct cluster_topic
     }
     struct size_item *item = (struct size_item *)work->scatter.items + work->used++;
     item->partition = number;
+    item->wants_hold = work->wants_holds;
     topic_place_item(&item->head, topic, WIRE_ERROR_NONE, number);
     work->topics[work->topic_count].partitions_count++;
 }
@@ -194,6 +200,7 @@ void api_describe_log_dirs(struct request *request, struct describe_log_dirs_req
         return;
     }
     work->topics = arena_allocate_array(&request->arena, topics, sizeof(*work->topics));
+    work->wants_holds = body->with_holds;
     map_init(&work->seen);
     bool fits = work->topics != NULL &&
                 (body->topics_count < 0 ? add_all(work) : add_requested(work, body));

@@ -4,14 +4,14 @@
  * topics, at the offsets that they have there.
  *
  * The shard of the connection checks the batches, and the partitions append them
- * (partition/partition_mirror.h).  The topic's rules for producers do not apply, because the source
+ * (mirror/partition_mirror.h).  The topic's rules for producers do not apply, because the source
  * has accepted the batches already.
  *
  * Locality: the shard of the request.
  */
 #include "broker/access/access.h"
 #include "broker/api/api.h"
-#include "broker/partition/partition_mirror.h"
+#include "broker/mirror/partition_mirror.h"
 #include "broker/route/topic_place.h"
 #include "broker/state/broker_shard.h"
 #include "wire/batch.h"

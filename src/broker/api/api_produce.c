@@ -16,6 +16,7 @@
 #include "broker/partition/partition_scatter.h"
 #include "broker/route/topic_place.h"
 #include "broker/state/broker_shard.h"
+#include "broker/validation/partition_schemas.h"
 #include "cluster/feature.h"
 #include "wire/produce.h"
 
@@ -313,6 +314,7 @@ static bool demand_schemas(struct request *request, const struct cluster_topic *
     for (int32_t i = 0; checks != NULL && i < count; i++) {
         checks[i].ids[WIRE_RECORD_KEY].is_wanted = of_keys;
         checks[i].ids[WIRE_RECORD_VALUE].is_wanted = of_values;
+        items[i].feature = &validation_feature;
         items[i].schema_check = &checks[i];
     }
     return checks != NULL;

@@ -6,7 +6,7 @@
  * Locality: shard 0, which passes it on to the shards of the groups.
  */
 #include "broker/api/api.h"
-#include "broker/partition/tombstone_rounds.h"
+#include "broker/compaction/tombstone_rounds.h"
 
 /* Returns false for a negative count or id: the protocol has only signed numbers. */
 static bool is_sound(const struct tell_compacted_request *body)

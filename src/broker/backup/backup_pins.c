@@ -6,12 +6,11 @@
 
 #include "base/memory.h"
 #include "broker/backup/backup_message.h"
+#include "broker/backup/partition_pin.h"
 #include "broker/coordinator/coordinator.h"
-#include "broker/partition/hosted_table.h"
 #include "broker/partition/partition.h"
-#include "broker/partition/partition_pin.h"
-#include "broker/partition/range_upload.h"
 #include "broker/state/archive_store.h"
+#include "broker/tier/range_upload.h"
 #include "txn/txn.h"
 
 #define LEASE_NS (30000 * NS_PER_MS)

@@ -5,4 +5,5 @@ broker_sources += files(
   'backup_pins.c',
   'backup_round.c',
   'backup_scan.c',
+  'partition_pin.c',
 )

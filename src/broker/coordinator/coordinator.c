@@ -5,17 +5,13 @@
 #include "broker/coordinator/coordinator.h"
 
 #include "base/assert.h"
-#include "base/memory.h"
 #include "base/task.h"
 #include "broker/coordinator/coordinator_kind.h"
 #include "broker/coordinator/state_machine.h"
-#include "broker/partition/hosted_table.h"
-#include "broker/partition/partition.h"
+#include "broker/partition/partition_state.h"
 #include "broker/state/broker_shard.h"
-#include "replica/applier.h"
 
 struct coordinator {
-    struct hosted_table hosted;
     struct broker_shard *shard;
     struct partition *partition;
     enum internal_topic_id topic_id;
@@ -75,7 +71,7 @@ void coordinator_leave(struct coordinator *coordinator)
 
 uint64_t coordinator_propose(struct coordinator *coordinator, struct buf *batch)
 {
-    return partition_propose_hosted(coordinator->partition, batch);
+    return partition_propose_own(coordinator->partition, batch);
 }
 
 void coordinator_write(struct coordinator *coordinator, struct buf *batch,
@@ -121,21 +117,21 @@ static void timer_fired(struct io_timer *timer)
 
 /* ---- From the partition ---- */
 
-static struct coordinator *coordinator_of(struct hosted_table *hosted)
+static struct coordinator *coordinator_of(const struct partition *partition)
 {
-    return container_of(hosted, struct coordinator, hosted);
+    return partition_attached(partition, &coordinator_feature);
 }
 
-static void apply(struct hosted_table *hosted, const uint8_t *batch, size_t length)
+static void apply(struct partition *partition, const struct wire_batch *batch)
 {
-    struct coordinator *coordinator = coordinator_of(hosted);
-    coordinator->machine->apply(enter(coordinator), batch, length);
+    struct coordinator *coordinator = coordinator_of(partition);
+    coordinator->machine->apply(enter(coordinator), batch->data, batch->total_bytes);
     coordinator_leave(coordinator);
 }
 
-static void committed(struct hosted_table *hosted, uint64_t high_watermark)
+static void committed(struct partition *partition, uint64_t high_watermark)
 {
-    struct coordinator *coordinator = coordinator_of(hosted);
+    struct coordinator *coordinator = coordinator_of(partition);
     void *state = enter(coordinator);
     end_writes(&coordinator->writes, high_watermark, WIRE_ERROR_NONE);
     if (coordinator->machine->committed != NULL) {
@@ -159,13 +155,13 @@ static void stop_leading(struct coordinator *coordinator)
     coordinator_leave(coordinator);
 }
 
-static void leadership_changed(struct hosted_table *hosted, bool lost,
-                               const struct applier_leadership *leadership)
+static void leadership_changed(struct partition *partition, bool has_lost)
 {
-    struct coordinator *coordinator = coordinator_of(hosted);
+    const struct applier_leadership *leadership = &partition->leadership;
+    struct coordinator *coordinator = coordinator_of(partition);
     coordinator->is_elected =
         !leadership->is_leader && leadership->leader == coordinator->shard->broker_id;
-    if (lost) {
+    if (has_lost) {
         stop_leading(coordinator);
     }
     if (leadership->is_leader && !coordinator->leads) {
@@ -175,55 +171,52 @@ static void leadership_changed(struct hosted_table *hosted, bool lost,
     }
 }
 
-static struct buf *snapshot_write(struct hosted_table *hosted)
+static struct buf *snapshot_write(struct partition *partition)
 {
-    struct coordinator *coordinator = coordinator_of(hosted);
+    struct coordinator *coordinator = coordinator_of(partition);
     struct buf *content = coordinator->machine->snapshot(enter(coordinator));
     coordinator_leave(coordinator);
     return content;
 }
 
-static bool snapshot_restore(struct hosted_table *hosted, const uint8_t *content, size_t length)
+static bool snapshot_restore(struct partition *partition, struct wire_cursor *cursor)
 {
-    struct coordinator *coordinator = coordinator_of(hosted);
-    stop_leading(coordinator);
-    bool is_valid = coordinator->machine->restore(enter(coordinator), content, length);
+    struct coordinator *coordinator = coordinator_of(partition);
+    bool is_valid =
+        coordinator->machine->restore(enter(coordinator), cursor->position, wire_remaining(cursor));
     coordinator_leave(coordinator);
     return is_valid;
 }
 
-static void reset(struct hosted_table *hosted)
+static void reset(struct partition *partition)
 {
-    struct coordinator *coordinator = coordinator_of(hosted);
+    struct coordinator *coordinator = coordinator_of(partition);
     stop_leading(coordinator);
     coordinator->machine->reset(enter(coordinator));
     coordinator_leave(coordinator);
 }
 
-static void release(struct hosted_table *hosted)
+static void detach(struct partition *partition)
 {
-    struct coordinator *coordinator = coordinator_of(hosted);
+    struct coordinator *coordinator = coordinator_of(partition);
     ensure(!coordinator->leads && coordinator->timer_ms == INT64_MAX);
     ensure(list_is_empty(&coordinator->writes) && list_is_empty(&coordinator->refused));
     coordinator->machine->destroy(coordinator->state);
-    memory_free(coordinator);
 }
 
-struct hosted_table *coordinator_new(struct broker_shard *shard, struct partition *partition)
+static bool is_wanted(const struct partition *partition)
 {
-    static const struct hosted_table_type type = {
-        apply, committed, leadership_changed, snapshot_write, snapshot_restore, reset, release};
-    const struct partition_spec *spec = partition_spec_of(partition);
+    return partition->is_internal;
+}
+
+static void attach(struct partition *partition)
+{
     const struct internal_topic *topic =
-        internal_topic_of(wire_string_from(spec->topic), &spec->topic_id);
-    if (topic == NULL) {
-        return NULL;
-    }
+        internal_topic_of(wire_string_from(partition->spec.topic), &partition->spec.topic_id);
     const struct coordinator_kind *kind = &coordinator_kinds[topic->id];
-    struct coordinator *coordinator = memory_allocate(sizeof *coordinator);
+    struct coordinator *coordinator = coordinator_of(partition);
     *coordinator = (struct coordinator){
-        .hosted = {&type, kind->machine->has_optional_snapshot, kind->is_essential},
-        .shard = shard,
+        .shard = partition->shard,
         .partition = partition,
         .topic_id = topic->id,
         .machine = kind->machine,
@@ -232,17 +225,35 @@ struct hosted_table *coordinator_new(struct broker_shard *shard, struct partitio
     list_init(&coordinator->writes);
     list_init(&coordinator->refused);
     io_timer_init(&coordinator->timer, timer_fired);
-    coordinator->state = kind->machine->create(coordinator, shard);
-    return &coordinator->hosted;
+    coordinator->state = kind->machine->create(coordinator, partition->shard);
+    partition->needs_snapshot_tail = !kind->machine->has_optional_snapshot;
+    partition->applier.is_essential = kind->is_essential;
 }
+
+const struct partition_feature coordinator_feature = {
+    .name = "coordinator",
+    .state_bytes = sizeof(struct coordinator),
+    .is_wanted = is_wanted,
+    .snapshot_mark = PARTITION_SNAPSHOT_TAIL,
+    .attach = attach,
+    .detach = detach,
+    .apply = apply,
+    .snapshot_write = snapshot_write,
+    .snapshot_restore = snapshot_restore,
+    .reset = reset,
+    .committed = committed,
+    .leadership_changed = leadership_changed,
+};
 
 /* ---- For requests ---- */
 
 static struct coordinator *coordinator_in(const struct partition *partition,
                                           enum internal_topic_id id)
 {
-    struct hosted_table *hosted = partition_hosted_table(partition);
-    return hosted != NULL && coordinator_of(hosted)->topic_id == id ? coordinator_of(hosted) : NULL;
+    struct coordinator *coordinator = partition != NULL && partition->state == PARTITION_RUNNING
+                                          ? coordinator_of(partition)
+                                          : NULL;
+    return coordinator != NULL && coordinator->topic_id == id ? coordinator : NULL;
 }
 
 struct coordinator *coordinator_find(struct broker_shard *shard, enum internal_topic_id id,

@@ -19,11 +19,10 @@
 
 struct broker_shard;
 struct coordinator;
-struct hosted_table;
 struct partition;
 
-/* Returns the side that the partition calls and owns, or NULL when its topic is not internal. */
-struct hosted_table *coordinator_new(struct broker_shard *shard, struct partition *partition);
+/* Gives each partition of an internal topic its coordinator. */
+extern const struct partition_feature coordinator_feature;
 
 /* Returns NULL unless a replica of the Raft group runs on this shard and belongs to the topic. */
 struct coordinator *coordinator_find(struct broker_shard *shard, enum internal_topic_id id,

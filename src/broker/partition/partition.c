@@ -2,9 +2,8 @@
  *
  * partition.c -- starts and stops partitions, and applies the entries of their Raft groups.
  *
- * The applied state is the table of idempotent producers, and for an internal topic also its
- * hosted table, for a delay topic its progress.  The records themselves are in the group's log,
- * which is the Kafka log.
+ * The applied state is the table of producers, and the state of the attached features
+ * (partition_feature.h).  The records themselves are in the group's log, which is the Kafka log.
  *
  * Locality: the shard of the group.
  */
@@ -12,14 +11,11 @@
 
 #include "base/assert.h"
 #include "base/memory.h"
-#include "broker/partition/hosted_table.h"
-#include "broker/partition/partition_delay.h"
-#include "broker/partition/partition_tier.h"
+#include "broker/partition/attachment.h"
 #include "broker/partition/produce_stages.h"
-#include "broker/partition/tier_leader.h"
 #include "broker/route/leader_table.h"
-#include "broker/state/broker_hooks.h"
 #include "broker/state/broker_shard.h"
+#include "cluster/internal_topic.h"
 #include "wire/batch.h"
 
 /* The applier writes a snapshot (the producer table) each time the log has grown by this many
@@ -42,49 +38,35 @@ static void partition_apply(struct applier *applier, const struct log_entry *ent
     ensure(is_batch);
     struct partition *partition = of(applier);
     producer_committed(partition->producers, &batch, (int64_t)base_offset);
-    if (wire_batch_is_control(&batch)) {
-        partition_delay_apply(partition, &batch);
-    } else if (partition->rules.delays && !partition->leadership.is_leader) {
-        partition->delay_stamp_ms = batch.max_timestamp; /* the next leader continues from it */
-    }
-    if (partition->hosted != NULL) {
-        partition->hosted->type->apply(partition->hosted, entry->payload.data,
-                                       entry->payload.length_bytes);
-    }
+    attachments_apply(partition, &batch);
 }
 
 static void partition_note(struct applier *applier, const uint8_t *payload, size_t length)
 {
-    partition_tier_apply(of(applier), payload, length);
-    partition_mirror_apply(of(applier), payload, length);
+    attachments_note(of(applier), payload, length);
 }
 
 static void partition_committed(struct applier *applier, uint64_t high_watermark)
 {
     struct partition *partition = of(applier);
     partition_hide_forgotten(partition);
-    delay_forwarder_wake(partition->delay_forwarder);
     partition_complete_committed(partition, high_watermark);
     partition_wake_fetches(partition);
-    if (partition->hosted != NULL) {
-        partition->hosted->type->committed(partition->hosted, high_watermark);
-    }
+    attachments_call(partition, committed, high_watermark);
 }
 
 static void partition_start_moved(struct applier *applier, uint64_t start_offset)
 {
     struct partition *partition = of(applier);
-    archive_list_move_start(partition->tier, (int64_t)start_offset);
-    delay_forwarder_wake(partition->delay_forwarder);
+    attachments_call(partition, start_moved, start_offset);
     partition_complete_deletes(partition);
-    partition_mirror_advance(partition);
+    attachments_call(partition, advance);
     partition_wake_fetches(partition); /* some of them ask for deleted records */
 }
 
 static void partition_proposable(struct applier *applier)
 {
     partition_append_held(of(applier));
-    delay_forwarder_follow(of(applier)); /* a promotion may have ended */
 }
 
 static void partition_saved(struct applier *applier, uint64_t saved_offset)
@@ -115,13 +97,7 @@ static void partition_leadership_changed(struct applier *applier,
         partition_fail_produces(partition);
         partition_fail_deletes(partition);
     }
-    if (has_lost) {
-        tier_leader_end(partition->tier_leader);
-    }
-    if (partition->hosted != NULL) {
-        partition->hosted->type->leadership_changed(partition->hosted, has_lost, leadership);
-    }
-    delay_forwarder_follow(partition);
+    attachments_call(partition, leadership_changed, has_lost);
     /* A replica that has stopped or failed knows no leader.  The other brokers' announcements stay
      * valid. */
     if (leadership->leader != 0 ||
@@ -141,93 +117,27 @@ static void begin_copy(struct partition *partition)
     partition->copy_id = (io_random(partition->shard->loop) >> 1) | 1;
 }
 
-/* Content: the producers; with a hosted table the length of their part (4 bytes), the producers,
- * and the table.  The progress of a delay topic takes the place of a table. */
-static void partition_snapshot_write(struct applier *applier, struct buf **content)
-{
-    struct partition *partition = of(applier);
-    producer_snapshot_write(partition->producers, content);
-    struct hosted_table *hosted = partition->hosted;
-    struct buf *table = hosted != NULL ? hosted->type->snapshot_write(hosted) : NULL;
-    if (partition->delay_progress != NULL && hosted == NULL) {
-        table = delay_progress_encode(partition->delay_progress);
-    }
-    if (table == NULL) {
-        return;
-    }
-    struct wire_writer writer;
-    wire_writer_init(&writer, 4 + (*content)->length_bytes + table->length_bytes);
-    wire_write_int32(&writer, (int32_t)(*content)->length_bytes);
-    wire_write_raw(&writer, (*content)->data, (*content)->length_bytes);
-    wire_write_raw(&writer, table->data, table->length_bytes);
-    buf_release(*content);
-    buf_release(table);
-    *content = wire_writer_take(&writer);
-}
-
 static void partition_reset(struct applier *applier)
 {
     struct partition *partition = of(applier);
     begin_copy(partition);
     producer_table_reset(partition->producers);
-    partition_tier_reset(partition);
-    partition_mirror_reset(&partition->mirror);
-    partition_delay_reset(partition);
-    if (partition->hosted != NULL) {
-        partition->hosted->type->reset(partition->hosted);
-    }
+    attachments_call(partition, reset);
 }
 
-static bool partition_snapshot_restore(struct applier *applier, const uint8_t *content,
-                                       size_t length)
+static void write_snapshot(struct applier *applier, struct buf **content)
 {
-    struct partition *partition = of(applier);
-    begin_copy(partition);
-    struct hosted_table *hosted = partition->hosted;
-    partition_delay_reset(partition);
-    if (hosted == NULL && producer_snapshot_restore(partition->producers, content, length)) {
-        return true;
-    }
-    if (hosted != NULL && hosted->is_optional &&
-        producer_snapshot_restore(partition->producers, content, length)) {
-        hosted->type->reset(hosted);
-        return true;
-    }
-    struct wire_cursor cursor;
-    wire_cursor_init(&cursor, content, length, NULL);
-    int32_t producers_length = wire_read_int32(&cursor);
-    const uint8_t *producers =
-        producers_length >= 0 ? wire_read_raw(&cursor, (size_t)producers_length) : NULL;
-    bool is_good =
-        producers != NULL &&
-        producer_snapshot_restore(partition->producers, producers, (size_t)producers_length) &&
-        (hosted != NULL
-             ? hosted->type->snapshot_restore(hosted, cursor.position, wire_remaining(&cursor))
-             : partition_delay_restore(partition, cursor.position, wire_remaining(&cursor)));
-    if (!is_good) {
+    *content = partition_snapshot_write(of(applier));
+}
+
+static bool restore_snapshot(struct applier *applier, const uint8_t *content, size_t length)
+{
+    partition_reset(applier);
+    bool is_valid = partition_snapshot_restore(of(applier), content, length);
+    if (!is_valid) {
         partition_reset(applier);
     }
-    return is_good;
-}
-
-/* The state of a mirror and the list of archived objects stand before all other content. */
-static void write_whole_snapshot(struct applier *applier, struct buf **content)
-{
-    partition_snapshot_write(applier, content);
-    partition_tier_snapshot_write(of(applier), content);
-    partition_mirror_prefix_snapshot(&of(applier)->mirror, content);
-}
-
-static bool restore_whole_snapshot(struct applier *applier, const uint8_t *content, size_t length)
-{
-    size_t prefix_bytes = partition_mirror_restore(&of(applier)->mirror, content, length);
-    content += prefix_bytes;
-    length -= prefix_bytes;
-    if (!partition_tier_snapshot_restore(of(applier), &content, &length)) {
-        partition_reset(applier);
-        return false;
-    }
-    return partition_snapshot_restore(applier, content, length);
+    return is_valid;
 }
 
 static const struct applier_type partition_applier = {
@@ -239,8 +149,8 @@ static const struct applier_type partition_applier = {
     .start_moved = partition_start_moved,
     .proposable = partition_proposable,
     .leadership_changed = partition_leadership_changed,
-    .snapshot_write = write_whole_snapshot,
-    .snapshot_restore = restore_whole_snapshot,
+    .snapshot_write = write_snapshot,
+    .snapshot_restore = restore_snapshot,
     .reset = partition_reset,
 };
 
@@ -269,16 +179,15 @@ void partition_configure(struct broker_shard *shard, uint64_t raft_group_id,
     if (partition == NULL) {
         return;
     }
-    bool may_have_been_mirror = partition->rules.is_mirror || !partition->knows_rules;
+    bool knew_rules = partition->knows_rules;
     partition->rules = *rules;
     partition->knows_rules = true;
-    delay_forwarder_follow(partition);
-    /* When the broker stops, groups end before partitions. */
-    if (partition->state == PARTITION_RUNNING &&
-        replica_group_is_running(shard->replicas, raft_group_id)) {
+    attachments_add_wanted(partition);
+    attachments_call(partition, configured);
+    if (partition_shows_log(partition)) {
         configure_log(partition);
-        if (may_have_been_mirror) { /* a promotion may begin, or held markers go on */
-            replica_request_proposable(partition->group);
+        if (!knew_rules) {
+            replica_request_proposable(partition->group); /* for held markers */
         }
     }
 }
@@ -327,24 +236,23 @@ static struct partition *partition_new(struct broker_shard *shard,
     begin_copy(partition);
     partition->producers = producer_table_new();
     partition_transactions_init(&partition->transactions);
-    partition_mirror_init(&partition->mirror);
-    partition->hosted = shard->hooks->new_hosted_table(shard, partition);
-    partition->applier.is_essential = partition->hosted != NULL && partition->hosted->is_essential;
+    partition->is_internal =
+        internal_topic_of(wire_string_from(spec->topic), &spec->topic_id) != NULL;
     list_init(&partition->commits);
     list_init(&partition->saves);
     list_init(&partition->held);
     partition->held_bytes_max = HELD_BYTES_MAX;
-    list_node_init(&partition->subject_wait);
     list_init(&partition->fetches);
     list_init(&partition->offsets);
     list_init(&partition->deletes);
     list_init(&partition->observers);
 
     const struct cluster_topic *topic = cluster_topic_find_id(shard->metadata, &spec->topic_id);
-    partition->rules = topic != NULL
-                           ? topic->rules
-                           : cluster_rules_of(shard->metadata, &(struct topic_config){0}, false);
+    partition->rules = topic != NULL ? topic->rules
+                                     : cluster_rules_of(shard->metadata, &(struct topic_config){0},
+                                                        partition->is_internal);
     partition->knows_rules = topic != NULL;
+    attachments_add_wanted(partition);
     return partition;
 }
 
@@ -353,16 +261,9 @@ static void partition_free(struct partition *partition)
     ensure(list_is_empty(&partition->commits) && list_is_empty(&partition->saves));
     ensure(list_is_empty(&partition->held) && list_is_empty(&partition->fetches));
     ensure(list_is_empty(&partition->offsets) && list_is_empty(&partition->observers));
-    ensure(list_is_empty(&partition->mirror.held) && list_is_empty(&partition->mirror.appended));
-    delay_forwarder_end(partition->delay_forwarder);
-    partition_delay_reset(partition);
-    partition_tier_reset(partition);
+    attachments_free(partition);
     partition_transactions_free(&partition->transactions);
     producer_table_free(partition->producers);
-    if (partition->hosted != NULL) {
-        partition->hosted->type->release(partition->hosted);
-    }
-    memory_free(partition->tombstone_proof);
     memory_free(partition);
 }
 
@@ -573,6 +474,13 @@ enum wire_error partition_leads(const struct partition *partition, struct scatte
     item->leader = partition->leadership.leader;
     item->term = partition->leadership.term;
     return WIRE_ERROR_NOT_LEADER_OR_FOLLOWER;
+}
+
+void partition_read_barrier(const struct partition *partition,
+                            void (*done)(void *context, bool is_confirmed), void *context)
+{
+    require(partition->state == PARTITION_RUNNING);
+    replica_read_barrier(partition->group, done, context);
 }
 
 bool partition_takes_over(const struct partition *partition)

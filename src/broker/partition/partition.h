@@ -77,8 +77,6 @@ struct partition_view {
     const struct producer_table *producers;
     const struct archive_list *tier; /* NULL: never tiered */
     uint64_t start_offset;           /* over both tiers */
-    int64_t source_end_offset;       /* of a mirror topic; -1: this broker has not heard it */
-    uint64_t source_heard_ns;
     bool is_tiered;
     bool knows_end; /* the high watermark is up to date, which takes a ready leader */
     bool is_internal;
@@ -89,5 +87,8 @@ struct partition_view {
 bool partition_view(const struct partition *partition, struct partition_view *view);
 /* Returns the last stable offset, at which read_committed ends. */
 uint64_t partition_stable_offset(const struct partition *partition);
+/* Makes a read barrier in the Raft group of a running partition (replica_read_barrier()). */
+void partition_read_barrier(const struct partition *partition,
+                            void (*done)(void *context, bool is_confirmed), void *context);
 
 #endif

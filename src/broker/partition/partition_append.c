@@ -8,7 +8,7 @@
  * the batch as possibly written, and the leader recognises an idempotent producer's retry.
  * NOT_LEADER_OR_FOLLOWER would promise too much.
  *
- * Order: when the log is full or the schema registry is asked, a batch waits in line, and so do all
+ * Order: when the log is full or a feature must ask first, a batch waits in line, and so do all
  * batches after it.  So the batches of a connection are appended in the order in which they came.
  * Transactional batches pass verification_queue.c before, which keeps the order of each producer.
  *
@@ -31,15 +31,14 @@
 
 #include "base/assert.h"
 #include "base/memory.h"
+#include "broker/partition/attachment.h"
 #include "broker/partition/partition_compression.h"
-#include "broker/partition/partition_delay.h"
-#include "broker/partition/partition_schemas.h"
 #include "broker/partition/partition_tier.h"
 #include "broker/partition/produce_stages.h"
 #include "broker/partition/replica_error.h"
-#include "broker/partition/subject_cache.h"
 #include "broker/route/leader_table.h"
 #include "broker/state/broker_shard.h"
+#include "log/compaction.h"
 
 #define NO_TIMESTAMP (-1)
 
@@ -221,7 +220,7 @@ static enum wire_error check(const struct partition *partition, struct produce_i
 enum append_outcome {
     APPEND_DONE,     /* appended or refused: the item has left the line */
     APPEND_CHECKING, /* first in line until a majority has confirmed this leader */
-    APPEND_LATER,    /* the log, the leader or a subject is not ready: the item stays in place */
+    APPEND_LATER,    /* the log, the leader or a feature is not ready: the item stays in place */
 };
 
 /* Keeps the list ascending: a duplicate may belong before items that already wait. */
@@ -278,17 +277,16 @@ static enum append_outcome propose(struct partition *partition, struct produce_i
     struct wire_batch *batch = &item->batch;
     const char *message = NULL;
     enum wire_error error = WIRE_ERROR_NONE;
-    if (item->schema_check != NULL && !partition_schemas_judge(partition, item, &error, &message)) {
+    if (!attachments_admit(partition, item, &error, &message)) {
+        partition->held_message = message;
         return APPEND_LATER;
-    }
-    if (error == WIRE_ERROR_NONE && partition->rules.delays) {
-        error = partition_delay_admit(partition, item, request_of(item)->writer, &message);
     }
     if (error != WIRE_ERROR_NONE) {
         complete(item, error, message);
         return APPEND_DONE;
     }
-    if (partition->rules.log_append_time && !partition->rules.delays) {
+    if (partition->rules.log_append_time &&
+        item->append_time_ms < 0) { /* or a feature has stamped */
         item->append_time_ms = io_wall_ms(shard->loop);
         wire_batch_set_append_time(item->data, batch->total_bytes, item->append_time_ms);
         (void)wire_batch_read(batch, item->data, batch->total_bytes);
@@ -430,7 +428,8 @@ static enum append_outcome try_append(struct partition *partition, struct produc
 {
     int64_t known_offset = -1;
     const char *message = NULL;
-    if (partition_takes_over(partition) || partition_awaits_promotion(partition)) {
+    partition->held_message = NULL;
+    if (partition_takes_over(partition) || partition_gate(partition) != PARTITION_GATE_OPEN) {
         return APPEND_LATER;
     }
     enum wire_error error = check(partition, item, &message);
@@ -557,9 +556,10 @@ static void append(struct scatter_item *head)
         return;
     }
     producer_arrived(partition->producers, &item->batch);
-    if (item->schema_check != NULL) {
-        item->schema_check->arrival = subject_cache_now(partition->shard);
+    if (item->feature != NULL) {
+        (void)partition_attach(partition, item->feature);
     }
+    attachments_call(partition, arrived, item);
     const char *problem = partition_judge_compressed(partition, item);
     if (problem != NULL) {
         complete(item, WIRE_ERROR_INVALID_RECORD, problem);
@@ -575,9 +575,8 @@ static void expire(struct scatter_item *head)
     struct produce_item *item = container_of(head, struct produce_item, head);
     if (item->holder != NULL) {
         complete(item, WIRE_ERROR_NOT_ENOUGH_REPLICAS,
-                 list_is_linked(&item->holder->subject_wait)
-                     ? "The schema registry did not answer in time."
-                     : "The replicas did not catch up in time.");
+                 item->holder->held_message != NULL ? item->holder->held_message
+                                                    : "The replicas did not catch up in time.");
     } else if (list_is_linked(&item->pending.node)) {
         verified(&item->pending, WIRE_ERROR_COORDINATOR_NOT_AVAILABLE);
     } else {
@@ -592,6 +591,26 @@ const struct scatter_type produce_scatter_type = {
     .refuses_duplicates = true, /* their order is unknown, so none is appended */
     .part_bytes = sizeof(struct produce_part),
 };
+
+/* ---- A feature's own batches ---- */
+
+uint64_t partition_propose_own(struct partition *partition, struct buf *batch)
+{
+    struct wire_batch head;
+    bool is_batch = wire_batch_read(&head, batch->data, batch->length_bytes);
+    ensure(is_batch);
+    uint32_t count = (uint32_t)head.last_offset_delta + 1;
+    uint64_t base_offset = 0;
+    if (partition->state != PARTITION_RUNNING ||
+        replica_propose(partition->group, batch, batch->data, batch->length_bytes, count,
+                        &base_offset) != REPLICA_OK) {
+        return 0;
+    }
+    if (wire_batch_is_transactional(&head)) {
+        producer_appended(partition->producers, &head, (int64_t)base_offset);
+    }
+    return base_offset + count;
+}
 
 /* ---- What the group tells ---- */
 
@@ -615,7 +634,7 @@ void partition_complete_committed(struct partition *partition, uint64_t high_wat
 
 void partition_append_held(struct partition *partition)
 {
-    partition_mirror_advance(partition);
+    attachments_call(partition, advance);
     partition_append_held_markers(partition);
     struct produce_item *item;
     while ((item = first_item(&partition->held)) != NULL &&
@@ -641,8 +660,7 @@ void partition_fail_produces(struct partition *partition)
     while ((item = first_item(&partition->held)) != NULL) {
         complete_not_leader(partition, item);
     }
-    list_remove(&partition->subject_wait);
     partition_fail_pending_writes(partition);
     partition_fail_markers(partition);
-    partition_mirror_fail(partition);
+    attachments_call(partition, fail_requests);
 }

@@ -35,7 +35,7 @@ static enum wire_error check(const struct partition *partition, struct delete_it
     if (error != WIRE_ERROR_NONE) {
         return error;
     }
-    if (partition->hosted != NULL) {
+    if (partition->is_internal) {
         return WIRE_ERROR_INVALID_TOPIC_EXCEPTION;
     }
     if (!partition->rules.deletes_old) {

@@ -88,13 +88,17 @@ static bool try_append(struct partition *partition, struct marker_item *item)
         complete(item, error);
         return true;
     }
-    if (partition_mirror_copies(partition)) {
-        /* The transaction names this mirror topic, but has no record here. */
+    enum partition_gate gate = partition_gate(partition);
+    if (gate == PARTITION_GATE_CLOSED) {
+        /* The transaction names this topic, but has no record here. */
         void_verifications(partition, item);
         complete(item, WIRE_ERROR_NONE);
         return true;
     }
-    if (partition_awaits_promotion(partition) || partition_may_be_new_mirror(partition)) {
+    /* Only the rules can tell whether an empty log is closed. */
+    bool may_be_closed =
+        !partition->knows_rules && log_next_offset(replica_group_log(partition->group)) == 0;
+    if (gate == PARTITION_GATE_OPENING || may_be_closed) {
         return false;
     }
     enum producer_verdict verdict = producer_check_marker(

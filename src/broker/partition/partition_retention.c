@@ -1,18 +1,16 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * partition_retention.c -- removes what has become too old in a partition: segments, their aborted
- * transactions, and producers that are no longer active.  The records of an open transaction stay,
- * and so do all later ones, because read_committed has not shown them yet.  A delay topic keeps
- * its oldest waiting record and all later ones.  A tiered replica drops only segments that are
- * archived, and its leader applies the retention of both tiers (tier_leader.h).
+ * transactions, and producers that are no longer active.  Segments go only below the lowest hold
+ * (partition_hold.h).
  *
  * Locality: the shard of the group.
  */
 #include "broker/partition/partition_retention.h"
 
-#include "broker/partition/partition_delay.h"
+#include "broker/partition/attachment.h"
+#include "broker/partition/partition_hold.h"
 #include "broker/partition/partition_tier.h"
-#include "broker/partition/tier_leader.h"
 #include "broker/state/broker_shard.h"
 #include "broker/state/data_age.h"
 
@@ -21,45 +19,15 @@
 #define PARTITIONS_A_TURN 64
 #define NEXT_TURN_NS 1000000u
 
-/* When the broker stops, groups end before partitions. */
-static bool is_running(const struct partition *partition)
-{
-    return partition->state == PARTITION_RUNNING &&
-           replica_group_is_running(partition->shard->replicas, partition->spec.raft_group_id);
-}
-
-static struct log_retention retention_of(const struct partition *partition)
-{
-    struct log_retention retention = {.retention_ms = partition->rules.retention.ms,
-                                      .retention_bytes = partition->rules.retention.bytes};
-    if (producer_open_count(partition->producers) > 0) {
-        retention.kept_offsets = log_next_offset(replica_group_log(partition->group)) -
-                                 partition_stable_offset(partition);
-    }
-    if (partition->rules.delays) {
-        const struct delay_progress *progress = partition->delay_progress;
-        uint64_t waiting = log_next_offset(replica_group_log(partition->group)) -
-                           (progress != NULL ? (uint64_t)progress->oldest_offset : 0);
-        retention.kept_offsets =
-            waiting > retention.kept_offsets ? waiting : retention.kept_offsets;
-    }
-    if (partition->is_pinned) {
-        uint64_t pinned =
-            log_next_offset(replica_group_log(partition->group)) - partition->pinned_offset;
-        retention.kept_offsets = pinned > retention.kept_offsets ? pinned : retention.kept_offsets;
-    }
-    return retention;
-}
-
 static struct log_retention retention_on_disk(const struct partition *partition)
 {
-    struct log_retention total = retention_of(partition);
-    return partition_is_tiered(partition) ? partition_local_retention(partition, &total) : total;
+    return partition_retention(partition, partition_is_tiered(partition) ? PARTITION_LOCAL_RETENTION
+                                                                         : PARTITION_RETENTION);
 }
 
 void partition_apply_retention(struct partition *partition, int64_t now_ms)
 {
-    if (!is_running(partition)) {
+    if (!partition_shows_log(partition)) {
         return;
     }
     struct log *log = replica_group_log(partition->group);
@@ -74,9 +42,8 @@ void partition_apply_retention(struct partition *partition, int64_t now_ms)
             replica_take_snapshot(partition->group); /* for the next look */
         }
     }
-    struct log_retention total = retention_of(partition);
-    tier_leader_look(partition, &total, now_ms);
-    partition_tier_probe(partition);
+    const struct log_retention total = partition_retention(partition, PARTITION_RETENTION);
+    attachments_call(partition, retained, &total, now_ms);
     producer_forget_aborts(partition->producers, (int64_t)log_start_offset(log),
                            (int64_t)partition->tombstone_floor);
     partition_expire_producers(partition, now_ms);
@@ -86,7 +53,7 @@ bool partition_retain_now(struct partition *partition)
 {
     int64_t now_ms = data_age_deletion_time_ms(partition->shard);
     partition_apply_retention(partition, now_ms);
-    if (!is_running(partition) || !partition->rules.deletes_old) {
+    if (!partition_shows_log(partition) || !partition->rules.deletes_old) {
         return true;
     }
     struct log_retention retention = retention_on_disk(partition);

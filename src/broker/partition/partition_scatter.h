@@ -12,6 +12,7 @@
 
 #include "base/buf.h"
 #include "base/list.h"
+#include "broker/partition/partition_hold.h"
 #include "broker/partition/remote_read.h"
 #include "broker/partition/verification_queue.h"
 #include "broker/route/scatter.h"
@@ -58,6 +59,8 @@ struct produce_item {
     /* Number of the check with a majority whether this broker still leads (partition_append.c),
      * made because the batch does not follow the producer's last one. 0: not checked. */
     uint64_t leader_check_number;
+    /* Must judge the batch, even if the partition's rules are older than the handler's; or NULL. */
+    const struct partition_feature *feature;
     struct schema_check *schema_check; /* NULL: not demanded, or passed */
     struct pending_write pending;      /* of a transactional batch */
     bool has_valid_delays;             /* its records have passed the checks of a delay topic */
@@ -74,6 +77,11 @@ struct produce_scatter {
     enum topic_writer writer;
     int16_t acks; /* -1, 0, 1 */
 };
+
+static inline enum topic_writer produce_item_writer(const struct produce_item *item)
+{
+    return container_of(item->head.part->scatter, struct produce_scatter, scatter)->writer;
+}
 
 struct produce_part {
     struct scatter_part part; /* first */
@@ -188,6 +196,8 @@ struct size_item {
     int32_t partition;
     bool is_here; /* this broker has a replica of the partition */
     uint64_t size_bytes;
+    bool wants_hold;
+    struct partition_hold hold; /* partition_held_back() */
 };
 
 extern const struct scatter_type size_scatter_type;

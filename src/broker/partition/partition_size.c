@@ -8,7 +8,9 @@
 
 #include "broker/partition/partition_tier.h"
 #include "broker/state/broker_shard.h"
+#include "broker/state/data_age.h"
 
+/* When the broker stops, groups end before partitions. */
 bool partition_shows_log(const struct partition *partition)
 {
     return partition->state == PARTITION_RUNNING &&
@@ -25,11 +27,9 @@ bool partition_view(const struct partition *partition, struct partition_view *vi
         .producers = partition->producers,
         .tier = partition->tier,
         .start_offset = partition_log_start(partition),
-        .source_end_offset = partition->mirror.source_end_offset,
-        .source_heard_ns = partition->mirror.heard_ns,
         .is_tiered = partition_is_tiered(partition),
         .knows_end = partition->leadership.leader != 0 && !partition_takes_over(partition),
-        .is_internal = partition->hosted != NULL,
+        .is_internal = partition->is_internal,
         .traffic = partition->traffic,
     };
     return true;
@@ -41,6 +41,9 @@ static void measure(struct scatter_item *head)
     const struct partition *partition = partition_of_item(head);
     item->is_here = partition != NULL && partition_shows_log(partition);
     item->size_bytes = item->is_here ? log_size_bytes(replica_group_log(partition->group)) : 0;
+    if (item->is_here && item->wants_hold) {
+        item->hold = partition_held_back(partition, data_age_deletion_time_ms(partition->shard));
+    }
     scatter_item_done(head);
 }
 

@@ -12,29 +12,24 @@
  *
  * Locality: the shard of the group.
  *
- * Private: other folders use partition.h and partition_scatter.h.
+ * Private: also for the folders of features.  Others use partition.h and partition_scatter.h.
  */
 #ifndef BROKER_PARTITION_PARTITION_STATE_H
 #define BROKER_PARTITION_PARTITION_STATE_H
 
 #include "base/list.h"
 #include "broker/partition/partition.h"
-#include "broker/partition/partition_mirror.h"
+#include "broker/partition/partition_feature.h"
 #include "broker/partition/partition_scatter.h"
 #include "broker/partition/partition_transactions.h"
-#include "log/compaction.h"
 #include "producer/producer.h"
 #include "replica/applier.h"
 
 enum partition_state { PARTITION_STARTING, PARTITION_RUNNING, PARTITION_STOPPING };
 
 struct archive_list;
-struct delay_forwarder;
-struct delay_progress;
-struct hosted_table;
+struct attachment;
 struct partition_stopping;
-struct tier_leader;
-struct tombstone_proof;
 
 struct partition {
     struct applier applier;
@@ -50,14 +45,12 @@ struct partition {
     uint64_t leads_since_ns; /* start of this broker's newest leadership */
     struct producer_table *producers;
     struct partition_transactions transactions;
-    struct hosted_table *hosted;  /* of an internal topic only, else NULL */
-    uint64_t compaction_retry_ns; /* after a failed compaction: earliest time of the next */
-    bool is_pinned;               /* by a back-up, from pinned_offset on (partition_pin.h) */
-    uint64_t pinned_offset;
+    struct attachment *attachments; /* its features; NULL: none */
+    bool is_internal;
+    bool needs_snapshot_tail; /* a snapshot without one is invalid; set by the tail's feature */
     /* Compaction may remove tombstones below this offset (tombstone_floor.h).  Known since the
      * start. */
     uint64_t tombstone_floor;
-    struct tombstone_proof *tombstone_proof; /* NULL while there is nothing to prove */
     /* Identifies this copy of the data.  Changes at each start, and when a leader's snapshot
      * replaces the data. */
     uint64_t copy_id;
@@ -66,25 +59,18 @@ struct partition {
     struct list saves;     /* produce items that wait for this broker's flush (acks=1) */
     struct list held; /* produce items that are not appended yet: they wait for space in the log, or
                          for the leader to be ready */
-    uint64_t held_bytes;           /* Invariant: the sum of their batches */
-    uint64_t held_bytes_max;       /* beyond this limit, batches are refused for the moment */
-    uint64_t leader_checks;        /* numbers the checks of the leadership (partition_append.c) */
-    struct list_node subject_wait; /* linked while a held batch waits for the registry */
-    struct list fetches;           /* fetch items that wait for data */
-    uint64_t fetch_pass;           /* the shard's last one that has read here */
-    uint32_t fetch_pass_items;     /* items of that pass that name this partition */
-    struct list offsets;           /* offset items that wait for a leader that takes over */
-    struct list deletes;           /* delete items that wait for the log's start to move */
-    struct list observers;         /* partition_observer.h */
+    uint64_t held_bytes;       /* Invariant: the sum of their batches */
+    uint64_t held_bytes_max;   /* beyond this limit, batches are refused for the moment */
+    uint64_t leader_checks;    /* numbers the checks of the leadership (partition_append.c) */
+    const char *held_message;  /* explains a timeout while a feature holds the line up; else NULL */
+    struct list fetches;       /* fetch items that wait for data */
+    uint64_t fetch_pass;       /* the shard's last one that has read here */
+    uint32_t fetch_pass_items; /* items of that pass that name this partition */
+    struct list offsets;       /* offset items that wait for a leader that takes over */
+    struct list deletes;       /* delete items that wait for the log's start to move */
+    struct list observers;     /* partition_observer.h */
     struct partition_traffic traffic;
-    struct archive_list *tier;       /* the applied list of objects; NULL: never tiered */
-    struct tier_leader *tier_leader; /* on the leader of a tiered partition, else NULL */
-    int64_t tier_probed_offset;      /* end of the newest object that this replica has found */
-    bool is_probing_tier;
-    struct partition_mirror mirror;
-    int64_t delay_stamp_ms;                  /* time of the newest batch of a delay topic */
-    struct delay_progress *delay_progress;   /* the newest applied one; NULL: none */
-    struct delay_forwarder *delay_forwarder; /* on the leader of a delay topic, else NULL */
+    struct archive_list *tier; /* the remote tier (partition_tier.h); NULL: never tiered */
 };
 
 /* Returns the partition that an item names, or NULL when no replica of it runs here. */
@@ -112,6 +98,11 @@ enum wire_error partition_check_epoch(const struct partition *partition, int32_t
 bool partition_epoch_end(const struct partition *partition, int32_t epoch, int32_t *epoch_found,
                          int64_t *end_offset);
 
+/* Returns the replicated state in a new buf. */
+struct buf *partition_snapshot_write(struct partition *partition);
+/* Fills an empty state.  Returns false when the content is not valid; reset the state then. */
+bool partition_snapshot_restore(struct partition *partition, const uint8_t *content, size_t length);
+
 /* Complete the items that waited for the committed or the flushed offset to move, or for space. */
 void partition_complete_committed(struct partition *partition, uint64_t high_watermark);
 void partition_complete_saved(struct partition *partition);
@@ -121,6 +112,9 @@ enum wire_error partition_check_replicas(const struct partition *partition, bool
                                          const char **message);
 /* Adds the batch to the traffic of the partition and of its shard. */
 void partition_count_appended(struct partition *partition, const struct wire_batch *batch);
+/* Proposes a borrowed batch of a feature, past all checks.  Returns the offset behind the batch, or
+ * 0 when the log takes none now. */
+uint64_t partition_propose_own(struct partition *partition, struct buf *batch);
 /* Appends or refuses waiting batches, as far as possible now. */
 void partition_append_held(struct partition *partition);
 /* Forgets silent producers.  wall_ms: the time for deletions by age; 0: unknown. */

@@ -23,7 +23,7 @@ static bool is_kept_by_all(const struct partition *partition, int64_t offset)
 {
     const struct topic_limits *retention = &partition->rules.retention;
     bool is_cut = partition->rules.tiers ||
-                  (partition->rules.deletes_old && (retention->ms >= 0 || retention->bytes >= 0));
+                  (!partition->rules.is_mirror && (retention->ms >= 0 || retention->bytes >= 0));
     int64_t start = (int64_t)log_start_offset(replica_group_log(partition->group));
     int64_t end = (int64_t)replica_high_watermark(partition->group);
     return offset >= start && (!is_cut || offset - start >= (end - start) / 4);

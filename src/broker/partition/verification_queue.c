@@ -62,7 +62,7 @@ static bool is_decided_here(const struct partition *partition, const struct pend
     if (partition_takes_over(partition)) {
         return false; /* the table still lacks batches and markers of earlier leaders */
     }
-    if (partition_awaits_promotion(partition)) {
+    if (partition_gate(partition) != PARTITION_GATE_OPEN) {
         return false; /* the table holds the producers of another cluster */
     }
     struct scatter_item unused;

@@ -11,9 +11,12 @@
 #include "archive/list.h"
 #include "base/array.h"
 #include "broker/coordinator/coordinator.h"
+#include "broker/mirror/partition_mirror.h"
 #include "broker/partition/partition.h"
+#include "broker/partition/partition_hold.h"
 #include "broker/route/topic_place.h"
 #include "broker/state/broker_shard.h"
+#include "broker/state/data_age.h"
 #include "consumer/progress.h"
 #include "log/log.h"
 
@@ -208,19 +211,24 @@ static void report_continue(struct broker_shard *shard, const void *data)
     memory_free(report);
 }
 
-static void copy_replica(struct report *report, const struct partition_view *replica)
+static void copy_replica(struct report *report, const struct partition *partition,
+                         const struct partition_view *replica)
 {
     struct survey_broker_response_shard *response = &report->part->response;
     const struct log *log = replica_group_log(replica->group);
-    uint64_t silent_ns = io_now_ns(report->shard->loop) - replica->source_heard_ns;
+    const struct mirror_news news = partition_mirror_news(partition);
+    const struct partition_hold hold =
+        partition_held_back(partition, data_age_deletion_time_ms(report->shard));
     response->replicas[response->replicas_count++] = (struct survey_broker_response_replica){
         .raft_group_id = (int64_t)replica_group_id(replica->group),
         .start_offset = (int64_t)replica->start_offset,
         .end_offset = (int64_t)replica_high_watermark(replica->group),
         .size_bytes = (int64_t)log_size_bytes(log),
         .remote_bytes = replica->is_tiered ? (int64_t)archive_list_bytes(replica->tier) : -1,
-        .source_end_offset = replica->source_end_offset,
-        .source_silent_ms = replica->source_heard_ns != 0 ? (int64_t)(silent_ns / NS_PER_MS) : -1,
+        .source_end_offset = news.source_end_offset,
+        .source_silent_ms = news.silent_ms,
+        .holder = wire_string_from(hold.holder != NULL ? hold.holder : ""),
+        .held_offset = hold.holder != NULL ? (int64_t)hold.offset : -1,
         .records_in = (int64_t)replica->traffic.records_in,
         .bytes_in = (int64_t)replica->traffic.bytes_in,
         .bytes_out = (int64_t)replica->traffic.bytes_out,
@@ -253,7 +261,7 @@ static void perform(struct scatter_part *part)
     while ((partition = map_next(&shard->partitions, &position)) != NULL) {
         struct partition_view replica;
         if (partition_view(partition, &replica)) {
-            copy_replica(report, &replica);
+            copy_replica(report, partition, &replica);
         }
     }
     report_continue(shard, &report);

@@ -19,10 +19,9 @@ struct broker_shard;
 struct call_registry_request;
 struct call_registry_response;
 struct cluster_change;
-struct hosted_table;
 struct io_stream;
 struct leader_call_batch;
-struct partition;
+struct partition_feature;
 struct request;
 struct request_configuration;
 struct share_message;
@@ -51,9 +50,8 @@ struct broker_hooks {
     void (*take_producer_id)(struct broker_shard *shard, struct producer_id_wait *wait);
     /* Takes a producer id from the next block that the controller commits for this shard. */
     void (*await_producer_ids)(struct broker_shard *shard, struct producer_id_wait *wait);
-    /* Returns the table that a new partition of an internal topic owns; NULL for other topics. */
-    struct hosted_table *(*new_hosted_table)(struct broker_shard *shard,
-                                             struct partition *partition);
+    /* The features that may attach to a partition; ends with NULL. */
+    const struct partition_feature *const *partition_features;
     /* Sends calls and responses of this turn to one broker, which may be this one. */
     void (*send_leader_calls)(struct broker_shard *shard, const struct leader_call_batch *batch);
     /* Passes a store to the coordinator of share state, on the shard of its partition. */

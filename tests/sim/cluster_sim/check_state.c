@@ -18,7 +18,6 @@
 #include "base/crc32c.h"
 #include "broker/broker.h"
 #include "broker/coordinator/coordinator.h"
-#include "broker/partition/hosted_table.h"
 #include "broker/partition/partition.h"
 #include "broker/partition/partition_state.h"
 #include "cluster/cluster.h"
@@ -112,8 +111,7 @@ static bool state_of_partition(struct cluster_sim *sim, uint32_t host, uint64_t 
         return false;
     }
     uint32_t shard = replica_shard_of_group(raft_group_id, broker_shard_count(broker));
-    const struct partition *partition =
-        partition_find(broker_shard_at(broker, shard), raft_group_id);
+    struct partition *partition = partition_find(broker_shard_at(broker, shard), raft_group_id);
     if (partition == NULL) {
         return false;
     }
@@ -130,8 +128,8 @@ static bool state_of_partition(struct cluster_sim *sim, uint32_t host, uint64_t 
         coordinator_find(partition->shard, INTERNAL_TOPIC_OFFSETS, partition->spec.raft_group_id);
     if (groups != NULL) {
         state->digest += digest_groups(coordinator_enter(groups));
-    } else if (partition->hosted != NULL) {
-        struct buf *content = partition->hosted->type->snapshot_write(partition->hosted);
+    } else if (partition->is_internal) {
+        struct buf *content = coordinator_feature.snapshot_write(partition);
         state->digest += content == NULL ? 0 : digest_of(content);
     }
     return true;

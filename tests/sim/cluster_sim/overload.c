@@ -25,7 +25,7 @@ static void shrink_limits(const struct overload *overload, struct broker_shard *
     struct partition *partition;
     size_t position = 0;
     while ((partition = map_next(&shard->partitions, &position)) != NULL) {
-        if (partition->state == PARTITION_RUNNING && partition->hosted == NULL &&
+        if (partition->state == PARTITION_RUNNING && !partition->is_internal &&
             shard->replicas != NULL &&
             replica_group_is_running(shard->replicas, partition->spec.raft_group_id)) {
             partition->held_bytes_max = overload->room_bytes_max;

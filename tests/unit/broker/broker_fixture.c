@@ -4,12 +4,12 @@
  */
 #include "broker_fixture.h"
 #include "broker/api/producer_ids.h"
-#include "broker/coordinator/coordinator.h"
 #include "broker/coordinator/txn_message.h"
 #include "broker/state/broker_hooks.h"
 
 #include "broker/api/fetch_session.h"
 #include "broker/partition/partition.h"
+#include "broker/shard_parts.h"
 #include "broker/state/shard_service.h"
 #include "cluster/internal_topic.h"
 #include "fake_group.h"
@@ -57,7 +57,7 @@ void fixture_open(struct fixture *fixture)
 
     struct broker_shard *shard = &fixture->shard;
     static const struct broker_hooks hooks = {.take_producer_id = producer_ids_take,
-                                              .new_hosted_table = coordinator_new,
+                                              .partition_features = partition_feature_table,
                                               .send_leader_calls = txn_message_send};
     shard->hooks = &hooks;
     shard->config = &fixture->config;

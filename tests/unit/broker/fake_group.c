@@ -663,6 +663,12 @@ uint64_t log_retention_end(const struct log *log, const struct log_retention *re
     return 0;
 }
 
+uint64_t log_offset_after(const struct log *log, uint64_t index)
+{
+    (void)log;
+    return index;
+}
+
 uint64_t log_pending_start_offset(const struct log *log)
 {
     return log->start_offset;

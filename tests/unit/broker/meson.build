@@ -25,7 +25,7 @@ test('broker_toy_coordinator', executable('test_toy_coordinator', 'test_toy_coor
   link_whole: partition_test_library, dependencies: partition_base), suite: 'unit')
 
 # Over the real ones, on disk.
-test('broker_partition', executable('test_partition', 'test_partition.c', 'exchange.c', 'fake_controller.c',
+test('broker_partition', executable('test_partition', 'test_partition.c', 'toy_feature.c', 'exchange.c', 'fake_controller.c',
   'fake_peer_handlers.c', 'loop_turn.c',
   dependencies: partition_base + [dependency('zlib'), log_dependency, replica_dependency]), suite: 'unit')
 

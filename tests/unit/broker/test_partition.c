@@ -5,13 +5,14 @@
  * known as duplicates.
  */
 #include "broker/api/fetch_session.h"
-#include "broker/coordinator/coordinator.h"
+#include "broker/backup/partition_pin.h"
 #include "broker/coordinator/txn_message.h"
 #include "broker/partition/partition.h"
 #include "broker/partition/partition_retention.h"
 #include "broker/partition/partition_scatter.h"
 #include "broker/partition/partition_state.h"
 #include "broker/route/leader_table.h"
+#include "broker/shard_parts.h"
 #include "broker/state/broker_hooks.h"
 #include "broker/state/shard_service.h"
 #include "exchange.h"
@@ -120,6 +121,11 @@ static void make_metadata(struct world *world)
     assert_int_equal(world->spec.raft_group_id, GROUP_ID);
 }
 
+extern const struct partition_feature toy_feature;
+
+/* The broker's table with one more row. */
+static const struct partition_feature *features[32] = {&toy_feature};
+
 static void world_open(struct world *world)
 {
     char error[256];
@@ -146,7 +152,10 @@ static void world_open(struct world *world)
                                               .election_ms = 100};
     shard->replicas = replica_manager_new(&options, error, sizeof(error));
     assert_non_null(shard->replicas);
-    static const struct broker_hooks hooks = {.new_hosted_table = coordinator_new,
+    for (size_t i = 0; partition_feature_table[i] != NULL; i++) {
+        features[i + 1] = partition_feature_table[i];
+    }
+    static const struct broker_hooks hooks = {.partition_features = features,
                                               .send_leader_calls = txn_message_send};
     shard->hooks = &hooks;
     shard_start_partition_services(shard);
@@ -687,9 +696,87 @@ static void a_spec_survives_its_description(void **state)
     assert_false(partition_spec_decode(&read, description, length));
 }
 
+/* ---- Features ---- */
+
+static void no_two_features_share_a_kind_of_note_or_a_mark(void **state)
+{
+    (void)state;
+    for (const struct partition_feature *const *row = partition_feature_table; *row != NULL;
+         row++) {
+        for (const struct partition_feature *const *later = row + 1; *later != NULL; later++) {
+            assert_int_equal((*row)->note_kinds & (*later)->note_kinds, 0);
+            assert_true((*row)->snapshot_mark >= 0 ||
+                        (*row)->snapshot_mark != (*later)->snapshot_mark);
+        }
+    }
+}
+
+/* Gives each batch a segment, and lets retention want all closed ones. */
+static struct partition *start_without_space(struct world *world)
+{
+    assert_int_equal(start(world), REPLICA_OK);
+    struct partition *partition = partition_find(&world->shard, GROUP_ID);
+    struct topic_rules rules = partition->rules;
+    rules.segment.bytes = 14;
+    rules.retention = (struct topic_limits){.ms = -1, .bytes = 0};
+    partition_configure(&world->shard, GROUP_ID, &rules);
+    return partition;
+}
+
+static void expect_retention_up_to(struct partition *partition, uint64_t offset, const char *holder)
+{
+    const struct log *log = replica_group_log(partition->group);
+    uint64_t end_ns = thread_cpu_ns() + PATIENCE_NS;
+    do {
+        assert_true(thread_cpu_ns() < end_ns);
+        partition_apply_retention(partition, 1000);
+        shard_turn(partition->shard);
+    } while (log_start_offset(log) < offset);
+    assert_int_equal(log_start_offset(log), offset);
+    const struct partition_hold hold = partition_held_back(partition, 1000);
+    assert_string_equal(hold.holder != NULL ? hold.holder : "", holder);
+    assert_int_equal(hold.offset, *holder != '\0' ? offset : PARTITION_NO_HOLD);
+}
+
+static void a_toy_feature_takes_one_row_and_one_file(void **state)
+{
+    (void)state;
+    const struct batch_spec one = {.record_count = 1};
+    const struct batch_spec two = {.record_count = 2};
+    struct world world;
+    world_open(&world);
+    struct partition *partition = start_without_space(&world);
+    assert_int_equal(produce_to_leader(&world, &two), 0);
+    assert_null(partition->attachments);
+
+    assert_int_equal(replica_propose_note(partition->group, (const uint8_t[16]){31, [15] = 5}, 16),
+                     REPLICA_OK);
+    while (produce_to_leader(&world, &one) < 7) {
+    }
+    partition_pin(partition, 3);
+    expect_retention_up_to(partition, 3, "backup");
+    partition_pin(partition, 6);
+    expect_retention_up_to(partition, 5, "bookmark");
+
+    /* The note has left the log, so the bookmark comes from the snapshot. */
+    assert_int_equal(stop(&world, false), REPLICA_OK);
+    partition = start_without_space(&world);
+    assert_int_equal(produce(&world, &two).error_code, WIRE_ERROR_POLICY_VIOLATION);
+    expect_retention_up_to(partition, 5, "bookmark");
+
+    assert_int_equal(replica_propose_note(partition->group, (const uint8_t[16]){31, [15] = 8}, 16),
+                     REPLICA_OK);
+    assert_int_equal(produce_to_leader(&world, &one), 8);
+    expect_retention_up_to(partition, 8, ""); /* the active segment would stay anyway */
+    assert_int_equal(stop(&world, false), REPLICA_OK);
+    world_close(&world);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(no_two_features_share_a_kind_of_note_or_a_mark),
+        cmocka_unit_test(a_toy_feature_takes_one_row_and_one_file),
         cmocka_unit_test(what_was_acknowledged_outlives_a_restart),
         cmocka_unit_test(the_age_of_a_producer_outlives_a_restart),
         cmocka_unit_test(old_records_go_and_stay_gone),

@@ -3,8 +3,8 @@
  * test_schema_validation.c -- tests Produce to topics that demand schema ids, over a registry and a
  * clock that the test plays.
  */
-#include "broker/partition/subject_cache.h"
 #include "broker/state/broker_hooks.h"
+#include "broker/validation/subject_cache.h"
 #include "broker_fixture.h"
 #include "cluster/feature.h"
 #include "cluster/plan.h"

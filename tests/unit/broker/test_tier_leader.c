@@ -7,10 +7,11 @@
 
 #include "base/memory.h"
 #include "broker/controller/controller.h"
-#include "broker/partition/range_upload.h"
-#include "broker/partition/tier_leader.h"
-#include "broker/partition/tier_state.h"
+#include "broker/partition/attachment.h"
 #include "broker/state/data_age.h"
+#include "broker/tier/range_upload.h"
+#include "broker/tier/tier_leader.h"
+#include "broker/tier/tier_state.h"
 
 #define TERM 5
 #define GRACE_MS 1000
@@ -198,7 +199,7 @@ static void commit_notes(void)
     while (world.applied_count < world.note_count) {
         const struct archive_note *note = &world.notes[world.applied_count++];
         archive_list_apply(&world.partition.tier, note);
-        tier_leader_applied(world.partition.tier_leader, note);
+        tier_leader_applied(tier_of(&world.partition)->leader, note);
     }
     run_timer();
 }
@@ -250,6 +251,7 @@ static void configure(const char *name, const char *value)
     cluster_plan_alter_topic_config(world.shard.metadata, &world.partition.spec.topic_id,
                                     &alteration, 1, false, &record, &problem);
     world.partition.rules = fixture_apply(world.shard.metadata, &record).topic->rules;
+    attachments_add_wanted(&world.partition);
 }
 
 static void switch_off(void)
@@ -298,9 +300,12 @@ static bool next_sweep_deletes(const struct archive_object *object)
 static int set_up(void **state)
 {
     (void)state;
+    static const struct partition_feature *const features[] = {&tier_feature, NULL};
+    static const struct broker_hooks hooks = {.partition_features = features};
     world = (struct world){
         .config = {.archive_delete_delay_ms = GRACE_MS},
         .shard = {.config = &world.config,
+                  .hooks = &hooks,
                   .metadata = fixture_cluster(1, NULL),
                   .metadata_is_loaded = true,
                   .store = (struct io_store_client *)&world},
@@ -321,7 +326,7 @@ static int set_up(void **state)
 static int tear_down(void **state)
 {
     (void)state;
-    partition_tier_reset(&world.partition);
+    attachments_free(&world.partition);
     for (size_t i = 0; i < world.upload_count; i++) {
         if (world.uploads[i] != NULL) {
             end_upload(i, RANGE_UPLOAD_GONE);
@@ -397,12 +402,11 @@ static void the_list_begins_behind_a_deletion_that_is_not_committed_yet(void **s
 static void replicas_keep_all_that_is_not_archived(void **state)
 {
     (void)state;
-    const struct log_retention total = {.kept_offsets = 5};
-    assert_int_equal(partition_local_retention(&world.partition, &total).kept_offsets, 1000);
+    assert_int_equal(tier_feature.hold(&world.partition, PARTITION_LOCAL_RETENTION), 0);
     archive_up_to(20);
-    assert_int_equal(partition_local_retention(&world.partition, &total).kept_offsets, 1000);
-    world.partition.tier_probed_offset = 20;
-    assert_int_equal(partition_local_retention(&world.partition, &total).kept_offsets, 980);
+    assert_int_equal(tier_feature.hold(&world.partition, PARTITION_LOCAL_RETENTION), 0);
+    tier_of(&world.partition)->probed_offset = 20;
+    assert_int_equal(tier_feature.hold(&world.partition, PARTITION_LOCAL_RETENTION), 20);
     switch_off(); /* or this broker has old metadata */
     assert_true(partition_is_tiered(&world.partition));
 }

@@ -3,7 +3,7 @@
  * test_tombstone_floor.c -- tests the offset up to which tombstones may be deleted: all replicas
  * must have compacted that far at the same time.
  */
-#include "broker/partition/tombstone_floor.h"
+#include "broker/compaction/tombstone_floor.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,0 +1,492 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * delay_forwarder.c -- the leader of a delay topic's partition forwards the records that are due.
+ *
+ *     NEW -> IDLE -> PLANNED -> ANNOUNCED -> SENT -> IDLE
+ *
+ * A round is announced in the partition's own log before any of its records leaves.  The
+ * announcement names the records, the producer id and the epoch.  So a later leader sends the same
+ * batches, and the target appends them once.  The next announcement says that the round is over.
+ *
+ * Every event only sets the timer, and all work begins in take_turn().  Nothing changes while a
+ * read is under way.
+ */
+#include "base/task.h"
+#include "broker/delay/partition_delay.h"
+
+#include "base/memory.h"
+#include "base/trace.h"
+#include "broker/delay/delay_round.h"
+#include "broker/partition/appender.h"
+#include "broker/peer/cluster_time.h"
+#include "broker/state/broker_shard.h"
+
+#include <inttypes.h>
+#include <string.h>
+
+#define MS 1000000ull
+#define NEVER UINT64_MAX
+#define ROUND_PAUSE_NS (5 * MS) /* between two announcements, so that a round has many records */
+#define RETRY_NS (20 * MS)
+#define LOOK_NS (1000 * MS)  /* at the clock and the target; also the pause after a failure */
+#define CLOSE_NS (1000 * MS) /* without a further round, until the end of one is stored */
+#define STALL_NS (30000 * MS)
+#define READ_BYTES (512u * 1024)
+#define ROUND_BYTES_MAX (1024 * 1024)
+#define ORIGIN_BYTES 48 /* of the added header, without the topic's name */
+
+enum phase { PHASE_NEW, PHASE_IDLE, PHASE_PLANNED, PHASE_ANNOUNCED, PHASE_SENT };
+
+struct delay_append {
+    struct append append;
+    struct list_node node;
+    struct delay_forwarder *forwarder;
+};
+
+struct delay_forwarder {
+    struct partition *partition; /* NULL: the forwarder has ended, and its last read frees it */
+    struct broker_shard *shard;
+    uint64_t term;
+    enum phase phase;
+    struct io_timer timer;
+    struct delay_schedule schedule;
+    struct delay_round round;
+    struct record_read scan;
+    bool is_scanning;
+    uint64_t batch_offsets; /* records in the batch that was scanned last */
+    struct list appends;
+    enum wire_error refusal; /* of an append of this round */
+    struct producer_id_wait producer_wait;
+    uint64_t awaited_offset; /* behind the newest progress in the log; 0: unknown */
+    uint64_t announced_ns;
+    uint64_t paused_until_ns;
+    uint64_t due_since_ns; /* since when records are due and no round has ended; 0: none is due */
+    bool is_stalled;
+    uint64_t counted; /* the share in the gauge of waiting records */
+};
+
+static void delay_forwarder_wake(struct delay_forwarder *forwarder)
+{
+    if (forwarder != NULL) {
+        io_timer_start(forwarder->shard->loop, &forwarder->timer, 0);
+    }
+}
+
+static uint64_t now_ns(const struct delay_forwarder *forwarder)
+{
+    return io_now_ns(forwarder->shard->loop);
+}
+
+static struct log *log_of(const struct delay_forwarder *forwarder)
+{
+    return replica_group_log(forwarder->partition->group);
+}
+
+static const struct cluster_topic *target_of(const struct delay_forwarder *forwarder)
+{
+    return cluster_delay_target(forwarder->shard->metadata, &forwarder->partition->spec.topic_id);
+}
+
+static bool is_committed(const struct delay_forwarder *forwarder)
+{
+    return replica_high_watermark(forwarder->partition->group) >= forwarder->awaited_offset;
+}
+
+static void forwarder_free(struct delay_forwarder *forwarder)
+{
+    delay_round_clear(&forwarder->round);
+    delay_schedule_free(&forwarder->schedule);
+    memory_free(forwarder);
+}
+
+/* ---- Reads ---- */
+
+static bool is_reading(const struct delay_forwarder *forwarder)
+{
+    return forwarder->is_scanning || forwarder->round.read_count > 0;
+}
+
+static void end_read(struct delay_forwarder *forwarder, enum wire_error error)
+{
+    if (error == WIRE_ERROR_KAFKA_STORAGE_ERROR) {
+        forwarder->paused_until_ns = now_ns(forwarder) + LOOK_NS;
+    }
+    if (is_reading(forwarder)) {
+        return;
+    }
+    if (forwarder->partition == NULL) {
+        forwarder_free(forwarder);
+    } else {
+        delay_forwarder_wake(forwarder);
+    }
+}
+
+static void round_read(struct delay_round *round, enum wire_error error)
+{
+    end_read(container_of(round, struct delay_forwarder, round), error);
+}
+
+static void visit(struct record_read *read, const struct wire_batch *batch,
+                  const struct wire_record *record)
+{
+    struct delay_forwarder *forwarder = container_of(read, struct delay_forwarder, scan);
+    int64_t due_ms;
+    (void)delay_record_due(batch, record, &due_ms);
+    delay_schedule_add(&forwarder->schedule, batch->base_offset + record->offset_delta, due_ms,
+                       (size_t)record->encoded.length + ORIGIN_BYTES +
+                           strlen(read->partition->spec.topic));
+    forwarder->batch_offsets = (uint64_t)batch->record_count;
+}
+
+static void scanned(struct record_read *read, enum wire_error error)
+{
+    struct delay_forwarder *forwarder = container_of(read, struct delay_forwarder, scan);
+    forwarder->is_scanning = false;
+    delay_schedule_scanned(&forwarder->schedule, (int64_t)read->offset);
+    if (error == WIRE_ERROR_CORRUPT_MESSAGE) { /* only a batch from before delay.target */
+        trace_error("partition %s-%" PRIu32 ": the batch before offset %" PRIu64
+                    " cannot be decompressed, so its records are not forwarded",
+                    read->partition->spec.topic, read->partition->spec.partition, read->offset);
+    }
+    end_read(forwarder, error);
+}
+
+static void scan(struct delay_forwarder *forwarder)
+{
+    const struct delay_schedule *schedule = &forwarder->schedule;
+    int64_t end_offset =
+        delay_schedule_scan_end(schedule, (int64_t)partition_stable_offset(forwarder->partition));
+    if (schedule->scanned_offset < end_offset) {
+        forwarder->scan = (struct record_read){.offset = (uint64_t)schedule->scanned_offset,
+                                               .end_offset = (uint64_t)end_offset,
+                                               .bytes_max = READ_BYTES,
+                                               .skips_aborted = true,
+                                               .visit = visit,
+                                               .done = scanned};
+        forwarder->is_scanning = true;
+        record_read_start(forwarder->partition, &forwarder->scan);
+    }
+}
+
+/* ---- Appends ---- */
+
+static void appended(struct append *append, enum wire_error error)
+{
+    struct delay_append *own = container_of(append, struct delay_append, append);
+    if (error != WIRE_ERROR_NONE) {
+        own->forwarder->refusal = error;
+    }
+    delay_forwarder_wake(own->forwarder);
+    list_remove(&own->node);
+    memory_free(own);
+}
+
+static void cancel_appends(struct delay_forwarder *forwarder)
+{
+    struct list_node *node;
+    while ((node = list_take_first(&forwarder->appends)) != NULL) {
+        struct delay_append *own = container_of(node, struct delay_append, node);
+        append_cancel(&own->append);
+        memory_free(own);
+    }
+}
+
+static void send_batches(struct delay_forwarder *forwarder, int64_t time_ms)
+{
+    const struct delay_route *route = &forwarder->schedule.progress.route;
+    struct append append = {.topic_id = route->target_id,
+                            .writer = TOPIC_WRITER_DELAY,
+                            .has_producer = true,
+                            .producer = {route->producer_id, route->producer_epoch},
+                            .done = appended};
+    while ((append.batch = delay_round_take_batch(&forwarder->round, &forwarder->partition->spec,
+                                                  route, time_ms, &append.partition)) != NULL) {
+        struct delay_append *own = memory_allocate(sizeof *own);
+        *own = (struct delay_append){.append = append, .forwarder = forwarder};
+        list_node_init(&own->node);
+        list_append(&forwarder->appends, &own->node);
+        append_start(forwarder->shard, &own->append);
+    }
+    delay_round_clear(&forwarder->round);
+    forwarder->refusal = WIRE_ERROR_NONE;
+}
+
+/* ---- The phases: each returns the time until it needs the next turn ---- */
+
+static bool propose(struct delay_forwarder *forwarder, const struct delay_progress *progress,
+                    int64_t time_ms)
+{
+    struct buf *batch = delay_progress_batch(progress, time_ms);
+    uint64_t end_offset = partition_propose_own(forwarder->partition, batch);
+    buf_release(batch);
+    if (end_offset > 0) {
+        forwarder->awaited_offset = end_offset;
+        forwarder->announced_ns = now_ns(forwarder);
+    }
+    return end_offset > 0;
+}
+
+/* An earlier forwarder of this term may have left a progress that is not committed yet. */
+static uint64_t load(struct delay_forwarder *forwarder)
+{
+    const struct delay_progress *progress = &delay_of(forwarder->partition)->progress;
+    if (forwarder->awaited_offset == 0) {
+        forwarder->awaited_offset = log_next_offset(log_of(forwarder));
+    }
+    if (!is_committed(forwarder)) {
+        return NEVER;
+    }
+    delay_schedule_init(&forwarder->schedule, progress);
+    forwarder->phase = forwarder->schedule.progress.is_open ? PHASE_ANNOUNCED : PHASE_IDLE;
+    return 0;
+}
+
+static size_t round_bytes_max(const struct delay_forwarder *forwarder)
+{
+    int64_t bytes =
+        cluster_delay_limits(forwarder->shard->metadata, &forwarder->partition->spec.topic_id)
+            .message_bytes_max;
+    return (size_t)(bytes < ROUND_BYTES_MAX ? bytes : ROUND_BYTES_MAX);
+}
+
+/* Stores the end of the last round, and frees for retention what has been forwarded. */
+static uint64_t close_round(struct delay_forwarder *forwarder, int64_t time_ms)
+{
+    const struct delay_progress *stored = &delay_of(forwarder->partition)->progress;
+    const struct delay_progress *progress = &forwarder->schedule.progress;
+    if (!is_committed(forwarder) ||
+        (!stored->is_open && stored->oldest_offset >= progress->oldest_offset)) {
+        return NEVER;
+    }
+    uint64_t since_ns = now_ns(forwarder) - forwarder->announced_ns;
+    if (since_ns < CLOSE_NS) {
+        return CLOSE_NS - since_ns;
+    }
+    return propose(forwarder, progress, time_ms) ? NEVER : RETRY_NS;
+}
+
+static uint64_t plan(struct delay_forwarder *forwarder, struct time_range time)
+{
+    struct delay_schedule *schedule = &forwarder->schedule;
+    uint64_t since_ns = now_ns(forwarder) - forwarder->announced_ns;
+    if (since_ns < ROUND_PAUSE_NS) {
+        return ROUND_PAUSE_NS - since_ns;
+    }
+    if (delay_schedule_begin_round(schedule, time.earliest_ms, round_bytes_max(forwarder))) {
+        forwarder->phase = PHASE_PLANNED;
+        return 0;
+    }
+    uint64_t pause_ns = close_round(forwarder, time.latest_ms);
+    if (schedule->heap.count == 0) {
+        return pause_ns;
+    }
+    uint64_t due_ms = (uint64_t)delay_schedule_next_ms(schedule) - (uint64_t)time.earliest_ms;
+    uint64_t look_ns = due_ms < LOOK_NS / MS ? due_ms * MS : LOOK_NS;
+    return look_ns < pause_ns ? look_ns : pause_ns;
+}
+
+static void producer_id_taken(struct producer_id_wait *wait, int64_t producer_id)
+{
+    struct delay_forwarder *forwarder = container_of(wait, struct delay_forwarder, producer_wait);
+    forwarder->schedule.progress.route = (struct delay_route){.producer_id = producer_id};
+    if (producer_id >= 0) {
+        delay_forwarder_wake(forwarder);
+    }
+}
+
+static uint64_t announce(struct delay_forwarder *forwarder, struct time_range time)
+{
+    struct delay_progress progress = forwarder->schedule.progress;
+    const struct cluster_topic *target = target_of(forwarder);
+    if (target == NULL || list_is_linked(&forwarder->producer_wait.node)) {
+        return LOOK_NS;
+    }
+    if (progress.route.producer_id < 0 || progress.route.producer_epoch >= INT16_MAX - 1) {
+        forwarder->shard->hooks->take_producer_id(forwarder->shard, &forwarder->producer_wait);
+        return LOOK_NS;
+    }
+    progress.route.target_id = target->id;
+    progress.route.partition_count = (int32_t)target->partition_count;
+    progress.route.newest_group_id =
+        (int64_t)target->partitions[target->partition_count - 1].raft_group_id;
+    progress.route.producer_epoch++;
+    if (!propose(forwarder, &progress, time.latest_ms)) {
+        return RETRY_NS;
+    }
+    forwarder->schedule.progress = progress;
+    forwarder->phase = PHASE_ANNOUNCED;
+    return 0;
+}
+
+/* Reads the records while the announcement is being committed. */
+static uint64_t send_round(struct delay_forwarder *forwarder, struct time_range time)
+{
+    const struct delay_schedule *schedule = &forwarder->schedule;
+    if (forwarder->round.copies == NULL) {
+        delay_round_init(&forwarder->round, &schedule->round, forwarder->batch_offsets, round_read);
+    }
+    if (delay_round_read(&forwarder->round, forwarder->partition,
+                         log_start_offset(log_of(forwarder)))) {
+        return 0;
+    }
+    if (!is_committed(forwarder) || cluster_next_group_id(forwarder->shard->metadata) <=
+                                        (uint64_t)schedule->progress.route.newest_group_id) {
+        return RETRY_NS;
+    }
+    send_batches(forwarder, time.latest_ms);
+    forwarder->phase = PHASE_SENT;
+    return 0;
+}
+
+/* A new announcement may repeat records, so only a deleted target or a producer that the target
+ * rejects leads to one. */
+static uint64_t recover(struct delay_forwarder *forwarder)
+{
+    enum wire_error refusal = forwarder->refusal;
+    bool is_rejected = refusal == WIRE_ERROR_INVALID_PRODUCER_EPOCH ||
+                       refusal == WIRE_ERROR_OUT_OF_ORDER_SEQUENCE_NUMBER ||
+                       refusal == WIRE_ERROR_INVALID_TXN_STATE;
+    cancel_appends(forwarder);
+    if (is_rejected) {
+        forwarder->schedule.progress.route.producer_id = -1;
+    }
+    forwarder->phase =
+        is_rejected || refusal == WIRE_ERROR_UNKNOWN_TOPIC_ID ? PHASE_PLANNED : PHASE_ANNOUNCED;
+    forwarder->paused_until_ns = now_ns(forwarder) + LOOK_NS;
+    return LOOK_NS;
+}
+
+static uint64_t finish(struct delay_forwarder *forwarder)
+{
+    if (forwarder->refusal != WIRE_ERROR_NONE) {
+        return recover(forwarder);
+    }
+    if (!list_is_empty(&forwarder->appends)) {
+        return LOOK_NS;
+    }
+    counter_add(&forwarder->shard->stats.delay.forwarded, forwarder->schedule.round.count);
+    delay_schedule_end_round(&forwarder->schedule);
+    forwarder->due_since_ns = 0;
+    forwarder->phase = PHASE_IDLE;
+    return 0;
+}
+
+/* ---- Turns ---- */
+
+static const char *obstacle(struct delay_forwarder *forwarder)
+{
+    struct list_node *first = list_first(&forwarder->appends);
+    if (target_of(forwarder) == NULL) {
+        return "the topic in delay.target does not exist, or leads back here";
+    }
+    if (first != NULL) {
+        return wire_error_text(container_of(first, struct delay_append, node)->append.obstacle);
+    }
+    return wire_error_text(forwarder->refusal != WIRE_ERROR_NONE ? forwarder->refusal
+                                                                 : WIRE_ERROR_REQUEST_TIMED_OUT);
+}
+
+static void set_gauges(struct delay_forwarder *forwarder, uint64_t count, bool is_stalled)
+{
+    struct delay_stats *stats = &forwarder->shard->stats.delay;
+    counter_add(&stats->waiting, count - forwarder->counted);
+    counter_add(&stats->stalled, (uint64_t)is_stalled - (uint64_t)forwarder->is_stalled);
+    forwarder->counted = count;
+    forwarder->is_stalled = is_stalled;
+}
+
+static void report(struct delay_forwarder *forwarder)
+{
+    const struct delay_schedule *schedule = &forwarder->schedule;
+    if (schedule->progress.is_open && forwarder->due_since_ns == 0) {
+        forwarder->due_since_ns = now_ns(forwarder);
+    }
+    bool is_stalled =
+        forwarder->due_since_ns != 0 && now_ns(forwarder) - forwarder->due_since_ns >= STALL_NS;
+    if (is_stalled && !forwarder->is_stalled) {
+        trace_warn("partition %s-%" PRIu32 " cannot forward its delayed records (%s); they wait "
+                   "until the topic in delay.target takes them",
+                   forwarder->partition->spec.topic, forwarder->partition->spec.partition,
+                   obstacle(forwarder));
+    }
+    set_gauges(forwarder, schedule->heap.count + schedule->round.count, is_stalled);
+}
+
+static uint64_t work(struct delay_forwarder *forwarder, struct time_range time)
+{
+    if (forwarder->phase == PHASE_NEW) {
+        return load(forwarder);
+    }
+    delay_schedule_forget(&forwarder->schedule, (int64_t)log_start_offset(log_of(forwarder)));
+    uint64_t pause_ns = LOOK_NS;
+    if (delay_schedule_is_loaded(&forwarder->schedule)) {
+        pause_ns = forwarder->phase == PHASE_IDLE        ? plan(forwarder, time)
+                   : forwarder->phase == PHASE_PLANNED   ? announce(forwarder, time)
+                   : forwarder->phase == PHASE_ANNOUNCED ? send_round(forwarder, time)
+                                                         : finish(forwarder);
+    }
+    if (pause_ns > 0) {
+        scan(forwarder);
+    }
+    return pause_ns;
+}
+
+static void take_turn(struct io_timer *timer)
+{
+    task_begin("delay_forwarder");
+    struct delay_forwarder *forwarder = container_of(timer, struct delay_forwarder, timer);
+    const struct partition *partition = forwarder->partition;
+    struct broker_shard *shard = forwarder->shard;
+    struct time_range time;
+    uint64_t pause_ns = RETRY_NS;
+    if (!is_reading(forwarder) && now_ns(forwarder) >= forwarder->paused_until_ns &&
+        partition->state == PARTITION_RUNNING && !shard->is_closing &&
+        replica_group_is_running(shard->replicas, partition->spec.raft_group_id) &&
+        cluster_time(shard, &time)) {
+        pause_ns = work(forwarder, time);
+    }
+    report(forwarder);
+    if (pause_ns != NEVER && !is_reading(forwarder) && !io_timer_is_running(timer)) {
+        io_timer_start(shard->loop, timer, pause_ns > 0 ? now_ns(forwarder) + pause_ns : 0);
+    }
+}
+
+/* ---- Life ---- */
+
+void delay_forwarder_end(struct delay_forwarder *forwarder)
+{
+    if (forwarder == NULL) {
+        return;
+    }
+    cancel_appends(forwarder);
+    list_remove(&forwarder->producer_wait.node);
+    io_timer_stop(forwarder->shard->loop, &forwarder->timer);
+    set_gauges(forwarder, 0, false);
+    delay_of(forwarder->partition)->forwarder = NULL;
+    forwarder->partition = NULL;
+    if (!is_reading(forwarder)) {
+        forwarder_free(forwarder);
+    }
+}
+
+void delay_forwarder_follow(struct partition *partition)
+{
+    bool is_mirror = partition->rules.is_mirror || partition_gate(partition) != PARTITION_GATE_OPEN;
+    bool is_needed = partition->rules.delays && partition->leadership.is_leader && !is_mirror;
+    struct delay_forwarder *forwarder = delay_of(partition)->forwarder;
+    if (forwarder != NULL && (!is_needed || forwarder->term != partition->leadership.term)) {
+        delay_forwarder_end(forwarder);
+    }
+    if (is_needed && delay_of(partition)->forwarder == NULL) {
+        forwarder = memory_allocate_zeroed(sizeof *forwarder);
+        forwarder->partition = partition;
+        forwarder->shard = partition->shard;
+        forwarder->term = partition->leadership.term;
+        forwarder->producer_wait.done = producer_id_taken;
+        list_node_init(&forwarder->producer_wait.node);
+        list_init(&forwarder->appends);
+        io_timer_init(&forwarder->timer, take_turn);
+        delay_of(partition)->forwarder = forwarder;
+    }
+    delay_forwarder_wake(delay_of(partition)->forwarder);
+}

@@ -1,0 +1,35 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * partition_delay.h -- the state of a delay topic's partition.  docs/design/delay.md explains the
+ * whole.
+ *
+ * Locality: the shard of the partition.
+ *
+ * Private: for this folder alone.
+ */
+#ifndef BROKER_DELAY_PARTITION_DELAY_H
+#define BROKER_DELAY_PARTITION_DELAY_H
+
+#include "broker/partition/partition_state.h"
+#include "delay/progress.h"
+
+extern const struct partition_feature delay_feature;
+
+struct partition_delay {
+    int64_t stamp_ms; /* time of the newest batch */
+    bool has_progress;
+    struct delay_progress progress;    /* the newest applied one, or DELAY_PROGRESS_NONE */
+    struct delay_forwarder *forwarder; /* NULL unless this broker leads */
+};
+
+static inline struct partition_delay *delay_of(const struct partition *partition)
+{
+    return partition_attached(partition, &delay_feature);
+}
+
+/* Starts, wakes or ends the forwarder, as the partition now needs. */
+void delay_forwarder_follow(struct partition *partition);
+/* Accepts NULL. */
+void delay_forwarder_end(struct delay_forwarder *forwarder);
+
+#endif

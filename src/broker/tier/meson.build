@@ -1,0 +1,9 @@
+# Tiered storage, as a feature of partitions.
+broker_sources += files(
+  'range_upload.c',
+  'tier_feature.c',
+  'tier_leader.c',
+  'tier_probe.c',
+  'tier_sweep.c',
+  'tier_upload.c',
+)
