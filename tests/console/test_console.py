@@ -426,6 +426,8 @@ def test_mirror_lag_tiers_and_the_last_backup_are_shown(browser, trial):
     check_page(browser)
     browser.click("copy")
     browser.sees(f"A mirror of {MARKUP}, 7 messages behind")
+    change(broker, "configs", {"topic": "copy", "configs": {"retention.ms": "1"}})
+    browser.sees("held by mirror from offset 0")
     assert browser.texts(".primary") == []
     change(broker, "configs", {"topic": "copy", "configs": {"mirror.error": MARKUP}})
     browser.sees(f"Stopped: {MARKUP}")

@@ -160,7 +160,18 @@ bool partitions_search_time(struct admin_client *admin, const struct partition_s
 
 /* ---- Sizes ---- */
 
-static void take_sizes(const struct admin_client *admin, const struct partition_set *partitions,
+static void take_hold(struct admin_client *admin,
+                      const struct describe_log_dirs_response_describe_log_dirs_partition *replica,
+                      struct partition_size *size)
+{
+    if (replica->holder.length > 0 &&
+        (size->holder == NULL || replica->held_offset < size->held_offset)) {
+        size->holder = admin_copy_string(admin, replica->holder);
+        size->held_offset = replica->held_offset;
+    }
+}
+
+static void take_sizes(struct admin_client *admin, const struct partition_set *partitions,
                        const struct describe_log_dirs_response_describe_log_dirs_topic *topic,
                        struct partition_size *sizes)
 {
@@ -172,6 +183,7 @@ static void take_sizes(const struct admin_client *admin, const struct partition_
         if (position >= 0) {
             sizes[position].bytes = MAX(sizes[position].bytes, bytes);
             sizes[position].disk_bytes = MAX(sizes[position].disk_bytes, 0) + bytes;
+            take_hold(admin, &topic->partitions[i], &sizes[position]);
         }
     }
 }
@@ -179,11 +191,11 @@ static void take_sizes(const struct admin_client *admin, const struct partition_
 struct partition_size *partitions_try_sizes(struct admin_client *admin,
                                             const struct partition_set *partitions)
 {
-    const struct describe_log_dirs_request request = {.topics_count = -1};
+    const struct describe_log_dirs_request request = {.topics_count = -1, .with_holds = true};
     struct describe_log_dirs_response response;
     struct partition_size *sizes = admin_allocate(admin, (size_t)partitions->count, sizeof *sizes);
     for (int32_t i = 0; i < partitions->count; i++) {
-        sizes[i] = (struct partition_size){-1, -1};
+        sizes[i] = (struct partition_size){.bytes = -1, .disk_bytes = -1};
     }
     for (int32_t i = 0; i < admin->broker_count; i++) {
         if (!ADMIN_CALL(admin, &admin->brokers[i], describe_log_dirs, &request, &response)) {

@@ -18,8 +18,10 @@ struct offset_range {
 };
 
 struct partition_size {
-    int64_t bytes;      /* of the largest replica */
-    int64_t disk_bytes; /* of all replicas on running brokers */
+    int64_t bytes;       /* of the largest replica */
+    int64_t disk_bytes;  /* of all replicas on running brokers */
+    const char *holder;  /* keeps records of a replica from retention or compaction; NULL: none */
+    int64_t held_offset; /* the lowest of all replicas */
 };
 
 /* ---- From the brokers that respond soon ---- */

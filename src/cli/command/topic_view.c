@@ -28,7 +28,8 @@ static struct offset_range range_at(const struct topic_view *view, int32_t posit
 
 static struct partition_size size_at(const struct topic_view *view, int32_t position)
 {
-    return view->sizes != NULL ? view->sizes[position] : (struct partition_size){-1, -1};
+    return view->sizes != NULL ? view->sizes[position]
+                               : (struct partition_size){.bytes = -1, .disk_bytes = -1};
 }
 
 /* ---- list ---- */
@@ -165,14 +166,17 @@ json_t *topic_view_partitions(const struct topic_view *view, const struct admin_
         if (position >= 0) {
             const struct offset_range range = range_at(view, position);
             const struct partition_size size = size_at(view, position);
-            json_array_append_new(
-                rows,
-                json_pack("{si si so so so so so so}", "partition", at->index, "leader", at->leader,
-                          "replicas", tool_json_ids(at->replicas.ids, at->replicas.count),
-                          "in_sync", tool_json_ids(at->in_sync.ids, at->in_sync.count),
-                          "start_offset", tool_json_number(range.start), "end_offset",
-                          tool_json_number(range.end), "bytes", tool_json_number(size.bytes),
-                          "disk_bytes", tool_json_number(size.disk_bytes)));
+            json_t *row = json_pack(
+                "{si si so so so so so so}", "partition", at->index, "leader", at->leader,
+                "replicas", tool_json_ids(at->replicas.ids, at->replicas.count), "in_sync",
+                tool_json_ids(at->in_sync.ids, at->in_sync.count), "start_offset",
+                tool_json_number(range.start), "end_offset", tool_json_number(range.end), "bytes",
+                tool_json_number(size.bytes), "disk_bytes", tool_json_number(size.disk_bytes));
+            if (size.holder != NULL) {
+                json_object_set_new(row, "held_by", tool_json_text(size.holder));
+                json_object_set_new(row, "held_offset", tool_json_number(size.held_offset));
+            }
+            json_array_append_new(rows, row);
         }
     }
     return rows;
@@ -250,6 +254,17 @@ static const struct table_column tiered_columns[] = {
     {">LOCAL SIZE", .size = "bytes"},
     {0}};
 
+static void print_holds(const json_t *rows)
+{
+    FOR_EACH_ITEM (row, rows) {
+        if (json_object_get(row, "held_by") != NULL) {
+            printf("  partition %lld is held by %s from offset %lld\n",
+                   member_number(row, "partition"), member_text(row, "held_by"),
+                   member_number(row, "held_offset"));
+        }
+    }
+}
+
 static void print_topic(const struct tool_options *options, const struct topic_view *view,
                         const struct admin_topic *topic, json_t *configs)
 {
@@ -260,6 +275,7 @@ static void print_topic(const struct tool_options *options, const struct topic_v
            topic->partition_count == 1 ? "" : "s");
     if (options->prefers_tables) {
         table_print(rows, is_tiered(configs) ? tiered_columns : partition_columns);
+        print_holds(rows);
     } else {
         FOR_EACH_ITEM (row, rows) {
             print_partition(row);

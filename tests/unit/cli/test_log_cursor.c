@@ -241,6 +241,11 @@ const struct admin_partition *admin_find_partition(const struct admin_client *ad
     return wire_string_equal(topic, jobs.name) && index == partition.index ? &partition : NULL;
 }
 
+const char *admin_copy_string(struct admin_client *admin, struct wire_string text)
+{
+    return admin_allocate(admin, (size_t)text.length + 1, 1);
+}
+
 void *admin_allocate(struct admin_client *admin, size_t count, size_t size)
 {
     (void)admin;
