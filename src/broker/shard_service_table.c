@@ -25,7 +25,7 @@
 #include "broker/partition/appender.h"
 #include "broker/partition/partition_retention.h"
 #include "broker/partition/partition_scatter.h"
-#include "broker/partition/remote_cache.h"
+#include "broker/partition/record_read.h"
 #include "broker/peer/generation_keeper.h"
 #include "broker/peer/peer_link.h"
 #include "broker/peer/peer_presence.h"
@@ -40,6 +40,7 @@
 #include "broker/share/share_fetch.h"
 #include "broker/state/archive_store.h"
 #include "broker/state/data_age.h"
+#include "broker/tier/remote_cache.h"
 #include "broker/tier/tier_leader.h"
 #include "broker/validation/subject_cache.h"
 
@@ -80,6 +81,7 @@ const struct shard_service *const shard_service_table[] = {
     &remote_cache_service,
     &delayed_operation_service, /* after all whose end of a turn may fulfil a condition */
     &connection_service,
+    &record_read_service,
     &share_service,
     &peer_link_service,
     &producer_id_service,

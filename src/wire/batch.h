@@ -137,6 +137,10 @@ struct wire_record_reader;
 struct wire_record_reader *wire_record_reader_open(const struct wire_batch *batch,
                                                    size_t output_bytes_max);
 bool wire_record_reader_next(struct wire_record_reader *reader, struct wire_record *record);
+/* Decompresses towards the next record, but stops when wire_record_reader_bytes() has reached
+ * until_bytes.  Returns false when the record needs more.  Otherwise wire_record_reader_next()
+ * will return without decompressing. */
+bool wire_record_reader_prepare(struct wire_record_reader *reader, size_t until_bytes);
 const char *wire_record_reader_error(const struct wire_record_reader *reader);
 /* Returns true when the error is that the records exceed output_bytes_max.  The batch may still be
  * valid. */

@@ -70,11 +70,12 @@ static void make_room(struct wire_record_reader *reader)
     reader->window = reader->memory;
 }
 
-/* Decompresses until the window has this many unread bytes.  Returns false when there are fewer. */
-static bool fill(struct wire_record_reader *reader, size_t wanted)
+/* Decompresses until the window has this many unread bytes, but no more than until_bytes of the
+ * whole batch.  Returns false when there are fewer. */
+static bool fill_until(struct wire_record_reader *reader, size_t wanted, size_t until_bytes)
 {
     while (reader->window_bytes < wanted) {
-        if (reader->decompressor == NULL) {
+        if (reader->decompressor == NULL || wire_record_reader_bytes(reader) >= until_bytes) {
             return false;
         }
         if (reader->memory == NULL ||
@@ -84,14 +85,26 @@ static bool fill(struct wire_record_reader *reader, size_t wanted)
         uint8_t *free_place =
             reader->memory + (reader->window - reader->memory) + reader->window_bytes;
         const size_t room = (size_t)(reader->memory + reader->capacity - free_place);
-        const size_t count = wire_decompressor_read(reader->decompressor, free_place, room);
+        const size_t allowed = until_bytes - wire_record_reader_bytes(reader);
+        const size_t count = wire_decompressor_read(reader->decompressor, free_place,
+                                                    room < allowed ? room : allowed);
         if (count == 0) {
-            reader->error = wire_decompressor_error(reader->decompressor);
             return false;
         }
         reader->window_bytes += count;
     }
     return true;
+}
+
+static bool fill(struct wire_record_reader *reader, size_t wanted)
+{
+    if (fill_until(reader, wanted, SIZE_MAX)) {
+        return true;
+    }
+    if (reader->decompressor != NULL) {
+        reader->error = wire_decompressor_error(reader->decompressor);
+    }
+    return false;
 }
 
 static void consume(struct wire_record_reader *reader, size_t count)
@@ -166,6 +179,25 @@ bool wire_record_reader_next(struct wire_record_reader *reader, struct wire_reco
     reader->records_read++;
     consume(reader, length);
     return true;
+}
+
+/* Leaves every fault, and the end of the data, for wire_record_reader_next() to find. */
+bool wire_record_reader_prepare(struct wire_record_reader *reader, size_t until_bytes)
+{
+    if (reader->decompressor == NULL) {
+        return true;
+    }
+    if (fill_until(reader, LENGTH_BYTES_MAX, until_bytes)) {
+        struct wire_cursor cursor;
+        wire_cursor_init(&cursor, reader->window, LENGTH_BYTES_MAX, NULL);
+        const size_t length = (size_t)wire_read_varint(&cursor);
+        const size_t prefix_bytes = LENGTH_BYTES_MAX - wire_remaining(&cursor);
+        if (length > reader->record_bytes_max ||
+            fill_until(reader, prefix_bytes + length, until_bytes)) {
+            return true;
+        }
+    }
+    return wire_record_reader_bytes(reader) < until_bytes;
 }
 
 const char *wire_record_reader_error(const struct wire_record_reader *reader)

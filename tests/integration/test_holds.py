@@ -43,7 +43,7 @@ def mirror(log):
 
 def holds_of(log):
     """Returns the word of the tool, and that of the admin port."""
-    documents = (json.loads(log.cluster.tool("topic", "describe", log.name, "--json").stdout),
+    documents = (json.loads(log.cluster.tool("topic", "describe", log.name, "-o", "json").stdout),
                  log.cluster.brokers[1].status(f"/v1/topics?name={log.name}"))
     return [(row.get("held_by"), row.get("held_offset")) for each in documents for row in each["partitions"]]
 

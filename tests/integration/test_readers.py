@@ -6,7 +6,6 @@ import pytest
 from cluster import Cluster
 from log_readers import COMMANDS, READERS, READERS_OF_GIGABYTES
 from log_shapes import SHAPES, Log, gigabytes
-from stalls import LONG_TURN
 from transactional import Brokers
 
 KEYS = {"size": 1, "tls": False, "retention_check_ms": 100, "compaction_check_ms": 50, "offsets_topic_partitions": 1,
@@ -32,25 +31,6 @@ OTHER_COMMANDS = {
     "cert": "listener client",
     "profile": "set use list delete",
 }
-
-UNBOUNDED_READ = "record_read.c decompresses a batch on the shard, without a limit"
-# Reader, the beginning of the shape's name, a text of the failure, and the fault. Any other result fails the cell.
-KNOWN_FAULTS = [
-    ("fetch_uncommitted", "archived_compacted", "two empty batches in a row",
-     "a read from the archive lacks the log's rule against empty batches in a row"),
-    *((reader, "gigabytes", "task=record_read", UNBOUNDED_READ) for reader in ("queue_gauge", "last_dead_letter", "delay")),
-]
-
-
-@contextlib.contextmanager
-def known_faults(reader, shape):
-    """Is a strict expected failure that also demands the text of the failure."""
-    for name, shapes, text, fault in KNOWN_FAULTS:
-        if name == reader and shape.startswith(shapes):
-            with pytest.raises(AssertionError, match=text):
-                yield
-            pytest.xfail(fault)
-    yield
 
 
 @pytest.fixture(scope="module")
@@ -80,22 +60,16 @@ def test_a_reader_gets_the_records_of_the_model(clusters, reader, shape):
         log = Log(cluster, Brokers.of(cluster), f"{reader}-{shape}")
         try:
             write(log)
-            with known_faults(reader, shape):
-                READERS[reader](log, other)
+            READERS[reader](log, other)
         finally:
             log.delete()
 
 
-@pytest.mark.alone  # beside other tests, a stall of seconds could outlast the timeouts of requests
-@pytest.mark.stalls("record_read", reason=UNBOUNDED_READ)
+@pytest.mark.alone  # beside other tests, seconds of decompression could outlast the patience
 @pytest.mark.parametrize("reader", READERS_OF_GIGABYTES)
 def test_a_batch_of_gigabytes_holds_up_no_shard(make_cluster, tmp_path, reader):
-    """Each cell has its own broker, whose limit on log lines no other cell has used up."""
+    """Each cell has its own broker, whose limit on log lines no other cell has used up. Its teardown looks for stalls."""
     cluster = make_cluster(archive_url=f"file://{tmp_path}/archive", **KEYS).start()
     log = Log(cluster, Brokers.of(cluster), "dense")
     gigabytes(log)
     READERS_OF_GIGABYTES[reader](log, make_cluster(**KEYS).start())
-    assert not cluster.stop_all()  # completes the log
-    with known_faults(reader, "gigabytes"):
-        turns = [each[0] for each in LONG_TURN.finditer(cluster.all_logs()) if each.group("level", "task") == ("warn", "record_read")]
-        assert not turns, turns[0]

@@ -6,6 +6,7 @@ import time
 
 import pytest
 
+import mirrored
 from cluster import wait_for
 from messages import Client, batch, batches
 from mock_bucket import MockBucket
@@ -127,6 +128,64 @@ def test_a_consumer_that_leaves_its_response_unread_holds_up_only_reads_that_nee
         for topic in small:  # one on each shard
             wait_for(lambda topic=topic: not large.fetch(0)[0]["records"] and topic.fetch(0)[0]["records"], "the small batch")
     assert len(large.take(0)["records"]) > 7 << 20
+
+
+@pytest.mark.slow
+def test_a_consumer_that_pauses_downloads_each_chunk_once(make_cluster, archive):
+    """Each topic is one chunk of four batches, and the cache holds two thirds of them."""
+    cluster = make_cluster(size=1, tls=False, shards=1, archive_url=f"file://{archive}", retention_check_ms=100,
+                           archive_memory_bytes=MEMORY_BYTES).start()
+    topics = [Topic(cluster, f"old-{i}", {"retention.ms": "-1", "remote.storage.enable": "true"}) for i in range(24)]
+    for topic in topics * 4:
+        topic.send(["x" * 7900])
+    cluster.tool("cluster", "configure", "log.local.retention.ms=1")
+    left = {topic.name: topic.leave_disk() for topic in topics}
+    pauses = [1.5, 1.5, 16]
+
+    def has_read_all():
+        answer = topics[0].ask("fetch", 12, min_bytes=1, max_wait_ms=500, topics=[
+            {"topic": name, "partitions": [{"fetch_offset": 4 - count, "partition_max_bytes": 10000}]} for name, count in left.items() if count])
+        for each in answer["responses"]:
+            left[each["topic"]] -= bool(each["partitions"][0]["records"])
+        time.sleep(pauses.pop(0) if pauses else 0)
+        return not any(left.values())
+    while pauses:
+        has_read_all()
+    wait_for(has_read_all, "all records")
+    stored_bytes = sum(path.stat().st_size for topic in topics for path in objects_of(archive, topic))
+    assert cluster.brokers[1].metric("flotilla_remote_read_bytes_total") < 1.1 * stored_bytes
+
+
+@pytest.mark.parametrize("shards", [1, 4])
+def test_chunks_that_their_readers_have_left_yield_to_a_waiting_fetch(make_cluster, archive, shards):
+    """Unread chunks would stay for minutes. Two fill the memory, and each exceeds the part of one shard among four."""
+    cluster = make_cluster(size=1, tls=False, shards=shards, archive_url=f"file://{archive}", retention_check_ms=100,
+                           archive_memory_bytes=MEMORY_BYTES).start()
+    *left, wanted = topics = [Topic(cluster, f"old-{i}") for i in range(3)]
+    for topic in topics:
+        topic.send(["x" * 200000], first_timestamp=TIME_MS)
+        topic.leave_disk()
+    for least_bytes in 0, 200000:  # a fetch orders the trailer, and the next one the chunk
+        for topic in left:
+            expected = cluster.brokers[1].metric("flotilla_remote_read_bytes_total") + least_bytes
+            assert not topic.fetch(0, wait_ms=0)[0]["records"]
+            wait_for(lambda expected=expected: cluster.brokers[1].metric("flotilla_remote_read_bytes_total") > expected, "the download")
+    assert wanted.fetch(0, wait_ms=30000)[0]["records"]
+
+
+def test_a_fetch_passes_objects_without_records(cluster):
+    topic = Topic(cluster, "gaps", TIERED | {"mirror.source": mirrored.SOURCE})
+    mirrored.append(topic.brokers, topic.name, mirrored.plain(0, "first"))
+    for end in 10, 20:
+        topic.leave_disk()
+        mirrored.append(topic.brokers, topic.name, to_offset=end)
+    topic.leave_disk()
+    assert [each[0] for each in batches(topic.take(1)["records"])] == [10], "the last empty batch alone"
+    mirrored.append(topic.brokers, topic.name, mirrored.transactional(20, 7, "aborted"), mirrored.marker(21, 7, False),
+                    mirrored.plain(22, "last"))
+    topic.leave_disk()
+    assert batches(topic.take(1, max_bytes=1)["records"])[0][0] == 20
+    assert topic.read(1, committed=True) == ["last"]
 
 
 def test_read_committed_skips_aborted_records_whose_marker_is_in_another_object(cluster):

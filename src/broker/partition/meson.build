@@ -12,6 +12,7 @@ broker_sources += files(
   'partition_offsets.c',
   'partition_producers.c',
   'partition_read.c',
+  'partition_reader.c',
   'partition_retention.c',
   'partition_size.c',
   'partition_snapshot.c',
@@ -21,9 +22,8 @@ broker_sources += files(
   'produce_stages.c',
   'read_replica.c',
   'record_read.c',
-  'remote_cache.c',
-  'remote_read.c',
   'replica_error.c',
+  'time_search.c',
   'txn_verify.c',
   'verification_queue.c',
 )

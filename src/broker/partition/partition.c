@@ -121,6 +121,7 @@ static void partition_reset(struct applier *applier)
 {
     struct partition *partition = of(applier);
     begin_copy(partition);
+    partition->empty_run = (struct empty_run){0};
     producer_table_reset(partition->producers);
     attachments_call(partition, reset);
 }

@@ -19,11 +19,6 @@
  * request, its later batches keep the producer's compression. */
 #define RECOMPRESS_BYTES_MAX (64u * 1024 * 1024)
 
-/* Bytes that the leader decompresses of one request to check it.  Later batches are appended
- * unchecked, so that other clients of the shard do not wait for one client's very compressible
- * data.  Schema validation refuses such batches for the moment. */
-#define CHECKED_BYTES_MAX (64u * 1024 * 1024)
-
 static struct produce_part *part_of(const struct produce_item *item)
 {
     return container_of(item->head.part, struct produce_part, part);
@@ -56,8 +51,8 @@ static const char *recompress(const struct topic_rules *rules, struct produce_it
 static const char *check_records(struct produce_item *item, size_t record_bytes_max)
 {
     struct produce_part *part = part_of(item);
-    ensure(part->unpacked_bytes <= CHECKED_BYTES_MAX);
-    size_t bytes_max = CHECKED_BYTES_MAX - part->unpacked_bytes;
+    ensure(part->unpacked_bytes <= PRODUCE_CHECKED_BYTES_MAX);
+    size_t bytes_max = PRODUCE_CHECKED_BYTES_MAX - part->unpacked_bytes;
     if (bytes_max == 0) {
         return NULL;
     }
@@ -74,7 +69,8 @@ static const char *check_records(struct produce_item *item, size_t record_bytes_
     item->is_read = item->is_read || wire_record_reader_error(reader) == NULL;
     if (problem == NULL && !wire_record_reader_at_limit(reader)) {
         problem = wire_record_reader_error(reader);
-    } else if (problem == NULL && item->schema_check != NULL && bytes_max == CHECKED_BYTES_MAX) {
+    } else if (problem == NULL && item->schema_check != NULL &&
+               bytes_max == PRODUCE_CHECKED_BYTES_MAX) {
         problem = "schema validation takes batches of at most 64 MiB when decompressed";
     }
     part->unpacked_bytes += wire_record_reader_bytes(reader);

@@ -39,18 +39,3 @@ void partition_count_read(struct partition *partition, uint64_t bytes)
 {
     partition->traffic.bytes_out += bytes;
 }
-
-bool partition_has_aborted(const struct partition *partition, const struct wire_batch *batch)
-{
-    if (!wire_batch_is_transactional(batch)) {
-        return false;
-    }
-    uint64_t last_offset = (uint64_t)batch->base_offset + (uint64_t)batch->last_offset_delta;
-    struct producer_abort_walk walk = producer_aborts_within(
-        partition_aborts_at(partition, last_offset), batch->base_offset, batch->base_offset + 1);
-    const struct producer_abort *entry;
-    while ((entry = producer_abort_next(&walk)) != NULL &&
-           entry->producer_id != batch->producer_id) {
-    }
-    return entry != NULL;
-}

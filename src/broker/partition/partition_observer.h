@@ -32,10 +32,8 @@ struct partition_lead {
 
 /* Returns false unless this broker leads the partition and is ready.  Accepts NULL. */
 bool partition_lead(const struct partition *partition, struct partition_lead *lead);
-/* These three need a partition that this broker leads. */
+/* These two need a partition that this broker leads. */
 void partition_observe(struct partition *partition, struct partition_observer *observer);
 void partition_count_read(struct partition *partition, uint64_t bytes);
-/* Returns true for a batch of an aborted transaction.  Call this right after reading it. */
-bool partition_has_aborted(const struct partition *partition, const struct wire_batch *batch);
 
 #endif

@@ -3,30 +3,21 @@
  * partition_offsets.c -- finds offsets: the ends of the log, and the first record at or after a
  * time.
  *
- * The log or the archive has the batch.  The record is found by reading the batch, on the worker
- * thread if the batch must be decompressed.
+ * A search by time may use the worker thread, which also reads from disk for all other clients of
+ * the shard.  So the searches of a request run one after the other, share a budget for
+ * decompression, and end when the client leaves.
  *
- * The worker thread also reads from disk for all other clients of the shard.  So the searches of a
- * request run one after the other, share a budget for decompression, and end when the client
- * leaves.
- *
- * Locality: the shard of the group; search_run() on its worker thread.
+ * Locality: the shard of the group.
  */
 #include "broker/partition/partition_state.h"
 
 #include "broker/partition/partition_tier.h"
 #include "broker/state/broker_shard.h"
 
-/* A batch may grow by this factor when it is decompressed, as ordinary data does.  Further bytes
- * come out of the budget of the request's part.  Without budget, the result is the batch's first
- * offset. */
-#define FREE_UNPACK_RATIO 16
-#define UNPACK_BUDGET_BYTES ((size_t)256 << 20)
-
 struct offset_part {
     struct scatter_part part; /* first */
     struct list searches;     /* items that wait for the running search */
-    size_t spent_bytes;       /* of UNPACK_BUDGET_BYTES */
+    size_t budget_bytes;      /* left for its searches */
     bool is_searching;
     bool is_beginning_searches;
 };
@@ -104,37 +95,7 @@ bool partition_epoch_end(const struct partition *partition, int32_t epoch, int32
     return true;
 }
 
-/* ---- Inside a batch ---- */
-
-/* Finds the first record at or after the time, not before the log's start.  If the batch's header
- * promises a later timestamp than its records have, the result is the batch's first offset:
- * reading a little more is better than missing a record. */
-static void search_batch(struct offset_item *item, const struct wire_batch *batch)
-{
-    int64_t start = (int64_t)item->log_start_offset;
-    item->found_epoch = batch->leader_epoch;
-    item->found_offset = batch->base_offset > start ? batch->base_offset : start;
-    item->found_timestamp_ms = batch->max_timestamp;
-
-    struct wire_record record;
-    struct wire_record_reader *reader = wire_record_reader_open(batch, item->unpack_bytes);
-    while (wire_record_reader_next(reader, &record)) {
-        int64_t offset = batch->base_offset + record.offset_delta;
-        int64_t timestamp_ms =
-            wire_batch_is_log_append_time(batch) ? batch->max_timestamp : record.timestamp_ms;
-        if (timestamp_ms >= item->find.timestamp_ms && offset >= start) {
-            item->found_offset = offset;
-            item->found_timestamp_ms = timestamp_ms;
-            break;
-        }
-    }
-    item->unpack_bytes = wire_record_reader_bytes(reader);
-    wire_record_reader_close(reader);
-    /* DeleteRecords may have moved the last stable offset into a batch of an open transaction. */
-    if ((uint64_t)item->found_offset >= item->find.limit_offset) {
-        find_nothing(item);
-    }
-}
+/* ---- Searches by time ---- */
 
 /* Begins the next searches first, because the part ends with its last item. */
 static void end_search(struct offset_item *item, enum wire_error error)
@@ -152,57 +113,14 @@ static void end_search(struct offset_item *item, enum wire_error error)
     complete(item, error);
 }
 
-static void search_run(struct io_work *work)
+static void searched(struct time_search *search, enum read_outcome outcome)
 {
-    struct offset_item *item = container_of(work, struct offset_item, work);
-    struct wire_batch batch;
-    if (wire_batch_read(&batch, item->batch.data, item->batch.length_bytes)) {
-        search_batch(item, &batch);
-    }
-}
-
-static void search_done(struct io_work *work)
-{
-    struct offset_item *item = container_of(work, struct offset_item, work);
-    size_t free_bytes = FREE_UNPACK_RATIO * item->batch.length_bytes;
-    part_of(item)->spent_bytes +=
-        item->unpack_bytes > free_bytes ? item->unpack_bytes - free_bytes : 0;
-    buf_release(item->batch.buf);
-    item->batch.buf = NULL;
-    end_search(item, WIRE_ERROR_NONE);
-}
-
-static size_t unpack_bytes_max(const struct offset_part *part, size_t batch_bytes)
-{
-    size_t free_bytes = FREE_UNPACK_RATIO * batch_bytes;
-    return free_bytes < part->spent_bytes ? UNPACK_BUDGET_BYTES - part->spent_bytes + free_bytes
-                                          : UNPACK_BUDGET_BYTES;
-}
-
-static void batch_found(struct time_search *find, int result, struct buf_slice slice)
-{
-    struct offset_item *item = container_of(find, struct offset_item, find);
-    struct partition *partition = partition_of_item(&item->head);
-    if (replica_read_met_damage(result) && partition != NULL) {
-        replica_group_report_damage(partition->group, "a search by time met damaged data");
-    }
-    struct wire_batch batch;
-    if (result < 0 || slice.length_bytes == 0 ||
-        !wire_batch_read(&batch, slice.data, slice.length_bytes)) {
-        end_search(item, result < 0 ? WIRE_ERROR_KAFKA_STORAGE_ERROR : WIRE_ERROR_NONE);
-        return;
-    }
-    item->unpack_bytes = unpack_bytes_max(part_of(item), slice.length_bytes);
-    if (wire_batch_compression(&batch) == WIRE_COMPRESSION_NONE) {
-        search_batch(item, &batch);
-        end_search(item, WIRE_ERROR_NONE);
-        return;
-    }
-    item->batch = slice;
-    buf_reference(slice.buf);
-    item->work.run = search_run;
-    item->work.done = search_done;
-    io_work_submit(scatter_item_shard(&item->head)->loop, &item->work);
+    struct offset_item *item = container_of(search, struct offset_item, find);
+    part_of(item)->budget_bytes = search->budget_bytes;
+    item->found_offset = search->found.offset;
+    item->found_timestamp_ms = search->found.timestamp_ms;
+    item->found_epoch = search->found.leader_epoch;
+    end_search(item, outcome == READ_DATA ? WIRE_ERROR_NONE : WIRE_ERROR_KAFKA_STORAGE_ERROR);
 }
 
 static uint64_t visible_end(const struct partition *partition, const struct offset_item *item)
@@ -222,7 +140,8 @@ static void find_time(const struct partition *partition, struct offset_item *ite
     part->is_searching = true;
     item->find.timestamp_ms = timestamp_ms;
     item->find.limit_offset = visible_end(partition, item);
-    item->find.done = batch_found;
+    item->find.budget_bytes = part->budget_bytes;
+    item->find.done = searched;
     time_search_start(partition, &item->find);
 }
 
@@ -233,6 +152,20 @@ static void find_exactly(const struct partition *partition, struct offset_item *
 {
     item->found_offset = (int64_t)offset;
     item->found_epoch = epoch_of_offset(partition, offset);
+}
+
+/* Returns the largest timestamp of the objects that hold remote offsets; -1: none. */
+static int64_t remote_max_timestamp(const struct partition *partition)
+{
+    uint64_t local_start = log_start_offset(replica_group_log(partition->group));
+    int64_t max_ms = -1;
+    for (size_t i = 0; i < archive_list_count(partition->tier); i++) {
+        const struct archive_object *object = &partition->tier->entries[i].object;
+        if ((uint64_t)object->first_offset < local_start && object->max_timestamp_ms > max_ms) {
+            max_ms = object->max_timestamp_ms;
+        }
+    }
+    return max_ms;
 }
 
 /* Returns false when neither tier has a record. */
@@ -254,14 +187,14 @@ static void find(const struct partition *partition, struct offset_item *item)
     uint64_t end_offset = visible_end(partition, item);
     uint64_t archived_end = (uint64_t)archive_list_end(partition->tier);
     int64_t timestamp_ms = 0;
-    item->log_start_offset = partition_log_start(partition);
+    uint64_t start_offset = partition_log_start(partition);
     switch (item->timestamp_ms) {
     case OFFSET_LATEST:
         item->found_offset = (int64_t)end_offset;
         item->found_epoch = (int32_t)partition->leadership.term;
         break;
     case OFFSET_EARLIEST:
-        find_exactly(partition, item, item->log_start_offset);
+        find_exactly(partition, item, start_offset);
         break;
     case OFFSET_EARLIEST_LOCAL:
         find_exactly(partition, item, log_start_offset(replica_group_log(partition->group)));
@@ -276,7 +209,7 @@ static void find(const struct partition *partition, struct offset_item *item)
         break;
     case OFFSET_EARLIEST_PENDING_UPLOAD:
         if (partition->rules.tiers) {
-            find_exactly(partition, item, archived_end > 0 ? archived_end : item->log_start_offset);
+            find_exactly(partition, item, archived_end > 0 ? archived_end : start_offset);
         }
         break;
     case OFFSET_MAX_TIMESTAMP:
@@ -356,6 +289,7 @@ static void perform(struct scatter_item *head)
     struct offset_item *item = container_of(head, struct offset_item, head);
     if (head == head->part->first) {
         list_init(&part_of(item)->searches);
+        part_of(item)->budget_bytes = TIME_SEARCH_BUDGET_BYTES_MAX;
     }
     list_node_init(&item->node);
     find_nothing(item);

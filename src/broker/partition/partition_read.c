@@ -22,15 +22,14 @@
 #include "broker/partition/partition_state.h"
 
 #include "base/assert.h"
+#include "broker/partition/partition_reader.h"
 #include "broker/partition/partition_tier.h"
 #include "broker/partition/read_replica.h"
-#include "broker/partition/remote_read.h"
 #include "broker/state/broker_shard.h"
 #include "log/compact_prefix.h"
 #include "log/fetched.h"
 #include "wire/fetch.h"
 
-#include <errno.h>
 #include <string.h>
 
 /* Limit for references and positions of the batches found, far above what one response needs. */
@@ -182,10 +181,9 @@ static enum wire_error check(const struct partition *partition, struct fetch_ite
 
 /* Lists the aborted transactions in the data.  Returns false when that is impossible now; the data
  * must not be sent then. */
-static bool list_aborted(const struct partition *partition, struct fetch_item *item,
+static bool list_aborted(const struct producer_aborts *aborts, struct fetch_item *item,
                          const struct log_fetched *fetched)
 {
-    const struct producer_aborts *aborts = partition_aborts_at(partition, (uint64_t)item->offset);
     int64_t end_offset = (int64_t)fetched->end_offset;
     struct producer_abort_walk walk = producer_aborts_within(aborts, item->offset, end_offset);
     if (producer_abort_next(&walk) == NULL) {
@@ -211,8 +209,8 @@ static bool list_aborted(const struct partition *partition, struct fetch_item *i
 
 /* bytes_left: what the part may still return.  The first data may exceed it; otherwise no client
  * could read a batch above all limits. */
-static void read_item(const struct partition *partition, struct fetch_item *item,
-                      uint64_t bytes_left, bool is_first)
+static void read_item(struct partition *partition, struct fetch_item *item, uint64_t bytes_left,
+                      bool is_first)
 {
     bool is_elsewhere = item->diverges || item->preferred_replica != 0;
     bool is_read_committed = request_of(item->head.part)->is_read_committed;
@@ -225,31 +223,33 @@ static void read_item(const struct partition *partition, struct fetch_item *item
 
     struct log_fetched fetched;
     memset(&fetched, 0, offsetof(struct log_fetched, slices));
-    uint64_t offset = (uint64_t)item->offset;
-    int result = remote_holds(partition, offset)
-                     ? remote_fetch(partition, offset, (uint64_t)end_offset, limit, &fetched)
-                     : log_fetch_records(replica_group_log(partition->group), offset,
-                                         (uint64_t)end_offset, limit, &fetched, &item->wait);
-    if (result == -EINPROGRESS || result == -EREMOTEIO) {
-        /* Clients ask again at once after an error, so the error waits like the data. */
-        item->put_off = result == -EREMOTEIO ? WIRE_ERROR_KAFKA_STORAGE_ERROR : WIRE_ERROR_NONE;
-        return;
-    }
-    if (result == -EAGAIN) {
+    struct partition_fetch fetch = {.offset = (uint64_t)item->offset,
+                                    .end_offset = (uint64_t)end_offset,
+                                    .limit_offset = (uint64_t)end_offset,
+                                    .bytes_max = limit,
+                                    .wait = &item->wait};
+    switch (partition_fetch(partition, &fetch, &fetched)) {
+    case READ_DATA:
+        break;
+    case READ_LOADING:
         item->is_loading = true;
         part_of(item)->loading++;
         return;
-    }
-    if (replica_read_met_damage(result)) {
-        replica_group_report_damage(partition->group, "a consumer has asked for damaged data");
-    }
-    if (result != 0) {
-        item->head.error =
-            result == -ERANGE ? WIRE_ERROR_OFFSET_OUT_OF_RANGE : WIRE_ERROR_KAFKA_STORAGE_ERROR;
+    case READ_DOWNLOADING:
+        return;
+    case READ_UNREACHABLE: /* clients ask again at once after an error, so it waits like the data */
+        item->put_off = WIRE_ERROR_KAFKA_STORAGE_ERROR;
+        return;
+    case READ_GONE:
+        item->head.error = WIRE_ERROR_OFFSET_OUT_OF_RANGE;
+        return;
+    case READ_FAILED:
+        item->head.error = WIRE_ERROR_KAFKA_STORAGE_ERROR;
         return;
     }
     if ((fetched.length_bytes > limit && !is_first) ||
-        (is_read_committed && !list_aborted(partition, item, &fetched))) {
+        (is_read_committed &&
+         !list_aborted(partition_aborts_at(partition, fetch.offset), item, &fetched))) {
         log_fetched_release(&fetched);
         return;
     }

@@ -13,7 +13,7 @@
 #include "base/buf.h"
 #include "base/list.h"
 #include "broker/partition/partition_hold.h"
-#include "broker/partition/remote_read.h"
+#include "broker/partition/time_search.h"
 #include "broker/partition/verification_queue.h"
 #include "broker/route/scatter.h"
 #include "broker/state/shard_service.h"
@@ -82,6 +82,11 @@ static inline enum topic_writer produce_item_writer(const struct produce_item *i
 {
     return container_of(item->head.part->scatter, struct produce_scatter, scatter)->writer;
 }
+
+/* Bytes that the leader decompresses of one request to check it.  Later batches are appended
+ * unchecked, so that other clients of the shard do not wait for one client's very compressible
+ * data.  Schema validation refuses such batches for the moment. */
+#define PRODUCE_CHECKED_BYTES_MAX (64u * 1024 * 1024)
 
 struct produce_part {
     struct scatter_part part; /* first */
@@ -166,11 +171,7 @@ struct offset_item {
     int64_t found_timestamp_ms; /* -1 where there is none */
     int64_t found_offset;       /* -1: no such record */
     int32_t found_epoch;        /* -1: unknown */
-    uint64_t log_start_offset;
     struct time_search find;
-    struct buf_slice batch; /* the batch being searched, with a reference */
-    size_t unpack_bytes;    /* the limit for decompressing the batch; afterwards the bytes used */
-    struct io_work work;
 };
 
 extern const struct scatter_type offset_scatter_type;

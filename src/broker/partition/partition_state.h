@@ -31,6 +31,12 @@ struct archive_list;
 struct attachment;
 struct partition_stopping;
 
+/* Committed offsets without records. */
+struct empty_run {
+    uint64_t first_offset;
+    uint64_t end_offset;
+};
+
 struct partition {
     struct applier applier;
     struct broker_shard *shard;
@@ -70,7 +76,9 @@ struct partition {
     struct list deletes;       /* delete items that wait for the log's start to move */
     struct list observers;     /* partition_observer.h */
     struct partition_traffic traffic;
-    struct archive_list *tier; /* the remote tier (partition_tier.h); NULL: never tiered */
+    struct archive_list *tier;          /* the remote tier (partition_tier.h); NULL: never tiered */
+    const struct remote_reader *remote; /* is set before there is a remote tier */
+    struct empty_run empty_run;         /* see partition_fetch() */
 };
 
 /* Returns the partition that an item names, or NULL when no replica of it runs here. */

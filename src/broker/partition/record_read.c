@@ -5,135 +5,178 @@
 #include "broker/partition/record_read.h"
 
 #include "base/task.h"
-#include "broker/partition/partition_observer.h"
-#include "broker/partition/partition_tier.h"
-#include "broker/partition/remote_read.h"
+#include "broker/partition/partition_state.h"
 #include "broker/state/broker_shard.h"
 
-#include <errno.h>
+/* ---- One batch ---- */
 
-/* Returns false when a wanted record cannot be read. */
-static bool visit_batch(struct record_read *read, const struct wire_batch *batch)
+static void advance(struct record_read *read, int64_t offset)
 {
+    read->offset = (uint64_t)offset < read->end_offset ? (uint64_t)offset : read->end_offset;
+}
+
+static void close_reader(struct record_read *read)
+{
+    wire_record_reader_close(read->reader);
+    read->reader = NULL;
+}
+
+static void pass_batch(struct record_read *read)
+{
+    close_reader(read);
+    advance(read, read->batch.base_offset + read->batch.last_offset_delta + 1);
+}
+
+/* Returns false when the reader has reached until_bytes first. */
+static bool visit_records(struct record_read *read, size_t until_bytes)
+{
+    while (read->offset < read->end_offset) {
+        struct wire_record record;
+        if (!wire_record_reader_prepare(read->reader, until_bytes)) {
+            return false;
+        }
+        if (!wire_record_reader_next(read->reader, &record)) {
+            break;
+        }
+        int64_t offset = read->batch.base_offset + record.offset_delta;
+        if ((uint64_t)offset >= read->offset) {
+            if ((uint64_t)offset < read->end_offset) {
+                read->visit(read, &read->batch, &record);
+            }
+            advance(read, offset + 1);
+        }
+    }
+    return true;
+}
+
+/* Returns false when the turn's budget has ended before the batch. */
+static bool work_on_batch(struct record_read *read)
+{
+    size_t *budget_bytes = &read->partition->shard->record_read_budget_bytes;
+    if (read->reader == NULL) {
+        read->reader = wire_record_reader_open(&read->batch, SIZE_MAX);
+    }
+    size_t until_bytes = wire_record_reader_bytes(read->reader) + *budget_bytes;
+    struct task outer = task_switch((struct task){"record_read", (uintptr_t)read->visit});
+    bool is_done = visit_records(read, until_bytes);
+    task_switch(outer);
+    size_t used_bytes = wire_record_reader_bytes(read->reader);
+    *budget_bytes = used_bytes < until_bytes ? until_bytes - used_bytes : 0;
+    if (is_done) {
+        bool is_readable = wire_record_reader_error(read->reader) == NULL;
+        read->error = is_readable ? WIRE_ERROR_NONE : WIRE_ERROR_CORRUPT_MESSAGE;
+        pass_batch(read);
+    }
+    return is_done;
+}
+
+/* ---- A new read ---- */
+
+static bool take_batch(struct batch_read *batches, const struct wire_batch *batch, struct buf *buf)
+{
+    struct record_read *read = container_of(batches, struct record_read, batches);
+    read->partition = batches->partition;
+    read->batch = *batch;
     if (wire_batch_is_control(batch) ||
         (read->skips_aborted && partition_has_aborted(read->partition, batch))) {
-        return true;
-    }
-    struct wire_record record;
-    struct wire_record_reader *reader = wire_record_reader_open(batch, SIZE_MAX);
-    uint64_t next_offset = read->offset;
-    while (next_offset < read->end_offset && wire_record_reader_next(reader, &record)) {
-        uint64_t offset = (uint64_t)batch->base_offset + (uint64_t)record.offset_delta;
-        next_offset = offset + 1;
-        if (offset >= read->offset && offset < read->end_offset) {
-            read->visit(read, batch, &record);
+        pass_batch(read);
+    } else if (!work_on_batch(read)) {
+        if (read->estimate != NULL) {
+            read->estimate(read, batch);
+            pass_batch(read);
+        } else {
+            read->held = buf_reference(buf);
         }
+        return false;
     }
-    bool is_readable = wire_record_reader_error(reader) == NULL;
-    wire_record_reader_close(reader);
-    return is_readable;
+    return read->error == WIRE_ERROR_NONE && read->offset < read->end_offset;
 }
 
-/* Visits a batch, and moves the offset behind it. */
-static enum wire_error take_batch(struct record_read *read, const struct wire_batch *batch)
+static void enqueue(struct record_read *read)
 {
-    struct task outer = task_switch((struct task){"record_read", (uintptr_t)read->visit});
-    bool is_readable = visit_batch(read, batch);
-    task_switch(outer);
-    uint64_t end = (uint64_t)batch->base_offset + (uint64_t)batch->last_offset_delta + 1;
-    read->offset = end < read->end_offset ? end : read->end_offset;
-    return is_readable ? WIRE_ERROR_NONE : WIRE_ERROR_CORRUPT_MESSAGE;
+    struct broker_shard *shard = read->partition->shard;
+    if (!list_is_empty(&shard->record_reads)) {
+        close_reader(read);
+    }
+    read->raft_group_id = read->partition->spec.raft_group_id;
+    read->copy_id = read->partition->copy_id;
+    list_append(&shard->record_reads, &read->node);
+    io_loop_again(shard->loop);
 }
 
-static enum wire_error error_of(const struct partition *partition, int result)
+static void batches_read(struct batch_read *batches, enum read_outcome outcome)
 {
-    if (result == -ENODATA) {
-        return WIRE_ERROR_OFFSET_OUT_OF_RANGE;
-    }
-    if (replica_read_met_damage(result) &&
-        replica_group_is_running(partition->shard->replicas, partition->spec.raft_group_id)) {
-        replica_group_report_damage(partition->group, "the broker has read damaged data");
-    }
-    return WIRE_ERROR_KAFKA_STORAGE_ERROR;
-}
-
-static void take_entries(struct log_read *log_read, int result, const struct log_entry *entries,
-                         size_t count)
-{
-    struct record_read *read = container_of(log_read, struct record_read, log_read);
-    if (read->offset < log_start_offset(log_read->log) && partition_shows_log(read->partition) &&
-        remote_holds(read->partition, read->offset)) {
-        record_read_start(read->partition, read);
-        return;
-    }
-    enum wire_error error = result == 0 ? WIRE_ERROR_NONE : error_of(read->partition, result);
-    /* The aborts below the log's start are forgotten, and the start may have moved meanwhile. */
-    if (read->offset < log_start_offset(log_read->log)) {
-        error = WIRE_ERROR_OFFSET_OUT_OF_RANGE;
-    }
-    for (size_t i = 0; i < count && error == WIRE_ERROR_NONE && read->offset < read->end_offset;
-         i++) {
-        struct wire_batch batch;
-        if (entries[i].kind == LOG_ENTRY_BATCH &&
-            wire_batch_read(&batch, entries[i].payload.data, entries[i].payload.length_bytes)) {
-            error = take_batch(read, &batch);
-        }
-    }
-    read->done(read, error);
-}
-
-static void resume(struct remote_wait *wait, const struct partition *partition)
-{
-    struct record_read *read = container_of(wait, struct record_read, wait);
-    if (partition == NULL) {
-        read->done(read, WIRE_ERROR_KAFKA_STORAGE_ERROR);
+    struct record_read *read = container_of(batches, struct record_read, batches);
+    if (read->held != NULL) {
+        enqueue(read);
+    } else if (outcome == READ_DATA) {
+        read->done(read, read->error);
     } else {
-        record_read_start(partition, read);
+        read->done(read, outcome == READ_GONE ? WIRE_ERROR_OFFSET_OUT_OF_RANGE
+                                              : WIRE_ERROR_KAFKA_STORAGE_ERROR);
     }
-}
-
-static void read_remote(struct record_read *read)
-{
-    struct log_fetched fetched;
-    int result =
-        remote_fetch(read->partition, read->offset, read->end_offset, read->bytes_max, &fetched);
-    if (result == -EINPROGRESS) {
-        read->wait.resume = resume;
-        remote_cache_await(read->partition, &read->wait);
-        return;
-    }
-    enum wire_error error = result == 0 ? WIRE_ERROR_NONE : WIRE_ERROR_KAFKA_STORAGE_ERROR;
-    const struct buf_slice *slice = &fetched.slices[0];
-    struct wire_batch batch;
-    for (size_t at = 0; error == WIRE_ERROR_NONE && read->offset < read->end_offset &&
-                        wire_batch_read(&batch, slice->data + at, slice->length_bytes - at);
-         at += batch.total_bytes) {
-        error = take_batch(read, &batch);
-    }
-    if (result == 0) {
-        log_fetched_release(&fetched);
-    }
-    read->done(read, error);
 }
 
 void record_read_start(const struct partition *partition, struct record_read *read)
 {
-    struct log *log = replica_group_log(partition->group);
-    uint64_t high_watermark = replica_high_watermark(partition->group);
     read->partition = partition;
-    if (read->offset < partition_log_start(partition)) {
-        read->done(read, WIRE_ERROR_OFFSET_OUT_OF_RANGE);
-    } else if (read->offset >= read->end_offset || read->offset >= high_watermark) {
-        read->done(read, WIRE_ERROR_NONE);
-    } else if (remote_holds(partition, read->offset)) {
-        read_remote(read);
-    } else {
-        read->log_read = (struct log_read){
-            .after_index = log_index_before(log, read->offset + 1) - 1,
-            .last_index = log_index_before(log, high_watermark),
-            .bytes_max = read->bytes_max,
-            .done = take_entries,
-        };
-        log_read(log, &read->log_read);
-    }
+    read->error = WIRE_ERROR_NONE;
+    read->reader = NULL;
+    read->held = NULL;
+    read->batches = (struct batch_read){.offset = read->offset,
+                                        .end_offset = read->end_offset,
+                                        .bytes_max = read->bytes_max,
+                                        .visit = take_batch,
+                                        .done = batches_read};
+    batch_read_start(partition, &read->batches);
 }
+
+/* ---- The queue ---- */
+
+/* Returns false when the read stays first. */
+static bool resume(struct broker_shard *shard, struct record_read *read)
+{
+    const struct partition *partition = partition_find(shard, read->raft_group_id);
+    if (partition == NULL || partition->copy_id != read->copy_id ||
+        !partition_shows_log(partition)) {
+        close_reader(read);
+        read->error = WIRE_ERROR_KAFKA_STORAGE_ERROR;
+    } else if (!work_on_batch(read)) {
+        return false;
+    }
+    list_remove(&read->node);
+    buf_release(read->held);
+    read->done(read, read->error);
+    return true;
+}
+
+static void end_turn(struct broker_shard *shard)
+{
+    struct list_node *node;
+    shard->record_read_budget_bytes = RECORD_READ_TURN_BYTES;
+    while ((node = list_first(&shard->record_reads)) != NULL) {
+        if (!resume(shard, container_of(node, struct record_read, node))) {
+            io_loop_again(shard->loop);
+            break;
+        }
+    }
+    shard->record_read_budget_bytes = RECORD_READ_TURN_BYTES;
+}
+
+static void make(struct broker_shard *shard)
+{
+    list_init(&shard->record_reads);
+    shard->record_read_budget_bytes = RECORD_READ_TURN_BYTES;
+}
+
+static bool is_idle(const struct broker_shard *shard)
+{
+    return list_is_empty(&shard->record_reads);
+}
+
+const struct shard_service record_read_service = {
+    .name = "record_read",
+    .make = make,
+    .end_turn = end_turn,
+    .is_idle = is_idle,
+};

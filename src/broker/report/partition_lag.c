@@ -11,10 +11,10 @@
  */
 #include "archive/list.h"
 #include "broker/partition/partition.h"
+#include "broker/partition/partition_reader.h"
 #include "broker/report/broker_report.h"
 #include "broker/state/broker_shard.h"
 #include "log/log.h"
-#include "producer/transactions.h"
 
 /* The budget of a part.  A read costs a fixed price, and from a file also its bytes. */
 #define COST_BYTES_MAX (8u << 20)
@@ -63,17 +63,14 @@ static bool is_for_consumers(const struct lag_part *part, const struct wire_batc
     if (batch->record_count == 0 || wire_batch_is_control(batch)) {
         return false;
     }
+    const struct partition *partition =
+        partition_find(part->part.call.shard, part->current->raft_group_id);
     struct partition_view view;
-    if (!wire_batch_is_transactional(batch) || !view_of(part->current, &view)) {
-        return true;
-    }
-    struct producer_abort_walk walk = producer_aborts_within(
-        producer_aborts(view.producers), batch->base_offset, batch->base_offset + 1);
-    const struct producer_abort *entry;
-    while ((entry = producer_abort_next(&walk)) != NULL &&
-           entry->producer_id != batch->producer_id) {
-    }
-    return entry == NULL;
+    /* The batch may have left the disk during the read, and its abort with it. */
+    return !partition_view(partition, &view) ||
+           batch->base_offset + batch->last_offset_delta <
+               (int64_t)log_start_offset(replica_group_log(view.group)) ||
+           !partition_has_aborted(partition, batch);
 }
 
 static void entries_read(struct log_read *read, int result, const struct log_entry *entries,

@@ -15,8 +15,6 @@
 #include "broker/state/broker_shard.h"
 #include "log/fetched.h"
 
-#include <errno.h>
-
 /* Outlasts the election of a share coordinator. */
 #define SAVE_WAIT_NS (10 * NS_PER_SECOND)
 
@@ -233,30 +231,6 @@ static void acquire(struct share_item *item, struct share_partition *share, int6
     keep(item, fetched, claim);
 }
 
-/* Reads the whole batches that hold an offer.  The log takes only a limit that cuts no batch. */
-static int read_offer(struct share_part *part, const struct share_partition *share,
-                      struct share_span offer, struct log_fetched *fetched)
-{
-    struct log *log = replica_group_log(share->lead.group);
-    uint64_t end_offset = (uint64_t)share_partition_visible_end(share);
-    if (remote_holds(share->partition, (uint64_t)offer.first_offset)) {
-        return remote_fetch(share->partition, (uint64_t)offer.first_offset,
-                            (uint64_t)offer.end_offset, request_of(part)->bytes_max - part->bytes,
-                            fetched);
-    }
-    if ((uint64_t)offer.end_offset < end_offset) {
-        int result =
-            log_fetch(log, (uint64_t)offer.end_offset - 1, end_offset, 1, fetched, &part->waits[0]);
-        if (result != 0) {
-            return result;
-        }
-        end_offset = fetched->length_bytes > 0 ? fetched->end_offset : end_offset;
-        log_fetched_release(fetched);
-    }
-    return log_fetch_records(log, (uint64_t)offer.first_offset, end_offset,
-                             request_of(part)->bytes_max - part->bytes, fetched, &part->waits[1]);
-}
-
 /* Returns true when the response may have these batches now. */
 static bool wants(struct share_part *part, const struct share_partition *share,
                   struct share_span offer, const struct log_fetched *fetched)
@@ -290,24 +264,37 @@ static void read_item(struct share_part *part, struct share_item *item,
         return;
     }
     struct log_fetched fetched;
-    int result = read_offer(part, share, offer, &fetched);
-    if (result == -EAGAIN) {
+    struct partition_fetch fetch = {
+        .offset = (uint64_t)offer.first_offset,
+        .end_offset = (uint64_t)offer.end_offset,
+        .limit_offset = (uint64_t)share_partition_visible_end(share),
+        .bytes_max = request_of(part)->bytes_max - part->bytes,
+        .wait = &part->waits[1],
+        .end_wait = &part->waits[0],
+    };
+    switch (partition_fetch(share->partition, &fetch, &fetched)) {
+    case READ_DATA:
+        if (wants(part, share, offer, &fetched)) {
+            acquire(item, share, offer.first_offset, &fetched);
+        } else {
+            log_fetched_release(&fetched);
+        }
+        break;
+    case READ_LOADING:
         part->is_loading = true;
         part->pending_count++;
-    } else if (result == -EINPROGRESS || result == -EREMOTEIO) {
-        /* The fetch waits as for new records, and hears of a failure only at its last look. */
-        if (result == -EREMOTEIO && is_last_look(part)) {
+        break;
+    case READ_DOWNLOADING:
+        break;
+    case READ_UNREACHABLE: /* the fetch waits as for new records, until its last look */
+        if (is_last_look(part)) {
             item->head.error = WIRE_ERROR_KAFKA_STORAGE_ERROR;
         }
-    } else if (result != 0) {
-        if (replica_read_met_damage(result)) {
-            replica_group_report_damage(share->lead.group, "a consumer has asked for damaged data");
-        }
+        break;
+    case READ_GONE:
+    case READ_FAILED:
         item->head.error = WIRE_ERROR_KAFKA_STORAGE_ERROR;
-    } else if (wants(part, share, offer, &fetched)) {
-        acquire(item, share, offer.first_offset, &fetched);
-    } else {
-        log_fetched_release(&fetched);
+        break;
     }
 }
 

@@ -39,6 +39,12 @@ static void take_oldest(struct record_read *read, const struct wire_batch *batch
     read->end_offset = read->offset;
 }
 
+/* A gauge is not worth a long decompression. */
+static void estimate_oldest(struct record_read *read, const struct wire_batch *batch)
+{
+    take_oldest(read, batch, &(struct wire_record){.timestamp_ms = batch->max_timestamp});
+}
+
 static void oldest_read(struct record_read *read, enum wire_error error)
 {
     struct share_partition *share = container_of(read, struct share_partition, oldest.read);
@@ -68,6 +74,7 @@ static void find_oldest(struct share_partition *share)
     oldest->read.bytes_max = READ_BYTES;
     oldest->read.skips_aborted = share->reads_committed;
     oldest->read.visit = take_oldest;
+    oldest->read.estimate = estimate_oldest;
     oldest->read.done = oldest_read;
     share->read_count++;
     record_read_start(share->partition, &oldest->read);

@@ -128,31 +128,14 @@ void share_partition_begin(struct share_partition *share, int64_t start_offset)
     share_partition_mark_due(share);
 }
 
-static int64_t first_offset_since(const struct wire_batch *batch, int64_t timestamp_ms)
-{
-    int64_t offset = batch->base_offset;
-    struct wire_record record;
-    struct wire_record_reader *reader = wire_record_reader_open(batch, UNPACK_BYTES_MAX);
-    while (!wire_batch_is_log_append_time(batch) && wire_record_reader_next(reader, &record)) {
-        if (record.timestamp_ms >= timestamp_ms) {
-            offset += record.offset_delta;
-            break;
-        }
-    }
-    wire_record_reader_close(reader);
-    return offset;
-}
-
-static void time_found(struct time_search *find, int result, struct buf_slice slice)
+static void time_found(struct time_search *find, enum read_outcome outcome)
 {
     struct share_partition *share = container_of(find, struct share_partition, find);
-    struct wire_batch batch;
     share->is_placing = false;
     /* After a failure the search is repeated when the gauges are counted. */
-    if (share_partition_end_read(share) && share->phase == SHARE_ABSENT && result >= 0) {
-        bool is_found = wire_batch_read(&batch, slice.data, slice.length_bytes);
-        share_partition_begin(share, is_found ? first_offset_since(&batch, find->timestamp_ms)
-                                              : (int64_t)find->limit_offset);
+    if (share_partition_end_read(share) && share->phase == SHARE_ABSENT && outcome == READ_DATA) {
+        share_partition_begin(share, find->found.offset >= 0 ? find->found.offset
+                                                             : (int64_t)find->limit_offset);
     }
 }
 
@@ -170,6 +153,7 @@ static void place(struct share_partition *share)
         share->read_count++;
         share->find.timestamp_ms = timestamp_ms > 0 ? timestamp_ms : 0;
         share->find.limit_offset = (uint64_t)share_partition_visible_end(share);
+        share->find.budget_bytes = UNPACK_BYTES_MAX;
         share->find.done = time_found;
         time_search_start(share->partition, &share->find);
     }

@@ -19,7 +19,7 @@
 
 #include "broker/partition/partition_observer.h"
 #include "broker/partition/record_read.h"
-#include "broker/partition/remote_read.h"
+#include "broker/partition/time_search.h"
 #include "broker/share/share_fetch.h"
 #include "broker/share/share_offset_call.h"
 #include "broker/state/line_limit.h"

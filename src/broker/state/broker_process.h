@@ -25,7 +25,7 @@ struct peer_guard_policy;
 struct quota_ledger;
 struct vote_watch;
 
-/* The shards that wait for the memory of archive reads, by ticket (partition/remote_cache.c). */
+/* The shards that wait for the memory of archive reads, by ticket (tier/remote_cache.c). */
 struct archive_read_queue {
     _Atomic uint64_t next_ticket;
     _Atomic uint64_t first_ticket; /* equal to next_ticket: no shard waits */

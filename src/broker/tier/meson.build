@@ -1,6 +1,8 @@
 # Tiered storage, as a feature of partitions.
 broker_sources += files(
   'range_upload.c',
+  'remote_cache.c',
+  'remote_read.c',
   'tier_feature.c',
   'tier_leader.c',
   'tier_probe.c',

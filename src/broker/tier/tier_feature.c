@@ -4,12 +4,18 @@
  */
 #include "broker/tier/tier_feature.h"
 
+#include "broker/tier/remote_read.h"
 #include "broker/tier/tier_leader.h"
 #include "broker/tier/tier_state.h"
 
 static bool is_wanted(const struct partition *partition)
 {
     return partition->rules.tiers;
+}
+
+static void attach(struct partition *partition)
+{
+    partition->remote = &tier_reader;
 }
 
 /* ---- The applied list ---- */
@@ -86,6 +92,7 @@ const struct partition_feature tier_feature = {
     .is_wanted = is_wanted,
     .note_kinds = 1u << ARCHIVE_NOTE_OBJECT | 1u << ARCHIVE_NOTE_RESET,
     .snapshot_mark = -1,
+    .attach = attach,
     .detach = reset,
     .note = apply_note,
     .start_moved = start_moved,

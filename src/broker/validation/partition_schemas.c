@@ -51,7 +51,8 @@ static bool has_ids(const struct subject *subject, const struct produce_item *it
     }
     if (has_all && ids->is_partial) {
         struct wire_record record;
-        struct wire_record_reader *reader = wire_record_reader_open(&item->batch, SIZE_MAX);
+        struct wire_record_reader *reader =
+            wire_record_reader_open(&item->batch, PRODUCE_CHECKED_BYTES_MAX);
         while (has_all && wire_record_reader_next(reader, &record)) {
             has_all = fault_of(&record, part, subject) == NULL;
         }
@@ -71,7 +72,8 @@ static const char *list_faults(struct produce_item *item, struct subject *const 
     const char *first = NULL;
     int32_t count = 0;
     struct wire_record record;
-    struct wire_record_reader *reader = wire_record_reader_open(&item->batch, SIZE_MAX);
+    struct wire_record_reader *reader =
+        wire_record_reader_open(&item->batch, PRODUCE_CHECKED_BYTES_MAX);
     for (int32_t i = 0; count < capacity && wire_record_reader_next(reader, &record); i++) {
         const char *fault = NULL;
         for (enum wire_record_part part = 0; fault == NULL && part < WIRE_RECORD_PARTS; part++) {

@@ -14,6 +14,7 @@
 #include "cluster_sim/check.h"
 #include "cluster_sim/cluster_sim.h"
 
+#include "archive/list.h"
 #include "base/assert.h"
 #include "base/crc32c.h"
 #include "broker/broker.h"

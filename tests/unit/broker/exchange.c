@@ -13,6 +13,7 @@
 #include "broker/partition/appender.h"
 #include "broker/partition/partition_retention.h"
 #include "broker/partition/partition_scatter.h"
+#include "broker/partition/record_read.h"
 #include "broker/route/delayed_operation.h"
 #include "broker/route/leader_call.h"
 #include "broker/share/share_fetch.h"
@@ -41,6 +42,7 @@ void shard_start_partition_services(struct broker_shard *shard)
 {
     static const struct shard_service *const services[] = {&leader_call_service,
                                                            &appender_service,
+                                                           &record_read_service,
                                                            &share_service,
                                                            &fetch_service,
                                                            &delayed_operation_service,

@@ -228,6 +228,70 @@ static void single_records_are_read_from_compressed_batches(void **state)
     fixture_close(&bench.fixture);
 }
 
+#define DENSE_RECORDS 6 /* of half a turn's budget each */
+
+struct dense_read {
+    struct record_read read;
+    int32_t visited;
+    bool is_estimated;
+    bool is_done;
+    enum wire_error error;
+};
+
+static void count_dense(struct record_read *read, const struct wire_batch *batch,
+                        const struct wire_record *record)
+{
+    assert_int_equal(batch->base_offset + record->offset_delta,
+                     container_of(read, struct dense_read, read)->visited++);
+}
+
+static void estimate_dense(struct record_read *read, const struct wire_batch *batch)
+{
+    container_of(read, struct dense_read, read)->is_estimated =
+        batch->record_count == DENSE_RECORDS;
+}
+
+static void end_dense(struct record_read *read, enum wire_error error)
+{
+    container_of(read, struct dense_read, read)->is_done = true;
+    container_of(read, struct dense_read, read)->error = error;
+}
+
+static void reads_share_a_budget_for_decompression_in_each_turn(void **state)
+{
+    (void)state;
+    struct bench bench;
+    struct dense_read reads[4];
+    open_bench(&bench, NULL);
+    start(&bench,
+          batch_make(&(struct batch_spec){.record_count = DENSE_RECORDS,
+                                          .value_bytes = RECORD_READ_TURN_BYTES / 2,
+                                          .is_compressed = true}),
+          TOPIC_WRITER_DELAY);
+    assert_int_equal(finish(&bench), WIRE_ERROR_NONE);
+    for (size_t i = 0; i < 4; i++) {
+        reads[i] = (struct dense_read){.read = {.end_offset = DENSE_RECORDS,
+                                                .visit = count_dense,
+                                                .estimate = i == 3 ? estimate_dense : NULL,
+                                                .done = end_dense}};
+        record_read_start(
+            partition_find(&bench.fixture.shard, bench.topic->partitions[0].raft_group_id),
+            &reads[i].read);
+        assert_int_equal(reads[i].visited, i == 0 ? 1 : 0);
+    }
+    assert_true(reads[3].is_estimated && reads[3].is_done);
+    while (!reads[1].is_done) {
+        int32_t before = reads[0].visited + reads[1].visited;
+        record_read_service.end_turn(&bench.fixture.shard);
+        assert_in_range(reads[0].visited + reads[1].visited - before, 1, 2);
+    }
+    assert_int_equal(reads[0].visited + reads[1].visited, 2 * DENSE_RECORDS);
+    assert_int_equal(reads[1].error, WIRE_ERROR_NONE);
+    assert_false(reads[2].is_done);
+    fixture_close(&bench.fixture);
+    assert_int_equal(reads[2].error, WIRE_ERROR_KAFKA_STORAGE_ERROR);
+}
+
 static void a_damaged_message_is_refused(void **state)
 {
     (void)state;
@@ -261,6 +325,7 @@ int main(void)
         cmocka_unit_test(the_rules_of_the_topic_bind_dead_letters_but_not_due_records),
         cmocka_unit_test(a_missing_partition_ends_an_append_and_a_cancelled_one_is_silent),
         cmocka_unit_test(single_records_are_read_from_compressed_batches),
+        cmocka_unit_test(reads_share_a_budget_for_decompression_in_each_turn),
         cmocka_unit_test(a_damaged_message_is_refused),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

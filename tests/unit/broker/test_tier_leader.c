@@ -40,6 +40,8 @@ static struct world {
 
 /* ---- The surroundings ---- */
 
+const struct remote_reader tier_reader; /* nothing is read */
+
 /* NOLINTBEGIN(misc-unused-parameters) */
 #pragma GCC diagnostic push
 #pragma GCC diagnostic ignored "-Wunused-parameter"

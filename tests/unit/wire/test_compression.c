@@ -22,6 +22,26 @@ static const int compressions[] = {
 };
 #define COMPRESSION_COUNT (sizeof(compressions) / sizeof(compressions[0]))
 
+/* Reads the batch again in small steps, which must give the same verdict. */
+static void read_in_steps(const struct wire_batch *batch, size_t output_bytes_max, int32_t count,
+                          const char *error)
+{
+    struct wire_record_reader *reader = wire_record_reader_open(batch, output_bytes_max);
+    struct wire_record record;
+    size_t until_bytes = 0;
+    do {
+        while (!wire_record_reader_prepare(reader, until_bytes)) {
+            assert_int_equal(wire_record_reader_bytes(reader), until_bytes);
+            until_bytes += 1 + until_bytes / 8;
+        }
+        count--;
+    } while (wire_record_reader_next(reader, &record));
+    assert_true(wire_record_reader_bytes(reader) <= until_bytes);
+    assert_int_equal(wire_record_reader_error(reader) == NULL, error == NULL);
+    assert_true(error != NULL || count == -1);
+    wire_record_reader_close(reader);
+}
+
 /* Reads all records of an exact copy.  Returns their number, and the error if there was one. */
 static int32_t read_all(const struct buf *buf, size_t output_bytes_max, const char **error)
 {
@@ -39,6 +59,7 @@ static int32_t read_all(const struct buf *buf, size_t output_bytes_max, const ch
     }
     *error = wire_record_reader_error(reader);
     wire_record_reader_close(reader);
+    read_in_steps(&batch, output_bytes_max, count, *error);
     free(copy);
     return count;
 }

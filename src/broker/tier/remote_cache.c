@@ -4,8 +4,9 @@
  *
  * Each shard has an equal part of the memory for reads.  When readers want more, their downloads
  * queue in the order of arrival.  A piece is usually evicted only when a reader has passed it, or
- * nobody has used it for HOLD_NS.  So many readers take turns, and do not evict each other's chunks
- * before these are read.  An object's trailer stays as long as any of its chunks.
+ * another has asked for a download HOLD_NS after its last use.  So many readers take turns, and a
+ * consumer that pauses does not evict its own chunks before it has read them.  An object's trailer
+ * stays as long as any of its chunks.
  *
  * A chunk may be larger than a part, so a shard may need memory that only others can free.  Such
  * shards queue too.  All others evict for the first of them, and leave that memory alone.  No
@@ -13,7 +14,7 @@
  *
  * Locality: see remote_cache.h.
  */
-#include "broker/partition/remote_cache.h"
+#include "broker/tier/remote_cache.h"
 
 #include "base/assert.h"
 #include "base/map.h"
@@ -24,7 +25,6 @@
 #include "broker/state/archive_store.h"
 #include "broker/state/broker_process.h"
 
-#include <errno.h>
 #include <inttypes.h>
 
 #define DOWNLOADS_MAX 32 /* more would wait in the store, and seem slow */
@@ -35,6 +35,8 @@
 #define RETRY_NS NS_PER_SECOND      /* pause after a failed download */
 #define SLOW_NS (5 * NS_PER_SECOND) /* a longer download counts as failed, but goes on */
 #define IDLE_NS (15 * NS_PER_SECOND)
+#define UNREAD_NS (300 * NS_PER_SECOND) /* the default of a consumer's max.poll.interval.ms */
+#define STARVED_NS (60 * NS_PER_SECOND)
 
 enum piece_state { PIECE_QUEUED, PIECE_LOADING, PIECE_READY, PIECE_FAILED };
 
@@ -80,6 +82,9 @@ struct remote_cache {
     uint32_t busy_count;
     uint32_t download_count;
     uint64_t started_ns;  /* of the newest download */
+    uint64_t served_ns;   /* time at which a reader last got a chunk */
+    uint64_t missed_ns;   /* time at which a reader last asked for a queued piece */
+    uint64_t demand_ns;   /* see note_demand() */
     size_t refused_bytes; /* of the first queued piece, if only the broker's memory is lacking */
     bool has_ticket;
     uint64_t ticket;
@@ -176,6 +181,11 @@ static void drop(struct piece *piece)
     }
 }
 
+static bool is_left(const struct piece *piece)
+{
+    return piece->used_ns + HOLD_NS <= piece->object->cache->demand_ns && may_drop(piece, 0);
+}
+
 /* A download that needs most of the cache would otherwise wait HOLD_NS for every small chunk that a
  * reader has left.  Loading that chunk again costs less. */
 static bool yields_at_once(const struct piece *piece, size_t awaited_bytes)
@@ -202,8 +212,8 @@ static bool evict_one(struct remote_cache *cache, size_t awaited_bytes)
     list_for_each(&cache->others, node)
     {
         struct piece *piece = container_of(node, struct piece, node);
-        if (piece->state == PIECE_READY && (may_drop(piece, HOLD_NS) || is_passed_trailer(piece) ||
-                                            yields_at_once(piece, awaited_bytes))) {
+        if (piece->state == PIECE_READY &&
+            (is_left(piece) || is_passed_trailer(piece) || yields_at_once(piece, awaited_bytes))) {
             drop(piece);
             return true;
         }
@@ -480,13 +490,18 @@ static void start_queued(struct remote_cache *cache)
 
 /* ---- Time ---- */
 
-/* A piece in the queue is late only when the whole queue stands still. */
+/* A piece in the queue is late only when its reader asks in vain while the whole queue stands
+ * still. Other readers that work through their chunks excuse that for a while. */
 static bool is_late(const struct piece *piece)
 {
     const struct remote_cache *cache = piece->object->cache;
-    return now_ns(cache) - piece->since_ns >= SLOW_NS &&
-           (piece->state == PIECE_LOADING ||
-            (piece->state == PIECE_QUEUED && now_ns(cache) - cache->started_ns >= SLOW_NS));
+    if (piece->state != PIECE_QUEUED) {
+        return piece->state == PIECE_LOADING && now_ns(cache) - piece->since_ns >= SLOW_NS;
+    }
+    uint64_t still_since_ns =
+        piece->since_ns > cache->started_ns ? piece->since_ns : cache->started_ns;
+    bool serves_others = piece->used_ns < cache->served_ns + SLOW_NS;
+    return piece->used_ns >= still_since_ns + (serves_others ? STARVED_NS : SLOW_NS);
 }
 
 static void report_late(struct list *list, const char *problem)
@@ -511,6 +526,36 @@ static void drop_unused(struct list *list, uint64_t unused_ns)
     }
 }
 
+/* A reader may come back for a piece that it has not passed, however slowly it works. */
+static void drop_forgotten(struct remote_cache *cache)
+{
+    list_for_each(&cache->others, node)
+    {
+        struct piece *piece = container_of(node, struct piece, node);
+        bool is_unread = piece->state == PIECE_READY && !is_passed_trailer(piece);
+        if (may_drop(piece, is_unread ? UNREAD_NS : IDLE_NS)) {
+            drop(piece);
+        }
+    }
+}
+
+/* Notes up to when readers have demanded memory.  This happens between turns, so that a fetch has
+ * renewed all its chunks before its own misses count.  A fetch that still waits is woken, and asks
+ * again before the next tick. */
+static void note_demand(struct remote_cache *cache)
+{
+    uint64_t until_ns = cache->missed_ns + TICK_NS;
+    cache->demand_ns = until_ns > now_ns(cache) || must_yield(cache, 0) ? now_ns(cache) : until_ns;
+    list_for_each(&cache->queued, node)
+    {
+        const struct piece *piece = container_of(node, struct piece, node);
+        struct partition *partition = running_partition(cache, piece->object->raft_group_id);
+        if (partition != NULL) {
+            partition_wake_fetches(partition);
+        }
+    }
+}
+
 /* Waking all waits also covers those whose piece was dropped, or whose replica has stopped. */
 static void tick(struct io_timer *timer)
 {
@@ -520,7 +565,8 @@ static void tick(struct io_timer *timer)
                 "other downloads are slow, or slow consumers hold archive_memory_bytes");
     drop_unused(&cache->queued, IDLE_NS);
     drop_unused(&cache->passed, IDLE_NS);
-    drop_unused(&cache->others, IDLE_NS);
+    drop_forgotten(cache);
+    note_demand(cache);
     if (any_shard_waits(cache)) {
         cache->quick_until_ns = now_ns(cache) + HOLD_NS;
     }
@@ -564,22 +610,36 @@ static void enqueue(struct piece *piece, struct cached_object *object, uint32_t 
     tick_within(cache, TICK_NS);
 }
 
+static void note_request(struct piece *piece)
+{
+    struct remote_cache *cache = piece->object->cache;
+    piece->is_awaited = piece->state != PIECE_READY;
+    if (piece->state == PIECE_READY && !is_trailer(piece)) {
+        cache->served_ns = now_ns(cache);
+    } else if (piece->state == PIECE_QUEUED) {
+        cache->missed_ns = now_ns(cache);
+        if (now_ns(cache) - cache->demand_ns > TICK_NS) {
+            tick_within(cache, 0);
+        }
+    }
+}
+
 /* is_new: the caller has just queued the piece.  Reading ahead holds no piece while a download
  * waits for memory, because the reader may need that download to get here. */
-static int use(struct piece *piece, enum remote_need need, bool is_new)
+static enum read_outcome use(struct piece *piece, enum remote_need need, bool is_new)
 {
     struct remote_cache *cache = piece->object->cache;
     if (piece->state == PIECE_READY && need == REMOTE_AHEAD &&
         (!list_is_empty(&cache->queued) || any_shard_waits(cache))) {
-        return 0;
+        return READ_DATA;
     }
     piece->used_ns = now_ns(cache);
     if (need == REMOTE_NOW) {
-        piece->is_awaited = piece->state != PIECE_READY;
+        note_request(piece);
     }
     if (piece->state == PIECE_READY) {
         move_to(&cache->others, piece);
-        return 0;
+        return READ_DATA;
     }
     if (piece->state == PIECE_FAILED && need == REMOTE_NOW &&
         now_ns(cache) - piece->since_ns >= RETRY_NS) {
@@ -589,15 +649,16 @@ static int use(struct piece *piece, enum remote_need need, bool is_new)
     } else if (is_new && first_queued(cache) == piece) {
         start_queued(cache);
     }
-    int result = piece->has_failed ? -EREMOTEIO : -EINPROGRESS;
+    enum read_outcome outcome = piece->has_failed ? READ_UNREACHABLE : READ_DOWNLOADING;
     if (is_new && need == REMOTE_AHEAD && piece->state == PIECE_QUEUED) {
         drop(piece);
     }
-    return result;
+    return outcome;
 }
 
-int remote_cache_object(const struct partition *partition, const struct archive_entry *entry,
-                        enum remote_need need, struct remote_object **object)
+enum read_outcome remote_cache_object(const struct partition *partition,
+                                      const struct archive_entry *entry, enum remote_need need,
+                                      struct remote_object **object)
 {
     struct remote_cache *cache = cache_of(partition->shard);
     const struct archive_folder folder = partition_tier_folder(partition);
@@ -618,8 +679,8 @@ int remote_cache_object(const struct partition *partition, const struct archive_
     return use(&found->trailer, need, is_new);
 }
 
-int remote_cache_chunk(struct remote_object *object, uint32_t number, enum remote_need need,
-                       struct buf **batches)
+enum read_outcome remote_cache_chunk(struct remote_object *object, uint32_t number,
+                                     enum remote_need need, struct buf **batches)
 {
     struct cached_object *cached = container_of(object, struct cached_object, content);
     require(cached->trailer.state == PIECE_READY && number < object->trailer.chunk_count);

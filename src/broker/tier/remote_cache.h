@@ -3,18 +3,20 @@
  * remote_cache.h -- a shard's cache of trailers and chunks from the archive (archive/object.h).
  *
  * A lookup never waits.  It returns a checked piece, or orders the download and returns
- * -EINPROGRESS.  The end of the download wakes the partition's fetches, observers and remote waits,
- * which then look again.  -EREMOTEIO means that the archive has failed or is slow; later lookups
- * repeat the download.
+ * READ_DOWNLOADING.  The end of the download wakes the partition's fetches, observers and remote
+ * waits, which then look again.  READ_UNREACHABLE means that the archive has failed or is slow;
+ * later lookups repeat the download.
  *
  * Locality: the shard of the partition.
+ *
+ * Private: other folders use partition/partition_reader.h.
  */
-#ifndef BROKER_PARTITION_REMOTE_CACHE_H
-#define BROKER_PARTITION_REMOTE_CACHE_H
+#ifndef BROKER_TIER_REMOTE_CACHE_H
+#define BROKER_TIER_REMOTE_CACHE_H
 
 #include "archive/list.h"
 #include "archive/object.h"
-#include "base/list.h"
+#include "broker/partition/partition_reader.h"
 #include "broker/state/shard_service.h"
 #include "producer/aborts.h"
 
@@ -31,24 +33,16 @@ enum remote_need {
     REMOTE_AHEAD, /* a reader may come: the download takes only memory that is free */
 };
 
-int remote_cache_object(const struct partition *partition, const struct archive_entry *entry,
-                        enum remote_need need, struct remote_object **object);
+enum read_outcome remote_cache_object(const struct partition *partition,
+                                      const struct archive_entry *entry, enum remote_need need,
+                                      struct remote_object **object);
 /* *batches is borrowed until the next call. */
-int remote_cache_chunk(struct remote_object *object, uint32_t number, enum remote_need need,
-                       struct buf **batches);
+enum read_outcome remote_cache_chunk(struct remote_object *object, uint32_t number,
+                                     enum remote_need need, struct buf **batches);
 /* Says that a reader has reached the end of a cached chunk, whose memory may now serve others. */
 void remote_cache_pass(struct remote_object *object, uint32_t number);
 
-/* Embedded in its owner, which keeps it until resume or removes the node. */
-struct remote_wait {
-    struct list_node node;
-    struct broker_shard *shard;
-    uint64_t raft_group_id;
-    /* Gets NULL when the replica has stopped, or the shard closes. */
-    void (*resume)(struct remote_wait *wait, const struct partition *partition);
-};
-
-/* Calls resume in a later turn, when a lookup that has returned -EINPROGRESS is worth repeating. */
+/* See struct remote_reader. */
 void remote_cache_await(const struct partition *partition, struct remote_wait *wait);
 
 extern const struct shard_service remote_cache_service;
