@@ -47,6 +47,7 @@ struct piece {
     uint32_t number; /* of a chunk */
     enum piece_state state;
     bool has_failed; /* stays set while the download is repeated */
+    bool was_asked;  /* false: the piece is only read ahead */
     bool is_awaited; /* a reader has asked for the piece, and has not got it since */
     uint64_t used_ns;
     uint64_t since_ns; /* start of the state */
@@ -194,6 +195,23 @@ static bool yields_at_once(const struct piece *piece, size_t awaited_bytes)
            !piece->is_awaited && held_bytes(piece) <= awaited_bytes / SMALLER_TIMES;
 }
 
+/* Returns true for a chunk that was read ahead, and whose reader waits for memory before it. */
+static bool is_ahead_of_queue(const struct piece *piece)
+{
+    if (piece->was_asked || is_trailer(piece)) {
+        return false;
+    }
+    list_for_each(&piece->object->cache->queued, node)
+    {
+        const struct piece *queued = container_of(node, struct piece, node);
+        if (queued->is_awaited && queued->object->raft_group_id == piece->object->raft_group_id &&
+            range_of(queued).end_offset < range_of(piece).end_offset) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* A reader of small objects would otherwise fill the cache with the trailers behind it.  A trailer
  * that was used in this turn stays, because its reader may still look at it. */
 static bool is_passed_trailer(const struct piece *piece)
@@ -213,7 +231,8 @@ static bool evict_one(struct remote_cache *cache, size_t awaited_bytes)
     {
         struct piece *piece = container_of(node, struct piece, node);
         if (piece->state == PIECE_READY &&
-            (is_left(piece) || is_passed_trailer(piece) || yields_at_once(piece, awaited_bytes))) {
+            (is_left(piece) || is_ahead_of_queue(piece) || is_passed_trailer(piece) ||
+             yields_at_once(piece, awaited_bytes))) {
             drop(piece);
             return true;
         }
@@ -613,6 +632,7 @@ static void enqueue(struct piece *piece, struct cached_object *object, uint32_t 
 static void note_request(struct piece *piece)
 {
     struct remote_cache *cache = piece->object->cache;
+    piece->was_asked = true;
     piece->is_awaited = piece->state != PIECE_READY;
     if (piece->state == PIECE_READY && !is_trailer(piece)) {
         cache->served_ns = now_ns(cache);
