@@ -52,10 +52,9 @@ static const char *const contradictions[CONTRADICTIONS] = {
     [COMPACTION_LAGS] = "min.compaction.lag.ms is more than max.compaction.lag.ms",
     [LOCAL_AGE] = "local.retention.ms must not be more than retention.ms",
     [LOCAL_SIZE] = "local.retention.bytes must not be more than retention.bytes",
-    [UNCOPIED_AGE] =
-        "with remote.log.copy.disable, local.retention.ms must be -2 or equal to retention.ms",
-    [UNCOPIED_SIZE] = "with remote.log.copy.disable, local.retention.bytes must be -2 or equal to "
-                      "retention.bytes",
+    [UNCOPIED_AGE] = "remote.log.copy.disable needs local.retention.ms at -2 or at retention.ms",
+    [UNCOPIED_SIZE] =
+        "remote.log.copy.disable needs local.retention.bytes at -2 or at retention.bytes",
     [COPY_LAG_AGE] = "remote.copy.lag.ms must not be more than local.retention.ms",
     [COPY_LAG_SIZE] = "remote.copy.lag.bytes must not be more than local.retention.bytes",
 };

@@ -19,6 +19,7 @@ struct attachment {
     max_align_t state[];
 };
 
+/* NOLINTBEGIN(bugprone-macro-parentheses): row and at are the names of new variables */
 #define for_each_feature(partition, row)                                                           \
     for (const struct partition_feature *const *row =                                              \
              (partition)->shard->hooks->partition_features;                                        \
@@ -26,6 +27,7 @@ struct attachment {
 
 #define for_each_attachment(partition, at)                                                         \
     for (const struct attachment *at = (partition)->attachments; at != NULL; at = at->next)
+/* NOLINTEND(bugprone-macro-parentheses) */
 
 /* Calls one function of all attached features that have it. */
 #define attachments_call(partition, function, ...)                                                 \
