@@ -211,6 +211,58 @@ static void check_parts(builder &state, pb::Message &part, const std::string &sc
 
 static void add_import(builder &state, const std::string &name);
 
+/* A pool in which a check of libprotobuf has failed ends the process when it is destroyed.  So a
+ * new pool takes its place, and its memory is lost. */
+static const pb::FileDescriptor *build(pb::DescriptorPool &pool,
+                                       const pb::FileDescriptorProto &file)
+{
+    first_error error;
+    const pb::FileDescriptor *linked = nullptr;
+    try {
+        linked = pool.BuildFileCollectingErrors(file, &error);
+    } catch (const std::exception &) {
+        new (&pool) pb::DescriptorPool;
+        throw;
+    }
+    return linked != nullptr ? linked : throw refusal{error.text};
+}
+
+static void remove_aggregate_options(pb::Message &part)
+{
+    const pb::Reflection &reflection = *part.GetReflection();
+    std::vector<const pb::FieldDescriptor *> fields;
+    reflection.ListFields(part, &fields);
+    for (const pb::FieldDescriptor *field : fields) {
+        if (field->message_type() == nullptr) {
+            continue;
+        }
+        if (!field->is_repeated()) {
+            remove_aggregate_options(*reflection.MutableMessage(&part, field));
+            continue;
+        }
+        for (int i = reflection.FieldSize(part, field); i-- > 0;) {
+            pb::Message *child = reflection.MutableRepeatedMessage(&part, field, i);
+            auto *option = dynamic_cast<pb::UninterpretedOption *>(child);
+            if (option == nullptr) {
+                remove_aggregate_options(*child);
+            } else if (option->has_aggregate_value()) {
+                reflection.SwapElements(&part, field, i, reflection.FieldSize(part, field) - 1);
+                reflection.RemoveLast(&part, field);
+            }
+        }
+    }
+}
+
+/* libprotobuf makes a message for an option's value in braces before it validates the file, which
+ * may define that message's type.  So the file must first be valid without these options. */
+static void validate_types(const builder &state, pb::FileDescriptorProto file)
+{
+    pb::DescriptorPool trial(&state.schema.pool);
+    trial.EnforceWeakDependencies(true);
+    remove_aggregate_options(file);
+    build(trial, file);
+}
+
 static const pb::FileDescriptor *link(builder &state, const pb::FileDescriptorProto &file)
 {
     for (const std::string &name : file.dependency()) {
@@ -218,9 +270,10 @@ static const pb::FileDescriptor *link(builder &state, const pb::FileDescriptorPr
     }
     check_limit(state.option_messages * state.fields_max * sizeof(std::string), COST_MAX,
                 "the memory for the values of options");
-    first_error error;
-    const pb::FileDescriptor *linked = state.schema.pool.BuildFileCollectingErrors(file, &error);
-    return linked != nullptr ? linked : throw refusal{error.text};
+    if (state.option_messages > 0) {
+        validate_types(state, file);
+    }
+    return build(state.schema.pool, file);
 }
 
 static const pb::FileDescriptor *add_file(builder &state, const std::string &name,

@@ -181,6 +181,12 @@ static void test_messages_keep_their_indexes_among_maps(void **state)
                   PROTO3 "\nmessage M {\n  map<string, int32> x = 1;\n}\n");
     assert_refused(PROTO3 "message M { message XEntry { option map_entry = true; } message N {} }",
                    NULL, "M: each map entry must belong to one map field");
+    /* The value of an option would make a message of the invalid type. */
+    assert_refused(PROTO3
+                   "import 'google/protobuf/descriptor.proto';"
+                   "message E { option map_entry = true; } message H { repeated E x = 1; }"
+                   "extend google.protobuf.FileOptions { H e = 5000; } option (e) = { x {} };",
+                   NULL, "map_entry should not be set explicitly");
 }
 
 static void test_normalizing_sorts_all_but_messages_and_the_default_value(void **state)
