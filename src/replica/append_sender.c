@@ -93,17 +93,18 @@ static void send_entries(struct replica_group *group, const struct raft_send *se
                          const struct log_entry *entries, size_t count)
 {
     require(group->state == GROUP_RUNNING);
+    count = count < REPLICA_FRAME_ENTRIES_MAX ? count : REPLICA_FRAME_ENTRIES_MAX;
+    uint64_t bytes = 0;
+    for (size_t i = 0; i < count; i++) {
+        bytes += entries[i].payload.length_bytes;
+    }
+    replica_peer_expect_payload(group->manager, send->to, bytes);
     struct replica_frame_writer *frame = replica_peer_frame(group->manager, send->to);
     if (frame == NULL || count == 0 || !is_still_wanted(group, send)) {
         report_nothing(group, send);
         return;
     }
-    count = count < REPLICA_FRAME_ENTRIES_MAX ? count : REPLICA_FRAME_ENTRIES_MAX;
     ensure(entries[0].first_index == send->index + 1);
-    uint64_t bytes = 0;
-    for (size_t i = 0; i < count; i++) {
-        bytes += entries[i].payload.length_bytes;
-    }
     uint64_t last_index = entries[count - 1].last_index;
     struct raft_message message = {.kind = RAFT_MESSAGE_APPEND,
                                    .raft_group_id = group->id,

@@ -141,6 +141,16 @@ struct replica_frame_writer *replica_peer_frame(struct replica_manager *manager,
     return &peer->frame;
 }
 
+void replica_peer_expect_payload(struct replica_manager *manager, uint32_t broker_id,
+                                 uint64_t payload_bytes)
+{
+    struct replica_peer *peer =
+        payload_bytes > REPLICA_FRAME_BYTES_SOFT ? replica_peer_find(manager, broker_id) : NULL;
+    if (peer != NULL && peer->frame.is_open) {
+        flush(manager, peer);
+    }
+}
+
 bool replica_peer_has_room(struct replica_manager *manager, uint32_t broker_id, bool *is_connected)
 {
     struct replica_peer *peer = replica_peer_find(manager, broker_id);

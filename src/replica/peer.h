@@ -39,6 +39,10 @@ void replica_peer_open_frame(struct replica_manager *manager, struct replica_pee
  * not connected. */
 struct replica_frame_writer *replica_peer_frame(struct replica_manager *manager,
                                                 uint32_t broker_id);
+/* Sends the open frame first if this payload is large.  Beside other items the largest batch would
+ * exceed the receiver's limit. */
+void replica_peer_expect_payload(struct replica_manager *manager, uint32_t broker_id,
+                                 uint64_t payload_bytes);
 /* Returns true when payload may be queued for the broker.  After false, *is_connected (may be NULL)
  * tells whether the queue is full or the peer is not connected. */
 bool replica_peer_has_room(struct replica_manager *manager, uint32_t broker_id, bool *is_connected);

@@ -63,6 +63,21 @@ def test_a_batch_that_no_follower_would_take_is_refused(cluster):
         assert client.produce("plain", batch([bytes(17 << 20)], compress=True))["base_offset"] == 0
 
 
+def test_the_largest_batch_shares_its_frame_with_no_other(make_cluster):
+    cluster = make_cluster(size=2, tls=False, shards=1, request_bytes_max=2 << 20).start()
+    brokers = Brokers.of(cluster)
+    with Client(cluster.brokers[1].kafka_port) as client:
+        assert not first_error(client.ask("create_topics", 7, timeout_ms=60000, topics=[{
+            "name": "plain", "num_partitions": -1, "replication_factor": -1,
+            "assignments": [{"partition_index": index, "broker_ids": [1, 2]} for index in (0, 1)],
+            "configs": [{"name": "compression.type", "value": "uncompressed"}, {"name": "max.message.bytes", "value": "100000000"}]}]))
+        assert brokers.end_offset("plain", 0) == brokers.end_offset("plain", 1) == 0
+        for sizes in (1, 1), (2 << 20, 17 << 20):
+            client.ask("produce", 9, acks=-1, timeout_ms=60000, topic_data=[{"name": "plain", "partition_data": [
+                {"index": index, "records": batch([bytes(size)], compress=True)} for index, size in enumerate(sizes)]}])
+    assert "frame size" not in cluster.all_logs()
+
+
 def test_health_is_reported_when_the_names_of_groups_fill_the_report(cluster):
     brokers = Brokers.of(cluster)
     for number in range(1100):
