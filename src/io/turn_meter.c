@@ -83,7 +83,7 @@ static void note_long_turn(struct io_turn_meter *meter, uint64_t length_ns, uint
     struct io_usage used = take_usage(meter);
     bool has_computed = used.user_ns >= IO_TURN_LONG_NS;
     bool is_worst = has_computed && used.user_ns > meter->logged_user_ns;
-    if (end_ns < meter->quiet_until_ns && !is_worst) {
+    if (end_ns < meter->quiet_until_ns && !is_worst && used.user_ns < IO_TURN_STALL_NS) {
         meter->suppressed++;
         return;
     }

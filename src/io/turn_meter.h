@@ -5,7 +5,8 @@
  *
  * A turn that has computed for long is a warning.  A turn that has only waited, for a processor or
  * in the kernel, is logged as information.  For a minute after a line, the meter logs only a turn
- * that has computed for even longer, so the log always holds the worst one.
+ * that has computed for even longer, or for a second.  So the log holds the worst turn and every
+ * stall.
  *
  * Locality: the loop's own thread; any thread may read the stats.
  */
@@ -19,6 +20,7 @@
 #include <stdint.h>
 
 #define IO_TURN_LONG_NS (200 * NS_PER_MS)
+#define IO_TURN_STALL_NS NS_PER_SECOND
 #define IO_TURN_LINE_PAUSE_NS (60 * NS_PER_SECOND)
 /* Reading the processor time is a system call, so the meter does it only after this much time in
  * turns.  The processor time of a long turn may thus include as much of the turns before. */

@@ -293,8 +293,9 @@ class Cluster:
         faults = [f"broker {broker.number} ended by itself, status {broker.process.poll()}:\n"
                   f"{broker.log()[-3000:]}"
                   for broker in self.brokers.values() if broker.is_wanted and not broker.is_running()]
-        if SANITIZER:
-            faults += self.stop_all()  # a sanitizer reports leaks only when the process ends cleanly
+        # A kill would hide a sanitizer's report of leaks, and a stall that is under way.
+        if SANITIZER or any(broker.is_running() and stalls.keeps_computing(broker.process.pid) for broker in self.brokers.values()):
+            faults += self.stop_all()
         for broker in self.brokers.values():
             if broker.process is not None:
                 broker.kill()

@@ -2,8 +2,10 @@
 
 Only processor time in user mode counts. A busy machine or a paused process makes any turn long, and on a virtual
 machine the system time of a page fault has no bound."""
+import contextlib
 import datetime
 import os
+import pathlib
 import re
 import subprocess
 import time
@@ -28,6 +30,29 @@ def describe(broker, turn):
         text += subprocess.run(["addr2line", "-fipe", broker.program, turn["function"]], capture_output=True, text=True,
                                check=False).stdout
     return text
+
+
+def running_threads(pid):
+    """Returns the user time in ms of each thread that wants a processor."""
+    found = {}
+    with contextlib.suppress(OSError):  # a thread has ended
+        for path in pathlib.Path(f"/proc/{pid}/task").glob("*/stat"):
+            fields = path.read_text().rpartition(")")[2].split()
+            if fields[0] == "R":
+                found[path] = int(fields[11]) * 1000 // os.sysconf("SC_CLK_TCK")
+    return found
+
+
+def keeps_computing(pid):
+    """Returns whether a thread computes for a further 100 ms. It may then be in a stall, which it logs only at its end."""
+    began = running_threads(pid)
+    while began:
+        time.sleep(0.005)
+        now = running_threads(pid)
+        began = {thread: user_ms for thread, user_ms in began.items() if thread in now}
+        if any(now[thread] - user_ms >= 100 for thread, user_ms in began.items()):
+            return True
+    return False
 
 
 class Watch:

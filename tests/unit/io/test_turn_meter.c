@@ -113,6 +113,8 @@ static void test_the_limit_on_lines_never_hides_the_worst_turn(void **state)
     assert_string_equal(turn(300, 300), "");
     assert_string_equal(turn(900, 250), "");
     assert_non_null(strstr(turn(301, 301), "suppressed=2"));
+    assert_non_null(strstr(turn(3000, 3000), "level=warn"));
+    assert_non_null(strstr(turn(1000, 1000), "level=warn"));
     now_ms += IO_TURN_LINE_PAUSE_NS / NS_PER_MS;
     assert_non_null(strstr(turn(200, 0), "task_ms=200 suppressed=0"));
 }
