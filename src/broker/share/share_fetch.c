@@ -336,6 +336,7 @@ static void look_at_item(struct share_part *part, struct share_item *item, bool 
     if (is_woken || is_last_look(part) || longest == NULL || longest == &item->watch.node) {
         read_item(part, item, share);
     }
+    item->is_drained = share_partition_is_drained(share);
     if (may_wait(part) && !list_is_linked(&item->watch.node)) {
         list_append(&share->fetches, &item->watch.node);
         if (share_partition_offer(share, 1).end_offset > 0) {

@@ -33,6 +33,7 @@ struct share_item {
     int32_t acknowledgement_count;
     enum wire_error acknowledge_error;
     bool fetches;
+    bool is_drained; /* the leader's last look has left no record to acquire */
     /* With records; all in the part's arena, and fetched holds references: */
     struct log_fetched *fetched;
     struct share_fetch_response_acquired_records *acquired;

@@ -80,13 +80,23 @@ int64_t share_partition_visible_end(const struct share_partition *share)
     return share->reads_committed ? share->lead.stable_offset : share->lead.high_watermark;
 }
 
+static bool may_offer(const struct share_partition *share)
+{
+    return share->phase == SHARE_READY && share->window.saved_version >= share->first_version;
+}
+
 struct share_span share_partition_offer(const struct share_partition *share, int64_t records_max)
 {
-    if (share->phase != SHARE_READY || share->window.saved_version < share->first_version) {
+    if (!may_offer(share)) {
         return (struct share_span){0};
     }
     return share_window_offer(&share->window, share_partition_visible_end(share), records_max,
                               GAP_BYTES_MAX / (share->record_bytes + 1));
+}
+
+bool share_partition_is_drained(const struct share_partition *share)
+{
+    return may_offer(share) && share_partition_offer(share, 1).end_offset == 0;
 }
 
 bool share_partition_await_save(struct share_partition *share, struct share_wait *wait)

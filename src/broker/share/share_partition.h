@@ -113,6 +113,8 @@ bool share_partition_end_read(struct share_partition *share);
 int64_t share_partition_visible_end(const struct share_partition *share);
 /* Returns the offsets to read for a fetch, or an empty span. */
 struct share_span share_partition_offer(const struct share_partition *share, int64_t records_max);
+/* Returns true when the state is loaded, and offers nothing. */
+bool share_partition_is_drained(const struct share_partition *share);
 /* Returns true when all changes are saved.  Otherwise wakes the wait when they are. */
 bool share_partition_await_save(struct share_partition *share, struct share_wait *wait);
 

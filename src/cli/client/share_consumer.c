@@ -54,7 +54,8 @@ struct member {
     struct arena arena; /* of one visit */
     /* The outcome of one round of visits: */
     bool has_records;
-    int16_t error; /* a retriable one */
+    bool has_pending; /* a leader has records that it could not deliver yet */
+    int16_t error;    /* a retriable one */
 };
 
 /* ---- The group ---- */
@@ -321,7 +322,8 @@ static bool visit(struct member *member, struct admin_broker *leader)
                                           .max_bytes = VISIT_BYTES_MAX,
                                           .max_records = count,
                                           .batch_size = count,
-                                          .share_acquire_mode = MODE_EXACT_COUNT};
+                                          .share_acquire_mode = MODE_EXACT_COUNT,
+                                          .with_pending = true};
     struct share_acknowledge_request closing = {.group_id = request.group_id,
                                                 .member_id = request.member_id,
                                                 .share_session_epoch = SESSION_CLOSE};
@@ -335,6 +337,7 @@ static bool visit(struct member *member, struct admin_broker *leader)
         member->error = WIRE_ERROR_NETWORK_EXCEPTION;
         return true;
     }
+    member->has_pending |= response.has_pending;
     if (!take_response(member, &response, &closing) || !reading->flush(reading->context)) {
         return false;
     }
@@ -350,6 +353,7 @@ static bool visit_all(struct member *member)
 {
     struct admin_client *admin = member->admin;
     member->has_records = false;
+    member->has_pending = false;
     member->error = WIRE_ERROR_NONE;
     for (size_t i = 0; i < member->assigned_count; i++) {
         if (admin_find_broker(admin, leader_of(member, &member->assigned[i])) == NULL) {
@@ -377,6 +381,14 @@ static bool has_new_partition(const struct member *member)
     return false;
 }
 
+static const char *obstacle_of(const struct member *member)
+{
+    return member->error != WIRE_ERROR_NONE ? admin_error_text(member->error)
+           : member->has_pending
+               ? "a broker has not delivered its records in time; raise --timeout-ms"
+               : "the group has assigned no partition";
+}
+
 /* Only a reader that is to end gives up when it gets nowhere. */
 static bool read_rounds(struct member *member)
 {
@@ -390,13 +402,10 @@ static bool read_rounds(struct member *member)
         bool is_stuck = member->error != WIRE_ERROR_NONE || member->assigned_count == 0;
         if (member->has_records) {
             deadline_ms = units_monotonic_ms() + admin->options->timeout_ms;
-        } else if (reading->exits && !is_stuck) {
+        } else if (reading->exits && !is_stuck && !member->has_pending) {
             return true;
         } else if (reading->exits && units_monotonic_ms() >= deadline_ms) {
-            return tool_fail("%s: %s", member->group.data,
-                             member->error != WIRE_ERROR_NONE
-                                 ? admin_error_text(member->error)
-                                 : "the group has assigned no partition") == TOOL_DONE;
+            return tool_fail("%s: %s", member->group.data, obstacle_of(member)) == TOOL_DONE;
         }
         if (has_new_partition(member)) {
             (void)admin_load_metadata(admin);
