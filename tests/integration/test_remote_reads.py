@@ -1,11 +1,14 @@
 """Reads the records of tiered topics that have left the disks, from an archive in a directory."""
 import concurrent.futures
+import os
+import socket
 import time
 
 import pytest
 
 from cluster import wait_for
-from messages import batch, batches
+from messages import Client, batch, batches
+from mock_bucket import MockBucket
 from share_consumer import ACCEPT, REJECT, Queue, create_topic, letters
 from transactional import Brokers, Producer, decode, first_error, succeed, visible
 
@@ -111,6 +114,21 @@ def test_consumers_share_a_cache_that_is_smaller_than_their_data(cluster):
     assert [record["offset"] for record in shown] == [17, 18]
 
 
+def test_a_consumer_that_leaves_its_response_unread_holds_up_only_reads_that_need_its_memory(make_cluster, archive):
+    cluster = make_cluster(size=1, tls=False, shards=2, archive_url=f"file://{archive}", retention_check_ms=100,
+                           archive_memory_bytes=24 << 20, response_stall_ms=600000).start()
+    unread, large, *small = topics = [Topic(cluster, f"old-{i}", TIERED | {"max.message.bytes": str(8 << 20)}) for i in range(4)]
+    for topic in topics:
+        topic.send(["small" if topic in small else os.urandom(7 << 20)], first_timestamp=TIME_MS)
+        topic.leave_disk()
+    with Client(cluster.brokers[1].kafka_port) as client:
+        client.post("fetch", 12, min_bytes=1, max_wait_ms=60000, topics=[{"topic": unread.name, "partitions": [{"partition_max_bytes": 1}]}])
+        assert client.socket.recv(1, socket.MSG_PEEK)
+        for topic in small:  # one on each shard
+            wait_for(lambda topic=topic: not large.fetch(0)[0]["records"] and topic.fetch(0)[0]["records"], "the small batch")
+    assert len(large.take(0)["records"]) > 7 << 20
+
+
 def test_read_committed_skips_aborted_records_whose_marker_is_in_another_object(cluster):
     topic = Topic(cluster, "ledger")
     loser, winner = Producer(topic.brokers, "loser").init(), Producer(topic.brokers, "winner").init()
@@ -186,6 +204,19 @@ def test_a_queue_begins_at_a_time_in_the_archive_and_copies_a_dead_letter_from_t
     succeed(worker.acknowledge((1, 2, [ACCEPT, REJECT])))
     wait_for(lambda: topic.brokers.end_offset("dlq.jobs") == 1, "the dead letter")
     assert [value for _, value, _ in letters(topic.brokers.fetch("dlq.jobs")["records"])] == [b"bad"]
+
+
+def test_the_tool_does_not_take_a_slow_download_for_the_end_of_a_queue(make_cluster, tmp_path):
+    with MockBucket(tmp_path) as bucket:
+        cluster = make_cluster(size=1, tls=False, retention_check_ms=100, **bucket.settings()).start()
+        topic = Topic(cluster, "jobs")
+        topic.send(["job"], first_timestamp=TIME_MS)
+        topic.leave_disk()
+        Queue.existing(topic.brokers, topic.name).configure(share_auto_offset_reset="earliest")
+        consume = ("consume", "jobs", "--share", "jobs", "--exit")
+        with bucket.lock:  # holds back every answer
+            assert cluster.tool(*consume, "--timeout-ms", 2000, check=False).returncode == 1
+        assert cluster.tool(*consume).stdout == "job\n"
 
 
 DAMAGES = {

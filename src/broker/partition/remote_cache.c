@@ -8,7 +8,8 @@
  * before these are read.  An object's trailer stays as long as any of its chunks.
  *
  * A chunk may be larger than a part, so a shard may need memory that only others can free.  Such
- * shards queue too.  All others evict for the first of them, and leave that memory alone.
+ * shards queue too.  All others evict for the first of them, and leave that memory alone.  No
+ * eviction frees what unsent responses hold, so a download that needs that memory stands back.
  *
  * Locality: see remote_cache.h.
  */
@@ -55,6 +56,7 @@ struct cached_object {
     struct piece trailer;
     struct piece **chunks; /* by number; NULL: absent */
     uint32_t present_count;
+    bool is_passed; /* its newest reader has reached its end */
     struct remote_cache *cache;
     uint64_t raft_group_id;
     struct archive_object description;
@@ -81,6 +83,9 @@ struct remote_cache {
     size_t refused_bytes; /* of the first queued piece, if only the broker's memory is lacking */
     bool has_ticket;
     uint64_t ticket;
+    uint64_t first_since_ns;
+    uint64_t quick_until_ns; /* a shard that has waited for memory will soon wait again */
+    size_t deferred_bytes;   /* downloads of this size or more stand back; 0: none does */
     struct io_timer timer;
     struct line_limit lines;
 };
@@ -90,6 +95,14 @@ static void start_queued(struct remote_cache *cache);
 static uint64_t now_ns(const struct remote_cache *cache)
 {
     return io_now_ns(cache->shard->loop);
+}
+
+static void tick_within(struct remote_cache *cache, uint64_t delay_ns)
+{
+    uint64_t deadline_ns = now_ns(cache) + delay_ns;
+    if (!io_timer_is_running(&cache->timer) || deadline_ns < cache->timer.deadline_ns) {
+        io_timer_start(cache->shard->loop, &cache->timer, deadline_ns);
+    }
 }
 
 static bool is_trailer(const struct piece *piece)
@@ -171,6 +184,13 @@ static bool yields_at_once(const struct piece *piece, size_t awaited_bytes)
            !piece->is_awaited && held_bytes(piece) <= awaited_bytes / SMALLER_TIMES;
 }
 
+/* A reader of small objects would otherwise fill the cache with the trailers behind it.  A trailer
+ * that was used in this turn stays, because its reader may still look at it. */
+static bool is_passed_trailer(const struct piece *piece)
+{
+    return is_trailer(piece) && piece->object->is_passed && may_drop(piece, 1);
+}
+
 /* Returns false when nothing may be evicted.  awaited_bytes: of the download that needs the room; 0
  * when no reader waits for it. */
 static bool evict_one(struct remote_cache *cache, size_t awaited_bytes)
@@ -182,8 +202,8 @@ static bool evict_one(struct remote_cache *cache, size_t awaited_bytes)
     list_for_each(&cache->others, node)
     {
         struct piece *piece = container_of(node, struct piece, node);
-        if (piece->state == PIECE_READY &&
-            (may_drop(piece, HOLD_NS) || yields_at_once(piece, awaited_bytes))) {
+        if (piece->state == PIECE_READY && (may_drop(piece, HOLD_NS) || is_passed_trailer(piece) ||
+                                            yields_at_once(piece, awaited_bytes))) {
             drop(piece);
             return true;
         }
@@ -224,6 +244,40 @@ static void end_turn_of_shard(struct remote_cache *cache)
     shard_queue(cache)->first_ticket++;
 }
 
+/* Returns true when these bytes would not fit even with all caches empty. */
+static bool needs_memory_of_responses(const struct remote_cache *cache, size_t bytes)
+{
+    struct broker *broker = cache->shard->broker;
+    const struct budget *budget = &broker->archive_memory[ARCHIVE_READ];
+    size_t cached_bytes = 0;
+    for (uint32_t i = 0; i < broker_shard_count(broker); i++) {
+        cached_bytes += counter_read(&broker_shard_at(broker, i)->stats.remote_cache_bytes);
+    }
+    size_t used_bytes = budget_used_bytes(budget);
+    return used_bytes > cached_bytes && used_bytes - cached_bytes + bytes > budget->limit_bytes;
+}
+
+static bool is_deferred(const struct remote_cache *cache, size_t bytes)
+{
+    return cache->deferred_bytes > 0 && bytes >= cache->deferred_bytes;
+}
+
+/* A consumer that does not read its response must not hold up the readers of other partitions.
+ * After IDLE_NS the download gets another turn, in case ever new responses keep it out. */
+static void update_deferral(struct remote_cache *cache)
+{
+    uint64_t waited_ns = now_ns(cache) - cache->first_since_ns;
+    size_t wanted_bytes = is_first_shard(cache) ? shard_queue(cache)->wanted_bytes : 0;
+    if (wanted_bytes > 0 && waited_ns >= HOLD_NS &&
+        needs_memory_of_responses(cache, wanted_bytes)) {
+        cache->deferred_bytes = wanted_bytes;
+        end_turn_of_shard(cache);
+    } else if (cache->deferred_bytes > 0 &&
+               (waited_ns >= IDLE_NS || !needs_memory_of_responses(cache, cache->deferred_bytes))) {
+        cache->deferred_bytes = 0;
+    }
+}
+
 /* A shard keeps its ticket until it is first, even if it needs no memory by then. */
 static void update_ticket(struct remote_cache *cache)
 {
@@ -232,7 +286,9 @@ static void update_ticket(struct remote_cache *cache)
         cache->ticket = shard_queue(cache)->next_ticket++;
     }
     if (is_first_shard(cache) && cache->refused_bytes > 0) {
-        shard_queue(cache)->wanted_bytes = cache->refused_bytes;
+        if (atomic_exchange(&shard_queue(cache)->wanted_bytes, cache->refused_bytes) == 0) {
+            cache->first_since_ns = now_ns(cache);
+        }
     } else if (is_first_shard(cache)) {
         end_turn_of_shard(cache);
     }
@@ -254,6 +310,7 @@ static struct buf *make_room(struct remote_cache *cache, size_t bytes, bool is_a
     } while (buf == NULL && evict_one(cache, awaited_bytes));
     if (buf == NULL) {
         cache->refused_bytes = bytes;
+        tick_within(cache, QUICK_TICK_NS); /* a response frees its memory without notice */
     } else if (is_first_shard(cache)) {
         end_turn_of_shard(cache);
     }
@@ -375,12 +432,25 @@ static void downloaded(struct io_store_request *request)
     wake(cache, raft_group_id);
 }
 
+/* Returns NULL when no download waits for its start, but for deferred ones. */
+static struct piece *first_queued(const struct remote_cache *cache)
+{
+    list_for_each(&cache->queued, node)
+    {
+        struct piece *piece = container_of(node, struct piece, node);
+        if (!is_deferred(cache, range_of(piece).bytes)) {
+            return piece;
+        }
+    }
+    return NULL;
+}
+
 static void start_queued(struct remote_cache *cache)
 {
+    struct piece *piece;
     cache->refused_bytes = 0;
-    while (!list_is_empty(&cache->queued) && cache->download_count < DOWNLOADS_MAX &&
+    while ((piece = first_queued(cache)) != NULL && cache->download_count < DOWNLOADS_MAX &&
            !cache->shard->is_closing) {
-        struct piece *piece = container_of(list_first(&cache->queued), struct piece, node);
         const struct archive_chunk range = range_of(piece);
         if (cache->shard->store == NULL) {
             report(piece, "this broker has no archive_url");
@@ -451,14 +521,17 @@ static void tick(struct io_timer *timer)
     drop_unused(&cache->queued, IDLE_NS);
     drop_unused(&cache->passed, IDLE_NS);
     drop_unused(&cache->others, IDLE_NS);
+    if (any_shard_waits(cache)) {
+        cache->quick_until_ns = now_ns(cache) + HOLD_NS;
+    }
+    update_deferral(cache);
     while (must_yield(cache, 0) && evict_one(cache, shard_queue(cache)->wanted_bytes)) {
     }
     start_queued(cache);
     update_ticket(cache);
     wake(cache, 0);
     if (cache->objects.count > 0 || cache->has_ticket) {
-        io_timer_start(cache->shard->loop, timer,
-                       now_ns(cache) + (any_shard_waits(cache) ? QUICK_TICK_NS : TICK_NS));
+        tick_within(cache, now_ns(cache) < cache->quick_until_ns ? QUICK_TICK_NS : TICK_NS);
     }
 }
 
@@ -488,9 +561,7 @@ static void enqueue(struct piece *piece, struct cached_object *object, uint32_t 
     *piece = (struct piece){
         .object = object, .number = number, .state = PIECE_QUEUED, .since_ns = now_ns(cache)};
     list_append(&cache->queued, &piece->node);
-    if (!io_timer_is_running(&cache->timer)) {
-        io_timer_start(cache->shard->loop, &cache->timer, now_ns(cache) + TICK_NS);
-    }
+    tick_within(cache, TICK_NS);
 }
 
 /* is_new: the caller has just queued the piece.  Reading ahead holds no piece while a download
@@ -515,7 +586,7 @@ static int use(struct piece *piece, enum remote_need need, bool is_new)
         set_state(piece, PIECE_QUEUED);
         move_to(&cache->queued, piece);
         start_queued(cache);
-    } else if (is_new && list_first(&cache->queued) == &piece->node) {
+    } else if (is_new && first_queued(cache) == piece) {
         start_queued(cache);
     }
     int result = piece->has_failed ? -EREMOTEIO : -EINPROGRESS;
@@ -559,6 +630,7 @@ int remote_cache_chunk(struct remote_object *object, uint32_t number, enum remot
         cached->present_count++;
         enqueue(piece, cached, number);
     }
+    cached->is_passed = false;
     *batches = piece->batches;
     return use(piece, need, is_new);
 }
@@ -569,8 +641,9 @@ void remote_cache_pass(struct remote_object *object, uint32_t number)
     require(cached->chunks[number] != NULL && cached->chunks[number]->state == PIECE_READY);
     struct remote_cache *cache = cached->cache;
     move_to(&cache->passed, cached->chunks[number]);
+    cached->is_passed = number + 1 == object->trailer.chunk_count;
     if (!list_is_empty(&cache->queued)) {
-        io_timer_start(cache->shard->loop, &cache->timer, now_ns(cache));
+        tick_within(cache, 0);
     }
 }
 
