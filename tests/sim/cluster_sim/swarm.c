@@ -12,6 +12,7 @@
 #include <string.h>
 
 /* short, so that scrubbing meets all other acts */
+#define LOAD_PER_MEMORY_MAX 192
 #define SCRUB_MS_IN_HASTE 2000
 
 struct fault_row {
@@ -427,6 +428,18 @@ static void settle_delay(struct swarm *swarm)
 }
 
 /* Small segments and frequent checks let most records leave the disks within the world's time. */
+/* The last reader has time for a limited number of round trips to the bucket, and each brings at
+ * most the archive's memory.  So a heavy load gets more of it. */
+static uint32_t fit_memory_to_load(const struct swarm *swarm, uint32_t memory_bytes)
+{
+    uint64_t batches = (uint64_t)swarm->producers * swarm->safety_ms / swarm->produce_mean_ms;
+    uint64_t load_bytes = batches * (swarm->records_max + 1) * swarm->record_bytes_max / 4;
+    while (load_bytes > (uint64_t)memory_bytes * LOAD_PER_MEMORY_MAX) {
+        memory_bytes *= 2;
+    }
+    return memory_bytes;
+}
+
 static void settle_tier(struct swarm *swarm)
 {
     if (!swarm->has[SWARM_TIER]) {
@@ -435,7 +448,7 @@ static void settle_tier(struct swarm *swarm)
     struct prng prng;
     prng_init(&prng, swarm->seed ^ 0x74696572ull);
     swarm->has[SWARM_LEVEL_1] = false;
-    swarm->tier.memory_bytes = 16384u << between(&prng, 1, 6);
+    swarm->tier.memory_bytes = fit_memory_to_load(swarm, 16384u << between(&prng, 1, 6));
     swarm->tier.delete_delay_ms = between(&prng, 300, 1000);
     swarm->tier.empties_log = chance(&prng, 50);
     swarm->pipeline.tier = swarm->tier;
