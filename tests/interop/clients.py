@@ -122,7 +122,7 @@ NO_PATTERNS = {"pattern": "the client sends no pattern to the broker"}
 PLATFORMATIC_CANNOT = NO_PATTERNS | {
     "abort": "the client skips only a producer's last aborted transaction of a fetch; with Kafka 4.4 too",
     "static_member": "the client leaves for good (epoch -1) when it closes",
-    "group_restart": "the client fetches twice from a new leader, and repeats records that arrive then; with Kafka 4.4 too",
+    "group_restart": "the client fetches twice from a new leader, and repeats records; with Kafka 4.4 only under steady writes",
     "migration": "a classic member fetches offsets with its id and without its generation; Kafka 4.4 refuses that too",
     "member_offsets": "the client sends no member epoch with the offsets; Kafka 4.4 refuses that too"}
 FRANZ_GO_CANNOT = {"static_member": "the client leaves without its instance id, so the id stays taken; with Kafka 4.4 too"}
