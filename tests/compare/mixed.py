@@ -20,8 +20,8 @@ SILENCE_SECONDS = 10  # Kafka leaves some requests without a response
 
 
 class KafkaSite(site.Site):
-    def log_in(self):
-        client = super().log_in()
+    def log_in(self, user):
+        client = super().log_in(user)
         if client:
             client.socket.settimeout(SILENCE_SECONDS)
         return client

@@ -136,8 +136,8 @@ def exchange(site, api, version, change=lambda body: body):
     try:
         response = stable(site, site.user.ask(api, version, **body))
     except (OSError, EOFError):
-        site.user.socket.close()
-        site.user, response = site.log_in(), None
+        site.connect_user(api)
+        response = None
     return response, next(steps, None)
 
 
@@ -167,4 +167,5 @@ def judge_version(site, api, version):
 def judge(site, api, versions):
     """Returns {Case: verdict}. Where the order matters, a verdict is "bad item first / bad item last"."""
     site.forget_topics()
+    site.connect_user(api)
     return {case: said for version in versions if lists_of(api, version) for case, said in judge_version(site, api, version)}

@@ -11,6 +11,8 @@ from transactional import GROUP, TRANSACTION
 from cluster import wait_for
 
 USER, PASSWORD = "mixer", "mixer-secret"
+TENANT = "tenant"  # has the rights of USER, but none on the cluster
+TENANT_APIS = ("create_topics", "delete_topics", "offset_for_leader_epoch")  # a right on the cluster overrides a topic's denial
 HERE, THERE = 1, 2  # all mixed requests go to the first broker
 GOOD_PARTITIONS = (0, 1)  # their Raft groups have successive ids, and so lie on two shards
 FOREIGN_PARTITION, SPARE_PARTITION = 2, 3
@@ -31,21 +33,27 @@ class Site:
         self.numbers = itertools.count(1)
         self.topics = {}  # sort -> Topic
         self.topic_names = {}  # id -> name, also of deleted topics
-        self.admins[HERE].set_password(USER, PASSWORD)
+        self.user = None
         named = (rights.TOPIC, rights.GROUP, rights.TRANSACTION)
-        self.change("create_acls", 3, creations=[
-            *(rights.acl(USER, resource, rights.ALL) for resource in (*named, rights.CLUSTER)),
-            *(rights.acl(USER, resource, rights.ALL, "denied", rights.PREFIXED, rights.DENY) for resource in named)])
-        self.user = wait_for(self.log_in, "the broker to know the user")
+        for user, resources in (USER, (*named, rights.CLUSTER)), (TENANT, named):
+            self.admins[HERE].set_password(user, PASSWORD)
+            self.change("create_acls", 3, creations=[
+                *(rights.acl(user, resource, rights.ALL) for resource in resources),
+                *(rights.acl(user, resource, rights.ALL, "denied", rights.PREFIXED, rights.DENY) for resource in named)])
 
-    def log_in(self):
+    def connect_user(self, api):
+        if self.user:
+            self.user.socket.close()
+        self.user = wait_for(lambda: self.log_in(TENANT if api in TENANT_APIS else USER), "the broker to know the user")
+
+    def log_in(self, user):
         try:
-            return SaslClient(self.port).log_in(USER, PASSWORD)
+            return SaslClient(self.port).log_in(user, PASSWORD)
         except RefusedError:
             return None
 
     def close(self):
-        for client in (self.user, *self.admins.values()):
+        for client in filter(None, (self.user, *self.admins.values())):
             client.socket.close()
 
     def settle(self):
