@@ -12,7 +12,7 @@
 #include <string.h>
 
 /* short, so that scrubbing meets all other acts */
-#define LOAD_PER_MEMORY_MAX 192
+#define LOAD_PER_MEMORY_MAX 96
 #define SCRUB_MS_IN_HASTE 2000
 
 struct fault_row {
