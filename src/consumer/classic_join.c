@@ -15,7 +15,7 @@
 
 #include <stdio.h>
 
-/* A member may offer so many.  The choice of a protocol compares each with all others. */
+/* A member may offer so many.  The choice of a protocol may visit all of every member. */
 #define PROTOCOLS_MAX 100
 
 /* ---- Responses ---- */
@@ -74,7 +74,7 @@ void consumer_respond_join(struct consumer_member *member, enum wire_error error
 {
     struct consumer_join *join = member->join;
     require(join != NULL && error != WIRE_ERROR_NONE);
-    member->join = NULL;
+    consumer_member_set_join(member, NULL);
     consumer_refuse_join(join, error);
 }
 
@@ -91,7 +91,7 @@ void consumer_respond_generation(struct consumer_group *group, struct consumer_m
 {
     struct consumer_join *join = member->join;
     require(join != NULL);
-    member->join = NULL;
+    consumer_member_set_join(member, NULL);
     member->is_new = false;
     consumer_member_touch(group, member);
     send_generation(group, member, join, leader);
@@ -107,7 +107,7 @@ static void wait(struct consumer_group *group, struct consumer_member *member,
         /* The member has joined again, so nobody listens on the connection of its first request. */
         consumer_respond_join(member, WIRE_ERROR_REBALANCE_IN_PROGRESS);
     }
-    member->join = join;
+    consumer_member_set_join(member, join);
     if (member->is_new) {
         member->session_deadline_ms = group->table->now_ms + CONSUMER_NEW_MEMBER_TIMEOUT_MS;
         consumer_group_wake_at(group, member->session_deadline_ms);
@@ -212,11 +212,8 @@ static void join_with_id(struct consumer_group *group, struct consumer_join *joi
 {
     struct promised_member *promised = consumer_promised_find(group, join->member_id);
     if (promised != NULL && join->instance_id.length < 0) {
-        struct consumer_text id = promised->id;
-        promised->id = (struct consumer_text){NULL, -1};
         consumer_promised_remove(group, promised);
-        add(group, join, consumer_text_view(&id));
-        consumer_text_free(&id);
+        add(group, join, join->member_id);
         return;
     }
     struct consumer_member *member = NULL;
@@ -278,16 +275,6 @@ static enum wire_error check_group(const struct consumer_group *group,
     return WIRE_ERROR_NONE;
 }
 
-static int32_t count_joined(const struct consumer_group *group)
-{
-    int32_t count = 0;
-    list_for_each(&group->members, node)
-    {
-        count += container_of(node, struct consumer_member, node)->join != NULL;
-    }
-    return count;
-}
-
 /* While members join again, only those that have joined count.  So a new member may take the place
  * of a dead one, and when the limit was lowered, the last ones are refused. */
 static bool has_room(const struct consumer_group *group, const struct consumer_join *join)
@@ -295,8 +282,7 @@ static bool has_room(const struct consumer_group *group, const struct consumer_j
     const struct consumer_member *member = consumer_member_find(group, join->member_id);
     int32_t max = group->table->limits.members_max;
     if (group->state == CONSUMER_GROUP_PREPARING_REBALANCE) {
-        return (member != NULL && member->join != NULL) || group->member_count < max ||
-               count_joined(group) < max;
+        return (member != NULL && member->join != NULL) || group->joined_count < max;
     }
     return member != NULL || consumer_member_static(group, join->instance_id) != NULL ||
            group->member_count < max;

@@ -44,39 +44,6 @@ enum wire_error consumer_member_check(const struct consumer_group *group, struct
 
 /* ---- Protocols ---- */
 
-struct member_protocol *consumer_protocols_copy(const struct consumer_protocol *protocols,
-                                                int32_t count)
-{
-    struct member_protocol *copies = memory_allocate((size_t)count * sizeof copies[0]);
-    for (int32_t i = 0; i < count; i++) {
-        const struct consumer_protocol *from = &protocols[i];
-        int32_t length = from->metadata.length > 0 ? from->metadata.length : 0;
-        copies[i].name = consumer_text_of(from->name);
-        copies[i].metadata = consumer_text_copy(from->metadata.data, length);
-    }
-    return copies;
-}
-
-void consumer_protocols_free(struct member_protocol *protocols, int32_t count)
-{
-    for (int32_t i = 0; i < count; i++) {
-        consumer_text_free(&protocols[i].name);
-        consumer_text_free(&protocols[i].metadata);
-    }
-    memory_free(protocols);
-}
-
-bool consumer_protocols_have(const struct member_protocol *protocols, int32_t count,
-                             struct wire_string name)
-{
-    for (int32_t i = 0; i < count; i++) {
-        if (consumer_text_equal(&protocols[i].name, name.data, name.length)) {
-            return true;
-        }
-    }
-    return false;
-}
-
 /* Returns the most bytes that the client's part of a join can add to the group's record. */
 static int64_t record_bytes_of(const struct consumer_join *join)
 {
@@ -94,16 +61,12 @@ bool consumer_member_fits_record(const struct consumer_group *group,
     const struct consumer_member *replaced = join->member_id.length > 0
                                                  ? consumer_member_find(group, join->member_id)
                                                  : consumer_member_static(group, join->instance_id);
-    int64_t bytes = record_bytes_of(join);
-    list_for_each(&group->members, node)
-    {
-        const struct consumer_member *member = container_of(node, struct consumer_member, node);
-        bytes += member != replaced ? member->id.length + member->record_bytes : 0;
-    }
+    int64_t freed = replaced != NULL ? replaced->id.length + replaced->record_bytes : 0;
+    int64_t bytes = group->member_bytes - freed + record_bytes_of(join);
     return bytes <= group->table->limits.record_bytes_max;
 }
 
-void consumer_member_update(struct consumer_member *member, const struct consumer_join *join)
+static void copy_join(struct consumer_member *member, const struct consumer_join *join)
 {
     consumer_protocols_free(member->protocols, member->protocol_count);
     member->protocols = consumer_protocols_copy(join->protocols, join->protocol_count);
@@ -113,6 +76,25 @@ void consumer_member_update(struct consumer_member *member, const struct consume
     member->rebalance_timeout_ms = join->rebalance_timeout_ms;
     consumer_text_set(&member->client_id, join->client_id.data, join->client_id.length);
     consumer_text_set(&member->client_host, join->client_host.data, join->client_host.length);
+}
+
+static void add_to_totals(struct consumer_member *member)
+{
+    member->group->member_bytes += member->id.length + member->record_bytes;
+    consumer_support_add(&member->group->supported, member->protocols, member->protocol_count);
+}
+
+static void remove_from_totals(struct consumer_member *member)
+{
+    member->group->member_bytes -= member->id.length + member->record_bytes;
+    consumer_support_remove(&member->group->supported, member->protocols, member->protocol_count);
+}
+
+void consumer_member_update(struct consumer_member *member, const struct consumer_join *join)
+{
+    remove_from_totals(member);
+    copy_join(member, join);
+    add_to_totals(member);
 }
 
 bool consumer_member_has_protocols(const struct consumer_member *member,
@@ -159,7 +141,8 @@ struct consumer_member *consumer_member_new(struct consumer_group *group,
     member->client_host.length = -1;
     member->assignment = (struct consumer_text){NULL, 0};
     member->is_new = true;
-    consumer_member_update(member, join);
+    member->group = group;
+    copy_join(member, join);
     consumer_member_attach(group, member);
     consumer_member_touch(group, member);
     return member;
@@ -168,6 +151,7 @@ struct consumer_member *consumer_member_new(struct consumer_group *group,
 void consumer_member_attach(struct consumer_group *group, struct consumer_member *member)
 {
     list_append(&group->members, &member->node);
+    add_to_totals(member);
     group->member_count++;
     group->table->member_count++;
     map_put_bytes(&group->by_id, member->id.data, (size_t)member->id.length, member);
@@ -182,6 +166,7 @@ void consumer_member_detach(struct consumer_group *group, struct consumer_member
 {
     require(member->join == NULL && member->sync == NULL);
     list_remove(&member->node);
+    remove_from_totals(member);
     group->member_count--;
     group->table->member_count--;
     map_take_bytes(&group->by_id, member->id.data, (size_t)member->id.length);
@@ -214,6 +199,12 @@ void consumer_member_remove(struct consumer_group *group, struct consumer_member
     consumer_member_free(member);
 }
 
+void consumer_member_set_join(struct consumer_member *member, struct consumer_join *join)
+{
+    member->group->joined_count += (join != NULL) - (member->join != NULL);
+    member->join = join;
+}
+
 void consumer_member_touch(struct consumer_group *group, struct consumer_member *member)
 {
     member->session_deadline_ms = group->table->now_ms + member->session_timeout_ms;
@@ -225,14 +216,7 @@ void consumer_member_touch(struct consumer_group *group, struct consumer_member 
 struct promised_member *consumer_promised_find(const struct consumer_group *group,
                                                struct wire_string id)
 {
-    list_for_each(&group->promised, node)
-    {
-        struct promised_member *promised = container_of(node, struct promised_member, node);
-        if (consumer_text_equal(&promised->id, id.data, id.length)) {
-            return promised;
-        }
-    }
-    return NULL;
+    return map_get_bytes(&group->promised_by_id, id.data, wire_string_bytes(id));
 }
 
 void consumer_promise(struct consumer_group *group, struct wire_string id,
@@ -242,14 +226,14 @@ void consumer_promise(struct consumer_group *group, struct wire_string id,
     promised->id = consumer_text_of(id);
     promised->deadline_ms = group->table->now_ms + session_timeout_ms;
     list_append(&group->promised, &promised->node);
-    group->promised_count++;
+    map_put_bytes(&group->promised_by_id, promised->id.data, (size_t)id.length, promised);
     consumer_group_wake_at(group, promised->deadline_ms);
 }
 
 void consumer_promised_remove(struct consumer_group *group, struct promised_member *promised)
 {
     list_remove(&promised->node);
-    group->promised_count--;
+    map_take_bytes(&group->promised_by_id, promised->id.data, (size_t)promised->id.length);
     consumer_text_free(&promised->id);
     memory_free(promised);
 }

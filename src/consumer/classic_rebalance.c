@@ -59,43 +59,33 @@ void consumer_group_rebalance(struct consumer_group *group)
 
 bool consumer_group_all_support(const struct consumer_group *group, struct wire_string protocol)
 {
-    list_for_each(&group->members, node)
-    {
-        const struct consumer_member *member = container_of(node, struct consumer_member, node);
-        if (!consumer_protocols_have(member->protocols, member->protocol_count, protocol)) {
-            return false;
-        }
-    }
-    return true;
+    return consumer_support_count(&group->supported, protocol) == group->member_count;
 }
 
-const struct consumer_text *consumer_group_vote_of(const struct consumer_group *group,
-                                                   const struct consumer_member *member)
+static bool is_candidate(const struct consumer_group *group, const struct member_protocol *protocol)
+{
+    return protocol->support != NULL && protocol->support->member_count == group->member_count;
+}
+
+/* A member votes for its first protocol that all members support. */
+static void vote(const struct consumer_group *group, const struct consumer_member *member)
 {
     for (int32_t i = 0; i < member->protocol_count; i++) {
-        if (consumer_group_all_support(group, consumer_text_view(&member->protocols[i].name))) {
-            return &member->protocols[i].name;
+        if (is_candidate(group, &member->protocols[i])) {
+            member->protocols[i].support->votes++;
+            return;
         }
     }
-    return NULL;
-}
-
-static int32_t count_votes(const struct consumer_group *group, const struct consumer_text *protocol)
-{
-    int32_t votes = 0;
-    list_for_each(&group->members, node)
-    {
-        const struct consumer_text *vote =
-            consumer_group_vote_of(group, container_of(node, struct consumer_member, node));
-        votes += vote != NULL && consumer_text_equal(vote, protocol->data, protocol->length);
-    }
-    return votes;
 }
 
 /* Returns the protocol with the most votes, borrowed from a member.  The present protocol wins a
  * tie, because a restarted member changes the order of the others. */
 static const struct consumer_text *choose_protocol(const struct consumer_group *group)
 {
+    list_for_each(&group->members, node)
+    {
+        vote(group, container_of(node, struct consumer_member, node));
+    }
     /* Every vote is for a protocol that all members support, so the first member's list has all
      * candidates. */
     const struct consumer_member *first =
@@ -103,10 +93,12 @@ static const struct consumer_text *choose_protocol(const struct consumer_group *
     const struct consumer_text *chosen = NULL;
     int32_t max = -1;
     for (int32_t i = 0; i < first->protocol_count; i++) {
+        if (!is_candidate(group, &first->protocols[i])) {
+            continue;
+        }
         const struct consumer_text *candidate = &first->protocols[i].name;
-        int32_t votes = consumer_group_all_support(group, consumer_text_view(candidate))
-                            ? count_votes(group, candidate)
-                            : -1;
+        int32_t votes = first->protocols[i].support->votes;
+        first->protocols[i].support->votes = 0;
         bool is_present = consumer_text_equal(&group->protocol, candidate->data, candidate->length);
         if (votes > max || (votes == max && is_present)) {
             max = votes;
@@ -202,16 +194,12 @@ static void complete(struct consumer_group *group)
 void consumer_group_complete_if_joined(struct consumer_group *group)
 {
     if (group->state != CONSUMER_GROUP_PREPARING_REBALANCE || group->is_first_delay ||
-        group->returns > 0 || (group->promised_count > 0 && !group->was_empty)) {
+        group->returns > 0 || (group->promised_by_id.count > 0 && !group->was_empty)) {
         return;
     }
-    list_for_each(&group->members, node)
-    {
-        if (container_of(node, struct consumer_member, node)->join == NULL) {
-            return;
-        }
+    if (group->joined_count == group->member_count) {
+        complete(group);
     }
-    complete(group);
 }
 
 void consumer_group_join_phase_is_over(struct consumer_group *group)

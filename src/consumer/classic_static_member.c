@@ -40,13 +40,24 @@ static struct consumer_member *put_in_place(struct consumer_group *group,
     return member;
 }
 
+static bool shares_protocol(const struct consumer_group *group,
+                            const struct consumer_member *detached)
+{
+    for (int32_t i = 0; i < detached->protocol_count; i++) {
+        if (consumer_group_all_support(group, consumer_text_view(&detached->protocols[i].name))) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static void give_place_back(struct consumer_group *group, struct consumer_member *member,
                             struct consumer_member *predecessor)
 {
     bool is_leader = group->leader == member;
     consumer_member_remove(group, member);
     /* Other members may have agreed with the successor on a protocol that the predecessor lacks. */
-    if (predecessor == NULL || consumer_group_vote_of(group, predecessor) == NULL) {
+    if (predecessor == NULL || !shares_protocol(group, predecessor)) {
         consumer_member_free(predecessor);
         return;
     }
@@ -130,7 +141,7 @@ void consumer_replace_static(struct consumer_group *group, struct consumer_membe
     wire_batch_writer_begin(&batch, group->table->wall_ms);
     if (group->state == CONSUMER_GROUP_STABLE && consumer_group_keeps_protocol(group)) {
         consumer_write_metadata(group, &batch);
-        member->join = join;
+        consumer_member_set_join(member, join);
         keep(group, member, join, predecessor, &batch);
         return;
     }

@@ -42,12 +42,22 @@ enum consumer_group_state {
     CONSUMER_GROUP_STATES,
 };
 
+/* A protocol that at least one member of a group offers. */
+struct protocol_support {
+    struct consumer_text name;
+    int32_t member_count;
+    int32_t votes;                            /* 0, except while the group chooses its protocol */
+    const struct member_protocol *last_added; /* a list that repeats the name counts once */
+};
+
 struct member_protocol {
     struct consumer_text name;
     struct consumer_text metadata;
+    struct protocol_support *support; /* NULL: a repeated name, or the member is detached */
 };
 
 struct consumer_member {
+    struct consumer_group *group;
     struct list_node node; /* in group->members, in the order of joining */
     struct consumer_text id;
     struct consumer_text instance_id; /* null: dynamic */
@@ -138,11 +148,14 @@ struct consumer_group {
     int64_t state_since_ms; /* wall clock */
     struct list members;
     int32_t member_count;
+    int32_t joined_count; /* members that wait in a join */
+    int64_t member_bytes; /* the ids and record_bytes of all members */
+    struct map supported; /* name -> struct protocol_support */
     struct map by_id;
     struct map by_instance;
     struct consumer_member *leader;
     struct list promised;
-    int32_t promised_count;
+    struct map promised_by_id;
     int64_t join_deadline_ms;       /* latest end of PREPARING_REBALANCE */
     int64_t delay_left_ms;          /* remaining time by which the first rebalance may be delayed */
     bool was_empty;                 /* before the present or last rebalance */
@@ -220,13 +233,22 @@ void consumer_group_enter(struct consumer_group *group, enum consumer_group_stat
 const char *consumer_group_state_name(enum consumer_group_state state);
 void consumer_group_wake_at(struct consumer_group *group, int64_t ms);
 
-/* ---- classic_member.c ---- */
+/* ---- protocols.c ---- */
 
 struct member_protocol *consumer_protocols_copy(const struct consumer_protocol *protocols,
                                                 int32_t count);
 void consumer_protocols_free(struct member_protocol *protocols, int32_t count);
 bool consumer_protocols_have(const struct member_protocol *protocols, int32_t count,
                              struct wire_string name);
+/* Count a member's protocols in a group's map of struct protocol_support, and take them out. */
+void consumer_support_add(struct map *supported, struct member_protocol *protocols, int32_t count);
+void consumer_support_remove(struct map *supported, struct member_protocol *protocols,
+                             int32_t count);
+/* Returns the number of members that offer the protocol. */
+int32_t consumer_support_count(const struct map *supported, struct wire_string name);
+
+/* ---- classic_member.c ---- */
+
 struct consumer_member *consumer_member_new(struct consumer_group *group,
                                             const struct consumer_join *join,
                                             struct wire_string id);
@@ -250,6 +272,8 @@ bool consumer_member_has_protocols(const struct consumer_member *member,
                                    const struct consumer_join *join);
 const struct consumer_text *consumer_member_metadata(const struct consumer_member *member,
                                                      const struct consumer_text *protocol);
+/* Sets the join that the member waits in, or NULL. */
+void consumer_member_set_join(struct consumer_member *member, struct consumer_join *join);
 /* Restarts the session timeout of the member. */
 void consumer_member_touch(struct consumer_group *group, struct consumer_member *member);
 /* Finds a member.  Returns NONE and sets *member, or returns UNKNOWN_MEMBER_ID or
@@ -297,9 +321,6 @@ void consumer_group_join_phase_is_over(struct consumer_group *group);
 bool consumer_group_keeps_protocol(const struct consumer_group *group);
 /* Returns true when every member supports the protocol. */
 bool consumer_group_all_support(const struct consumer_group *group, struct wire_string protocol);
-/* Returns the member's preferred protocol among those that all members support, or NULL. */
-const struct consumer_text *consumer_group_vote_of(const struct consumer_group *group,
-                                                   const struct consumer_member *member);
 /* Removes a member, and starts a rebalance or completes the join phase that waited for it. */
 void consumer_expel(struct consumer_group *group, struct consumer_member *member);
 

@@ -32,6 +32,7 @@ consumer_sources = files(
   'offsets.c',
   'pending.c',
   'progress.c',
+  'protocols.c',
   'records.c',
   'share_group.c',
   'share_heartbeat.c',

@@ -158,15 +158,7 @@ const char *migration_upgrade(struct consumer_group *group)
 
 bool migration_all_support(const struct modern_group *modern, struct wire_string protocol)
 {
-    list_for_each(&modern->members, node)
-    {
-        const struct modern_member *member = modern_member_at(node);
-        if (modern_member_is_classic(member) &&
-            !consumer_protocols_have(member->protocols, member->protocol_count, protocol)) {
-            return false;
-        }
-    }
-    return true;
+    return consumer_support_count(&modern->supported, protocol) == modern->classic_count;
 }
 
 /* Returns NULL when the members have no protocol in common. */

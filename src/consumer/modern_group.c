@@ -40,6 +40,7 @@ struct modern_group *modern_group_new(struct consumer_group *group, const struct
     list_init(&modern->members);
     list_init(&modern->unwritten);
     list_init(&modern->departed);
+    map_init(&modern->supported);
     map_init(&modern->by_id);
     map_init(&modern->by_instance);
     map_init(&modern->owners);
@@ -61,6 +62,7 @@ void modern_group_free(struct consumer_group *group)
     ensure(modern->owners.count == 0 && modern->names.count == 0 && modern->bytes == 0);
     group->journal.has_removals |= !list_is_empty(&modern->departed);
     modern_journal_forget_departures(modern);
+    map_free(&modern->supported);
     map_free(&modern->by_id);
     map_free(&modern->by_instance);
     map_free(&modern->owners);

@@ -107,9 +107,11 @@ bool modern_member_update(struct modern_group *modern, struct modern_member *mem
     has_changed |= update_text(&member->client_host, wire_string_or_empty(profile->client_host));
     has_changed |= update_text(&member->assignor, profile->assignor);
     if (member->protocol_count > 0 || profile->protocol_count > 0) {
+        consumer_support_remove(&modern->supported, member->protocols, member->protocol_count);
         consumer_protocols_free(member->protocols, member->protocol_count);
         member->protocols = consumer_protocols_copy(profile->protocols, profile->protocol_count);
         member->protocol_count = profile->protocol_count;
+        consumer_support_add(&modern->supported, member->protocols, member->protocol_count);
         member->rebalance_deadline_ms = CONSUMER_NEVER_MS;
         has_changed = true;
     }
@@ -253,6 +255,7 @@ void modern_member_remove(struct modern_group *modern, struct modern_member *mem
     }
     streams_member_free(modern, member);
     modern_partitions_free(&member->target);
+    consumer_support_remove(&modern->supported, member->protocols, member->protocol_count);
     consumer_protocols_free(member->protocols, member->protocol_count);
     consumer_text_free(&member->id);
     consumer_text_free(&member->instance_id);

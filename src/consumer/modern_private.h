@@ -147,7 +147,8 @@ struct modern_group {
     struct list members;
     int32_t member_count;
     int32_t classic_count;
-    int32_t rack_count; /* members with a rack */
+    struct map supported; /* by classic members: name -> struct protocol_support */
+    int32_t rack_count;   /* members with a rack */
     int32_t votes[ASSIGNOR_COUNT];
     size_t bytes; /* of all profiles and lists of topics, in records */
     struct map by_id;

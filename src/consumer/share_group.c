@@ -35,7 +35,7 @@ static bool is_vacant(const struct consumer_group *group)
 {
     return group->kind == &classic_kind && group->kept_value.length < 0 &&
            group->sent_value.length < 0 && group->offsets.count == 0 && group->member_count == 0 &&
-           group->promised_count == 0 && group->pending_partitions.count == 0 &&
+           group->promised_by_id.count == 0 && group->pending_partitions.count == 0 &&
            list_is_empty(&group->offsets_writes);
 }
 

@@ -118,8 +118,9 @@ static void look_at(struct sweep *sweep, const struct kept_offset *kept)
 static bool is_over(const struct sweep *sweep)
 {
     const struct consumer_group *group = sweep->group;
-    return sweep->left == 0 && group->state == CONSUMER_GROUP_EMPTY && group->promised_count == 0 &&
-           list_is_empty(&group->offsets_writes) && group->pending_partitions.count == 0 &&
+    return sweep->left == 0 && group->state == CONSUMER_GROUP_EMPTY &&
+           group->promised_by_id.count == 0 && list_is_empty(&group->offsets_writes) &&
+           group->pending_partitions.count == 0 &&
            (group->kept_value.length >= 0 || group->modern_kept.count > 0);
 }
 

@@ -96,6 +96,8 @@ struct consumer_group *consumer_group_make(struct consumer_table *table, struct 
     list_init(&group->journal.responses);
     map_init(&group->modern_kept);
     map_init(&group->offsets);
+    map_init(&group->supported);
+    map_init(&group->promised_by_id);
     map_init(&group->by_id);
     map_init(&group->by_instance);
     map_put_bytes(&table->groups, group->id.data, (size_t)group->id.length, group);
@@ -117,7 +119,8 @@ void consumer_group_dismiss(struct consumer_group *group, enum wire_error error)
     {
         consumer_promised_remove(group, container_of(node, struct promised_member, node));
     }
-    ensure(group->member_count == 0 && group->promised_count == 0 && group->leader == NULL);
+    ensure(group->member_count == 0 && group->promised_by_id.count == 0 && group->leader == NULL);
+    ensure(group->joined_count == 0 && group->member_bytes == 0 && group->supported.count == 0);
     group->generation = 0;
     group->is_first_delay = false;
     consumer_text_free(&group->protocol);
@@ -146,6 +149,8 @@ static void consumer_group_free(struct consumer_group *group)
     map_take_bytes(&group->table->groups, group->id.data, (size_t)group->id.length);
     group->table->type_counts[CONSUMER_TYPE_CLASSIC]--;
     map_free(&group->offsets);
+    map_free(&group->supported);
+    map_free(&group->promised_by_id);
     map_free(&group->by_id);
     map_free(&group->by_instance);
     consumer_text_free(&group->kept_value);
@@ -157,10 +162,10 @@ bool consumer_group_drop_if_idle(struct consumer_group *group)
 {
     bool is_idle = !group->is_remembered && group->kept_value.length < 0 &&
                    group->offsets.count == 0 && group->member_count == 0 &&
-                   group->promised_count == 0 && group->writing == NULL && group->returns == 0 &&
-                   list_is_empty(&group->offsets_writes) && group->pending_partitions.count == 0 &&
-                   group->kind == &classic_kind && group->modern_kept.count == 0 &&
-                   !group->journal.is_writing;
+                   group->promised_by_id.count == 0 && group->writing == NULL &&
+                   group->returns == 0 && list_is_empty(&group->offsets_writes) &&
+                   group->pending_partitions.count == 0 && group->kind == &classic_kind &&
+                   group->modern_kept.count == 0 && !group->journal.is_writing;
     if (is_idle) {
         consumer_group_free(group);
     }
