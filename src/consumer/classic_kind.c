@@ -56,7 +56,6 @@ const struct group_kind classic_kind = {
     .restore = consumer_group_restore,
     .check_deadlines = consumer_group_check_deadlines,
     .check_commit = classic_check_commit,
-    .subscribes = classic_subscribes,
     .view_head = view_head,
     .view_members = view_members,
     .walk_members = classic_walk_members,

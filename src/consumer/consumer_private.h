@@ -415,8 +415,19 @@ static inline struct wire_string kept_offset_metadata(const struct kept_offset *
 bool consumer_group_uses_consumer_protocol(const struct consumer_group *group);
 /* Returns true when the coordinator can tell which topics the members read. */
 bool consumer_group_tells_subscriptions(const struct consumer_group *group);
-/* Returns true when a member may read the topic, or when its subscription cannot be read. */
-bool classic_subscribes(const struct consumer_group *group, struct wire_string topic);
+
+/* The topics that a group reads, for many questions in a row.  The caller sets only group, whose
+ * members must not change meanwhile. */
+struct consumer_subscriptions {
+    const struct consumer_group *group;
+    struct map topics; /* a set of names, borrowed from the metadata of classic members */
+    bool is_read;
+    bool has_invalid;
+};
+/* Returns true when a member may read this existing topic, or has an invalid subscription. */
+bool consumer_subscriptions_have(struct consumer_subscriptions *subscriptions,
+                                 struct wire_string topic);
+void consumer_subscriptions_free(struct consumer_subscriptions *subscriptions);
 
 /* ---- commit.c, progress.c: more operations of classic groups (kind.h) ---- */
 

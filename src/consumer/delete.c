@@ -30,10 +30,10 @@ static void offsets_gone(struct coordinator_write *write, enum wire_error error)
 }
 
 /* Without a commit there is nothing to delete, which is no error. */
-static enum wire_error check_offset(const struct consumer_group *group,
-                                    struct consumer_offset *offset, bool is_free)
+static enum wire_error check_offset(struct consumer_subscriptions *subscriptions,
+                                    struct consumer_offset *offset)
 {
-    const struct consumer_host *host = &group->table->host;
+    const struct consumer_host *host = &subscriptions->group->table->host;
     if (offset->is_denied) {
         return WIRE_ERROR_TOPIC_AUTHORIZATION_FAILED;
     }
@@ -41,7 +41,7 @@ static enum wire_error check_offset(const struct consumer_group *group,
         CONSUMER_PARTITION_ABSENT) {
         return WIRE_ERROR_UNKNOWN_TOPIC_OR_PARTITION;
     }
-    return !is_free && group->kind->subscribes(group, offset->topic)
+    return consumer_subscriptions_have(subscriptions, offset->topic)
                ? WIRE_ERROR_GROUP_SUBSCRIBED_TO_TOPIC
                : WIRE_ERROR_NONE;
 }
@@ -58,6 +58,7 @@ static void delete_offsets(struct consumer_group *group, struct consumer_group_d
         return;
     }
     struct wire_batch_writer batch;
+    struct consumer_subscriptions subscriptions = {.group = group};
     bool fits = true;
     wire_batch_writer_begin(&batch, group->table->wall_ms);
     for (int32_t i = 0; i < deletion->offset_count && fits; i++) {
@@ -67,12 +68,13 @@ static void delete_offsets(struct consumer_group *group, struct consumer_group_d
         if (kept == NULL) {
             kept = pending_key_find(group, offset->topic, offset->partition);
         }
-        offset->error = check_offset(group, offset, is_free);
+        offset->error = check_offset(&subscriptions, offset);
         if (offset->error == WIRE_ERROR_NONE && kept != NULL) {
             consumer_write_offset_tombstone(group, kept, &batch);
             fits = wire_writer_length(&batch.writer) <= group->table->limits.record_bytes_max;
         }
     }
+    consumer_subscriptions_free(&subscriptions);
     if (batch.record_count == 0 || !fits) {
         wire_batch_writer_drop(&batch);
         respond(deletion, fits ? WIRE_ERROR_NONE : WIRE_ERROR_MESSAGE_TOO_LARGE);

@@ -43,7 +43,7 @@ struct group_kind {
      * offsets needs neither this nor subscribes. */
     enum wire_error (*check_commit)(struct consumer_group *group,
                                     const struct consumer_commit *commit);
-    /* Returns true when a member may read the topic. */
+    /* Returns true when a member may read the topic.  NULL for classic groups (subscription.c). */
     bool (*subscribes)(const struct consumer_group *group, struct wire_string topic);
     /* Returns true when it has taken over the request for an empty group, and submits it again once
      * state outside the table is gone.  May be NULL. */

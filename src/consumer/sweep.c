@@ -25,6 +25,7 @@
 struct sweep {
     struct consumer_group *group;
     bool is_by_age;
+    struct consumer_subscriptions subscriptions;
     struct wire_batch_writer batch;
     size_t left; /* offsets that stay */
 };
@@ -76,14 +77,14 @@ static void mark_those_being_replaced(const struct consumer_group *group)
     }
 }
 
-static bool has_expired(const struct consumer_group *group, const struct kept_offset *kept)
+static bool has_expired(struct sweep *sweep, const struct kept_offset *kept)
 {
+    const struct consumer_group *group = sweep->group;
     const struct consumer_table *table = group->table;
     int64_t since_ms = kept->commit_ms;
     bool is_in_use = group->state != CONSUMER_GROUP_EMPTY;
     if (is_in_use &&
-        (group->state != CONSUMER_GROUP_STABLE || !consumer_group_tells_subscriptions(group) ||
-         group->kind->subscribes(group, kept_offset_topic(kept)))) {
+        (group->state != CONSUMER_GROUP_STABLE || !consumer_group_tells_subscriptions(group))) {
         return false;
     }
     if (kept->expire_ms >= 0) {
@@ -92,7 +93,9 @@ static bool has_expired(const struct consumer_group *group, const struct kept_of
     if (!is_in_use && group->protocol_type.length > 0 && group->state_since_ms > since_ms) {
         since_ms = group->state_since_ms;
     }
-    return since_ms <= table->wall_ms - table->limits.offsets_retention_ms;
+    return since_ms <= table->wall_ms - table->limits.offsets_retention_ms &&
+           !(is_in_use &&
+             consumer_subscriptions_have(&sweep->subscriptions, kept_offset_topic(kept)));
 }
 
 static void look_at(struct sweep *sweep, const struct kept_offset *kept)
@@ -101,8 +104,7 @@ static void look_at(struct sweep *sweep, const struct kept_offset *kept)
     enum consumer_partition_state state =
         consumer_offset_state(sweep->group->table, kept, &topic_id);
     if (state == CONSUMER_PARTITION_ABSENT ||
-        (state == CONSUMER_PARTITION_PRESENT && sweep->is_by_age &&
-         has_expired(sweep->group, kept))) {
+        (state == CONSUMER_PARTITION_PRESENT && sweep->is_by_age && has_expired(sweep, kept))) {
         consumer_write_offset_tombstone(sweep->group, kept, &sweep->batch);
         return;
     }
@@ -126,7 +128,7 @@ static bool is_over(const struct sweep *sweep)
 
 static void sweep_group(struct consumer_group *group, bool is_by_age)
 {
-    struct sweep sweep = {.group = group, .is_by_age = is_by_age};
+    struct sweep sweep = {.group = group, .is_by_age = is_by_age, .subscriptions.group = group};
     size_t position = 0;
     struct kept_offset *kept;
     mark_those_being_replaced(group);
@@ -141,6 +143,7 @@ static void sweep_group(struct consumer_group *group, bool is_by_age)
             close_if_full(&sweep);
         }
     }
+    consumer_subscriptions_free(&sweep.subscriptions);
     bool may_expire =
         is_by_age && (group->kind->may_expire == NULL || group->kind->may_expire(group));
     if (may_expire && is_over(&sweep)) {
