@@ -206,7 +206,7 @@ struct consumer_offset {
 /* Offsets that are being written to the log; private to this module. */
 struct consumer_offsets_write {
     struct coordinator_write write;
-    struct list_node node; /* in group->offsets_writes */
+    struct list_node node; /* in group->offsets_writes or table->waiting_deletions */
     struct consumer_group *group;
     const struct consumer_offset *offsets;
     int32_t offset_count;

@@ -3,10 +3,10 @@
  * consumer_private.h -- the internals of a consumer group, for the files of this module.
  *
  * Invariants: the table contains a group while the log keeps something of it, or while it has
- * members or promised member ids.  members, by_id and (for static ones) by_instance hold the same
- * members.  The leader is one of them or NULL.  A member waits in join only while the group is
- * PREPARING_REBALANCE, or for the log (classic_static_member.c) while it is STABLE.  A member waits
- * in sync only while the group is COMPLETING_REBALANCE.
+ * members or promised member ids, or is DEAD.  members, by_id and (for static ones) by_instance
+ * hold the same members.  The leader is one of them or NULL.  A member waits in join only while the
+ * group is PREPARING_REBALANCE, or for the log (classic_static_member.c) while it is STABLE.  A
+ * member waits in sync only while the group is COMPLETING_REBALANCE.
  *
  * Locality: the shard of the partition.
  */
@@ -179,6 +179,11 @@ struct consumer_table {
     struct map transactions; /* producer id -> struct pending_transaction */
     struct map topics;       /* topic id -> struct topic_offsets */
     struct list awake;       /* has every group with a deadline */
+    size_t cleanup_bytes;    /* of sweeps and deletions of groups, on their way into the log */
+    struct list waiting_deletions; /* of consumer_group_delete.write.node */
+    bool has_topics_to_forget;     /* a sweep for deleted topics ran out of room */
+    bool has_offsets_to_expire;    /* a sweep by age did */
+    int64_t expiry_wall_ms;        /* the time that the host gave to the last sweep by age */
     uint64_t sweep_number;
     uint64_t offsets_applied; /* the newest kept_offset.log_order */
     int64_t now_ms;
@@ -408,6 +413,18 @@ static inline struct wire_string kept_offset_metadata(const struct kept_offset *
     return (struct wire_string){(const char *)kept->bytes + 4 + kept->topic_length,
                                 kept->metadata_length};
 }
+
+/* ---- cleanup.c, delete.c, sweep.c ---- */
+
+/* Returns false while sweeps and further deletions of groups have to wait for the log. */
+bool consumer_cleanup_has_room(const struct consumer_table *table);
+/* Appends a batch of a sweep or a deletion, and takes the reference. */
+void consumer_cleanup_append(struct consumer_table *table, struct buf *batch,
+                             void (*done)(void *context, enum wire_error error), void *context);
+/* Begins waiting deletions while there is room, or gives them the error of a failed write. */
+void consumer_deletions_resume(struct consumer_table *table, enum wire_error error);
+/* Continues a sweep that ran out of room, once its batches are applied. */
+void consumer_sweep_resume(struct consumer_table *table);
 
 /* ---- subscription.c ---- */
 

@@ -88,7 +88,7 @@ static void delete_offsets(struct consumer_group *group, struct consumer_group_d
 /* The parts of a deletion end in any order: its own writes, and the journal's tombstones of modern
  * records. */
 struct consumer_group_deletion {
-    struct consumer_table *table;
+    struct consumer_group *group; /* DEAD until all parts have ended */
     struct consumer_group_delete *request;
     int parts_left;
     enum wire_error error; /* the first one */
@@ -103,66 +103,45 @@ static void part_ended(void *context, enum wire_error part_error)
         return;
     }
     struct consumer_group_delete *request = deletion->request;
-    struct consumer_group *group = consumer_group_find(deletion->table, request->group_id);
+    consumer_group_enter(deletion->group, CONSUMER_GROUP_EMPTY);
+    /* The group stays if the deletion failed, or an earlier commit was still in progress. */
+    (void)consumer_group_drop_if_idle(deletion->group);
     memory_free(deletion);
-    if (group != NULL && group->state == CONSUMER_GROUP_DEAD) {
-        /* The deletion failed, or an earlier commit in progress was applied after it. */
-        consumer_group_enter(group, CONSUMER_GROUP_EMPTY);
-        (void)consumer_group_drop_if_idle(group);
-    }
     respond(request, error);
 }
 
-struct tombstones_write {
-    struct coordinator_write write;
-    struct consumer_group_deletion *deletion;
-};
-
-static void tombstones_written(struct coordinator_write *write, enum wire_error error)
+/* Adds tombstones for what the log still keeps of the group.  Returns false when the batch is full
+ * before the last one. */
+static bool add_tombstones(const struct consumer_group *group, struct wire_batch_writer *batch)
 {
-    struct tombstones_write *tombstones = container_of(write, struct tombstones_write, write);
-    part_ended(tombstones->deletion, error);
-    memory_free(tombstones);
-}
-
-static void append(struct consumer_group_deletion *deletion, struct wire_batch_writer *batch)
-{
-    const struct consumer_host *host = &deletion->table->host;
-    struct tombstones_write *tombstones = memory_allocate(sizeof *tombstones);
-    *tombstones = (struct tombstones_write){.write.done = tombstones_written, .deletion = deletion};
-    host->append(host->owner, wire_batch_writer_finish(batch), &tombstones->write);
-}
-
-/* Many commits have made the offsets of a group, so their tombstones may need many batches. */
-static void append_if_full(struct consumer_group_deletion *deletion,
-                           struct wire_batch_writer *batch)
-{
-    if (wire_writer_length(&batch->writer) > deletion->table->limits.record_bytes_max / 2) {
-        deletion->parts_left++;
-        append(deletion, batch);
-        wire_batch_writer_begin(batch, deletion->table->wall_ms);
-    }
-}
-
-/* Writes tombstones for everything that the log keeps of the group. */
-static void write_tombstones(const struct consumer_group *group,
-                             struct consumer_group_deletion *deletion)
-{
-    struct wire_batch_writer batch;
     size_t position = 0;
+    size_t pending_position = 0;
     const struct kept_offset *kept;
-    wire_batch_writer_begin(&batch, group->table->wall_ms);
-    while ((kept = map_next(&group->offsets, &position)) != NULL) {
-        consumer_write_offset_tombstone(group, kept, &batch);
-        append_if_full(deletion, &batch);
+    while ((kept = map_next(&group->offsets, &position)) != NULL ||
+           (kept = pending_new_key_next(group, &pending_position)) != NULL) {
+        consumer_write_offset_tombstone(group, kept, batch);
+        if (wire_writer_length(&batch->writer) > group->table->limits.record_bytes_max / 2) {
+            return false;
+        }
     }
-    position = 0;
-    while ((kept = pending_new_key_next(group, &position)) != NULL) {
-        consumer_write_offset_tombstone(group, kept, &batch);
-        append_if_full(deletion, &batch);
+    consumer_write_metadata_tombstone(group, batch);
+    return true;
+}
+
+/* Writes one batch.  The next one takes its room when it is applied. */
+static void write_tombstones(void *context, enum wire_error previous_error)
+{
+    struct consumer_group_deletion *deletion = context;
+    struct consumer_table *table = deletion->group->table;
+    if (previous_error != WIRE_ERROR_NONE) {
+        part_ended(deletion, previous_error);
+        return;
     }
-    consumer_write_metadata_tombstone(group, &batch);
-    append(deletion, &batch);
+    struct wire_batch_writer batch;
+    wire_batch_writer_begin(&batch, table->wall_ms);
+    bool is_last = add_tombstones(deletion->group, &batch);
+    consumer_cleanup_append(table, wire_batch_writer_finish(&batch),
+                            is_last ? part_ended : write_tombstones, deletion);
 }
 
 /* Promised member ids do not keep a group: clients that use them get new ones. */
@@ -175,6 +154,10 @@ static void delete_group(struct consumer_group *group, struct consumer_group_del
     if (group->kind->prepare_deletion != NULL && group->kind->prepare_deletion(group, request)) {
         return;
     }
+    if (!consumer_cleanup_has_room(group->table)) {
+        list_append(&group->table->waiting_deletions, &request->write.node);
+        return;
+    }
     list_for_each(&group->promised, node)
     {
         consumer_promised_remove(group, container_of(node, struct promised_member, node));
@@ -182,12 +165,12 @@ static void delete_group(struct consumer_group *group, struct consumer_group_del
     group->is_remembered = false;
     consumer_group_delete_kind(group);
     struct consumer_group_deletion *deletion = memory_allocate_zeroed(sizeof *deletion);
-    deletion->table = group->table;
+    deletion->group = group;
     deletion->request = request;
     deletion->parts_left = 2; /* the journal and the last write */
     modern_journal_respond(group, part_ended, deletion);
     consumer_group_enter(group, CONSUMER_GROUP_DEAD);
-    write_tombstones(group, deletion);
+    write_tombstones(deletion, WIRE_ERROR_NONE);
 }
 
 void consumer_group_delete(struct consumer_table *table, struct consumer_group_delete *deletion)
@@ -207,5 +190,20 @@ void consumer_group_delete(struct consumer_table *table, struct consumer_group_d
         delete_offsets(group, deletion);
     } else {
         delete_group(group, deletion);
+    }
+}
+
+void consumer_deletions_resume(struct consumer_table *table, enum wire_error error)
+{
+    struct list_node *node;
+    while (consumer_cleanup_has_room(table) &&
+           (node = list_take_first(&table->waiting_deletions)) != NULL) {
+        struct consumer_group_delete *request =
+            container_of(node, struct consumer_group_delete, write.node);
+        if (error != WIRE_ERROR_NONE) {
+            respond(request, error);
+        } else {
+            consumer_group_delete(table, request); /* the group may have changed meanwhile */
+        }
     }
 }

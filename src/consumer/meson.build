@@ -6,6 +6,7 @@ consumer_sources = files(
   'classic_sessions.c',
   'classic_static_member.c',
   'classic_sync.c',
+  'cleanup.c',
   'commit.c',
   'delete.c',
   'describe.c',

@@ -12,9 +12,10 @@
  *
  * The sweep writes nothing under the key of a pending offset: its record would undo that commit.
  *
+ * A sweep stops when it has no room for more batches (cleanup.c), and a later tick repeats it.
+ *
  * Locality: the shard of the partition.
  */
-#include "base/memory.h"
 #include "consumer/consumer_private.h"
 #include "consumer/modern_private.h"
 #include "consumer/pending.h"
@@ -32,10 +33,14 @@ struct sweep {
 
 /* ---- The log ---- */
 
-static void written(struct coordinator_write *write, enum wire_error error)
+/* A failed write ends the sweep, and the next regular one repeats it. */
+static void written(void *context, enum wire_error error)
 {
-    (void)error; /* the next sweep repeats what failed */
-    memory_free(write);
+    struct consumer_table *table = context;
+    if (error != WIRE_ERROR_NONE) {
+        table->has_topics_to_forget = false;
+        table->has_offsets_to_expire = false;
+    }
 }
 
 static void close_batch(struct sweep *sweep)
@@ -45,9 +50,7 @@ static void close_batch(struct sweep *sweep)
         wire_batch_writer_drop(&sweep->batch);
         return;
     }
-    struct coordinator_write *write = memory_allocate_zeroed(sizeof *write);
-    write->done = written;
-    table->host.append(table->host.owner, wire_batch_writer_finish(&sweep->batch), write);
+    consumer_cleanup_append(table, wire_batch_writer_finish(&sweep->batch), written, table);
 }
 
 static void close_if_full(struct sweep *sweep)
@@ -88,12 +91,12 @@ static bool has_expired(struct sweep *sweep, const struct kept_offset *kept)
         return false;
     }
     if (kept->expire_ms >= 0) {
-        return !is_in_use && kept->expire_ms <= table->wall_ms;
+        return !is_in_use && kept->expire_ms <= table->expiry_wall_ms;
     }
     if (!is_in_use && group->protocol_type.length > 0 && group->state_since_ms > since_ms) {
         since_ms = group->state_since_ms;
     }
-    return since_ms <= table->wall_ms - table->limits.offsets_retention_ms &&
+    return since_ms <= table->expiry_wall_ms - table->limits.offsets_retention_ms &&
            !(is_in_use &&
              consumer_subscriptions_have(&sweep->subscriptions, kept_offset_topic(kept)));
 }
@@ -128,13 +131,16 @@ static bool is_over(const struct sweep *sweep)
 
 static void sweep_group(struct consumer_group *group, bool is_by_age)
 {
+    if (!consumer_cleanup_has_room(group->table)) {
+        return;
+    }
     struct sweep sweep = {.group = group, .is_by_age = is_by_age, .subscriptions.group = group};
     size_t position = 0;
     struct kept_offset *kept;
     mark_those_being_replaced(group);
     wire_batch_writer_begin(&sweep.batch, group->table->wall_ms);
     while ((kept = map_next(&group->offsets, &position)) != NULL) {
-        if (kept->is_being_replaced ||
+        if (kept->is_being_replaced || !consumer_cleanup_has_room(group->table) ||
             pending_key_find(group, kept_offset_topic(kept), kept->partition) != NULL) {
             kept->is_being_replaced = false;
             sweep.left++;
@@ -183,16 +189,36 @@ void consumer_table_forget_topics(struct consumer_table *table)
     while (table->leads && (topic = map_next(&table->topics, &position)) != NULL) {
         sweep_topic(table, topic);
     }
+    table->has_topics_to_forget = !consumer_cleanup_has_room(table);
 }
 
-void consumer_table_expire(struct consumer_table *table)
+static void sweep_by_age(struct consumer_table *table)
 {
-    consumer_table_forget_emptied(table);
     size_t position = 0;
     struct consumer_group *group;
     while (table->leads && (group = map_next(&table->groups, &position)) != NULL) {
         if (group->state != CONSUMER_GROUP_DEAD) {
             sweep_group(group, true);
         }
+    }
+    table->has_offsets_to_expire = !consumer_cleanup_has_room(table);
+}
+
+void consumer_table_expire(struct consumer_table *table)
+{
+    consumer_table_forget_emptied(table);
+    table->expiry_wall_ms = table->wall_ms;
+    sweep_by_age(table);
+}
+
+void consumer_sweep_resume(struct consumer_table *table)
+{
+    if (table->cleanup_bytes > 0) {
+        return;
+    }
+    if (table->has_offsets_to_expire) {
+        sweep_by_age(table);
+    } else if (table->has_topics_to_forget) {
+        consumer_table_forget_topics(table);
     }
 }

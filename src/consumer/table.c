@@ -24,6 +24,7 @@ struct consumer_table *consumer_table_new(const struct consumer_host *host,
     map_init(&table->transactions);
     map_init(&table->topics);
     list_init(&table->awake);
+    list_init(&table->waiting_deletions);
     return table;
 }
 
@@ -165,7 +166,8 @@ bool consumer_group_drop_if_idle(struct consumer_group *group)
                    group->promised_by_id.count == 0 && group->writing == NULL &&
                    group->returns == 0 && list_is_empty(&group->offsets_writes) &&
                    group->pending_partitions.count == 0 && group->kind == &classic_kind &&
-                   group->modern_kept.count == 0 && !group->journal.is_writing;
+                   group->modern_kept.count == 0 && !group->journal.is_writing &&
+                   group->state != CONSUMER_GROUP_DEAD;
     if (is_idle) {
         consumer_group_free(group);
     }
@@ -246,6 +248,8 @@ void consumer_table_follow(struct consumer_table *table)
 {
     require(table->leads);
     table->leads = false;
+    table->has_topics_to_forget = false;
+    table->has_offsets_to_expire = false;
     each_group(table, fail_waiting);
 }
 
@@ -272,6 +276,7 @@ void consumer_table_tick(struct consumer_table *table)
     while ((node = list_take_first(&unvisited)) != NULL) {
         tick(container_of(node, struct consumer_group, in_awake));
     }
+    consumer_sweep_resume(table);
 }
 
 static void forget_if_emptied(struct consumer_group *group)
