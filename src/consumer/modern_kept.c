@@ -116,9 +116,19 @@ void modern_kept_clear(struct consumer_group *group)
 
 /* ---- Writing the difference to the live layer ---- */
 
+/* The journal drops a batch beyond the limit, so further records would only take memory. */
+static bool is_too_large(const struct consumer_group *group, const struct wire_batch_writer *batch)
+{
+    return wire_writer_length(&batch->writer) > group->table->limits.record_bytes_max;
+}
+
 void modern_kept_write(const struct consumer_group *group, int16_t type, struct wire_string name,
                        struct wire_writer *value, struct wire_batch_writer *batch)
 {
+    if (is_too_large(group, batch)) {
+        wire_writer_free(value);
+        return;
+    }
     size_t length = wire_writer_length(value);
     struct wire_writer key;
     modern_write_key(group, type, name, &key);
@@ -136,7 +146,9 @@ void modern_kept_write(const struct consumer_group *group, int16_t type, struct 
 static void delete_unless_live(const struct consumer_group *group, const struct modern_kept *kept,
                                struct wire_batch_writer *batch)
 {
-    if (!group_kind_has_record(group->kind, kept->type) || !group->kind->is_live(group, kept)) {
+    bool is_live =
+        group_kind_has_record(group->kind, kept->type) && group->kind->is_live(group, kept);
+    if (!is_live && !is_too_large(group, batch)) {
         wire_batch_writer_add(batch, kept->bytes, kept->key_length, NULL, -1);
     }
 }
