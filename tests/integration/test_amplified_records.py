@@ -78,6 +78,15 @@ def test_the_largest_batch_shares_its_frame_with_no_other(make_cluster):
     assert "frame size" not in cluster.all_logs()
 
 
+def test_a_compressed_batch_that_would_hold_up_a_coordinator_is_refused(cluster):
+    assert Brokers.of(cluster).group_offset("restored", "work") == -1
+    with Client(cluster.brokers[1].kafka_port) as client:
+        client.client_id = b"__admin_client"
+        for mebibytes, error in ((17, MESSAGE_TOO_LARGE), (15, 0)):
+            records = batch([bytes(1 << 20)] * mebibytes, key=b"unknown", compress=True)
+            assert client.produce("__consumer_offsets", records)["error_code"] == error
+
+
 def test_health_is_reported_when_the_names_of_groups_fill_the_report(cluster):
     brokers = Brokers.of(cluster)
     for number in range(1100):

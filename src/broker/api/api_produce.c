@@ -38,6 +38,7 @@ struct produce_work {
     struct request *request;
     const struct produce_request *body;
     size_t unpacked_bytes; /* decompressed in the search for records without a key */
+    size_t internal_bytes; /* decompressed from batches for internal topics */
 };
 
 /* ---- The response ---- */
@@ -186,6 +187,23 @@ static bool has_null_keys(struct produce_work *work, struct produce_item *item)
     return true;
 }
 
+/* Every replica of an internal topic decompresses a whole batch in one turn to apply it. */
+static bool is_too_large_to_apply(struct produce_work *work, const struct wire_batch *batch)
+{
+    if (wire_batch_compression(batch) == WIRE_COMPRESSION_NONE) {
+        return false;
+    }
+    struct wire_record record;
+    struct wire_record_reader *reader =
+        wire_record_reader_open(batch, DECOMPRESSED_BYTES_MAX - work->internal_bytes);
+    while (wire_record_reader_next(reader, &record)) {
+    }
+    bool is_too_large = wire_record_reader_at_limit(reader);
+    work->internal_bytes += wire_record_reader_bytes(reader);
+    wire_record_reader_close(reader);
+    return is_too_large;
+}
+
 static enum wire_error check_batch(struct produce_work *work, const struct cluster_topic *topic,
                                    const struct wire_records *records, struct produce_item *item)
 {
@@ -219,6 +237,10 @@ static enum wire_error check_batch(struct produce_work *work, const struct clust
                                                         * broker */
         wire_batch_set_create_time(item->data, item->batch.total_bytes);
         (void)wire_batch_read(&item->batch, item->data, item->batch.total_bytes);
+    }
+    if (topic->is_internal && is_too_large_to_apply(work, &item->batch)) {
+        item->message = "Internal topics take at most 16 MiB of decompressed records in a request.";
+        return WIRE_ERROR_MESSAGE_TOO_LARGE;
     }
     const char *policy =
         effective_config_text(work->request->shard, &topic->config, "cleanup.policy");
