@@ -140,6 +140,17 @@ static enum wire_error check_offset(const struct consumer_table *table,
                                              : WIRE_ERROR_UNKNOWN_TOPIC_ID;
 }
 
+/* A full table still takes commits that replace an offset, so running consumers continue. */
+static bool has_room(const struct consumer_group *group, const struct consumer_offset *offset)
+{
+    uint64_t bytes_max = group->table->limits.offsets_bytes_max;
+    if (bytes_max == 0 || group->table->offsets_bytes < bytes_max) {
+        return true;
+    }
+    const struct kept_offset *old = consumer_offset_find(group, offset->topic, offset->partition);
+    return old != NULL && offset->metadata.length <= old->metadata_length;
+}
+
 static void keep(struct consumer_group *group, struct consumer_commit *commit)
 {
     struct consumer_table *table = group->table;
@@ -149,6 +160,9 @@ static void keep(struct consumer_group *group, struct consumer_commit *commit)
     for (int32_t i = 0; i < commit->offset_count; i++) {
         struct consumer_offset *offset = &commit->offsets[i];
         offset->error = check_offset(table, offset);
+        if (offset->error == WIRE_ERROR_NONE && !has_room(group, offset)) {
+            offset->error = WIRE_ERROR_INVALID_COMMIT_OFFSET_SIZE;
+        }
         if (offset->error == WIRE_ERROR_NONE && fits) {
             consumer_write_offset(group, offset, table->wall_ms, &batch);
             fits = wire_writer_length(&batch.writer) <= table->limits.record_bytes_max;

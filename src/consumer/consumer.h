@@ -48,6 +48,7 @@ struct consumer_limits {
     int32_t offset_metadata_length_max; /* UTF-16 units, as Kafka counts */
     int64_t offsets_retention_ms; /* of a group without members, or a topic not subscribed to */
     uint32_t record_bytes_max;    /* maximum size of a batch of the partition */
+    uint64_t offsets_bytes_max;   /* commits may not add to this many offsets_bytes; 0: no limit */
 };
 
 /* State of a partition in the cluster's metadata. */
@@ -304,6 +305,7 @@ struct consumer_stats {
     uint64_t groups_of_type[CONSUMER_GROUP_TYPES];
     uint64_t members;
     uint64_t offsets;
+    uint64_t offsets_bytes;   /* at most, of committed and pending offsets in a snapshot */
     uint64_t rebalances;      /* completed since the table was made */
     uint64_t records_unknown; /* applied records of kinds this version does not know */
 };

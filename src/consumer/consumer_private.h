@@ -191,7 +191,8 @@ struct consumer_table {
     bool leads;
     bool doubts_metadata; /* doubt.h */
     uint64_t offset_count;
-    uint64_t member_count; /* of all kinds */
+    uint64_t offsets_bytes; /* kept_offset_record_bytes() of committed and pending offsets */
+    uint64_t member_count;  /* of all kinds */
     uint64_t type_counts[CONSUMER_GROUP_TYPES];
     uint64_t rebalances;
     uint64_t records_unknown;
@@ -375,6 +376,8 @@ void *consumer_offset_look_up(const struct map *map, struct wire_string topic, i
 struct kept_offset *kept_offset_new(struct wire_string topic, int32_t partition,
                                     const struct kept_offset *fields, struct wire_string metadata);
 size_t kept_offset_key_bytes(const struct kept_offset *kept);
+/* Returns the most bytes that the record of the offset takes. */
+size_t kept_offset_record_bytes(const struct consumer_group *group, const struct kept_offset *kept);
 /* Takes over kept, which replaces the partition's committed offset. */
 void consumer_offset_keep(struct consumer_group *group, struct kept_offset *kept);
 void consumer_offset_forget(struct consumer_group *group, struct wire_string topic,

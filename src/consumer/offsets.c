@@ -11,6 +11,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#define RECORD_FIXED_BYTES 72 /* of a record, beside group id, topic and metadata */
 #define KEY_PARTITION_BYTES 4
 #define KEY_ON_STACK_BYTES 256 /* enough for every valid topic name; clients may ask for others */
 
@@ -69,6 +70,12 @@ size_t kept_offset_key_bytes(const struct kept_offset *kept)
     return KEY_PARTITION_BYTES + (size_t)kept->topic_length;
 }
 
+size_t kept_offset_record_bytes(const struct consumer_group *group, const struct kept_offset *kept)
+{
+    return RECORD_FIXED_BYTES + (size_t)group->id.length + (size_t)kept->topic_length +
+           (size_t)kept->metadata_length;
+}
+
 static void join_topic(struct consumer_group *group, struct kept_offset *kept)
 {
     struct map *topics = &group->table->topics;
@@ -92,6 +99,7 @@ static void free_committed(struct kept_offset *kept)
         memory_free(map_take_bytes(&table->topics, &kept->topic_id, sizeof kept->topic_id));
     }
     table->offset_count--;
+    table->offsets_bytes -= kept_offset_record_bytes(kept->group, kept);
     memory_free(kept);
 }
 
@@ -105,6 +113,7 @@ void consumer_offset_keep(struct consumer_group *group, struct kept_offset *kept
     consumer_offset_forget(group, topic, kept->partition);
     map_put_bytes(&group->offsets, kept->bytes, kept_offset_key_bytes(kept), kept);
     group->table->offset_count++;
+    group->table->offsets_bytes += kept_offset_record_bytes(group, kept);
 }
 
 void consumer_offset_forget(struct consumer_group *group, struct wire_string topic,

@@ -142,6 +142,7 @@ static void free_offset(struct pending_offset *offset)
     struct pending_transaction *transaction = map_get(&table->transactions, producer);
     list_remove(&offset->in_group);
     list_remove(&offset->in_transaction);
+    table->offsets_bytes -= offset->record_bytes;
     memory_free(offset->kept);
     memory_free(offset);
     if (list_is_empty(&transaction->offsets)) {
@@ -169,8 +170,10 @@ void pending_keep(struct consumer_group *group, int64_t producer_id, struct kept
     *offset = (struct pending_offset){
         .partition = find_or_make_partition(group, kept_offset_topic(kept), kept->partition),
         .producer_id = producer_id,
+        .record_bytes = kept_offset_record_bytes(group, kept),
         .kept = kept,
     };
+    group->table->offsets_bytes += offset->record_bytes;
     list_node_init(&offset->in_group);
     list_node_init(&offset->in_transaction);
     list_append(&group->pending_offsets, &offset->in_group);

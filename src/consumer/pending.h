@@ -16,6 +16,7 @@ struct pending_offset {
     struct list_node in_transaction;
     struct pending_partition *partition;
     int64_t producer_id;
+    size_t record_bytes;
     struct kept_offset *kept;
 };
 

@@ -196,7 +196,7 @@ void consumer_table_reset(struct consumer_table *table)
     require(!table->leads);
     each_group(table, consumer_group_free);
     ensure(table->groups.count == 0 && table->offset_count == 0 && table->transactions.count == 0);
-    ensure(table->topics.count == 0 && table->member_count == 0);
+    ensure(table->topics.count == 0 && table->member_count == 0 && table->offsets_bytes == 0);
 }
 
 void consumer_table_free(struct consumer_table *table)
@@ -295,6 +295,7 @@ void consumer_table_stats(const struct consumer_table *table, struct consumer_st
     *stats = (struct consumer_stats){.groups = table->groups.count,
                                      .members = table->member_count,
                                      .offsets = table->offset_count,
+                                     .offsets_bytes = table->offsets_bytes,
                                      .rebalances = table->rebalances,
                                      .records_unknown = table->records_unknown};
     memcpy(stats->groups_of_type, table->type_counts, sizeof stats->groups_of_type);

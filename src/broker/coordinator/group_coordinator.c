@@ -6,7 +6,9 @@
  * Locality: the shard of the partition.
  */
 #include "base/memory.h"
+#include "base/trace.h"
 #include "base/uuid.h"
+#include "broker/coordinator/coordinator_kind.h"
 #include "broker/coordinator/group_host.h"
 #include "broker/coordinator/metadata_proof.h"
 #include "broker/coordinator/share_host.h"
@@ -16,6 +18,7 @@
 #include "broker/state/data_age.h"
 #include "consumer/consumer.h"
 #include "consumer/doubt.h"
+#include "replica/frame.h"
 
 #include <stdio.h>
 
@@ -30,6 +33,8 @@
 #define PROVE_AT_ONCE_OFFSETS_MAX 1000
 /* A batch of records may not be larger than this, whatever the topic allows its producers. */
 #define BATCH_BYTES_MAX (16u << 20)
+/* The rest of a snapshot is for members, and for commits that are on their way. */
+#define OFFSETS_BYTES_MAX (REPLICA_SNAPSHOT_BYTES_MAX / 4 * 3)
 
 struct group_coordinator {
     struct coordinator *runtime;
@@ -133,6 +138,17 @@ static void count_groups(struct group_coordinator *coordinator)
     coordinator->counted = now;
 }
 
+static void warn_if_full(struct group_coordinator *coordinator)
+{
+    const struct consumer_stats *stats = &coordinator->counted;
+    if (stats->offsets_bytes >= OFFSETS_BYTES_MAX &&
+        coordinator_may_log(coordinator->shard, "offsets full", wire_string_from(""))) {
+        trace_warn("a partition of __consumer_offsets is full: %llu offsets take %llu bytes, and "
+                   "commits of new offsets are refused; delete unused groups",
+                   (unsigned long long)stats->offsets, (unsigned long long)stats->offsets_bytes);
+    }
+}
+
 static void set_doubt(struct group_coordinator *coordinator)
 {
     consumer_table_set_doubt(coordinator->table,
@@ -150,6 +166,7 @@ static void tick(void *state)
     if (coordinator->now_ms >= coordinator->count_ms) {
         coordinator->count_ms = coordinator->now_ms + COUNT_MS;
         count_groups(coordinator);
+        warn_if_full(coordinator);
     }
 }
 
@@ -232,6 +249,7 @@ static void *create(struct coordinator *runtime, struct broker_shard *shard)
         .offset_metadata_length_max = (int32_t)config->offset_metadata_max_bytes,
         .offsets_retention_ms = (int64_t)config->offsets_retention_minutes * 60000,
         .record_bytes_max = BATCH_BYTES_MAX,
+        .offsets_bytes_max = OFFSETS_BYTES_MAX,
     };
     coordinator->runtime = runtime;
     coordinator->shard = shard;
