@@ -244,7 +244,13 @@ enum wire_error migration_leave(struct modern_group *modern, struct wire_string 
         return error;
     }
     modern_member_remove(modern, member);
-    modern_update_epoch(modern);
+    if (modern->group->journal.is_writing && modern->member_count > 0) {
+        /* One request may remove thousands.  The next heartbeat hashes the topics once for all. */
+        modern->metadata_version = 0;
+        modern_advance_epoch(modern);
+    } else {
+        modern_update_epoch(modern);
+    }
     modern_journal_write(modern->group);
     return WIRE_ERROR_NONE;
 }

@@ -319,6 +319,8 @@ void modern_check_deadlines(struct consumer_group *group);
 enum assignor modern_group_assignor(const struct modern_group *modern);
 /* Raises the group's epoch if members, subscriptions or subscribed topics have changed. */
 void modern_update_epoch(struct modern_group *modern);
+/* The same without a look at the topics. */
+void modern_advance_epoch(struct modern_group *modern);
 /* The same, and computes the target assignment for that epoch if it is due. */
 void modern_update_target(struct modern_group *modern);
 /* Notes that the group has a new target, and puts off the next one. */

@@ -81,6 +81,11 @@ void modern_update_epoch(struct modern_group *modern)
         modern->metadata_hash = hash;
         modern->metadata_version = version;
     }
+    modern_advance_epoch(modern);
+}
+
+void modern_advance_epoch(struct modern_group *modern)
+{
     if (modern->is_outdated) {
         modern->is_outdated = false;
         modern->epoch = modern->epoch < INT32_MAX ? modern->epoch + 1 : MODERN_EPOCH_FIRST;

@@ -83,6 +83,7 @@ static bool describe_topic(const struct stage *stage, int index, struct modern_t
 
 static bool topic_by_name(void *owner, struct wire_string name, struct modern_topic *topic)
 {
+    ((struct stage *)owner)->topics_found++;
     return describe_topic(owner, stage_topic_named(owner, name), topic);
 }
 

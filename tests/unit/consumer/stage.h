@@ -85,6 +85,7 @@ struct stage {
     struct modern_job *job; /* the one that waits for that */
     int ids;
     int matches;
+    int topics_found; /* calls of topic_by_name */
     struct actor actors[STAGE_ACTORS];
     struct arena arena; /* of views */
 };

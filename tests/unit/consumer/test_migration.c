@@ -278,6 +278,28 @@ static void a_classic_generation_outlasts_the_slow_write_of_the_one_before(void 
     assert_int_equal(old->owned, ALL);
 }
 
+static void many_members_leave_with_one_look_at_the_topics(void **state)
+{
+    struct stage *stage = *state;
+    for (int i = 0; i < STAGE_ACTORS; i++) {
+        actor_start(stage, i, ACTOR_MODERN);
+    }
+    stage_play(stage, 10);
+    stage->topics_found = 0;
+    for (int i = 0; i < STAGE_ACTORS - 1; i++) {
+        assert_int_equal(consumer_leave(stage->table, wire_string_from(STAGE_GROUP),
+                                        wire_string_from(stage->actors[i].id),
+                                        wire_string_from(NULL)),
+                         WIRE_ERROR_NONE);
+        actor_crash(&stage->actors[i]);
+    }
+    assert_int_equal(stage->topics_found, 1);
+    stage_finish_writes(stage);
+    stage_fail_over(stage, 0, STAGE_APPLIED);
+    stage_play(stage, 5);
+    assert_int_equal(stage->actors[STAGE_ACTORS - 1].owned, stage_partitions(stage, 1));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -296,6 +318,7 @@ int main(void)
         stage_test(the_next_coordinator_finishes_a_downgrade),
         stage_test(a_static_member_that_restarts_during_a_downgrade_is_not_fenced),
         stage_test(a_classic_generation_outlasts_the_slow_write_of_the_one_before),
+        stage_test(many_members_leave_with_one_look_at_the_topics),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
