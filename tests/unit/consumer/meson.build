@@ -1,4 +1,4 @@
-foreach name : ['membership', 'offsets', 'pending', 'static_members']
+foreach name : ['large_groups', 'membership', 'offsets', 'pending', 'static_members']
   test('consumer_' + name,
     executable('test_consumer_' + name, 'test_' + name + '.c', 'coordinator.c',
       dependencies: [consumer_dependency, cmocka_dependency]),
