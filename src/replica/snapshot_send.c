@@ -29,6 +29,9 @@ struct replica_transfer {
      * well.
      */
     bool is_asked;
+    /* Nothing is sent.  The transfer waits for its timeout, or every heartbeat would take another
+     * snapshot. */
+    bool is_too_large;
     uint64_t answered_ticks;
     uint64_t sent_ticks;
 };
@@ -128,7 +131,7 @@ static bool take(struct replica_group *group, struct replica_snapshot *snapshot)
         place->membership_index = log_index;
     }
     ensure(place->membership_index <= place->log_index && place->log_index <= place->index);
-    return place->total_bytes <= REPLICA_SNAPSHOT_BYTES_MAX;
+    return true;
 }
 
 /* A leader that still replays its log has an old state.  Compaction may remove the markers after
@@ -160,6 +163,16 @@ void replica_transfer_start(struct replica_group *group, uint32_t node_id)
         finish(group, transfer, false);
         return;
     }
+    if (transfer->snapshot.place.total_bytes > REPLICA_SNAPSHOT_BYTES_MAX) {
+        trace_error("group %llu: its snapshot is too large to send: %llu bytes, at most %llu; "
+                    "broker %u cannot catch up until the state shrinks",
+                    (unsigned long long)group->id,
+                    (unsigned long long)transfer->snapshot.place.total_bytes,
+                    REPLICA_SNAPSHOT_BYTES_MAX, node_id);
+        replica_snapshot_release(&transfer->snapshot);
+        transfer->is_too_large = true;
+        return;
+    }
     trace_info("group %llu: sending broker %u a snapshot of %llu bytes at index %llu",
                (unsigned long long)group->id, node_id,
                (unsigned long long)transfer->snapshot.place.total_bytes,
@@ -177,8 +190,8 @@ void replica_transfer_ack(struct replica_group *group, uint32_t from,
                           const struct replica_snapshot_ack *ack)
 {
     struct replica_transfer *transfer = find(group, from);
-    if (transfer == NULL || transfer->id != ack->transfer_id || transfer->term != ack->term ||
-        !is_of_this_leadership(group, transfer) ||
+    if (transfer == NULL || transfer->is_too_large || transfer->id != ack->transfer_id ||
+        transfer->term != ack->term || !is_of_this_leadership(group, transfer) ||
         ack->received > transfer->snapshot.content.length_bytes) {
         return;
     }
@@ -208,7 +221,7 @@ void replica_transfers_tick(struct replica_group *group, uint64_t now_ticks)
             end(transfer);
         } else if (now_ticks - transfer->answered_ticks > GIVE_UP_TICKS) {
             finish(group, transfer, false);
-        } else if (now_ticks - transfer->sent_ticks > RESEND_TICKS) {
+        } else if (!transfer->is_too_large && now_ticks - transfer->sent_ticks > RESEND_TICKS) {
             transfer->sent = transfer->acked;
             transfer->is_asked = false;
             send_window(group, transfer);

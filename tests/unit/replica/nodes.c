@@ -71,12 +71,16 @@ static void counting_snapshot_write(struct applier *applier, struct buf **conten
 {
     const struct counting_applier *counting = of(applier);
     struct wire_writer writer;
-    wire_writer_init(&writer, 64);
+    wire_writer_init(&writer, (1u << 19) + counting->snapshot_padding_bytes);
     wire_write_int64(&writer, (int64_t)counting->batches);
     wire_write_uint32(&writer, counting->checksum);
     wire_write_int64(&writer, (int64_t)counting->next_offset);
     for (uint32_t i = 0; i < 100000; i++) {
         wire_write_uint32(&writer, i); /* several chunks long */
+    }
+    static const uint8_t zeros[4096];
+    for (size_t i = 0; i < counting->snapshot_padding_bytes; i += sizeof zeros) {
+        wire_write_raw(&writer, zeros, sizeof zeros);
     }
     *content = wire_writer_take(&writer);
 }

@@ -34,6 +34,7 @@ struct counting_applier {
     uint32_t resets;
     uint32_t restores;
     bool refuses_restore;
+    size_t snapshot_padding_bytes;
     struct applier_leadership leadership;
 };
 

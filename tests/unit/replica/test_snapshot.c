@@ -5,6 +5,7 @@
  */
 #include "nodes.h"
 
+#include "base/trace.h"
 #include "io/file.h"
 #include "replica/manager.h"
 
@@ -217,6 +218,43 @@ static void follower_is_sent_a_snapshot(void **state)
     nodes_assert_equal(cluster, GROUP);
 }
 
+static bool is_size_logged;
+
+static void note_line(enum trace_level level, const char *line, void *context)
+{
+    (void)context;
+    fprintf(stderr, "%s\n", line);
+    if (level == TRACE_ERROR && strstr(line, "too large to send") != NULL) {
+        is_size_logged = true;
+    }
+}
+
+static bool size_was_logged(struct nodes *nodes)
+{
+    (void)nodes;
+    return is_size_logged;
+}
+
+static void pad_snapshots(uint32_t away, size_t bytes)
+{
+    nodes_applier(cluster, (away + 1) % 3, GROUP)->snapshot_padding_bytes = bytes;
+    nodes_applier(cluster, (away + 2) % 3, GROUP)->snapshot_padding_bytes = bytes;
+}
+
+static void leader_logs_a_snapshot_that_is_too_large(void **state)
+{
+    (void)state;
+    trace_install(note_line, NULL, TRACE_ERROR);
+    uint32_t away = leave_one_behind();
+    nodes_start_manager(cluster, away);
+    assert_int_equal(start(away, true), REPLICA_OK);
+    pad_snapshots(away, REPLICA_SNAPSHOT_BYTES_MAX);
+    nodes_connect(cluster);
+    nodes_run_until(cluster, size_was_logged);
+    pad_snapshots(away, 0);
+    assert_int_equal(nodes_applier(cluster, away, GROUP)->restores, 0);
+}
+
 static bool start_has_moved(struct nodes *nodes)
 {
     for (uint32_t i = 0; i < nodes->count; i++) {
@@ -369,6 +407,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(prefix_is_dropped_after_a_snapshot, nodes_setup_three,
                                         nodes_teardown),
         cmocka_unit_test_setup_teardown(follower_is_sent_a_snapshot, nodes_setup_three,
+                                        nodes_teardown),
+        cmocka_unit_test_setup_teardown(leader_logs_a_snapshot_that_is_too_large, nodes_setup_three,
                                         nodes_teardown),
         cmocka_unit_test_setup_teardown(learner_gets_no_snapshot_of_a_replaying_leader,
                                         nodes_setup_three, nodes_teardown),
