@@ -61,11 +61,12 @@ class Actor:
     def __init__(self, run, number):
         self.run = run
         self.chance = random.Random(f"{run.seed} {number}")
-        self.client_id = THROTTLED if number == 1 else "fuzzer"
+        self.client_id = {1: THROTTLED, 2: "__admin_client"}.get(number, "fuzzer")  # the second may write to internal topics
         self.connections = {}  # (broker, purpose) -> SaslClient
         self.script = self.request = self.version = self.body = self.place = self.deadline = None
         self.mutated_share = 0
         self.demands_response = False
+        self.may_be_closed = False  # the outcome of the request is unknown to its broker
 
     def __str__(self):
         return f"{self.request.api} v{self.version} to broker {self.place[0]}: {SHORT.repr(self.body)}"
@@ -93,6 +94,7 @@ class Actor:
         may_wait = request.api in ("join_group", "sync_group") or self.client_id == THROTTLED or any(
             self.body.get(name) != request.body.get(name) for name in ("timeout_ms", "max_wait_ms", "acks"))
         self.demands_response = not may_wait and purpose != "login"
+        self.may_be_closed = False
 
     def connect(self):
         number, purpose = self.place
@@ -134,7 +136,7 @@ class Actor:
         try:
             response = client.take(self.request.api, self.version)
         except (OSError, EOFError):
-            assert not (is_ordinary and self.demands_response), f"the broker has closed the connection at {self}"
+            assert self.may_be_closed or not (is_ordinary and self.demands_response), f"the broker has closed the connection at {self}"
             self.give_up()
             return
         except (AssertionError, UnicodeDecodeError) as error:
@@ -193,6 +195,8 @@ class Run:
         broker = self.cluster.brokers[self.chance.choice(BROKERS)]
         if self.chance.random() < 0.5:
             broker.kill()
+            for actor in self.actors:
+                actor.may_be_closed = schema(actor.request.api).serving.request_class == "on_controller"
         else:
             assert broker.stop() == 0, f"broker {broker.number} has not stopped cleanly"
         broker.start()
