@@ -135,6 +135,7 @@ static void on_close(struct io_stream *stream, const char *reason)
         struct exchange *exchange = container_of(node, struct exchange, request.node);
         connection_memory_orphan(exchange);
         exchange->request.connection_is_gone = true;
+        table->orphan_count += !exchange->is_finished;
         if (exchange->is_finished) {
             exchange_free(table, exchange);
         } else if (exchange->request.abandoned != NULL) {
@@ -320,7 +321,7 @@ void connection_table_close_all(struct connection_table *table)
 bool connection_table_is_empty(const struct connection_table *table)
 {
     return list_is_empty(&table->connections) && table->checked == NULL &&
-           !table->trim.is_running && table->relay_count == 0;
+           !table->trim.is_running && table->relay_count == 0 && table->orphan_count == 0;
 }
 
 void connection_table_free(struct connection_table *table)

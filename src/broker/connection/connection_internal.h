@@ -75,8 +75,9 @@ struct connection_table {
     struct login *checked;       /* the login whose check runs; NULL: none */
     uint64_t credential_changes; /* cluster_credential_changes() at the last look */
     struct line_limit audit_lines;
-    uint32_t relay_count; /* requests that run on shard 0 (peer_shard.h) */
-    bool ignores_clients; /* the broker ends, and begins only the backlog of clients */
+    uint32_t relay_count;  /* requests that run on shard 0 (peer_shard.h) */
+    uint32_t orphan_count; /* unfinished requests whose connection has closed */
+    bool ignores_clients;  /* the broker ends, and begins only the backlog of clients */
     bool is_closing;
 };
 

@@ -240,6 +240,7 @@ void exchange_finish(struct request *request, struct wire_writer *body, bool clo
         }
     }
     if (exchange->connection == NULL) {
+        request->shard->connections->orphan_count--;
         exchange_free(request->shard->connections, exchange);
         return;
     }

@@ -211,6 +211,11 @@ static void leader_calls_new(struct broker_shard *shard)
     shard->leader_calls = calls;
 }
 
+static bool has_no_calls(const struct broker_shard *shard)
+{
+    return shard->leader_calls->by_id.count == 0;
+}
+
 static void leader_calls_free(struct broker_shard *shard)
 {
     struct leader_calls *calls = shard->leader_calls;
@@ -229,5 +234,6 @@ static void leader_calls_free(struct broker_shard *shard)
 
 const struct shard_service leader_call_service = {
     .make = leader_calls_new,
+    .is_idle = has_no_calls,
     .free = leader_calls_free,
 };
