@@ -6,6 +6,7 @@ import pytest
 from cluster import Cluster, wait_for
 from conftest import show_logs
 from levels import upgrade
+from messages import Client
 from share_consumer import ACCEPT, RELEASE, Queue, create_topic
 from transactional import GROUP, RETRIABLE, Brokers, first_error, succeed
 
@@ -105,6 +106,19 @@ def test_a_request_may_name_more_partitions_than_calls_run_at_once(make_queue):
     assert offsets(queue, [{"topic_name": queue.name, "partitions": list(range(20)) * 55}]) == [(0, 0)] * 1100
 
 
+def test_a_broker_stops_cleanly_while_a_request_waits_for_a_dead_leader(make_cluster):
+    cluster = make_cluster(default_replication_factor=1, offsets_topic_replication_factor=1, **KEYS).start()
+    queue = Queue(Brokers.of(cluster), "jobs", partitions=3)
+    Member(queue).expect(0, 1, 2)
+    port = queue.brokers.port_of((GROUP, "jobs"))
+    coordinator, other, _ = sorted(cluster.brokers.values(), key=lambda broker: broker.kafka_port != port)
+    other.kill()
+    with Client(port) as client:
+        client.post("describe_share_group_offsets", 1, groups=[{"group_id": "jobs", "topics": None}])
+        ask(queue, "share_group_describe", 1, group_ids=["jobs"])  # the request before has begun by now
+        assert coordinator.stop() == 0
+
+
 # ---- The tool and the admin port ----
 
 def work(cluster, queue, *options):
@@ -120,6 +134,19 @@ def test_the_tool_takes_as_many_jobs_as_it_prints(cluster, make_queue):
     cluster.tool("queue", "reset", queue.name, "--all-topics", "--to", "-1", "--dry-run")
     assert offsets(queue) == [(3, 0)]
     assert cluster.tool("consume", queue.name, "--share", "a", "--group", "b", check=False).returncode == 2
+
+
+def test_a_fetch_that_may_take_nothing_learns_whether_records_are_pending(cluster, make_queue):
+    """A throttled fetch is such a one."""
+    queue = make_queue()
+    worker = queue.worker()
+
+    def has_pending(asks=True):
+        return worker.ask("share_fetch", topics=worker.topics([]), max_records=0, with_pending=asks)["has_pending"]
+
+    wait_for(lambda: not has_pending(), "the state of the queue to be loaded")
+    cluster.tool("produce", queue.name, stdin="job\n")
+    assert has_pending() and not has_pending(asks=False)
 
 
 def test_tool_and_admin_port_show_unfinished_jobs(cluster, make_queue):

@@ -69,7 +69,8 @@ static void respond(struct share_request *work, enum wire_error error)
                                             .node_endpoints = nodes};
     const struct share_row *before = NULL;
     for (struct share_row *row = work->rows; row != work->rows + work->row_count; row++) {
-        response.has_pending |= work->reports_pending && row->item.fetches && !row->item.is_drained;
+        response.has_pending |=
+            work->share.reports_pending && row->item.fetches && !row->item.is_drained;
         if (work->epoch != SHARE_EPOCH_OPEN && !row->has_acknowledgements &&
             row->item.fetched == NULL && row->item.head.error == WIRE_ERROR_NONE) {
             continue;
@@ -174,7 +175,7 @@ void api_share_fetch(struct request *request, struct share_fetch_request *body)
     work->wait_ms = body->max_wait_ms;
     work->is_fetch = true;
     work->may_renew = body->is_renew_ack;
-    work->reports_pending = body->with_pending;
+    work->share.reports_pending = body->with_pending;
     work->respond = respond;
     share_request_run(work);
 }

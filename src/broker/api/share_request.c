@@ -251,11 +251,12 @@ static void send_first_round(struct share_request *work)
         if (item->head.error != WIRE_ERROR_NONE && (row->has_acknowledgements || !work->is_fetch)) {
             item->acknowledge_error = item->head.error;
         }
-        bool acquires = first != NULL && item->fetches && item->head.error == WIRE_ERROR_NONE &&
-                        shard_of_raft_group(shard, row->raft_group_id) ==
-                            shard_of_raft_group(shard, first->raft_group_id);
+        bool looks = item->fetches && item->head.error == WIRE_ERROR_NONE &&
+                     (first == NULL ? work->share.reports_pending
+                                    : shard_of_raft_group(shard, row->raft_group_id) ==
+                                          shard_of_raft_group(shard, first->raft_group_id));
         item->head.raft_group_id =
-            acquires || item->acknowledgement_count > 0 ? row->raft_group_id : 0;
+            looks || item->acknowledgement_count > 0 ? row->raft_group_id : 0;
     }
     work->share.first = first != NULL ? &first->item : NULL;
     work->share.scatter.deadline_ns =

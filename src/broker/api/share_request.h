@@ -41,7 +41,6 @@ struct share_request {
     int32_t wait_ms;
     bool is_fetch;
     bool may_renew; /* the request says that it renews locks */
-    bool reports_pending;
     struct share_mention *mentions;
     uint32_t mention_count;
     /* Sends the response.  With an error there are no rows. */

@@ -427,6 +427,9 @@ static void perform(struct scatter_part *base)
         if (is_first_round && item->acknowledgement_count > 0) {
             acknowledge(part, item);
         }
+        if (request->first == NULL && request->reports_pending && item->fetches) {
+            look_at_item(part, item, false);
+        }
         part->next = item == request->first && !base->is_stopped ? item : part->next;
     }
     part->is_acquiring = part->next != NULL;

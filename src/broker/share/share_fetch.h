@@ -53,7 +53,8 @@ struct share_scatter {
     int64_t records_max;
     uint64_t bytes_min;
     uint64_t bytes_max;
-    bool is_exact; /* records_max may split a batch */
+    bool is_exact;        /* records_max may split a batch */
+    bool reports_pending; /* needs is_drained, even if it acquires nothing */
     /* Only one part acquires, so the limits hold for the whole response. */
     _Atomic(const struct scatter_part *) acquirer;
 };
