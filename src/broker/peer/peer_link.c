@@ -19,6 +19,9 @@
 #include <string.h>
 
 #define CONNECT_MS 1000
+/* After a TLS handshake has timed out.  Brokers that lack processor time would otherwise spend all
+ * of it on handshakes that the other side has given up. */
+#define CONNECT_SLOW_MS 5000
 #define BACKOFF_MIN_MS 50
 #define BACKOFF_MAX_MS 1000
 /* After a connection has lasted this long, the next attempt comes early.  Otherwise a peer that
@@ -42,6 +45,7 @@ struct peer_link {
     uint32_t backoff_ms;
     uint64_t attached_ns;
     bool is_attached;
+    bool was_handshake_slow;
     uint64_t ping_sent_ns;    /* time at which the unanswered ping was sent; 0: none */
     struct io_stream_way way; /* arrived: last known value; end: position behind the ping */
     bool disk_answers;
@@ -65,7 +69,8 @@ static void link_dial(struct peer_link *link)
     uint16_t port = 0;
     if (!link->links->is_stopping &&
         peer_address_find(link->links->shard, link->broker_id, host, &port)) {
-        peer_dial_open(&link->dial, link->broker_id, host, port, CONNECT_MS);
+        peer_dial_open(&link->dial, link->broker_id, host, port,
+                       link->was_handshake_slow ? CONNECT_SLOW_MS : CONNECT_MS);
     }
 }
 
@@ -93,6 +98,7 @@ static void link_closed(struct peer_dial *dial, const char *reason, bool process
 {
     struct peer_link *link = link_of(dial);
     struct broker_shard *shard = link->links->shard;
+    link->was_handshake_slow = strcmp(reason, "timed out during the TLS handshake") == 0;
     if (link->is_attached) {
         link->is_attached = false;
         if (link->ping_sent_ns != 0) {
