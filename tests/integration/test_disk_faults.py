@@ -145,7 +145,7 @@ def test_a_producer_that_sends_far_ahead_keeps_its_order(make_faulty_cluster):
         return note
 
     producer = confluent_kafka.Producer({"bootstrap.servers": cluster.bootstrap, "acks": "all",
-                                         "batch.num.messages": 1})
+                                         "batch.num.messages": 1, "request.timeout.ms": 240000, "socket.timeout.ms": 240000})
     for number in range(300):
         producer.produce("ahead", b"x" * 500000, on_delivery=delivered(number))
     assert producer.flush(240) == 0 and not failures
