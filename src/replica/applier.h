@@ -71,7 +71,8 @@ struct applier_type {
 
 struct applier {
     const struct applier_type *type;
-    bool is_essential; /* a follower takes the data even when its disk is nearly full */
+    bool is_essential;       /* a follower takes the data even when its disk is nearly full */
+    uint64_t snapshot_index; /* during snapshot_restore: the last entry in the content */
 };
 
 #endif

@@ -260,6 +260,7 @@ static bool restore_applier(struct replica_open *open)
         return true;
     }
     const struct buf_slice *content = &open->snapshot.content;
+    group->applier->snapshot_index = open->snapshot.place.index;
     if (!type->snapshot_restore(group->applier, content->data, content->length_bytes)) {
         return false;
     }

@@ -302,6 +302,7 @@ static void replace(struct replica_install *install)
     const struct applier_type *type = group->applier->type;
     const struct buf_slice *content = &install->snapshot.content;
     type->reset(group->applier);
+    group->applier->snapshot_index = install->place.index;
     if (!type->snapshot_restore(group->applier, content->data, content->length_bytes)) {
         fail(install, REPLICA_DAMAGED, "its applier refused a leader's snapshot");
         return;

@@ -248,6 +248,7 @@ static void controller_free(struct broker_shard *shard)
     ensure(list_is_empty(&controller->deferred) && list_is_empty(&controller->proposals) &&
            list_is_empty(&controller->refused));
     io_turn_hook_remove(shard->loop, &controller->hook);
+    cluster_metadata_free(controller->replayed);
     memory_free(controller);
 }
 

@@ -5,6 +5,10 @@
  * Shard 0 applies each record to its own copy and posts it to the other shards, which apply the
  * same records in the same order.
  *
+ * The shards' metadata never goes back: empty or old configs would drop dead letters and delete
+ * records.  So a replica that begins again, as after a repair, replays into a copy of its own until
+ * it has caught up.  Meanwhile the broker serves as one whose replica lags.
+ *
  * Locality: shard 0; deliver_metadata() on the other shards.
  */
 #include "broker/controller/controller_applier.h"
@@ -42,14 +46,20 @@ static struct controller *of(struct applier *applier)
 
 /* ---- The metadata of one shard ---- */
 
+static void apply_to(struct cluster_metadata *metadata, const uint8_t *data, size_t length,
+                     struct cluster_change *change)
+{
+    if (!cluster_apply(metadata, data, length, change)) {
+        broker_give_up("this build cannot read a committed controller record");
+    }
+}
+
 static void take_update(struct broker_shard *shard, enum metadata_update update,
                         const uint8_t *data, size_t length, struct cluster_change *change)
 {
     switch (update) {
     case METADATA_RECORD:
-        if (!cluster_apply(shard->metadata, data, length, change)) {
-            broker_give_up("this build cannot read a committed controller record");
-        }
+        apply_to(shard->metadata, data, length, change);
         shard->hooks->metadata_changed(shard, change);
         break;
     case METADATA_SNAPSHOT:
@@ -60,8 +70,6 @@ static void take_update(struct broker_shard *shard, enum metadata_update update,
         break;
     case METADATA_RESET:
         cluster_reset(shard->metadata);
-        shard->metadata_is_loaded =
-            false; /* the replica here may have been replaced by an empty one */
         shard->hooks->metadata_changed(shard, NULL);
         break;
     }
@@ -94,6 +102,25 @@ static struct buf *copy_of(const uint8_t *data, size_t length)
     return buf;
 }
 
+/* ---- A replica that begins again ---- */
+
+static struct cluster_metadata *replica_state(const struct controller *controller)
+{
+    return controller->replayed != NULL ? controller->replayed : controller->shard->metadata;
+}
+
+/* Gives the replica's state to all shards. */
+static void end_replay(struct controller *controller)
+{
+    struct buf *buf = NULL;
+    cluster_snapshot_write(controller->replayed, &buf);
+    cluster_metadata_free(controller->replayed);
+    controller->replayed = NULL;
+    post_metadata(controller->shard, METADATA_SNAPSHOT, buf, buf->data, buf->length_bytes);
+    take_update(controller->shard, METADATA_SNAPSHOT, buf->data, buf->length_bytes, NULL);
+    buf_release(buf);
+}
+
 /* ---- The applier ---- */
 
 static struct controller_proposal *take_proposal(struct controller *controller,
@@ -119,6 +146,10 @@ static void apply_record(struct controller *controller, const struct wire_record
     struct cluster_change change;
     const uint8_t *data = record->value.data;
     size_t length = (size_t)record->value.length;
+    if (controller->replayed != NULL) {
+        apply_to(controller->replayed, data, length, &change);
+        return;
+    }
     take_update(shard, METADATA_RECORD, data, length, &change);
     post_metadata(shard, METADATA_RECORD, buf, data, length);
 
@@ -140,6 +171,12 @@ static void controller_apply(struct applier *applier, const struct log_entry *en
                                            : copy_of(payload->data, payload->length_bytes);
     const uint8_t *data = payload->buf != NULL ? payload->data : buf->data;
     of(applier)->is_applying = true;
+    if (of(applier)->replayed != NULL && entry->first_index > of(applier)->published_index) {
+        end_replay(of(applier));
+    }
+    if (of(applier)->replayed == NULL) {
+        of(applier)->published_index = entry->last_index;
+    }
     if (!wire_batch_read(&batch, data, payload->length_bytes)) {
         broker_abandon("a committed entry of the controller log is no record batch");
     }
@@ -182,6 +219,9 @@ static void controller_leadership_changed(struct applier *applier,
 {
     struct controller *controller = of(applier);
     struct applier_leadership before = controller->leadership;
+    if (leadership->is_leader && controller->replayed != NULL) {
+        end_replay(controller);
+    }
     controller->leadership = *leadership;
     if (before.is_leader != leadership->is_leader) {
         trace_info(leadership->is_leader ? "This broker leads the controller group in term %" PRIu64
@@ -202,15 +242,24 @@ static void controller_leadership_changed(struct applier *applier,
 
 static void controller_snapshot_write(struct applier *applier, struct buf **content)
 {
-    cluster_snapshot_write(of(applier)->shard->metadata, content);
+    cluster_snapshot_write(replica_state(of(applier)), content);
 }
 
 static bool controller_snapshot_restore(struct applier *applier, const uint8_t *content,
                                         size_t length)
 {
-    struct broker_shard *shard = of(applier)->shard;
-    if (!cluster_snapshot_restore(shard->metadata, content, length)) {
+    struct controller *controller = of(applier);
+    struct broker_shard *shard = controller->shard;
+    if (!cluster_snapshot_restore(replica_state(controller), content, length)) {
         return false;
+    }
+    if (applier->snapshot_index < controller->published_index) {
+        return true;
+    }
+    controller->published_index = applier->snapshot_index;
+    if (controller->replayed != NULL) {
+        end_replay(controller);
+        return true;
     }
     struct buf *buf = copy_of(content, length);
     post_metadata(shard, METADATA_SNAPSHOT, buf, buf->data, length);
@@ -221,10 +270,15 @@ static bool controller_snapshot_restore(struct applier *applier, const uint8_t *
 
 static void controller_reset(struct applier *applier)
 {
-    struct broker_shard *shard = of(applier)->shard;
-    struct cluster_change change;
-    take_update(shard, METADATA_RESET, NULL, 0, &change);
-    post_metadata(shard, METADATA_RESET, NULL, NULL, 0);
+    struct controller *controller = of(applier);
+    if (controller->replayed != NULL) {
+        cluster_reset(controller->replayed);
+    } else if (controller->published_index > 0) {
+        controller->replayed = cluster_metadata_new();
+    } else {
+        take_update(controller->shard, METADATA_RESET, NULL, 0, NULL);
+        post_metadata(controller->shard, METADATA_RESET, NULL, NULL, 0);
+    }
 }
 
 const struct applier_type controller_applier_type = {

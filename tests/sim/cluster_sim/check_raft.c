@@ -11,6 +11,7 @@
  *   log-matching that is the same entry; check_replicas.c compares the bytes.
  * - commit-without-majority: an entry that a leader commits is durable on a majority of the voters.
  * - went-back: term, commit index and high watermark never fall while a process lives.
+ * - metadata-went-back: nor does the next group id in a shard's metadata.
  * - durable-lost: a committed and durable entry is there after any restart, unless atlas.c took the
  *   disk.
  *
@@ -90,8 +91,10 @@ struct shard_seen {
     struct seen **places; /* NULL: unknown */
     size_t place_count;
     uint64_t looks;
-    size_t met;   /* replicas that ran at the latest look */
-    size_t still; /* replicas that ran at the latest two looks */
+    size_t met;     /* replicas that ran at the latest look */
+    size_t still;   /* replicas that ran at the latest two looks */
+    uint32_t start; /* of the process that had next_group_id */
+    uint64_t next_group_id;
 };
 
 struct check_raft {
@@ -503,6 +506,22 @@ static void look_at_shard(struct check_raft *check, uint32_t host, uint32_t numb
     }
 }
 
+static void look_at_metadata(struct check_raft *check, uint32_t host, uint32_t number)
+{
+    struct broker *broker = sim_host_broker(check->sim->hosts[host]);
+    struct shard_seen *shard = &check->shards[host][number];
+    if (broker == NULL) {
+        return;
+    }
+    uint32_t start = sim_host_starts(check->sim->hosts[host]);
+    uint64_t next_group_id = cluster_next_group_id(broker_shard_at(broker, number)->metadata);
+    if (start == shard->start && next_group_id < shard->next_group_id) {
+        sim_world_fail(check->sim->world, "metadata-went-back: broker %u, shard %u", host, number);
+    }
+    shard->start = start;
+    shard->next_group_id = next_group_id;
+}
+
 /* Chooses the shards of a host in which something may have changed. */
 static void begin_looking(struct check_raft *check, uint32_t host)
 {
@@ -530,6 +549,7 @@ static void look_at_hosts(struct check_raft *check, uint64_t hosts)
             uint32_t number = (uint32_t)__builtin_ctz(shards);
             met_before[host][number] = check->shards[host][number].met;
             look_at_shard(check, host, number);
+            look_at_metadata(check, host, number);
         }
     }
     for (uint64_t left = hosts; left != 0; left &= left - 1) {
