@@ -319,7 +319,7 @@ static void join_group(struct consumer_group *group, struct consumer_join *join)
         return;
     }
     if (group->modern != NULL && join->member_id.length <= 0) {
-        consumer_group_delete_kind(group); /* the first member chooses the protocol */
+        migration_downgrade_empty(group); /* the first member chooses the protocol */
     }
     if (group->state != CONSUMER_GROUP_DEAD && !has_room(group, join)) {
         turn_away(group, join);

@@ -114,13 +114,18 @@ static void settle_migrants(struct modern_group *modern, struct migrant *migrant
     }
 }
 
+void migration_continue_epochs(struct modern_group *modern, int32_t generation)
+{
+    if (generation > MODERN_EPOCH_FIRST) {
+        modern->epoch = generation;
+        modern->target_epoch = generation;
+    }
+}
+
 static void become_modern(struct consumer_group *group, struct migrant *migrants, int32_t count)
 {
     struct modern_group *modern = modern_group_new(group, &modern_kind);
-    if (count > 0 && group->generation > MODERN_EPOCH_FIRST) {
-        modern->epoch = group->generation;
-        modern->target_epoch = group->generation;
-    }
+    migration_continue_epochs(modern, group->generation);
     settle_migrants(modern, migrants, count);
     group->journal.was_classic |= group->generation != 0;
     modern_journal_note_all(group);
@@ -155,6 +160,16 @@ const char *migration_upgrade(struct consumer_group *group)
 }
 
 /* ---- Downgrade ---- */
+
+/* A member keeps its id when it joins again.  If epochs began anew, it could get an earlier epoch
+ * a second time, and a transaction from then could commit its offsets. */
+void migration_downgrade_empty(struct consumer_group *group)
+{
+    int32_t epoch = group->modern->epoch;
+    consumer_group_delete_kind(group);
+    group->generation = epoch;
+    consumer_group_keep_metadata(group);
+}
 
 bool migration_all_support(const struct modern_group *modern, struct wire_string protocol)
 {

@@ -430,6 +430,10 @@ const char *migration_upgrade(struct consumer_group *group);
 bool migration_may_downgrade(const struct modern_group *modern);
 /* Makes the group classic, and writes the records that say so. */
 void migration_downgrade(struct consumer_group *group, struct wire_batch_writer *batch);
+/* Starts the epochs of a new group at the generation of its classic predecessor. */
+void migration_continue_epochs(struct modern_group *modern, int32_t generation);
+/* Makes a group without members a classic one, whose generations continue its epochs. */
+void migration_downgrade_empty(struct consumer_group *group);
 /* Returns true when every classic member of the group supports the protocol. */
 bool migration_all_support(const struct modern_group *modern, struct wire_string protocol);
 

@@ -75,9 +75,10 @@ static bool offer(struct modern_heartbeat *common, struct consumer_group *group,
                       "The topology is too large to store.");
     }
     if (group->modern == NULL) {
-        group->journal.was_classic |= group->generation != 0;
+        int32_t generation = group->generation;
+        group->journal.was_classic |= generation != 0;
         consumer_group_dismiss(group, WIRE_ERROR_REBALANCE_IN_PROGRESS);
-        (void)modern_group_new(group, &streams_kind);
+        migration_continue_epochs(modern_group_new(group, &streams_kind), generation);
     }
     streams_set_topology(group->modern, topology);
     modern_journal_note_all(group);

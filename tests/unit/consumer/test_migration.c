@@ -75,6 +75,22 @@ static void policy_and_custom_assignors_forbid_an_upgrade(void **state)
     assert_int_equal(actor_ask(young), WIRE_ERROR_NONE); /* an empty group may always change */
 }
 
+static void an_empty_group_continues_its_epochs(void **state)
+{
+    struct stage *stage = *state;
+    int32_t epoch = 0;
+    for (int i = 0; i < 6; i++) {
+        struct actor *actor = settle(stage, 0, i % 2 == 0 ? ACTOR_MODERN : ACTOR_EAGER, NULL);
+        assert_true(actor->epoch > epoch);
+        epoch = actor->epoch;
+        actor_close(actor);
+        stage_finish_writes(stage);
+        if (i >= 2) {
+            stage_fail_over(stage, 0, STAGE_COMPACTED_LOG);
+        }
+    }
+}
+
 static enum wire_error send_join(struct actor *actor)
 {
     consumer_join(actor->stage->table, &actor->join);
@@ -305,6 +321,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         stage_test(a_classic_member_keeps_reading_through_an_upgrade),
         stage_test(an_upgrade_respects_a_cooperative_revocation),
+        stage_test(an_empty_group_continues_its_epochs),
         stage_test(policy_and_custom_assignors_forbid_an_upgrade),
         stage_test(other_applications_share_no_group_with_modern_consumers),
         stage_test(a_consumer_without_room_does_not_upgrade_the_group),
