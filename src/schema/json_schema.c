@@ -127,6 +127,7 @@ struct compiler {
     struct map resources; /* by URI, and by the name of a reference */
     struct map anchors;   /* nodes by "<address of the resource's root>#<name>" */
     struct link *links;
+    size_t base_bytes; /* of the URIs that resolve_uri() has searched */
 };
 
 /* Compares two structures that begin with a name. */
@@ -190,6 +191,11 @@ static const char *text_of(const json_t *value)
 /* Returns the URI that a relative one means, without its fragment. */
 static char *resolve_uri(struct compiler *compiler, const char *base, const char *relative)
 {
+    compiler->base_bytes += strlen(base);
+    if (compiler->base_bytes > GRAPH_BYTES_MAX) {
+        schema_fail_limit(compiler->error, "the effort to resolve ids and $refs", GRAPH_BYTES_MAX);
+        return NULL;
+    }
     const char *host = strstr(base, "://");
     size_t origin = host != NULL ? (size_t)(host + 3 - base) + strcspn(host + 3, "/") : 0;
     bool has_scheme = relative[strcspn(relative, ":/#")] == ':';

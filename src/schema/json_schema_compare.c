@@ -280,7 +280,7 @@ static void take_value(struct proof *proof, struct facts *facts, const json_t *v
     }
 }
 
-/* Returns false behind the last case. */
+/* Returns false behind the last case, and may do so once the steps are spent. */
 static bool next_case(struct proof *proof, struct cases *cases, const struct facts *facts)
 {
     const json_t *const constants[] = {json_null(), json_true(), json_false()};
@@ -298,7 +298,7 @@ static bool next_case(struct proof *proof, struct cases *cases, const struct fac
                               : i == 0                           ? rule->value
                                                                  : NULL;
         take_value(proof, &cases->facts, value);
-        return value != NULL;
+        return value != NULL && (cases->facts.types != 0 || walk_spend(&proof->walk, 1));
     } else {
         return false;
     }
@@ -350,7 +350,9 @@ static bool is_other_branch(struct proof *proof, const struct facts *facts, cons
         for (size_t j = 0; choice != NULL && choice->kind == RULE_ONE_OF && j < choice->count;
              j++) {
             const struct node *branch = choice->children[j].node;
-            if (branch != facts->nodes[i] && is_same(proof, node, branch)) {
+            if (branch == facts->nodes[i]) { /* all branches "true" are one node */
+                walk_spend(&proof->walk, 1);
+            } else if (is_same(proof, node, branch)) {
                 return true;
             }
         }
@@ -367,6 +369,9 @@ static bool refuse_case(struct proof *proof, const struct facts *facts, const ch
 {
     static const char *const names[] = {"null",     "a boolean", "an integer", "a fraction",
                                         "a string", "an array",  "an object"};
+    if (proof->walk.steps < 0) {
+        return false;
+    }
     char *value =
         facts->value != NULL ? json_exact_print(facts->value, JSON_AS_WRITTEN).data : NULL;
     pay_for_text(proof, value != NULL ? value : "");
@@ -505,7 +510,7 @@ static bool accepts_choice(struct proof *proof, const struct rule *rule, const s
     refuse_case(proof, facts, rule->keyword);
     while (taken < rule->count && (excludes(proof, facts, rule->children[taken].node) ||
                                    !accepts(proof, rule->children[taken].node, facts))) {
-        taken++;
+        taken = proof->walk.steps >= 0 ? taken + 1 : rule->count;
     }
     for (size_t i = 0; rule->kind == RULE_ONE_OF && taken < rule->count && i < rule->count; i++) {
         const struct node *other = rule->children[i].node;
@@ -662,7 +667,8 @@ static bool accepts_case(struct proof *proof, const struct node *reader, const s
 
 static bool accepts(struct proof *proof, const struct node *reader, const struct facts *facts)
 {
-    bool is_proven = facts->types == 0 || (reader->types == TYPE_ANY && reader->rules == NULL);
+    bool is_proven = facts->types == 0 || (reader->types == TYPE_ANY && reader->rules == NULL &&
+                                           walk_spend(&proof->walk, 1));
     for (unsigned i = 0; !is_proven && i < facts->count; i++) {
         is_proven = is_same(proof, reader, facts->nodes[i]);
     }

@@ -14,6 +14,8 @@
 #define DEPTH_MAX 512
 #define PATTERNS_KEPT 16
 #define PATTERN_COMPILE_STEPS 2000
+#define STEPS_PER_INSTRUCTION 4 /* of a pattern that is compiled */
+#define INSTRUCTIONS_MAX 9000   /* RE2 gives up near this size */
 #define BYTES_PER_STEP 16
 
 /* ---- The walk ---- */
@@ -51,12 +53,15 @@ void walk_end(struct walk *walk)
     }
     map_free(&walk->patterns);
     map_init(&walk->patterns);
+    map_free(&walk->refused_patterns);
+    map_init(&walk->refused_patterns);
 }
 
 enum verdict walk_matches(struct walk *walk, const char *pattern, const char *text, size_t length)
 {
     struct pattern *compiled = map_get(&walk->patterns, (uintptr_t)pattern);
-    if (compiled == NULL && walk_spend(walk, PATTERN_COMPILE_STEPS + strlen(pattern))) {
+    if (compiled == NULL && map_get(&walk->refused_patterns, (uintptr_t)pattern) == NULL &&
+        walk_spend(walk, PATTERN_COMPILE_STEPS + strlen(pattern))) {
         struct schema_output search = {0};
         const char *problem;
         schema_output_text(&search, "(?s:.*)(?:");
@@ -70,6 +75,11 @@ enum verdict walk_matches(struct walk *walk, const char *pattern, const char *te
         }
         if (compiled != NULL) {
             map_put(&walk->patterns, (uintptr_t)pattern, compiled);
+            walk_spend(walk, STEPS_PER_INSTRUCTION * pattern_steps(compiled));
+        } else {
+            map_put(&walk->refused_patterns, (uintptr_t)pattern, walk);
+            walk_spend(walk,
+                       strstr(problem, "too large") ? STEPS_PER_INSTRUCTION * INSTRUCTIONS_MAX : 0);
         }
     }
     if (compiled == NULL || !walk_spend(walk, 1 + length * pattern_steps(compiled) / 256)) {

@@ -346,6 +346,43 @@ static void shared_definitions_are_compared_once_and_limits_refuse(void **state)
     memory_free(text);
 }
 
+static char *repeat(const char *head, size_t count, const char *part, const char *tail)
+{
+    struct schema_output text = {0};
+    schema_output_text(&text, head);
+    for (size_t i = 0; i < count; i++) {
+        schema_output_text(&text, part);
+    }
+    schema_output_text(&text, tail);
+    return text.bytes.data;
+}
+
+static void the_product_of_two_lists_meets_a_limit(void **state)
+{
+    (void)state;
+    static const char *const rows[][6] = {
+        /* head, repeated part and tail of the reader, and of the writer */
+        {"{'allOf':[", "true,", "true]}", "{'enum':[", "1,", "1]}"},
+        {"{'not':{'enum':[", "1,", "1]}}", "{'anyOf':[", TEXT ",", TEXT "]}"},
+    };
+    for (size_t i = 0; i < COUNT(rows); i++) {
+        char *reader = repeat(rows[i][0], 2000, rows[i][1], rows[i][2]);
+        char *writer = repeat(rows[i][3], 2000, rows[i][4], rows[i][5]);
+        expect_reads(rows[i][0], parse(reader), parse(writer), "exceeds its limit");
+        memory_free(reader);
+        memory_free(writer);
+    }
+    char *patterns = repeat("{'anyOf':[", 200, "{'pattern':'a{999}b{999}c{999}'},", "true]}");
+    expect_reads("large patterns", parse(patterns), parse("{'const':''}"), "exceeds its limit");
+    memory_free(patterns);
+    char *head = repeat("{'$id':'", 100000, "a", "','allOf':[");
+    char *text = repeat(head, 1000, "{'$id':'b'},", "true]}");
+    assert_null(parse_with(text, NULL, NULL));
+    expect("a long id", error.message, "the effort to resolve ids");
+    memory_free(text);
+    memory_free(head);
+}
+
 static void records_are_validated_when_written(void **state)
 {
     (void)state;
@@ -412,6 +449,7 @@ int main(void)
         cmocka_unit_test(a_reader_must_accept_all_that_the_writer_allows),
         cmocka_unit_test(a_ref_finds_a_reference_by_its_name_or_id),
         cmocka_unit_test(shared_definitions_are_compared_once_and_limits_refuse),
+        cmocka_unit_test(the_product_of_two_lists_meets_a_limit),
         cmocka_unit_test(records_are_validated_when_written),
         cmocka_unit_test(a_record_is_decoded_even_if_it_breaks_its_schema),
     };
