@@ -6,41 +6,28 @@
 
 #include <algorithm>
 #include <google/protobuf/compiler/parser.h>
-#include <google/protobuf/descriptor.pb.h>
 #include <google/protobuf/io/tokenizer.h>
 #include <google/protobuf/io/zero_copy_stream_impl_lite.h>
 #include <google/protobuf/stubs/strutil.h>
 #include <set>
+#include <utility>
 
 constexpr size_t DEFINITIONS_MAX = 100000;
 constexpr size_t MESSAGES_MAX = 5000; /* libprotobuf recurses along fields of message types */
 constexpr size_t LIST_MAX = 1000;     /* libprotobuf compares ranges, and options, pair by pair */
+constexpr size_t IMPORT_BYTES_MAX = 4096; /* each error of the linker may quote a file's name */
 
 static const char own_name[] = "default"; /* clients expect this name of the schema's own file */
 static const char meta_name[] = "confluent/meta.proto";
 static const char no_editions[] = "editions are not supported: use syntax proto2 or proto3";
-static const char no_weak_fields[] = "weak fields are not supported";
 static const char no_range_options[] = "options of extension ranges are not supported";
 
-/* Keeps the first error of the parser or the linker. */
-struct first_error : pb::io::ErrorCollector, pb::DescriptorPool::ErrorCollector {
-    std::string text;
-
-    void keep(const std::string &place, const std::string &message)
-    {
-        if (text.empty()) {
-            text = place.empty() ? message : place + ": " + message;
-        }
-    }
+/* Ends the parser at its first error, behind which it would work on broken definitions. */
+struct text_refuser : pb::io::ErrorCollector {
     void AddError(int line, int column, const std::string &message) override
     {
-        keep("line " + std::to_string(line + 1) + ", column " + std::to_string(column + 1),
-             message);
-    }
-    void AddError(const std::string &file, const std::string &element, const pb::Message *,
-                  ErrorLocation, const std::string &message) override
-    {
-        keep(element == file ? "" : element, message);
+        throw refusal{"line " + std::to_string(line + 1) + ", column " +
+                      std::to_string(column + 1) + ": " + message};
     }
 };
 
@@ -49,7 +36,7 @@ struct builder {
     const schema_text *references;
     size_t reference_count;
     std::set<std::string> begun = {};
-    size_t definitions = 0;
+    option_effort effort = {};
     size_t messages = 0;
     size_t fields_max = 0;      /* of one message */
     size_t option_messages = 0; /* each takes memory for all fields of its type */
@@ -58,16 +45,38 @@ struct builder {
 
 /* ---- Text and base64 ---- */
 
-/* Checks what would cost the parser stack or memory. */
-static void measure_tokens(std::string_view text, first_error &error)
+/* Finds optional fields of the same name, for whose oneofs the parser would need cubic time. */
+struct optional_names {
+    std::vector<std::set<std::string>> blocks{1};
+    bool is_in_field = false;
+
+    bool is_duplicate(const std::string &before, const std::string &token)
+    {
+        if (token == "{") {
+            blocks.emplace_back();
+        } else if (token == "}" && blocks.size() > 1) {
+            blocks.pop_back();
+        }
+        if (before == ";" || before == "{" || before == "}") {
+            is_in_field = token == "optional";
+        }
+        return token == "=" && std::exchange(is_in_field, false) &&
+               !blocks.back().insert(before).second;
+    }
+};
+
+/* Checks what would cost the parser stack, memory or time. */
+static void measure_tokens(std::string_view text, text_refuser &error)
 {
     pb::io::ArrayInputStream stream(text.data(), static_cast<int>(text.size()));
     pb::io::Tokenizer tokens(&stream, &error);
     std::string closers;
     size_t name_bytes = 0;
+    size_t dots = 0; /* of a name such as (a.b).c, outside its parentheses */
     size_t statements = 0;
     bool is_in_range = false;
-    while (tokens.Next() && error.text.empty()) {
+    optional_names optionals;
+    while (tokens.Next()) {
         const pb::io::Tokenizer::Token &token = tokens.current();
         const std::string &before = tokens.previous().text;
         char symbol = token.type == pb::io::Tokenizer::TYPE_SYMBOL ? token.text[0] : ' ';
@@ -79,33 +88,37 @@ static void measure_tokens(std::string_view text, first_error &error)
         name_bytes = symbol == '.' || before == "." ? name_bytes : 0;
         name_bytes += token.type == pb::io::Tokenizer::TYPE_IDENTIFIER ? token.text.size() : 0;
         statements += symbol == ';' || symbol == ',' || symbol == '{';
+        statements += symbol == '=' ? dots : 0;
+        if (symbol != ')' && (closers.empty() || closers.back() != ')')) {
+            dots = symbol == '.' ? dots + 1 : before == "." ? dots : 0;
+        }
         is_in_range = (is_in_range && symbol != ';') ||
                       (before == "extensions" && token.type == pb::io::Tokenizer::TYPE_INTEGER);
         check_limit(closers.size(), SCHEMA_NESTING_MAX, "the nesting of brackets");
         check_limit(name_bytes, NAME_BYTES_MAX, "the length of a name");
+        check_limit(dots, NAME_BYTES_MAX, "the length of a name");
         check_limit(statements, DEFINITIONS_MAX, "the number of definitions");
         if (is_in_range && symbol == '[') {
             error.AddError(token.line, token.column, no_range_options);
         } else if (before.empty() && token.text == "edition") {
             error.AddError(token.line, token.column, no_editions);
+        } else if (optionals.is_duplicate(before, token.text)) {
+            error.AddError(token.line, token.column, '"' + before + "\" is already defined");
         }
     }
 }
 
 static void read_text(std::string_view text, pb::FileDescriptorProto &file)
 {
-    first_error error;
+    text_refuser error;
     measure_tokens(text, error);
-    if (error.text.empty()) {
-        pb::io::ArrayInputStream stream(text.data(), static_cast<int>(text.size()));
-        pb::io::Tokenizer tokens(&stream, &error);
-        pb::compiler::Parser parser;
-        parser.RecordErrorsTo(&error);
-        if (parser.Parse(&tokens, &file) && error.text.empty()) {
-            return;
-        }
+    pb::io::ArrayInputStream stream(text.data(), static_cast<int>(text.size()));
+    pb::io::Tokenizer tokens(&stream, &error);
+    pb::compiler::Parser parser;
+    parser.RecordErrorsTo(&error);
+    if (!parser.Parse(&tokens, &file)) {
+        throw refusal{"the text is no valid .proto file"};
     }
-    throw refusal{error.text};
 }
 
 static void read_base64(std::string_view text, pb::FileDescriptorProto &file)
@@ -133,15 +146,11 @@ static void check_option(builder &state, pb::UninterpretedOption &option, bool i
     if (!is_text || option.name_size() == 0) {
         throw refusal{"the descriptor has an uninterpreted option: compile it with protoc"};
     }
-    check_limit(option.name_size(), SCHEMA_NESTING_MAX, "the nesting of an option's name");
     for (char c : option.aggregate_value()) {
         state.option_messages += c == '{' || c == '<';
     }
     state.option_messages += option.has_aggregate_value();
     std::string &name = *option.mutable_name(0)->mutable_name_part();
-    if (name == "weak" && !option.name(0).is_extension()) {
-        throw refusal{no_weak_fields};
-    }
     /* Kafka Connect writes these options without the import, and in packages that hide them. */
     for (const char *kind : {"file", "message", "field", "enum", "enum_value"}) {
         if (name == std::string("confluent.") + kind + "_meta") {
@@ -151,129 +160,102 @@ static void check_option(builder &state, pb::UninterpretedOption &option, bool i
     }
 }
 
-static void check_definition(builder &state, pb::Message &part, bool is_text)
+static void check_option_list(builder &state, const pb::Message &options,
+                              const pb::FieldDescriptor *list)
 {
+    auto all = options.GetReflection()->GetRepeatedFieldRef<pb::UninterpretedOption>(options, list);
+    check_limit(all.size(), LIST_MAX, "the number of options of a definition");
+    size_t bytes = options.ByteSizeLong();
+    for (const pb::UninterpretedOption &option : all) {
+        check_limit(option.name_size(), SCHEMA_NESTING_MAX, "the nesting of an option's name");
+        /* Each dot in (a).b.c parses the earlier values again, in search of the same option. */
+        state.effort.spend(std::max(option.name_size() - 1, 0) * bytes);
+    }
+}
+
+/* The linker would write an error for each pair of ranges, and for each field in each range.
+ * beyond: 1 if the end of a range is the number behind it, as in messages. */
+template <typename... lists>
+static void check_ranges(const std::string &name, int64_t beyond, const lists &...each)
+{
+    std::vector<std::pair<int64_t, int64_t>> ranges;
+    auto add = [&](const auto &list) {
+        for (const auto &range : list) {
+            if (range.start() <= range.end() - beyond) {
+                ranges.emplace_back(range.start(), range.end() - beyond);
+            }
+        }
+    };
+    (add(each), ...);
+    std::sort(ranges.begin(), ranges.end());
+    for (size_t i = 1; i < ranges.size(); i++) {
+        if (ranges[i].first <= ranges[i - 1].second) {
+            throw refusal{name + ": two ranges overlap at " + std::to_string(ranges[i].first)};
+        }
+    }
+}
+
+static void check_part(builder &state, pb::Message &part, const std::string &name, bool is_text)
+{
+    check_limit(name.size(), NAME_BYTES_MAX, "the length of a name");
+    check_limit(++state.effort.definitions, DEFINITIONS_MAX, "the number of definitions");
+    state.schema.defines_google_types |= name == "google.protobuf";
     if (auto *option = dynamic_cast<pb::UninterpretedOption *>(&part)) {
         check_option(state, *option, is_text);
     } else if (auto *message = dynamic_cast<pb::DescriptorProto *>(&part)) {
         check_limit(++state.messages, MESSAGES_MAX, "the number of messages and maps");
         check_limit(message->reserved_range_size() + message->extension_range_size(), LIST_MAX,
                     "the number of ranges in a message");
+        check_ranges(name, 1, message->reserved_range(), message->extension_range());
         state.fields_max = std::max<size_t>(state.fields_max, message->field_size());
+        state.effort.reserved_names_max =
+            std::max<size_t>(state.effort.reserved_names_max, message->reserved_name_size());
     } else if (auto *enumeration = dynamic_cast<pb::EnumDescriptorProto *>(&part)) {
         check_limit(enumeration->reserved_range_size(), LIST_MAX,
                     "the number of ranges in an enum");
+        check_ranges(name, 0, enumeration->reserved_range());
     } else if (auto *field = dynamic_cast<pb::FieldDescriptorProto *>(&part)) {
         if (field->type() == pb::FieldDescriptorProto::TYPE_GROUP) {
             throw refusal{"field " + field->name() + ": groups are not supported: use a message"};
         }
-        if (field->options().weak()) {
-            throw refusal{no_weak_fields};
-        }
     } else if (dynamic_cast<pb::ExtensionRangeOptions *>(&part) != nullptr) {
         throw refusal{no_range_options};
+    } else if (auto *list = part.GetDescriptor()->FindFieldByName("uninterpreted_option")) {
+        check_option_list(state, part, list);
     }
 }
 
-/* Visits all below a part of the file.  scope: the full name of that part. */
-static void check_parts(builder &state, pb::Message &part, const std::string &scope, bool is_text)
+void protobuf_visit(pb::Message &part, const std::string &name,
+                    const std::function<void(pb::Message &, const std::string &)> &visit)
 {
-    check_limit(scope.size(), NAME_BYTES_MAX, "the length of a name");
-    check_limit(++state.definitions, DEFINITIONS_MAX, "the number of definitions");
-    check_definition(state, part, is_text);
-    state.schema.defines_google_types |= scope == "google.protobuf";
-    const pb::Reflection &reflection = *part.GetReflection();
-    std::vector<const pb::FieldDescriptor *> fields;
-    reflection.ListFields(part, &fields);
-    for (const pb::FieldDescriptor *field : fields) {
-        if (field->message_type() == nullptr) {
-            continue;
+    visit(part, name);
+    for_each_child(part, [&](pb::Message &child) {
+        const pb::FieldDescriptor *word = child.GetDescriptor()->FindFieldByName("name");
+        std::string inner = name;
+        if (word != nullptr && !word->is_repeated()) {
+            inner += (name.empty() ? "" : ".") + child.GetReflection()->GetString(child, word);
         }
-        int count = field->is_repeated() ? reflection.FieldSize(part, field) : 1;
-        if (field->message_type() == pb::UninterpretedOption::descriptor()) {
-            check_limit(count, LIST_MAX, "the number of options of a definition");
-        }
-        const pb::FieldDescriptor *name = field->message_type()->FindFieldByName("name");
-        for (int i = 0; i < count; i++) {
-            pb::Message &child = field->is_repeated()
-                                     ? *reflection.MutableRepeatedMessage(&part, field, i)
-                                     : *reflection.MutableMessage(&part, field);
-            std::string inner = scope;
-            if (name != nullptr && !name->is_repeated()) {
-                inner += (scope.empty() ? "" : ".") + child.GetReflection()->GetString(child, name);
-            }
-            check_parts(state, child, inner, is_text);
-        }
-    }
+        protobuf_visit(child, inner, visit);
+    });
 }
 
-/* ---- Linking ---- */
+/* ---- Files and imports ---- */
 
 static void add_import(builder &state, const std::string &name);
 
-/* A pool in which a check of libprotobuf has failed ends the process when it is destroyed.  So a
- * new pool takes its place, and its memory is lost. */
-static const pb::FileDescriptor *build(pb::DescriptorPool &pool,
-                                       const pb::FileDescriptorProto &file)
-{
-    first_error error;
-    const pb::FileDescriptor *linked = nullptr;
-    try {
-        linked = pool.BuildFileCollectingErrors(file, &error);
-    } catch (const std::exception &) {
-        new (&pool) pb::DescriptorPool;
-        throw;
-    }
-    return linked != nullptr ? linked : throw refusal{error.text};
-}
-
-static void remove_aggregate_options(pb::Message &part)
-{
-    const pb::Reflection &reflection = *part.GetReflection();
-    std::vector<const pb::FieldDescriptor *> fields;
-    reflection.ListFields(part, &fields);
-    for (const pb::FieldDescriptor *field : fields) {
-        if (field->message_type() == nullptr) {
-            continue;
-        }
-        if (!field->is_repeated()) {
-            remove_aggregate_options(*reflection.MutableMessage(&part, field));
-            continue;
-        }
-        for (int i = reflection.FieldSize(part, field); i-- > 0;) {
-            pb::Message *child = reflection.MutableRepeatedMessage(&part, field, i);
-            auto *option = dynamic_cast<pb::UninterpretedOption *>(child);
-            if (option == nullptr) {
-                remove_aggregate_options(*child);
-            } else if (option->has_aggregate_value()) {
-                reflection.SwapElements(&part, field, i, reflection.FieldSize(part, field) - 1);
-                reflection.RemoveLast(&part, field);
-            }
-        }
-    }
-}
-
-/* libprotobuf makes a message for an option's value in braces before it validates the file, which
- * may define that message's type.  So the file must first be valid without these options. */
-static void validate_types(const builder &state, pb::FileDescriptorProto file)
-{
-    pb::DescriptorPool trial(&state.schema.pool);
-    trial.EnforceWeakDependencies(true);
-    remove_aggregate_options(file);
-    build(trial, file);
-}
-
-static const pb::FileDescriptor *link(builder &state, const pb::FileDescriptorProto &file)
+static const pb::FileDescriptor *link(builder &state, pb::FileDescriptorProto &file,
+                                      bool has_braces)
 {
     for (const std::string &name : file.dependency()) {
+        check_limit(name.size(), IMPORT_BYTES_MAX, "the length of an import's name");
         add_import(state, name);
     }
     check_limit(state.option_messages * state.fields_max * sizeof(std::string), COST_MAX,
                 "the memory for the values of options");
-    if (state.option_messages > 0) {
-        validate_types(state, file);
+    if (has_braces) {
+        protobuf_pack_options(state.schema.pool, file, state.effort);
     }
-    return build(state.schema.pool, file);
+    return protobuf_link(state.schema.pool, file);
 }
 
 static const pb::FileDescriptor *add_file(builder &state, const std::string &name,
@@ -285,12 +267,15 @@ static const pb::FileDescriptor *add_file(builder &state, const std::string &nam
     file.set_name(name);
     file.clear_source_code_info();
     state.uses_meta = false;
-    check_parts(state, file, file.package(), is_text);
+    size_t earlier_messages = state.option_messages;
+    protobuf_visit(file, file.package(), [&](pb::Message &part, const std::string &full_name) {
+        check_part(state, part, full_name, is_text);
+    });
     const auto &imports = file.dependency();
     if (state.uses_meta && std::count(imports.begin(), imports.end(), meta_name) == 0) {
         file.add_dependency(meta_name);
     }
-    return link(state, file);
+    return link(state, file, state.option_messages > earlier_messages);
 }
 
 /* The files of google/protobuf come from the library, whose code relies on their contents. */
@@ -305,7 +290,7 @@ static void add_import(builder &state, const std::string &name)
     if (const auto *own = pb::DescriptorPool::generated_pool()->FindFileByName(name)) {
         pb::FileDescriptorProto file;
         own->CopyTo(&file);
-        link(state, file);
+        link(state, file, false);
         return;
     }
     std::string builtin = protobuf_builtin_text(name);
@@ -330,7 +315,6 @@ std::unique_ptr<protobuf_schema> protobuf_build(schema_text text, const schema_t
                                                 size_t reference_count)
 {
     auto schema = std::make_unique<protobuf_schema>();
-    schema->pool.EnforceWeakDependencies(true);
     builder state = {*schema, references, reference_count, {own_name}};
     schema->file = add_file(state, own_name, {text.text, text.length});
     return schema;

@@ -1,5 +1,6 @@
 protobuf_loader_sources = files('loader.c')
-protobuf_sources = files('build.cc', 'builtin.cc', 'compare.cc', 'format.cc', 'print.cc', 'record.cc')
+protobuf_sources = files('build.cc', 'builtin.cc', 'compare.cc', 'format.cc', 'link.cc', 'options.cc',
+  'print.cc', 'record.cc')
 libprotobuf_dependency = dependency('protobuf', version: ['>=3.21', '<4'])
 # The headers of libprotobuf must agree with the library, which has no debug checks.  The tool has no runtime for the
 # two checks of UBSan that only C++ has.

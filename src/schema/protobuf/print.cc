@@ -9,11 +9,9 @@
 #include "schema/protobuf/protobuf.h"
 
 #include <algorithm>
-#include <google/protobuf/descriptor.pb.h>
 #include <google/protobuf/stubs/strutil.h>
 #include <google/protobuf/text_format.h>
 
-using field_list = std::vector<const pb::FieldDescriptor *>;
 using text_list = std::vector<std::string>;
 
 struct printer {
@@ -22,7 +20,14 @@ struct printer {
     std::string text = "";
     std::string indent = "";
     size_t cost = 0;
+    size_t option_bytes = 0;
 
+    /* A byte of a descriptor can stand for a long name. */
+    void count(const std::string &part_of_option)
+    {
+        check_limit(option_bytes += part_of_option.size(), SCHEMA_TOTAL_BYTES_MAX,
+                    "the size of the options");
+    }
     void line(const std::string &words)
     {
         text += indent + words + "\n";
@@ -67,18 +72,21 @@ static field_list fields_of(const pb::Message &message)
     return fields;
 }
 
-static std::string aggregate_of(const pb::Message &message);
+static std::string aggregate_of(printer &out, const pb::Message &message);
 
-static text_list values_of(const pb::Message &message, const pb::FieldDescriptor *field)
+static text_list values_of(printer &out, const pb::Message &message,
+                           const pb::FieldDescriptor *field)
 {
     const pb::Reflection &reflection = *message.GetReflection();
     bool is_list = field->is_repeated();
     text_list values(is_list ? reflection.FieldSize(message, field) : 1);
     for (int i = 0; i < static_cast<int>(values.size()); i++) {
         if (field->message_type() != nullptr) {
-            values[i] = aggregate_of(is_list ? reflection.GetRepeatedMessage(message, field, i)
-                                             : reflection.GetMessage(message, field));
-        } else if (field->type() == pb::FieldDescriptor::TYPE_STRING) {
+            values[i] = aggregate_of(out, is_list ? reflection.GetRepeatedMessage(message, field, i)
+                                                  : reflection.GetMessage(message, field));
+            continue;
+        }
+        if (field->type() == pb::FieldDescriptor::TYPE_STRING) {
             values[i] = quote(is_list ? reflection.GetRepeatedString(message, field, i)
                                       : reflection.GetString(message, field));
         } else {
@@ -86,6 +94,7 @@ static text_list values_of(const pb::Message &message, const pb::FieldDescriptor
             values[i] = field->type() == pb::FieldDescriptor::TYPE_BYTES ? values[i]
                                                                          : without_plus(values[i]);
         }
+        out.count(values[i]);
     }
     if (field->is_map()) {
         std::sort(values.begin(), values.end());
@@ -93,13 +102,14 @@ static text_list values_of(const pb::Message &message, const pb::FieldDescriptor
     return values;
 }
 
-static std::string aggregate_of(const pb::Message &message)
+static std::string aggregate_of(printer &out, const pb::Message &message)
 {
     text_list members;
     for (const pb::FieldDescriptor *field : fields_of(message)) {
-        std::string values = pb::Join(values_of(message, field), ", ");
-        members.push_back((field->is_extension() ? "[" + field->full_name() + "]" : field->name()) +
-                          ": " + (field->is_repeated() ? "[" + values + "]" : values));
+        std::string values = pb::Join(values_of(out, message, field), ", ");
+        std::string name = field->is_extension() ? "[" + field->full_name() + "]" : field->name();
+        out.count(name);
+        members.push_back(name + ": " + (field->is_repeated() ? "[" + values + "]" : values));
     }
     return members.empty() ? "{}" : "{ " + pb::Join(members, ", ") + " }";
 }
@@ -108,7 +118,7 @@ static std::string aggregate_of(const pb::Message &message)
 static std::string option_name(const printer &out, const std::string &name, std::string scope)
 {
     std::string first_word = "." + name.substr(0, name.find('.'));
-    for (; !scope.empty(); scope.resize(scope.find('.') == scope.npos ? 0 : scope.rfind('.'))) {
+    for (; !scope.empty(); scope = outer_scope(scope)) {
         if (out.schema.pool.FindFileContainingSymbol(scope + first_word) != nullptr) {
             return "(." + name + ")";
         }
@@ -130,9 +140,9 @@ static text_list options_of(printer &out, const pb::Message &options, const std:
     for (const pb::FieldDescriptor *field : fields_of(*known)) {
         std::string name =
             field->is_extension() ? option_name(out, field->full_name(), scope) : field->name();
-        for (const std::string &value : values_of(*known, field)) {
+        for (const std::string &value : values_of(out, *known, field)) {
             result.push_back(name + " = " + value);
-            check_limit(out.cost += result.back().size(), COST_MAX, "the size of the options");
+            out.count(name);
         }
     }
     return result;

@@ -8,7 +8,6 @@
 #include "schema/protobuf/protobuf.h"
 
 #include <climits>
-#include <google/protobuf/descriptor.pb.h>
 #include <google/protobuf/io/zero_copy_stream_impl_lite.h>
 #include <google/protobuf/util/json_util.h>
 #include <google/protobuf/util/type_resolver.h>
@@ -18,7 +17,6 @@
 using wire = pb::internal::WireFormatLite;
 
 static const char type_url_prefix[] = "type.googleapis.com";
-constexpr size_t FIELD_COST = 24; /* a message in memory has room for each field of its type */
 
 struct byte_reader : pb::io::CodedInputStream {
     explicit byte_reader(std::string_view bytes)
@@ -36,31 +34,36 @@ static refusal malformed(const pb::Descriptor *type)
 
 /* ---- Bytes ---- */
 
+static void spend(size_t &cost, size_t more)
+{
+    check_limit(cost += more, COST_MAX, "the effort to unpack the message");
+}
+
 /* The converter searches fields and enum values one by one, and prints their names. */
 static size_t cost_of(const pb::FieldDescriptor *field, size_t value_bytes)
 {
-    size_t cost = field->containing_type()->field_count() + field->json_name().size();
+    size_t escape_bytes = field->has_json_name() ? 6 : 1; /* as in \u0001 */
+    size_t cost =
+        field->containing_type()->field_count() + escape_bytes * field->json_name().size();
     if (field->enum_type() != nullptr) {
         cost += (value_bytes + 1) * (field->enum_type()->value_count() + NAME_BYTES_MAX);
     }
     return cost + value_bytes;
 }
 
-/* Walks the bytes without unpacking them.  The library would not count the levels inside an Any. */
+/* Walks the bytes without unpacking them. */
 static void measure(const pb::Descriptor *type, std::string_view bytes, size_t depth, size_t &cost)
 {
     check_limit(depth, SCHEMA_NESTING_MAX, "the nesting of messages");
     if (type->options().message_set_wire_format()) {
         throw refusal{type->full_name() + ": message_set_wire_format is not supported"};
     }
-    cost += (type->field_count() + 4) * FIELD_COST;
+    spend(cost, (type->field_count() + 4) * FIELD_COST);
     const pb::DescriptorPool *pool = type->file()->pool();
-    bool is_any = type->well_known_type() == pb::Descriptor::WELLKNOWNTYPE_ANY;
-    std::string_view any_url;
-    std::string_view any_value;
     byte_reader input(bytes);
     while (static_cast<size_t>(input.CurrentPosition()) < bytes.size()) {
         uint32_t tag = input.ReadTag();
+        int start = input.CurrentPosition();
         bool has_length = wire::GetTagWireType(tag) == wire::WIRETYPE_LENGTH_DELIMITED;
         int length = 0;
         if (has_length ? !input.ReadVarintSizeAsInt(&length) || !input.Skip(length)
@@ -71,25 +74,24 @@ static void measure(const pb::Descriptor *type, std::string_view bytes, size_t d
         int number = wire::GetTagFieldNumber(tag);
         const pb::FieldDescriptor *field = type->FindFieldByNumber(number);
         field = field != nullptr ? field : pool->FindExtensionByNumber(type, number);
-        cost += field != nullptr ? cost_of(field, length) : FIELD_COST;
+        spend(cost, field != nullptr ? cost_of(field, length) : FIELD_COST);
         if (has_length && field != nullptr && field->message_type() != nullptr) {
             measure(field->message_type(), value, depth + 1, cost);
-        } else if (has_length && field != nullptr && is_any) {
-            (number == 1 ? any_url : any_value) = value;
+        } else if (wire::GetTagWireType(tag) == wire::WIRETYPE_START_GROUP) {
+            spend(cost,
+                  (input.CurrentPosition() - start) * FIELD_COST); /* kept as unknown fields */
         }
-        check_limit(cost, COST_MAX, "the effort to unpack the message");
-    }
-    std::string any_name(any_url.substr(any_url.rfind('/') + 1));
-    if (const pb::Descriptor *inner = is_any ? pool->FindMessageTypeByName(any_name) : nullptr) {
-        measure(inner, any_value, depth + 1, cost);
     }
 }
 
 std::unique_ptr<pb::Message> protobuf_unpack(const protobuf_schema &schema,
                                              const pb::Descriptor *type, std::string_view bytes,
-                                             size_t &cost)
+                                             size_t &cost, size_t depth)
 {
-    measure(type, bytes, 1, cost);
+    if (type->options().map_entry()) { /* the linker validates only the entries that a map uses */
+        throw refusal{type->full_name() + " is a map entry, and cannot stand alone"};
+    }
+    measure(type, bytes, depth, cost);
     std::unique_ptr<pb::Message> message(schema.factory.GetPrototype(type)->New());
     if (!message->ParsePartialFromArray(bytes.data(), static_cast<int>(bytes.size()))) {
         throw malformed(type);
@@ -97,24 +99,69 @@ std::unique_ptr<pb::Message> protobuf_unpack(const protobuf_schema &schema,
     return message;
 }
 
-/* Returns the message as serializers write it: fields in order, each once, and no zero values. */
-static std::string repack(const protobuf_schema &schema, const pb::Descriptor *type,
-                          std::string_view bytes)
+void protobuf_check_required(pb::Message &message)
 {
-    size_t cost = 0;
-    std::unique_ptr<pb::Message> message = protobuf_unpack(schema, type, bytes, cost);
-    if (!message->IsInitialized()) {
-        throw refusal{"a required field of " + type->full_name() +
-                      " is missing: " + message->InitializationErrorString()};
+    const pb::Descriptor *type = message.GetDescriptor();
+    for (int i = 0; i < type->field_count(); i++) {
+        const pb::FieldDescriptor *field = type->field(i);
+        if (field->is_required() && !message.GetReflection()->HasField(message, field)) {
+            throw refusal{"a required field of " + type->full_name() +
+                          " is missing: " + field->name()};
+        }
     }
+    for_each_child(message, protobuf_check_required);
+}
+
+static std::string pack(const pb::Message &message)
+{
     std::string packed;
     {
         pb::io::StringOutputStream stream(&packed);
         pb::io::CodedOutputStream output(&stream);
         output.SetSerializationDeterministic(true);
-        message->SerializePartialToCodedStream(&output);
+        message.SerializePartialToCodedStream(&output);
     }
     return packed;
+}
+
+/* The converter checks nothing in the value of an Any, and takes any field of a wrapper for its
+ * value.  This step follows the parser, which may merge an Any from several pieces. */
+static void repack_well_known(const protobuf_schema &schema, pb::Message &message, size_t depth,
+                              size_t &cost)
+{
+    const pb::Descriptor *type = message.GetDescriptor();
+    const pb::Reflection &reflection = *message.GetReflection();
+    if (type->well_known_type() != pb::Descriptor::WELLKNOWNTYPE_UNSPECIFIED &&
+        !reflection.GetUnknownFields(message).empty()) {
+        reflection.MutableUnknownFields(&message)->Clear();
+    }
+    if (type->well_known_type() != pb::Descriptor::WELLKNOWNTYPE_ANY) {
+        for_each_child(message, [&](pb::Message &child) {
+            repack_well_known(schema, child, depth + 1, cost);
+        });
+        return;
+    }
+    std::string url = reflection.GetString(message, type->field(0));
+    /* The converter refuses a value of an unknown type. */
+    if (auto *inner = schema.pool.FindMessageTypeByName(url.substr(url.rfind('/') + 1))) {
+        auto value = protobuf_unpack(schema, inner, reflection.GetString(message, type->field(1)),
+                                     cost, depth + 1);
+        repack_well_known(schema, *value, depth + 1, cost);
+        reflection.SetString(&message, type->field(1), pack(*value));
+    }
+}
+
+/* Returns the message as serializers write it: fields in order, each once, and no zero values. */
+static std::string repack(const protobuf_schema &schema, const pb::Descriptor *type,
+                          std::string_view bytes, bool is_for_converter)
+{
+    size_t cost = 0;
+    std::unique_ptr<pb::Message> message = protobuf_unpack(schema, type, bytes, cost);
+    protobuf_check_required(*message);
+    if (is_for_converter) {
+        repack_well_known(schema, *message, 1, cost);
+    }
+    return pack(*message);
 }
 
 /* ---- Message indexes ---- */
@@ -185,13 +232,18 @@ static void check_nesting(std::string_view json)
     }
 }
 
-static std::string convert(const protobuf_schema &schema, const pb::Descriptor *type,
-                           const std::string &input, bool is_json)
+/* The converter and repack() trust the names of the well-known types. */
+static void check_convertible(const protobuf_schema &schema)
 {
-    if (schema.defines_google_types) { /* the converter would trust their names */
+    if (schema.defines_google_types) {
         throw refusal{
             "records have no JSON form when their schema defines types in google.protobuf"};
     }
+}
+
+static std::string convert(const protobuf_schema &schema, const pb::Descriptor *type,
+                           const std::string &input, bool is_json)
+{
     std::unique_ptr<pb::util::TypeResolver> types(
         pb::util::NewTypeResolverForDescriptorPool(type_url_prefix, &schema.pool));
     std::string url = type_url_prefix + ("/" + type->full_name());
@@ -211,7 +263,8 @@ static std::string convert(const protobuf_schema &schema, const pb::Descriptor *
 std::string protobuf_decode(const protobuf_schema &schema, std::string_view payload)
 {
     const pb::Descriptor *type = take_indexes(schema.file, payload);
-    return convert(schema, type, repack(schema, type, payload), false);
+    check_convertible(schema);
+    return convert(schema, type, repack(schema, type, payload, true), false);
 }
 
 static const pb::Descriptor *message_named(const protobuf_schema &schema, const char *name)
@@ -234,6 +287,8 @@ std::string protobuf_encode(const protobuf_schema &schema, const char *message,
                             std::string_view json)
 {
     const pb::Descriptor *type = message_named(schema, message);
+    check_convertible(schema);
     check_nesting(json);
-    return indexes_of(type) + repack(schema, type, convert(schema, type, std::string(json), true));
+    std::string bytes = convert(schema, type, std::string(json), true);
+    return indexes_of(type) + repack(schema, type, bytes, false);
 }

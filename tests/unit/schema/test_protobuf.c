@@ -14,6 +14,9 @@
 
 #define PROTO2 "syntax = \"proto2\";\n"
 #define PROTO3 "syntax = \"proto3\";\n"
+#define OPTION_E                                                                                   \
+    "import 'google/protobuf/descriptor.proto';"                                                   \
+    "extend google.protobuf.MessageOptions { optional H e = 5000; }"
 #define BYTES(literal) literal, sizeof(literal) - 1
 
 static struct schema_error error;
@@ -222,6 +225,50 @@ static void test_custom_options_have_one_spelling(void **state)
                               "field 1000 of google.protobuf.FileOptions");
 }
 
+static void test_values_in_braces_are_parsed_with_finished_types(void **state)
+{
+    (void)state;
+    static const char *const rows[][3] = {
+        /* options, the definitions behind them, a part of the printed text or of the error */
+        {"option (e) = { x { key: 1 value: 2 } };",
+         "message H { repeated XEntry x = 1; message XEntry { option map_entry = true;"
+         "optional int32 key = 1; optional int32 value = 2; } }",
+         "(e) = { x: [{ key: 1, value: 2 }] };"},
+        {"option (e).a = 1; option (e).h = { a: 2 };",
+         "message H { oneof o { int32 a = 1; H h = 2; } }", "(e) = { h: { a: 2 } };"},
+        {"option (e).a = 1; option (e) = {};", "message H { optional int32 a = 1; }",
+         "e is set twice"},
+        {"option (e) = { a: 1 }; option (e).a = 1;", "message H { optional int32 a = 1; }",
+         "H.a is set twice"},
+        {"option (e).a = {};", "message H { optional int32 a = 1; }", "H.a is no message"},
+        {"option (e) = {}; message e {}", "message H {}", "option (.e) = {};"},
+        {"message e {} message V { option (e) = {}; }", "message H {}", "option (e) is unknown"},
+        {"option uninterpreted_option = {};", "message H {}", "is unknown"},
+        {"option (e) = { [e] {} };", "message H {}", "is not an extension of \"H\""},
+        {"option (e) = { [x] {} };",
+         "message H { map<bool, H> x = 1; extensions 9; } extend H { repeated H.XEntry x = 9; }",
+         "a map cannot be an extension"},
+        {"option (e) = { x {} };",
+         "message H { optional H x = 1 [(google.protobuf.FieldOptions.weak) = true]; }",
+         "weak fields are not supported"},
+        {"option (e) = {};", "message H { required H a = 1; required H b = 2; }",
+         "a required field of H is missing: a"},
+        {"option (e) = { d { [first]: 1 [second] {} } };",
+         "import 'dep.proto'; message H { optional D d = 1; } extend D { optional H second = 9; }",
+         "Extension \"second\" is not defined"},
+    };
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        char text[500];
+        snprintf(text, sizeof text, OPTION_E "message U { %s } %s", rows[i][0], rows[i][1]);
+        struct schema *schema =
+            try_parse(text, "message D { extensions 9; } extend D { optional int32 first = 9; }");
+        char *printed = schema != NULL ? schema_print(schema, SCHEMA_PLAIN).data : NULL;
+        assert_holds(printed != NULL ? printed : error.message, rows[i][2]);
+        memory_free(printed);
+        schema_free(schema);
+    }
+}
+
 /* ---- Imports and refusals ---- */
 
 static void test_imports_come_from_references_or_are_built_in(void **state)
@@ -255,6 +302,10 @@ static void test_wrong_and_unsupported_schemas_are_refused(void **state)
         {PROTO3 "message M { int32 a = 1; int32 b = 1; }", "has already been used"},
         {"import weak 'dep.proto';", "has no reference"},
         {"message M { optional M m = 1 [weak = true]; }", "weak fields are not supported"},
+        {"message M { reserved 5 to 9; extensions 1 to 5; }", "M: two ranges overlap at 5"},
+        {"enum E { Z = 0; reserved 5, 1 to 5; }", "E: two ranges overlap at 5"},
+        {PROTO3 "message M { optional M a = 1; message N { optional M a = 1; } optional M a = 2; }",
+         "column 76: \"a\" is already defined"},
         {"edition = \"2023\";", "editions are not supported"},
         {"message M { optional group G = 1 {} }", "field g: groups are not supported"},
         {"message M { extensions 1, 2 [(a) = 1]; }", "options of extension ranges"},
@@ -262,7 +313,8 @@ static void test_wrong_and_unsupported_schemas_are_refused(void **state)
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         assert_refused(rows[i][0], NULL, rows[i][1]);
     }
-    assert_descriptor_refused(BYTES("\x3a\x04\x42\x02\x50\x01"), NULL, "weak fields");
+    assert_descriptor_refused(BYTES("\x22\x0e\x0a\1M\x12\x09\x0a\1f\x18\1\x42\2\x50\1"), NULL,
+                              "weak fields");
     assert_descriptor_refused(BYTES("\x62\10editions"), NULL, "editions are not supported");
     assert_descriptor_refused(BYTES("\x42\x03\xba\x3e\x00"), NULL, "uninterpreted option");
 }
@@ -278,12 +330,16 @@ static void test_texts_beyond_a_limit_never_reach_the_library(void **state)
         {"", 20000, "message M{", "}", "", "nesting of brackets"},
         {"", 20000, "message M{>", "}", "", "nesting of brackets"},
         {"option (a) = {", 20000, "a<", ">", "};", "nesting of brackets"},
-        {"option (a)", 20000, ".(a)", "", "=1;", "nesting of an option's name"},
+        {"option (a)", 20000, ".(a)", "", "=1;", "length of a name"},
+        {"", 20000, "option a.b.c.d.e.f=1;", "", "", "number of definitions"},
+        {"option (a)", 100, ".(a)", "", "=1;", "nesting of an option's name"},
         {"extend a", 1000, ".a", "", "{}", "length of a name"},
         {"", 30, "message Name_of_twenty_bytes{", "}", "", "length of a name"},
         {"message M { reserved ", 1000, "#,", "", "9999; }", "ranges in a message"},
         {"enum E { Z = 0; reserved ", 1000, "#,", "", "9999; }", "ranges in an enum"},
         {"", 1001, "option a=1;", "", "", "number of options"},
+        {"", 1000, "option (a).a.a.a.a.a.a.a.a.f#=1;", "", "", "effort to read the options"},
+        {"import '", 5000, "a", "", "';", "length of an import's name"},
         {"", 5001, "message M#{}", "", "", "number of messages"},
         {"enum E {", 100001, "A=1;", "", "}", "number of definitions"},
         {"message M {", 4000, "optional M f#=#[(o)={}];", "", "}", "memory for the values"},
@@ -513,6 +569,12 @@ static void test_wrong_records_are_refused(void **state)
     assert_undecodable(schema, BYTES("\0\x1a\x05xy"), "no valid message p.A");
     assert_undecodable(schema, BYTES("\0\x1a\x01\xff"), "no valid message p.A");
     assert_undecodable(schema, BYTES("\0\0"), "no valid message p.A");
+    /* A packed number is cut off inside an Any, which comes whole and then in two pieces. */
+    assert_undecodable(schema, BYTES("\0\x32\x0b\x0a\4/p.A\x12\3\x12\1\xff"),
+                       "no valid message p.A");
+    assert_undecodable(schema, BYTES("\0\x32\6\x0a\4/p.A\x32\5\x12\3\x12\1\xff"),
+                       "no valid message p.A");
+    assert_undecodable(schema, BYTES("\4\2\0"), "p.B.MEntry is a map entry");
     assert_unencodable(schema, NULL, "{\"typo\":1}", "typo");
     assert_unencodable(schema, NULL, "{\"list\":[\"x\"]}", "list");
     assert_unencodable(schema, NULL, "{", "message p.A");
@@ -594,6 +656,7 @@ int main(void)
         cmocka_unit_test(test_messages_keep_their_indexes_among_maps),
         cmocka_unit_test(test_normalizing_sorts_all_but_messages_and_the_default_value),
         cmocka_unit_test(test_custom_options_have_one_spelling),
+        cmocka_unit_test(test_values_in_braces_are_parsed_with_finished_types),
         cmocka_unit_test(test_imports_come_from_references_or_are_built_in),
         cmocka_unit_test(test_wrong_and_unsupported_schemas_are_refused),
         cmocka_unit_test(test_texts_beyond_a_limit_never_reach_the_library),
