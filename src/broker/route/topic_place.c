@@ -14,6 +14,18 @@
 #include "broker/route/scatter.h"
 #include "broker/state/broker_shard.h"
 
+/* A controller leader has all metadata, even before its own broker has registered. */
+static bool knows_all_topics(const struct broker_shard *shard)
+{
+    if (shard->metadata_is_loaded) {
+        return true;
+    }
+    const struct replica_group *controller =
+        shard->controller != NULL ? replica_group_find(shard->replicas, CLUSTER_CONTROLLER_GROUP_ID)
+                                  : NULL;
+    return controller != NULL && replica_leadership(controller).is_leader;
+}
+
 const struct cluster_topic *topic_place_by_name(const struct broker_shard *shard,
                                                 struct wire_string name, enum wire_error *error)
 {
@@ -23,8 +35,8 @@ const struct cluster_topic *topic_place_by_name(const struct broker_shard *shard
     }
     *error = WIRE_ERROR_NONE;
     if (topic == NULL) {
-        *error = shard->metadata_is_loaded ? WIRE_ERROR_UNKNOWN_TOPIC_OR_PARTITION
-                                           : WIRE_ERROR_LEADER_NOT_AVAILABLE;
+        *error = knows_all_topics(shard) ? WIRE_ERROR_UNKNOWN_TOPIC_OR_PARTITION
+                                         : WIRE_ERROR_LEADER_NOT_AVAILABLE;
     }
     return topic;
 }
@@ -35,8 +47,8 @@ const struct cluster_topic *topic_place_by_id(const struct broker_shard *shard,
     const struct cluster_topic *topic = cluster_topic_find_id(shard->metadata, id);
     *error = WIRE_ERROR_NONE;
     if (topic == NULL) {
-        *error = shard->metadata_is_loaded ? WIRE_ERROR_UNKNOWN_TOPIC_ID
-                                           : WIRE_ERROR_LEADER_NOT_AVAILABLE;
+        *error =
+            knows_all_topics(shard) ? WIRE_ERROR_UNKNOWN_TOPIC_ID : WIRE_ERROR_LEADER_NOT_AVAILABLE;
     }
     return topic;
 }
