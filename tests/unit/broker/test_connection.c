@@ -119,10 +119,11 @@ static int tear_down(void **state)
     (void)state;
     listener_close_all(&harness.shard);
     connection_table_close_all(harness.shard.connections);
-    TURN_UNTIL(connection_table_is_empty(harness.shard.connections));
+    TURN_UNTIL(counter_read(&harness.shard.stats.connections_open) == 0);
     for (uint32_t i = 0; i < harness.request_count; i++) {
         end_request(i);
     }
+    TURN_UNTIL(connection_table_is_empty(harness.shard.connections));
     assert_int_equal(counter_read(&harness.shard.stats.connection.request_bytes), 0);
     assert_int_equal(counter_read(&harness.shard.stats.connection.unauthenticated_bytes), 0);
     assert_int_equal(harness.admission.total, 0);
