@@ -248,7 +248,9 @@ def alter_user_scram_credentials(site):
 
 @request
 def describe_user_scram_credentials(site):
-    yield {"users": [{"name": new_user(site)}]}
+    body = {"users": [{"name": new_user(site)}]}
+    wait_for(lambda: not any(error_codes(site.user.ask("describe_user_scram_credentials", 0, **body))), "the user's shard to know it")
+    yield body
 
 
 @request
