@@ -129,6 +129,23 @@ def test_a_consumer_that_leaves_its_response_unread_holds_up_only_reads_that_nee
     assert len(large.take(0)["records"]) > 7 << 20
 
 
+@pytest.mark.parametrize("shards", [1, 4])
+def test_chunks_that_their_readers_have_left_yield_to_a_waiting_fetch(make_cluster, archive, shards):
+    """Unread chunks would stay for 15 seconds. Two fill the memory, and each exceeds the part of one shard among four."""
+    cluster = make_cluster(size=1, tls=False, shards=shards, archive_url=f"file://{archive}", retention_check_ms=100,
+                           archive_memory_bytes=MEMORY_BYTES).start()
+    *left, wanted = topics = [Topic(cluster, f"old-{i}") for i in range(3)]
+    for topic in topics:
+        topic.send(["x" * 200000], first_timestamp=TIME_MS)
+        topic.leave_disk()
+    for least_bytes in 0, 200000:  # a fetch orders the trailer, and the next one the chunk
+        for topic in left:
+            expected = cluster.brokers[1].metric("flotilla_remote_read_bytes_total") + least_bytes
+            assert not topic.fetch(0, wait_ms=0)[0]["records"]
+            wait_for(lambda expected=expected: cluster.brokers[1].metric("flotilla_remote_read_bytes_total") > expected, "the download")
+    assert wanted.fetch(0, wait_ms=12000)[0]["records"]
+
+
 def test_read_committed_skips_aborted_records_whose_marker_is_in_another_object(cluster):
     topic = Topic(cluster, "ledger")
     loser, winner = Producer(topic.brokers, "loser").init(), Producer(topic.brokers, "winner").init()
