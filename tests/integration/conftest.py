@@ -1,15 +1,12 @@
 """Fixtures: one cluster of three brokers for all tests that leave it whole, and a factory for other clusters.
 Markers and order: which tests run side by side, and which come first."""
 import contextlib
-import faulthandler
 import gc
 import os
 import pathlib
 import shutil
-import signal
 import sys
 import tempfile
-import threading
 import traceback
 
 import pytest
@@ -19,6 +16,7 @@ sys.path.append(str(pathlib.Path(__file__).parent.parent / "chaos"))  # the exac
 
 import stalls  # noqa: E402
 from cluster import PATIENCE_SECONDS, Cluster  # noqa: E402
+from hang_watchdog import Watchdog  # noqa: E402
 from sanitizer_exclusions import pytest_itemcollected  # noqa: E402, F401
 
 pytest.register_assert_rewrite("log_readers")
@@ -32,6 +30,10 @@ def pytest_configure(config):
     config.addinivalue_line("markers", "real_disk: is about files, so its data never lies on tmpfs")
     config.addinivalue_line("markers", "slow: takes about 15 seconds or more; begins early, so that no run ends waiting for it")
     config.addinivalue_line("markers", "stalls(*tasks, reason): these tasks may hold a shard for long; see stalls.py")
+    # After the end of a worker, pytest-xdist 3.1 gives its successor the finished groups, and waits for them for ever.
+    config.option.maxworkerrestart = "0"
+    if hasattr(config, "workerinput") or not config.getoption("numprocesses", None):  # this process runs tests
+        config.pluginmanager.register(Watchdog(5 * PATIENCE_SECONDS))
 
 
 def has_module_fixture(item):
@@ -46,26 +48,6 @@ def pytest_collection_modifyitems(config, items):
     for item in filter(has_module_fixture, items):
         item.add_marker(pytest.mark.xdist_group(item.path.stem))
     items.sort(key=lambda item: (not item.get_closest_marker("slow"), not has_module_fixture(item)))
-
-
-def end_hung_test(name):
-    """Ends this process and its children; pytest-xdist reports the test as failed and starts another worker."""
-    print(f"{name} hangs:", file=sys.__stderr__, flush=True)
-    faulthandler.dump_traceback(sys.__stderr__)
-    for children in pathlib.Path("/proc/self/task").glob("*/children"):
-        for child in children.read_text().split():
-            os.kill(int(child), signal.SIGKILL)
-    os._exit(1)
-
-
-@pytest.hookimpl(hookwrapper=True)
-def pytest_runtest_protocol(item):
-    """Bounds a test that waits inside a client library, where no timeout of ours applies."""
-    watchdog = threading.Timer(5 * PATIENCE_SECONDS, end_hung_test, [item.nodeid])
-    watchdog.daemon = True
-    watchdog.start()
-    yield
-    watchdog.cancel()
 
 
 @pytest.hookimpl(trylast=True)  # after the fixtures have ended their clusters

@@ -1,0 +1,34 @@
+"""Shows that a hung test cannot hold up the run."""
+import os
+import pathlib
+import subprocess
+import sys
+
+from cluster import PATIENCE_SECONDS
+
+HUNG = """
+import ctypes, subprocess, sys
+
+def test_before():
+    pass
+
+def test_holds_the_interpreter_lock(capfd):
+    with capfd.disabled():
+        subprocess.Popen(["sleep", "600"])  # keeps the run's output open for as long as it lives
+    while True:
+        ctypes.PyDLL(None).sleep(600)
+
+def test_after():
+    pass
+"""
+
+
+def test_a_test_that_hangs_in_a_library_ends_the_run_and_its_children(tmp_path):
+    (tmp_path / "test_hung.py").write_text(HUNG)
+    environment = {**os.environ, "FLOTILLA_TEST_PATIENCE": "1", "PYTHONPATH": str(pathlib.Path(__file__).parent)}
+    run = subprocess.run([sys.executable, "-m", "pytest", "-p", "conftest", "-n", "1", "--dist", "loadgroup"],
+                         cwd=tmp_path, env=environment, text=True, capture_output=True, timeout=2 * PATIENCE_SECONDS,
+                         check=False)
+    assert run.returncode != 0
+    assert "test_hung.py::test_holds_the_interpreter_lock hangs" in run.stderr
+    assert "in test_holds_the_interpreter_lock" in run.stderr, "the stack trace"
