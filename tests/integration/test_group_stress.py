@@ -7,7 +7,7 @@ from confluent_kafka import Producer
 
 from cluster import wait_for
 from messages import Client
-from test_groups import OFFSETS_TOPIC, Member, fast_groups
+from test_groups import OFFSETS_TOPIC, Member, fast_groups, stop_all
 
 MEMBERS = PARTITIONS = 20
 GROUP = "readers"
@@ -146,11 +146,9 @@ class Readers:
             assert set(self.seen[partition]) == set(wanted)
         self.offsets.stop()
         wait_for(lambda: self.member_count() == MEMBERS, "all members are there")
-        for member in self.members:
-            member.wanted = False  # stops all members at once, so that none takes over partitions of another
+        stop_all(self.members)
         for member in self.members:
             assert not member.regressions
-            member.stop()
 
 
 @pytest.fixture

@@ -8,7 +8,7 @@ from confluent_kafka import Consumer, KafkaException, TopicPartition
 from kafka import KafkaConsumer
 from kafka.admin import ConfigResource, ConfigResourceType, KafkaAdminClient
 
-from cluster import wait_for
+from cluster import PATIENCE_SECONDS, wait_for
 from load import fetch_offsets, numbers, produce
 
 OFFSETS_TOPIC = "__consumer_offsets"
@@ -26,6 +26,7 @@ class Member(threading.Thread):
         if instance:
             options["group.instance.id"] = instance
         self.consumer = Consumer(options)
+        self.instance = instance
         self.topic = topic
         self.seen = seen
         self.wanted = True
@@ -66,18 +67,31 @@ class Member(threading.Thread):
                 pass  # a rebalance, or no coordinator at the moment: the group reads the message again
 
     def stop(self):
-        self.wanted = False
-        self.join(20)
-        assert not self.is_alive()
-        # librdkafka 2.0.2 may hang in close() during a rebalance, after the member has left its group.
-        closing = threading.Thread(target=self.consumer.close, daemon=True)
-        closing.start()
-        closing.join(20)
+        stop_all([self])
 
-    def crash(self):
-        """Stops without leaving the group or committing."""
-        self.wanted = False
-        self.join(20)
+    def has_revoked(self):
+        self.consumer.poll(0.05)
+        return not self.assigned
+
+
+def stop_all(members):
+    """Closes members of a stable group.
+
+    librdkafka 2.0.2 may hang in a rebalance callback inside close(), with the interpreter's lock held.  So all members
+    unsubscribe before the first one leaves, and each runs its last callback before it closes.  Static members stay
+    in the group, and cause no rebalance."""
+    for member in members:
+        member.wanted = False
+    for member in members:
+        member.join(PATIENCE_SECONDS)
+        assert not member.is_alive()
+    dynamic = [member for member in members if not member.instance]
+    for member in dynamic:
+        member.consumer.unsubscribe()
+    for member in dynamic:
+        wait_for(member.has_revoked, "the member has given up its partitions")
+    for member in members:
+        member.consumer.close()
 
 
 @pytest.fixture
@@ -169,8 +183,7 @@ def test_a_static_member_that_restarts_causes_no_rebalance(make_cluster, members
     fill(cluster, 0, 40)
     wait_for(lambda: values(seen) == set(range(40)), "both read")
     assert stays.assignments == before
-    for member in (stays, again):
-        member.stop()
+    stop_all([stays, again])
 
 
 def test_the_loss_of_a_coordinator_costs_neither_commits_nor_members(make_cluster, members):
@@ -191,8 +204,8 @@ def test_the_loss_of_a_coordinator_costs_neither_commits_nor_members(make_cluste
         cluster.wait_until_ready()
     expected = [produced // 4] * 4
     wait_for(lambda: committed_offsets(cluster, "readers", "work") == expected, "all is committed")
+    stop_all(started)
     for member in started:
-        member.stop()
         assert not member.regressions
 
 
