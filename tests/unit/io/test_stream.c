@@ -552,6 +552,8 @@ static void test_addresses_as_text(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        /* First: a resolver thread of an earlier test could free a descriptor at any time. */
+        cmocka_unit_test(test_running_out_of_descriptors_does_not_stop_the_listener),
         cmocka_unit_test(test_what_is_sent_comes_back),
         cmocka_unit_test(test_a_large_transfer_both_ways_keeps_every_byte),
         cmocka_unit_test(test_a_stream_that_leaves_and_enters_keeps_every_byte),
@@ -571,7 +573,6 @@ int main(void)
         cmocka_unit_test(test_a_peer_that_is_not_admitted_is_closed_at_once),
         cmocka_unit_test(test_a_busy_port_is_named),
         cmocka_unit_test(test_shared_ports_take_two_listeners),
-        cmocka_unit_test(test_running_out_of_descriptors_does_not_stop_the_listener),
         cmocka_unit_test(test_addresses_as_text),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
