@@ -251,7 +251,7 @@ static void stream_deadline_passed(struct io_timer *timer)
         io_stream_fail(stream, "timed out");
         break;
     case IO_STREAM_HANDSHAKING:
-        io_stream_fail(stream, "timed out during the TLS handshake");
+        io_stream_fail(stream, IO_REASON_HANDSHAKE_TIMEOUT);
         break;
     case IO_STREAM_LINGERING:
         io_stream_fail(stream, "");

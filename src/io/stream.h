@@ -38,6 +38,9 @@ struct io_address {
 
 #define IO_ADDRESS_TEXT_SIZE 64
 
+/* The reason that on_close and on_refused get when the deadline ends a TLS handshake. */
+#define IO_REASON_HANDSHAKE_TIMEOUT "timed out during the TLS handshake"
+
 /* "127.0.0.1:9092", "[::1]:9092".  text: IO_ADDRESS_TEXT_SIZE bytes; returns text. */
 char *io_address_format(const struct io_address *address, char *text);
 /* The same without brackets and port. */

@@ -98,7 +98,7 @@ static void link_closed(struct peer_dial *dial, const char *reason, bool process
 {
     struct peer_link *link = link_of(dial);
     struct broker_shard *shard = link->links->shard;
-    link->was_handshake_slow = strcmp(reason, "timed out during the TLS handshake") == 0;
+    link->was_handshake_slow = strcmp(reason, IO_REASON_HANDSHAKE_TIMEOUT) == 0;
     if (link->is_attached) {
         link->is_attached = false;
         if (link->ping_sent_ns != 0) {
