@@ -279,7 +279,7 @@ static void take_partition(struct feed *feed, const struct target *target,
     if (data->error_code == WIRE_ERROR_OFFSET_OUT_OF_RANGE) {
         if (track->generation == target->generation) {
             check_out_of_range(history_of(consumer), target->topic, target->partition,
-                               track->position);
+                               target->position);
             track->position = -1;
             track->pause_until_ns = now_of(consumer) + PAUSE_NS;
         }
