@@ -140,12 +140,17 @@ static enum wire_error check_offset(const struct consumer_table *table,
                                              : WIRE_ERROR_UNKNOWN_TOPIC_ID;
 }
 
-/* A full table still takes commits that replace an offset, so running consumers continue. */
-static bool has_room(const struct consumer_group *group, const struct consumer_offset *offset)
+/* A full table still takes commits that replace an offset, so running consumers continue.  A
+ * transaction holds its offsets beside the old ones, and gets a sixth of the limit for that. */
+static bool has_room(const struct consumer_group *group, const struct consumer_offset *offset,
+                     bool is_transactional)
 {
     uint64_t bytes_max = group->table->limits.offsets_bytes_max;
     if (bytes_max == 0 || group->table->offsets_bytes < bytes_max) {
         return true;
+    }
+    if (is_transactional && group->table->offsets_bytes >= bytes_max + bytes_max / 6) {
+        return false;
     }
     const struct kept_offset *old = consumer_offset_find(group, offset->topic, offset->partition);
     return old != NULL && offset->metadata.length <= old->metadata_length;
@@ -160,7 +165,8 @@ static void keep(struct consumer_group *group, struct consumer_commit *commit)
     for (int32_t i = 0; i < commit->offset_count; i++) {
         struct consumer_offset *offset = &commit->offsets[i];
         offset->error = check_offset(table, offset);
-        if (offset->error == WIRE_ERROR_NONE && !has_room(group, offset)) {
+        if (offset->error == WIRE_ERROR_NONE &&
+            !has_room(group, offset, commit->is_transactional)) {
             offset->error = WIRE_ERROR_INVALID_COMMIT_OFFSET_SIZE;
         }
         if (offset->error == WIRE_ERROR_NONE && fits) {

@@ -127,7 +127,8 @@ static void commit_done(struct consumer_commit *commit)
     assert_false(commit->is_sender_refused);
 }
 
-static enum wire_error commit(int group, int topic, const char *metadata)
+/* producer_id: 0 for a commit outside a transaction. */
+static enum wire_error commit_as(int64_t producer_id, int group, int topic, const char *metadata)
 {
     char name[16];
     snprintf(name, sizeof name, "%d", topic);
@@ -135,12 +136,19 @@ static enum wire_error commit(int group, int topic, const char *metadata)
                                      .metadata = wire_string_from(metadata)};
     struct consumer_commit request = {.group_id = long_id(group),
                                       .generation = -1,
+                                      .is_transactional = producer_id != 0,
+                                      .producer_id = producer_id,
                                       .offsets = &offset,
                                       .offset_count = 1,
                                       .done = commit_done};
     consumer_commit(coordinator.leader, &request);
     coordinator_commit(&coordinator);
     return offset.error;
+}
+
+static enum wire_error commit(int group, int topic, const char *metadata)
+{
+    return commit_as(0, group, topic, metadata);
 }
 
 static void fill(int groups)
@@ -271,6 +279,16 @@ static void a_full_table_only_replaces_offsets(void **state)
     assert_int_equal(commit(2, 0, ""), WIRE_ERROR_NONE);
 }
 
+static void open_transactions_meet_a_limit(void **state)
+{
+    (void)state;
+    assert_int_equal(commit(0, 0, ""), WIRE_ERROR_NONE);
+    coordinator.leader->limits.offsets_bytes_max = coordinator.leader->offsets_bytes;
+    assert_int_equal(commit_as(1, 0, 0, ""), WIRE_ERROR_NONE);
+    assert_int_equal(commit_as(2, 0, 0, ""), WIRE_ERROR_INVALID_COMMIT_OFFSET_SIZE);
+    assert_int_equal(commit(0, 0, ""), WIRE_ERROR_NONE);
+}
+
 static void a_batch_of_the_journal_stops_growing_at_the_limit(void **state)
 {
     (void)state;
@@ -293,6 +311,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(the_largest_group_chooses_among_the_most_protocols, set_up,
                                         tear_down),
+        cmocka_unit_test_setup_teardown(open_transactions_meet_a_limit, set_up, tear_down),
         cmocka_unit_test_setup_teardown(a_repeated_protocol_has_one_supporter, set_up, tear_down),
         cmocka_unit_test_setup_teardown(subscriptions_are_read_once_for_many_offsets, set_up,
                                         tear_down),
