@@ -162,13 +162,16 @@ const char *migration_upgrade(struct consumer_group *group)
 /* ---- Downgrade ---- */
 
 /* A member keeps its id when it joins again.  If epochs began anew, it could get an earlier epoch
- * a second time, and a transaction from then could commit its offsets. */
+ * a second time, and a transaction from then could commit its offsets.  The generation comes first
+ * in the log, because the second batch may be lost. */
 void migration_downgrade_empty(struct consumer_group *group)
 {
     int32_t epoch = group->modern->epoch;
-    consumer_group_delete_kind(group);
+    consumer_group_drop_kind(group);
     group->generation = epoch;
     consumer_group_keep_metadata(group);
+    modern_journal_note_removal(group);
+    modern_journal_write(group);
 }
 
 bool migration_all_support(const struct modern_group *modern, struct wire_string protocol)
@@ -189,7 +192,8 @@ static const struct consumer_text *common_protocol(const struct modern_group *mo
 }
 
 /* A classic group has one generation and knows no revocations.  Until the members fit into that,
- * the group stays modern, and their next joins bring them there. */
+ * the group stays modern, and their next joins bring them there.  No earlier member has had an
+ * epoch above the target's, so the generations repeat none. */
 static bool is_one_generation(const struct modern_group *modern)
 {
     int32_t epoch = modern_member_at(modern->members.head.next)->epoch;
@@ -200,7 +204,7 @@ static bool is_one_generation(const struct modern_group *modern)
             return false;
         }
     }
-    return epoch >= MODERN_EPOCH_FIRST;
+    return epoch >= MODERN_EPOCH_FIRST && epoch >= modern->target_epoch;
 }
 
 /* A classic assignment can hold only topics whose names this broker knows. */

@@ -266,6 +266,19 @@ static void the_next_coordinator_finishes_a_downgrade(void **state)
     assert_int_equal(old->owned, ALL);
 }
 
+static void a_downgrade_repeats_no_epoch(void **state)
+{
+    struct stage *stage = *state;
+    struct actor *old = settle(stage, 0, ACTOR_EAGER, NULL);
+    struct actor *young = actor_start(stage, 1, ACTOR_MODERN);
+    assert_int_equal(actor_ask(young), WIRE_ERROR_NONE);
+    int32_t epoch = young->epoch;
+    actor_close(young); /* before the classic member has heard of that epoch */
+    stage_play(stage, 15);
+    assert_false(stage_view(stage).type == CONSUMER_TYPE_CONSUMER);
+    assert_true(old->epoch > epoch);
+}
+
 static void a_static_member_that_restarts_during_a_downgrade_is_not_fenced(void **state)
 {
     struct stage *stage = *state;
@@ -332,6 +345,7 @@ int main(void)
         stage_test(an_upgrade_keeps_the_partitions_of_an_unknown_topic),
         stage_test(a_join_keeps_the_partitions_of_an_unknown_topic),
         stage_test(a_sync_without_an_unknown_topic_is_not_the_last),
+        stage_test(a_downgrade_repeats_no_epoch),
         stage_test(the_next_coordinator_finishes_a_downgrade),
         stage_test(a_static_member_that_restarts_during_a_downgrade_is_not_fenced),
         stage_test(a_classic_generation_outlasts_the_slow_write_of_the_one_before),
