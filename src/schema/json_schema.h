@@ -76,7 +76,7 @@ const struct node *rule_child(const struct rule *rule, const char *name);
 struct walk {
     int64_t steps; /* left; negative once a limit was met, and nothing is proven from then on */
     unsigned depth;
-    struct map patterns;         /* compiled ones, by the address of their text */
+    struct map patterns;         /* compiled ones, by their text */
     struct map refused_patterns; /* likewise */
     char path[160];              /* the place in a record, behind the "$" */
     struct schema_error *error;  /* gets the rule that a value breaks; may be NULL */

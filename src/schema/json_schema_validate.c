@@ -12,10 +12,11 @@
 #include <string.h>
 
 #define DEPTH_MAX 512
-#define PATTERNS_KEPT 16
+#define PATTERNS_KEPT 64
 #define PATTERN_COMPILE_STEPS 2000
-#define STEPS_PER_INSTRUCTION 4 /* of a pattern that is compiled */
-#define INSTRUCTIONS_MAX 9000   /* RE2 gives up near this size */
+#define PATTERN_BYTES_PER_STEP 256 /* of a look-up */
+#define STEPS_PER_INSTRUCTION 4    /* of a pattern that is compiled */
+#define INSTRUCTIONS_MAX 9000      /* RE2 gives up near this size */
 #define BYTES_PER_STEP 16
 
 /* ---- The walk ---- */
@@ -59,9 +60,13 @@ void walk_end(struct walk *walk)
 
 enum verdict walk_matches(struct walk *walk, const char *pattern, const char *text, size_t length)
 {
-    struct pattern *compiled = map_get(&walk->patterns, (uintptr_t)pattern);
-    if (compiled == NULL && map_get(&walk->refused_patterns, (uintptr_t)pattern) == NULL &&
-        walk_spend(walk, PATTERN_COMPILE_STEPS + strlen(pattern))) {
+    size_t bytes = strlen(pattern);
+    if (!walk_spend(walk, bytes / PATTERN_BYTES_PER_STEP)) {
+        return VERDICT_UNKNOWN;
+    }
+    struct pattern *compiled = map_get_bytes(&walk->patterns, pattern, bytes);
+    if (compiled == NULL && map_get_bytes(&walk->refused_patterns, pattern, bytes) == NULL &&
+        walk_spend(walk, PATTERN_COMPILE_STEPS + bytes)) {
         struct schema_output search = {0};
         const char *problem;
         schema_output_text(&search, "(?s:.*)(?:");
@@ -74,10 +79,10 @@ enum verdict walk_matches(struct walk *walk, const char *pattern, const char *te
             walk_end(walk);
         }
         if (compiled != NULL) {
-            map_put(&walk->patterns, (uintptr_t)pattern, compiled);
+            map_put_bytes(&walk->patterns, pattern, bytes, compiled);
             walk_spend(walk, STEPS_PER_INSTRUCTION * pattern_steps(compiled));
         } else {
-            map_put(&walk->refused_patterns, (uintptr_t)pattern, walk);
+            map_put_bytes(&walk->refused_patterns, pattern, bytes, walk);
             walk_spend(walk,
                        strstr(problem, "too large") ? STEPS_PER_INSTRUCTION * INSTRUCTIONS_MAX : 0);
         }

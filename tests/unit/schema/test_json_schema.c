@@ -372,7 +372,12 @@ static void the_product_of_two_lists_meets_a_limit(void **state)
         memory_free(reader);
         memory_free(writer);
     }
-    char *patterns = repeat("{'anyOf':[", 200, "{'pattern':'a{999}b{999}c{999}'},", "true]}");
+    char *patterns = repeat("{'anyOf':[", 200, "{'pattern':'a{999}b{999}c{999}##'},", "true]}");
+    expect_reads("one large pattern", parse(patterns), parse("{'const':''}"), NULL);
+    for (int i = 0; i < 200; i++) {
+        *strchr(patterns, '#') = (char)('a' + i / 26);
+        *strchr(patterns, '#') = (char)('a' + i % 26);
+    }
     expect_reads("large patterns", parse(patterns), parse("{'const':''}"), "exceeds its limit");
     memory_free(patterns);
     char *head = repeat("{'$id':'", 100000, "a", "','allOf':[");
