@@ -37,6 +37,7 @@ struct builder {
     size_t reference_count;
     std::set<std::string> begun = {};
     option_effort effort = {};
+    size_t definitions = 0;
     size_t messages = 0;
     size_t fields_max = 0;      /* of one message */
     size_t option_messages = 0; /* each takes memory for all fields of its type */
@@ -198,7 +199,7 @@ static void check_ranges(const std::string &name, int64_t beyond, const lists &.
 static void check_part(builder &state, pb::Message &part, const std::string &name, bool is_text)
 {
     check_limit(name.size(), NAME_BYTES_MAX, "the length of a name");
-    check_limit(++state.effort.definitions, DEFINITIONS_MAX, "the number of definitions");
+    check_limit(++state.definitions, DEFINITIONS_MAX, "the number of definitions");
     state.schema.defines_google_types |= name == "google.protobuf";
     if (auto *option = dynamic_cast<pb::UninterpretedOption *>(&part)) {
         check_option(state, *option, is_text);

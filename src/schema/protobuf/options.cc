@@ -90,12 +90,34 @@ struct name_finder : pb::TextFormat::Finder {
         return first == nullptr || first == field ? field : nullptr;
     }
 
-    /* The parser prepares all types anew for each Any.  A user's file may have defined the Any. */
+    /* For each Any, the parser prepares its type and all that this reaches anew. */
+    void spend_on_types(const pb::Descriptor *root) const
+    {
+        std::set<const pb::Descriptor *> seen{nullptr};
+        for (std::vector<const pb::Descriptor *> due{root}; !due.empty();) {
+            const pb::Descriptor *type = due.back();
+            due.pop_back();
+            if (!seen.insert(type).second) {
+                continue;
+            }
+            field_list fields;
+            trial.FindAllExtensions(type, &fields);
+            for (int i = 0; i < type->field_count(); i++) {
+                fields.push_back(type->field(i));
+            }
+            effort.spend((1 + fields.size()) * 8 * FIELD_COST);
+            for (const pb::FieldDescriptor *field : fields) {
+                due.push_back(field->message_type());
+            }
+        }
+    }
+
+    /* A user's file may have defined the Any. */
     const pb::Descriptor *FindAnyType(const pb::Message &any, const std::string &prefix,
                                       const std::string &name) const override
     {
-        effort.spend(effort.definitions * 8 * FIELD_COST);
         const pb::Descriptor *type = is_visible(name) ? trial.FindMessageTypeByName(name) : nullptr;
+        spend_on_types(type);
         bool fits = (prefix == "type.googleapis.com/" || prefix == "type.googleprod.com/") &&
                     !any.GetDescriptor()->FindFieldByNumber(1)->is_repeated() &&
                     !any.GetDescriptor()->FindFieldByNumber(2)->is_repeated();
@@ -199,7 +221,11 @@ static std::string pack(const name_finder &names, pb::MessageFactory &factory,
     if (path.back()->message_type() == nullptr) {
         throw refusal{"option " + refuser.option + " is no message, and takes no braces"};
     }
-    names.effort.spend(text.size() * names.effort.reserved_names_max); /* searched one by one */
+    /* The parser may compare each field's name with all reserved ones. */
+    size_t fields_max = std::count_if(text.begin(), text.end(), [](char c) {
+        return c == ':' || c == '{' || c == '<' || c == '[';
+    });
+    names.effort.spend(std::min(text.size(), 8 * fields_max) * names.effort.reserved_names_max);
     std::unique_ptr<pb::Message> value(factory.GetPrototype(path.back()->message_type())->New());
     pb::TextFormat::Parser parser;
     parser.RecordErrorsTo(&refuser);

@@ -51,9 +51,8 @@ inline void check_limit(size_t value, size_t limit, const char *what)
     }
 }
 
-/* The work for the options of a schema and its imports, and the sizes on which it depends. */
+/* The work for the options of a schema and its imports, and a size on which it depends. */
 struct option_effort {
-    size_t definitions = 0;
     size_t reserved_names_max = 0; /* of one message */
     size_t cost = 0;
 

@@ -353,6 +353,29 @@ static void test_texts_beyond_a_limit_never_reach_the_library(void **state)
     }
 }
 
+static void test_options_cost_only_what_they_use(void **state)
+{
+    (void)state;
+    static const char head[] =
+        "import 'google/protobuf/descriptor.proto'; import 'google/protobuf/any.proto';"
+        "message V { optional string s = 1; optional google.protobuf.Any a = 2; }"
+        "extend google.protobuf.FieldOptions { optional V o = 5000; } message M {";
+    char *reserved = repeat(head, 3000, "reserved 'r#';", "", "optional V v = 1 [(o) = {s: '");
+    char *texts[] = {
+        repeat(reserved, 100000, "a", "", "'}]; }"),
+        repeat(head, 600, "optional V f#=#[(o)={a{[type.googleapis.com/V]{}}}];", "", "}"),
+    };
+    for (size_t i = 0; i < sizeof texts / sizeof texts[0]; i++) {
+        schema_free(parse(texts[i], NULL));
+        memory_free(texts[i]);
+    }
+    char *costly =
+        repeat(head, 1500, "optional V f#=#[(o)={a{[type.googleapis.com/M]{}}}];", "", "}");
+    assert_refused(costly, NULL, "effort to read the options");
+    memory_free(costly);
+    memory_free(reserved);
+}
+
 static void test_deep_descriptors_are_refused(void **state)
 {
     (void)state;
@@ -660,6 +683,7 @@ int main(void)
         cmocka_unit_test(test_imports_come_from_references_or_are_built_in),
         cmocka_unit_test(test_wrong_and_unsupported_schemas_are_refused),
         cmocka_unit_test(test_texts_beyond_a_limit_never_reach_the_library),
+        cmocka_unit_test(test_options_cost_only_what_they_use),
         cmocka_unit_test(test_deep_descriptors_are_refused),
         cmocka_unit_test(test_a_type_changes_only_within_its_class),
         cmocka_unit_test(test_fields_labels_and_oneofs),
