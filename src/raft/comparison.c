@@ -38,6 +38,8 @@
 #define ROUNDS_MAX 64
 /* Voters and learners of the latest membership, and voters of the one before. */
 #define COPIES_MAX (3 * RAFT_MEMBERS_MAX)
+/* The id in the questions of recovery.c, to which no replica yields. */
+#define NO_COMPARISON 0
 
 /* Another member's copy, as its latest answer describes it. */
 struct copy {
@@ -86,6 +88,15 @@ static bool is_membership_in_doubt(const struct raft *raft)
 
 /* ---- Asking ---- */
 
+void raft_comparison_ask(struct raft *raft, uint32_t node_id)
+{
+    struct raft_message *question = raft_push(raft, RAFT_MESSAGE_PRE_VOTE, node_id);
+    question->forced = true;
+    question->barrier = raft->comparison != NULL ? raft->comparison->id : NO_COMPARISON;
+    question->index = raft->last_index;
+    question->index_term = raft_last_term(raft);
+}
+
 static void ask_all(struct raft *raft)
 {
     struct raft_comparison *comparison = raft->comparison;
@@ -93,12 +104,7 @@ static void ask_all(struct raft *raft)
     comparison->due_ticks = raft->now_ticks + raft->options.election_ticks;
     raft->is_dirty = true;
     for (uint32_t i = 0; i < comparison->copy_count; i++) {
-        struct raft_message *question =
-            raft_push(raft, RAFT_MESSAGE_PRE_VOTE, comparison->copies[i].node_id);
-        question->forced = true;
-        question->barrier = comparison->id;
-        question->index = raft->last_index;
-        question->index_term = raft_last_term(raft);
+        raft_comparison_ask(raft, comparison->copies[i].node_id);
     }
 }
 
@@ -204,7 +210,7 @@ static void answer(struct raft *raft, const struct raft_message *question)
     struct raft_message *reply = raft_push(raft, RAFT_MESSAGE_PRE_VOTE_REPLY, question->from);
     reply->forced = true;
     reply->barrier = question->barrier;
-    reply->granted = yields(raft, question);
+    reply->granted = question->barrier != NO_COMPARISON && yields(raft, question);
     reply->index = raft->last_index;
     reply->index_term = raft_last_term(raft);
     reply->hint_index = raft->membership_index;
@@ -217,6 +223,9 @@ static void answer(struct raft *raft, const struct raft_message *question)
 static void take_answer(struct raft *raft, const struct raft_message *reply)
 {
     struct raft_comparison *comparison = raft->comparison;
+    if (reply->barrier == NO_COMPARISON && compare_logs(raft, reply) > 0) {
+        raft_recovery_outdated(raft, reply->from);
+    }
     if (comparison == NULL || reply->barrier != comparison->id) {
         return;
     }

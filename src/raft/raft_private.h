@@ -122,6 +122,7 @@ struct raft_pending_write {
 struct raft_recovery {
     struct raft_membership electorate; /* the membership with the lost voters */
     uint16_t lost;                     /* bit i: electorate.voters[i] is lost */
+    uint16_t declared;                 /* the lost voters that the operator has named */
     uint32_t campaigns;                /* begun since the order */
 };
 
@@ -408,6 +409,8 @@ void raft_comparison_tick(struct raft *raft);
 uint64_t raft_comparison_due_ticks(const struct raft *raft);
 void raft_comparison_vote_returned(struct raft *raft);
 void raft_comparison_end(struct raft *raft);
+/* Asks a node where its log ends. */
+void raft_comparison_ask(struct raft *raft, uint32_t node_id);
 
 /* ---- recovery.c ---- */
 /* Returns true when the group has a working leader.  A leader whose only voters have forgotten
@@ -419,6 +422,8 @@ void raft_recovery_lead_alone(struct raft *raft);
 bool raft_recovery_is_alone(const struct raft *raft);
 /* Ends a recovery and a comparison. */
 void raft_recovery_end(struct raft *raft);
+/* Ends a recovery, because a replica outside its election has a more up-to-date log. */
+void raft_recovery_outdated(struct raft *raft, uint32_t node_id);
 /* Ends a recovery when a message proves that the group or a lost voter still works. */
 void raft_recovery_heard(struct raft *raft, const struct raft_message *message);
 /* Returns the voters that a candidate asks; in a recovery these include the lost ones. */

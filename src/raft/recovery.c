@@ -17,7 +17,8 @@
  *
  * An operator can be wrong.  So the first campaigns of a recovery only ask which voters answer, the
  * lost ones included.  A lost voter that answers with a vote, or a leader that is heard, ends the
- * recovery.
+ * recovery.  So does a learner or a voter without a vote whose log is more up to date: it may have
+ * applied entries that the new leader would contradict.
  *
  * Invariants: a replica that may have forgotten its votes recovers no group, unless comparison.c
  * has returned its vote.  The electorate does not change during a recovery.
@@ -128,6 +129,7 @@ enum raft_result raft_recover(struct raft *raft, const uint32_t *lost, uint32_t 
     struct raft_recovery *recovery = memory_allocate_zeroed(sizeof(*recovery));
     recovery->electorate = *electorate;
     recovery->lost = lost_bits;
+    recovery->declared = bits_of(electorate, lost, lost_count);
     raft_recovery_end(raft);
     raft->recovery = recovery;
     raft_become_follower(raft, raft->term, 0);
@@ -192,7 +194,32 @@ void raft_recovery_heard(struct raft *raft, const struct raft_message *message)
     }
 }
 
+void raft_recovery_outdated(struct raft *raft, uint32_t node_id)
+{
+    if (raft->recovery == NULL || raft_recovery_is_alone(raft)) {
+        return;
+    }
+    trace_warn("Raft group %llu: ended the recovery, because node %u has a newer copy and no vote: "
+               "run flotilla cluster recover again with --newest-copy",
+               (unsigned long long)raft->options.raft_group_id, (unsigned)node_id);
+    give_up(raft);
+}
+
 /* ---- Election ---- */
+
+static void ask_copies_without_vote(struct raft *raft)
+{
+    const struct raft_recovery *recovery = raft->recovery;
+    const struct raft_membership *electorate = &recovery->electorate;
+    for (uint32_t i = 0; i < electorate->learner_count; i++) {
+        raft_comparison_ask(raft, electorate->learners[i]);
+    }
+    for (uint32_t i = 0; i < electorate->voter_count; i++) {
+        if ((recovery->lost & ~recovery->declared & 1u << i) != 0) {
+            raft_comparison_ask(raft, electorate->voters[i]);
+        }
+    }
+}
 
 const struct raft_membership *raft_electorate(const struct raft *raft)
 {
@@ -207,6 +234,7 @@ bool raft_recovery_begins_campaign(struct raft *raft)
     }
     raft->recovery->campaigns += 1;
     if (raft->recovery->campaigns <= CAMPAIGNS_MAX) {
+        ask_copies_without_vote(raft);
         return true;
     }
     trace_warn(

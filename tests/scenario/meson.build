@@ -63,6 +63,7 @@ foreach name : [
   'promoted-learner-votes-when-asked',
   'recovery-after-a-removal',
   'recovery-counts-voteless-voters-as-lost',
+  'recovery-ends-when-a-learner-is-ahead',
   'recovery-ends-when-a-lost-voter-answers',
   'recovery-from-a-leader-that-commits-nothing',
   'recovery-needs-every-survivor',

@@ -34,6 +34,8 @@
 #define NOTIFY_OTHERS_NS (4 * LOOK_NS)
 /* Time for a leader to notice brokers that stopped before the order. */
 #define TRIAL_NS (5 * LOOK_NS)
+/* Time for another survivor to win after this one has given up. */
+#define FAILURE_NS (20 * LOOK_NS)
 #define GIVE_UP_TIMEOUT_MS 5000
 #define PATH_BYTES_MAX 4096
 
@@ -291,6 +293,17 @@ static void send_give_up(struct lost_brokers *lost)
 
 /* ---- The order ---- */
 
+/* Returns true when all recoveries of this broker have ended, and that of the controller group has
+ * brought no leader. */
+static bool has_failed(const struct lost_brokers *lost, uint64_t now_ns)
+{
+    const struct replica_group *group =
+        replica_group_find(lost->shard->replicas, CLUSTER_CONTROLLER_GROUP_ID);
+    return !lost->order.is_from_newest && lost->census.controllers > 0 &&
+           lost->census.recovering == 0 && now_ns >= lost->deadline_ns - ORDER_NS + FAILURE_NS &&
+           group != NULL && replica_leadership(group).leader == 0;
+}
+
 static void take_count(struct lost_brokers *lost, bool is_watch)
 {
     uint64_t now_ns = io_now_ns(lost->shard->loop);
@@ -299,7 +312,8 @@ static void take_count(struct lost_brokers *lost, bool is_watch)
         lost->census.recovering > 0 || (lost->order.is_from_newest && lost->census.leaderless > 0);
     bool is_recovered =
         is_watch && !waits && lost->is_given_up && given_up_keeper_is_up_to_date(&lost->keeper);
-    bool is_done = lost->order.is_trial ? lost->census.led == 0 : is_recovered;
+    bool is_done =
+        lost->order.is_trial ? lost->census.led == 0 : is_recovered || has_failed(lost, now_ns);
     if (is_done || now_ns >= lost->deadline_ns) {
         write_result(lost);
     }

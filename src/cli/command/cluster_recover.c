@@ -190,7 +190,8 @@ static int report_outcome(const struct tool_options *options, const struct repor
     if (report->leaderless > 0) {
         return tool_fail("start every broker that still has its data, and run this command again: "
                          "all remaining copies of a group have to agree.  If a copy has "
-                         "missed the removal of a broker, add that broker to --lost");
+                         "missed the removal of a broker, add that broker to --lost.  If the "
+                         "broker's log names a newer copy, add --newest-copy");
     }
     return is_good ? TOOL_DONE
                    : tool_fail("the controllers have not recorded yet that the old data "

@@ -150,6 +150,7 @@ static bool yields_to(struct raft *raft, uint32_t from, uint64_t index)
                                           .to = 2,
                                           .index = index,
                                           .index_term = index > 0,
+                                          .barrier = 1,
                                           .forced = true},
                     0);
     return take_message(raft).granted;
