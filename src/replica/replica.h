@@ -172,6 +172,9 @@ bool replica_read_met_damage(int result);
 /* Reports damage in the group's log that the owner met, in a fetch or a scrub.  A leader transfers
  * its leadership. */
 void replica_group_report_damage(struct replica_group *group, const char *reason);
+/* Stops serving a running replica whose data belongs to another group of the same id.  Its files
+ * stay. */
+void replica_group_report_foreign(struct replica_group *group, const char *reason);
 /* Stops a damaged replica, moves its directory to groups/<id>.damaged-<n>, and puts an empty
  * replica that must join in its place.  The owner then starts that one.  Call this only when the
  * group's committed membership no longer has this replica: until then its copy may be the one that

@@ -2,9 +2,12 @@
 
 import pytest
 
-from cluster import wait_for
+from cluster import Broker, wait_for
+from messages import Client
+from transactional import first_error
 
 TOPIC = "kept"
+TOPIC_ALREADY_EXISTS = 36
 MESSAGES = [f"message-{number}" for number in range(2000)]
 
 
@@ -66,6 +69,58 @@ def test_two_of_three_disks_replaced_at_once(three):
     assert refused.returncode == 1 and "was declared lost, but answers" not in three.all_logs()
     three.brokers[1].kill()
     assert sorted(consume(three)) == sorted(MESSAGES)
+
+
+def create_on_broker_4(broker, topic):
+    with Client(broker.kafka_port) as client:
+        return first_error(client.ask("create_topics", 5, timeout_ms=2000, topics=[
+            {"name": topic, "num_partitions": -1, "replication_factor": -1,
+             "assignments": [{"partition_index": 0, "broker_ids": [4]}]}]))
+
+
+@pytest.fixture
+def learner_ahead(make_cluster):
+    """Brokers 2 and 3 are lost.  Broker 4 has no vote, and holds a topic whose creation broker 1 has missed."""
+    cluster = make_cluster(size=3, tls=False).start()
+    cluster.extra["controllers"] = f"[{', '.join(f'{n}@{b.host}:{b.peer_port}' for n, b in cluster.brokers.items())}]"
+    first, learner = cluster.brokers[1], cluster.brokers.setdefault(4, Broker(cluster, 4))
+    learner.start()
+    cluster.wait_until_ready()
+    wait_for(lambda: [len(group["members"]) for group in first.status()["groups"]] == [4], "broker 1 knows the learner")
+    assert first.stop() == 0
+    wait_for(lambda: create_on_broker_4(learner, TOPIC) in (0, TOPIC_ALREADY_EXISTS), "the topic exists")
+    produce(cluster, MESSAGES)
+    cluster.brokers[2].kill()
+    cluster.brokers[3].kill()
+    first.start()
+    return cluster
+
+
+@pytest.mark.slow
+def test_a_recovery_forgets_nothing_that_a_running_learner_has(learner_ahead):
+    refused = recover(learner_ahead, 1, "2,3", "--yes", check=False)
+    assert refused.returncode == 1 and "add --newest-copy" in refused.stderr
+    assert learner_ahead.brokers[1].log_has("node 4 has a newer copy")
+    recover(learner_ahead, 1, "2,3", "--yes", "--newest-copy")
+    wait_for(learner_ahead.brokers[1].is_ready, "broker 1 has the metadata")
+    assert consume(learner_ahead) == MESSAGES
+
+
+@pytest.mark.slow
+def test_a_new_topic_never_gets_the_records_of_a_forgotten_one(learner_ahead):
+    first, learner = learner_ahead.brokers[1], learner_ahead.brokers[4]
+    learner.kill()
+    recover(learner_ahead, 1, "2,3", "--yes")
+    learner.start()
+    wait_for(learner.is_ready, "broker 4 has the metadata")
+    wait_for(lambda: create_on_broker_4(first, "new") == TOPIC_ALREADY_EXISTS, "the topic exists")
+    for starts in (1, 2):
+        wait_for(lambda wanted=starts: learner.log().count("a recovery has forgotten") == wanted, "the replica stops")
+        with Client(learner.kafka_port) as client:
+            assert first_error(client.ask("fetch", 11, topics=[{"topic": "new", "partitions": [{"partition": 0}]}])) != 0
+        assert learner.stop() == 0
+        if starts == 1:
+            learner.start()
 
 
 def lose_two(three):

@@ -337,11 +337,30 @@ static struct partition_rules rules_of(const struct broker_shard *shard,
     return rules;
 }
 
+/* Stops a replica whose group id the metadata gives to another partition.  A recovery of the
+ * controller group can forget a topic, and then gives its group ids out again. */
+static bool stop_if_foreign(struct partition *partition)
+{
+    const struct partition_spec *spec = &partition->spec;
+    const struct cluster_topic *topic = NULL;
+    uint32_t number = 0;
+    if (!cluster_group_find(partition->shard->metadata, spec->raft_group_id, &topic, &number) ||
+        (uuid_equal(&topic->id, &spec->topic_id) && number == spec->partition)) {
+        return false;
+    }
+    if (partition->state == PARTITION_RUNNING &&
+        replica_group_is_running(partition->shard->replicas, spec->raft_group_id)) {
+        replica_group_report_foreign(partition->group,
+                                     "it holds a partition that a recovery has forgotten");
+    }
+    return true;
+}
+
 void partition_configure(struct broker_shard *shard, uint64_t raft_group_id,
                          const struct topic_config *config)
 {
     struct partition *partition = partition_find(shard, raft_group_id);
-    if (partition == NULL) {
+    if (partition == NULL || stop_if_foreign(partition)) {
         return;
     }
     bool may_have_been_mirror = partition->rules.is_mirror || !partition->rules.is_known;
@@ -454,6 +473,7 @@ static void started(void *context, enum replica_result result, struct replica_gr
         partition->group = group;
         partition->state = PARTITION_RUNNING;
         log_set_options(replica_group_log(group), &partition->rules.log);
+        (void)stop_if_foreign(partition);
     } else {
         map_take(&partition->shard->partitions, partition->spec.raft_group_id);
         partition_free(partition);
