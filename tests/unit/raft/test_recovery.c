@@ -142,6 +142,19 @@ static void hear_yield(struct raft *raft, uint32_t from, uint64_t id)
                     0);
 }
 
+/* Node 3 tells a recovery where its log ends. */
+static void hear_log_end(struct raft *raft, uint32_t to, uint64_t index)
+{
+    fixture_receive(raft,
+                    (struct raft_message){.kind = RAFT_MESSAGE_PRE_VOTE_REPLY,
+                                          .from = 3,
+                                          .to = to,
+                                          .index = index,
+                                          .index_term = index > 0,
+                                          .forced = true},
+                    0);
+}
+
 static bool yields_to(struct raft *raft, uint32_t from, uint64_t index)
 {
     fixture_receive(raft,
@@ -211,9 +224,30 @@ static void winner_yields_to_nobody_and_leads_when_its_vote_is_stored(void **sta
     raft_return_vote(raft, 0);
     assert_false(raft_is_vote_proven(raft));
     assert_int_equal(raft_recover_from_newest(raft, NULL, 0, 0), RAFT_OK); /* changes nothing */
+    hear_log_end(raft, 2, 5);
     fixture_drain(raft);
     assert_true(raft_is_ready_leader(raft));
     assert_int_equal(raft_membership(raft)->voter_count, 1);
+    raft_free(raft);
+}
+
+static void recovery_ends_when_a_voter_without_a_vote_is_ahead(void **state)
+{
+    (void)state;
+    struct raft *raft = new_node(1, 3);
+    let_a_deadline_pass(raft);
+    refuse_as_voteless(raft, 3);
+    hear_log_end(raft, 1, 5); /* belongs to no recovery */
+    assert_int_equal(raft_recover(raft, lost, 1, 1), RAFT_OK);
+    raft_tick(raft, raft_due_ticks(raft));
+    struct raft_effects effects;
+    assert_true(raft_collect(raft, &effects));
+    assert_true(effects.messages[0].forced && effects.messages[0].to == 3);
+    raft_release(raft, &effects);
+    hear_log_end(raft, 1, 0);
+    assert_true(raft_is_recovering(raft));
+    hear_log_end(raft, 1, 5);
+    assert_false(raft_is_recovering(raft));
     raft_free(raft);
 }
 
@@ -302,6 +336,7 @@ int main(void)
         cmocka_unit_test(only_answers_of_members_to_this_order_count),
         cmocka_unit_test(replica_yields_until_the_newer_copy_is_declared_lost),
         cmocka_unit_test(winner_yields_to_nobody_and_leads_when_its_vote_is_stored),
+        cmocka_unit_test(recovery_ends_when_a_voter_without_a_vote_is_ahead),
         cmocka_unit_test(only_a_sole_voter_gets_its_vote_by_the_order_of_its_host),
         cmocka_unit_test(vote_that_returns_during_a_comparison_does_not_win_it),
         cmocka_unit_test(winner_must_win_again_under_a_later_order),
