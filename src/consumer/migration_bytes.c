@@ -9,9 +9,12 @@
  */
 #include "base/assert.h"
 #include "base/crc32c.h"
+#include "base/escape.h"
 #include "consumer/modern_private.h"
 #include "wire/classic_assignment.h"
 #include "wire/classic_subscription.h"
+
+#include <string.h>
 
 /* Reads the version.  Later versions only add fields, so they count as the newest known one. */
 static int16_t open_bytes(struct wire_cursor *cursor, struct wire_bytes bytes, struct arena *arena)
@@ -39,6 +42,28 @@ static void add_topic(const struct modern_host *host, struct wire_string name,
     modern_partitions_add_topic(set, &topic.id, indexes, count);
 }
 
+/* Makes a name valid UTF-8, because ConsumerGroupDescribe shows it to other clients.  Returns false
+ * when the arena is full. */
+static bool mend_name(struct wire_string *name, struct arena *arena)
+{
+    int32_t ascii = 0;
+    while (ascii < name->length && (unsigned char)name->data[ascii] < 0x80) {
+        ascii++;
+    }
+    if (ascii >= name->length) {
+        return true;
+    }
+    char *copy = arena_allocate(arena, (size_t)name->length + 1);
+    if (copy == NULL) {
+        return false;
+    }
+    name->data = memcpy(copy, name->data, (size_t)name->length);
+    for (char *part = copy; part < copy + name->length; part += strlen(part) + 1) {
+        escape_mend_utf8(part);
+    }
+    return true;
+}
+
 bool migration_read_subscription(const struct modern_host *host, struct wire_bytes bytes,
                                  struct arena *arena, struct modern_profile *profile,
                                  struct modern_partitions *owned)
@@ -46,7 +71,12 @@ bool migration_read_subscription(const struct modern_host *host, struct wire_byt
     struct wire_cursor cursor;
     struct classic_subscription_record record;
     int16_t version = open_bytes(&cursor, bytes, arena);
-    if (!classic_subscription_record_decode(&record, version, &cursor)) {
+    bool is_usable = classic_subscription_record_decode(&record, version, &cursor) &&
+                     mend_name(&record.rack_id, arena);
+    for (int32_t i = 0; is_usable && i < record.topics_count; i++) {
+        is_usable = mend_name(&record.topics[i], arena);
+    }
+    if (!is_usable) {
         return false;
     }
     profile->topics = record.topics;

@@ -225,3 +225,13 @@ def test_a_rebalance_across_racks_outlasts_its_coordinator(make_cluster):
     cluster.kill_and_restart()
     assert [member.beat().epoch for member in members] == epochs
     assert (members[0].ask()["heartbeat_interval_ms"], brokers.group_offset("zones", "work")) == (77, 5)
+
+
+def test_a_damaged_subscription_is_described_as_text(single):
+    brokers = Brokers.of(single)
+    Member(brokers, "damaged", "work").beat()
+    classic = ClassicMember(brokers, "damaged", "work", 6)
+    classic.head = classic.head.replace(b"work", b"\x9ao\0\xff")
+    wait_for(lambda: classic.beat() or classic.generation > 0, "the join")
+    members = describe(brokers, "damaged")["members"]
+    assert sorted(member["subscribed_topic_names"] for member in members) == [["?o\0?"], ["work"]]
