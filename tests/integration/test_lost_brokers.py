@@ -107,7 +107,7 @@ def test_a_recovery_forgets_nothing_that_a_running_learner_has(learner_ahead):
 
 
 @pytest.mark.slow
-def test_a_new_topic_never_gets_the_records_of_a_forgotten_one(learner_ahead):
+def test_a_forgotten_replica_does_not_serve_a_new_topic(learner_ahead):
     first, learner = learner_ahead.brokers[1], learner_ahead.brokers[4]
     learner.kill()
     recover(learner_ahead, 1, "2,3", "--yes")
@@ -121,6 +121,18 @@ def test_a_new_topic_never_gets_the_records_of_a_forgotten_one(learner_ahead):
         assert learner.stop() == 0
         if starts == 1:
             learner.start()
+
+
+@pytest.mark.slow
+def test_a_forgotten_replica_is_removed_when_other_brokers_get_its_group(learner_ahead):
+    learner = learner_ahead.brokers[4]
+    learner.kill()
+    recover(learner_ahead, 1, "2,3", "--yes")
+    wait_for(learner_ahead.brokers[1].is_ready, "broker 1 has the metadata")
+    learner_ahead.create_topic("new", 1, 1)
+    assert (learner.directory / "groups/1001").exists()
+    learner.start()
+    wait_for(lambda: not (learner.directory / "groups/1001").exists() and learner.is_ready(), "the replica is gone")
 
 
 def lose_two(three):

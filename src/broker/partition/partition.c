@@ -348,12 +348,18 @@ static bool stop_if_foreign(struct partition *partition)
         (uuid_equal(&topic->id, &spec->topic_id) && number == spec->partition)) {
         return false;
     }
+    partition->is_foreign = true;
     if (partition->state == PARTITION_RUNNING &&
         replica_group_is_running(partition->shard->replicas, spec->raft_group_id)) {
         replica_group_report_foreign(partition->group,
                                      "it holds a partition that a recovery has forgotten");
     }
     return true;
+}
+
+bool partition_is_foreign(const struct partition *partition)
+{
+    return partition != NULL && partition->is_foreign;
 }
 
 void partition_configure(struct broker_shard *shard, uint64_t raft_group_id,

@@ -72,6 +72,7 @@ struct partition {
     struct partition_spec spec;
     struct partition_rules rules;
     enum partition_state state;
+    bool is_foreign;
     struct partition_stopping
         *stopping; /* a stop in progress, or one that waits for the start; else NULL */
     struct replica_group *group; /* from RUNNING on */

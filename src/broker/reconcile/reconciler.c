@@ -265,10 +265,9 @@ static void remove_replica(struct reconciler *reconciler, const struct dead_repl
     }
 }
 
-/* Finds dead replicas that run, and dead ones that are too damaged to run, because nobody repairs
- * them any more.  Replicas that failed for other reasons wait for the next start. */
-static uint32_t find_dead(const struct broker_shard *shard, struct dead_replica *dead,
-                          uint32_t count_max)
+/* Finds dead replicas that run, and dead ones that are foreign or too damaged to run, because
+ * nobody repairs them any more.  Replicas that failed for other reasons wait for the next start. */
+static uint32_t find_dead(struct broker_shard *shard, struct dead_replica *dead, uint32_t count_max)
 {
     struct replica_group *group = NULL;
     size_t position = 0;
@@ -279,8 +278,10 @@ static uint32_t find_dead(const struct broker_shard *shard, struct dead_replica 
     position = 0;
     while (count < count_max &&
            (group = replica_group_next_failed(shard->replicas, &position)) != NULL) {
-        bool is_damaged = replica_group_is_damaged(shard->replicas, replica_group_id(group));
-        count += is_damaged && is_dead(shard, group, &dead[count]) ? 1 : 0;
+        uint64_t id = replica_group_id(group);
+        bool is_useless = replica_group_is_damaged(shard->replicas, id) ||
+                          partition_is_foreign(partition_find(shard, id));
+        count += is_useless && is_dead(shard, group, &dead[count]) ? 1 : 0;
     }
     position = 0;
     uint64_t raft_group_id = 0;
