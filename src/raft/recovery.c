@@ -200,7 +200,8 @@ void raft_recovery_outdated(struct raft *raft, uint32_t node_id)
         return;
     }
     trace_warn("Raft group %llu: ended the recovery, because node %u has a newer copy and no vote: "
-               "run flotilla cluster recover again with --newest-copy",
+               "run flotilla cluster recover on this broker with --newest-copy, or stop that node "
+               "if it is declared lost",
                (unsigned long long)raft->options.raft_group_id, (unsigned)node_id);
     give_up(raft);
 }

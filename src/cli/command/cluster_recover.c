@@ -143,6 +143,8 @@ static void print_plan(const struct recovery *recovery, const struct report *rep
           "    the newest committed offsets, topics and configs.\n"
           "  - The cluster refuses the old data directories of the lost brokers from now on.  A\n"
           "    broker that comes back with an empty directory is filled again.\n"
+          "  - Every other broker must run now.  If one is down and knows newer topics, their\n"
+          "    records can later appear in new topics.\n"
           "  - A broker that still has its data is not lost: start it instead.  If it runs where\n"
           "    the others cannot reach it, there will be two clusters with contradicting data.\n\n",
           stderr);
