@@ -404,6 +404,11 @@ bool replica_read_met_damage(int result)
     return result == -EBADMSG || result == -EIO;
 }
 
+void replica_group_report_foreign(struct replica_group *group, const char *reason)
+{
+    replica_group_report_damage(group, reason);
+}
+
 void replica_group_report_damage(struct replica_group *group, const char *reason)
 {
     (void)group;
