@@ -203,7 +203,8 @@ static int listener_bind(const struct io_listener_options *options)
     if (setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &on, sizeof on) != 0 ||
         (options->share_port && setsockopt(fd, SOL_SOCKET, SO_REUSEPORT, &on, sizeof on) != 0) ||
         (is_ipv6 && setsockopt(fd, IPPROTO_IPV6, IPV6_V6ONLY, &off, sizeof off) != 0) ||
-        bind(fd, (struct sockaddr *)&storage, length) != 0 || listen(fd, LISTEN_BACKLOG) != 0) {
+        bind(fd, (struct sockaddr *)&storage, length) != 0 ||
+        (!options->bind_only && listen(fd, LISTEN_BACKLOG) != 0)) {
         int error = errno;
         close(fd);
         return -error;

@@ -77,6 +77,7 @@ struct io_listener_options {
     struct io_address address;
     struct io_tls *tls;    /* NULL: plain; outlives the listener */
     bool share_port;       /* SO_REUSEPORT: one listener per shard on the same port */
+    bool bind_only;        /* tests the port, and takes no connection; close it in the same turn */
     uint32_t handshake_ms; /* a TLS handshake takes no longer */
     /* TLS handshakes in progress, for a listener that unauthenticated clients reach.  They then
      * compute beside the loop (handshake.h).  0: no limit, and the loop computes. */

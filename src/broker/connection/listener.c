@@ -312,10 +312,11 @@ static bool open_acceptor(struct acceptor *acceptor, char *error, size_t error_s
         return false;
     }
     if (options.share_port && options.address.port != 0 && broker_shard_id(shard) == 0) {
-        /* Other processes could listen on a shared port too.  Opening the port alone first proves
-         * that none does. */
+        /* Other processes could listen on a shared port too.  Binding the port alone first proves
+         * that none does.  A probe that listened would reset the clients that connect meanwhile. */
         struct io_listener_options alone = options;
         alone.share_port = false;
+        alone.bind_only = true;
         struct io_listener *probe = io_listener_open(shard->loop, &alone, error, error_size);
         if (probe == NULL) {
             return false;

@@ -504,6 +504,31 @@ static void test_shared_ports_take_two_listeners(void **state)
     echo_end(&echo);
 }
 
+static void test_a_probe_finds_a_shared_port_busy_and_takes_no_connection(void **state)
+{
+    (void)state;
+    struct echo echo;
+    char error[200] = "";
+    echo_begin(&echo);
+    struct io_listener_options shared = {.share_port = true, .on_accept = accept_nobody};
+    assert_true(io_address_parse(&shared.address, "127.0.0.1", 0));
+    struct io_listener_options alone = {
+        .address = shared.address, .bind_only = true, .on_accept = accept_nobody};
+    struct io_listener *probe = io_listener_open(echo.loop, &alone, error, sizeof error);
+    assert_non_null(probe);
+    struct sockaddr_in address = {.sin_family = AF_INET,
+                                  .sin_port = htons(io_listener_address(probe).port),
+                                  .sin_addr = {htonl(INADDR_LOOPBACK)}};
+    int fd = socket(AF_INET, SOCK_STREAM, 0);
+    assert_int_equal(connect(fd, (struct sockaddr *)&address, sizeof address), -1);
+    close(fd);
+    io_listener_close(probe);
+    echo.listener = io_listener_open(echo.loop, &shared, error, sizeof error);
+    alone.address = io_listener_address(echo.listener);
+    assert_null(io_listener_open(echo.loop, &alone, error, sizeof error));
+    echo_end(&echo);
+}
+
 /* Out of descriptors the listener turns peers away, and serves again when there are some. */
 static void test_running_out_of_descriptors_does_not_stop_the_listener(void **state)
 {
@@ -573,6 +598,7 @@ int main(void)
         cmocka_unit_test(test_a_peer_that_is_not_admitted_is_closed_at_once),
         cmocka_unit_test(test_a_busy_port_is_named),
         cmocka_unit_test(test_shared_ports_take_two_listeners),
+        cmocka_unit_test(test_a_probe_finds_a_shared_port_busy_and_takes_no_connection),
         cmocka_unit_test(test_addresses_as_text),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
