@@ -107,10 +107,21 @@ def test_a_recovery_forgets_nothing_that_a_running_learner_has(learner_ahead):
 
 
 @pytest.mark.slow
+def test_a_recovery_needs_every_broker_running_or_declared_lost(learner_ahead):
+    first, learner = learner_ahead.brokers[1], learner_ahead.brokers[4]
+    learner.kill()
+    refused = recover(learner_ahead, 1, "2,3", "--yes", check=False)
+    assert refused.returncode == 1 and "broker 4 does not respond" in refused.stderr
+    assert not first.log_has("An operator has declared")
+    recover(learner_ahead, 1, "2,3,4", "--yes")
+    assert first.log_has("The data directory of broker 4 is given up")
+
+
+@pytest.mark.slow
 def test_a_forgotten_replica_does_not_serve_a_new_topic(learner_ahead):
     first, learner = learner_ahead.brokers[1], learner_ahead.brokers[4]
     learner.kill()
-    recover(learner_ahead, 1, "2,3", "--yes")
+    recover(learner_ahead, 1, "2,3", "--yes", "--allow-offline")
     learner.start()
     wait_for(learner.is_ready, "broker 4 has the metadata")
     wait_for(lambda: create_on_broker_4(first, "new") == TOPIC_ALREADY_EXISTS, "the topic exists")
@@ -127,7 +138,7 @@ def test_a_forgotten_replica_does_not_serve_a_new_topic(learner_ahead):
 def test_a_forgotten_replica_is_removed_when_other_brokers_get_its_group(learner_ahead):
     learner = learner_ahead.brokers[4]
     learner.kill()
-    recover(learner_ahead, 1, "2,3", "--yes")
+    recover(learner_ahead, 1, "2,3", "--yes", "--allow-offline")
     wait_for(learner_ahead.brokers[1].is_ready, "broker 1 has the metadata")
     learner_ahead.create_topic("new", 1, 1)
     assert (learner.directory / "groups/1001").exists()

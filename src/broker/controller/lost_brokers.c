@@ -119,6 +119,41 @@ static uint32_t count_refusable(const struct lost_brokers *lost)
     return count;
 }
 
+static bool is_declared_lost(const struct lost_brokers_order *order, uint32_t broker_id)
+{
+    for (uint32_t i = 0; i < order->count; i++) {
+        if (order->ids[i] == broker_id) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Returns a member of the leaderless controller group that neither responds nor is declared lost,
+ * or 0.  Such a broker may know topics whose group ids a recovery would give out again.  A recovery
+ * from the newest copy waits for every member by itself. */
+static uint32_t find_offline_member(const struct lost_brokers *lost)
+{
+    const struct broker_shard *shard = lost->shard;
+    const struct replica_group *group =
+        replica_group_find(shard->replicas, CLUSTER_CONTROLLER_GROUP_ID);
+    struct replica_group_view view;
+    if (group == NULL || lost->order.is_from_newest) {
+        return 0;
+    }
+    replica_group_view(group, &view);
+    bool is_led = lost->census.controllers == 0 && view.leader != 0 &&
+                  !is_declared_lost(&lost->order, view.leader);
+    for (uint32_t i = 0; !is_led && i < view.member_count; i++) {
+        uint32_t id = view.members[i].node_id;
+        if (id != shard->broker_id && !is_declared_lost(&lost->order, id) &&
+            !peer_link_responds(shard->links, id)) {
+            return id;
+        }
+    }
+    return 0;
+}
+
 static void write_result(struct lost_brokers *lost)
 {
     const struct lost_brokers_census *census = &lost->census;
@@ -137,6 +172,7 @@ static void write_result(struct lost_brokers *lost)
         {"refusable", count_refusable(lost)},
         {"refused", lost->is_given_up},
         {"gone", census->gone},
+        {"offline_id", find_offline_member(lost)},
     };
     for (size_t i = 0; i < sizeof lines / sizeof lines[0]; i++) {
         file->length +=
@@ -312,8 +348,8 @@ static void take_count(struct lost_brokers *lost, bool is_watch)
         lost->census.recovering > 0 || (lost->order.is_from_newest && lost->census.leaderless > 0);
     bool is_recovered =
         is_watch && !waits && lost->is_given_up && given_up_keeper_is_up_to_date(&lost->keeper);
-    bool is_done =
-        lost->order.is_trial ? lost->census.led == 0 : is_recovered || has_failed(lost, now_ns);
+    bool is_done = lost->order.is_trial ? lost->census.led == 0 && find_offline_member(lost) == 0
+                                        : is_recovered || has_failed(lost, now_ns);
     if (is_done || now_ns >= lost->deadline_ns) {
         write_result(lost);
     }

@@ -28,6 +28,7 @@
 struct recovery {
     const char *directory;
     bool is_from_newest;
+    bool allows_offline;
     char lost[LIST_BYTES_MAX]; /* "2,3"; may be empty with is_from_newest */
 };
 
@@ -35,6 +36,7 @@ struct recovery {
 struct report {
     unsigned recoverable, controllers, led, whole, voteless, recovering, leaderless, refusable,
         refused, gone;
+    unsigned offline_id; /* 0: none, or the broker is of a release that does not look */
 };
 
 /* ---- Files ---- */
@@ -68,7 +70,7 @@ static bool read_report(const struct recovery *recovery, struct report *report)
 {
     static const char format[] =
         "recoverable %u controllers %u led %u whole %u voteless %u recovering %u "
-        "leaderless %u refusable %u refused %u gone %u";
+        "leaderless %u refusable %u refused %u gone %u offline_id %u";
     char path[PATH_BYTES_MAX];
     FILE *file = fopen(path_of(recovery, LOST_BROKERS_RESULT_FILE, path), "r");
     if (file == NULL) {
@@ -76,10 +78,10 @@ static bool read_report(const struct recovery *recovery, struct report *report)
     }
     int fields = fscanf(file, format, &report->recoverable, &report->controllers, &report->led,
                         &report->whole, &report->voteless, &report->recovering, &report->leaderless,
-                        &report->refusable, &report->refused, &report->gone);
+                        &report->refusable, &report->refused, &report->gone, &report->offline_id);
     fclose(file);
     unlink(path);
-    return fields == 10;
+    return fields >= 10;
 }
 
 /* Writes the order and waits for the response.  Returns TOOL_FAILED after a message. */
@@ -241,8 +243,11 @@ static bool take_lost(const char *text, struct recovery *recovery)
 }
 
 /* Returns TOOL_DONE when the trial has found work, another status after a message. */
-static int check_trial(const struct recovery *recovery, const struct report *report)
+static int run_trial(const struct recovery *recovery, struct report *report)
 {
+    if (send_order(recovery, "try", TRIAL_SECONDS, report) != TOOL_DONE) {
+        return TOOL_FAILED;
+    }
     if (report->recoverable == 0 && report->voteless > 0) {
         return tool_fail("this broker has lost its own votes in %u Raft groups: run this where a "
                          "broker still has its data%s",
@@ -251,6 +256,11 @@ static int check_trial(const struct recovery *recovery, const struct report *rep
                              ? ""
                              : ".  If brokers without votes have data too, add "
                                "--newest-copy");
+    }
+    if (report->recoverable > 0 && report->offline_id != 0 && !recovery->allows_offline) {
+        return tool_fail("broker %u does not respond, and may have newer metadata: start it, or "
+                         "add it to --lost.  Nothing was changed",
+                         report->offline_id);
     }
     if (report->recoverable > 0 || report->refusable > 0) {
         return TOOL_DONE;
@@ -267,7 +277,8 @@ static int check_trial(const struct recovery *recovery, const struct report *rep
 static int run_cluster_recover(const struct tool_options *options)
 {
     struct recovery recovery = {.directory = tool_take_option(options, "--data-directory"),
-                                .is_from_newest = tool_has_flag(options, "--newest-copy")};
+                                .is_from_newest = tool_has_flag(options, "--newest-copy"),
+                                .allows_offline = tool_has_flag(options, "--allow-offline")};
     const char *lost = tool_take_option(options, "--lost");
     struct report report = {0};
     if ((lost == NULL && !recovery.is_from_newest) || recovery.directory == NULL) {
@@ -278,13 +289,15 @@ static int run_cluster_recover(const struct tool_options *options)
     if (lost != NULL && !take_lost(lost, &recovery)) {
         return TOOL_USAGE;
     }
-    int status = send_order(&recovery, "try", TRIAL_SECONDS, &report);
-    status = status == TOOL_DONE ? check_trial(&recovery, &report) : status;
+    int status = run_trial(&recovery, &report);
     if (status != TOOL_DONE) {
         return status;
     }
     print_plan(&recovery, &report);
     status = confirm(options, &recovery);
+    if (status == TOOL_DONE && !tool_has_flag(options, "--yes")) {
+        status = run_trial(&recovery, &report); /* a broker may have stopped at the prompt */
+    }
     if (status == TOOL_DONE) {
         status = send_order(&recovery, "recover", RECOVERY_SECONDS, &report);
     }
@@ -302,6 +315,7 @@ const struct tool_command command_cluster_recover = {
     .options = TOOL_OPTIONS(
         {"--lost", 0, "LIST", "the brokers whose data is lost"},
         {"--newest-copy", 0, NULL, "go on from the newest copy, even if it has no vote"},
+        {"--allow-offline", 0, NULL, "go on while another broker is down; unsafe"},
         {"--data-directory", 0, "DIR", "the data_directory of the broker on this machine"},
         {"--yes", 0, NULL, "do not ask"}),
     .examples =
