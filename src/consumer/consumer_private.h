@@ -3,10 +3,10 @@
  * consumer_private.h -- the internals of a consumer group, for the files of this module.
  *
  * Invariants: the table contains a group while the log keeps something of it, or while it has
- * members or promised member ids.  members, by_id and (for static ones) by_instance hold the same
- * members.  The leader is one of them or NULL.  A member waits in join only while the group is
- * PREPARING_REBALANCE, or for the log (classic_static_member.c) while it is STABLE.  A member waits
- * in sync only while the group is COMPLETING_REBALANCE.
+ * members or promised member ids, or is DEAD.  members, by_id and (for static ones) by_instance
+ * hold the same members.  The leader is one of them or NULL.  A member waits in join only while the
+ * group is PREPARING_REBALANCE, or for the log (classic_static_member.c) while it is STABLE.  A
+ * member waits in sync only while the group is COMPLETING_REBALANCE.
  *
  * Locality: the shard of the partition.
  */
@@ -42,12 +42,22 @@ enum consumer_group_state {
     CONSUMER_GROUP_STATES,
 };
 
+/* A protocol that at least one member of a group offers. */
+struct protocol_support {
+    struct consumer_text name;
+    int32_t member_count;
+    int32_t votes;                            /* 0, except while the group chooses its protocol */
+    const struct member_protocol *last_added; /* a list that repeats the name counts once */
+};
+
 struct member_protocol {
     struct consumer_text name;
     struct consumer_text metadata;
+    struct protocol_support *support; /* NULL: a repeated name, or the member is detached */
 };
 
 struct consumer_member {
+    struct consumer_group *group;
     struct list_node node; /* in group->members, in the order of joining */
     struct consumer_text id;
     struct consumer_text instance_id; /* null: dynamic */
@@ -138,11 +148,14 @@ struct consumer_group {
     int64_t state_since_ms; /* wall clock */
     struct list members;
     int32_t member_count;
+    int32_t joined_count; /* members that wait in a join */
+    int64_t member_bytes; /* the ids and record_bytes of all members */
+    struct map supported; /* name -> struct protocol_support */
     struct map by_id;
     struct map by_instance;
     struct consumer_member *leader;
     struct list promised;
-    int32_t promised_count;
+    struct map promised_by_id;
     int64_t join_deadline_ms;       /* latest end of PREPARING_REBALANCE */
     int64_t delay_left_ms;          /* remaining time by which the first rebalance may be delayed */
     bool was_empty;                 /* before the present or last rebalance */
@@ -166,6 +179,11 @@ struct consumer_table {
     struct map transactions; /* producer id -> struct pending_transaction */
     struct map topics;       /* topic id -> struct topic_offsets */
     struct list awake;       /* has every group with a deadline */
+    size_t cleanup_bytes;    /* of sweeps and deletions of groups, on their way into the log */
+    struct list waiting_deletions; /* of consumer_group_delete.write.node */
+    bool has_topics_to_forget;     /* a sweep for deleted topics ran out of room */
+    bool has_offsets_to_expire;    /* a sweep by age did */
+    int64_t expiry_wall_ms;        /* the time that the host gave to the last sweep by age */
     uint64_t sweep_number;
     uint64_t offsets_applied; /* the newest kept_offset.log_order */
     int64_t now_ms;
@@ -173,7 +191,8 @@ struct consumer_table {
     bool leads;
     bool doubts_metadata; /* doubt.h */
     uint64_t offset_count;
-    uint64_t member_count; /* of all kinds */
+    uint64_t offsets_bytes; /* kept_offset_record_bytes() of committed and pending offsets */
+    uint64_t member_count;  /* of all kinds */
     uint64_t type_counts[CONSUMER_GROUP_TYPES];
     uint64_t rebalances;
     uint64_t records_unknown;
@@ -220,13 +239,22 @@ void consumer_group_enter(struct consumer_group *group, enum consumer_group_stat
 const char *consumer_group_state_name(enum consumer_group_state state);
 void consumer_group_wake_at(struct consumer_group *group, int64_t ms);
 
-/* ---- classic_member.c ---- */
+/* ---- protocols.c ---- */
 
 struct member_protocol *consumer_protocols_copy(const struct consumer_protocol *protocols,
                                                 int32_t count);
 void consumer_protocols_free(struct member_protocol *protocols, int32_t count);
 bool consumer_protocols_have(const struct member_protocol *protocols, int32_t count,
                              struct wire_string name);
+/* Count a member's protocols in a group's map of struct protocol_support, and take them out. */
+void consumer_support_add(struct map *supported, struct member_protocol *protocols, int32_t count);
+void consumer_support_remove(struct map *supported, struct member_protocol *protocols,
+                             int32_t count);
+/* Returns the number of members that offer the protocol. */
+int32_t consumer_support_count(const struct map *supported, struct wire_string name);
+
+/* ---- classic_member.c ---- */
+
 struct consumer_member *consumer_member_new(struct consumer_group *group,
                                             const struct consumer_join *join,
                                             struct wire_string id);
@@ -250,6 +278,8 @@ bool consumer_member_has_protocols(const struct consumer_member *member,
                                    const struct consumer_join *join);
 const struct consumer_text *consumer_member_metadata(const struct consumer_member *member,
                                                      const struct consumer_text *protocol);
+/* Sets the join that the member waits in, or NULL. */
+void consumer_member_set_join(struct consumer_member *member, struct consumer_join *join);
 /* Restarts the session timeout of the member. */
 void consumer_member_touch(struct consumer_group *group, struct consumer_member *member);
 /* Finds a member.  Returns NONE and sets *member, or returns UNKNOWN_MEMBER_ID or
@@ -297,9 +327,6 @@ void consumer_group_join_phase_is_over(struct consumer_group *group);
 bool consumer_group_keeps_protocol(const struct consumer_group *group);
 /* Returns true when every member supports the protocol. */
 bool consumer_group_all_support(const struct consumer_group *group, struct wire_string protocol);
-/* Returns the member's preferred protocol among those that all members support, or NULL. */
-const struct consumer_text *consumer_group_vote_of(const struct consumer_group *group,
-                                                   const struct consumer_member *member);
 /* Removes a member, and starts a rebalance or completes the join phase that waited for it. */
 void consumer_expel(struct consumer_group *group, struct consumer_member *member);
 
@@ -349,6 +376,8 @@ void *consumer_offset_look_up(const struct map *map, struct wire_string topic, i
 struct kept_offset *kept_offset_new(struct wire_string topic, int32_t partition,
                                     const struct kept_offset *fields, struct wire_string metadata);
 size_t kept_offset_key_bytes(const struct kept_offset *kept);
+/* Returns the most bytes that the record of the offset takes. */
+size_t kept_offset_record_bytes(const struct consumer_group *group, const struct kept_offset *kept);
 /* Takes over kept, which replaces the partition's committed offset. */
 void consumer_offset_keep(struct consumer_group *group, struct kept_offset *kept);
 void consumer_offset_forget(struct consumer_group *group, struct wire_string topic,
@@ -388,14 +417,37 @@ static inline struct wire_string kept_offset_metadata(const struct kept_offset *
                                 kept->metadata_length};
 }
 
+/* ---- cleanup.c, delete.c, sweep.c ---- */
+
+/* Returns false while sweeps and further deletions of groups have to wait for the log. */
+bool consumer_cleanup_has_room(const struct consumer_table *table);
+/* Appends a batch of a sweep or a deletion, and takes the reference. */
+void consumer_cleanup_append(struct consumer_table *table, struct buf *batch,
+                             void (*done)(void *context, enum wire_error error), void *context);
+/* Begins waiting deletions while there is room, or gives them the error of a failed write. */
+void consumer_deletions_resume(struct consumer_table *table, enum wire_error error);
+/* Continues a sweep that ran out of room, once its batches are applied. */
+void consumer_sweep_resume(struct consumer_table *table);
+
 /* ---- subscription.c ---- */
 
 /* Returns true when the members use the protocol of Kafka's consumers. */
 bool consumer_group_uses_consumer_protocol(const struct consumer_group *group);
 /* Returns true when the coordinator can tell which topics the members read. */
 bool consumer_group_tells_subscriptions(const struct consumer_group *group);
-/* Returns true when a member may read the topic, or when its subscription cannot be read. */
-bool classic_subscribes(const struct consumer_group *group, struct wire_string topic);
+
+/* The topics that a group reads, for many questions in a row.  The caller sets only group, whose
+ * members must not change meanwhile. */
+struct consumer_subscriptions {
+    const struct consumer_group *group;
+    struct map topics; /* a set of names, borrowed from the metadata of classic members */
+    bool is_read;
+    bool has_invalid;
+};
+/* Returns true when a member may read this existing topic, or has an invalid subscription. */
+bool consumer_subscriptions_have(struct consumer_subscriptions *subscriptions,
+                                 struct wire_string topic);
+void consumer_subscriptions_free(struct consumer_subscriptions *subscriptions);
 
 /* ---- commit.c, progress.c: more operations of classic groups (kind.h) ---- */
 

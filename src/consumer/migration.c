@@ -114,13 +114,18 @@ static void settle_migrants(struct modern_group *modern, struct migrant *migrant
     }
 }
 
+void migration_continue_epochs(struct modern_group *modern, int32_t generation)
+{
+    if (generation > MODERN_EPOCH_FIRST) {
+        modern->epoch = generation;
+        modern->target_epoch = generation;
+    }
+}
+
 static void become_modern(struct consumer_group *group, struct migrant *migrants, int32_t count)
 {
     struct modern_group *modern = modern_group_new(group, &modern_kind);
-    if (count > 0 && group->generation > MODERN_EPOCH_FIRST) {
-        modern->epoch = group->generation;
-        modern->target_epoch = group->generation;
-    }
+    migration_continue_epochs(modern, group->generation);
     settle_migrants(modern, migrants, count);
     group->journal.was_classic |= group->generation != 0;
     modern_journal_note_all(group);
@@ -156,17 +161,22 @@ const char *migration_upgrade(struct consumer_group *group)
 
 /* ---- Downgrade ---- */
 
+/* A member keeps its id when it joins again.  If epochs began anew, it could get an earlier epoch
+ * a second time, and a transaction from then could commit its offsets.  The generation comes first
+ * in the log, because the second batch may be lost. */
+void migration_downgrade_empty(struct consumer_group *group)
+{
+    int32_t epoch = group->modern->epoch;
+    consumer_group_drop_kind(group);
+    group->generation = epoch;
+    consumer_group_keep_metadata(group);
+    modern_journal_note_removal(group);
+    modern_journal_write(group);
+}
+
 bool migration_all_support(const struct modern_group *modern, struct wire_string protocol)
 {
-    list_for_each(&modern->members, node)
-    {
-        const struct modern_member *member = modern_member_at(node);
-        if (modern_member_is_classic(member) &&
-            !consumer_protocols_have(member->protocols, member->protocol_count, protocol)) {
-            return false;
-        }
-    }
-    return true;
+    return consumer_support_count(&modern->supported, protocol) == modern->classic_count;
 }
 
 /* Returns NULL when the members have no protocol in common. */
@@ -182,7 +192,8 @@ static const struct consumer_text *common_protocol(const struct modern_group *mo
 }
 
 /* A classic group has one generation and knows no revocations.  Until the members fit into that,
- * the group stays modern, and their next joins bring them there. */
+ * the group stays modern, and their next joins bring them there.  No earlier member has had an
+ * epoch above the target's, so the generations repeat none. */
 static bool is_one_generation(const struct modern_group *modern)
 {
     int32_t epoch = modern_member_at(modern->members.head.next)->epoch;
@@ -193,7 +204,7 @@ static bool is_one_generation(const struct modern_group *modern)
             return false;
         }
     }
-    return epoch >= MODERN_EPOCH_FIRST;
+    return epoch >= MODERN_EPOCH_FIRST && epoch >= modern->target_epoch;
 }
 
 /* A classic assignment can hold only topics whose names this broker knows. */

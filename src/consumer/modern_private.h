@@ -147,7 +147,8 @@ struct modern_group {
     struct list members;
     int32_t member_count;
     int32_t classic_count;
-    int32_t rack_count; /* members with a rack */
+    struct map supported; /* by classic members: name -> struct protocol_support */
+    int32_t rack_count;   /* members with a rack */
     int32_t votes[ASSIGNOR_COUNT];
     size_t bytes; /* of all profiles and lists of topics, in records */
     struct map by_id;
@@ -318,6 +319,8 @@ void modern_check_deadlines(struct consumer_group *group);
 enum assignor modern_group_assignor(const struct modern_group *modern);
 /* Raises the group's epoch if members, subscriptions or subscribed topics have changed. */
 void modern_update_epoch(struct modern_group *modern);
+/* The same without a look at the topics. */
+void modern_advance_epoch(struct modern_group *modern);
 /* The same, and computes the target assignment for that epoch if it is due. */
 void modern_update_target(struct modern_group *modern);
 /* Notes that the group has a new target, and puts off the next one. */
@@ -427,6 +430,10 @@ const char *migration_upgrade(struct consumer_group *group);
 bool migration_may_downgrade(const struct modern_group *modern);
 /* Makes the group classic, and writes the records that say so. */
 void migration_downgrade(struct consumer_group *group, struct wire_batch_writer *batch);
+/* Starts the epochs of a new group at the generation of its classic predecessor. */
+void migration_continue_epochs(struct modern_group *modern, int32_t generation);
+/* Makes a group without members a classic one, whose generations continue its epochs. */
+void migration_downgrade_empty(struct consumer_group *group);
 /* Returns true when every classic member of the group supports the protocol. */
 bool migration_all_support(const struct modern_group *modern, struct wire_string protocol);
 

@@ -24,6 +24,7 @@ struct consumer_table *consumer_table_new(const struct consumer_host *host,
     map_init(&table->transactions);
     map_init(&table->topics);
     list_init(&table->awake);
+    list_init(&table->waiting_deletions);
     return table;
 }
 
@@ -96,6 +97,8 @@ struct consumer_group *consumer_group_make(struct consumer_table *table, struct 
     list_init(&group->journal.responses);
     map_init(&group->modern_kept);
     map_init(&group->offsets);
+    map_init(&group->supported);
+    map_init(&group->promised_by_id);
     map_init(&group->by_id);
     map_init(&group->by_instance);
     map_put_bytes(&table->groups, group->id.data, (size_t)group->id.length, group);
@@ -117,7 +120,8 @@ void consumer_group_dismiss(struct consumer_group *group, enum wire_error error)
     {
         consumer_promised_remove(group, container_of(node, struct promised_member, node));
     }
-    ensure(group->member_count == 0 && group->promised_count == 0 && group->leader == NULL);
+    ensure(group->member_count == 0 && group->promised_by_id.count == 0 && group->leader == NULL);
+    ensure(group->joined_count == 0 && group->member_bytes == 0 && group->supported.count == 0);
     group->generation = 0;
     group->is_first_delay = false;
     consumer_text_free(&group->protocol);
@@ -146,6 +150,8 @@ static void consumer_group_free(struct consumer_group *group)
     map_take_bytes(&group->table->groups, group->id.data, (size_t)group->id.length);
     group->table->type_counts[CONSUMER_TYPE_CLASSIC]--;
     map_free(&group->offsets);
+    map_free(&group->supported);
+    map_free(&group->promised_by_id);
     map_free(&group->by_id);
     map_free(&group->by_instance);
     consumer_text_free(&group->kept_value);
@@ -157,10 +163,11 @@ bool consumer_group_drop_if_idle(struct consumer_group *group)
 {
     bool is_idle = !group->is_remembered && group->kept_value.length < 0 &&
                    group->offsets.count == 0 && group->member_count == 0 &&
-                   group->promised_count == 0 && group->writing == NULL && group->returns == 0 &&
-                   list_is_empty(&group->offsets_writes) && group->pending_partitions.count == 0 &&
-                   group->kind == &classic_kind && group->modern_kept.count == 0 &&
-                   !group->journal.is_writing;
+                   group->promised_by_id.count == 0 && group->writing == NULL &&
+                   group->returns == 0 && list_is_empty(&group->offsets_writes) &&
+                   group->pending_partitions.count == 0 && group->kind == &classic_kind &&
+                   group->modern_kept.count == 0 && !group->journal.is_writing &&
+                   group->state != CONSUMER_GROUP_DEAD;
     if (is_idle) {
         consumer_group_free(group);
     }
@@ -189,7 +196,7 @@ void consumer_table_reset(struct consumer_table *table)
     require(!table->leads);
     each_group(table, consumer_group_free);
     ensure(table->groups.count == 0 && table->offset_count == 0 && table->transactions.count == 0);
-    ensure(table->topics.count == 0 && table->member_count == 0);
+    ensure(table->topics.count == 0 && table->member_count == 0 && table->offsets_bytes == 0);
 }
 
 void consumer_table_free(struct consumer_table *table)
@@ -241,6 +248,8 @@ void consumer_table_follow(struct consumer_table *table)
 {
     require(table->leads);
     table->leads = false;
+    table->has_topics_to_forget = false;
+    table->has_offsets_to_expire = false;
     each_group(table, fail_waiting);
 }
 
@@ -267,6 +276,7 @@ void consumer_table_tick(struct consumer_table *table)
     while ((node = list_take_first(&unvisited)) != NULL) {
         tick(container_of(node, struct consumer_group, in_awake));
     }
+    consumer_sweep_resume(table);
 }
 
 static void forget_if_emptied(struct consumer_group *group)
@@ -285,6 +295,7 @@ void consumer_table_stats(const struct consumer_table *table, struct consumer_st
     *stats = (struct consumer_stats){.groups = table->groups.count,
                                      .members = table->member_count,
                                      .offsets = table->offset_count,
+                                     .offsets_bytes = table->offsets_bytes,
                                      .rebalances = table->rebalances,
                                      .records_unknown = table->records_unknown};
     memcpy(stats->groups_of_type, table->type_counts, sizeof stats->groups_of_type);

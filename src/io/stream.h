@@ -38,6 +38,9 @@ struct io_address {
 
 #define IO_ADDRESS_TEXT_SIZE 64
 
+/* The reason that on_close and on_refused get when the deadline ends a TLS handshake. */
+#define IO_REASON_HANDSHAKE_TIMEOUT "timed out during the TLS handshake"
+
 /* "127.0.0.1:9092", "[::1]:9092".  text: IO_ADDRESS_TEXT_SIZE bytes; returns text. */
 char *io_address_format(const struct io_address *address, char *text);
 /* The same without brackets and port. */
@@ -74,6 +77,7 @@ struct io_listener_options {
     struct io_address address;
     struct io_tls *tls;    /* NULL: plain; outlives the listener */
     bool share_port;       /* SO_REUSEPORT: one listener per shard on the same port */
+    bool bind_only;        /* tests the port, and takes no connection; close it in the same turn */
     uint32_t handshake_ms; /* a TLS handshake takes no longer */
     /* TLS handshakes in progress, for a listener that unauthenticated clients reach.  They then
      * compute beside the loop (handshake.h).  0: no limit, and the loop computes. */

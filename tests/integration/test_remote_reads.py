@@ -170,7 +170,7 @@ def test_chunks_that_their_readers_have_left_yield_to_a_waiting_fetch(make_clust
             expected = cluster.brokers[1].metric("flotilla_remote_read_bytes_total") + least_bytes
             assert not topic.fetch(0, wait_ms=0)[0]["records"]
             wait_for(lambda expected=expected: cluster.brokers[1].metric("flotilla_remote_read_bytes_total") > expected, "the download")
-    assert wanted.fetch(0, wait_ms=30000)[0]["records"]
+    assert wanted.fetch(0, wait_ms=12000)[0]["records"]
 
 
 def test_a_fetch_passes_objects_without_records(cluster):

@@ -75,6 +75,22 @@ static void policy_and_custom_assignors_forbid_an_upgrade(void **state)
     assert_int_equal(actor_ask(young), WIRE_ERROR_NONE); /* an empty group may always change */
 }
 
+static void an_empty_group_continues_its_epochs(void **state)
+{
+    struct stage *stage = *state;
+    int32_t epoch = 0;
+    for (int i = 0; i < 6; i++) {
+        struct actor *actor = settle(stage, 0, i % 2 == 0 ? ACTOR_MODERN : ACTOR_EAGER, NULL);
+        assert_true(actor->epoch > epoch);
+        epoch = actor->epoch;
+        actor_close(actor);
+        stage_finish_writes(stage);
+        if (i >= 2) {
+            stage_fail_over(stage, 0, STAGE_COMPACTED_LOG);
+        }
+    }
+}
+
 static enum wire_error send_join(struct actor *actor)
 {
     consumer_join(actor->stage->table, &actor->join);
@@ -250,6 +266,19 @@ static void the_next_coordinator_finishes_a_downgrade(void **state)
     assert_int_equal(old->owned, ALL);
 }
 
+static void a_downgrade_repeats_no_epoch(void **state)
+{
+    struct stage *stage = *state;
+    struct actor *old = settle(stage, 0, ACTOR_EAGER, NULL);
+    struct actor *young = actor_start(stage, 1, ACTOR_MODERN);
+    assert_int_equal(actor_ask(young), WIRE_ERROR_NONE);
+    int32_t epoch = young->epoch;
+    actor_close(young); /* before the classic member has heard of that epoch */
+    stage_play(stage, 15);
+    assert_false(stage_view(stage).type == CONSUMER_TYPE_CONSUMER);
+    assert_true(old->epoch > epoch);
+}
+
 static void a_static_member_that_restarts_during_a_downgrade_is_not_fenced(void **state)
 {
     struct stage *stage = *state;
@@ -278,11 +307,34 @@ static void a_classic_generation_outlasts_the_slow_write_of_the_one_before(void 
     assert_int_equal(old->owned, ALL);
 }
 
+static void many_members_leave_with_one_look_at_the_topics(void **state)
+{
+    struct stage *stage = *state;
+    for (int i = 0; i < STAGE_ACTORS; i++) {
+        actor_start(stage, i, ACTOR_MODERN);
+    }
+    stage_play(stage, 10);
+    stage->topics_found = 0;
+    for (int i = 0; i < STAGE_ACTORS - 1; i++) {
+        assert_int_equal(consumer_leave(stage->table, wire_string_from(STAGE_GROUP),
+                                        wire_string_from(stage->actors[i].id),
+                                        wire_string_from(NULL)),
+                         WIRE_ERROR_NONE);
+        actor_crash(&stage->actors[i]);
+    }
+    assert_int_equal(stage->topics_found, 1);
+    stage_finish_writes(stage);
+    stage_fail_over(stage, 0, STAGE_APPLIED);
+    stage_play(stage, 5);
+    assert_int_equal(stage->actors[STAGE_ACTORS - 1].owned, stage_partitions(stage, 1));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         stage_test(a_classic_member_keeps_reading_through_an_upgrade),
         stage_test(an_upgrade_respects_a_cooperative_revocation),
+        stage_test(an_empty_group_continues_its_epochs),
         stage_test(policy_and_custom_assignors_forbid_an_upgrade),
         stage_test(other_applications_share_no_group_with_modern_consumers),
         stage_test(a_consumer_without_room_does_not_upgrade_the_group),
@@ -293,9 +345,11 @@ int main(void)
         stage_test(an_upgrade_keeps_the_partitions_of_an_unknown_topic),
         stage_test(a_join_keeps_the_partitions_of_an_unknown_topic),
         stage_test(a_sync_without_an_unknown_topic_is_not_the_last),
+        stage_test(a_downgrade_repeats_no_epoch),
         stage_test(the_next_coordinator_finishes_a_downgrade),
         stage_test(a_static_member_that_restarts_during_a_downgrade_is_not_fenced),
         stage_test(a_classic_generation_outlasts_the_slow_write_of_the_one_before),
+        stage_test(many_members_leave_with_one_look_at_the_topics),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
