@@ -49,7 +49,7 @@ CODECS = (
           r"\w+_slot_crc|record_type_of|start_record|\w*append_\w+|\w+_encode", "log_record_type"),
     Codec("start-move", LEVEL, "log/positions.c"),
     Codec("index", "INDEX_VERSION", "log/index.c"),
-    Codec("compaction-points", "POINTS_VERSION", "log/compact_points.c"),
+    Codec("compaction-points", "POINTS_VERSION", "log/compaction/compact_points.c"),
     Codec("write-ahead", r"WAL_FORMAT_VERSION_\w+", "log/wal_format.[ch]",
           "crc_of|wal_whole_blocks|wal_generation_position|take_extents",
           rows=r"#define WAL_(?:CONTROL_LOG|STATE_BYTES) .*"),
@@ -62,11 +62,11 @@ CODECS = (
     Codec("delay-progress", "PROGRESS_VERSION", "delay/progress.c", rows=r"control_key\[\] = .*"),
     Codec("consumer-snapshot", "FORMAT", "consumer/snapshot.c"),
     Codec("consumer-records", r"\w+_(KEY|VALUE)_VERSION", "consumer/records.c", "version_of"),
-    Codec("modern-records", "MODERN_RECORD_VERSION", "consumer/modern_kept.c consumer/modern_records.c",
+    Codec("modern-records", "MODERN_RECORD_VERSION", "consumer/modern/modern_kept.c consumer/modern/modern_records.c",
           enums="modern_record_type modern_member_state"),
-    Codec("streams-records", "MODERN_RECORD_VERSION", "consumer/streams_records.c consumer/streams_topology.c",
+    Codec("streams-records", "MODERN_RECORD_VERSION", "consumer/streams/streams_records.c consumer/streams/streams_topology.c",
           enums="streams_record_type"),
-    Codec("share-group-records", "SHARE_RECORD_VERSION", "consumer/share_records.c", enums="share_record_type"),
+    Codec("share-group-records", "SHARE_RECORD_VERSION", "consumer/share/share_records.c", enums="share_record_type"),
     Codec("transaction-snapshot", "SNAPSHOT_VERSION", "txn/snapshot.c"),
     Codec("transaction-records", "(KEY|VALUE)_VERSION", "txn/records.c", enums="txn_status"),
     Codec("registry-records", "CLUSTER_LEVEL_REGISTRY", "registry/record.c", r"key_of|\w*value_of"),
@@ -89,7 +89,7 @@ CODECS = (
           "raft_message_kind log_entry_kind replica_snapshot_status"),
 )
 # These write Kafka's formats, are the means of writing, or keep their bytes in memory.
-NO_OWN_FORMAT = ("wire/", "cli/", "base/", "consumer/migration_bytes.c", "log/bytes.h", "admin/view/filtered_view.c")
+NO_OWN_FORMAT = ("wire/", "cli/", "base/", "consumer/migration/migration_bytes.c", "log/bytes.h", "admin/view/filtered_view.c")
 
 WRITES_NUMBER = r"\b(wire_write_(?!raw|splice)\w+|put_uint\d+|put_big_endian|big_endian_put)\("
 WRITES = rf"{WRITES_NUMBER}|\bwire_write_raw\("

@@ -1,9 +1,9 @@
 #!/usr/bin/env python3
 """Refuses an include that goes up: docs/ARCHITECTURE.md says which module may include which.
 
-A module is a folder of src that holds sources, such as raft or broker/api.  A header whose head has a line
-"Private: ..." is for its own folder, and for the sources right above that folder, which put its parts together.  Any
-other module needs the header itself in its row.
+A module is a folder of src that holds sources, such as raft or broker/api.  A row such as "log/:" makes the
+subfolders without a row part of the module.  A header whose head has a line "Private: ..." is for its own module, and for
+the sources right above it, which put its parts together.  Any other module needs the header itself in its row.
 
 Every build runs this check first and writes a stamp; tools/check_style runs it, too.
 """
@@ -27,8 +27,9 @@ def read_layers(root: pathlib.Path) -> dict[str, set[str]]:
         sys.exit("docs/ARCHITECTURE.md: the layers block is missing")
     layers: dict[str, set[str]] = {}
     for line in block.group(1).splitlines():
-        module, allowed = line.split(":")
-        layers[module] = set()
+        row, allowed = line.split(":")
+        module = row.removesuffix("/")
+        layers[row] = layers[module] = set()
         for name in allowed.split():
             folder = name.removesuffix("*")
             before = [other for other in layers if other.startswith(folder) and other != module]
@@ -36,11 +37,16 @@ def read_layers(root: pathlib.Path) -> dict[str, set[str]]:
     return layers
 
 
+def module_of(folder: str, layers: dict[str, set[str]]) -> str:
+    parent = folder.rpartition("/")[0]
+    return parent if folder not in layers and f"{parent}/" in layers else folder
+
+
 def objection(root: pathlib.Path, module: str, target: str, layers: dict[str, set[str]]) -> str | None:
     """Why a source of the module may not include the target; None: it may."""
     if "/" not in target:
         return f'include "{target}": write "module/file.h"'
-    other = target.rsplit("/", 1)[0]
+    other = module_of(target.rsplit("/", 1)[0], layers)
     if other == module:
         return None
     if other not in layers[module] and target not in layers[module]:
@@ -58,7 +64,7 @@ def check(root: pathlib.Path, report: Report) -> list[pathlib.Path]:
     layers = read_layers(root)
     paths = sorted(path for path in (root / "src").rglob("*") if path.suffix in (".c", ".cc", ".h"))
     for path in paths:
-        module = str(path.parent.relative_to(root / "src"))
+        module = module_of(str(path.parent.relative_to(root / "src")), layers)
         if module not in layers:
             report(path, 1, f"module {module} is not in the layers block of docs/ARCHITECTURE.md")
             continue

@@ -3,7 +3,7 @@
  * shard_service_table.c -- the services of a shard, in the order in which they take each step
  * (state/shard_service.h).
  */
-#include "broker/api/producer_ids.h"
+#include "broker/api/txn/producer_ids.h"
 #include "broker/backup/backup_keeper.h"
 #include "broker/backup/backup_pins.h"
 #include "broker/compaction/partition_compaction.h"

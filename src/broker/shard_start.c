@@ -9,7 +9,7 @@
  * Locality: as each function says.
  */
 #include "base/trace.h"
-#include "broker/api/fetch_session.h"
+#include "broker/api/records/fetch_session.h"
 #include "broker/connection/connection.h"
 #include "broker/connection/descriptor_room.h"
 #include "broker/connection/listener.h"

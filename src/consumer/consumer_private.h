@@ -16,8 +16,8 @@
 #include "base/map.h"
 #include "consumer/consumer.h"
 #include "consumer/kind.h"
-#include "consumer/modern.h"
-#include "consumer/share.h"
+#include "consumer/modern/modern.h"
+#include "consumer/share/share.h"
 
 #define CONSUMER_PROTOCOL_TYPE "consumer"
 #define CONSUMER_MEMBER_ID_PREFIX_BYTES_MAX 200

@@ -9,7 +9,7 @@
  */
 #include "base/memory.h"
 #include "consumer/consumer_private.h"
-#include "consumer/modern_private.h"
+#include "consumer/modern/modern_private.h"
 #include "consumer/pending.h"
 #include "wire/batch.h"
 

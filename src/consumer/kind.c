@@ -5,7 +5,7 @@
  * Locality: the shard of the partition.
  */
 #include "base/assert.h"
-#include "consumer/modern_private.h"
+#include "consumer/modern/modern_private.h"
 
 #include <string.h>
 

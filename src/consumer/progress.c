@@ -6,7 +6,7 @@
 
 #include "base/assert.h"
 #include "consumer/consumer_private.h"
-#include "consumer/modern_private.h"
+#include "consumer/modern/modern_private.h"
 
 bool consumer_assignment_walk(struct wire_bytes assignment,
                               const struct consumer_progress_visitor *visitor, void *context)

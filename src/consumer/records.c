@@ -12,7 +12,7 @@
 #include "base/assert.h"
 #include "base/memory.h"
 #include "consumer/consumer_private.h"
-#include "consumer/modern_private.h"
+#include "consumer/modern/modern_private.h"
 #include "consumer/pending.h"
 #include "wire/batch.h"
 #include "wire/group_metadata_key.h"

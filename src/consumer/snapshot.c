@@ -13,7 +13,7 @@
  */
 #include "base/crc32c.h"
 #include "consumer/consumer_private.h"
-#include "consumer/modern_private.h"
+#include "consumer/modern/modern_private.h"
 #include "consumer/pending.h"
 #include "wire/batch.h"
 #include "wire/marker.h"

@@ -17,7 +17,7 @@
  * Locality: the shard of the partition.
  */
 #include "consumer/consumer_private.h"
-#include "consumer/modern_private.h"
+#include "consumer/modern/modern_private.h"
 #include "consumer/pending.h"
 #include "wire/batch.h"
 

@@ -8,7 +8,7 @@
 #include "base/assert.h"
 #include "base/memory.h"
 #include "consumer/consumer_private.h"
-#include "consumer/modern_private.h"
+#include "consumer/modern/modern_private.h"
 #include "consumer/pending.h"
 
 #include <string.h>

@@ -26,7 +26,7 @@
 #include "base/buf.h"
 #include "io/file.h"
 #include "log/history.h"
-#include "log/wal_mark.h"
+#include "log/wal/wal_mark.h"
 
 #include <stdbool.h>
 #include <stddef.h>

@@ -24,9 +24,9 @@
  * Not here: which broker leads, what commits, what a record means.
  *
  * Invariants: offsets ascend from the log's start without a gap (fillers cover what compaction
- * removed, see log/compaction.h).  Terms never fall.  Opening cuts a batch whose term has no term
- * start in the control log, because such a batch was never acknowledged.  No function truncates
- * entries at or below the commit index that the host set.
+ * removed, see log/compaction/compaction.h).  Terms never fall.  Opening cuts a batch whose term
+ * has no term start in the control log, because such a batch was never acknowledged.  No function
+ * truncates entries at or below the commit index that the host set.
  *
  * Errors: functions return 0 or a negative errno.  -EBADMSG means damage other than a torn write at
  * the end: the log must not be served.
@@ -186,11 +186,11 @@ const struct log_flush_times *log_newest_flush(const struct log *log);
  * function notices progress only when it is called, so call it regularly. */
 uint64_t log_stream_waits_ns(struct log_stream *stream);
 
-/* ---- The write-ahead stream (log/wal.h) ---- */
+/* ---- The write-ahead stream (log/wal/wal.h) ---- */
 
 /* Writes the content of all write-ahead streams in a data directory into the logs, which lie in
  * <logs_folder>/<number>, and closes these streams.  Call it before any log is opened.  May block.
- * After a failure no log may be opened; error says why, and log/wal.h lists the results. */
+ * After a failure no log may be opened; error says why, and log/wal/wal.h lists the results. */
 int log_wal_replay(const char *directory, const char *logs_folder, char *error, size_t error_size);
 
 struct log_wal_options {

@@ -19,7 +19,7 @@
 #include "base/array.h"
 #include "base/assert.h"
 #include "base/memory.h"
-#include "log/compact_pass.h"
+#include "log/compaction/compact_pass.h"
 #include "log/create.h"
 #include "log/state.h"
 #include "log/verify.h"

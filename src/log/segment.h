@@ -17,7 +17,7 @@
 #include "log/checked.h"
 #include "log/index.h"
 #include "log/scan.h"
-#include "log/wal_mark.h"
+#include "log/wal/wal_mark.h"
 
 #include <stdbool.h>
 #include <stdint.h>

@@ -12,7 +12,7 @@
 #ifndef LOG_STATE_H
 #define LOG_STATE_H
 
-#include "log/compact_points.h"
+#include "log/compaction/compact_points.h"
 #include "log/control_log.h"
 #include "log/history.h"
 #include "log/log.h"

@@ -13,7 +13,7 @@
 #include "base/memory.h"
 #include "base/trace.h"
 #include "log/cache.h"
-#include "log/wal.h"
+#include "log/wal/wal.h"
 
 #include <errno.h>
 #include <string.h>

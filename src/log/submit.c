@@ -19,7 +19,7 @@
 #include "log/cache.h"
 #include "log/save_index.h"
 #include "log/stream.h"
-#include "log/wal.h"
+#include "log/wal/wal.h"
 #include "log/works.h"
 
 #include <string.h>

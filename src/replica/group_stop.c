@@ -12,7 +12,7 @@
 #include "base/assert.h"
 #include "base/memory.h"
 #include "base/trace.h"
-#include "log/compaction.h"
+#include "log/compaction/compaction.h"
 #include "replica/manager.h"
 #include "replica/quarantine.h"
 

@@ -19,7 +19,7 @@
 #include "base/crc32c.h"
 #include "base/memory.h"
 #include "base/trace.h"
-#include "log/compaction.h"
+#include "log/compaction/compaction.h"
 #include "replica/manager.h"
 
 #include <string.h>

@@ -5,7 +5,7 @@
 #include "replica/write_ahead.h"
 
 #include "base/trace.h"
-#include "log/wal.h"
+#include "log/wal/wal.h"
 #include "replica/manager.h"
 
 #define LOGS_FOLDER "groups"

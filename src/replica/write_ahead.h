@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * write_ahead.h -- the write-ahead streams of a data directory's groups (log/wal.h).
+ * write_ahead.h -- the write-ahead streams of a data directory's groups (log/wal/wal.h).
  */
 #ifndef REPLICA_WRITE_AHEAD_H
 #define REPLICA_WRITE_AHEAD_H

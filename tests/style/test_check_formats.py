@@ -15,7 +15,7 @@ CHANGES = [
     ("peer_ping.schema", "wire/schemas/peer_ping.schema", "int32", "int64"),
     ("topic_deleted.schema", "wire/schemas/topic_deleted.schema", "flexible 0+", "flexible none"),
     ("index", "log/index.c", "put_uint64(at, summary->end_offset)", "put_uint32(at, summary->end_offset)"),
-    ("write-ahead", "log/wal_format.c", "put_uint64(at, extent->segment_base)", "put_uint64(at, record->position)"),
+    ("write-ahead", "log/wal/wal_format.c", "put_uint64(at, extent->segment_base)", "put_uint64(at, record->position)"),
     ("raft-frame", "replica/frame_format.h", "FRAME_IS_FORCED 0x80", "FRAME_IS_FORCED 0x40"),
     ("control-log", "log/control_log.h", "LOG_RECORD_TRUNCATE,", "LOG_RECORD_OTHER, LOG_RECORD_TRUNCATE,"),
     ("controller-records", "cluster/record.h", "X(TOPIC_DELETED, 3,", "X(TOPIC_DELETED, 30,"),

@@ -9,7 +9,7 @@ CHECK = pathlib.Path(__file__).resolve().parents[2] / "tools/check_layers.py"
 LAYERS = """```layers
 base:
 broker/controller: base
-broker/api: base broker/controller
+broker/api/: base broker/controller
 broker: broker/controller broker/api
 ```
 """
@@ -52,6 +52,13 @@ class CheckLayers(unittest.TestCase):
         status, output = self.check()
         self.assertEqual(status, 1)
         self.assertIn("applier.h is private to src/broker/controller", output)
+
+    def test_a_subfolder_has_the_row_of_its_module(self) -> None:
+        self.write("src/broker/api/group/api_heartbeat.c", '#include "broker/api/audit.h"\n#include "base/list.h"\n')
+        self.assertEqual(self.check(), (0, ""))
+        self.write("src/broker/api/group/api_heartbeat.c", '#include "broker/broker.h"\n')
+        self.write("src/base/list.h", '#include "broker/api/group/group_request.h"\n')
+        self.assertEqual(self.check()[1].count("may not include"), 2)
 
     def test_a_folder_without_a_layer_fails(self) -> None:
         self.write("src/broker/quota/quota.h", "")

@@ -5,7 +5,7 @@
 #include "admin/api/topic_admin.h"
 
 #include "admin/api/kafka_call.h"
-#include "broker/api/config_resource.h"
+#include "broker/api/topic/config_resource.h"
 #include "broker/state/effective_config.h"
 #include "wire/create_partitions.h"
 #include "wire/delete_topics.h"

@@ -7,7 +7,7 @@
 #include "admin/call/shard_query.h"
 #include "admin/call/shard_report.h"
 #include "base/assert.h"
-#include "broker/api/partition_status.h"
+#include "broker/api/topic/partition_status.h"
 #include "broker/controller/controller.h"
 #include "broker/controller/own_profile.h"
 #include "broker/peer/live_brokers.h"

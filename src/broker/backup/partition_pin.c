@@ -6,7 +6,7 @@
 
 #include "broker/partition/partition_state.h"
 #include "broker/partition/partition_tier.h"
-#include "log/compaction.h"
+#include "log/compaction/compaction.h"
 
 bool partition_extent(const struct partition *partition, struct partition_extent *extent)
 {

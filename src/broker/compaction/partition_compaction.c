@@ -15,7 +15,7 @@
 #include "broker/partition/partition_state.h"
 #include "broker/state/broker_shard.h"
 #include "broker/state/data_age.h"
-#include "log/compaction.h"
+#include "log/compaction/compaction.h"
 
 #include <errno.h>
 #include <inttypes.h>

@@ -16,7 +16,7 @@
 #include "broker/peer/peer_link.h"
 #include "broker/route/shard_call.h"
 #include "broker/state/broker_process.h"
-#include "log/compaction.h"
+#include "log/compaction/compaction.h"
 
 #include <inttypes.h>
 #include <stdlib.h>

@@ -10,7 +10,7 @@
 #include "broker/state/broker_shard.h"
 #include "cluster/acl.h"
 #include "cluster/feature.h"
-#include "consumer/modern.h"
+#include "consumer/modern/modern.h"
 #include "io/file.h"
 
 #include <inttypes.h>

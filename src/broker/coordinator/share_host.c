@@ -8,7 +8,7 @@
 #include "broker/coordinator/share_offset_calls.h"
 #include "broker/state/broker_shard.h"
 #include "cluster/feature.h"
-#include "consumer/share.h"
+#include "consumer/share/share.h"
 
 enum wire_error share_host_check_feature(const struct broker_shard *shard)
 {

@@ -38,7 +38,7 @@
 #include "broker/partition/replica_error.h"
 #include "broker/route/leader_table.h"
 #include "broker/state/broker_shard.h"
-#include "log/compaction.h"
+#include "log/compaction/compaction.h"
 
 #define NO_TIMESTAMP (-1)
 

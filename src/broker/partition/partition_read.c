@@ -26,7 +26,7 @@
 #include "broker/partition/partition_tier.h"
 #include "broker/partition/read_replica.h"
 #include "broker/state/broker_shard.h"
-#include "log/compact_prefix.h"
+#include "log/compaction/compact_prefix.h"
 #include "log/fetched.h"
 #include "wire/fetch.h"
 

@@ -8,7 +8,7 @@
  */
 #include "base/assert.h"
 #include "base/crc32c.h"
-#include "consumer/share.h"
+#include "consumer/share/share.h"
 #include "fuzz/fuzz.h"
 #include "unit/consumer/stage.h"
 #include "wire/marker.h"

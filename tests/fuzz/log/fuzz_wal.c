@@ -9,7 +9,7 @@
 #include "base/crc32c.h"
 #include "base/memory.h"
 #include "fuzz/fuzz.h"
-#include "log/wal_format.h"
+#include "log/wal/wal_format.h"
 
 #include <string.h>
 

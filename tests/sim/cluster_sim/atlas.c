@@ -17,7 +17,7 @@
 #include "cluster_sim/rest.h"
 #include "cluster_sim/segment_damage.h"
 #include "cluster_sim/signals.h"
-#include "log/compaction.h"
+#include "log/compaction/compaction.h"
 #include "replica/group.h"
 
 #include <stdio.h>

@@ -20,7 +20,7 @@
 #include "cluster/feature.h"
 #include "cluster_sim/replica_files.h"
 #include "cluster_sim/rest.h"
-#include "log/wal_files.h"
+#include "log/wal/wal_files.h"
 #include "replica/group.h"
 #include "wire/fetch.h"
 

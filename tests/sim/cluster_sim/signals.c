@@ -5,7 +5,7 @@
 #include "cluster_sim/signals.h"
 
 #include "base/arena.h"
-#include "broker/api/partition_status.h"
+#include "broker/api/topic/partition_status.h"
 #include "broker/broker.h"
 #include "broker/controller/controller.h"
 #include "broker/reconcile/vote_watch.h"

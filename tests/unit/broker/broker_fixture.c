@@ -3,11 +3,11 @@
  * broker_fixture.c -- see broker_fixture.h.
  */
 #include "broker_fixture.h"
-#include "broker/api/producer_ids.h"
+#include "broker/api/txn/producer_ids.h"
 #include "broker/coordinator/txn_message.h"
 #include "broker/state/broker_hooks.h"
 
-#include "broker/api/fetch_session.h"
+#include "broker/api/records/fetch_session.h"
 #include "broker/partition/partition.h"
 #include "broker/shard_parts.h"
 #include "broker/state/shard_service.h"

@@ -6,8 +6,8 @@
 #include "loop_turn.h"
 
 #include "base/crc32c.h"
-#include "broker/api/producer_ids.h"
 #include "broker/api/request_table.h"
+#include "broker/api/txn/producer_ids.h"
 #include "broker/compaction/partition_compaction.h"
 #include "broker/connection/client.h"
 #include "broker/partition/appender.h"

@@ -7,7 +7,7 @@
 #include "base/assert.h"
 #include "base/memory.h"
 #include "broker/route/leader_table.h"
-#include "log/compaction.h"
+#include "log/compaction/compaction.h"
 #include "log/log.h"
 #include "log/write_age.h"
 #include "replica/replica.h"

@@ -5,7 +5,7 @@
  * one with full fetches.
  */
 #include "base/prng.h"
-#include "broker/api/fetch_session.h"
+#include "broker/api/records/fetch_session.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

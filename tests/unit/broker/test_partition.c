@@ -4,7 +4,7 @@
  * acknowledged records stay readable after a restart, and repeated batches of a producer stay
  * known as duplicates.
  */
-#include "broker/api/fetch_session.h"
+#include "broker/api/records/fetch_session.h"
 #include "broker/backup/partition_pin.h"
 #include "broker/coordinator/txn_message.h"
 #include "broker/partition/partition.h"

@@ -8,7 +8,7 @@
 #ifndef TESTS_UNIT_CONSUMER_STAGE_H
 #define TESTS_UNIT_CONSUMER_STAGE_H
 
-#include "consumer/modern.h"
+#include "consumer/modern/modern.h"
 
 #define STAGE_GROUP "readers"
 

@@ -9,7 +9,7 @@
 #ifndef TESTS_UNIT_CONSUMER_STREAM_THREAD_H
 #define TESTS_UNIT_CONSUMER_STREAM_THREAD_H
 
-#include "consumer/streams.h"
+#include "consumer/streams/streams.h"
 #include "stage.h"
 
 struct thread_tasks {

@@ -5,7 +5,7 @@
 #include "coordinator.h"
 
 #include "base/memory.h"
-#include "consumer/modern_private.h"
+#include "consumer/modern/modern_private.h"
 #include "wire/batch.h"
 
 #include <setjmp.h>

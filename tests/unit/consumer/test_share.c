@@ -5,7 +5,7 @@
 #include "stage.h"
 
 #include "base/prng.h"
-#include "consumer/share.h"
+#include "consumer/share/share.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

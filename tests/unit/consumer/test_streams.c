@@ -3,7 +3,7 @@
  * test_streams.c -- streams groups (KIP-1071), step by step.
  */
 #include "consumer/progress.h"
-#include "consumer/streams_topology.h"
+#include "consumer/streams/streams_topology.h"
 #include "stream_thread.h"
 #include "wire/batch.h"
 

@@ -9,7 +9,7 @@
 #define TESTS_LOG_KEYED_H
 
 #include "base/prng.h"
-#include "log/compaction.h"
+#include "log/compaction/compaction.h"
 
 #define KEYED_DIRECTORY "/data/keyed"
 #define KEYED_TOMBSTONE (-1)

@@ -9,7 +9,7 @@
 #include "log_fixture.h"
 
 #include "base/memory.h"
-#include "log/key_table.h"
+#include "log/compaction/key_table.h"
 #include "log/state.h"
 #include "wire/batch.h"
 

@@ -8,7 +8,7 @@
 
 #include "base/crc32c.h"
 #include "base/memory.h"
-#include "log/wal_deferred.h"
+#include "log/wal/wal_deferred.h"
 #include "wire/batch.h"
 
 #include <errno.h>

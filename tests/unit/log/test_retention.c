@@ -6,7 +6,7 @@
 #include "fake_io.h"
 #include "log_fixture.h"
 
-#include "log/compaction.h"
+#include "log/compaction/compaction.h"
 #include "log/state.h"
 
 #include <errno.h>

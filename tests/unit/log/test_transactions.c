@@ -10,8 +10,8 @@
 
 #include "base/memory.h"
 #include "base/prng.h"
-#include "log/compact_prefix.h"
-#include "log/compaction.h"
+#include "log/compaction/compact_prefix.h"
+#include "log/compaction/compaction.h"
 #include "wire/marker.h"
 
 #include <errno.h>

@@ -8,9 +8,9 @@
 #include "log_fixture.h"
 #include "wal_shard.h"
 
-#include "log/compaction.h"
+#include "log/compaction/compaction.h"
 #include "log/stream.h"
-#include "log/wal.h"
+#include "log/wal/wal.h"
 
 #include <errno.h>
 #include <setjmp.h>

@@ -12,7 +12,7 @@
 
 #include "base/memory.h"
 #include "base/trace.h"
-#include "log/wal.h"
+#include "log/wal/wal.h"
 
 #include <errno.h>
 #include <setjmp.h>

@@ -2,7 +2,7 @@
  *
  * test_wal_reserve.c -- the size of a stream's reserve follows the free space and the file system.
  */
-#include "log/wal_reserve.h"
+#include "log/wal/wal_reserve.h"
 
 #include <errno.h>
 #include <setjmp.h>

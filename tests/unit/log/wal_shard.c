@@ -7,7 +7,7 @@
 #include "fake_io.h"
 #include "log_fixture.h"
 
-#include "log/wal.h"
+#include "log/wal/wal.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,0 +1,20 @@
+# Consumer groups, streams groups and their offsets.
+broker_sources += files(
+  'api_consumer_group_describe.c',
+  'api_consumer_group_heartbeat.c',
+  'api_delete_groups.c',
+  'api_describe_groups.c',
+  'api_find_coordinator.c',
+  'api_heartbeat.c',
+  'api_join_group.c',
+  'api_leave_group.c',
+  'api_list_groups.c',
+  'api_measure_lag.c',
+  'api_offset_commit.c',
+  'api_offset_delete.c',
+  'api_offset_fetch.c',
+  'api_streams_group_describe.c',
+  'api_streams_group_heartbeat.c',
+  'api_sync_group.c',
+  'group_request.c',
+)

@@ -1,0 +1,132 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * api_alter_share_group_offsets.c -- AlterShareGroupOffsets (KIP-932): sets the start offsets of a
+ * share group without members.  A restore also gives the state behind them, in a tagged field.
+ *
+ * Locality: the shard of the request, except for the section that says otherwise.
+ */
+#include "broker/access/access.h"
+#include "broker/api/api.h"
+#include "broker/api/audit.h"
+#include "broker/api/group/group_request.h"
+#include "broker/coordinator/share_host.h"
+#include "broker/coordinator/share_offset_calls.h"
+#include "consumer/share/share.h"
+#include "share/records.h"
+#include "wire/alter_share_group_offsets.h"
+
+#define NO_START_OFFSET (-1) /* the group begins by share.auto.offset.reset again */
+
+struct alter_work {
+    struct coordinator_call call; /* first; an error stands for all partitions */
+    struct share_change change;
+    struct share_offset_calls calls; /* one for each offset of the change */
+    struct alter_share_group_offsets_response response;
+};
+
+static void respond(struct coordinator_call *call)
+{
+    struct alter_work *work = container_of(call, struct alter_work, call);
+    struct alter_share_group_offsets_response *response = &work->response;
+    const struct share_offset_item *item = work->calls.items;
+    response->error_code = (int16_t)call->item.head.error;
+    response->error_message = wire_string_from(share_host_explain(call->item.head.error));
+    if (response->error_code != WIRE_ERROR_NONE) {
+        response->responses_count = 0;
+    }
+    for (int32_t i = 0; i < response->responses_count; i++) {
+        struct alter_share_group_offsets_response_topic *topic = &response->responses[i];
+        bool is_changed = false;
+        for (int32_t j = 0; j < topic->partitions_count; j++, item++) {
+            topic->topic_id = item->topic_id;
+            topic->partitions[j].error_code = (int16_t)item->error;
+            is_changed = is_changed || item->error == WIRE_ERROR_NONE;
+        }
+        if (is_changed) {
+            audit_change(call->request, "reset share group %.*s in topic %.*s",
+                         call->item.key.length, call->item.key.data, topic->topic_name.length,
+                         topic->topic_name.data);
+        }
+    }
+    alter_share_group_offsets_respond(call->request, response);
+}
+
+/* ---- On the coordinator's shard ---- */
+
+static void were_reset(struct share_offset_calls *calls)
+{
+    coordinator_item_done(&container_of(calls, struct alter_work, calls)->call.item,
+                          WIRE_ERROR_NONE);
+}
+
+static void claimed(struct share_change *change)
+{
+    struct alter_work *work = container_of(change, struct alter_work, change);
+    if (change->error != WIRE_ERROR_NONE) {
+        coordinator_item_done(&work->call.item, change->error);
+        return;
+    }
+    for (int32_t i = 0; i < change->offset_count; i++) {
+        const struct consumer_offset *offset = &change->offsets[i];
+        bool is_invalid = offset->error == WIRE_ERROR_NONE && offset->offset < NO_START_OFFSET;
+        work->calls.items[i] = (struct share_offset_item){
+            .call.action = offset->offset >= 0 ? SHARE_OFFSET_RESET : SHARE_OFFSET_DELETE,
+            .call.start_offset = offset->offset >= 0 ? offset->offset : 0,
+            .call.state = work->calls.items[i].call.state,
+            .topic_id = offset->topic_id,
+            .partition = offset->partition,
+            .error = is_invalid ? WIRE_ERROR_INVALID_REQUEST : offset->error,
+        };
+    }
+    share_offset_calls_start(scatter_item_shard(&work->call.item.head), &work->calls);
+}
+
+/* The resets bypass this coordinator's log, so only a confirmed one may find the group empty. */
+static void perform(struct coordinator_item *item, void *table)
+{
+    share_claim_partitions(table, &container_of(item, struct alter_work, call.item)->change);
+}
+
+/* ---- The request ---- */
+
+void api_alter_share_group_offsets(struct request *request,
+                                   struct alter_share_group_offsets_request *body)
+{
+    static const struct coordinator_operation operation = {GROUP_OPERATION, .perform = perform,
+                                                           .confirms_first = true};
+    size_t count = alter_share_group_offsets_request_partitions(body);
+    struct consumer_offset *offsets = request_allocate(request, count, sizeof *offsets);
+    struct share_offset_item *items =
+        offsets != NULL ? request_allocate(request, count, sizeof *items) : NULL;
+    struct alter_work *work =
+        items != NULL ? coordinator_call_new(request, body, sizeof *work) : NULL;
+    if (work == NULL) {
+        return;
+    }
+    if (!alter_share_group_offsets_response_init_for(&work->response, body, &request->arena)) {
+        request_drop_over_budget(request);
+        return;
+    }
+    work->change =
+        (struct share_change){.group_id = body->group_id, .offsets = offsets, .done = claimed};
+    work->calls = (struct share_offset_calls){
+        .group_id = body->group_id, .items = items, .count = count, .done = were_reset};
+    bool is_allowed = access_will_pass(request, ACCESS_GROUP, body->group_id);
+    for (int32_t i = 0; is_allowed && i < body->topics_count; i++) {
+        const struct alter_share_group_offsets_request_topic *topic = &body->topics[i];
+        enum wire_error denial = access_check(request, ACCESS_TOPIC, topic->topic_name);
+        for (int32_t k = 0; k < topic->partitions_count; k++) {
+            const struct alter_share_group_offsets_request_partition *given = &topic->partitions[k];
+            bool is_invalid = denial == WIRE_ERROR_NONE && given->state.length > 0 &&
+                              !share_state_starts_at(given->state, given->start_offset);
+            items[work->change.offset_count].call.state = given->state;
+            offsets[work->change.offset_count++] =
+                (struct consumer_offset){.topic = topic->topic_name,
+                                         .partition = given->partition_index,
+                                         .offset = given->start_offset,
+                                         .error = is_invalid ? WIRE_ERROR_INVALID_REQUEST : denial};
+        }
+    }
+    work->call.item.head.error = share_host_check_feature(request->shard);
+    group_member_send(&work->call, &operation, body->group_id, respond);
+}

@@ -1,0 +1,37 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * delay_access.c -- see delay_access.h.
+ */
+#include "broker/api/topic/delay_access.h"
+
+#include "base/memory.h"
+#include "broker/access/access.h"
+#include "broker/route/topic_place.h"
+#include "cluster/plan.h"
+
+#include <string.h>
+
+bool delay_access_check(const struct request *request, const struct cluster_topic *topic,
+                        const struct topic_config_entry *entry, struct cluster_problem *problem)
+{
+    if (!wire_string_equal((struct wire_string){entry->name, entry->name_length}, "delay.target") ||
+        entry->value_length <= 0) {
+        return true;
+    }
+    const struct topic_config_row *row = topic_config_find(entry->name, (size_t)entry->name_length);
+    char *target = topic_config_trimmed(row, entry->value, (size_t)entry->value_length);
+    bool stays = topic != NULL && strcmp(target, topic_config_text(&topic->config, row->name)) == 0;
+    bool is_allowed =
+        stays || *target == '\0' ||
+        (access_check_topic(request, ACL_OPERATION_WRITE, wire_string_from(target)) ==
+             WIRE_ERROR_NONE &&
+         (topic == NULL || access_check_topic(request, ACL_OPERATION_READ,
+                                              topic_place_name(topic)) == WIRE_ERROR_NONE));
+    memory_free(target);
+    if (!is_allowed) {
+        plan_refuse(problem, WIRE_ERROR_TOPIC_AUTHORIZATION_FAILED,
+                    "delay.target needs the right Write on the target, and Read on a topic that "
+                    "exists already.");
+    }
+    return is_allowed;
+}

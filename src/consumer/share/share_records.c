@@ -1,0 +1,192 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * share_records.c -- encodes a share group as records of __consumer_offsets, in Kafka's formats.
+ *
+ * Locality: the shard of the partition.
+ */
+#include "base/assert.h"
+#include "consumer/share/share_private.h"
+#include "wire/modern_target_epoch.h"
+#include "wire/share_group_current.h"
+#include "wire/share_group_epoch.h"
+#include "wire/share_group_member.h"
+#include "wire/share_group_topics.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+static const struct wire_string nameless;
+
+struct encoder {
+    const struct consumer_group *group;
+    struct wire_batch_writer *batch;
+    struct arena arena; /* without a limit */
+    struct wire_writer value;
+};
+
+static struct wire_writer *begin_value(struct encoder *encoder)
+{
+    wire_writer_init(&encoder->value, 128);
+    wire_write_int16(&encoder->value, SHARE_RECORD_VERSION);
+    return &encoder->value;
+}
+
+static void add(struct encoder *encoder, enum share_record_type type, struct wire_string name)
+{
+    modern_kept_write(encoder->group, (int16_t)type, name, &encoder->value, encoder->batch);
+    arena_reset(&encoder->arena);
+}
+
+/* ---- Members ---- */
+
+static void encode_profile(struct encoder *encoder, const struct modern_member *member)
+{
+    const struct share_group_member_record record = {
+        .rack_id = consumer_text_view(&member->rack),
+        .client_id = consumer_text_view(&member->client_id),
+        .client_host = consumer_text_view(&member->client_host),
+        .subscribed_topic_names = modern_names_list(&member->topics, &encoder->arena),
+        .subscribed_topic_names_count = member->topics.count,
+    };
+    share_group_member_record_encode(&record, SHARE_RECORD_VERSION, begin_value(encoder));
+}
+
+static void encode_current(struct encoder *encoder, const struct modern_member *member)
+{
+    struct modern_assignment listed;
+    bool fits = modern_partitions_list(&member->assigned, &encoder->arena, &listed);
+    ensure(fits);
+    struct share_group_current_record_topic_partitions *topics =
+        arena_allocate_array(&encoder->arena, (size_t)listed.topic_count, sizeof topics[0]);
+    for (int32_t i = 0; i < listed.topic_count; i++) {
+        topics[i].topic_id = listed.topics[i].topic_id;
+        topics[i].partitions = listed.topics[i].partitions;
+        topics[i].partitions_count = listed.topics[i].partition_count;
+    }
+    const struct share_group_current_record record = {
+        member->epoch, member->previous_epoch, MODERN_MEMBER_STABLE, topics, listed.topic_count};
+    share_group_current_record_encode(&record, SHARE_RECORD_VERSION, begin_value(encoder));
+}
+
+static void write_member(struct encoder *encoder, const struct modern_member *member)
+{
+    struct wire_string id = consumer_text_view(&member->id);
+    if ((member->unwritten_types & 1u << MODERN_RECORD_MEMBER) != 0) {
+        encode_profile(encoder, member);
+        add(encoder, SHARE_RECORD_MEMBER, id);
+    }
+    if ((member->unwritten_types & 1u << MODERN_RECORD_TARGET) != 0) {
+        modern_encode_target(member, &encoder->arena, begin_value(encoder));
+        add(encoder, SHARE_RECORD_TARGET, id);
+    }
+    if ((member->unwritten_types & 1u << MODERN_RECORD_CURRENT) != 0) {
+        encode_current(encoder, member);
+        add(encoder, SHARE_RECORD_CURRENT, id);
+    }
+}
+
+/* ---- Topics ---- */
+
+static int compare_topics(const void *left, const void *right)
+{
+    return memcmp(&(*(const struct share_topic *const *)left)->id,
+                  &(*(const struct share_topic *const *)right)->id, sizeof(struct uuid));
+}
+
+/* Appends the partitions of the topic that have this readiness, if there are any. */
+static void list_partitions(struct arena *arena, const struct share_topic *topic,
+                            enum share_readiness readiness,
+                            struct share_group_topics_record_topic_partitions *rows,
+                            int32_t *row_count)
+{
+    struct share_group_topics_record_topic_partitions *row = &rows[*row_count];
+    *row = (struct share_group_topics_record_topic_partitions){
+        topic->id, consumer_text_view(&topic->name),
+        arena_allocate_array(arena, (size_t)topic->partition_count, sizeof(int32_t)), 0};
+    for (int32_t i = 0; i < topic->partition_count; i++) {
+        if (topic->partitions[i] == readiness) {
+            row->partitions[row->partitions_count++] = i;
+        }
+    }
+    *row_count += row->partitions_count > 0;
+}
+
+/* The same topics give the same bytes on every coordinator. */
+static void encode_topics(struct encoder *encoder)
+{
+    struct arena *arena = &encoder->arena;
+    const struct map *table = &encoder->group->share->topics;
+    const struct share_topic **topics =
+        arena_allocate_array(arena, table->count, sizeof(struct share_topic *));
+    size_t position = 0;
+    for (size_t i = 0; i < table->count; i++) {
+        topics[i] = map_next(table, &position);
+    }
+    qsort(topics, table->count, sizeof(struct share_topic *), compare_topics);
+    struct share_group_topics_record record = {
+        .initializing_topics =
+            arena_allocate_array(arena, table->count, sizeof *record.initializing_topics),
+        .initialized_topics =
+            arena_allocate_array(arena, table->count, sizeof *record.initialized_topics),
+        .deleting_topics =
+            arena_allocate_array(arena, table->count, sizeof *record.deleting_topics),
+    };
+    for (size_t i = 0; i < table->count; i++) {
+        if (topics[i]->is_deleting) {
+            record.deleting_topics[record.deleting_topics_count++] =
+                (struct share_group_topics_record_topic){topics[i]->id,
+                                                         consumer_text_view(&topics[i]->name)};
+            continue;
+        }
+        list_partitions(arena, topics[i], SHARE_PARTITION_CLAIMED, record.initializing_topics,
+                        &record.initializing_topics_count);
+        list_partitions(arena, topics[i], SHARE_PARTITION_READY, record.initialized_topics,
+                        &record.initialized_topics_count);
+    }
+    share_group_topics_record_encode(&record, SHARE_RECORD_VERSION, begin_value(encoder));
+}
+
+bool share_topics_are_kept(const struct consumer_group *group)
+{
+    const struct modern_kept *kept = modern_kept_find(group, SHARE_RECORD_TOPICS, nameless);
+    if (kept == NULL || group->share->has_unwritten_topics) {
+        return false;
+    }
+    struct encoder encoder = {.group = group};
+    arena_init(&encoder.arena, SIZE_MAX);
+    encode_topics(&encoder);
+    bool is_same =
+        (size_t)kept->value.length == wire_writer_length(&encoder.value) &&
+        memcmp(kept->value.data, encoder.value.buf->data, (size_t)kept->value.length) == 0;
+    wire_writer_free(&encoder.value);
+    arena_free(&encoder.arena);
+    return is_same;
+}
+
+/* ---- The group ---- */
+
+void share_write_changes(struct consumer_group *group, struct wire_batch_writer *batch)
+{
+    struct modern_group *modern = group->modern;
+    struct encoder encoder = {.group = group, .batch = batch};
+    arena_init(&encoder.arena, SIZE_MAX);
+    modern_write_departures(modern, batch);
+    const struct share_group_epoch_record epoch = {modern->epoch, (int64_t)modern->metadata_hash};
+    share_group_epoch_record_encode(&epoch, SHARE_RECORD_VERSION, begin_value(&encoder));
+    add(&encoder, SHARE_RECORD_EPOCH, nameless);
+    const struct modern_target_epoch_record target = {modern->target_epoch, modern->target_ms};
+    modern_target_epoch_record_encode(&target, SHARE_RECORD_VERSION, begin_value(&encoder));
+    add(&encoder, SHARE_RECORD_TARGET_EPOCH, nameless);
+    if (group->share->has_unwritten_topics) {
+        group->share->has_unwritten_topics = false;
+        encode_topics(&encoder);
+        add(&encoder, SHARE_RECORD_TOPICS, nameless);
+    }
+    struct list_node *node;
+    while ((node = list_take_first(&modern->unwritten)) != NULL) {
+        struct modern_member *member = container_of(node, struct modern_member, unwritten_node);
+        write_member(&encoder, member);
+        member->unwritten_types = 0;
+    }
+    arena_free(&encoder.arena);
+}

@@ -1,0 +1,255 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * share_topics.c -- has the state of a share group made in its partitions, and deleted there.
+ *
+ * The log names a partition before a task makes its state, and names a deletion before a task
+ * begins it.  So the next coordinator finds all state, and completes every deletion.
+ *
+ * Locality: the shard of the partition.
+ */
+#include "base/array.h"
+#include "base/assert.h"
+#include "base/memory.h"
+#include "consumer/share/share_private.h"
+
+#include <string.h>
+
+#define RETRY_MS 1000
+
+/* ---- The table of topics ---- */
+
+struct share_topic *share_topic_find(const struct consumer_group *group, const struct uuid *id)
+{
+    return map_get_bytes(&group->share->topics, id, sizeof *id);
+}
+
+struct share_topic *share_topic_make(struct consumer_group *group, const struct uuid *id,
+                                     struct wire_string name, int32_t partition_count)
+{
+    struct share_topic *topic = share_topic_find(group, id);
+    if (topic == NULL) {
+        topic = memory_allocate(sizeof *topic);
+        *topic = (struct share_topic){.group = group, .id = *id, .name = consumer_text_of(name)};
+        map_put_bytes(&group->share->topics, &topic->id, sizeof topic->id, topic);
+    }
+    if (partition_count > topic->partition_count) {
+        uint8_t *partitions = memory_allocate_zeroed((size_t)partition_count);
+        if (topic->partition_count > 0) {
+            memcpy(partitions, topic->partitions, (size_t)topic->partition_count);
+        }
+        memory_free(topic->partitions);
+        topic->partitions = partitions;
+        topic->partition_count = partition_count;
+    }
+    return topic;
+}
+
+void share_topic_free(struct share_topic *topic)
+{
+    const struct share_host *host = &topic->group->table->share_host;
+    if (topic->is_task_away) {
+        host->cancel_task(host->owner, &topic->task);
+    }
+    memory_free(topic->task.partitions);
+    memory_free(topic->partitions);
+    consumer_text_free(&topic->name);
+    memory_free(topic);
+}
+
+void share_note_topics(struct consumer_group *group)
+{
+    group->share->has_unwritten_topics = true;
+    group->share->has_work = true;
+    group->journal.has_changes = true;
+    consumer_group_wake_at(group, group->table->now_ms);
+}
+
+void share_remove_topics(struct consumer_group *group,
+                         bool (*is_over)(const struct share_topic *topic))
+{
+    struct share_group *share = group->share;
+    struct share_topic **over = NULL;
+    size_t count = 0;
+    size_t capacity = 0;
+    size_t position = 0;
+    struct share_topic *topic;
+    while ((topic = map_next(&share->topics, &position)) != NULL) {
+        if (is_over(topic)) {
+            array_reserve(over, capacity, count + 1);
+            over[count++] = topic;
+        }
+    }
+    for (size_t i = 0; i < count; i++) {
+        map_take_bytes(&share->topics, &over[i]->id, sizeof over[i]->id);
+        share_topic_free(over[i]);
+        share->claimed_epoch = 0; /* a member may have subscribed to the topic meanwhile */
+        share_note_topics(group);
+    }
+    memory_free(over);
+}
+
+static void claim_subscribed(struct consumer_group *group)
+{
+    const struct modern_host *host = &group->table->modern_host;
+    size_t position = 0;
+    const struct modern_name *name;
+    while ((name = map_next(&group->modern->names, &position)) != NULL) {
+        struct modern_topic found;
+        if (!host->topic_by_name(host->owner, consumer_text_view(&name->text), &found)) {
+            continue;
+        }
+        struct share_topic *topic =
+            share_topic_make(group, &found.id, found.name, found.partition_count);
+        for (int32_t i = 0; !topic->is_deleting && i < found.partition_count; i++) {
+            group->share->has_work |= topic->partitions[i] == SHARE_PARTITION_CLAIMED;
+            if (topic->partitions[i] == SHARE_PARTITION_UNUSED) {
+                topic->partitions[i] = SHARE_PARTITION_CLAIMED;
+                share_note_topics(group);
+            }
+        }
+    }
+    group->share->claimed_epoch = group->modern->epoch;
+}
+
+/* ---- Tasks ---- */
+
+void share_task_return(struct share_task *task)
+{
+    struct share_topic *topic = container_of(task, struct share_topic, task);
+    require(topic->is_task_away);
+    topic->is_task_away = false;
+    consumer_group_wake_at(topic->group, topic->group->table->now_ms);
+}
+
+static void take_result(struct share_topic *topic)
+{
+    struct consumer_group *group = topic->group;
+    struct share_task *task = &topic->task;
+    for (int32_t i = 0; task->deletes == topic->is_deleting && i < task->partition_count; i++) {
+        if (!task->partitions[i].is_done) {
+            topic->retry_ms = group->table->now_ms + RETRY_MS;
+        } else if (task->deletes) {
+            topic->partitions[task->partitions[i].index] = SHARE_PARTITION_UNUSED;
+        } else {
+            topic->partitions[task->partitions[i].index] = SHARE_PARTITION_READY;
+            group->modern->is_outdated |= group->modern->member_count > 0;
+            group->modern->next_target_ms = 0;
+            share_note_topics(group);
+        }
+    }
+    memory_free(task->partitions);
+    task->partitions = NULL;
+}
+
+static bool is_due(const struct share_topic *topic, int32_t partition)
+{
+    return topic->is_deleting ? topic->partitions[partition] != SHARE_PARTITION_UNUSED
+                              : topic->partitions[partition] == SHARE_PARTITION_CLAIMED;
+}
+
+static int32_t count_due(const struct share_topic *topic)
+{
+    int32_t count = 0;
+    for (int32_t i = 0; i < topic->partition_count; i++) {
+        count += is_due(topic, i);
+    }
+    return count;
+}
+
+static bool is_deleted(const struct share_topic *topic)
+{
+    return topic->is_deleting && topic->task.partitions == NULL && count_due(topic) == 0;
+}
+
+/* Only a deletion, or a subscriber of the topic, needs a task. */
+static bool needs_task(const struct share_topic *topic)
+{
+    const struct modern_host *host = &topic->group->table->modern_host;
+    const struct map *names = &topic->group->modern->names;
+    struct modern_topic found;
+    return (topic->is_deleting ||
+            (host->topic_by_id(host->owner, &topic->id, &found) &&
+             map_get_bytes(names, found.name.data, (size_t)found.name.length) != NULL)) &&
+           count_due(topic) > 0;
+}
+
+static void start_task(struct share_topic *topic)
+{
+    const struct share_host *host = &topic->group->table->share_host;
+    struct share_task *task = &topic->task;
+    *task = (struct share_task){
+        .group_id = consumer_text_view(&topic->group->id),
+        .topic_id = topic->id,
+        .deletes = topic->is_deleting,
+        .partitions = memory_allocate((size_t)count_due(topic) * sizeof task->partitions[0]),
+    };
+    for (int32_t i = 0; i < topic->partition_count; i++) {
+        if (is_due(topic, i)) {
+            task->partitions[task->partition_count++] = (struct share_task_partition){i, false};
+        }
+    }
+    topic->is_task_away = true;
+    host->start_task(host->owner, task);
+}
+
+static void start_tasks(struct consumer_group *group)
+{
+    int64_t now_ms = group->table->now_ms;
+    bool are_kept = share_topics_are_kept(group);
+    group->share->has_work = false;
+    size_t position = 0;
+    struct share_topic *topic;
+    while ((topic = map_next(&group->share->topics, &position)) != NULL) {
+        bool is_needed = !topic->is_task_away && needs_task(topic);
+        group->share->has_work |= is_needed || topic->is_task_away;
+        if (is_needed && are_kept && now_ms >= topic->retry_ms) {
+            start_task(topic);
+        } else if (is_needed) {
+            consumer_group_wake_at(group, topic->retry_ms);
+        }
+    }
+}
+
+/* A consumer that is no member can make state in any partition, so a deletion covers them all. */
+static void plan_deletion(struct share_topic *topic)
+{
+    const struct modern_host *host = &topic->group->table->modern_host;
+    struct modern_topic found;
+    if (host->topic_by_id(host->owner, &topic->id, &found)) {
+        (void)share_topic_make(topic->group, &found.id, found.name, found.partition_count);
+    }
+    for (int32_t i = 0; i < topic->partition_count; i++) {
+        topic->partitions[i] = SHARE_PARTITION_CLAIMED;
+    }
+    topic->is_deletion_planned = true;
+}
+
+static void take_results(struct consumer_group *group)
+{
+    size_t position = 0;
+    struct share_topic *topic;
+    while ((topic = map_next(&group->share->topics, &position)) != NULL) {
+        if (topic->task.partitions != NULL && !topic->is_task_away) {
+            take_result(topic);
+        }
+        if (topic->is_deleting && !topic->is_deletion_planned) {
+            plan_deletion(topic);
+        }
+    }
+    share_remove_topics(group, is_deleted);
+}
+
+void share_advance_topics(struct consumer_group *group)
+{
+    struct share_group *share = group->share;
+    if (share->has_work) {
+        take_results(group);
+    }
+    modern_update_epoch(group->modern);
+    if (share->claimed_epoch != group->modern->epoch) {
+        claim_subscribed(group);
+    }
+    if (share->has_work) {
+        start_tasks(group);
+    }
+}
