@@ -50,7 +50,7 @@ CODECS = (
     Codec("start-move", LEVEL, "log/positions.c"),
     Codec("index", "INDEX_VERSION", "log/index.c"),
     Codec("compaction-points", "POINTS_VERSION", "log/compaction/compact_points.c"),
-    Codec("write-ahead", r"WAL_FORMAT_VERSION_\w+", "log/wal_format.[ch]",
+    Codec("write-ahead", r"WAL_FORMAT_VERSION_\w+", "log/wal/wal_format.[ch]",
           "crc_of|wal_whole_blocks|wal_generation_position|take_extents",
           rows=r"#define WAL_(?:CONTROL_LOG|STATE_BYTES) .*"),
     Codec("snapshot", "SNAPSHOT_VERSION", "log/snapshot.c"),
