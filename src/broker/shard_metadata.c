@@ -160,6 +160,7 @@ static void follow_change(struct broker_shard *state, const struct cluster_chang
         reconciler_hurry(state->reconciler);
         break;
     case CLUSTER_CHANGE_NONE:
+    case CLUSTER_CHANGE_IDS_SKIPPED:
     case CLUSTER_CHANGE_PRODUCER_IDS:
         break;
     }

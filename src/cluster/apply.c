@@ -21,6 +21,7 @@
 #include "wire/broker_registered.h"
 #include "wire/broker_unregistered.h"
 #include "wire/directory_given_up.h"
+#include "wire/ids_skipped.h"
 #include "wire/partition_reassigned.h"
 #include "wire/partitions_added.h"
 #include "wire/producer_ids_allocated.h"
@@ -505,7 +506,7 @@ static bool apply_reassignment_completed(struct cluster_metadata *metadata,
     return true;
 }
 
-/* ---- Producer ids ---- */
+/* ---- Ids ---- */
 
 static bool apply_producer_ids_allocated(struct cluster_metadata *metadata,
                                          struct wire_cursor *cursor, int16_t version,
@@ -524,6 +525,23 @@ static bool apply_producer_ids_allocated(struct cluster_metadata *metadata,
     change->producer_id_first = metadata->next_producer_id;
     change->producer_id_count = record.count;
     metadata->next_producer_id += record.count;
+    return true;
+}
+
+static bool apply_ids_skipped(struct cluster_metadata *metadata, struct wire_cursor *cursor,
+                              int16_t version, struct cluster_change *change)
+{
+    struct ids_skipped_record record;
+    if (!ids_skipped_record_decode(&record, version, cursor)) {
+        return false;
+    }
+    if (metadata->next_producer_id > INT64_MAX - record.producer_ids ||
+        metadata->next_group_id > (uint64_t)INT64_MAX - record.group_ids) {
+        return refuse(change, WIRE_ERROR_POLICY_VIOLATION);
+    }
+    change->kind = CLUSTER_CHANGE_IDS_SKIPPED;
+    metadata->next_group_id += record.group_ids;
+    metadata->next_producer_id += record.producer_ids;
     return true;
 }
 
@@ -547,6 +565,8 @@ static apply_function function_of_kind(uint16_t kind)
         return apply_topic_config_changed;
     case CLUSTER_RECORD_PRODUCER_IDS_ALLOCATED:
         return apply_producer_ids_allocated;
+    case CLUSTER_RECORD_IDS_SKIPPED:
+        return apply_ids_skipped;
     case CLUSTER_RECORD_PARTITION_REASSIGNED:
         return apply_partition_reassigned;
     case CLUSTER_RECORD_REASSIGNMENT_COMPLETED:

@@ -161,6 +161,7 @@ enum cluster_change_kind {
     CLUSTER_CHANGE_TOPIC_DELETED,
     CLUSTER_CHANGE_PARTITIONS_ADDED,
     CLUSTER_CHANGE_TOPIC_CONFIG,
+    CLUSTER_CHANGE_IDS_SKIPPED, /* groups with these ids count as deleted */
     CLUSTER_CHANGE_PRODUCER_IDS,
     CLUSTER_CHANGE_REASSIGNMENT, /* begun, altered, cancelled or complete */
     CLUSTER_CHANGE_BROKER_REMOVED,
@@ -422,6 +423,8 @@ struct cluster_move {
 size_t cluster_plan_evacuation(const struct cluster_metadata *metadata,
                                const uint32_t *live_brokers, size_t live_broker_count,
                                struct cluster_move *moves, size_t moves_max);
+/* Writes the first record after a recovery of the controller group. */
+void cluster_plan_skip_ids(const struct cluster_metadata *metadata, struct wire_writer *record);
 void cluster_plan_allocate_producer_ids(const struct cluster_metadata *metadata, uint32_t broker_id,
                                         int32_t count, struct wire_writer *record,
                                         struct cluster_problem *problem);

@@ -34,6 +34,7 @@ cluster_sources = files(
   'plan_quotas.c',
   'plan_reassign_partition.c',
   'plan_register_broker.c',
+  'plan_skip_ids.c',
   'plan_topic_rules.c',
   'producer_ids.c',
   'quota.c',

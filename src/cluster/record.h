@@ -36,7 +36,8 @@
     X(QUOTAS_CHANGED, 17, quotas_changed, LOG_AND_SNAPSHOT)                                        \
     X(FEATURES_RAISED, 18, features_raised, LOG_AND_SNAPSHOT)                                      \
     X(GROUP_CONFIG_CHANGED, 19, group_config_changed, LOG_AND_SNAPSHOT)                            \
-    X(TIERING_STATE, 20, tiering_state, SNAPSHOT)
+    X(TIERING_STATE, 20, tiering_state, SNAPSHOT)                                                  \
+    X(IDS_SKIPPED, 21, ids_skipped, LOG)
 
 enum cluster_record_kind {
 #define X(name, number, schema, place) CLUSTER_RECORD_##name = number,

@@ -158,6 +158,14 @@ bool raft_is_recovering(const struct raft *raft)
     return raft->recovery != NULL || raft->comparison != NULL;
 }
 
+uint64_t raft_recovery_index(const struct raft *raft)
+{
+    const struct raft_membership *previous = &raft->membership_previous;
+    uint16_t kept = bits_of(previous, raft->membership.voters, raft->membership.voter_count);
+    uint32_t removed = count_left(previous, kept);
+    return 2 * removed >= raft_max(previous->voter_count, 1) ? raft->membership_index : 0;
+}
+
 void raft_recovery_end(struct raft *raft)
 {
     raft_comparison_end(raft);

@@ -207,6 +207,12 @@ bool replica_group_is_recovering(const struct replica_group *group)
     return group->state == GROUP_RUNNING && raft_is_recovering(group->raft);
 }
 
+bool replica_group_ends_with_recovery(const struct replica_group *group)
+{
+    uint64_t index = group->state == GROUP_RUNNING ? raft_recovery_index(group->raft) : 0;
+    return index > 0 && index > log_index_before(group->log, log_next_offset(group->log));
+}
+
 bool replica_group_is_voteless(const struct replica_group *group, uint32_t broker_id)
 {
     return group->state == GROUP_RUNNING && raft_is_voteless(group->raft, broker_id);

@@ -26,6 +26,9 @@ enum replica_result replica_group_recover_from_newest(struct replica_group *grou
                                                       bool with_effect);
 /* Returns true while a recovery runs. */
 bool replica_group_is_recovering(const struct replica_group *group);
+/* Returns true when a recovery may have lost committed records, and the log has got no record
+ * since. The answer comes from the log, so it outlasts restarts and elections. */
+bool replica_group_ends_with_recovery(const struct replica_group *group);
 /* Returns true when the broker is a voter of the group but has reported that its vote was lost with
  * its disk. */
 bool replica_group_is_voteless(const struct replica_group *group, uint32_t broker_id);

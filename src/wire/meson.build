@@ -97,6 +97,7 @@ wire_messages = [
   'peer_ping',
   'produce',
   'producer_ids_allocated',
+  'ids_skipped',
   'quotas_changed',
   'raft_frame',
   'readmit_replica',

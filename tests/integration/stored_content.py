@@ -3,7 +3,7 @@
 Run as a program, it makes an archive for released/ with any build of the broker:
 
     /usr/bin/python3 tests/integration/stored_content.py FLOTILLAD ARCHIVE [--no-users] [--no-transactions] [--no-queues] [--no-archive]
-        [--no-registry]
+        [--no-registry] [--no-recovery]
 
 Archives never change, so check() must go on accepting what fill() wrote at any time."""
 import argparse
@@ -187,8 +187,18 @@ def live_in_the_future(broker):
                               FAKETIME="+70y", DONT_FAKE_MONOTONIC=1, NO_FAKE_STAT=1, FAKETIME_FORCE_MONOTONIC_FIX=0)
 
 
+def lose_majority(cluster):
+    """Leaves skipped ids in the controller log."""
+    first, *others = cluster.brokers.values()
+    for broker in others:
+        broker.kill()
+    cluster.tool("cluster", "recover", "--lost", "2,3", "--yes", "--data-directory", first.directory, timeout=200)
+    for broker in others:
+        broker.replace_disk()
+    cluster.wait_until_ready()
+
+
 def make_archive(cluster, path, has_transactions, has_queues, has_archive):
-    cluster.start()
     cluster.brokers[3].replace_disk()  # leaves a given-up directory
     cluster.wait_until_ready()
     fill(cluster)
@@ -232,6 +242,7 @@ def main():
     parser.add_argument("--no-queues", action="store_true", help="for builds without share groups")
     parser.add_argument("--no-archive", action="store_true", help="for builds without mirror topics and tiered storage")
     parser.add_argument("--no-registry", action="store_true", help="for builds without the schema registry")
+    parser.add_argument("--no-recovery", action="store_true", help="for builds whose recovery skips no ids")
     options = parser.parse_args()
     with tempfile.TemporaryDirectory() as directory:
         cluster = Cluster(directory, registry=not options.no_registry, **CONFIG, **({} if options.no_users else USERS))
@@ -245,6 +256,9 @@ def main():
         if not options.no_archive:
             stored_archive.use_archive(cluster)
         try:
+            cluster.start()
+            if not options.no_recovery:
+                lose_majority(cluster)
             make_archive(cluster, options.archive, not options.no_transactions, not options.no_queues, not options.no_archive)
         finally:
             cluster.end()

@@ -3,6 +3,7 @@
 import pytest
 
 from cluster import Broker, wait_for
+from levels import NEWEST
 from messages import Client
 from transactional import first_error
 
@@ -79,9 +80,9 @@ def create_on_broker_4(broker, topic):
 
 
 @pytest.fixture
-def learner_ahead(make_cluster):
+def learner_ahead(make_cluster, request):
     """Brokers 2 and 3 are lost.  Broker 4 has no vote, and holds a topic whose creation broker 1 has missed."""
-    cluster = make_cluster(size=3, tls=False).start()
+    cluster = make_cluster(size=3, tls=False, founding_level=getattr(request, "param", NEWEST)).start()
     cluster.extra["controllers"] = f"[{', '.join(f'{n}@{b.host}:{b.peer_port}' for n, b in cluster.brokers.items())}]"
     first, learner = cluster.brokers[1], cluster.brokers.setdefault(4, Broker(cluster, 4))
     learner.start()
@@ -90,6 +91,7 @@ def learner_ahead(make_cluster):
     assert first.stop() == 0
     wait_for(lambda: create_on_broker_4(learner, TOPIC) in (0, TOPIC_ALREADY_EXISTS), "the topic exists")
     produce(cluster, MESSAGES)
+    cluster.forgotten_producer_id = new_producer_id(learner)
     cluster.brokers[2].kill()
     cluster.brokers[3].kill()
     first.start()
@@ -118,6 +120,38 @@ def test_a_recovery_needs_every_broker_running_or_declared_lost(learner_ahead):
 
 
 @pytest.mark.slow
+def test_a_new_topic_gets_no_group_id_of_a_forgotten_one(learner_ahead):
+    first, learner = learner_ahead.brokers[1], learner_ahead.brokers[4]
+    learner.kill()
+    recover(learner_ahead, 1, "2,3", "--yes", "--allow-offline")
+    first.kill()
+    first.start()
+    learner.start()
+    wait_for(lambda: not (learner.directory / "groups/1001").exists() and first.is_ready(), "the replica is gone")
+    wait_for(lambda: create_on_broker_4(first, TOPIC) == TOPIC_ALREADY_EXISTS, "the topic exists")
+    produce(learner_ahead, ["new"])
+    assert consume(learner_ahead) == ["new"]
+    assert (learner.directory / "groups/1001001").exists()
+
+
+def new_producer_id(broker):
+    def ask():
+        with Client(broker.kafka_port) as client:
+            answer = client.ask("init_producer_id", 2, transactional_id=None)
+        return answer["error_code"] == 0 and answer
+    return wait_for(ask, "a producer id")["producer_id"]
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("learner_ahead", [6, NEWEST], indirect=True)
+def test_a_new_producer_gets_no_forgotten_id(learner_ahead):
+    learner_ahead.brokers[4].kill()
+    recover(learner_ahead, 1, "2,3,4", "--yes")
+    assert new_producer_id(learner_ahead.brokers[1]) > learner_ahead.forgotten_producer_id
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("learner_ahead", [6], indirect=True)
 def test_a_forgotten_replica_does_not_serve_a_new_topic(learner_ahead):
     first, learner = learner_ahead.brokers[1], learner_ahead.brokers[4]
     learner.kill()
@@ -135,6 +169,7 @@ def test_a_forgotten_replica_does_not_serve_a_new_topic(learner_ahead):
 
 
 @pytest.mark.slow
+@pytest.mark.parametrize("learner_ahead", [6], indirect=True)
 def test_a_forgotten_replica_is_removed_when_other_brokers_get_its_group(learner_ahead):
     learner = learner_ahead.brokers[4]
     learner.kill()

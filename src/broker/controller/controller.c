@@ -64,16 +64,41 @@ static enum wire_error error_of(enum replica_result result)
     return result == REPLICA_FULL ? WIRE_ERROR_REQUEST_TIMED_OUT : WIRE_ERROR_NOT_CONTROLLER;
 }
 
+static enum replica_result append(struct controller *controller, const struct buf *value,
+                                  uint64_t *base_offset)
+{
+    if (controller->group == NULL || !controller->leadership.is_leader) {
+        return REPLICA_NOT_RUNNING;
+    }
+    struct buf *batch = wire_batch_build(NULL, -1, value->data, (int32_t)value->length_bytes,
+                                         io_wall_ms(controller->shard->loop));
+    enum replica_result result =
+        replica_propose(controller->group, batch, batch->data, batch->length_bytes, 1, base_offset);
+    buf_release(batch);
+    return result;
+}
+
+static enum replica_result skip_ids_if_due(struct controller *controller)
+{
+    if (!controller->must_skip_ids) {
+        return REPLICA_OK;
+    }
+    struct wire_writer record;
+    uint64_t base_offset = 0;
+    wire_writer_init(&record, 32);
+    cluster_plan_skip_ids(controller->shard->metadata, &record);
+    struct buf *value = wire_writer_take(&record);
+    enum replica_result result = append(controller, value, &base_offset);
+    buf_release(value);
+    controller->must_skip_ids = result != REPLICA_OK;
+    return result;
+}
+
 static void propose_now(struct controller *controller, struct controller_proposal *proposal)
 {
-    enum replica_result result = REPLICA_NOT_RUNNING;
-    if (controller->group != NULL && controller->leadership.is_leader) {
-        struct buf *value = proposal->value;
-        struct buf *batch = wire_batch_build(NULL, -1, value->data, (int32_t)value->length_bytes,
-                                             io_wall_ms(controller->shard->loop));
-        result = replica_propose(controller->group, batch, batch->data, batch->length_bytes, 1,
-                                 &proposal->base_offset);
-        buf_release(batch);
+    enum replica_result result = skip_ids_if_due(controller);
+    if (result == REPLICA_OK) {
+        result = append(controller, proposal->value, &proposal->base_offset);
     }
     buf_release(proposal->value);
     proposal->value = NULL;
@@ -120,6 +145,7 @@ static void end_of_turn(struct io_turn_hook *hook)
     task_begin("controller");
     struct controller *controller = container_of(hook, struct controller, hook);
     struct list_node *node = NULL;
+    (void)skip_ids_if_due(controller);
     while ((node = list_take_first(&controller->deferred)) != NULL) {
         propose_now(controller, container_of(node, struct controller_proposal, node));
     }

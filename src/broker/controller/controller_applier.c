@@ -23,6 +23,7 @@
 #include "broker/state/broker_end.h"
 #include "broker/state/broker_hooks.h"
 #include "broker/state/broker_process.h"
+#include "replica/recovery.h"
 #include "wire/batch.h"
 
 #include <inttypes.h>
@@ -223,6 +224,11 @@ static void controller_leadership_changed(struct applier *applier,
         end_replay(controller);
     }
     controller->leadership = *leadership;
+    controller->must_skip_ids = leadership->is_leader && controller->group != NULL &&
+                                replica_group_ends_with_recovery(controller->group);
+    if (controller->must_skip_ids) {
+        io_loop_again(controller->shard->loop);
+    }
     if (before.is_leader != leadership->is_leader) {
         trace_info(leadership->is_leader ? "This broker leads the controller group in term %" PRIu64
                                          : "This broker no longer leads the controller group, term "

@@ -130,7 +130,7 @@ static bool is_declared_lost(const struct lost_brokers_order *order, uint32_t br
 }
 
 /* Returns a member of the leaderless controller group that neither responds nor is declared lost,
- * or 0.  Such a broker may know topics whose group ids a recovery would give out again.  A recovery
+ * or 0.  Such a broker may have applied metadata that a recovery would contradict.  A recovery
  * from the newest copy waits for every member by itself. */
 static uint32_t find_offline_member(const struct lost_brokers *lost)
 {

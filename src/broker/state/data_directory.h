@@ -40,7 +40,8 @@
 #define DATA_FORMAT_QUEUES 4         /* no new file; logs and snapshots hold new records */
 #define DATA_FORMAT_ARCHIVE 5        /* the same */
 #define DATA_FORMAT_REGISTRY 6       /* the same */
-#define DATA_FORMAT_NEWEST DATA_FORMAT_REGISTRY
+#define DATA_FORMAT_RECOVERY 7       /* the same */
+#define DATA_FORMAT_NEWEST DATA_FORMAT_RECOVERY
 
 /* A broker that founded the controller group, with the directory that it had then. */
 struct data_directory_founder {

@@ -36,7 +36,8 @@ struct recovery {
 struct report {
     unsigned recoverable, controllers, led, whole, voteless, recovering, leaderless, refusable,
         refused, gone;
-    unsigned offline_id; /* 0: none, or the broker is of a release that does not look */
+    unsigned offline_id; /* 0: none */
+    bool knows_offline;  /* false: the broker is of a release that does not look */
 };
 
 /* ---- Files ---- */
@@ -81,6 +82,7 @@ static bool read_report(const struct recovery *recovery, struct report *report)
                         &report->refusable, &report->refused, &report->gone, &report->offline_id);
     fclose(file);
     unlink(path);
+    report->knows_offline = fields == 11;
     return fields >= 10;
 }
 
@@ -143,13 +145,18 @@ static void print_plan(const struct recovery *recovery, const struct report *rep
     fputs("  - Data that only the lost brokers had is gone for good.  If a remaining copy was\n"
           "    behind, this includes the newest messages, although they were acknowledged, and\n"
           "    the newest committed offsets, topics and configs.\n"
-          "  - The cluster refuses the old data directories of the lost brokers from now on.  A\n"
-          "    broker that comes back with an empty directory is filled again.\n"
-          "  - Every other broker must run now.  If one is down and knows newer topics, their\n"
-          "    records can later appear in new topics.\n"
+          "  - Empty the data directory of a lost broker before it can start again; it is then\n"
+          "    filled anew.  The cluster refuses only the old directories that it knows.\n"
+          "  - Every other broker must keep running.  One that is down may know newer topics.\n"
           "  - A broker that still has its data is not lost: start it instead.  If it runs where\n"
           "    the others cannot reach it, there will be two clusters with contradicting data.\n\n",
           stderr);
+    if (!report->knows_offline) {
+        fputs(
+            "This broker's release does not check that the others run, and may give out producer\n"
+            "ids twice.  Start it with the new release first, or stop all producers now.\n\n",
+            stderr);
+    }
 }
 
 /* Returns TOOL_DONE when the operator confirms, another status after a message. */

@@ -326,6 +326,35 @@ static void replica_without_members_yields_to_no_shorter_log(void **state)
     raft_free(raft);
 }
 
+static uint64_t recovery_index_after(uint32_t voters_before, uint32_t voters_after)
+{
+    static const struct raft_term_span span = {.term = 1, .first_index = 1};
+    const struct raft_state found = {.term = 1,
+                                     .first_index = 1,
+                                     .last_index = 2,
+                                     .spans = &span,
+                                     .span_count = 1,
+                                     .membership = fixture_state(voters_after).membership,
+                                     .membership_index = 2,
+                                     .membership_committed =
+                                         fixture_state(voters_before).membership};
+    struct raft_options options = fixture_options(1);
+    struct raft *raft = raft_new(&options, &found, 0);
+    uint64_t index = raft_recovery_index(raft);
+    raft_free(raft);
+    return index;
+}
+
+static void restarted_node_finds_a_recovery_in_its_log(void **state)
+{
+    (void)state;
+    for (uint32_t before = 1; before <= 5; before++) {
+        for (uint32_t after = 1; after <= before + 1; after++) {
+            assert_int_equal(recovery_index_after(before, after), after > before / 2 ? 0 : 2);
+        }
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -340,6 +369,7 @@ int main(void)
         cmocka_unit_test(only_a_sole_voter_gets_its_vote_by_the_order_of_its_host),
         cmocka_unit_test(vote_that_returns_during_a_comparison_does_not_win_it),
         cmocka_unit_test(winner_must_win_again_under_a_later_order),
+        cmocka_unit_test(restarted_node_finds_a_recovery_in_its_log),
         cmocka_unit_test(winner_that_hears_a_leader_needs_its_proof),
         cmocka_unit_test(replica_without_members_yields_to_no_shorter_log),
     };
