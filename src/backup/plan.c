@@ -12,6 +12,7 @@
 
 #include <inttypes.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #define RANK_OF_GROUPS INT32_MAX
@@ -34,8 +35,10 @@ struct backup_plan {
     uint64_t next_group_id;
     int64_t cut_id;
     enum backup_kind step;
-    int32_t rank;       /* of the partitions that are being noted */
-    uint64_t called_id; /* the Raft group that this step has reached */
+    int32_t rank;        /* of the partitions that are being noted */
+    uint64_t *group_ids; /* of the entries, ascending */
+    size_t group_count;
+    size_t called_count; /* of these, in this step */
     int32_t partition_count;
     int32_t finished_count;
     char obstacle[800];
@@ -188,11 +191,35 @@ void backup_plan_free(struct backup_plan *plan)
         forget_entries(plan);
         memory_free(plan->record.directories);
         buf_release(plan->snapshot);
+        memory_free(plan->group_ids);
         memory_free(plan);
     }
 }
 
 /* ---- Steps ---- */
+
+static int compare_ids(const void *left, const void *right)
+{
+    uint64_t a = *(const uint64_t *)left;
+    uint64_t b = *(const uint64_t *)right;
+    return (a > b) - (a < b);
+}
+
+static void sort_group_ids(struct backup_plan *plan)
+{
+    const struct backup_entry *entry;
+    size_t count = 0;
+    memory_free(plan->group_ids);
+    plan->group_ids = memory_allocate(plan->entries.count * sizeof *plan->group_ids);
+    for (size_t position = 0; (entry = map_next(&plan->entries, &position)) != NULL;) {
+        uint64_t id = (uint64_t)entry->record.raft_group_id;
+        if (id < plan->next_group_id) { /* an earlier back-up may know a forgotten partition */
+            plan->group_ids[count++] = id;
+        }
+    }
+    plan->group_count = count;
+    qsort(plan->group_ids, count, sizeof *plan->group_ids, compare_ids);
+}
 
 /* A group's offsets are noted before the data that they point into, and a delay topic's progress
  * before the target that has received its records.  Schemas come last, so that no record lacks its
@@ -228,7 +255,7 @@ void backup_plan_begin_round(struct backup_plan *plan, const struct cluster_meta
     plan->next_group_id = cluster_next_group_id(metadata);
     plan->cut_id = cut_id;
     plan->step = BACKUP_PIN;
-    plan->called_id = 0;
+    plan->called_count = 0;
     plan->partition_count = plan->finished_count = 0;
     plan->obstacle[0] = '\0';
     size_t position = 0;
@@ -242,6 +269,7 @@ void backup_plan_begin_round(struct backup_plan *plan, const struct cluster_meta
             plan->partition_count += rank != RANK_OF_COORDINATORS;
         }
     }
+    sort_group_ids(plan);
 }
 
 static bool exists(const struct backup_plan *plan, const struct backup_entry *entry)
@@ -265,8 +293,8 @@ static bool is_called(const struct backup_plan *plan, const struct backup_entry 
 struct backup_entry *backup_plan_next(struct backup_plan *plan)
 {
     bool goes_on = plan->obstacle[0] == '\0' || plan->step == BACKUP_RELEASE;
-    while (goes_on && plan->called_id + 1 < plan->next_group_id) {
-        struct backup_entry *entry = map_get(&plan->entries, ++plan->called_id);
+    while (goes_on && plan->called_count < plan->group_count) {
+        struct backup_entry *entry = map_get(&plan->entries, plan->group_ids[plan->called_count++]);
         if (exists(plan, entry) && is_called(plan, entry)) {
             return entry;
         }
@@ -288,7 +316,7 @@ static int32_t rank_below(const struct backup_plan *plan, int32_t limit)
 
 bool backup_plan_advance(struct backup_plan *plan)
 {
-    plan->called_id = 0;
+    plan->called_count = 0;
     if (plan->step == BACKUP_HOLD) {
         plan->rank = RANK_OF_GROUPS;
     } else if (plan->step == BACKUP_NOTE) {
@@ -379,8 +407,8 @@ struct buf *backup_plan_manifest(const struct backup_plan *plan)
     record.metadata =
         (struct wire_bytes){plan->snapshot->data, (int32_t)plan->snapshot->length_bytes};
     record.partitions = memory_allocate(plan->entries.count * sizeof record.partitions[0]);
-    for (uint64_t id = 0; id < plan->next_group_id; id++) {
-        const struct backup_entry *entry = map_get(&plan->entries, id);
+    for (size_t i = 0; i < plan->group_count; i++) {
+        const struct backup_entry *entry = map_get(&plan->entries, plan->group_ids[i]);
         if (exists(plan, entry) && entry->rank != RANK_OF_COORDINATORS) {
             record.partitions[record.partitions_count++] = with_objects(entry);
         }
