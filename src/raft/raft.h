@@ -321,8 +321,9 @@ enum raft_result raft_can_recover_from_newest(const struct raft *raft, const uin
                                               uint32_t lost_count);
 /* Returns true during either kind of recovery. */
 bool raft_is_recovering(const struct raft *raft);
-/* Returns the index of the latest membership if it has no majority of the previous voters, else 0.
- * Only a recovery causes that, or the removal of one of two voters. */
+/* Returns the index of the latest membership if a recovery may have made it, else 0: it lacks a
+ * majority of the previous voters, or has one member.  Removing one of two voters or members looks
+ * the same. */
 uint64_t raft_recovery_index(const struct raft *raft);
 
 /* Retention has removed the beginning of the log, which now starts at first_index.  Invariant:

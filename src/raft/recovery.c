@@ -163,7 +163,10 @@ uint64_t raft_recovery_index(const struct raft *raft)
     const struct raft_membership *previous = &raft->membership_previous;
     uint16_t kept = bits_of(previous, raft->membership.voters, raft->membership.voter_count);
     uint32_t removed = count_left(previous, kept);
-    return 2 * removed >= raft_max(previous->voter_count, 1) ? raft->membership_index : 0;
+    bool lacks_majority = 2 * removed >= raft_max(previous->voter_count, 1);
+    bool has_become_alone = raft->membership.voter_count + raft->membership.learner_count == 1 &&
+                            raft->membership_previous_index < raft->membership_index;
+    return lacks_majority || has_become_alone ? raft->membership_index : 0;
 }
 
 void raft_recovery_end(struct raft *raft)

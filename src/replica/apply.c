@@ -162,13 +162,21 @@ static void read_done(struct log_read *read, int result, const struct log_entry 
     replica_group_unhold(group);
 }
 
+static bool would_hide_recovery(const struct replica_group *group)
+{
+    uint64_t index = group->drops_prefix ? raft_recovery_index(group->raft) : 0;
+    return index > 0 && index > log_index_before(group->log, replica_high_watermark(group));
+}
+
 /* After a start, only a snapshot proves that the removal of a voter has committed.  Without it, a
- * recovery would wait for a broker that has long been gone (raft/recovery.c). */
+ * recovery would wait for a broker that has long been gone (raft/recovery.c).  A snapshot that
+ * drops the log waits for a record after a recovery, because only the log shows that recovery to
+ * the next leader. */
 static void store_removal(struct replica_group *group)
 {
     uint64_t index = raft_removal_index(group->raft);
     if (index > group->snapshot_index && index <= group->applied_index &&
-        group->snapshot_bytes > 0 && !group->has_snapshot_failed) {
+        group->snapshot_bytes > 0 && !group->has_snapshot_failed && !would_hide_recovery(group)) {
         replica_snapshot_renew(group);
     }
 }

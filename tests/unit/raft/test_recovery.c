@@ -348,9 +348,13 @@ static uint64_t recovery_index_after(uint32_t voters_before, uint32_t voters_aft
 static void restarted_node_finds_a_recovery_in_its_log(void **state)
 {
     (void)state;
+    struct raft *founder = new_node(1, 1);
+    assert_int_equal(raft_recovery_index(founder), 0);
+    raft_free(founder);
     for (uint32_t before = 1; before <= 5; before++) {
         for (uint32_t after = 1; after <= before + 1; after++) {
-            assert_int_equal(recovery_index_after(before, after), after > before / 2 ? 0 : 2);
+            assert_int_equal(recovery_index_after(before, after),
+                             after > before / 2 && after > 1 ? 0 : 2);
         }
     }
 }
