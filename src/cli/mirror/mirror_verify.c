@@ -276,9 +276,13 @@ static enum outcome compare(struct comparison *comparison, bool is_compacted)
     return has_unmatched(comparison, outcome) ? settle_unmatched(comparison) : outcome;
 }
 
-/* Returns whether both sides are equal, and adds to the counts. */
-static bool verify_partition(struct mirror *mirror, struct mirror_partition *partition,
-                             int64_t *records, int64_t *lag)
+/* A topic gets the highest verdict of its partitions. */
+enum verdict { VERDICT_EQUAL, VERDICT_UNKNOWN, VERDICT_DIFFERENT };
+static const char *const verdict_names[] = {"equal", "unknown", "different"};
+
+/* Adds to the counts. */
+static enum verdict verify_partition(struct mirror *mirror, struct mirror_partition *partition,
+                                     int64_t *records, int64_t *lag)
 {
     struct comparison comparison;
     enum outcome outcome;
@@ -306,7 +310,10 @@ static bool verify_partition(struct mirror *mirror, struct mirror_partition *par
     *records += comparison.records;
     *lag +=
         MAX(comparison.sides[0].log.end - MAX(comparison.end_offset, comparison.start_offset), 0);
-    return outcome == OUTCOME_COMPARED && comparison.differing_offset < 0;
+    if (outcome == OUTCOME_FAILED) {
+        return VERDICT_UNKNOWN;
+    }
+    return comparison.differing_offset < 0 ? VERDICT_EQUAL : VERDICT_DIFFERENT;
 }
 
 json_t *mirror_verify(struct mirror *mirror)
@@ -321,16 +328,17 @@ json_t *mirror_verify(struct mirror *mirror)
         struct mirror_topic *topic = &mirror->topics[i];
         int64_t records = 0;
         int64_t lag = 0;
-        bool is_equal = true;
+        enum verdict verdict = VERDICT_EQUAL;
         for (int32_t j = 0; topic->is_copied && j < topic->from->partition_count; j++) {
-            is_equal &= verify_partition(mirror, &topic->partitions[j], &records, &lag);
+            enum verdict own = verify_partition(mirror, &topic->partitions[j], &records, &lag);
+            verdict = MAX(verdict, own);
         }
         if (topic->is_copied) {
             json_array_append_new(rows, json_pack("{so si sI sI ss}", "topic",
                                                   tool_json_text(topic->from->name), "partitions",
                                                   topic->from->partition_count, "records",
                                                   (json_int_t)records, "lag", (json_int_t)lag,
-                                                  "result", is_equal ? "equal" : "different"));
+                                                  "result", verdict_names[verdict]));
         }
     }
     return rows;
