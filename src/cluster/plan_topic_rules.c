@@ -54,7 +54,11 @@ static bool is_copy(const struct change *change)
 static const char *conflict_objection(const struct change *change)
 {
     uint32_t present = change->topic != NULL ? change->topic->rules.conflicts : 0;
-    return is_copy(change) ? NULL : topic_conflict_text(change->rules.conflicts & ~present);
+    uint32_t added = change->rules.conflicts & ~present;
+    if (is_copy(change)) { /* but an existing topic may have a feature that its source lacks */
+        added = change->topic != NULL ? topic_conflict_exclusions(added) : 0;
+    }
+    return topic_conflict_text(added);
 }
 
 /* A topic has mirror.source from its creation or never, and loses it for good.  So any copy of the
@@ -85,7 +89,8 @@ static const char *delay_objection(const struct change *change)
     if (cluster_topic_name_error(target, strlen(target)) != NULL) {
         return "delay.target is no valid name of a topic";
     }
-    if (!alters(change, "delay.target") || is_copy(change)) {
+    if (!alters(change, "delay.target") ||
+        (is_copy(change) && !wire_string_equal(change->name, target))) {
         return NULL;
     }
     if (internal_topic_has_name(change->metadata, wire_string_from(target))) {
@@ -145,7 +150,7 @@ static bool passes(const char *objection, struct cluster_problem *problem)
 static bool check_levels(const struct cluster_metadata *metadata, const struct topic_config *config,
                          bool is_of_topic, struct cluster_problem *problem)
 {
-    for (size_t i = 0; i < config->count; i++) {
+    for (size_t i = config->count; i-- > 0;) { /* names delay.target before delay.ms */
         const struct topic_config_row *row = config->overrides[i].row;
         const struct topic_config_traits traits = topic_config_traits_of(row);
         int level = is_of_topic ? traits.topic_level : traits.broker_level;

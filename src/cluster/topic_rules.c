@@ -97,6 +97,11 @@ const char *topic_conflict_text(uint32_t conflicts)
     return NULL;
 }
 
+uint32_t topic_conflict_exclusions(uint32_t conflicts)
+{
+    return conflicts & (BIT(EXCLUSIONS) - 1);
+}
+
 /* ---- Features ---- */
 
 /* The list has no other words than compact and delete. */
@@ -132,7 +137,9 @@ static void set_features(struct topic_rules *rules, const struct topic_facts *fa
         }
     }
     rules->delays = has[TOPIC_FEATURE_DELAY];
-    rules->compacts = has[TOPIC_FEATURE_COMPACTION];
+    /* A default must not compact a tiered topic, nor its restored copy that has no objects yet. */
+    rules->compacts = has[TOPIC_FEATURE_COMPACTION] &&
+                      (asks[TOPIC_FEATURE_COMPACTION] || !asks[TOPIC_FEATURE_TIER]);
     rules->tiers = has[TOPIC_FEATURE_TIER];
     rules->is_mirror = has[TOPIC_FEATURE_MIRROR];
     rules->validates_keys = has[TOPIC_FEATURE_VALIDATION] && of_keys;
@@ -159,9 +166,10 @@ static struct topic_limits local_limits_of(const struct topic_config *config,
 static void set_log_limits(struct topic_rules *rules, const struct topic_config *config)
 {
     const struct topic_limits none = {-1, -1};
-    /* Retention takes the place of a compaction that has yielded. */
-    bool expires =
-        policy_has(config, "delete") || (policy_has(config, "compact") && !rules->compacts);
+    static const char *const policies[2][2] = {{"", "delete"}, {"compact", "compact,delete"}};
+    /* In a delay topic, retention takes the place of compaction. */
+    bool expires = policy_has(config, "delete") || (policy_has(config, "compact") && rules->delays);
+    rules->policy = policies[rules->compacts][expires];
     /* An empty policy leaves the deletion to DeleteRecords. */
     rules->deletes_old = expires || !rules->compacts;
     rules->retention = expires ? limits_of(config, "retention.ms", "retention.bytes") : none;

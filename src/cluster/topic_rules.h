@@ -54,6 +54,7 @@ struct topic_rules {
     int64_t delay_ms;
 
     /* The log: */
+    const char *policy; /* the cleanup.policy in force; static */
     struct topic_limits segment;
     int64_t index_interval_bytes;
     bool deletes_old;              /* whole segments may go; false where only compaction deletes */
@@ -84,6 +85,8 @@ struct topic_rules topic_rules_resolve(const struct topic_facts *facts);
 
 /* Describes the first conflict of a set.  Returns NULL when the set is empty. */
 const char *topic_conflict_text(uint32_t conflicts);
+/* Returns the conflicts of a set in which a feature yields. */
+uint32_t topic_conflict_exclusions(uint32_t conflicts);
 bool topic_feature_yields(enum topic_feature feature, enum topic_feature to);
 
 /* ---- Checks of a batch ---- */

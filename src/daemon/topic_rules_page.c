@@ -88,7 +88,9 @@ void topic_rules_page_print(FILE *out)
     fputs("\nA feature that comes from the brokers' defaults yields without a conflict. A changed "
           "default is never refused for a topic's\nsake, so it can cause one. "
           "The brokers then log a warning, and the topic can still be altered, mirrored and "
-          "restored.\n\n"
+          "restored.\n"
+          "A mirror topic accepts limits that contradict each other, because its source may have "
+          "them.\n\n"
           "## Checks that bind each writer\n\n"
           "Delay topics, mirrors and restores bring records that were acknowledged before, and "
           "that nobody could correct.\n\n",

@@ -209,6 +209,23 @@ def test_a_topic_comes_back_although_a_default_contradicts_it(make_cluster, tmp_
     assert f"local.retention.ms={5 * DAY_MS}" in new.tool("topic", "describe", "week").stdout
 
 
+def test_copies_of_a_tiered_topic_keep_what_a_default_would_compact(make_cluster, tmp_path):
+    keys = {"archive_url": f"file://{tmp_path}/archive", "fault_injection": "true", **SMALL}
+    old, restored, mirrored = (make_cluster(**keys).start() for _ in range(3))
+    values = [str(number) for number in range(10)]
+    create_topic(Brokers.of(old), "keyless", configs={"remote.storage.enable": "true", "segment.bytes": "200"})
+    for value in values:
+        succeed(produce(Brokers.of(old), "keyless", batch([value])))
+    old.tool("cluster", "configure", "log.cleanup.policy=compact")
+    back_up(old)
+    assert "cannot be compacted" in refusal(restored, tmp_path / "archive", "-t", "keyless", "-c", "cleanup.policy=compact")
+    restore(restored, tmp_path / "archive")
+    mirrored.tool("mirror", "run", "--exit", "--from", old.bootstrap)
+    for copy in restored, mirrored:
+        copy.tool("fault", "clean", "keyless")
+        assert Brokers.of(copy).read("keyless") == values
+
+
 def test_only_a_user_whom_no_acl_can_lock_out_restores_acls(make_cluster, tmp_path):
     def start(**keys):
         cluster = secure(make_cluster(authorization="true", **SMALL, **keys), open={}, sasl=SASL_WITHOUT_TLS).start()

@@ -138,6 +138,27 @@ const char *config_value(const struct config_values *configs, const char *name)
     return configs->values[topic_config_find(name, strlen(name)) - topic_config_row(0)];
 }
 
+struct topic_rules config_rules(const struct config_values *configs)
+{
+    struct topic_config own = {0};
+    struct topic_config defaults = {0};
+    for (size_t i = 0; i < topic_config_row_count(); i++) {
+        const struct topic_config_row *row = topic_config_row(i);
+        const char *value = configs->values[i];
+        char reason[256];
+        if (value != NULL &&
+            topic_config_check(row, value, strlen(value), reason, sizeof reason) == NULL) {
+            topic_config_set((configs->overrides >> i & 1) != 0 ? &own : &defaults, row, value,
+                             strlen(value));
+        }
+    }
+    const struct topic_rules rules = topic_rules_resolve(
+        &(struct topic_facts){.own = &own, .defaults = &defaults, .has_archive = true});
+    topic_config_clear(&own);
+    topic_config_clear(&defaults);
+    return rules;
+}
+
 /* ---- Changes ---- */
 
 static int16_t alter(struct admin_client *admin, enum config_resource type, struct wire_string name,

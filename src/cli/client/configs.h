@@ -8,7 +8,7 @@
 #define CLI_CLIENT_CONFIGS_H
 
 #include "cli/client/admin_client.h"
-#include "cluster/topic_config.h"
+#include "cluster/topic_rules.h"
 
 enum config_resource {
     CONFIG_RESOURCE_TOPIC = 2,
@@ -36,6 +36,8 @@ struct config_values *configs_of_topics(struct admin_client *admin,
                                         const struct topic_list *topics);
 /* name: one of the table.  Returns NULL for a config that the broker has not listed. */
 const char *config_value(const struct config_values *configs, const char *name);
+/* Returns the rules of a topic with these configs, on a broker with an archive. */
+struct topic_rules config_rules(const struct config_values *configs);
 
 struct config_change {
     const char *name;

@@ -20,14 +20,19 @@ static bool begins_with(const char *text, const char *prefix)
 }
 
 /* A topic also gets the value that it has from the source's brokers, where the target's differs.
- * Otherwise a longer default retention would be lost. */
+ * Otherwise a longer default retention would be lost.  A compaction that has no effect in the
+ * source is not copied. */
 static int32_t find_changes(const struct config_values *from, const struct config_values *to,
                             struct config_change changes[TOPIC_CONFIG_ROWS_MAX])
 {
+    const struct topic_rules rules = config_rules(from);
     int32_t count = 0;
     for (size_t i = 0; i < topic_config_row_count(); i++) {
         const struct topic_config_row *row = topic_config_row(i);
         const char *value = from->values[i];
+        if (value != NULL && !rules.compacts && strcmp(row->name, "cleanup.policy") == 0) {
+            value = rules.policy;
+        }
         bool is_override = (from->overrides >> i & 1) != 0;
         bool is_set = (to->overrides >> i & 1) != 0;
         bool differs =
@@ -146,8 +151,7 @@ static bool pair_topic(struct mirror *mirror, struct mirror_topic *topic,
         return may_grow && grow(mirror, topic);
     }
     copy_configs(mirror, name, from, to);
-    const char *policy = config_value(from, "cleanup.policy");
-    topic->is_compacted = policy != NULL && strstr(policy, "compact") != NULL;
+    topic->is_compacted = config_rules(from).compacts;
     topic->is_copied = true;
     return false;
 }

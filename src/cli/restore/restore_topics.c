@@ -3,6 +3,7 @@
  * restore_topics.c -- chooses, creates and promotes the topics of a restore; see restore.h.
  */
 #include "cli/client/partitions.h"
+#include "cli/client/topics.h"
 #include "cli/restore/restore.h"
 #include "cli/tool/progress.h"
 #include "cli/tool/units.h"
@@ -156,9 +157,9 @@ static bool is_carried(const struct restored_topic *topic, const struct topic_co
     return is_carried;
 }
 
-static bool create(struct restore *restore, const struct restored_topic *topic,
-                   int16_t replication_factor, const struct config_change *changes,
-                   int32_t change_count)
+static struct topic_settings settings_of(struct restore *restore,
+                                         const struct restored_topic *topic,
+                                         const struct config_change *changes, int32_t change_count)
 {
     const struct cluster_topic *old = topic->old;
     struct config_change *configs =
@@ -173,12 +174,38 @@ static bool create(struct restore *restore, const struct restored_topic *topic,
     for (int32_t i = 0; i < change_count; i++) {
         configs[count++] = changes[i];
     }
+    return (struct topic_settings){
+        .partition_count = 1, .replication_factor = 1, .configs = configs, .config_count = count};
+}
+
+static int16_t validate(struct admin_client *admin, const char *name,
+                        struct topic_settings settings)
+{
+    const struct topic_result *result =
+        topics_create(admin, &admin->bootstrap, &name, 1, &settings, true);
+    return (int16_t)(result == NULL ? WIRE_ERROR_NETWORK_EXCEPTION
+                                    : admin_take_error(admin, result->error, result->message));
+}
+
+static bool create(struct restore *restore, const struct restored_topic *topic,
+                   int16_t replication_factor, const struct config_change *changes,
+                   int32_t change_count)
+{
+    const struct cluster_topic *old = topic->old;
+    const struct topic_settings settings = settings_of(restore, topic, changes, change_count);
+    /* Brokers excuse the conflicts of a mirror topic, so an ordinary topic tests the changes. */
+    if (change_count > 0 &&
+        validate(restore->admin, topic->name, settings_of(restore, topic, NULL, 0)) !=
+            WIRE_ERROR_INVALID_CONFIG &&
+        !restore_is_done(restore, topic->name, validate(restore->admin, topic->name, settings))) {
+        return false;
+    }
     if (replication_factor == 0) {
         replication_factor = (int16_t)cluster_partition_replication_factor(old->partitions);
     }
-    int16_t error =
-        mirror_topic_create(restore->admin, topic->name, topic->source,
-                            (int32_t)old->partition_count, replication_factor, configs, count);
+    int16_t error = mirror_topic_create(restore->admin, topic->name, topic->source,
+                                        (int32_t)old->partition_count, replication_factor,
+                                        settings.configs, settings.config_count);
     if (error == WIRE_ERROR_INVALID_REPLICATION_FACTOR || error == WIRE_ERROR_INVALID_CONFIG) {
         admin_fail(restore->admin, "%s (%s sets another)", restore->admin->error,
                    error == WIRE_ERROR_INVALID_CONFIG ? "--config" : "--replication-factor");
@@ -222,12 +249,6 @@ bool restore_create_topics(struct restore *restore, int16_t replication_factor,
 }
 
 /* ---- Retention ---- */
-
-static int64_t number_of(const struct config_values *configs, const char *name)
-{
-    return config_value(configs, name) != NULL ? strtoll(config_value(configs, name), NULL, 10)
-                                               : -1;
-}
 
 /* Sets *is_exceeded when a partition begins with a record that is older than the limit. */
 static bool check_age(struct admin_client *admin, const struct admin_topic *topic, int64_t limit_ms,
@@ -291,14 +312,11 @@ bool restore_check_retention(struct restore *restore, enum restore_expiry expiry
     bool is_any = false;
     for (int32_t i = 0; all != NULL && i < restore->topic_count; i++) {
         const struct admin_topic *topic = find(restore, &restore->topics[i]);
-        const struct config_values *configs = &all[topic - admin->topics];
-        int64_t limit_ms = number_of(configs, "retention.ms");
-        int64_t limit_bytes = number_of(configs, "retention.bytes");
+        const struct topic_limits limits = config_rules(&all[topic - admin->topics]).retention;
+        int64_t limit_ms = limits.ms;
+        int64_t limit_bytes = limits.bytes;
         bool is_old = false;
         bool is_large = exceeds_size(restore, restore->topics[i].old, limit_bytes);
-        if (has_value(configs, "cleanup.policy", "compact")) {
-            continue;
-        }
         if ((limit_ms >= 0 && limit_ms < units_now_ms() &&
              !check_age(admin, topic, limit_ms, &is_old)) ||
             (is_old && !announce(restore, topic->name, "retention.ms", limit_ms, expiry)) ||

@@ -113,6 +113,7 @@ static void mirror_configs(const char *from, const char *to)
         const char *value = topic_config_override_of(&topic_of(from)->config, row);
         value = value != NULL ? value
                               : topic_config_override_of(cluster_broker_config(metadata, 0), row);
+        value = strcmp(row->name, "cleanup.policy") == 0 ? topic_of(from)->rules.policy : value;
         if (value != NULL && !topic_config_traits_of(row).is_local) {
             char config[128];
             (void)snprintf(config, sizeof config, "%s=%s", row->name, value);
@@ -134,11 +135,13 @@ static void assert_promoted_like(const char *name, const struct topic_rules *sou
 static bool copy_after_change(unsigned own, unsigned defaults)
 {
     const struct topic_rules *rules = &topic_of("source")->rules;
+    bool was_tiered = rules->tiers;
     assert_int_equal(rules->conflicts, 0);
     for (size_t i = 0; i < COUNT(default_choices); i++) {
         assert_true((defaults >> i & 1) == 0 || set_default(0, default_choices[i]));
     }
     assert_true(rules->delays + rules->compacts + rules->tiers <= 1);
+    assert_false(was_tiered && rules->compacts);
     assert_int_equal(create("anew", own, NULL), rules->conflicts == 0);
     assert_true(alter("source", "segment.ms=5"));
 
@@ -199,6 +202,10 @@ static void a_mirror_topic_answers_for_its_local_configs(void **state)
     begin_cluster();
     assert_true(create("t", 0, "mirror.source=cluster") && alter("t", "cleanup.policy=compact"));
     assert_false(alter("t", "remote.storage.enable=true"));
+    assert_true(create("u", 0, "mirror.source=cluster"));
+    assert_false(alter("u", "delay.target=u"));
+    assert_true(alter("u", "remote.storage.enable=true"));
+    assert_false(alter("u", "cleanup.policy=compact"));
     cluster_metadata_free(metadata);
 }
 
