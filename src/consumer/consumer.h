@@ -232,6 +232,10 @@ struct consumer_commit {
     struct consumer_offsets_write write;
 };
 void consumer_commit(struct consumer_table *table, struct consumer_commit *commit);
+/* Returns the first offset that a sender outside the group would set back, or NULL.  Only a step
+ * back tells a tool from a consumer that assigns partitions to itself. */
+const struct consumer_offset *consumer_find_rewind(struct consumer_table *table,
+                                                   const struct consumer_commit *commit);
 
 /* Fetches the committed offset for each of offsets, of which topic, topic_id and partition are
  * filled in. Ignores commits for a deleted topic, even if its name is in use again. */

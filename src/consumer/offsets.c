@@ -210,6 +210,27 @@ enum wire_error consumer_fetch(struct consumer_table *table, struct wire_string 
     return WIRE_ERROR_NONE;
 }
 
+const struct consumer_offset *consumer_find_rewind(struct consumer_table *table,
+                                                   const struct consumer_commit *commit)
+{
+    const struct consumer_group *group = table->leads && commit->generation < 0
+                                             ? consumer_group_find(table, commit->group_id)
+                                             : NULL;
+    for (int32_t i = 0; group != NULL && i < commit->offset_count; i++) {
+        const struct consumer_offset *offset = &commit->offsets[i];
+        const struct kept_offset *kept =
+            offset->is_denied ? NULL
+                              : consumer_offset_find(group, offset->topic, offset->partition);
+        struct uuid topic_id;
+        if (kept != NULL && kept->offset > offset->offset && kept->offset >= 0 &&
+            consumer_offset_state(table, kept, &topic_id) == CONSUMER_PARTITION_PRESENT &&
+            consumer_offset_is_for(offset, &topic_id)) {
+            return offset;
+        }
+    }
+    return NULL;
+}
+
 static int by_topic_and_partition(const void *left, const void *right)
 {
     const struct consumer_offset *a = left;

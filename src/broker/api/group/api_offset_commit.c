@@ -17,24 +17,8 @@ struct commit_work {
     struct coordinator_call call; /* first; an error stands for all offsets */
     struct consumer_commit commit;
     struct offset_commit_response response;
-    const struct consumer_offset *rewound; /* see find_rewind() */
+    const struct consumer_offset *rewound; /* see consumer_find_rewind() */
 };
-
-/* Returns the first offset that a sender outside the group sets back, or NULL.  Only a step back
- * tells a tool from a consumer that assigns partitions to itself. */
-static const struct consumer_offset *find_rewind(struct consumer_table *table,
-                                                 const struct consumer_commit *commit)
-{
-    for (int32_t i = 0; commit->generation < 0 && i < commit->offset_count; i++) {
-        struct consumer_offset kept = commit->offsets[i];
-        if (!kept.is_denied &&
-            consumer_fetch(table, commit->group_id, &kept, 1) == WIRE_ERROR_NONE &&
-            kept.offset > commit->offsets[i].offset && kept.offset >= 0) {
-            return &commit->offsets[i];
-        }
-    }
-    return NULL;
-}
 
 static void audit_rewind(const struct commit_work *work)
 {
@@ -81,7 +65,7 @@ static void committed(struct consumer_commit *commit)
 static void perform(struct coordinator_item *item, void *table)
 {
     struct commit_work *work = container_of(item, struct commit_work, call.item);
-    work->rewound = find_rewind(table, &work->commit);
+    work->rewound = consumer_find_rewind(table, &work->commit);
     consumer_commit(table, &work->commit);
 }
 
