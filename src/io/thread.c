@@ -26,6 +26,9 @@ int io_thread_start(pthread_t *thread, const char *name, size_t stack_bytes,
     sigdelset(&all, SIGILL);
     pthread_sigmask(SIG_SETMASK, &all, &before);
     pthread_attr_init(&attributes);
+#ifdef __SANITIZE_THREAD__
+    stack_bytes += (size_t)1 << 20; /* its thread-local state would leave only 128 KiB */
+#endif
     pthread_attr_setstacksize(&attributes, stack_bytes);
     int error = pthread_create(thread, &attributes, run, argument);
     pthread_attr_destroy(&attributes);

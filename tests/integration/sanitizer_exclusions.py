@@ -8,6 +8,10 @@ EXCLUSIONS = {
         (["address"], "the leak check cannot trace a process that has changed its user"),
     "test_freed_memory.py::test_the_memory_of_deleted_groups_is_returned":
         (["address", "thread"], "the sanitizer replaces the allocator that the test measures"),
+    "test_half_sent_requests.py::test_half_sent_requests_hold_no_more_than_their_bound":
+        (["thread"], "the shadow memory multiplies the size that the test measures"),
+    "test_released.py::test_stored_delay_topics_forward_what_waits_and_repeat_nothing":
+        (["thread"], "libfaketime hides pthread_cond_timedwait from the sanitizer"),
     "test_sandbox.py::test_every_thread_is_filtered_unless_the_sandbox_is_off":
         (["address", "thread"], "the sanitizer needs the forbidden system calls, so the broker filters none"),
 }

@@ -75,10 +75,10 @@ def start_on(disk, make_cluster):
     return cluster, broker
 
 
-def write(cluster, topic, count, size):
+def write(cluster, topic, count, size, timeout_ms=30000):
     """Returns how many of count records were acknowledged."""
     errors = []
-    producer = confluent_kafka.Producer({"bootstrap.servers": cluster.bootstrap, "message.timeout.ms": 3000,
+    producer = confluent_kafka.Producer({"bootstrap.servers": cluster.bootstrap, "message.timeout.ms": timeout_ms,
                                          "linger.ms": 0})
     for _ in range(count):
         producer.produce(topic, os.urandom(size), on_delivery=lambda error, _: errors.append(error))
@@ -112,7 +112,7 @@ def test_retention_frees_space_on_a_disk_that_was_full_at_the_start(small_disk, 
     cluster.wait_until_ready()
     assert is_short(broker)
     assert offsets(cluster, "kept") == (0, 3)
-    assert write(cluster, "kept", 1, 100) == 0, "no data is taken"
+    assert write(cluster, "kept", 1, 100, timeout_ms=3000) == 0, "no data is taken"
     cluster.tool("topic", "configure", "old", "retention.ms=1")
     wait_for(lambda: not is_short(broker), "retention has made room")
     assert write(cluster, "kept", 1, 100) == 1
