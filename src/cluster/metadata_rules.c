@@ -87,7 +87,7 @@ struct cluster_delay_limits cluster_delay_limits(const struct cluster_metadata *
         const struct topic_rules rules =
             topic != NULL ? topic->rules
                           : cluster_rules_of(metadata, &(struct topic_config){0}, false);
-        limits.needs_key = limits.needs_key || rules.compacts;
+        limits.needs_key = limits.needs_key || rules.needs_keys;
         if (rules.message_bytes_max < limits.message_bytes_max) {
             limits.message_bytes_max = rules.message_bytes_max;
         }

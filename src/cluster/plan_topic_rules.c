@@ -55,6 +55,9 @@ static const char *conflict_objection(const struct change *change)
 {
     uint32_t present = change->topic != NULL ? change->topic->rules.conflicts : 0;
     uint32_t added = change->rules.conflicts & ~present;
+    if (change->topic != NULL && !change->topic->rules.compacts && change->rules.compacts) {
+        added |= topic_conflict_exclusions(change->rules.conflicts); /* was harmless so far */
+    }
     if (is_copy(change)) { /* but an existing topic may have a feature that its source lacks */
         added = change->topic != NULL ? topic_conflict_exclusions(added) : 0;
     }

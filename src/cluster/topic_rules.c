@@ -137,6 +137,7 @@ static void set_features(struct topic_rules *rules, const struct topic_facts *fa
         }
     }
     rules->delays = has[TOPIC_FEATURE_DELAY];
+    rules->needs_keys = has[TOPIC_FEATURE_COMPACTION];
     /* A default must not compact a tiered topic, nor its restored copy that has no objects yet. */
     rules->compacts = has[TOPIC_FEATURE_COMPACTION] &&
                       (asks[TOPIC_FEATURE_COMPACTION] || !asks[TOPIC_FEATURE_TIER]);
@@ -171,7 +172,7 @@ static void set_log_limits(struct topic_rules *rules, const struct topic_config 
     bool expires = policy_has(config, "delete") || (policy_has(config, "compact") && rules->delays);
     rules->policy = policies[rules->compacts][expires];
     /* An empty policy leaves the deletion to DeleteRecords. */
-    rules->deletes_old = expires || !rules->compacts;
+    rules->deletes_old = expires || !rules->needs_keys;
     rules->retention = expires ? limits_of(config, "retention.ms", "retention.bytes") : none;
     /* The total retention of a mirror topic rests until the promotion. */
     rules->tier.local = local_limits_of(config, rules->is_mirror ? none : rules->retention);

@@ -43,6 +43,7 @@ struct topic_rules {
     bool validates_values;
 
     /* Appends: */
+    bool needs_keys; /* also where a default asks for compaction, and tiering prevents it */
     bool log_append_time;
     int compression; /* enum wire_compression; -1: as the producer chose */
     int compression_level;

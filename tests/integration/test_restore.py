@@ -218,12 +218,14 @@ def test_copies_of_a_tiered_topic_keep_what_a_default_would_compact(make_cluster
         succeed(produce(Brokers.of(old), "keyless", batch([value])))
     old.tool("cluster", "configure", "log.cleanup.policy=compact")
     back_up(old)
-    assert "cannot be compacted" in refusal(restored, tmp_path / "archive", "-t", "keyless", "-c", "cleanup.policy=compact")
     restore(restored, tmp_path / "archive")
+    renamed = (restored, tmp_path / "archive", "-t", "keyless", "--as", "local", "-c")
+    assert "cannot be compacted" in refusal(*renamed, "cleanup.policy=compact")
+    restore(*renamed, "remote.storage.enable=false")
     mirrored.tool("mirror", "run", "--exit", "--from", old.bootstrap)
-    for copy in restored, mirrored:
-        copy.tool("fault", "clean", "keyless")
-        assert Brokers.of(copy).read("keyless") == values
+    for copy, topic in (restored, "keyless"), (restored, "local"), (mirrored, "keyless"):
+        copy.tool("fault", "clean", topic)
+        assert Brokers.of(copy).read(topic) == values
 
 
 def test_only_a_user_whom_no_acl_can_lock_out_restores_acls(make_cluster, tmp_path):

@@ -123,7 +123,8 @@ static enum wire_error check(const struct append *append, const struct cluster_t
     if (topic->is_internal || topic->rules.is_mirror) {
         return WIRE_ERROR_INVALID_TOPIC_EXCEPTION;
     }
-    bool needs_keys = topic->rules.compacts && topic_check_binds(TOPIC_CHECK_KEYS, append->writer);
+    bool needs_keys =
+        topic->rules.needs_keys && topic_check_binds(TOPIC_CHECK_KEYS, append->writer);
     return needs_keys && append->call.attempts == 0 && lacks_key(append->batch)
                ? WIRE_ERROR_INVALID_RECORD
                : WIRE_ERROR_NONE;

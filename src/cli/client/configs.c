@@ -85,6 +85,17 @@ json_t *configs_of_broker(struct admin_client *admin, struct admin_broker *broke
 
 /* ---- Many topics ---- */
 
+void config_put(struct config_values *configs, struct wire_string name, const char *value,
+                bool is_override)
+{
+    const struct topic_config_row *row = topic_config_find(name.data, wire_string_bytes(name));
+    if (row != NULL) {
+        ptrdiff_t position = row - topic_config_row(0);
+        configs->values[position] = value;
+        configs->overrides |= (uint64_t)is_override << position;
+    }
+}
+
 static void take_values(struct admin_client *admin, struct config_values *configs,
                         const struct describe_configs_response_describe_configs_result *result)
 {
@@ -92,12 +103,9 @@ static void take_values(struct admin_client *admin, struct config_values *config
     for (int32_t i = 0; i < result->configs_count; i++) {
         const struct describe_configs_response_describe_configs_resource_result *config =
             &result->configs[i];
-        const struct topic_config_row *row =
-            topic_config_find(config->name.data, wire_string_bytes(config->name));
-        if (row != NULL && config->value.length >= 0) {
-            ptrdiff_t position = row - topic_config_row(0);
-            configs->values[position] = admin_copy_string(admin, config->value);
-            configs->overrides |= (uint64_t)(config->config_source == SOURCE_TOPIC) << position;
+        if (config->value.length >= 0) {
+            config_put(configs, config->name, admin_copy_string(admin, config->value),
+                       config->config_source == SOURCE_TOPIC);
         }
     }
 }

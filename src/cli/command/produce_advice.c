@@ -8,39 +8,41 @@
 #include "cli/tool/output.h"
 #include "cli/tool/units.h"
 
-#include <stdlib.h>
 #include <string.h>
-#include <strings.h>
 
-/* Returns "" for a config that is not known. */
-static const char *value_of(const json_t *configs, const char *name)
+/* Returns false while the configs are not known.  Configs that the user may not read demand
+ * nothing. */
+static bool read_rules(struct admin_client *admin, const char *topic, struct topic_rules *rules)
 {
-    const char *value = json_string_value(json_object_get(json_object_get(configs, name), "value"));
-    return value != NULL ? value : "";
-}
-
-static json_t *read_configs(struct admin_client *admin, const char *topic)
-{
-    return admin->broker_count > 0 || admin_load_metadata(admin) ? configs_of_topic(admin, topic)
-                                                                 : NULL;
+    json_t *configs = admin->broker_count > 0 || admin_load_metadata(admin)
+                          ? configs_of_topic(admin, topic)
+                          : NULL;
+    struct config_values values = {0};
+    const char *name;
+    json_t *config;
+    config_put(&values, wire_string_from("retention.ms"), "-1", false);
+    json_object_foreach(configs, name, config)
+    {
+        config_put(&values, wire_string_from(name),
+                   json_string_value(json_object_get(config, "value")),
+                   strcmp(json_string_value(json_object_get(config, "source")), "topic") == 0);
+    }
+    *rules = config_rules(&values);
+    bool is_known = configs != NULL;
+    json_decref(configs);
+    return is_known;
 }
 
 bool produce_advice_needs_keys(struct admin_client *admin, const char *topic)
 {
-    json_t *configs = read_configs(admin, topic);
-    bool is_compacted = strstr(value_of(configs, "cleanup.policy"), "compact") != NULL;
-    json_decref(configs);
-    return is_compacted;
+    struct topic_rules rules;
+    return read_rules(admin, topic, &rules) && rules.needs_keys;
 }
 
 bool produce_advice_needs_schema(struct admin_client *admin, const char *topic)
 {
-    json_t *configs = read_configs(admin, topic);
-    bool is_validated =
-        strcasecmp(value_of(configs, "confluent.key.schema.validation"), "true") == 0 ||
-        strcasecmp(value_of(configs, "confluent.value.schema.validation"), "true") == 0;
-    json_decref(configs);
-    return is_validated;
+    struct topic_rules rules;
+    return read_rules(admin, topic, &rules) && (rules.validates_keys || rules.validates_values);
 }
 
 void produce_advice_note(struct produce_advice *advice, const struct message *message)
@@ -66,18 +68,15 @@ void produce_advice_note(struct produce_advice *advice, const struct message *me
 /* Returns false while the configs are not known, as with a topic that is yet to be created. */
 static bool check_topic(struct admin_client *admin, const char *topic, int64_t age_ms)
 {
-    json_t *configs = read_configs(admin, topic);
-    int64_t retention_ms = strtoll(value_of(configs, "retention.ms"), NULL, 10);
-    if (strstr(value_of(configs, "cleanup.policy"), "delete") != NULL &&
-        strcmp(value_of(configs, "message.timestamp.type"), "LogAppendTime") != 0 &&
-        retention_ms >= 0 && age_ms > retention_ms) {
+    struct topic_rules rules;
+    bool is_known = read_rules(admin, topic, &rules);
+    int64_t retention_ms = rules.retention.ms;
+    if (!rules.log_append_time && retention_ms >= 0 && age_ms > retention_ms) {
         tool_fail("%s: the brokers will soon DELETE records, which are up to %s old while "
                   "retention.ms is %s; to keep them, run flotilla topic configure %s "
                   "retention.ms=-1 at once",
                   topic, units_duration(age_ms).text, units_duration(retention_ms).text, topic);
     }
-    bool is_known = configs != NULL;
-    json_decref(configs);
     return is_known;
 }
 

@@ -187,17 +187,34 @@ static int16_t validate(struct admin_client *admin, const char *name,
                                     : admin_take_error(admin, result->error, result->message));
 }
 
+static uint32_t exclusions_of(struct topic_settings settings)
+{
+    struct config_values own = {0};
+    for (int32_t i = 0; i < settings.config_count; i++) {
+        config_put(&own, wire_string_from(settings.configs[i].name), settings.configs[i].value,
+                   true);
+    }
+    return topic_conflict_exclusions(config_rules(&own).conflicts);
+}
+
+/* Brokers excuse the conflicts of a mirror topic, so an ordinary topic tests --config. */
+static bool check_changes(struct restore *restore, const struct restored_topic *topic,
+                          struct topic_settings changed)
+{
+    const struct topic_settings original = settings_of(restore, topic, NULL, 0);
+    bool is_excused = (exclusions_of(changed) & ~exclusions_of(original)) == 0 &&
+                      validate(restore->admin, topic->name, original) == WIRE_ERROR_INVALID_CONFIG;
+    return is_excused ||
+           restore_is_done(restore, topic->name, validate(restore->admin, topic->name, changed));
+}
+
 static bool create(struct restore *restore, const struct restored_topic *topic,
                    int16_t replication_factor, const struct config_change *changes,
                    int32_t change_count)
 {
     const struct cluster_topic *old = topic->old;
     const struct topic_settings settings = settings_of(restore, topic, changes, change_count);
-    /* Brokers excuse the conflicts of a mirror topic, so an ordinary topic tests the changes. */
-    if (change_count > 0 &&
-        validate(restore->admin, topic->name, settings_of(restore, topic, NULL, 0)) !=
-            WIRE_ERROR_INVALID_CONFIG &&
-        !restore_is_done(restore, topic->name, validate(restore->admin, topic->name, settings))) {
+    if (change_count > 0 && !check_changes(restore, topic, settings)) {
         return false;
     }
     if (replication_factor == 0) {
@@ -235,6 +252,30 @@ static bool await_topics(struct restore *restore)
     return false;
 }
 
+/* Tiering and delay keep a default from compacting a topic.  A copy may have neither any more. */
+static bool prevent_compaction(struct restore *restore)
+{
+    const struct config_change policy = {"cleanup.policy", "delete"};
+    const ptrdiff_t position =
+        topic_config_find(policy.name, strlen(policy.name)) - topic_config_row(0);
+    const struct config_values *all = read_configs(restore);
+    for (int32_t i = 0; all != NULL && i < restore->topic_count; i++) {
+        const struct restored_topic *topic = &restore->topics[i];
+        const struct config_values *copy = &all[find(restore, topic) - restore->admin->topics];
+        const struct topic_rules old =
+            topic_rules_resolve(&(struct topic_facts){.own = &topic->old->config,
+                                                      .defaults = &(struct topic_config){0},
+                                                      .has_archive = true});
+        if ((old.tiers || old.delays) && (copy->overrides >> position & 1) == 0 &&
+            config_rules(copy).compacts &&
+            !restore_is_done(restore, topic->name,
+                             configs_change_topic(restore->admin, topic->name, &policy, 1))) {
+            return false;
+        }
+    }
+    return all != NULL;
+}
+
 bool restore_create_topics(struct restore *restore, int16_t replication_factor,
                            const struct config_change *changes, int32_t change_count)
 {
@@ -245,7 +286,7 @@ bool restore_create_topics(struct restore *restore, int16_t replication_factor,
             return false;
         }
     }
-    return await_topics(restore);
+    return await_topics(restore) && prevent_compaction(restore);
 }
 
 /* ---- Retention ---- */

@@ -142,6 +142,8 @@ static bool copy_after_change(unsigned own, unsigned defaults)
     }
     assert_true(rules->delays + rules->compacts + rules->tiers <= 1);
     assert_false(was_tiered && rules->compacts);
+    assert_false(was_tiered && alter("source", "cleanup.policy=compact"));
+    assert_int_equal(rules->needs_keys, ((own | defaults) & 1) != 0 && !rules->delays);
     assert_int_equal(create("anew", own, NULL), rules->conflicts == 0);
     assert_true(alter("source", "segment.ms=5"));
 

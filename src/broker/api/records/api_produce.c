@@ -241,7 +241,7 @@ static enum wire_error check_batch(struct produce_work *work, const struct clust
         item->message = "Internal topics take at most 16 MiB of decompressed records in a request.";
         return WIRE_ERROR_MESSAGE_TOO_LARGE;
     }
-    if (topic->rules.compacts && topic_check_binds(TOPIC_CHECK_KEYS, TOPIC_WRITER_PRODUCER) &&
+    if (topic->rules.needs_keys && topic_check_binds(TOPIC_CHECK_KEYS, TOPIC_WRITER_PRODUCER) &&
         has_null_keys(work, item)) {
         item->message = "The topic is compacted, so every record needs a key.";
         return WIRE_ERROR_INVALID_RECORD;
