@@ -252,26 +252,32 @@ static bool await_topics(struct restore *restore)
     return false;
 }
 
-/* Tiering and delay keep a default from compacting a topic.  A copy may have neither any more. */
+/* Tiering and delay keep a default from compacting a topic.  A copy may have neither any more, or
+ * older brokers that compact it until it has objects.  So it gets the policy that was in force. */
 static bool prevent_compaction(struct restore *restore)
 {
-    const struct config_change policy = {"cleanup.policy", "delete"};
-    const ptrdiff_t position =
-        topic_config_find(policy.name, strlen(policy.name)) - topic_config_row(0);
+    const char *name = "cleanup.policy";
+    const ptrdiff_t position = topic_config_find(name, strlen(name)) - topic_config_row(0);
     const struct config_values *all = read_configs(restore);
     for (int32_t i = 0; all != NULL && i < restore->topic_count; i++) {
         const struct restored_topic *topic = &restore->topics[i];
         const struct config_values *copy = &all[find(restore, topic) - restore->admin->topics];
-        const struct topic_rules old =
-            topic_rules_resolve(&(struct topic_facts){.own = &topic->old->config,
-                                                      .defaults = &(struct topic_config){0},
-                                                      .has_archive = true});
-        if ((old.tiers || old.delays) && (copy->overrides >> position & 1) == 0 &&
-            config_rules(copy).compacts &&
-            !restore_is_done(restore, topic->name,
+        const struct topic_facts facts = {.own = &topic->old->config,
+                                          .defaults = cluster_broker_config(restore->old, 0),
+                                          .has_archive = true};
+        const struct topic_rules old = topic_rules_resolve(&facts);
+        const struct config_change policy = {name, old.policy};
+        bool follows_default = (copy->overrides >> position & 1) == 0;
+        if (!(old.tier.is_enabled || old.delays) || !follows_default ||
+            !config_rules(copy).needs_keys) {
+            continue;
+        }
+        if (!restore_is_done(restore, topic->name,
                              configs_change_topic(restore->admin, topic->name, &policy, 1))) {
             return false;
         }
+        (void)tool_fail("%s: the default would compact restored records, so %s is now \"%s\"",
+                        topic->name, name, old.policy);
     }
     return all != NULL;
 }
