@@ -226,7 +226,7 @@ def test_copies_of_a_tiered_topic_keep_what_a_default_would_compact(make_cluster
     for copy, topic in (restored, "keyless"), (restored, "local"), (mirrored, "keyless"):
         copy.tool("fault", "clean", topic)
         assert Brokers.of(copy).read(topic) == values
-        assert json.loads(copy.tool("topic", "describe", topic, "--json").stdout)["configs"]["cleanup.policy"]["value"] == ""
+        assert json.loads(copy.tool("topic", "describe", topic, "-o", "json").stdout)["configs"]["cleanup.policy"]["value"] == ""
 
 
 def test_only_a_user_whom_no_acl_can_lock_out_restores_acls(make_cluster, tmp_path):
