@@ -423,8 +423,10 @@ struct cluster_move {
 size_t cluster_plan_evacuation(const struct cluster_metadata *metadata,
                                const uint32_t *live_brokers, size_t live_broker_count,
                                struct cluster_move *moves, size_t moves_max);
-/* Writes the first record after a recovery of the controller group. */
-void cluster_plan_skip_ids(const struct cluster_metadata *metadata, struct wire_writer *record);
+/* Writes the first record after the controller group may have lost records.  Brokers delete the
+ * replicas of skipped group ids. */
+void cluster_plan_skip_ids(const struct cluster_metadata *metadata, bool skips_group_ids,
+                           uint64_t random, struct wire_writer *record);
 void cluster_plan_allocate_producer_ids(const struct cluster_metadata *metadata, uint32_t broker_id,
                                         int32_t count, struct wire_writer *record,
                                         struct cluster_problem *problem);

@@ -1,9 +1,11 @@
 """Loses most copies of all partitions for good. An operator then recovers the cluster from the copies that are left."""
 
+import shutil
+
 import pytest
 
 from cluster import Broker, wait_for
-from levels import NEWEST
+from levels import NEWEST, wait_for_level
 from messages import Client
 from transactional import first_error
 
@@ -131,7 +133,7 @@ def test_a_new_topic_gets_no_group_id_of_a_forgotten_one(learner_ahead):
     wait_for(lambda: create_on_broker_4(first, TOPIC) == TOPIC_ALREADY_EXISTS, "the topic exists")
     produce(learner_ahead, ["new"])
     assert consume(learner_ahead) == ["new"]
-    assert (learner.directory / "groups/1001001").exists()
+    assert max(int(path.name) for path in (learner.directory / "groups").iterdir() if path.name.isdigit()) > 10**8
 
 
 def new_producer_id(broker):
@@ -148,6 +150,33 @@ def test_a_new_producer_gets_no_forgotten_id(learner_ahead):
     learner_ahead.brokers[4].kill()
     recover(learner_ahead, 1, "2,3,4", "--yes")
     assert new_producer_id(learner_ahead.brokers[1]) > learner_ahead.forgotten_producer_id
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("size", [1, 3])
+def test_each_restore_of_the_same_snapshots_gives_out_other_producer_ids(make_cluster, size):
+    cluster = make_cluster(size=size, tls=False).start()
+    wait_for_level(cluster, NEWEST)
+    brokers = list(cluster.brokers.values())
+    for broker in brokers:
+        broker.kill()
+        shutil.copytree(broker.directory, f"{broker.directory}.copy")
+    cluster.start()
+    ids = {new_producer_id(brokers[0])}
+    for _ in range(2):
+        for broker in brokers:
+            broker.kill()
+            shutil.rmtree(broker.directory)
+            shutil.copytree(f"{broker.directory}.copy", broker.directory)
+            (broker.directory / "meta").unlink()
+        for broker in brokers:
+            broker.start()
+        order = ("cluster", "recover", "--yes", "--newest-copy", "--data-directory", brokers[0].directory)
+        if size > 1:
+            cluster.tool(*order, timeout=200)
+        cluster.wait_until_ready()
+        ids.add(new_producer_id(brokers[0]))
+    assert len(ids) == 3
 
 
 @pytest.mark.slow

@@ -215,6 +215,15 @@ void controller_fail_proposals(struct list *proposals, enum wire_error error)
     }
 }
 
+/* The only controller needs no recovery to go on from an older copy of its directory. */
+static bool may_have_lost_records(const struct controller *controller)
+{
+    const struct broker_shard *shard = controller->shard;
+    return controller->group != NULL &&
+           (replica_group_ends_with_recovery(controller->group) ||
+            (shard->config->controller_count <= 1 && shard->broker->directory.is_renewed));
+}
+
 static void controller_leadership_changed(struct applier *applier,
                                           const struct applier_leadership *leadership)
 {
@@ -224,8 +233,7 @@ static void controller_leadership_changed(struct applier *applier,
         end_replay(controller);
     }
     controller->leadership = *leadership;
-    controller->must_skip_ids = leadership->is_leader && controller->group != NULL &&
-                                replica_group_ends_with_recovery(controller->group);
+    controller->must_skip_ids = leadership->is_leader && may_have_lost_records(controller);
     if (controller->must_skip_ids) {
         io_loop_again(controller->shard->loop);
     }
