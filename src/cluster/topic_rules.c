@@ -167,10 +167,9 @@ static struct topic_limits local_limits_of(const struct topic_config *config,
 static void set_log_limits(struct topic_rules *rules, const struct topic_config *config)
 {
     const struct topic_limits none = {-1, -1};
-    static const char *const policies[2][2] = {{"", "delete"}, {"compact", "compact,delete"}};
     /* In a delay topic, retention takes the place of compaction. */
     bool expires = policy_has(config, "delete") || (policy_has(config, "compact") && rules->delays);
-    rules->policy = policies[rules->compacts][expires];
+    rules->retention_policy = expires ? "delete" : "";
     /* An empty policy leaves the deletion to DeleteRecords. */
     rules->deletes_old = expires || !rules->needs_keys;
     rules->retention = expires ? limits_of(config, "retention.ms", "retention.bytes") : none;

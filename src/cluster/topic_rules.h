@@ -55,7 +55,7 @@ struct topic_rules {
     int64_t delay_ms;
 
     /* The log: */
-    const char *policy; /* the cleanup.policy in force; static */
+    const char *retention_policy; /* the cleanup.policy in force, without compaction; static */
     struct topic_limits segment;
     int64_t index_interval_bytes;
     bool deletes_old;              /* whole segments may go; false where only compaction deletes */

@@ -209,6 +209,10 @@ def test_a_topic_comes_back_although_a_default_contradicts_it(make_cluster, tmp_
     assert f"local.retention.ms={5 * DAY_MS}" in new.tool("topic", "describe", "week").stdout
 
 
+def policy_of(cluster, topic):
+    return json.loads(cluster.tool("topic", "describe", topic, "-o", "json").stdout)["configs"]["cleanup.policy"]["value"]
+
+
 def test_copies_of_a_tiered_topic_keep_what_a_default_would_compact(make_cluster, tmp_path):
     keys = {"archive_url": f"file://{tmp_path}/archive", "fault_injection": "true", **SMALL}
     old, restored, mirrored = (make_cluster(**keys).start() for _ in range(3))
@@ -226,7 +230,35 @@ def test_copies_of_a_tiered_topic_keep_what_a_default_would_compact(make_cluster
     for copy, topic in (restored, "keyless"), (restored, "local"), (mirrored, "keyless"):
         copy.tool("fault", "clean", topic)
         assert Brokers.of(copy).read(topic) == values
-        assert json.loads(copy.tool("topic", "describe", topic, "-o", "json").stdout)["configs"]["cleanup.policy"]["value"] == ""
+        assert policy_of(copy, topic) == ""
+
+
+def test_copies_are_compacted_only_where_two_defaults_let_the_source_compact(make_cluster, tmp_path):
+    keys = {"archive_url": f"file://{tmp_path}/archive", "topic_defaults": "[remote.storage.enable=true]", **SMALL, "retention_check_ms": 200}
+    old, restored, mirrored = (make_cluster(**keys).start() for _ in range(3))
+    create_topic(Brokers.of(old), "archived", configs={"segment.bytes": "200"})
+    for number in range(10):
+        succeed(produce(Brokers.of(old), "archived", batch([str(number)])))
+    latest_tiered = [{"name": "archived", "partitions": [{"partition_index": 0, "current_leader_epoch": -1, "timestamp": -5}]}]
+    with Client(old.brokers[1].kafka_port) as client:
+        wait_for(lambda: client.ask("list_offsets", 9, replica_id=-1, topics=latest_tiered)["topics"][0]["partitions"][0]["offset"] >= 0,
+                 "a remote segment")
+    old.tool("cluster", "configure", "log.cleanup.policy=compact")
+    old.create_topic("later")
+    back_up(old)
+    restore(restored, tmp_path / "archive")
+    mirrored.tool("mirror", "run", "--exit", "--from", old.bootstrap)
+    for copy in restored, mirrored:
+        assert (policy_of(copy, "archived"), policy_of(copy, "later")) == ("", "compact")
+
+
+def test_the_default_of_the_target_compacts_no_plain_topic(make_cluster, tmp_path):
+    old = make_cluster(archive_url=f"file://{tmp_path}/archive", **SMALL).start()
+    old.create_topic("plain")
+    back_up(old)
+    new = make_cluster(topic_defaults="[cleanup.policy=compact]", **SMALL).start()
+    restore(new, tmp_path / "archive")
+    assert policy_of(new, "plain") == "delete"
 
 
 def test_only_a_user_whom_no_acl_can_lock_out_restores_acls(make_cluster, tmp_path):

@@ -23,7 +23,7 @@ bool partition_extent(const struct partition *partition, struct partition_extent
         .high_watermark = (int64_t)view.high_watermark,
         .committed_offset = (int64_t)log_offset_after(log, view.commit_index),
         .clean_offset = (int64_t)log_compacted_offset(log),
-        .is_compacted = partition->rules.compacts,
+        .is_compacted = partition->rules.compacts && archive_list_count(partition->tier) == 0,
     };
     return true;
 }

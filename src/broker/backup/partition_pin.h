@@ -24,7 +24,7 @@ struct partition_extent {
     /* May lie above the high watermark, and so may that of a follower, which consumers see. */
     int64_t committed_offset;
     int64_t clean_offset; /* log_compacted_offset() */
-    bool is_compacted;
+    bool is_compacted;    /* false also where remote segments hold compaction up */
 };
 
 /* Returns false unless this broker leads the partition and is ready.  Accepts NULL. */

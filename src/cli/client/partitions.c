@@ -12,7 +12,9 @@
 #define TIME_OF_END (-1)
 #define TIME_OF_START (-2)
 #define TIME_OF_LOCAL_START (-4)
+#define TIME_OF_LATEST_TIERED (-5)
 #define LOCAL_START_VERSION 8 /* of ListOffsets */
+#define LATEST_TIERED_VERSION 9
 
 /* ---- Offsets ---- */
 
@@ -52,8 +54,9 @@ static bool request_offsets(struct admin_client *admin, const struct leader_part
         requested[i].partition_index = partition->index;
         requested[i].timestamp = search->time_ms;
     }
-    int16_t version = search->time_ms == TIME_OF_LOCAL_START ? LOCAL_START_VERSION
-                                                             : admin_version_of_list_offsets;
+    int16_t version = search->time_ms == TIME_OF_LOCAL_START     ? LOCAL_START_VERSION
+                      : search->time_ms == TIME_OF_LATEST_TIERED ? LATEST_TIERED_VERSION
+                                                                 : admin_version_of_list_offsets;
     if (!ADMIN_CALL_VERSION(admin, part->leader, list_offsets, version, &request, &response)) {
         return false;
     }
@@ -105,6 +108,22 @@ int64_t *partitions_try_local_starts(struct admin_client *admin,
         admin_allocate(admin, (size_t)partitions->count, sizeof *errors);
     leaders_try(admin, partitions, leaders_short_wait(admin), request_offsets, &search, errors);
     return search.offsets;
+}
+
+bool partitions_try_has_remote(struct admin_client *admin, const struct partition_set *partitions,
+                               bool *has_remote)
+{
+    struct search search = new_search(admin, partitions, TIME_OF_LATEST_TIERED);
+    struct partition_error *errors =
+        admin_allocate(admin, (size_t)partitions->count, sizeof *errors);
+    leaders_try(admin, partitions, leaders_short_wait(admin), request_offsets, &search, errors);
+    bool is_complete = true;
+    *has_remote = false;
+    for (int32_t i = 0; i < partitions->count; i++) {
+        *has_remote |= search.offsets[i] >= 0;
+        is_complete &= errors[i].code == WIRE_ERROR_NONE;
+    }
+    return *has_remote || is_complete;
 }
 
 static bool list(struct admin_client *admin, const struct partition_set *partitions,

@@ -34,6 +34,9 @@ struct offset_range *partitions_try_ranges(struct admin_client *admin,
 /* Returns the first offsets on the leaders' disks. */
 int64_t *partitions_try_local_starts(struct admin_client *admin,
                                      const struct partition_set *partitions);
+/* Finds out whether any partition has remote segments.  Returns false when that stays unknown. */
+bool partitions_try_has_remote(struct admin_client *admin, const struct partition_set *partitions,
+                               bool *has_remote);
 /* The sizes stay unknown to a user without the permission to describe the cluster. */
 struct partition_size *partitions_try_sizes(struct admin_client *admin,
                                             const struct partition_set *partitions);

@@ -5,6 +5,7 @@
  */
 #include "cli/mirror/mirror.h"
 
+#include "cli/client/partitions.h"
 #include "cli/client/topics.h"
 #include "cli/tool/output.h"
 #include "cli/tool/progress.h"
@@ -22,16 +23,16 @@ static bool begins_with(const char *text, const char *prefix)
 /* A topic also gets the value that it has from the source's brokers, where the target's differs.
  * Otherwise a longer default retention would be lost.  A compaction that has no effect in the
  * source is not copied. */
-static int32_t find_changes(const struct config_values *from, const struct config_values *to,
+static int32_t find_changes(const struct mirror_topic *topic, const struct config_values *from,
+                            const struct config_values *to,
                             struct config_change changes[TOPIC_CONFIG_ROWS_MAX])
 {
-    const struct topic_rules rules = config_rules(from);
     int32_t count = 0;
     for (size_t i = 0; i < topic_config_row_count(); i++) {
         const struct topic_config_row *row = topic_config_row(i);
         const char *value = from->values[i];
-        if (value != NULL && !rules.compacts && strcmp(row->name, "cleanup.policy") == 0) {
-            value = rules.policy;
+        if (value != NULL && !topic->is_compacted && strcmp(row->name, "cleanup.policy") == 0) {
+            value = config_rules(from).retention_policy;
         }
         bool is_override = (from->overrides >> i & 1) != 0;
         bool is_set = (to->overrides >> i & 1) != 0;
@@ -48,11 +49,32 @@ static int32_t find_changes(const struct config_values *from, const struct confi
     return count;
 }
 
-static void copy_configs(struct mirror *mirror, const char *name, const struct config_values *from,
-                         const struct config_values *to)
+/* Remote segments hold compaction up, whatever the configs say.  Returns false when the source
+ * cannot tell now. */
+static bool learn_compaction(struct mirror *mirror, struct mirror_topic *topic,
+                             const struct config_values *from)
+{
+    const struct topic_rules rules = config_rules(from);
+    bool has_remote = false;
+    if (rules.compacts && rules.tier.is_enabled) {
+        struct partition_set partitions = {0};
+        partition_set_add_topic(&mirror->source, &partitions, topic->from);
+        if (!partitions_try_has_remote(&mirror->source, &partitions, &has_remote)) {
+            mirror_wait(mirror, "%s: the source does not list its tiered offsets",
+                        topic->from->name);
+            return false;
+        }
+    }
+    topic->is_compacted = rules.compacts && !has_remote;
+    return true;
+}
+
+static void copy_configs(struct mirror *mirror, const struct mirror_topic *topic,
+                         const struct config_values *from, const struct config_values *to)
 {
     struct config_change changes[TOPIC_CONFIG_ROWS_MAX];
-    int32_t count = find_changes(from, to, changes);
+    const char *name = topic->from->name;
+    int32_t count = find_changes(topic, from, to, changes);
     if (count > 0 && mirror->only_reads) {
         mirror_fail(mirror, "%s: the config %s is not that of the source", name, changes->name);
     } else if (count > 0) {
@@ -150,9 +172,10 @@ static bool pair_topic(struct mirror *mirror, struct mirror_topic *topic,
         }
         return may_grow && grow(mirror, topic);
     }
-    copy_configs(mirror, name, from, to);
-    topic->is_compacted = config_rules(from).compacts;
-    topic->is_copied = true;
+    topic->is_copied = learn_compaction(mirror, topic, from);
+    if (topic->is_copied) {
+        copy_configs(mirror, topic, from, to);
+    }
     return false;
 }
 

@@ -252,8 +252,20 @@ static bool await_topics(struct restore *restore)
     return false;
 }
 
-/* Tiering and delay keep a default from compacting a topic.  A copy may have neither any more, or
- * older brokers that compact it until it has objects.  So it gets the policy that was in force. */
+/* The manifest also reflects remote segments and the brokers' config files.  But older brokers
+ * called a partition compacted where tiering or delay prevented it. */
+static bool was_compacted(const struct restore *restore, const struct cluster_topic *old,
+                          const struct topic_rules *rules)
+{
+    bool is_compacted = rules->compacts || !(rules->tier.is_enabled || rules->delays);
+    for (uint32_t i = 0; is_compacted && i < old->partition_count; i++) {
+        is_compacted =
+            manifest_find(restore->manifest, old->partitions[i].raft_group_id)->is_compacted;
+    }
+    return is_compacted;
+}
+
+/* Keeps the target's default from compacting the copy of a topic that was not compacted. */
 static bool prevent_compaction(struct restore *restore)
 {
     const char *name = "cleanup.policy";
@@ -266,9 +278,9 @@ static bool prevent_compaction(struct restore *restore)
                                           .defaults = cluster_broker_config(restore->old, 0),
                                           .has_archive = true};
         const struct topic_rules old = topic_rules_resolve(&facts);
-        const struct config_change policy = {name, old.policy};
+        const struct config_change policy = {name, old.retention_policy};
         bool follows_default = (copy->overrides >> position & 1) == 0;
-        if (!(old.tier.is_enabled || old.delays) || !follows_default ||
+        if (was_compacted(restore, topic->old, &old) || !follows_default ||
             !config_rules(copy).needs_keys) {
             continue;
         }
@@ -277,7 +289,7 @@ static bool prevent_compaction(struct restore *restore)
             return false;
         }
         (void)tool_fail("%s: the default would compact restored records, so %s is now \"%s\"",
-                        topic->name, name, old.policy);
+                        topic->name, name, policy.value);
     }
     return all != NULL;
 }

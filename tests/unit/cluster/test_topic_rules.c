@@ -113,7 +113,9 @@ static void mirror_configs(const char *from, const char *to)
         const char *value = topic_config_override_of(&topic_of(from)->config, row);
         value = value != NULL ? value
                               : topic_config_override_of(cluster_broker_config(metadata, 0), row);
-        value = strcmp(row->name, "cleanup.policy") == 0 ? topic_of(from)->rules.policy : value;
+        if (strcmp(row->name, "cleanup.policy") == 0 && !topic_of(from)->rules.compacts) {
+            value = topic_of(from)->rules.retention_policy;
+        }
         if (value != NULL && !topic_config_traits_of(row).is_local) {
             char config[128];
             (void)snprintf(config, sizeof config, "%s=%s", row->name, value);
