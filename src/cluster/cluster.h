@@ -423,6 +423,9 @@ struct cluster_move {
 size_t cluster_plan_evacuation(const struct cluster_metadata *metadata,
                                const uint32_t *live_brokers, size_t live_broker_count,
                                struct cluster_move *moves, size_t moves_max);
+/* Skips count producer ids, or as many of them as one record can. */
+void cluster_plan_skip_producer_ids(const struct cluster_metadata *metadata, uint64_t count,
+                                    struct wire_writer *record);
 /* Writes the first record after the controller group may have lost records.  Brokers delete the
  * replicas of skipped group ids. */
 void cluster_plan_skip_ids(const struct cluster_metadata *metadata, bool skips_group_ids,

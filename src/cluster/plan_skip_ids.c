@@ -15,19 +15,33 @@
 
 #define SKIPPED_IDS_MIN 100000000u
 
-void cluster_plan_skip_ids(const struct cluster_metadata *metadata, bool skips_group_ids,
-                           uint64_t random, struct wire_writer *record)
+static void write_skip(const struct cluster_metadata *metadata, uint32_t group_ids,
+                       uint32_t producer_ids, struct wire_writer *record)
 {
     if (cluster_feature_level(metadata, CLUSTER_FEATURE_FLOTILLA) >= CLUSTER_LEVEL_RECOVERY) {
-        uint32_t count = SKIPPED_IDS_MIN + (uint32_t)(random % (UINT32_MAX - SKIPPED_IDS_MIN));
-        const struct ids_skipped_record skipped = {.group_ids = skips_group_ids ? count : 0,
-                                                   .producer_ids = count};
+        const struct ids_skipped_record skipped = {.group_ids = group_ids,
+                                                   .producer_ids = producer_ids};
         cluster_record_begin(record, CLUSTER_RECORD_IDS_SKIPPED);
         ids_skipped_record_encode(&skipped, CLUSTER_RECORD_VERSION, record);
     } else {
         const struct producer_ids_allocated_record unowned = {
-            .count = CLUSTER_PRODUCER_IDS_PER_BLOCK_MAX};
+            .count = producer_ids < CLUSTER_PRODUCER_IDS_PER_BLOCK_MAX
+                         ? (int32_t)producer_ids
+                         : CLUSTER_PRODUCER_IDS_PER_BLOCK_MAX};
         cluster_record_begin(record, CLUSTER_RECORD_PRODUCER_IDS_ALLOCATED);
         producer_ids_allocated_record_encode(&unowned, CLUSTER_RECORD_VERSION, record);
     }
+}
+
+void cluster_plan_skip_ids(const struct cluster_metadata *metadata, bool skips_group_ids,
+                           uint64_t random, struct wire_writer *record)
+{
+    uint32_t count = SKIPPED_IDS_MIN + (uint32_t)(random % (UINT32_MAX - SKIPPED_IDS_MIN));
+    write_skip(metadata, skips_group_ids ? count : 0, count, record);
+}
+
+void cluster_plan_skip_producer_ids(const struct cluster_metadata *metadata, uint64_t count,
+                                    struct wire_writer *record)
+{
+    write_skip(metadata, 0, count < UINT32_MAX ? (uint32_t)count : UINT32_MAX, record);
 }

@@ -30,12 +30,8 @@ static void plan_item(struct metadata_write *write, uint32_t item, struct metada
         cluster_plan_restore_credentials(shard->metadata, body, secret, &plan->record,
                                          &plan->problem);
     } else if (body->next_producer_id > next_id) {
-        int64_t count = body->next_producer_id - next_id;
-        if (count > CLUSTER_PRODUCER_IDS_PER_BLOCK_MAX) {
-            count = CLUSTER_PRODUCER_IDS_PER_BLOCK_MAX;
-        }
-        cluster_plan_allocate_producer_ids(shard->metadata, shard->broker_id, (int32_t)count,
-                                           &plan->record, &plan->problem);
+        cluster_plan_skip_producer_ids(shard->metadata,
+                                       (uint64_t)(body->next_producer_id - next_id), &plan->record);
     }
 }
 
