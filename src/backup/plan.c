@@ -79,9 +79,8 @@ static void keep_objects(struct backup_entry *entry, size_t first, size_t end)
 static bool may_continue(const manifest_partition *before, int64_t offset,
                          const struct tell_backup_request *note)
 {
-    bool is_compacted = before->is_compacted || note->is_compacted;
     return note->clean_offset <= offset &&
-           (!is_compacted || note->leader_term == before->leader_term);
+           (!note->is_compacted || note->leader_term == before->leader_term);
 }
 
 /* Keeps the earlier objects that fit the new cut. */
@@ -89,7 +88,9 @@ static void take_note(struct backup_entry *entry, const struct tell_backup_reque
 {
     manifest_partition before = with_objects(entry);
     size_t end = manifest_object_count(&before);
-    if (note->end_offset < before.end_offset) {
+    /* A restore reads is_compacted as the state at the cut, so it cannot stay that of old objects.
+     */
+    if (note->end_offset < before.end_offset || note->is_compacted != before.is_compacted) {
         end = 0;
     } else if (end > 0 && reach_of(&before, end) < note->end_offset) {
         struct archive_object last = manifest_object_at(&before, end - 1);

@@ -203,6 +203,10 @@ static void two_states_of_compaction_are_never_joined(void **state)
     leader->is_compacted = false;
     leader->end_offset = 10;
     assert_back_up(world, "0-10: 0-10#4");
+    leader->is_compacted = false;
+    assert_back_up(world, "0-10: 0-10#5");
+    leader->is_compacted = true;
+    assert_back_up(world, "0-10: 0-10#6");
 }
 
 static void no_object_is_reused_when_offsets_may_hold_other_records(void **state)
