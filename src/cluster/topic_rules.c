@@ -104,6 +104,12 @@ uint32_t topic_conflict_exclusions(uint32_t conflicts)
 
 /* ---- Features ---- */
 
+const char *topic_policy_text(bool compacts, bool expires)
+{
+    static const char *const policies[2][2] = {{"", "delete"}, {"compact", "compact,delete"}};
+    return policies[compacts][expires];
+}
+
 /* The list has no other words than compact and delete. */
 static bool policy_has(const struct topic_config *config, const char *word)
 {
@@ -169,7 +175,7 @@ static void set_log_limits(struct topic_rules *rules, const struct topic_config 
     const struct topic_limits none = {-1, -1};
     /* In a delay topic, retention takes the place of compaction. */
     bool expires = policy_has(config, "delete") || (policy_has(config, "compact") && rules->delays);
-    rules->retention_policy = expires ? "delete" : "";
+    rules->expires = expires;
     /* An empty policy leaves the deletion to DeleteRecords. */
     rules->deletes_old = expires || !rules->needs_keys;
     rules->retention = expires ? limits_of(config, "retention.ms", "retention.bytes") : none;

@@ -55,7 +55,7 @@ struct topic_rules {
     int64_t delay_ms;
 
     /* The log: */
-    const char *retention_policy; /* the cleanup.policy in force, without compaction; static */
+    bool expires; /* the cleanup.policy in force has "delete" */
     struct topic_limits segment;
     int64_t index_interval_bytes;
     bool deletes_old;              /* whole segments may go; false where only compaction deletes */
@@ -83,6 +83,9 @@ struct topic_facts {
 };
 
 struct topic_rules topic_rules_resolve(const struct topic_facts *facts);
+
+/* Returns a value of cleanup.policy. */
+const char *topic_policy_text(bool compacts, bool expires);
 
 /* Describes the first conflict of a set.  Returns NULL when the set is empty. */
 const char *topic_conflict_text(uint32_t conflicts);

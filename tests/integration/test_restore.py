@@ -10,6 +10,7 @@ import stored_content
 import stored_queues
 from cluster import Cluster, wait_for
 from conftest import show_logs
+from levels import NEWEST, wait_for_level
 from messages import Client, batch
 from restored_loop import KEYS, BackedUpLoop, back_up, destroy
 from secured import ADMIN, HASHES, SASL_WITHOUT_TLS, RefusedError, SaslClient, secure
@@ -252,13 +253,24 @@ def test_copies_are_compacted_only_where_two_defaults_let_the_source_compact(mak
         assert (policy_of(copy, "archived"), policy_of(copy, "later")) == ("", "compact")
 
 
-def test_the_default_of_the_target_compacts_no_plain_topic(make_cluster, tmp_path):
-    old = make_cluster(archive_url=f"file://{tmp_path}/archive", **SMALL).start()
-    old.create_topic("plain")
-    back_up(old)
-    new = make_cluster(topic_defaults="[cleanup.policy=compact]", **SMALL).start()
-    restore(new, tmp_path / "archive")
-    assert policy_of(new, "plain") == "delete"
+@pytest.mark.parametrize("file_default", ["delete", "compact"])
+def test_a_restored_topic_keeps_what_its_source_kept_under_any_defaults(make_cluster, tmp_path, file_default):
+    old = make_cluster(archive_url=f"file://{tmp_path}/archive", topic_defaults=f"[cleanup.policy={file_default}]", **SMALL).start()
+    old.create_topic("idle")
+    succeed(produce(Brokers.of(old), "idle", batch(["value"], key=b"key")))
+    targets = [make_cluster(topic_defaults=f"[cleanup.policy={policy}]", **SMALL).start() for policy in ("delete", "compact")]
+
+    def restored_policies(name, *options):
+        back_up(old)
+        for target in targets:
+            restore(target, tmp_path / "archive", "-t", "idle", "--as", name, *options)
+        return [policy_of(target, name) for target in targets]
+
+    assert restored_policies("of-file") == {"delete": ["delete", ""], "compact": ["compact", "compact"]}[file_default]
+    for policy in "delete", "compact":
+        old.tool("cluster", "configure", f"log.cleanup.policy={policy}")
+        assert restored_policies(policy) == [policy, policy]
+    assert restored_policies("chosen", "-c", "cleanup.policy=delete") == ["delete", "delete"]
 
 
 def test_only_a_user_whom_no_acl_can_lock_out_restores_acls(make_cluster, tmp_path):
@@ -288,15 +300,18 @@ def test_only_a_user_whom_no_acl_can_lock_out_restores_acls(make_cluster, tmp_pa
     assert try_login(port), "a user that exists keeps its password"
 
 
-def test_the_broker_checks_what_a_restore_sends(make_cluster):
-    brokers = Brokers.of(make_cluster(**SMALL).start())
+@pytest.mark.parametrize("level, skipped_ids_max", [(6, 10**6), (NEWEST, 2**32 - 1)])
+def test_the_broker_checks_what_a_restore_sends(make_cluster, level, skipped_ids_max):
+    cluster = make_cluster(founding_level=level, **SMALL).start()
+    wait_for_level(cluster, level)
+    brokers = Brokers.of(cluster)
     good = {"user": "alice", "mechanism": 1, "iterations": 4096, "salt": b"s", "stored_key": bytes(32), "server_key": bytes(32)}
     for fault in ({"user": ""}, {"mechanism": 3}, {"iterations": 0}, {"salt": b""}, {"stored_key": b"short"}):
         answer = brokers.ask_port(brokers.ports[0], "restore_metadata", 0, credentials=[good, {**good, **fault}])
         assert answer["error_code"] == UNACCEPTABLE_CREDENTIAL
     assert brokers.ask_port(brokers.ports[0], "describe_user_scram_credentials", 0, users=None)["results"] == []
     assert [brokers.ask_port(brokers.ports[0], "restore_metadata", 0, next_producer_id=wanted)["next_producer_id"]
-            for wanted in (-5, 7, 7, 2**63 - 1)] == [0, 7, 7, 1000007]
+            for wanted in (-5, 7, 7, 2**63 - 1)] == [0, 7, 7, 7 + skipped_ids_max]
     create_topic(brokers, "jobs")
     assert first_error(brokers.ask((GROUP, "jobs"), "alter_share_group_offsets", 0, group_id="jobs", topics=[
         {"topic_name": "jobs", "partitions": [{"state": b"no state"}]}])) == INVALID_REQUEST

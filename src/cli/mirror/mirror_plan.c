@@ -32,7 +32,7 @@ static int32_t find_changes(const struct mirror_topic *topic, const struct confi
         const struct topic_config_row *row = topic_config_row(i);
         const char *value = from->values[i];
         if (value != NULL && !topic->is_compacted && strcmp(row->name, "cleanup.policy") == 0) {
-            value = config_rules(from).retention_policy;
+            value = topic_policy_text(false, config_rules(from).expires);
         }
         bool is_override = (from->overrides >> i & 1) != 0;
         bool is_set = (to->overrides >> i & 1) != 0;

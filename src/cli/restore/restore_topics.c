@@ -13,6 +13,7 @@
 #include <string.h>
 
 #define SOURCE_PREFIX "backup:"
+#define POLICY_CONFIG "cleanup.policy"
 /* A promoted topic looks like any other.  So the topic that is promoted last gets this note before
  * the first, and tells a second run that nothing else is left to do. */
 #define PROMOTING_NOTE "the restore has only the promotion left; run it again"
@@ -252,44 +253,64 @@ static bool await_topics(struct restore *restore)
     return false;
 }
 
-/* The manifest also reflects remote segments and the brokers' config files.  But older brokers
- * called a partition compacted where tiering or delay prevented it. */
-static bool was_compacted(const struct restore *restore, const struct cluster_topic *old,
-                          const struct topic_rules *rules)
+static bool is_override(const struct config_values *configs, const char *name)
 {
-    bool is_compacted = rules->compacts || !(rules->tier.is_enabled || rules->delays);
-    for (uint32_t i = 0; is_compacted && i < old->partition_count; i++) {
-        is_compacted =
-            manifest_find(restore->manifest, old->partitions[i].raft_group_id)->is_compacted;
-    }
-    return is_compacted;
+    return (configs->overrides >> (topic_config_find(name, strlen(name)) - topic_config_row(0)) &
+            1) != 0;
 }
 
-/* Keeps the target's default from compacting the copy of a topic that was not compacted. */
-static bool prevent_compaction(struct restore *restore)
+/* Returns the cleanup.policy under which the copy keeps what its source kept, or NULL if it does.
+ * The manifest tells whether partitions were compacted, also by a config file's default.  It does
+ * not tell whether that default had retention, which the copy therefore never gets on a guess. */
+static const char *policy_of_source(const struct restore *restore, const struct cluster_topic *old,
+                                    const struct config_values *configs)
 {
-    const char *name = "cleanup.policy";
-    const ptrdiff_t position = topic_config_find(name, strlen(name)) - topic_config_row(0);
+    const struct topic_facts facts = {.own = &old->config,
+                                      .defaults = cluster_broker_config(restore->old, 0),
+                                      .has_archive = true};
+    const struct topic_rules source = topic_rules_resolve(&facts);
+    const struct topic_rules copy = config_rules(configs);
+    bool is_known = topic_config_override(facts.own, POLICY_CONFIG) != NULL ||
+                    topic_config_override(facts.defaults, POLICY_CONFIG) != NULL;
+    bool compacts = (source.compacts || !is_known) && !copy.delays &&
+                    !(copy.tier.is_enabled && is_override(configs, "remote.storage.enable"));
+    bool was_compacted = true;
+    for (uint32_t i = 0; i < old->partition_count; i++) {
+        was_compacted &=
+            manifest_find(restore->manifest, old->partitions[i].raft_group_id)->is_compacted;
+    }
+    compacts &= was_compacted;
+    bool expires = is_known ? source.expires
+                            : copy.expires && (copy.needs_keys || copy.delays || !was_compacted);
+    return compacts == copy.needs_keys && expires == copy.expires
+               ? NULL
+               : topic_policy_text(compacts, expires);
+}
+
+/* A policy from --config stays, also when an earlier run has set it. */
+static bool carry_policies(struct restore *restore, const struct config_change *changes,
+                           int32_t change_count)
+{
+    const struct topic_config_row *row = topic_config_find(POLICY_CONFIG, strlen(POLICY_CONFIG));
     const struct config_values *all = read_configs(restore);
     for (int32_t i = 0; all != NULL && i < restore->topic_count; i++) {
         const struct restored_topic *topic = &restore->topics[i];
         const struct config_values *copy = &all[find(restore, topic) - restore->admin->topics];
-        const struct topic_facts facts = {.own = &topic->old->config,
-                                          .defaults = cluster_broker_config(restore->old, 0),
-                                          .has_archive = true};
-        const struct topic_rules old = topic_rules_resolve(&facts);
-        const struct config_change policy = {name, old.retention_policy};
-        bool follows_default = (copy->overrides >> position & 1) == 0;
-        if (was_compacted(restore, topic->old, &old) || !follows_default ||
-            !config_rules(copy).needs_keys) {
+        const char *old_value = topic_config_override_of(&topic->old->config, row);
+        bool is_unchanged = old_value != NULL ? has_value(copy, POLICY_CONFIG, old_value)
+                                              : !is_override(copy, POLICY_CONFIG);
+        const struct config_change policy = {POLICY_CONFIG,
+                                             policy_of_source(restore, topic->old, copy)};
+        if (policy.value == NULL || !is_unchanged ||
+            !is_carried(topic, row, changes, change_count)) {
             continue;
         }
         if (!restore_is_done(restore, topic->name,
                              configs_change_topic(restore->admin, topic->name, &policy, 1))) {
             return false;
         }
-        (void)tool_fail("%s: the default would compact restored records, so %s is now \"%s\"",
-                        topic->name, name, policy.value);
+        (void)tool_fail("%s: %s is now \"%s\", so that the topic keeps what its source kept",
+                        topic->name, POLICY_CONFIG, policy.value);
     }
     return all != NULL;
 }
@@ -304,7 +325,7 @@ bool restore_create_topics(struct restore *restore, int16_t replication_factor,
             return false;
         }
     }
-    return await_topics(restore) && prevent_compaction(restore);
+    return await_topics(restore) && carry_policies(restore, changes, change_count);
 }
 
 /* ---- Retention ---- */

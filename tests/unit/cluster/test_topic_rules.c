@@ -114,7 +114,7 @@ static void mirror_configs(const char *from, const char *to)
         value = value != NULL ? value
                               : topic_config_override_of(cluster_broker_config(metadata, 0), row);
         if (strcmp(row->name, "cleanup.policy") == 0 && !topic_of(from)->rules.compacts) {
-            value = topic_of(from)->rules.retention_policy;
+            value = topic_policy_text(false, topic_of(from)->rules.expires);
         }
         if (value != NULL && !topic_config_traits_of(row).is_local) {
             char config[128];
