@@ -254,7 +254,7 @@ def test_copies_are_compacted_only_where_two_defaults_let_the_source_compact(mak
 
 
 @pytest.mark.parametrize("file_default", ["delete", "compact"])
-def test_a_restored_topic_keeps_what_its_source_kept_under_any_defaults(make_cluster, tmp_path, file_default):
+def test_a_restored_topic_gets_no_policy_that_its_source_lacked(make_cluster, tmp_path, file_default):
     old = make_cluster(archive_url=f"file://{tmp_path}/archive", topic_defaults=f"[cleanup.policy={file_default}]", **SMALL).start()
     old.create_topic("idle")
     succeed(produce(Brokers.of(old), "idle", batch(["value"], key=b"key")))
@@ -266,10 +266,11 @@ def test_a_restored_topic_keeps_what_its_source_kept_under_any_defaults(make_clu
             restore(target, tmp_path / "archive", "-t", "idle", "--as", name, *options)
         return [policy_of(target, name) for target in targets]
 
-    assert restored_policies("of-file") == {"delete": ["delete", ""], "compact": ["compact", "compact"]}[file_default]
+    narrowed = {"delete": ["delete", ""], "compact": ["", "compact"]}
+    assert restored_policies("of-file") == narrowed[file_default]
     for policy in "delete", "compact":
         old.tool("cluster", "configure", f"log.cleanup.policy={policy}")
-        assert restored_policies(policy) == [policy, policy]
+        assert restored_policies(policy) == narrowed[policy]
     assert restored_policies("chosen", "-c", "cleanup.policy=delete") == ["delete", "delete"]
 
 

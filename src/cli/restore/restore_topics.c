@@ -253,54 +253,62 @@ static bool await_topics(struct restore *restore)
     return false;
 }
 
-static bool is_override(const struct config_values *configs, const char *name)
+/* The answer reflects remote segments and config files too.  In the back-up of an older release it
+ * can be that of an earlier back-up. */
+static bool was_compacted(const struct restore *restore, const struct cluster_topic *old)
 {
-    return (configs->overrides >> (topic_config_find(name, strlen(name)) - topic_config_row(0)) &
-            1) != 0;
+    bool is_compacted = true;
+    for (uint32_t i = 0; i < old->partition_count; i++) {
+        is_compacted &=
+            manifest_find(restore->manifest, old->partitions[i].raft_group_id)->is_compacted;
+    }
+    return is_compacted;
 }
 
-/* Returns the cleanup.policy under which the copy keeps what its source kept, or NULL if it does.
- * The manifest tells whether partitions were compacted, also by a config file's default.  It does
- * not tell whether that default had retention, which the copy therefore never gets on a guess. */
-static const char *policy_of_source(const struct restore *restore, const struct cluster_topic *old,
-                                    const struct config_values *configs)
+/* Returns the copy's cleanup.policy without the parts that its source lacked, or NULL if it has
+ * none.  No part is ever added, because it would delete by the limits of the target. */
+static const char *narrowed_policy(const struct restore *restore, const struct cluster_topic *old,
+                                   const struct topic_rules *copy)
 {
     const struct topic_facts facts = {.own = &old->config,
                                       .defaults = cluster_broker_config(restore->old, 0),
                                       .has_archive = true};
     const struct topic_rules source = topic_rules_resolve(&facts);
-    const struct topic_rules copy = config_rules(configs);
-    bool is_known = topic_config_override(facts.own, POLICY_CONFIG) != NULL ||
-                    topic_config_override(facts.defaults, POLICY_CONFIG) != NULL;
-    bool compacts = (source.compacts || !is_known) && !copy.delays &&
-                    !(copy.tier.is_enabled && is_override(configs, "remote.storage.enable"));
-    bool was_compacted = true;
-    for (uint32_t i = 0; i < old->partition_count; i++) {
-        was_compacted &=
-            manifest_find(restore->manifest, old->partitions[i].raft_group_id)->is_compacted;
+    bool is_own = topic_config_override(facts.own, POLICY_CONFIG) != NULL;
+    bool compacts = copy->needs_keys && was_compacted(restore, old);
+    bool expires = copy->expires;
+    if (is_own && !copy->tier.is_enabled) {
+        return NULL;
     }
-    compacts &= was_compacted;
-    bool expires = is_known ? source.expires
-                            : copy.expires && (copy.needs_keys || copy.delays || !was_compacted);
-    return compacts == copy.needs_keys && expires == copy.expires
+    if (is_own || topic_config_override(facts.defaults, POLICY_CONFIG) != NULL) {
+        compacts &= source.compacts;
+        expires &= source.expires;
+    } else {
+        compacts &= !source.tier.is_enabled && !source.delays;
+        /* A target that compacts too presumably has the config file of the source. */
+        expires &= copy->needs_keys || copy->delays || !was_compacted(restore, old);
+    }
+    return compacts == copy->needs_keys && expires == copy->expires
                ? NULL
                : topic_policy_text(compacts, expires);
 }
 
 /* A policy from --config stays, also when an earlier run has set it. */
-static bool carry_policies(struct restore *restore, const struct config_change *changes,
-                           int32_t change_count)
+static bool narrow_policies(struct restore *restore, const struct config_change *changes,
+                            int32_t change_count)
 {
     const struct topic_config_row *row = topic_config_find(POLICY_CONFIG, strlen(POLICY_CONFIG));
     const struct config_values *all = read_configs(restore);
     for (int32_t i = 0; all != NULL && i < restore->topic_count; i++) {
         const struct restored_topic *topic = &restore->topics[i];
         const struct config_values *copy = &all[find(restore, topic) - restore->admin->topics];
+        const struct topic_rules rules = config_rules(copy);
         const char *old_value = topic_config_override_of(&topic->old->config, row);
-        bool is_unchanged = old_value != NULL ? has_value(copy, POLICY_CONFIG, old_value)
-                                              : !is_override(copy, POLICY_CONFIG);
+        bool is_unchanged = old_value != NULL
+                                ? has_value(copy, POLICY_CONFIG, old_value)
+                                : (copy->overrides >> (row - topic_config_row(0)) & 1) == 0;
         const struct config_change policy = {POLICY_CONFIG,
-                                             policy_of_source(restore, topic->old, copy)};
+                                             narrowed_policy(restore, topic->old, &rules)};
         if (policy.value == NULL || !is_unchanged ||
             !is_carried(topic, row, changes, change_count)) {
             continue;
@@ -309,8 +317,10 @@ static bool carry_policies(struct restore *restore, const struct config_change *
                              configs_change_topic(restore->admin, topic->name, &policy, 1))) {
             return false;
         }
-        (void)tool_fail("%s: %s is now \"%s\", so that the topic keeps what its source kept",
-                        topic->name, POLICY_CONFIG, policy.value);
+        (void)tool_fail("%s: %s is now \"%s\", because \"%s\" may delete records that the source "
+                        "kept: set the policy that you want",
+                        topic->name, POLICY_CONFIG, policy.value,
+                        topic_policy_text(rules.needs_keys, rules.expires));
     }
     return all != NULL;
 }
@@ -325,7 +335,7 @@ bool restore_create_topics(struct restore *restore, int16_t replication_factor,
             return false;
         }
     }
-    return await_topics(restore) && carry_policies(restore, changes, change_count);
+    return await_topics(restore) && narrow_policies(restore, changes, change_count);
 }
 
 /* ---- Retention ---- */
