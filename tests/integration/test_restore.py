@@ -272,6 +272,10 @@ def test_a_restored_topic_gets_no_policy_that_its_source_lacked(make_cluster, tm
         old.tool("cluster", "configure", f"log.cleanup.policy={policy}")
         assert restored_policies(policy) == narrowed[policy]
     assert restored_policies("chosen", "-c", "cleanup.policy=delete") == ["delete", "delete"]
+    old.tool("cluster", "configure", "log.cleanup.policy=delete")
+    targets[1].tool("cluster", "configure", "log.cleanup.policy=compact,delete")
+    assert restored_policies("unlimited") == ["delete", "delete"]
+    assert restored_policies("limited", "-c", "retention.bytes=100000") == ["delete", ""]
 
 
 def test_only_a_user_whom_no_acl_can_lock_out_restores_acls(make_cluster, tmp_path):

@@ -275,16 +275,16 @@ static const char *narrowed_policy(const struct restore *restore, const struct c
                                       .has_archive = true};
     const struct topic_rules source = topic_rules_resolve(&facts);
     bool is_own = topic_config_override(facts.own, POLICY_CONFIG) != NULL;
-    bool compacts = copy->needs_keys && was_compacted(restore, old);
-    bool expires = copy->expires;
+    bool compacts = copy->needs_keys && was_compacted(restore, old) &&
+                    (source.compacts || !(source.tier.is_enabled || source.delays));
+    /* A size limit that counts on compaction would delete more without it. */
+    bool expires = copy->expires && (compacts == copy->needs_keys || copy->retention.bytes < 0);
     if (is_own && !copy->tier.is_enabled) {
         return NULL;
     }
     if (is_own || topic_config_override(facts.defaults, POLICY_CONFIG) != NULL) {
-        compacts &= source.compacts;
         expires &= source.expires;
     } else {
-        compacts &= !source.tier.is_enabled && !source.delays;
         /* A target that compacts too presumably has the config file of the source. */
         expires &= copy->needs_keys || copy->delays || !was_compacted(restore, old);
     }
