@@ -88,8 +88,7 @@ static void take_note(struct backup_entry *entry, const struct tell_backup_reque
 {
     manifest_partition before = with_objects(entry);
     size_t end = manifest_object_count(&before);
-    /* A restore reads is_compacted as the state at the cut, so it cannot stay that of old objects.
-     */
+    /* A restore reads is_compacted as the state at the cut, not that of earlier objects. */
     if (note->end_offset < before.end_offset || note->is_compacted != before.is_compacted) {
         end = 0;
     } else if (end > 0 && reach_of(&before, end) < note->end_offset) {

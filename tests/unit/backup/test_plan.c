@@ -200,7 +200,6 @@ static void two_states_of_compaction_are_never_joined(void **state)
     leader->leader_term++;
     leader->clean_offset = 0;
     assert_back_up(world, "0-9: 0-9#3");
-    leader->is_compacted = false;
     leader->end_offset = 10;
     assert_back_up(world, "0-10: 0-10#4");
     leader->is_compacted = false;
