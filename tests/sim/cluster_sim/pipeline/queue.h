@@ -16,7 +16,7 @@
 #define QUEUE_GROUP "queue"
 #define QUEUE_JOBS_TOPIC "jobs"
 #define QUEUE_WORKERS 3
-#define QUEUE_HELD_MAX 64
+#define QUEUE_HELD_MAX 2048 /* a delay topic forwards its backlog as one batch */
 #define QUEUE_JOBS_MAX 4096 /* in a partition */
 
 enum queue_topic { QUEUE_JOBS, QUEUE_LETTERS, QUEUE_STATE, QUEUE_TOPICS };
@@ -55,6 +55,8 @@ struct queue_worker {
     bool is_closing;
     bool is_straying; /* asks any broker for all partitions, as with very old metadata */
     uint32_t held_count;
+    int32_t records_max; /* of the last ShareFetch */
+    bool takes_whole_batches;
     struct delivery held[QUEUE_HELD_MAX]; /* ascending */
 };
 

@@ -105,15 +105,31 @@ static uint32_t value_at(struct wire_records records, int64_t offset)
     return value;
 }
 
+static bool begins_batch(struct wire_records records, int64_t offset)
+{
+    struct wire_batch batch;
+    for (size_t at = 0; wire_batch_read(&batch, records.data + at, (size_t)records.length - at);
+         at += batch.total_bytes) {
+        if (batch.base_offset == offset) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Only the rest of a batch may exceed MaxRecords. */
 static bool hold(struct queue_worker *worker,
                  const struct share_fetch_response_partition_data *data)
 {
     uint32_t partition = (uint32_t)data->partition_index;
     uint64_t reign = reign_of(worker, partition);
+    int32_t records_left = worker->records_max;
     for (int32_t i = 0; i < data->acquired_records_count; i++) {
         const struct share_fetch_response_acquired_records *range = &data->acquired_records[i];
         for (int64_t offset = range->first_offset; offset <= range->last_offset; offset++) {
-            if (worker->held_count == QUEUE_HELD_MAX) {
+            bool is_excess = --records_left < 0 &&
+                             (!worker->takes_whole_batches || begins_batch(data->records, offset));
+            if (is_excess || worker->held_count == QUEUE_HELD_MAX) {
                 return false;
             }
             struct delivery *delivery = &worker->held[worker->held_count++];
@@ -234,7 +250,10 @@ static void send_fetch(struct queue_worker *worker)
     };
     struct wire_writer writer;
     worker->is_closing = false;
-    share_fetch_request_encode(&body, actor_begin(actor, CLIENT_SHARE_FETCH, &writer), &writer);
+    int16_t version = actor_begin(actor, CLIENT_SHARE_FETCH, &writer);
+    share_fetch_request_encode(&body, version, &writer);
+    worker->records_max = body.max_records;
+    worker->takes_whole_batches = body.share_acquire_mode == 0 || version < 2;
     send_to_leader(worker, &writer, fetched);
 }
 
