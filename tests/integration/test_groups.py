@@ -186,6 +186,7 @@ def test_a_static_member_that_restarts_causes_no_rebalance(make_cluster, members
     stop_all([stays, again])
 
 
+@pytest.mark.alone  # the members must find the new coordinator within their session
 def test_the_loss_of_a_coordinator_costs_neither_commits_nor_members(make_cluster, members):
     cluster = with_messages(make_cluster)
     seen = {}

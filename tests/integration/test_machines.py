@@ -39,7 +39,8 @@ def test_an_added_broker_is_found_by_brokers_that_its_config_does_not_name(machi
 
     for broker in cluster.brokers.values():
         broker.start()
-    assert tool("cluster", "add", "4").returncode == 0
+    for number in cluster.brokers:  # a founder can register after the added broker
+        assert tool("cluster", "add", str(number)).returncode == 0
     created = tool("topic", "create", "spread", "--partitions", "8", "--replication-factor", "4")
     assert created.returncode == 0, created.stderr
 
