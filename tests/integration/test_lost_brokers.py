@@ -154,7 +154,8 @@ def test_a_new_producer_gets_no_forgotten_id(learner_ahead):
 
 @pytest.mark.slow
 @pytest.mark.parametrize("size", [1, 3])
-def test_each_restore_of_the_same_snapshots_gives_out_other_producer_ids(make_cluster, size):
+@pytest.mark.parametrize("is_declared", [True, False], ids=["declared", "unnoticed"])
+def test_each_restore_of_the_same_snapshots_gives_out_other_producer_ids(make_cluster, size, is_declared):
     cluster = make_cluster(size=size, tls=False).start()
     wait_for_level(cluster, NEWEST)
     brokers = list(cluster.brokers.values())
@@ -168,11 +169,12 @@ def test_each_restore_of_the_same_snapshots_gives_out_other_producer_ids(make_cl
             broker.kill()
             shutil.rmtree(broker.directory)
             shutil.copytree(f"{broker.directory}.copy", broker.directory)
-            (broker.directory / "meta").unlink()
+            if is_declared:
+                (broker.directory / "meta").unlink()
         for broker in brokers:
             broker.start()
         order = ("cluster", "recover", "--yes", "--newest-copy", "--data-directory", brokers[0].directory)
-        if size > 1:
+        if size > 1 and is_declared:
             cluster.tool(*order, timeout=200)
         cluster.wait_until_ready()
         ids.add(new_producer_id(brokers[0]))

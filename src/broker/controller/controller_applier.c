@@ -23,6 +23,7 @@
 #include "broker/state/broker_end.h"
 #include "broker/state/broker_hooks.h"
 #include "broker/state/broker_process.h"
+#include "cluster/feature.h"
 #include "replica/recovery.h"
 #include "wire/batch.h"
 
@@ -153,6 +154,8 @@ static void apply_record(struct controller *controller, const struct wire_record
     }
     take_update(shard, METADATA_RECORD, data, length, &change);
     post_metadata(shard, METADATA_RECORD, buf, data, length);
+    controller->has_skipped_ids |=
+        controller->leadership.is_leader && change.kind == CLUSTER_CHANGE_IDS_SKIPPED;
 
     struct controller_proposal *proposal = take_proposal(controller, base_offset);
     if (proposal != NULL) {
@@ -215,13 +218,23 @@ void controller_fail_proposals(struct list *proposals, enum wire_error error)
     }
 }
 
-/* The only controller needs no recovery to go on from an older copy of its directory. */
+/* Nothing tells a restart from a start of all brokers on older copies of their directories.  Only
+ * a random skip helps then, so lower feature levels wait for a sign of a copy. */
+static bool may_run_on_copy(const struct broker_shard *shard)
+{
+    const struct data_directory *directory = &shard->broker->directory;
+    if (cluster_feature_level(shard->metadata, CLUSTER_FEATURE_FLOTILLA) < CLUSTER_LEVEL_RECOVERY) {
+        return shard->config->controller_count <= 1 && directory->is_renewed;
+    }
+    bool was_empty = directory->is_loss_accepted && !directory->is_renewed;
+    return !was_empty;
+}
+
 static bool may_have_lost_records(const struct controller *controller)
 {
-    const struct broker_shard *shard = controller->shard;
     return controller->group != NULL &&
            (replica_group_ends_with_recovery(controller->group) ||
-            (shard->config->controller_count <= 1 && shard->broker->directory.is_renewed));
+            (!controller->has_skipped_ids && may_run_on_copy(controller->shard)));
 }
 
 static void controller_leadership_changed(struct applier *applier,

@@ -33,7 +33,8 @@ struct controller {
     struct applier_leadership leadership;
     uint64_t published_index;          /* the shards' metadata has the entries up to this one */
     struct cluster_metadata *replayed; /* the replica's state while that is older; else NULL */
-    bool must_skip_ids;    /* before any other proposal, as the first leader after a recovery */
+    bool must_skip_ids;                /* before any other proposal of this leadership */
+    bool has_skipped_ids;              /* this process has applied a skip as the leader */
     bool is_applying;      /* inside controller_apply(): new proposals go to ->deferred */
     struct list deferred;  /* proposed at the end of the turn */
     struct list proposals; /* proposed, ascending by base_offset */
