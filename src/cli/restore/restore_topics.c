@@ -275,14 +275,15 @@ static const char *narrowed_policy(const struct restore *restore, const struct c
                                       .has_archive = true};
     const struct topic_rules source = topic_rules_resolve(&facts);
     bool is_own = topic_config_override(facts.own, POLICY_CONFIG) != NULL;
+    bool is_recorded = is_own || topic_config_override(facts.defaults, POLICY_CONFIG) != NULL;
     bool compacts = copy->needs_keys && was_compacted(restore, old) &&
-                    (source.compacts || !(source.tier.is_enabled || source.delays));
+                    (is_recorded ? source.compacts : !source.tier.is_enabled && !source.delays);
     /* A size limit that counts on compaction would delete more without it. */
     bool expires = copy->expires && (compacts == copy->needs_keys || copy->retention.bytes < 0);
     if (is_own && !copy->tier.is_enabled) {
         return NULL;
     }
-    if (is_own || topic_config_override(facts.defaults, POLICY_CONFIG) != NULL) {
+    if (is_recorded) {
         expires &= source.expires;
     } else {
         /* A target that compacts too presumably has the config file of the source. */
