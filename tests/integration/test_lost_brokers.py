@@ -5,7 +5,7 @@ import shutil
 import pytest
 
 from cluster import Broker, wait_for
-from levels import NEWEST, wait_for_level
+from levels import NEWEST, upgrade, wait_for_level
 from messages import Client
 from transactional import first_error
 
@@ -154,10 +154,10 @@ def test_a_new_producer_gets_no_forgotten_id(learner_ahead):
 
 @pytest.mark.slow
 @pytest.mark.parametrize("size", [1, 3])
-@pytest.mark.parametrize("is_declared", [True, False], ids=["declared", "unnoticed"])
-def test_each_restore_of_the_same_snapshots_gives_out_other_producer_ids(make_cluster, size, is_declared):
-    cluster = make_cluster(size=size, tls=False).start()
-    wait_for_level(cluster, NEWEST)
+@pytest.mark.parametrize("is_declared, level", [(True, NEWEST), (False, NEWEST), (False, 6)])
+def test_each_restore_of_the_same_snapshots_gives_out_other_producer_ids(make_cluster, size, is_declared, level):
+    cluster = make_cluster(size=size, tls=False, founding_level=level).start()
+    wait_for_level(cluster, level)
     brokers = list(cluster.brokers.values())
     for broker in brokers:
         broker.kill()
@@ -177,6 +177,8 @@ def test_each_restore_of_the_same_snapshots_gives_out_other_producer_ids(make_cl
         if size > 1 and is_declared:
             cluster.tool(*order, timeout=200)
         cluster.wait_until_ready()
+        if level < NEWEST:
+            upgrade(cluster)
         ids.add(new_producer_id(brokers[0]))
     assert len(ids) == 3
 

@@ -123,6 +123,36 @@ static void end_replay(struct controller *controller)
     buf_release(buf);
 }
 
+/* ---- Ids that lost records may have given out ---- */
+
+static bool skips_at_random(const struct cluster_metadata *metadata)
+{
+    return cluster_feature_level(metadata, CLUSTER_FEATURE_FLOTILLA) >= CLUSTER_LEVEL_RECOVERY;
+}
+
+/* Nothing tells a restart from a start of all brokers on older copies of their directories.  Only
+ * a random skip helps then, so lower feature levels wait for a sign of a copy. */
+static bool may_run_on_copy(const struct broker_shard *shard)
+{
+    const struct data_directory *directory = &shard->broker->directory;
+    if (!skips_at_random(shard->metadata)) {
+        return shard->config->controller_count <= 1 && directory->is_renewed;
+    }
+    bool was_empty = directory->is_loss_accepted && !directory->is_renewed;
+    return !was_empty;
+}
+
+static void decide_skip(struct controller *controller)
+{
+    controller->must_skip_ids =
+        controller->leadership.is_leader && controller->group != NULL &&
+        (replica_group_ends_with_recovery(controller->group) ||
+         (!controller->has_skipped_ids && may_run_on_copy(controller->shard)));
+    if (controller->must_skip_ids) {
+        io_loop_again(controller->shard->loop);
+    }
+}
+
 /* ---- The applier ---- */
 
 static struct controller_proposal *take_proposal(struct controller *controller,
@@ -152,10 +182,14 @@ static void apply_record(struct controller *controller, const struct wire_record
         apply_to(controller->replayed, data, length, &change);
         return;
     }
+    bool skipped_at_random = skips_at_random(shard->metadata);
     take_update(shard, METADATA_RECORD, data, length, &change);
     post_metadata(shard, METADATA_RECORD, buf, data, length);
     controller->has_skipped_ids |=
         controller->leadership.is_leader && change.kind == CLUSTER_CHANGE_IDS_SKIPPED;
+    if (!skipped_at_random && skips_at_random(shard->metadata)) {
+        decide_skip(controller);
+    }
 
     struct controller_proposal *proposal = take_proposal(controller, base_offset);
     if (proposal != NULL) {
@@ -218,25 +252,6 @@ void controller_fail_proposals(struct list *proposals, enum wire_error error)
     }
 }
 
-/* Nothing tells a restart from a start of all brokers on older copies of their directories.  Only
- * a random skip helps then, so lower feature levels wait for a sign of a copy. */
-static bool may_run_on_copy(const struct broker_shard *shard)
-{
-    const struct data_directory *directory = &shard->broker->directory;
-    if (cluster_feature_level(shard->metadata, CLUSTER_FEATURE_FLOTILLA) < CLUSTER_LEVEL_RECOVERY) {
-        return shard->config->controller_count <= 1 && directory->is_renewed;
-    }
-    bool was_empty = directory->is_loss_accepted && !directory->is_renewed;
-    return !was_empty;
-}
-
-static bool may_have_lost_records(const struct controller *controller)
-{
-    return controller->group != NULL &&
-           (replica_group_ends_with_recovery(controller->group) ||
-            (!controller->has_skipped_ids && may_run_on_copy(controller->shard)));
-}
-
 static void controller_leadership_changed(struct applier *applier,
                                           const struct applier_leadership *leadership)
 {
@@ -246,10 +261,7 @@ static void controller_leadership_changed(struct applier *applier,
         end_replay(controller);
     }
     controller->leadership = *leadership;
-    controller->must_skip_ids = leadership->is_leader && may_have_lost_records(controller);
-    if (controller->must_skip_ids) {
-        io_loop_again(controller->shard->loop);
-    }
+    decide_skip(controller);
     if (before.is_leader != leadership->is_leader) {
         trace_info(leadership->is_leader ? "This broker leads the controller group in term %" PRIu64
                                          : "This broker no longer leads the controller group, term "
