@@ -276,6 +276,9 @@ def test_a_restored_topic_gets_no_policy_that_its_source_lacked(make_cluster, tm
     targets[1].tool("cluster", "configure", "log.cleanup.policy=compact,delete")
     assert restored_policies("unlimited") == ["delete", "delete"]
     assert restored_policies("limited", "-c", "retention.bytes=100000") == ["delete", ""]
+    # IsCompacted now contradicts the cluster's default, as it can in an incremental back-up of an older release.
+    old.tool("cluster", "configure", "--id", "1", "log.cleanup.policy=compact")
+    assert restored_policies("contradicted") == ["delete", "delete"]
 
 
 def test_only_a_user_whom_no_acl_can_lock_out_restores_acls(make_cluster, tmp_path):
