@@ -159,8 +159,11 @@ static void follow_change(struct broker_shard *state, const struct cluster_chang
     case CLUSTER_CHANGE_REASSIGNMENT:
         reconciler_hurry(state->reconciler);
         break;
-    case CLUSTER_CHANGE_NONE:
     case CLUSTER_CHANGE_IDS_SKIPPED:
+        /* Lost records may have given out this shard's block too. */
+        state->producer_ids.next = state->producer_ids.end;
+        break;
+    case CLUSTER_CHANGE_NONE:
     case CLUSTER_CHANGE_PRODUCER_IDS:
         break;
     }

@@ -178,9 +178,12 @@ def test_each_restore_of_the_same_snapshots_gives_out_other_producer_ids(make_cl
             cluster.tool(*order, timeout=200)
         cluster.wait_until_ready()
         if level < NEWEST:
+            for _ in range(4):  # each shard reserves a block
+                new_producer_id(brokers[0])
             upgrade(cluster)
+            cluster.create_topic("behind-the-skip")
         ids.add(new_producer_id(brokers[0]))
-    assert len(ids) == 3
+    assert len(ids) == 3 and sorted(ids)[1] >= 10**8
 
 
 @pytest.mark.slow
