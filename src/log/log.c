@@ -118,9 +118,24 @@ bool log_is_idle(const struct log *log)
     return log->submissions == 0 && log->works == 0;
 }
 
+/* The reference counts of segments are not atomic, so no other holder may stay on the shard. */
+static bool holds_segments_alone(const struct log *log)
+{
+    for (size_t i = 0; i < log->segment_count; i++) {
+        uint32_t own = 1;
+        for (size_t k = 0; k < log->cut_count; k++) {
+            own += log->cuts[k].segment == log->segments[i];
+        }
+        if (log->segments[i]->references != own) {
+            return false;
+        }
+    }
+    return true;
+}
+
 void log_detach(struct log *log)
 {
-    require(log_is_idle(log));
+    require(log_is_idle(log) && holds_segments_alone(log));
     log_cache_forget(log);
 }
 

@@ -55,7 +55,7 @@ bool log_scrub_skip(const struct log *log, struct log_scrub *scrub, uint64_t byt
 /* Begins a step that reads about bytes_max, but at least one batch or file if any is left.  No step
  * may be running, and state must not be LOG_SCRUB_END. */
 void log_scrub_step(struct log *log, struct log_scrub *scrub, uint64_t bytes_max);
-/* Ends a complete or incomplete pass between two steps.  The log may be closed already. */
+/* Ends a complete or incomplete pass between two steps.  Call this before log_detach(). */
 void log_scrub_end(struct log_scrub *scrub);
 
 #endif

@@ -230,6 +230,7 @@ struct replica_close *replica_close_new(struct replica_group *group)
     close->log = group->log;
     group->log = NULL;
     if (close->log != NULL) {
+        replica_scrubber_leave(&group->manager->scrubber, group);
         log_detach(close->log);
     }
     return close;

@@ -129,6 +129,14 @@ static void next_group(struct replica_scrubber *scrubber)
     scrubber->at++;
 }
 
+void replica_scrubber_leave(struct replica_scrubber *scrubber, const struct replica_group *group)
+{
+    require(scrubber->group != group);
+    if (scrubber->at < scrubber->id_count && scrubber->ids[scrubber->at] == group->id) {
+        next_group(scrubber);
+    }
+}
+
 /* Returns the present group of the pass, or the next one that can be read, or NULL at the end. */
 static struct replica_group *find_group(struct replica_scrubber *scrubber)
 {

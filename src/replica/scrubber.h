@@ -39,6 +39,8 @@ struct replica_scrubber {
 
 /* Does nothing when the manager's options have no rate. */
 void replica_scrubber_start(struct replica_scrubber *scrubber, struct replica_manager *manager);
+/* Skips the rest of a group whose log is about to be detached.  No step may hold the group. */
+void replica_scrubber_leave(struct replica_scrubber *scrubber, const struct replica_group *group);
 /* Begins no further step.  A running step still holds its group. */
 void replica_scrubber_stop(struct replica_scrubber *scrubber);
 /* No step may be running. */

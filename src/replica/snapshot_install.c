@@ -328,6 +328,7 @@ void replica_installs_run(struct replica_manager *manager)
         if (install->state == READY) {
             write_snapshot(install);
         } else {
+            replica_scrubber_leave(&manager->scrubber, group);
             replace(install);
         }
     }

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * test_scrubber.c -- a scrubber that restarts interrupt after a single step still reaches every
- * segment.
+ * segment, and it releases the segment of a log that closes.
  */
 #include "nodes.h"
 
@@ -57,11 +57,29 @@ static void test_restarts_spare_no_segment(void **state)
     assert_int_equal(seen, all);
 }
 
+static void test_a_closing_log_shares_no_segment_with_the_scrubber(void **state)
+{
+    (void)state;
+    nodes_start_everywhere(cluster, FIRST_GROUP);
+    nodes_write(cluster, FIRST_GROUP, 3, 300000);
+    struct replica_manager *manager = cluster->node[0].manager;
+    manager->options.scrub_bytes_per_second = 1;
+    manager->options.scrub_interval_ms = 1;
+    replica_scrubber_start(&manager->scrubber, manager);
+    nodes_run_until(cluster, has_made_a_step);
+    assert_non_null(manager->scrubber.scrub.segment);
+
+    assert_int_equal(nodes_stop_group(cluster, 0, FIRST_GROUP, true), REPLICA_OK);
+    assert_null(manager->scrubber.scrub.segment);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(test_restarts_spare_no_segment, nodes_setup_one,
                                         nodes_teardown),
+        cmocka_unit_test_setup_teardown(test_a_closing_log_shares_no_segment_with_the_scrubber,
+                                        nodes_setup_one, nodes_teardown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
