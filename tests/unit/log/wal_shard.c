@@ -136,6 +136,7 @@ void kill_process(void)
 {
     fake_fail(-EIO);
     fake_run();
+    (void)log_stream_end_wal(shard.stream, true); /* drops the deferred appends */
     for (size_t i = 0; i < shard.count; i++) {
         log_detach(shard.members[i].log);
         log_abandon(shard.members[i].log);
