@@ -96,8 +96,8 @@ def test_a_replica_that_is_being_refilled_is_reported(make_cluster):
     reason = wait_for(lambda: (why_not_ready(broker) or "").partition("no vote yet")[2], "readyz tells of votes")
     assert "being filled" in reason
     wait_for(lambda: in_sync(three) == {1, 2}, "the leader announces that broker 3 is out of sync")
-    wait_for(lambda: without_vote(three)[3], "it is counted")
-    assert without_vote(three)[1] == without_vote(three)[2] == 0
+    # Brokers count periodically, and may have counted the new replica before it heard its leader.
+    wait_for(lambda: (counts := without_vote(three))[3] and counts[1] == counts[2] == 0, "only broker 3 is counted")
     text = three.tool("cluster", "status").stdout
     assert "WITHOUT VOTE" in text and "replace no disk" in text
     assert why_not_ready(broker), "all of that was seen while it was being filled"
