@@ -1,9 +1,13 @@
-"""Checks that brokers count their requests to each other, whatever the type."""
+"""Checks how brokers count, refuse and ignore the requests of each other."""
 import re
 import socket
+import time
 
+import pytest
 
 from cluster import wait_for
+from levels import NEWEST, wait_for_level
+from messages import Client
 
 
 def test_every_type_of_request_has_its_row(shared_cluster):
@@ -36,3 +40,30 @@ def test_a_broker_without_tls_is_told_apart_from_a_stranger(make_cluster):
     without.start()
     wait_for(lambda: "certificate: TLS: the other side does not use TLS" in with_tls.log(), "one end says it")
     wait_for(lambda: "TLS is spoken to peer_listener" in without.log(), "and the other")
+
+
+def greet_as(client, broker):
+    """Opens the connection with the identity that the broker tells in its own PeerHello responses."""
+    with Client(broker.peer_port) as stranger:
+        told = stranger.ask("peer_hello", 0, cluster_id=(broker.directory / "meta").read_bytes()[8:24], broker_id=9, shard_count=1)
+    identity = {key: value for key, value in told.items() if key not in ("error_code", "message")}
+    client.client_id = b"profile"
+    client.post("peer_hello", 0, peer_host=broker.host, peer_port=broker.peer_port, **identity)
+    assert client.read_frame()[4:6] == bytes(2), "the error code"
+
+
+@pytest.mark.parametrize("group_id", [1, 1001])
+def test_a_late_readmit_replica_removes_no_voter(make_cluster, group_id):
+    cluster = make_cluster(tls=False).start()
+    wait_for_level(cluster, NEWEST)
+    cluster.create_topic("t")
+    wait_for(lambda: cluster.replicas_agree("t"), "all replicas")
+    leader = cluster.controller() if group_id == 1 else cluster.leader_of("t")
+    follower = next(broker for broker in cluster.brokers.values() if broker is not leader)
+    logged_before = len(leader.log())
+    with Client(leader.peer_port) as client:
+        greet_as(client, follower)
+        client.post("readmit_replica", 0, raft_group_id=group_id, may_vote=False)
+        assert client.ask("peer_ping", 0)["disk_answers"]
+    time.sleep(1)  # the leader's chance to act on it
+    assert "is removed from group" not in leader.log()[logged_before:]

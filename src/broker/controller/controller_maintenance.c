@@ -203,7 +203,9 @@ void controller_maintenance_note_lost(struct controller_maintenance *maintenance
     if (maintenance->withdrawn == broker_id) {
         maintenance->withdrawn = 0; /* an empty replica has replaced the damaged one */
     }
-    if (controller_is_leader(maintenance->shard)) {
+    const struct broker_shard *shard = maintenance->shard;
+    if (controller_is_leader(shard) && shard->controller->group != NULL &&
+        member_has_lost_vote(shard->metadata, shard->controller->group, broker_id)) {
         maintenance->lost = broker_id; /* the next pass forgets it if it is no voter */
     }
 }

@@ -5,6 +5,8 @@
 #include "broker/controller/membership_step.h"
 
 #include "base/trace.h"
+#include "cluster/feature.h"
+#include "replica/recovery.h"
 
 #include <inttypes.h>
 #include <string.h>
@@ -33,6 +35,14 @@ bool member_is_caught_up(const struct replica_group_view *view,
 {
     return member->is_active && (member->lag_indexes <= CAUGHT_UP_INDEXES ||
                                  member->match_index + CAUGHT_UP_INDEXES >= view->commit_index);
+}
+
+bool member_has_lost_vote(const struct cluster_metadata *metadata,
+                          const struct replica_group *group, uint32_t broker_id)
+{
+    /* The responses of the first release do not tell it. */
+    return cluster_feature_level(metadata, CLUSTER_FEATURE_FLOTILLA) <= CLUSTER_LEVEL_FIRST ||
+           replica_group_is_voteless(group, broker_id);
 }
 
 static void insert(uint32_t *ids, uint32_t *count, uint32_t id)

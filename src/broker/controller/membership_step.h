@@ -16,6 +16,8 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+struct cluster_metadata;
+
 enum member_role { MEMBER_NONE, MEMBER_LEARNER, MEMBER_VOTER };
 
 /* Returns the broker's role in the group.  Sets *member, unless member is NULL, to the view of this
@@ -27,6 +29,11 @@ enum member_role member_role_of(const struct replica_group_view *view, uint32_t 
  * committed part.  As a voter such a member does not delay commits. */
 bool member_is_caught_up(const struct replica_group_view *view,
                          const struct replica_member_view *member);
+
+/* Returns true when the Raft responses of a voter confirm its ReadmitReplica.  The request alone
+ * may be late, and would then remove a replica that has got its vote since. */
+bool member_has_lost_vote(const struct cluster_metadata *metadata,
+                          const struct replica_group *group, uint32_t broker_id);
 
 /* Computes the next membership: the present members, with this role for this one broker.  version
  * numbers the decision that the membership follows (docs/design/reassignment.md).  Returns false

@@ -44,7 +44,7 @@ static const struct cluster_partition *wanting_partition(const struct broker_sha
 
 /* Returns false when the broker keeps its role for now. */
 static bool next_role(const struct replica_group_view *view, const struct readmission *readmission,
-                      enum member_role *next)
+                      bool has_lost_vote, enum member_role *next)
 {
     const struct replica_member_view *member = NULL;
     switch (member_role_of(view, readmission->broker_id, &member)) {
@@ -56,7 +56,7 @@ static bool next_role(const struct replica_group_view *view, const struct readmi
         return readmission->may_vote && member_is_caught_up(view, member);
     case MEMBER_VOTER:
         *next = MEMBER_NONE;
-        return !readmission->may_vote;
+        return !readmission->may_vote && has_lost_vote;
     }
     unreachable_code();
 }
@@ -72,8 +72,9 @@ static void readmit(struct broker_shard *shard, const void *data)
     struct replica_group_view view;
     enum member_role next = MEMBER_NONE;
     replica_group_view(group, &view);
+    bool has_lost_vote = member_has_lost_vote(shard->metadata, group, readmission->broker_id);
     if (view.membership_version <= partition->assignment_version &&
-        next_role(&view, readmission, &next)) {
+        next_role(&view, readmission, has_lost_vote, &next)) {
         replica_group_expect(group, readmission->broker_id, readmission->placement);
         (void)membership_propose_step(group, &view, readmission->broker_id, next,
                                       partition->assignment_version);
