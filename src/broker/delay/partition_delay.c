@@ -82,8 +82,12 @@ static enum wire_error stamp(struct partition *partition, struct produce_item *i
     struct broker_shard *shard = partition->shard;
     bool is_checked = topic_check_binds(TOPIC_CHECK_DELAY, produce_item_writer(item));
     struct time_range time;
-    if (!cluster_time(shard, &time) || time.latest_ms - time.earliest_ms > DOUBT_MS_MAX) {
+    bool is_known = cluster_time(shard, &time);
+    if (!is_known || time.latest_ms - time.earliest_ms > DOUBT_MS_MAX) {
         *message = "The brokers do not agree on the time yet: compare their clocks.";
+        if (is_known) {
+            log_refusal(partition, *message);
+        }
         return WIRE_ERROR_NOT_ENOUGH_REPLICAS;
     }
     if (waiting_on_broker(shard) >= shard->config->delayed_records_max) {
