@@ -17,6 +17,7 @@
 #include "cluster_sim/rest.h"
 #include "cluster_sim/segment_damage.h"
 #include "cluster_sim/signals.h"
+#include "cluster_sim/wrong_clock.h"
 #include "log/compaction/compaction.h"
 #include "replica/group.h"
 
@@ -30,6 +31,7 @@
 #define SECTOR_BYTES 512u
 #define DAY_MS INT64_C(86400000)
 #define AHEAD_DAYS_MAX 60
+#define DELAY_CLOCK_HOST 1 /* the only host with clock faults while there are delay topics */
 #define IN_SYNC_NS (2000 * MS)
 #define GROUPS_PREFIX "data/groups/"
 
@@ -61,8 +63,7 @@ struct atlas {
     bool is_old;       /* the injured host runs on its old copy and has not been refused yet */
     uint64_t excused_until_ns[SWARM_BROKERS_MAX + 1]; /* until when an injected disk fault explains
                                                          the end of a host's process */
-    int64_t ahead_ms[SWARM_BROKERS_MAX +
-                     1]; /* how far a host's wall clock is ahead, beside smaller jumps */
+    struct wrong_clock clocks[SWARM_BROKERS_MAX + 1];
 };
 
 /* An act that ends a fault later. */
@@ -544,22 +545,21 @@ static void fault_wipe(struct atlas *atlas)
 /* Delayed records are on time only while most clocks are right. */
 static uint32_t draw_clock_host(struct atlas *atlas)
 {
-    return atlas->sim->swarm.has[SWARM_DELAY] ? 1 : draw_host(atlas);
+    return atlas->sim->swarm.has[SWARM_DELAY] ? DELAY_CLOCK_HOST : draw_host(atlas);
 }
 
 static void set_back(struct atlas *atlas, uint32_t host, uint32_t unused)
 {
     (void)unused;
-    sim_host_jump_wall(host_at(atlas, host), -atlas->ahead_ms[host]);
-    atlas->ahead_ms[host] = 0;
+    wrong_clock_set_ahead(&atlas->clocks[host], host_at(atlas, host), 0);
 }
 
 /* Sets the clock further ahead than any retention time. */
 static void put_ahead(struct atlas *atlas, uint32_t host, uint64_t span_ns)
 {
-    if (atlas->ahead_ms[host] == 0) {
-        atlas->ahead_ms[host] = (int64_t)(1 + draw(atlas, AHEAD_DAYS_MAX)) * DAY_MS;
-        sim_host_jump_wall(host_at(atlas, host), atlas->ahead_ms[host]);
+    if (atlas->clocks[host].ahead_ms == 0) {
+        int64_t ahead_ms = (int64_t)(1 + draw(atlas, AHEAD_DAYS_MAX)) * DAY_MS;
+        wrong_clock_set_ahead(&atlas->clocks[host], host_at(atlas, host), ahead_ms);
         relieve_later(atlas, host, 0, span_ns, set_back);
     }
 }
@@ -576,7 +576,7 @@ static void fault_clock_ahead(struct atlas *atlas)
 static void start_clock_anew(struct atlas *atlas, uint32_t host)
 {
     if (atlas->sim->swarm.has[SWARM_CLOCK_AHEAD] && draw(atlas, 2) == 0 &&
-        (host == 1 || !atlas->sim->swarm.has[SWARM_DELAY])) {
+        (host == DELAY_CLOCK_HOST || !atlas->sim->swarm.has[SWARM_DELAY])) {
         put_ahead(atlas, host, (5000 + draw(atlas, 15000)) * MS);
     }
 }
@@ -735,7 +735,13 @@ static void watch_accident(struct atlas *atlas)
 static void fault_wall_jump(struct atlas *atlas)
 {
     int64_t by_ms = (int64_t)draw(atlas, 120000) - 60000;
-    sim_host_jump_wall(host_at(atlas, draw_clock_host(atlas)), by_ms);
+    uint32_t host = draw_clock_host(atlas);
+    wrong_clock_jump(&atlas->clocks[host], host_at(atlas, host), by_ms);
+}
+
+bool atlas_correct_clock(struct atlas *atlas)
+{
+    return wrong_clock_correct(&atlas->clocks[DELAY_CLOCK_HOST], host_at(atlas, DELAY_CLOCK_HOST));
 }
 
 /* ---- The atlas ---- */

@@ -29,6 +29,9 @@ void atlas_begin(struct atlas *atlas);
 void atlas_ambush(struct atlas *atlas, uint32_t host);
 /* Stops new faults and ends those that last: cuts, pauses, slow and full disks, network faults. */
 void atlas_calm(struct atlas *atlas);
+/* Corrects the faulty clock of a run with delay topics, and returns true, if it has moved by a
+ * minute or more. */
+bool atlas_correct_clock(struct atlas *atlas);
 /* Returns whether an injected disk fault explains that the host's process ended or did not start.
  */
 bool atlas_excuses(const struct atlas *atlas, uint32_t host);

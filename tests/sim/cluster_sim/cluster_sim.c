@@ -743,6 +743,22 @@ static void count_compacted(struct cluster_sim *sim)
     }
 }
 
+/* A delay topic refuses writes while the clocks leave a doubt of a minute.  Fewer than three
+ * brokers cannot outvote a wrong clock, so their operator has to correct it. */
+static bool end_pipeline(struct cluster_sim *sim)
+{
+    if (pipeline_has_ended(sim)) {
+        return true;
+    }
+    uint32_t clocks = 0;
+    for (uint32_t host = 1; host <= sim->swarm.brokers; host++) {
+        clocks += sim_host_broker(sim->hosts[host]) != NULL;
+    }
+    bool is_corrected = clocks < 3 && pipeline_delays(&sim->swarm.pipeline, PIPELINE_OUTPUT) &&
+                        atlas_correct_clock(sim->atlas);
+    return run_until(sim, is_corrected ? DELAYED_NS : PIPELINE_NS, pipeline_has_ended);
+}
+
 static bool make_progress(struct cluster_sim *sim)
 {
     enter(sim, CLUSTER_SIM_PROGRESS);
@@ -770,7 +786,7 @@ static bool make_progress(struct cluster_sim *sim)
     if (sim->registrar != NULL && !run_until(sim, READ_NS, schemas_are_read)) {
         return stuck(sim, "the registry does not answer");
     }
-    if (!pipeline_has_ended(sim) && !run_until(sim, PIPELINE_NS, pipeline_has_ended)) {
+    if (!end_pipeline(sim)) {
         const char *awaited = pipeline_finish(sim->pipeline);
         return stuck(sim, awaited != NULL ? awaited : "the pipeline ends too late");
     }
