@@ -325,6 +325,18 @@ def test_the_broker_checks_what_a_restore_sends(make_cluster, level, skipped_ids
         {"topic_name": "jobs", "partitions": [{"state": b"no state"}]}])) == INVALID_REQUEST
 
 
+@pytest.mark.parametrize("level", [6, NEWEST])
+def test_a_slow_skip_of_producer_ids_names_its_remedy(make_cluster, tmp_path, level):
+    old = make_cluster(archive_url=f"file://{tmp_path}/archive", **SMALL).start()
+    wait_for_level(old, NEWEST)
+    with Client(old.brokers[1].kafka_port) as client:
+        succeed(client.ask("restore_metadata", 0, next_producer_id=10**8)["error_code"])
+    back_up(old)
+    target = make_cluster(founding_level=level, **SMALL).start()
+    wait_for_level(target, level)
+    assert restore(target, tmp_path / "archive").stderr.count("flotilla cluster upgrade") == (level < NEWEST)
+
+
 # ---- One archive, restored in many ways ----
 
 @pytest.fixture(scope="module")

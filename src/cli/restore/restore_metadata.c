@@ -17,6 +17,7 @@
 #define ITEMS_PER_REQUEST 1000
 /* The old cluster may have given out further producer ids after the back-up. */
 #define PRODUCER_ID_MARGIN 1000000
+#define SKIPS_WITHOUT_HINT 50
 
 /* ---- Users and ACLs ---- */
 
@@ -49,9 +50,11 @@ static bool restore_users(struct restore *restore)
     struct restore_metadata_request request = {
         .next_producer_id = cluster_next_producer_id(restore->old) + PRODUCER_ID_MARGIN,
         .credentials = rows};
-    struct restore_metadata_response response;
+    struct restore_metadata_response response = {0};
     const struct cluster_credential *at = cluster_credential_next(restore->old, NULL);
+    uint64_t small_skips = 0;
     do {
+        int64_t before = response.next_producer_id;
         int32_t count = 0;
         for (; at != NULL &&
                (count < ITEMS_PER_REQUEST || wire_string_same(at->user, rows[count - 1].user));
@@ -62,6 +65,12 @@ static bool restore_users(struct restore *restore)
         request.credentials_count = count;
         if (!call(restore, &request, &response)) {
             return false;
+        }
+        if (response.next_producer_id - before == CLUSTER_PRODUCER_IDS_PER_BLOCK_MAX &&
+            ++small_skips == SKIPS_WITHOUT_HINT) {
+            fputs("Below feature level 7 the cluster skips the back-up's producer ids slowly; "
+                  "`flotilla cluster upgrade` shortens this step, also while it runs.\n",
+                  stderr);
         }
     } while (at != NULL || response.next_producer_id < request.next_producer_id);
     return true;
