@@ -8,6 +8,7 @@
 #include "base/assert.h"
 #include "base/memory.h"
 #include "base/trace.h"
+#include "broker/api/txn/producer_ids.h"
 #include "broker/connection/connection.h"
 #include "broker/controller/registration.h"
 #include "broker/partition/partition.h"
@@ -160,8 +161,7 @@ static void follow_change(struct broker_shard *state, const struct cluster_chang
         reconciler_hurry(state->reconciler);
         break;
     case CLUSTER_CHANGE_IDS_SKIPPED:
-        /* Lost records may have given out this shard's block too. */
-        state->producer_ids.next = state->producer_ids.end;
+        producer_ids_follow_skip(state);
         break;
     case CLUSTER_CHANGE_NONE:
     case CLUSTER_CHANGE_PRODUCER_IDS:
@@ -174,6 +174,7 @@ static void follow_all(struct broker_shard *state)
 {
     peer_links_update(state->links);
     configure_all(state);
+    producer_ids_follow_skip(state); /* a snapshot does not tell whether it contains one */
     state->topic_deletions++;
 }
 

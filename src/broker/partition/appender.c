@@ -46,6 +46,10 @@ static void borrow_producer(struct append *append)
 {
     struct broker_shard *shard = append->call.shard;
     struct appender *appender = shard->appender;
+    while (appender != NULL && appender->spare_count > 0 &&
+           appender->spare[appender->spare_count - 1].id < shard->producer_ids.skipped_to) {
+        appender->spare_count--;
+    }
     if (appender != NULL && appender->spare_count > 0) {
         list_remove(&append->wait.node);
         append->has_loan = true;

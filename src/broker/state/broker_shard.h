@@ -34,8 +34,10 @@ struct broker;
 /* Producer ids that a shard may hand out without asking the controller (api/txn/producer_ids.h). */
 struct producer_id_pool {
     int64_t next;
-    int64_t end; /* next == end: none left */
+    int64_t end;        /* next == end: none left */
+    int64_t skipped_to; /* lower ids may belong to producers that the metadata does not know */
     bool is_fetching;
+    bool is_fetch_older; /* the fetch began before the latest skip */
     struct list waiting; /* requests that wait for a block */
 };
 

@@ -80,6 +80,10 @@ test('broker_metadata_proof', executable('test_metadata_proof', 'test_metadata_p
   '../../../src/broker/coordinator/metadata_proof.c',
   dependencies: [base_dependency, wire_dependency, cluster_dependency, cmocka_dependency]), suite: 'unit')
 
+test('broker_producer_ids', executable('test_producer_ids', 'test_producer_ids.c',
+  '../../../src/broker/api/txn/producer_ids.c',
+  dependencies: [base_dependency, wire_dependency, cluster_dependency, cmocka_dependency]), suite: 'unit')
+
 # Client connections on a loop that the test turns.
 test('broker_connection', executable('test_broker_connection', 'test_connection.c', 'loop_turn.c',
   dependencies: [broker_dependency, cmocka_dependency]), suite: 'unit')

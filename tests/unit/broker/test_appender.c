@@ -139,6 +139,12 @@ static void a_batch_outlasts_a_leader_and_is_done_when_committed(void **state)
     assert_string_equal(read_range(&bench, 0, UINT64_MAX), "abc");
     assert_int_equal(bench.producer_id, FIRST_PRODUCER_ID);
     assert_int_equal(bench.producer_epoch, 1);
+
+    bench.fixture.shard.producer_ids.skipped_to = FIRST_PRODUCER_ID + 1;
+    start(&bench, batch_of("d"), TOPIC_WRITER_DEAD_LETTERS);
+    assert_int_equal(finish(&bench), WIRE_ERROR_NONE);
+    assert_string_equal(read_range(&bench, 0, UINT64_MAX), "abcd");
+    assert_int_equal(bench.producer_id, FIRST_PRODUCER_ID + 1);
     fixture_close(&bench.fixture);
 }
 

@@ -6,6 +6,7 @@
 
 #include "broker/controller/forward.h"
 #include "broker/state/broker_shard.h"
+#include "cluster/producer_ids.h"
 #include "wire/allocate_producer_ids.h"
 
 #define BLOCK_IDS 1000
@@ -28,6 +29,10 @@ static void fetched(void *context, enum wire_error error, struct wire_cursor *re
     struct allocate_producer_ids_response block;
     bool is_good = error == WIRE_ERROR_NONE && read_block(response, &block);
     ids->is_fetching = false;
+    if (is_good && ids->is_fetch_older && block.first_id < ids->skipped_to) {
+        fetch_block(shard);
+        return;
+    }
     if (is_good) {
         ids->next = block.first_id;
         ids->end = block.first_id + block.count;
@@ -49,6 +54,7 @@ static void fetch_block(struct broker_shard *shard)
         return;
     }
     ids->is_fetching = true;
+    ids->is_fetch_older = false;
     struct allocate_producer_ids_request body;
     allocate_producer_ids_request_init(&body);
     body.broker_id = shard->broker_id;
@@ -74,6 +80,19 @@ void producer_ids_await_block(struct broker_shard *shard, struct producer_id_wai
 {
     list_append(&shard->producer_ids.waiting, &wait->node);
     fetch_block(shard);
+}
+
+void producer_ids_follow_skip(struct broker_shard *shard)
+{
+    struct producer_id_pool *ids = &shard->producer_ids;
+    ids->skipped_to = cluster_next_producer_id(shard->metadata);
+    ids->is_fetch_older = ids->is_fetching;
+    if (ids->next < ids->end && ids->next < ids->skipped_to) {
+        ids->next = ids->end;
+        if (!shard->is_closing) {
+            fetch_block(shard); /* now, while the controller is known to work */
+        }
+    }
 }
 
 static void make(struct broker_shard *shard)

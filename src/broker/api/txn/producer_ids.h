@@ -18,5 +18,8 @@ extern const struct shard_service producer_id_service;
 void producer_ids_take(struct broker_shard *shard, struct producer_id_wait *wait);
 /* Takes the id from the next block that arrives, and asks for a block unless one is on its way. */
 void producer_ids_await_block(struct broker_shard *shard, struct producer_id_wait *wait);
+/* Replaces a block that lies before the metadata's next id.  Records that were lost, or the source
+ * of a restore, may have given out the same ids. */
+void producer_ids_follow_skip(struct broker_shard *shard);
 
 #endif
