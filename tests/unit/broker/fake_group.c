@@ -10,6 +10,7 @@
 #include "log/compaction/compaction.h"
 #include "log/log.h"
 #include "log/write_age.h"
+#include "replica/recovery.h"
 #include "replica/replica.h"
 #include "wire/batch.h"
 
@@ -352,6 +353,13 @@ enum replica_result replica_propose_membership(struct replica_group *group,
     (void)group;
     (void)membership;
     return REPLICA_NOT_LEADER;
+}
+
+bool replica_group_is_voteless(const struct replica_group *group, uint32_t broker_id)
+{
+    (void)group;
+    (void)broker_id;
+    return false;
 }
 
 bool replica_group_is_running(struct replica_manager *manager, uint64_t raft_group_id)
