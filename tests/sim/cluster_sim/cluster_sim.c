@@ -20,6 +20,7 @@
 #include "cluster/feature.h"
 #include "cluster_sim/replica_files.h"
 #include "cluster_sim/rest.h"
+#include "cluster_sim/signals.h"
 #include "log/wal/wal_files.h"
 #include "replica/group.h"
 #include "wire/fetch.h"
@@ -750,12 +751,8 @@ static bool end_pipeline(struct cluster_sim *sim)
     if (pipeline_has_ended(sim)) {
         return true;
     }
-    uint32_t clocks = 0;
-    for (uint32_t host = 1; host <= sim->swarm.brokers; host++) {
-        clocks += sim_host_broker(sim->hosts[host]) != NULL;
-    }
-    bool is_corrected = clocks < 3 && pipeline_delays(&sim->swarm.pipeline, PIPELINE_OUTPUT) &&
-                        atlas_correct_clock(sim->atlas);
+    bool is_corrected = pipeline_delays(&sim->swarm.pipeline, PIPELINE_OUTPUT) &&
+                        signals_doubt_time(sim) && atlas_correct_clock(sim->atlas);
     return run_until(sim, is_corrected ? DELAYED_NS : PIPELINE_NS, pipeline_has_ended);
 }
 

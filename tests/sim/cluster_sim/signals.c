@@ -8,10 +8,12 @@
 #include "broker/api/topic/partition_status.h"
 #include "broker/broker.h"
 #include "broker/controller/controller.h"
+#include "broker/peer/cluster_time.h"
 #include "broker/reconcile/vote_watch.h"
 #include "broker/state/broker_process.h"
 #include "cluster/cluster.h"
 #include "cluster_sim/cluster_sim.h"
+#include "cluster_sim/wrong_clock.h"
 
 #define PICTURE_BYTES 65536
 
@@ -79,4 +81,20 @@ bool signals_all_in_sync(struct cluster_sim *sim, uint32_t told_by)
         }
     }
     return are;
+}
+
+bool signals_doubt_time(struct cluster_sim *sim)
+{
+    uint32_t clocks = 0;
+    bool doubts = false;
+    for (uint32_t host = 1; host <= sim->swarm.brokers; host++) {
+        struct broker *broker = sim_host_broker(sim->hosts[host]);
+        clocks += broker != NULL;
+        for (uint32_t i = 0; broker != NULL && i < broker_shard_count(broker); i++) {
+            struct time_range time;
+            doubts |= cluster_time(broker_shard_at(broker, i), &time) &&
+                      time.latest_ms - time.earliest_ms >= WRONG_CLOCK_DOUBT_MS;
+        }
+    }
+    return clocks < 3 && doubts;
 }

@@ -20,4 +20,7 @@ bool signals_all_in_sync(struct cluster_sim *sim, uint32_t told_by);
 /* Returns whether /readyz of every broker answers 200. */
 bool signals_all_ready(struct cluster_sim *sim);
 
+/* Returns whether fewer than three brokers run, and their clocks leave one in doubt by a minute. */
+bool signals_doubt_time(struct cluster_sim *sim);
+
 #endif
