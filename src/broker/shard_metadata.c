@@ -163,8 +163,12 @@ static void follow_change(struct broker_shard *state, const struct cluster_chang
     case CLUSTER_CHANGE_IDS_SKIPPED:
         producer_ids_follow_skip(state);
         break;
-    case CLUSTER_CHANGE_NONE:
     case CLUSTER_CHANGE_PRODUCER_IDS:
+        if (change->broker_id == 0) { /* a skip below feature level 7 */
+            producer_ids_follow_skip(state);
+        }
+        break;
+    case CLUSTER_CHANGE_NONE:
         break;
     }
 }

@@ -326,7 +326,7 @@ def test_the_broker_checks_what_a_restore_sends(make_cluster, level, skipped_ids
 
 
 @pytest.mark.parametrize("level", [6, NEWEST])
-def test_a_slow_skip_of_producer_ids_names_its_remedy(make_cluster, tmp_path, level):
+def test_a_restore_skips_the_producer_ids_that_shards_have_reserved(make_cluster, tmp_path, level):
     old = make_cluster(archive_url=f"file://{tmp_path}/archive", **SMALL).start()
     wait_for_level(old, NEWEST)
     with Client(old.brokers[1].kafka_port) as client:
@@ -334,7 +334,11 @@ def test_a_slow_skip_of_producer_ids_names_its_remedy(make_cluster, tmp_path, le
     back_up(old)
     target = make_cluster(founding_level=level, **SMALL).start()
     wait_for_level(target, level)
-    assert restore(target, tmp_path / "archive").stderr.count("flotilla cluster upgrade") == (level < NEWEST)
+    with Client(target.brokers[1].kafka_port) as client:
+        assert client.ask("init_producer_id", 2, transactional_id=None)["producer_id"] == 0
+        hints = restore(target, tmp_path / "archive").stderr.count("flotilla cluster upgrade")
+        assert client.ask("init_producer_id", 2, transactional_id=None)["producer_id"] > 10**8
+    assert hints == (level < NEWEST)
 
 
 # ---- One archive, restored in many ways ----

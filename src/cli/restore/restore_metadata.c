@@ -66,10 +66,11 @@ static bool restore_users(struct restore *restore)
         if (!call(restore, &request, &response)) {
             return false;
         }
-        if (response.next_producer_id - before == CLUSTER_PRODUCER_IDS_PER_BLOCK_MAX &&
-            ++small_skips == SKIPS_WITHOUT_HINT) {
-            fputs("Below feature level 7 the cluster skips the back-up's producer ids slowly; "
-                  "`flotilla cluster upgrade` shortens this step, also while it runs.\n",
+        bool is_small = response.next_producer_id < request.next_producer_id &&
+                        response.next_producer_id - before < UINT32_MAX;
+        if (is_small && ++small_skips == SKIPS_WITHOUT_HINT) {
+            fputs("Below feature level 7 the cluster skips the back-up's producer ids slowly.  If "
+                  "all brokers support that level, run `flotilla cluster upgrade` now.\n",
                   stderr);
         }
     } while (at != NULL || response.next_producer_id < request.next_producer_id);
