@@ -374,6 +374,18 @@ def assert_trimmed(cluster, topic):
     assert produce(brokers, topic, batch(["writable"]), 1) == 0
 
 
+def test_each_restore_skips_to_other_producer_ids_beyond_its_target(source, make_cluster):
+    next_ids = set()
+    for _ in range(2):
+        target = make_cluster(**SMALL).start()
+        wait_for_level(target, NEWEST)
+        with Client(target.brokers[1].kafka_port) as client:
+            succeed(client.ask("restore_metadata", 0, next_producer_id=10**9)["error_code"])
+            restore(target, source.archive)
+            next_ids.add(client.ask("restore_metadata", 0)["next_producer_id"])
+    assert len(next_ids) == 2 and min(next_ids) > 10**9 + 10**6
+
+
 def test_one_topic_comes_back_beside_the_others(source):
     brokers = Brokers.of(source)
     assert "not empty: it has topic first" in refusal(source, source.archive)

@@ -13,10 +13,13 @@
 
 #include <stdio.h>
 #include <string.h>
+#include <sys/random.h>
 
 #define ITEMS_PER_REQUEST 1000
-/* The old cluster may have given out further producer ids after the back-up. */
-#define PRODUCER_ID_MARGIN 1000000
+/* The old cluster may have given out further producer ids after the back-up, and so may the target
+ * of an earlier restore.  So the margin is random. */
+#define PRODUCER_ID_MARGIN_MIN 2000000
+#define PRODUCER_ID_MARGIN_SPAN 40000000
 #define SKIPS_WITHOUT_HINT 50
 
 /* ---- Users and ACLs ---- */
@@ -43,18 +46,42 @@ bool restore_check_user(struct restore *restore)
                      "or as one of super_users; nothing was changed") == TOOL_DONE;
 }
 
+/* Skips also in a target that is ahead of the back-up, because its shards may hold older blocks. */
+static bool skip_producer_ids(struct restore *restore, int64_t next_id)
+{
+    uint32_t random = 0;
+    if (getentropy(&random, sizeof random) != 0) {
+        return tool_fail("the system gives no random numbers") == TOOL_DONE;
+    }
+    int64_t old_id = cluster_next_producer_id(restore->old);
+    const struct restore_metadata_request request = {
+        .next_producer_id = (old_id > next_id ? old_id : next_id) + PRODUCER_ID_MARGIN_MIN +
+                            random % PRODUCER_ID_MARGIN_SPAN};
+    uint64_t small_skips = 0;
+    while (next_id < request.next_producer_id) {
+        struct restore_metadata_response response;
+        if (!call(restore, &request, &response)) {
+            return false;
+        }
+        if (response.next_producer_id - next_id < UINT32_MAX &&
+            ++small_skips == SKIPS_WITHOUT_HINT) {
+            fputs("Below feature level 7 the cluster skips the back-up's producer ids slowly.  If "
+                  "all brokers support that level, run `flotilla cluster upgrade` now.\n",
+                  stderr);
+        }
+        next_id = response.next_producer_id;
+    }
+    return true;
+}
+
 /* A request has all credentials of a user, because the second would find the user there. */
 static bool restore_users(struct restore *restore)
 {
     struct restore_metadata_request_credential rows[ITEMS_PER_REQUEST + CLUSTER_MECHANISMS];
-    struct restore_metadata_request request = {
-        .next_producer_id = cluster_next_producer_id(restore->old) + PRODUCER_ID_MARGIN,
-        .credentials = rows};
-    struct restore_metadata_response response = {0};
+    struct restore_metadata_request request = {.credentials = rows};
+    struct restore_metadata_response response;
     const struct cluster_credential *at = cluster_credential_next(restore->old, NULL);
-    uint64_t small_skips = 0;
     do {
-        int64_t before = response.next_producer_id;
         int32_t count = 0;
         for (; at != NULL &&
                (count < ITEMS_PER_REQUEST || wire_string_same(at->user, rows[count - 1].user));
@@ -66,15 +93,8 @@ static bool restore_users(struct restore *restore)
         if (!call(restore, &request, &response)) {
             return false;
         }
-        bool is_small = response.next_producer_id < request.next_producer_id &&
-                        response.next_producer_id - before < UINT32_MAX;
-        if (is_small && ++small_skips == SKIPS_WITHOUT_HINT) {
-            fputs("Below feature level 7 the cluster skips the back-up's producer ids slowly.  If "
-                  "all brokers support that level, run `flotilla cluster upgrade` now.\n",
-                  stderr);
-        }
-    } while (at != NULL || response.next_producer_id < request.next_producer_id);
-    return true;
+    } while (at != NULL);
+    return skip_producer_ids(restore, response.next_producer_id);
 }
 
 static bool restore_acls(struct restore *restore)
