@@ -91,12 +91,15 @@ static void check_leader(const struct raft *raft)
     bool is_member = raft_membership_has_voter(membership, raft->options.node_id);
     ensure(!raft_membership_has_learner(membership, raft->options.node_id));
     uint32_t others = membership->voter_count + membership->learner_count - (is_member ? 1 : 0);
+    for (uint32_t i = 0; i < raft->observer_count; i++) {
+        others += !raft_is_member(raft, raft->observers[i]);
+    }
     ensure(raft->progress_count == others); /* I4 */
     ensure(raft_hard_state_is_saved(raft) && raft->comparison == NULL);
     for (uint32_t i = 0; i < raft->progress_count; i++) {
         const struct raft_progress *progress = &raft->progress[i];
-        ensure(raft_membership_has_voter(membership, progress->node_id) ||
-               raft_membership_has_learner(membership, progress->node_id));
+        ensure(progress->is_observer == raft_is_observer(raft, progress->node_id));
+        ensure(progress->is_observer != raft_is_member(raft, progress->node_id));
         check_progress(raft, progress);
     }
     ensure(raft->is_noop_due == (raft->last_index + 1 == raft->term_first_index));

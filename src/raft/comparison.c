@@ -8,7 +8,7 @@
  * operator may then accept the loss of all that no copy holds any more:
  *
  *   1. Each replica that gets the order asks all members that it knows, once in an election
- *      timeout.  Learners count, because their copies may be the newest.
+ *      timeout.  Learners and observers count, because their copies may be the newest.
  *   2. A replica yields to a log that is more up to date, or equal and of a lower id.  It yields
  *      only while it has the order itself, and then does not win.  So two replicas cannot both win,
  *      even if an old copy knows other members than the newest one.
@@ -37,7 +37,7 @@
 /* Rounds after which a comparison is given up. */
 #define ROUNDS_MAX 64
 /* Voters and learners of the latest membership, and voters of the one before. */
-#define COPIES_MAX (3 * RAFT_MEMBERS_MAX)
+#define MEMBER_COPIES_MAX (3 * RAFT_MEMBERS_MAX)
 /* The id in the questions of recovery.c, to which no replica yields. */
 #define NO_COMPARISON 0
 
@@ -58,7 +58,7 @@ struct raft_comparison {
     uint32_t yielded_to; /* node id; 0: none */
     bool is_won;
     uint32_t copy_count;
-    struct copy copies[COPIES_MAX];
+    struct copy copies[];
 };
 
 static bool is_among(uint32_t node_id, const uint32_t *nodes, uint32_t count)
@@ -113,7 +113,7 @@ static void add_copies(const struct raft *raft, struct raft_comparison *comparis
 {
     for (uint32_t i = 0; i < count; i++) {
         if (nodes[i] != raft->options.node_id && find_copy(comparison, nodes[i]) == NULL) {
-            ensure(comparison->copy_count < COPIES_MAX);
+            ensure(comparison->copy_count < MEMBER_COPIES_MAX + raft->observer_count);
             comparison->copies[comparison->copy_count++].node_id = nodes[i];
         }
     }
@@ -158,10 +158,13 @@ enum raft_result raft_recover_from_newest(struct raft *raft, const uint32_t *los
     if (steps_back) {
         raft_become_follower(raft, raft->term, 0);
     }
-    struct raft_comparison *comparison = memory_allocate_zeroed(sizeof(*comparison));
+    struct raft_comparison *comparison =
+        memory_allocate_zeroed(sizeof(*comparison) + (MEMBER_COPIES_MAX + raft->observer_count) *
+                                                         sizeof comparison->copies[0]);
     comparison->id = 1 + prng_below(&raft->prng, INT32_MAX);
     add_copies(raft, comparison, raft->membership.voters, raft->membership.voter_count);
     add_copies(raft, comparison, raft->membership.learners, raft->membership.learner_count);
+    add_copies(raft, comparison, raft->observers, raft->observer_count);
     if (is_membership_in_doubt(raft)) {
         add_copies(raft, comparison, raft->membership_previous.voters,
                    raft->membership_previous.voter_count);

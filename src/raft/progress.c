@@ -141,10 +141,15 @@ static void progress_add(struct raft *raft, uint32_t node_id, uint64_t next_inde
     if (node_id == raft->options.node_id || raft_progress_find(raft, node_id) != NULL) {
         return;
     }
-    ensure(raft->progress_count < raft->progress_capacity);
+    if (raft->progress_count == raft->progress_capacity) {
+        raft->progress_capacity += 1; /* no spare room, because a shard leads thousands of groups */
+        raft->progress =
+            memory_reallocate(raft->progress, raft->progress_capacity * sizeof(raft->progress[0]));
+    }
     raft->progress[raft->progress_count++] =
         (struct raft_progress){.node_id = node_id,
                                .state = RAFT_PROBE,
+                               .is_observer = !raft_is_member(raft, node_id),
                                .next = next_index,
                                .contact_ticks = raft->now_ticks};
 }
@@ -157,29 +162,24 @@ void raft_progress_refresh(struct raft *raft, uint64_t next_index)
     uint32_t kept = 0;
     for (uint32_t i = 0; i < raft->progress_count; i++) {
         uint32_t node_id = raft->progress[i].node_id;
-        if (raft_membership_has_voter(membership, node_id) ||
-            raft_membership_has_learner(membership, node_id)) {
+        /* A node that enters or leaves the membership may have another log than before. */
+        if (raft->progress[i].is_observer ? raft_is_observer(raft, node_id)
+                                          : raft_is_member(raft, node_id)) {
             raft->progress[kept++] = raft->progress[i];
         } else {
             progress_discard(raft, &raft->progress[i]);
         }
     }
     raft->progress_count = kept;
-    /* A learner leads only in a recovery, until it has appended the new membership. */
-    bool is_member = raft_membership_has_voter(membership, raft->options.node_id) ||
-                     raft_membership_has_learner(membership, raft->options.node_id);
-    uint32_t others = membership->voter_count + membership->learner_count - (is_member ? 1 : 0);
-    if (others > raft->progress_capacity) {
-        raft->progress_capacity = others;
-        raft->progress = memory_reallocate(raft->progress, others * sizeof(raft->progress[0]));
-    }
     for (uint32_t i = 0; i < membership->voter_count; i++) {
         progress_add(raft, membership->voters[i], next_index);
     }
     for (uint32_t i = 0; i < membership->learner_count; i++) {
         progress_add(raft, membership->learners[i], next_index);
     }
-    ensure(raft->progress_count == others); /* I4 */
+    for (uint32_t i = 0; i < raft->observer_count; i++) {
+        progress_add(raft, raft->observers[i], next_index);
+    }
 }
 
 void raft_progress_free(struct raft *raft)
@@ -339,6 +339,7 @@ void raft_append_sent(struct raft *raft, uint32_t to, uint64_t last_index, uint6
         progress->is_stalled = true;
     } else if (progress->state == RAFT_PROBE) {
         progress->is_paused = true;
+        progress->probe = (struct raft_inflight){.last_index = last_index, .bytes = bytes};
         progress->loss.probe_last = last_index;
         progress->loss.probe_round = raft->round;
     } else {
@@ -347,16 +348,16 @@ void raft_append_sent(struct raft *raft, uint32_t to, uint64_t last_index, uint6
     }
 }
 
-/* The follower may have the unreadable entries without the leader knowing: a restarted follower has
- * verified none of its entries, and an acknowledgement may have been lost.  So the leader probes at
- * the beginning of its own term, after the unreadable entries.  A follower that really lacks them
- * refuses. */
 void raft_set_inflight_bytes_max(struct raft *raft, uint64_t bytes)
 {
     require(bytes > 0);
     raft->options.inflight_bytes_max = bytes;
 }
 
+/* The follower may have the unreadable entries without the leader knowing: a restarted follower has
+ * verified none of its entries, and an acknowledgement may have been lost.  So the leader probes at
+ * the beginning of its own term, after the unreadable entries.  A follower that really lacks them
+ * refuses. */
 void raft_append_unreadable(struct raft *raft, uint32_t to)
 {
     struct raft_progress *progress = take_report(raft, to);
@@ -370,6 +371,14 @@ void raft_append_unreadable(struct raft *raft, uint32_t to)
     if (progress->next < raft->term_first_index) {
         raft_progress_enter(progress, RAFT_PROBE, raft->term_first_index);
     }
+}
+
+/* A probe that was lost or refused is sent again, and is not in flight until then. */
+static uint64_t probe_bytes(const struct raft_progress *progress)
+{
+    bool is_sent = progress->state == RAFT_PROBE ? progress->is_paused
+                                                 : progress->next > progress->probe.last_index;
+    return is_sent && progress->match < progress->probe.last_index ? progress->probe.bytes : 0;
 }
 
 bool raft_progress_get(const struct raft *raft, uint32_t node_id, struct raft_progress_view *view)
@@ -395,6 +404,7 @@ bool raft_progress_get(const struct raft *raft, uint32_t node_id, struct raft_pr
     *view = (struct raft_progress_view){
         .match_index = progress->match,
         .next_index = progress->next,
+        .inflight_bytes = progress->inflight_bytes + probe_bytes(progress),
         .is_voter = is_voter,
         .is_active = raft->now_ticks < progress->contact_ticks + raft->options.election_ticks,
         .is_quiesced = raft->is_quiesced && raft_progress_is_idle(raft, progress),

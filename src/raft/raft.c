@@ -182,6 +182,7 @@ void raft_free(struct raft *raft)
     memory_free(raft->spans);
     memory_free(raft->writes);
     memory_free(raft->orphaned);
+    memory_free(raft->observers);
     memory_free(raft->messages);
     memory_free(raft->sends);
     memory_free(raft->snapshots);

@@ -22,7 +22,7 @@
  *   I1  first_index - 1 <= commit_index <= last_index
  *   I2  saved_index <= last_index; only this process has the entries in (saved_index, last_index]
  *   I3  the term never falls; the vote of a term is cast at most once
- *   I4  a leader has one progress for every other member
+ *   I4  a leader has one progress for every other member and observer
  *   I5  commit_index never falls; a leader commits by counting only entries of its own term
  *
  * Sources: Raft thesis (Ongaro 2014) chapters 3 (basics), 4 (membership), 6.2 (check-quorum), 6.4
@@ -257,6 +257,13 @@ enum raft_result raft_propose_membership(struct raft *raft,
                                          const struct raft_membership *membership,
                                          struct raft_entry *entry);
 
+/* Names the nodes that get the log without being members: observers, as in KRaft.  No log entry
+ * lists them, so their number has no limit.  They count for no majority, and a recovery compares
+ * their copies as those of learners.  The ids are copied; members among them are
+ * ignored.  The host tells every replica. */
+void raft_set_observers(struct raft *raft, const uint32_t *node_ids, uint32_t count,
+                        uint64_t now_ticks);
+
 /* Returns true with an entry that a new leader must append before anything may be proposed: the
  * no-op of its term, and the members after a recovery.  The host calls this function after every
  * input until it returns false. */
@@ -407,8 +414,9 @@ uint64_t raft_due_ticks(const struct raft *raft);
 
 /* A leader's view of one member. */
 struct raft_progress_view {
-    uint64_t match_index; /* last index that is durable there and matches the leader's log */
-    uint64_t next_index;  /* next index to send */
+    uint64_t match_index;    /* last index that is durable there and matches the leader's log */
+    uint64_t next_index;     /* next index to send */
+    uint64_t inflight_bytes; /* payload that is sent and not acknowledged, with that of a probe */
     bool is_voter;
     bool is_active;   /* heard from within an election timeout */
     bool is_quiesced; /* sends nothing by agreement, and has the whole log */
@@ -419,7 +427,7 @@ struct raft_progress_view {
      * broke or it may not vote. */
     uint64_t lag_start_ticks;
 };
-/* Returns false when this replica is not the leader or node_id is not a member. */
+/* Returns false when this replica is not the leader or node_id is no member or observer. */
 bool raft_progress_get(const struct raft *raft, uint32_t node_id, struct raft_progress_view *view);
 
 /* Asserts every invariant of the state.  Tests and simulators call this function after each

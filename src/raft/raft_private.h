@@ -77,18 +77,20 @@ struct raft_loss_check {
  * begins at next.  In PROBE next is a guess, which the follower's responses correct. */
 struct raft_progress {
     uint32_t node_id;
-    uint8_t state;           /* enum raft_progress_state */
-    bool is_paused;          /* a probe is under way: send nothing until the follower answers */
-    bool is_stalled;         /* the host could not send: try again after the next heartbeat */
-    bool is_disconnected;    /* send nothing until the connection is back or a message arrives */
-    bool is_send_pending;    /* the host has a send and will call raft_append_sent() */
-    bool accepts_quiesce;    /* the follower has accepted the latest offered quiet period */
-    bool lacks_unreadable;   /* the leader cannot read the next entry that the follower lacks */
+    uint8_t state;         /* enum raft_progress_state */
+    bool is_paused;        /* a probe is under way: send nothing until the follower answers */
+    bool is_stalled;       /* the host could not send: try again after the next heartbeat */
+    bool is_disconnected;  /* send nothing until the connection is back or a message arrives */
+    bool is_send_pending;  /* the host has a send and will call raft_append_sent() */
+    bool accepts_quiesce;  /* the follower has accepted the latest offered quiet period */
+    bool lacks_unreadable; /* the leader cannot read the next entry that the follower lacks */
+    bool is_observer;
     uint32_t inflight_first; /* ring of appends in flight, allocated with the first one */
     uint32_t inflight_count;
     uint32_t inflight_capacity;
     struct raft_inflight *inflight;
     uint64_t inflight_bytes;
+    struct raft_inflight probe; /* the latest one */
     uint64_t match;
     uint64_t next;        /* Invariants: next > match; next - 1 is the last index of an entry */
     uint64_t send_index;  /* next - 1 when the pending send was handed out */
@@ -202,7 +204,7 @@ struct raft {
     uint64_t proof_index;       /* this replica may vote when its commit is there; 0: not known */
 
     /* Leader. */
-    struct raft_progress *progress; /* one for every other member */
+    struct raft_progress *progress; /* one for every other member and observer */
     uint32_t progress_count;
     uint32_t progress_capacity;
     uint64_t term_first_index; /* index of the no-op */
@@ -251,6 +253,8 @@ struct raft {
     uint64_t membership_index;
     struct raft_membership membership_previous; /* returns if the latest one is truncated */
     uint64_t membership_previous_index;
+    uint32_t *observers; /* as the host has named them */
+    uint32_t observer_count;
     struct raft_recovery *recovery;     /* NULL: none is under way */
     struct raft_comparison *comparison; /* likewise */
 };
@@ -401,6 +405,9 @@ void raft_membership_adopt(struct raft *raft, const struct raft_membership *memb
 void raft_membership_truncated(struct raft *raft, uint64_t from_index);
 /* Steps down when the commit index has reached a membership without this leader. */
 void raft_step_down_if_removed(struct raft *raft);
+
+bool raft_is_member(const struct raft *raft, uint32_t node_id);
+bool raft_is_observer(const struct raft *raft, uint32_t node_id);
 
 /* ---- comparison.c ---- */
 /* Returns false, and does nothing, when the message belongs to no comparison. */

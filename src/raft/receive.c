@@ -23,11 +23,11 @@
  * A leader of an older term must learn the current one.  Otherwise a node that came back with a
  * higher term would ignore its leader for ever.
  *
- * A reply from a node that is not a member answers a message from before its removal.  Its newer
- * term is ignored, because a late message to a removed node would otherwise cost the leader its
- * leadership.  Nothing is lost by that.  If this leader has missed later memberships, the majority
- * that made them is in the newer term: one of its members that this leader knows reports the term,
- * or the leader hears from no majority and steps down.
+ * A reply from a node that is no member or observer answers a message from before its removal.  Its
+ * newer term is ignored, because a late message to a removed node would otherwise cost the leader
+ * its leadership.  Nothing is lost by that.  If this leader has missed later memberships, the
+ * majority that made them is in the newer term: one of its members that this leader knows reports
+ * the term, or the leader hears from no majority and steps down.
  *
  * Messages come from outside: an invalid one is dropped and never fails an assertion.
  *
@@ -50,8 +50,7 @@ static bool is_answer(enum raft_message_kind kind)
 
 static bool is_from_non_member(const struct raft *raft, const struct raft_message *message)
 {
-    return !raft_membership_has_voter(&raft->membership, message->from) &&
-           !raft_membership_has_learner(&raft->membership, message->from);
+    return !raft_is_member(raft, message->from) && !raft_is_observer(raft, message->from);
 }
 
 static bool is_addressed_here(const struct raft *raft, const struct raft_message *message)

@@ -14,7 +14,9 @@
  *
  * Locality: the shard of the group.
  */
+#include "base/array.h"
 #include "base/assert.h"
+#include "base/memory.h"
 #include "raft/raft_private.h"
 
 static void apply(struct raft *raft)
@@ -54,6 +56,39 @@ void raft_membership_truncated(struct raft *raft, uint64_t from_index)
     raft->membership_index = raft->membership_previous_index;
     apply(raft);
     ensure(raft->membership_index < from_index);
+}
+
+bool raft_is_member(const struct raft *raft, uint32_t node_id)
+{
+    return raft_membership_has_voter(&raft->membership, node_id) ||
+           raft_membership_has_learner(&raft->membership, node_id);
+}
+
+/* ---- Observers ---- */
+
+bool raft_is_observer(const struct raft *raft, uint32_t node_id)
+{
+    return array_has_id(raft->observers, raft->observer_count, node_id) &&
+           !raft_is_member(raft, node_id);
+}
+
+void raft_set_observers(struct raft *raft, const uint32_t *node_ids, uint32_t count,
+                        uint64_t now_ticks)
+{
+    require(!raft->is_collected);
+    raft->now_ticks = raft_max(raft->now_ticks, now_ticks);
+    raft->observers = memory_reallocate(raft->observers, count * sizeof node_ids[0]);
+    raft->observer_count = 0;
+    for (uint32_t i = 0; i < count; i++) {
+        if (node_ids[i] != raft->options.node_id) {
+            raft->observers[raft->observer_count++] = node_ids[i];
+        }
+    }
+    if (raft->role == RAFT_LEADER) {
+        /* Only the no-op is known to begin an entry. */
+        raft_progress_refresh(raft, raft->term_first_index);
+        raft->is_dirty = true;
+    }
 }
 
 /* ---- Proposing ---- */

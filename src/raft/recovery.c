@@ -226,6 +226,11 @@ static void ask_copies_without_vote(struct raft *raft)
     for (uint32_t i = 0; i < electorate->learner_count; i++) {
         raft_comparison_ask(raft, electorate->learners[i]);
     }
+    for (uint32_t i = 0; i < raft->observer_count; i++) {
+        if (!raft_is_member(raft, raft->observers[i])) {
+            raft_comparison_ask(raft, raft->observers[i]);
+        }
+    }
     for (uint32_t i = 0; i < electorate->voter_count; i++) {
         if ((recovery->lost & ~recovery->declared & 1u << i) != 0) {
             raft_comparison_ask(raft, electorate->voters[i]);

@@ -24,6 +24,7 @@
  * - cut N->M, isolate N, heal, disconnect N M, connect N M, miss N M since=TICK
  * - propose N [span=1 bytes=10], change N voters=1,2 [learners=3], barrier N, transfer N [M]
  * - recover N lost=2,3: an operator tells N which voters are lost for good
+ * - observers N ids=3,4: the host of N names the observers
  * - newest N [lost=2,3]: an operator tells N that the group goes on from its newest log
  * - compact N 5, carry N, damage N first=5 last=7: it can read none of these entries of its own
  * - inject KIND from= to= term= [index= index_term= commit= entries=5-6:1]
@@ -420,6 +421,13 @@ static void do_recover(struct play *play)
     print_result(play, cluster_recover(play->cluster, node_word(play, 1), lost, count));
 }
 
+static void do_observers(struct play *play)
+{
+    uint32_t ids[RAFT_MEMBERS_MAX] = {0};
+    uint32_t count = parse_list(option(play, "ids"), ids);
+    cluster_set_observers(play->cluster, node_word(play, 1), ids, count);
+}
+
 static void do_newest(struct play *play)
 {
     uint32_t lost[RAFT_MEMBERS_MAX] = {0};
@@ -560,6 +568,7 @@ static const struct command {
     {"barrier", do_barrier},
     {"recover", do_recover},
     {"newest", do_newest},
+    {"observers", do_observers},
     {"transfer", do_transfer},
     {"compact", do_compact},
     {"carry", do_carry},

@@ -912,6 +912,14 @@ enum raft_result cluster_recover_from_newest(struct cluster *cluster, uint32_t i
     return result;
 }
 
+void cluster_set_observers(struct cluster *cluster, uint32_t id, const uint32_t *ids,
+                           uint32_t count)
+{
+    struct cluster_node *node = cluster_node(cluster, id);
+    raft_set_observers(node->raft, ids, count, cluster->now_ticks);
+    turn(cluster, node);
+}
+
 enum raft_result cluster_transfer(struct cluster *cluster, uint32_t id, uint32_t target)
 {
     struct cluster_node *node = cluster_node(cluster, id);

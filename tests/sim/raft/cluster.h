@@ -187,6 +187,8 @@ enum raft_result cluster_recover(struct cluster *cluster, uint32_t id, const uin
 /* The same, and that the group is to go on from its newest log. */
 enum raft_result cluster_recover_from_newest(struct cluster *cluster, uint32_t id,
                                              const uint32_t *lost, uint32_t lost_count);
+void cluster_set_observers(struct cluster *cluster, uint32_t id, const uint32_t *ids,
+                           uint32_t count);
 enum raft_result cluster_transfer(struct cluster *cluster, uint32_t id, uint32_t target);
 void cluster_disconnect(struct cluster *cluster, uint32_t id, uint32_t peer);
 void cluster_connect(struct cluster *cluster, uint32_t id, uint32_t peer);
