@@ -245,21 +245,54 @@ static enum gate_verdict ask_gate(const struct http_port *port, struct visit *vi
     return verdict;
 }
 
+/* The text of a response, until a client that may read slowly has it. */
+struct unsent_page {
+    char *text;
+    struct limit_account memory;
+};
+
+static void free_unsent(void *context)
+{
+    struct unsent_page *unsent = context;
+    limit_account_set(&unsent->memory, 0);
+    free(unsent->text);
+    memory_free(unsent);
+}
+
+/* Takes the page's text.  A large page becomes a refusal while others fill the memory for
+ * responses. */
+static struct MHD_Response *make_response(const struct http_port *port, struct page *page)
+{
+    struct unsent_page *unsent = memory_allocate_zeroed(sizeof *unsent);
+    unsent->memory.limit = &port->setup.blank.broker->memory[MEMORY_HTTP_RESPONSES];
+    if (page->length > BUDGET_SMALL_BYTES && limit_account_is_full(&unsent->memory)) {
+        free(page->text);
+        *page = port->setup.refuse(MHD_HTTP_SERVICE_UNAVAILABLE, port->setup.busy_text);
+    }
+    unsent->text = page->text;
+    page->text = NULL;
+    limit_account_set(&unsent->memory, page->length);
+    struct MHD_Response *response = MHD_create_response_from_buffer_with_free_callback_cls(
+        page->length, unsent->text, free_unsent, unsent);
+    if (response == NULL) {
+        free_unsent(unsent);
+    }
+    return response;
+}
+
 static enum MHD_Result respond(const struct http_port *port, struct http_exchange *exchange)
 {
     const struct page_request *request = &exchange->work.request;
     struct page *page = &exchange->work.page;
     struct http_port_stats *stats = port->setup.stats;
+    struct MHD_Response *response = make_response(port, page);
     counter_add(page->status >= MHD_HTTP_INTERNAL_SERVER_ERROR ? &stats->responses_failed
                 : page->status >= MHD_HTTP_BAD_REQUEST         ? &stats->responses_refused
                                                                : &stats->responses_ok,
                 1);
-    struct MHD_Response *response =
-        MHD_create_response_from_buffer(page->length, page->text, MHD_RESPMEM_MUST_FREE);
     if (response == NULL) {
         return MHD_NO;
     }
-    page->text = NULL;
     MHD_add_response_header(response, MHD_HTTP_HEADER_CONTENT_TYPE, page->content_type);
     for (size_t i = 0; i < sizeof common_headers / sizeof common_headers[0]; i++) {
         MHD_add_response_header(response, common_headers[i][0], common_headers[i][1]);

@@ -46,6 +46,13 @@ static struct page serve_view(const struct page_request *request)
     return page;
 }
 
+/* A kept view might date from before the stop of the previous broker. */
+static struct page serve_fresh_view(const struct page_request *request)
+{
+    observer_expire(request->observer);
+    return serve_view(request);
+}
+
 static struct page serve_metrics(const struct page_request *request)
 {
     struct page page = {.status = MHD_HTTP_OK, .content_type = "text/plain; version=0.0.4"};
@@ -160,6 +167,8 @@ static const struct route routes[] = {
     {"/v1/raft", serve_raft, PAGE_FOR_MONITORS, PAGE_ON_ADMIN_THREAD},
     {"/v1/health", serve_view, PAGE_FOR_MONITORS, PAGE_ON_STATUS_WORKER},
     {"/v1/brokers", serve_view, PAGE_FOR_MONITORS, PAGE_ON_STATUS_WORKER},
+    {"/v1/may-stop", serve_fresh_view, PAGE_FOR_MONITORS, PAGE_ON_STATUS_WORKER},
+    {"/v1/moves", serve_view, PAGE_FOR_MONITORS, PAGE_ON_STATUS_WORKER},
     {"/v1/topics", serve_view, PAGE_FOR_USERS, PAGE_ON_STATUS_WORKER},
     {"/v1/partitions", serve_view, PAGE_FOR_MONITORS, PAGE_ON_STATUS_WORKER},
     {"/v1/groups", serve_view, PAGE_FOR_USERS, PAGE_ON_STATUS_WORKER},

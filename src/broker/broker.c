@@ -107,6 +107,7 @@ static bool prepare_shards(struct broker *broker, char *error, size_t error_size
                  broker->config->data_directory, strerror(-result));
         return false;
     }
+    generations.own_id = broker->config->broker_id;
     broker->shard_states =
         memory_allocate_zeroed(broker->shard_count * sizeof broker->shard_states[0]);
     for (uint32_t i = 0; i < broker->shard_count; i++) {
@@ -114,6 +115,8 @@ static bool prepare_shards(struct broker *broker, char *error, size_t error_size
         state->broker = broker;
         state->config = broker->config;
         state->hooks = &broker_hooks;
+        state->memory = broker->memory;
+        state->producer_memory.limit = &broker->memory[MEMORY_PRODUCERS];
         state->request_pool = &broker->request_pool;
         state->shard = shards_get(broker->shards, i);
         state->cluster_id = broker->directory.cluster_id;
@@ -169,6 +172,9 @@ struct broker *broker_start(const struct broker_config *config, char *error, siz
     struct broker *broker = memory_allocate_zeroed(sizeof *broker);
     broker->config = config;
     request_pool_init(&broker->request_pool, config);
+    for (enum memory_use use = 0; use < MEMORY_USE_COUNT; use++) {
+        broker->memory[use].bytes_max = memory_budget_limit(config, use);
+    }
     broker->peer_port = config->peer_port;
     broker->stop.deliver = deliver_stop;
     broker->guard = memory_allocate_zeroed(sizeof *broker->guard);

@@ -12,14 +12,14 @@ broker_sources = files(
   'start_check.c',
 )
 foreach folder : ['config', 'state', 'disk', 'peer', 'quota', 'connection', 'fault', 'access', 'route', 'partition',
-                  'compaction', 'tier', 'mirror', 'delay', 'validation', 'share', 'coordinator', 'report', 'controller',
+                  'compaction', 'tier', 'mirror', 'delay', 'validation', 'share', 'coordinator', 'report', 'controller', 'balancer',
                   'backup', 'reconcile', 'api']
   subdir(folder)
 endforeach
 
 broker_library = static_library('broker', broker_sources, broker_api,
   include_directories: source_include,
-  dependencies: [base_dependency, io_dependency, wire_dependency, log_dependency, replica_dependency, auth_dependency, cluster_dependency, delay_dependency, archive_dependency, consumer_dependency, producer_dependency, txn_dependency, share_dependency, registry_dependency, backup_dependency])
+  dependencies: [base_dependency, io_dependency, wire_dependency, log_dependency, replica_dependency, auth_dependency, cluster_dependency, delay_dependency, balance_dependency, archive_dependency, consumer_dependency, producer_dependency, txn_dependency, share_dependency, registry_dependency, backup_dependency])
 broker_dependency = declare_dependency(link_with: broker_library, include_directories: source_include,
   sources: broker_api[0],
-  dependencies: [base_dependency, io_dependency, wire_dependency, log_dependency, replica_dependency, auth_dependency, cluster_dependency, delay_dependency, archive_dependency, consumer_dependency, producer_dependency, txn_dependency, share_dependency, registry_dependency, backup_dependency])
+  dependencies: [base_dependency, io_dependency, wire_dependency, log_dependency, replica_dependency, auth_dependency, cluster_dependency, delay_dependency, balance_dependency, archive_dependency, consumer_dependency, producer_dependency, txn_dependency, share_dependency, registry_dependency, backup_dependency])

@@ -10,9 +10,9 @@
 #include "broker/route/leader_feed.h"
 #include "broker/shard_parts.h"
 
-void broker_shard_peer_connected(struct broker_shard *state, struct io_stream *stream)
+void broker_shard_peer_connected(struct broker_shard *state, uint32_t broker_id)
 {
-    leader_feed_announce(state->leader_feed, stream);
+    leader_feed_announce(state->leader_feed, broker_id);
 }
 
 void broker_shard_leader_changed(struct broker_shard *state, uint64_t raft_group_id,

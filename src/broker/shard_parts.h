@@ -25,7 +25,7 @@ void broker_shard_limits_changed(struct broker_shard *state);
 
 /* shard_metadata.c, shard_hooks.c: see broker_hooks.h. */
 void broker_shard_metadata_changed(struct broker_shard *state, const struct cluster_change *change);
-void broker_shard_peer_connected(struct broker_shard *state, struct io_stream *stream);
+void broker_shard_peer_connected(struct broker_shard *state, uint32_t broker_id);
 void broker_shard_leader_changed(struct broker_shard *state, uint64_t raft_group_id,
                                  uint32_t leader);
 

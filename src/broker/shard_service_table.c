@@ -6,6 +6,7 @@
 #include "broker/api/txn/producer_ids.h"
 #include "broker/backup/backup_keeper.h"
 #include "broker/backup/backup_pins.h"
+#include "broker/balancer/balancer.h"
 #include "broker/compaction/partition_compaction.h"
 #include "broker/compaction/tombstone_rounds.h"
 #include "broker/connection/connection.h"
@@ -29,7 +30,9 @@
 #include "broker/peer/generation_keeper.h"
 #include "broker/peer/peer_link.h"
 #include "broker/peer/peer_presence.h"
+#include "broker/reconcile/fitness_watch.h"
 #include "broker/reconcile/leader_balance.h"
+#include "broker/reconcile/leader_drain.h"
 #include "broker/reconcile/reconciler.h"
 #include "broker/reconcile/repair.h"
 #include "broker/reconcile/vote_watch.h"
@@ -97,11 +100,14 @@ const struct shard_service *const shard_service_table[] = {
     &leader_balance_service,
     &vote_watch_service,
     &disk_probe_service,
+    &fitness_watch_service,
+    &leader_drain_service,
     &alive_mark_service,
     &peer_presence_service,
     &generation_keeper_service,
     &founding_service,
     &controller_maintenance_service,
+    &balancer_service,
     &forwarder_service,
     &metadata_wait_service,
     &registration_service,

@@ -14,6 +14,7 @@
 #include "broker/connection/descriptor_room.h"
 #include "broker/connection/listener.h"
 #include "broker/controller/controller.h"
+#include "broker/peer/peer_link.h"
 #include "broker/route/leader_table.h"
 #include "broker/shard_parts.h"
 #include "broker/state/broker_end.h"
@@ -46,14 +47,15 @@ static uint64_t fraction_of(const struct broker_shard *state, uint64_t rate)
 void broker_shard_limits_changed(struct broker_shard *state)
 {
     state->limits = effective_broker_limits(state);
-    replica_set_learner_rate(state->replicas,
-                             fraction_of(state, state->limits.catch_up_bytes_per_second));
+    replica_set_learner_rate(state->replicas, state->limits.catch_up_bytes_per_second);
 }
 
 static struct fetch_session_table *make_fetch_sessions(struct broker_shard *state)
 {
     const struct fetch_session_limits limits = {
-        .sessions_max = (uint32_t)fraction_of(state, state->config->fetch_sessions_max),
+        .sessions_max = state->config->fetch_sessions_max,
+        .shared_count = &state->broker->fetch_session_count,
+        .shared_bytes = broker_memory_limit(state, MEMORY_FETCH_SESSIONS),
         .bytes_max = FETCH_SESSION_TABLE_BYTES_MAX,
         .shard_id = broker_shard_id(state),
         .seed = io_random(state->loop),
@@ -66,6 +68,11 @@ static bool are_files_left(void)
     return descriptor_room_left() > 0;
 }
 
+static void peer_wanted(void *owner, uint32_t broker_id)
+{
+    peer_link_want(((struct broker_shard *)owner)->links, broker_id);
+}
+
 static bool prepare_replicas(struct broker_shard *state, char *error, size_t error_size)
 {
     struct replica_manager_options options = {
@@ -75,7 +82,11 @@ static bool prepare_replicas(struct broker_shard *state, char *error, size_t err
         .cluster_id = state->cluster_id,
         .heartbeat_ms = state->config->heartbeat_ms,
         .election_ms = state->config->election_ms,
-        .learner_bytes_per_second = fraction_of(state, state->limits.catch_up_bytes_per_second),
+        .learner_bytes_per_second = state->limits.catch_up_bytes_per_second,
+        .learner_due_ns = &state->broker->learner_due_ns,
+        .unflushed_limit = broker_memory_limit(state, MEMORY_UNFLUSHED),
+        .unsent_limit = broker_memory_limit(state, MEMORY_UNSENT),
+        .cache_limit = broker_memory_limit(state, MEMORY_LOG_CACHE),
         .scrub_bytes_per_second = fraction_of(state, state->config->scrub_bytes_per_second),
         .scrub_interval_ms = state->config->scrub_interval_ms,
         .open_files_max = descriptor_room_of_logs(state->broker->shard_count),
@@ -83,6 +94,7 @@ static bool prepare_replicas(struct broker_shard *state, char *error, size_t err
         .commit_notice_ms = state->config->enable_follower_read ? 0 : COMMIT_NOTICE_MS,
         .disk_failed = disk_failed,
         .are_files_left = are_files_left,
+        .peer_wanted = peer_wanted,
         .owner = state,
     };
     /* Shard 0 is prepared first, and no shard runs yet. */

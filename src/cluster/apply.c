@@ -17,6 +17,7 @@
 
 #include "base/assert.h"
 #include "wire/broker_config_changed.h"
+#include "wire/broker_drained.h"
 #include "wire/broker_leaving.h"
 #include "wire/broker_registered.h"
 #include "wire/broker_unregistered.h"
@@ -141,6 +142,10 @@ static bool apply_broker_registered(struct cluster_metadata *metadata, struct wi
     if (verdict != CLUSTER_DIRECTORY_CURRENT) {
         return refuse(change, cluster_directory_error(verdict));
     }
+    if (known != NULL && (known->drain == CLUSTER_DRAIN_LASTING ||
+                          uuid_equal(&known->incarnation, &broker.incarnation))) {
+        broker.drain = known->drain;
+    }
     broker.is_leaving =
         known != NULL && known->is_leaving; /* a restart does not cancel its leaving */
     if (known != NULL && uuid_is_zero(&broker.directory.id)) {
@@ -153,6 +158,29 @@ static bool apply_broker_registered(struct cluster_metadata *metadata, struct wi
         metadata->id = cluster_id;
     }
     broker.first_founded_group_id = first_founded_group(metadata, known, &broker);
+    metadata_put_broker(metadata, &broker);
+    change->kind = CLUSTER_CHANGE_BROKER;
+    change->broker_id = broker.id;
+    return true;
+}
+
+static bool apply_broker_drained(struct cluster_metadata *metadata, struct wire_cursor *cursor,
+                                 int16_t version, struct cluster_change *change)
+{
+    struct broker_drained_record record;
+    if (!broker_drained_record_decode(&record, version, cursor) ||
+        (uint8_t)record.drain > CLUSTER_DRAIN_UNTIL_RESTART) {
+        return false;
+    }
+    const struct cluster_broker *known = cluster_broker_find(metadata, record.broker_id);
+    if (known == NULL) {
+        return refuse(change, WIRE_ERROR_BROKER_ID_NOT_REGISTERED);
+    }
+    struct cluster_broker broker = *known;
+    /* The hook of an orchestrator must not end an operator's lasting drain. */
+    if (record.drain != CLUSTER_DRAIN_UNTIL_RESTART || known->drain != CLUSTER_DRAIN_LASTING) {
+        broker.drain = (enum cluster_drain)record.drain;
+    }
     metadata_put_broker(metadata, &broker);
     change->kind = CLUSTER_CHANGE_BROKER;
     change->broker_id = broker.id;
@@ -256,6 +284,7 @@ static struct topic_entry *build_topic(const struct topic_created_record *record
         topic_entry_extend(entry, (uint32_t)record->partitions_count);
     bool good = true;
     for (int32_t i = 0; i < record->partitions_count && good; i++) {
+        partitions[i].is_explicit = record->is_explicit;
         good = partition_take_replicas(&partitions[i], record->partitions[i].replicas,
                                        record->partitions[i].replicas_count);
     }
@@ -356,6 +385,7 @@ static bool apply_partitions_added(struct cluster_metadata *metadata, struct wir
     }
     struct cluster_partition *partitions = topic_entry_extend(entry, new_count);
     for (uint32_t i = 0; i < new_count; i++) {
+        partitions[i].is_explicit = record.is_explicit;
         partition_take_replicas(&partitions[i], record.partitions[i].replicas,
                                 record.partitions[i].replicas_count);
     }
@@ -473,6 +503,7 @@ static bool apply_partition_reassigned(struct cluster_metadata *metadata,
     if (!metadata_may_hold(metadata, &target) || !partition_retarget(partition, &target, &moving)) {
         return refuse(change, WIRE_ERROR_INVALID_REPLICA_ASSIGNMENT);
     }
+    moving.is_explicit = record.is_explicit;
     metadata_replace_partition(metadata, partition, &moving);
     name_topic(change, CLUSTER_CHANGE_REASSIGNMENT, entry);
     change->partition = record.partition;
@@ -571,6 +602,8 @@ static apply_function function_of_kind(uint16_t kind)
         return apply_partition_reassigned;
     case CLUSTER_RECORD_REASSIGNMENT_COMPLETED:
         return apply_reassignment_completed;
+    case CLUSTER_RECORD_BROKER_DRAINED:
+        return apply_broker_drained;
     case CLUSTER_RECORD_BROKER_LEAVING:
         return apply_broker_leaving;
     case CLUSTER_RECORD_BROKER_UNREGISTERED:

@@ -38,12 +38,16 @@
 #define CLUSTER_PARTITIONS_PER_TOPIC_MAX 100000
 #define CLUSTER_PARTITIONS_PER_REQUEST_MAX 10000 /* new ones at once, which bounds the record */
 #define CLUSTER_PARTITIONS_MAX 1000000           /* of all topics */
-#define CLUSTER_BROKERS_MAX 1000
+#define CLUSTER_BROKERS_MAX 1000                 /* in stored metadata */
+#define CLUSTER_BROKERS_ADMITTED_MAX 128
+#define CLUSTER_BROKERS_WITHOUT_OBSERVERS_MAX 16 /* below CLUSTER_LEVEL_BALANCE */
 #define CLUSTER_DIRECTORY_STARTS_MAX 16
 #define CLUSTER_PRODUCER_IDS_PER_BLOCK_MAX 1000000
 #define CLUSTER_ENDPOINTS_MAX 32 /* of one broker */
 #define CLUSTER_LISTENER_BYTES_MAX 32
 #define CLUSTER_DEFAULT_LISTENER "PLAINTEXT"
+/* The client id of reassignments whose replicas the tool has chosen, and not its user. */
+#define CLUSTER_PLANNER_CLIENT_ID "flotilla-planner"
 #define CLUSTER_ACLS_MAX 200000
 #define CLUSTER_CREDENTIALS_MAX 100000
 #define CLUSTER_QUOTAS_MAX 100000           /* entities */
@@ -69,6 +73,9 @@ struct cluster_endpoint {
     uint16_t port;
 };
 
+/* A drained broker leads only what no other can.  The numbers are stored. */
+enum cluster_drain { CLUSTER_DRAIN_NONE, CLUSTER_DRAIN_LASTING, CLUSTER_DRAIN_UNTIL_RESTART };
+
 struct cluster_broker {
     uint32_t id;
     struct uuid incarnation; /* new at every start of the process */
@@ -79,6 +86,7 @@ struct cluster_broker {
     char rack[CLUSTER_HOST_BYTES_MAX + 1]; /* "": none */
     bool is_leaving; /* it gets no new replicas, its replicas move away, and then it is unregistered
                       */
+    enum cluster_drain drain;
     struct cluster_directory directory; /* of its data */
     /* The first group that the broker may found.  Groups with a lower id existed before it first
      * registered with this directory.  0 in a proposed registration, above 0 in a registered
@@ -121,6 +129,7 @@ struct cluster_partition {
     uint32_t replicas[CLUSTER_REPLICAS_MAX];   /* broker ids; the first is the preferred leader */
     uint32_t placements[CLUSTER_REPLICAS_MAX]; /* of replicas; Invariant: <= assignment_version */
     uint8_t states[CLUSTER_REPLICAS_MAX];      /* of replicas: enum cluster_replica_state */
+    bool is_explicit; /* an operator has chosen the replicas; known from CLUSTER_LEVEL_BALANCE on */
     bool has_lost_founder; /* a founding replica has left the list, so the group has had a leader */
 };
 
@@ -308,6 +317,18 @@ struct cluster_assignment {
     uint32_t partition;
     uint32_t replica_count;
     uint32_t replicas[CLUSTER_REPLICAS_MAX];
+    bool is_planned; /* of a reassignment: the balancer has chosen the replicas, not an operator */
+};
+
+/* The part of new partitions that a live broker gets while others are fitter. */
+enum cluster_broker_use { CLUSTER_USE_ALL, CLUSTER_USE_FOLLOWERS, CLUSTER_USE_NOTHING };
+
+/* The controller's knowledge beyond the metadata, for placing partitions.  Zero: none. */
+struct cluster_placement_hints {
+    uint32_t shard_count;    /* of most brokers */
+    const char *leader_rack; /* preferred for leaders */
+    enum cluster_broker_use (*use_of)(const void *context, uint32_t broker_id);
+    const void *context;
 };
 
 struct cluster_topic_request {
@@ -324,6 +345,7 @@ struct cluster_topic_request {
     int32_t default_replication_factor;
     const uint32_t *live_brokers; /* where replicas may be placed, ascending */
     size_t live_broker_count;
+    struct cluster_placement_hints hints;
 };
 
 /* Puts the replicas of a partition on different brokers, and on different racks as far as there are
@@ -339,8 +361,9 @@ void cluster_plan_create_partitions(const struct cluster_metadata *metadata, con
                                     size_t name_length, int32_t partition_count,
                                     const struct cluster_assignment *assignments,
                                     size_t assignment_count, const uint32_t *live_brokers,
-                                    size_t live_broker_count, struct wire_writer *record,
-                                    struct cluster_problem *problem);
+                                    size_t live_broker_count,
+                                    const struct cluster_placement_hints *hints,
+                                    struct wire_writer *record, struct cluster_problem *problem);
 
 /* Starts a reassignment of a partition, or gives the running one another target (KIP-455). replicas
  * is the target, the preferred leader first; its partition field is ignored.  The previous replicas
@@ -400,6 +423,10 @@ void cluster_plan_decommission_broker(const struct cluster_metadata *metadata, u
 /* Cancels the leaving of a broker.  Replicas that have moved away do not return. */
 void cluster_plan_recommission_broker(const struct cluster_metadata *metadata, uint32_t broker_id,
                                       struct wire_writer *record, struct cluster_problem *problem);
+/* Marks a broker as drained, or takes the mark away. */
+void cluster_plan_drain_broker(const struct cluster_metadata *metadata, uint32_t broker_id,
+                               enum cluster_drain drain, struct wire_writer *record,
+                               struct cluster_problem *problem);
 /* Removes a leaving broker from the cluster.  Fails while it is not leaving or holds a replica. */
 void cluster_plan_unregister_broker(const struct cluster_metadata *metadata, uint32_t broker_id,
                                     struct wire_writer *record, struct cluster_problem *problem);
@@ -411,18 +438,6 @@ void cluster_plan_unregister_broker(const struct cluster_metadata *metadata, uin
 void cluster_plan_give_up_directory(const struct cluster_metadata *metadata, uint32_t broker_id,
                                     struct wire_writer *record, struct cluster_problem *problem);
 
-struct cluster_move {
-    struct uuid topic_id;
-    struct cluster_assignment target;
-};
-
-/* Chooses the next replicas to move off leaving brokers.  Each goes to the offered broker with the
- * fewest replicas, in a rack of its own if there is one.  The caller passes the moves to
- * cluster_plan_reassign_partition().  Returns the number of moves: at most moves_max less those in
- * progress. */
-size_t cluster_plan_evacuation(const struct cluster_metadata *metadata,
-                               const uint32_t *live_brokers, size_t live_broker_count,
-                               struct cluster_move *moves, size_t moves_max);
 /* Skips count producer ids, or as many of them as one record can. */
 void cluster_plan_skip_producer_ids(const struct cluster_metadata *metadata, uint64_t count,
                                     struct wire_writer *record);

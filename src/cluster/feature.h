@@ -31,7 +31,8 @@ enum cluster_feature {
 #define CLUSTER_LEVEL_ARCHIVE 5  /* mirror topics, back-ups and tiered storage */
 #define CLUSTER_LEVEL_REGISTRY 6 /* the schema registry and schema validation */
 #define CLUSTER_LEVEL_RECOVERY 7 /* a recovery skips group ids */
-#define CLUSTER_LEVEL_NEWEST CLUSTER_LEVEL_RECOVERY
+#define CLUSTER_LEVEL_BALANCE 8  /* drained brokers, explicit assignments, more than 16 brokers */
+#define CLUSTER_LEVEL_NEWEST CLUSTER_LEVEL_BALANCE
 
 /* The levels of the other features mean what they mean in Kafka. */
 #define CLUSTER_GROUP_CONSUMER_PROTOCOL 1      /* KIP-848 */

@@ -39,6 +39,7 @@ cluster_sources = files(
   'producer_ids.c',
   'quota.c',
   'quota_record.c',
+  'racks.c',
   'record.c',
   'security_plan.c',
   'snapshot.c',

@@ -4,8 +4,8 @@
  *
  * The choice depends only on the metadata and the offered brokers, so repeating a plan gives the
  * same result.  In descending order of weight, the placer puts replicas of a partition on different
- * brokers, uses as many racks as there are, spreads leaders evenly, and spreads replicas evenly.
- * Existing replicas count.
+ * brokers, uses as many racks as there are, spreads the topic evenly over brokers and their shards,
+ * and evens out the brokers' totals.
  *
  * Locality: its owner.
  */
@@ -16,17 +16,20 @@
 
 struct placer;
 
-/* Counts the replicas of the offered brokers.  Ignores brokers that are leaving or unknown. */
+/* Counts the replicas of the offered brokers.  Ignores brokers that are leaving or unknown.  topic:
+ * the one that grows, or NULL. */
 struct placer *placer_new(const struct cluster_metadata *metadata, const uint32_t *broker_ids,
-                          size_t broker_id_count);
+                          size_t broker_id_count, const struct cluster_placement_hints *hints,
+                          const struct cluster_topic *topic);
 void placer_free(struct placer *placer);
 
 /* Returns the number of offered brokers that can be chosen. */
 uint32_t placer_broker_count(const struct placer *placer);
 
-/* Returns the maximum number of replicas that a partition can have now.  When too few brokers are
- * offered, brokers that are down take the last places and start their replicas when they return.  A
- * majority of every partition is on offered brokers, so that it can elect a leader at once. */
+/* Returns the maximum number of replicas that a partition can have now.  When too few brokers or
+ * racks are offered, brokers that are down take the last places and start their replicas when they
+ * return.  A majority of every partition is on offered brokers, so that it can elect a leader at
+ * once. */
 uint32_t placer_replica_count_max(const struct placer *placer);
 
 /* Chooses replica_count replicas for each of the count partitions, the preferred leader first.

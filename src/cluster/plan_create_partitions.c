@@ -64,13 +64,14 @@ static bool take_assignments(const struct cluster_metadata *metadata,
     return true;
 }
 
-static bool place(const struct cluster_metadata *metadata, const struct cluster_topic *topic,
+static bool place(const struct cluster_metadata *metadata,
+                  const struct cluster_placement_hints *hints, const struct cluster_topic *topic,
                   const uint32_t *live_brokers, size_t live_broker_count,
                   struct cluster_assignment *partitions, uint32_t new_count,
                   struct cluster_problem *problem)
 {
     uint32_t replica_count = cluster_partition_replication_factor(&topic->partitions[0]);
-    struct placer *placer = placer_new(metadata, live_brokers, live_broker_count);
+    struct placer *placer = placer_new(metadata, live_brokers, live_broker_count, hints, topic);
     bool possible = plan_check_replica_count(placer, (int32_t)replica_count, problem);
     if (possible) {
         placer_choose(placer, replica_count, partitions, new_count);
@@ -79,8 +80,9 @@ static bool place(const struct cluster_metadata *metadata, const struct cluster_
     return possible;
 }
 
-static void write_record(const struct cluster_topic *topic, struct cluster_assignment *partitions,
-                         uint32_t new_count, struct wire_writer *writer)
+static void write_record(int16_t version, const struct cluster_topic *topic,
+                         struct cluster_assignment *partitions, uint32_t new_count,
+                         struct wire_writer *writer)
 {
     struct partitions_added_record record = {
         .topic_id = topic->id,
@@ -92,8 +94,9 @@ static void write_record(const struct cluster_topic *topic, struct cluster_assig
         record.partitions[i].replicas = partitions[i].replicas;
         record.partitions[i].replicas_count = (int32_t)partitions[i].replica_count;
     }
-    cluster_record_begin(writer, CLUSTER_RECORD_PARTITIONS_ADDED);
-    partitions_added_record_encode(&record, CLUSTER_RECORD_VERSION, writer);
+    record.is_explicit = version == CLUSTER_RECORD_EXPLICIT_VERSION;
+    cluster_record_begin_version(writer, CLUSTER_RECORD_PARTITIONS_ADDED, version);
+    partitions_added_record_encode(&record, version, writer);
     memory_free(record.partitions);
 }
 
@@ -101,8 +104,9 @@ void cluster_plan_create_partitions(const struct cluster_metadata *metadata, con
                                     size_t name_length, int32_t partition_count,
                                     const struct cluster_assignment *assignments,
                                     size_t assignment_count, const uint32_t *live_brokers,
-                                    size_t live_broker_count, struct wire_writer *record,
-                                    struct cluster_problem *problem)
+                                    size_t live_broker_count,
+                                    const struct cluster_placement_hints *hints,
+                                    struct wire_writer *record, struct cluster_problem *problem)
 {
     const struct cluster_topic *topic = cluster_topic_find(metadata, name, name_length);
     if (topic == NULL) {
@@ -125,10 +129,11 @@ void cluster_plan_create_partitions(const struct cluster_metadata *metadata, con
     bool good = assignment_count > 0
                     ? take_assignments(metadata, topic, assignments, assignment_count, live_brokers,
                                        live_broker_count, partitions, new_count, problem)
-                    : place(metadata, topic, live_brokers, live_broker_count, partitions, new_count,
-                            problem);
+                    : place(metadata, hints, topic, live_brokers, live_broker_count, partitions,
+                            new_count, problem);
     if (good && plan_check_open_files(metadata, partitions, new_count, NULL, problem)) {
-        write_record(topic, partitions, new_count, record);
+        write_record(plan_assignment_version(metadata, assignment_count > 0), topic, partitions,
+                     new_count, record);
         plan_accept(problem);
     }
     memory_free(partitions);

@@ -166,7 +166,8 @@ static struct cluster_assignment *placed_partitions(const struct cluster_metadat
     if (!plan_check_partition_limits(metadata, 0, new_count, problem)) {
         return NULL;
     }
-    struct placer *placer = placer_new(metadata, request->live_brokers, request->live_broker_count);
+    struct placer *placer = placer_new(metadata, request->live_brokers, request->live_broker_count,
+                                       &request->hints, NULL);
     struct cluster_assignment *partitions = NULL;
     if (plan_check_replica_count(placer, replica_count, problem)) {
         partitions = memory_allocate_zeroed((size_t)new_count * sizeof partitions[0]);
@@ -179,7 +180,7 @@ static struct cluster_assignment *placed_partitions(const struct cluster_metadat
 
 /* ---- The record ---- */
 
-static void write_record(const struct cluster_topic_request *request,
+static void write_record(int16_t version, const struct cluster_topic_request *request,
                          struct cluster_assignment *partitions, uint32_t count,
                          struct wire_writer *writer)
 {
@@ -200,8 +201,9 @@ static void write_record(const struct cluster_topic_request *request,
         record.configs[i].name = (struct wire_string){entry->name, entry->name_length};
         record.configs[i].value = (struct wire_string){entry->value, entry->value_length};
     }
-    cluster_record_begin(writer, CLUSTER_RECORD_TOPIC_CREATED);
-    topic_created_record_encode(&record, CLUSTER_RECORD_VERSION, writer);
+    record.is_explicit = version == CLUSTER_RECORD_EXPLICIT_VERSION;
+    cluster_record_begin_version(writer, CLUSTER_RECORD_TOPIC_CREATED, version);
+    topic_created_record_encode(&record, version, writer);
     memory_free(record.partitions);
     memory_free(record.configs);
 }
@@ -222,7 +224,8 @@ void cluster_plan_create_topic(const struct cluster_metadata *metadata,
         return;
     }
     if (plan_check_open_files(metadata, partitions, count, NULL, problem)) {
-        write_record(request, partitions, count, record);
+        write_record(plan_assignment_version(metadata, request->assignment_count > 0), request,
+                     partitions, count, record);
         plan_accept(problem);
     }
     memory_free(partitions);

@@ -34,7 +34,7 @@ static const struct cluster_partition *find_partition(const struct cluster_metad
     return &topic->partitions[partition];
 }
 
-static void write_target(const struct uuid *topic_id, uint32_t partition,
+static void write_target(int16_t version, const struct uuid *topic_id, uint32_t partition,
                          uint32_t assignment_version, uint32_t *replicas, uint32_t replica_count,
                          struct wire_writer *record)
 {
@@ -45,8 +45,9 @@ static void write_target(const struct uuid *topic_id, uint32_t partition,
         .replicas = replicas,
         .replicas_count = (int32_t)replica_count,
     };
-    cluster_record_begin(record, CLUSTER_RECORD_PARTITION_REASSIGNED);
-    partition_reassigned_record_encode(&reassigned, CLUSTER_RECORD_VERSION, record);
+    reassigned.is_explicit = version == CLUSTER_RECORD_EXPLICIT_VERSION;
+    cluster_record_begin_version(record, CLUSTER_RECORD_PARTITION_REASSIGNED, version);
+    partition_reassigned_record_encode(&reassigned, version, record);
 }
 
 void cluster_plan_reassign_partition(const struct cluster_metadata *metadata,
@@ -72,8 +73,8 @@ void cluster_plan_reassign_partition(const struct cluster_metadata *metadata,
                     CLUSTER_REPLICAS_MAX);
         return;
     }
-    write_target(topic_id, partition, present->assignment_version, target.replicas,
-                 target.replica_count, record);
+    write_target(plan_assignment_version(metadata, !replicas->is_planned), topic_id, partition,
+                 present->assignment_version, target.replicas, target.replica_count, record);
     plan_accept(problem);
 }
 
@@ -109,8 +110,9 @@ void cluster_plan_cancel_reassignment(const struct cluster_metadata *metadata,
                     partition);
         return;
     }
-    write_target(topic_id, partition, present->assignment_version, before.replicas,
-                 before.replica_count, record);
+    /* Explicit, or the balancer would begin the move again. */
+    write_target(plan_assignment_version(metadata, true), topic_id, partition,
+                 present->assignment_version, before.replicas, before.replica_count, record);
     plan_accept(problem);
 }
 

@@ -4,6 +4,7 @@
  *
  * Locality: the shard that owns the copy.
  */
+#include "cluster/feature.h"
 #include "cluster/plan.h"
 #include "cluster/record.h"
 
@@ -23,10 +24,15 @@ void cluster_plan_register_broker(const struct cluster_metadata *metadata,
                     "broker %u sent no address for clients or for brokers", broker->id);
         return;
     }
-    if (cluster_broker_count(metadata) == CLUSTER_BROKERS_MAX &&
+    bool has_observers =
+        cluster_feature_level(metadata, CLUSTER_FEATURE_FLOTILLA) >= CLUSTER_LEVEL_BALANCE;
+    size_t count_max =
+        has_observers ? CLUSTER_BROKERS_ADMITTED_MAX : CLUSTER_BROKERS_WITHOUT_OBSERVERS_MAX;
+    if (cluster_broker_count(metadata) >= count_max &&
         cluster_broker_find(metadata, broker->id) == NULL) {
         plan_refuse(problem, WIRE_ERROR_POLICY_VIOLATION,
-                    "the cluster has %d brokers, which is the maximum", CLUSTER_BROKERS_MAX);
+                    "the cluster has %zu brokers, which is the maximum%s", count_max,
+                    has_observers ? "" : " at its feature level: run flotilla cluster upgrade");
         return;
     }
     enum cluster_directory_verdict verdict =

@@ -7,6 +7,7 @@
 #include "cluster/record.h"
 
 #include "base/assert.h"
+#include "wire/broker_drained.h"
 #include "wire/broker_leaving.h"
 #include "wire/broker_registered.h"
 
@@ -88,4 +89,12 @@ void cluster_record_write_leaving(struct wire_writer *writer, uint32_t broker_id
     struct broker_leaving_record record = {.broker_id = broker_id, .is_leaving = is_leaving};
     cluster_record_begin(writer, CLUSTER_RECORD_BROKER_LEAVING);
     broker_leaving_record_encode(&record, CLUSTER_RECORD_VERSION, writer);
+}
+
+void cluster_record_write_drained(struct wire_writer *writer, uint32_t broker_id,
+                                  enum cluster_drain drain)
+{
+    struct broker_drained_record record = {.broker_id = broker_id, .drain = (int8_t)drain};
+    cluster_record_begin(writer, CLUSTER_RECORD_BROKER_DRAINED);
+    broker_drained_record_encode(&record, CLUSTER_RECORD_VERSION, writer);
 }

@@ -37,7 +37,8 @@
     X(FEATURES_RAISED, 18, features_raised, LOG_AND_SNAPSHOT)                                      \
     X(GROUP_CONFIG_CHANGED, 19, group_config_changed, LOG_AND_SNAPSHOT)                            \
     X(TIERING_STATE, 20, tiering_state, SNAPSHOT)                                                  \
-    X(IDS_SKIPPED, 21, ids_skipped, LOG)
+    X(IDS_SKIPPED, 21, ids_skipped, LOG)                                                           \
+    X(BROKER_DRAINED, 22, broker_drained, LOG_AND_SNAPSHOT)
 
 enum cluster_record_kind {
 #define X(name, number, schema, place) CLUSTER_RECORD_##name = number,
@@ -61,6 +62,10 @@ enum cluster_record_place {
 /* Only for records that set a text, which needs CLUSTER_LEVEL_QUEUES. */
 #define CLUSTER_RECORD_GROUP_CONFIG_TEXTS_VERSION 1
 
+/* Only for records with an explicit assignment, which need CLUSTER_LEVEL_BALANCE. */
+#define CLUSTER_RECORD_EXPLICIT_VERSION 1
+#define CLUSTER_RECORD_TOPIC_STATE_EXPLICIT_VERSION 3
+
 /* Maximum memory for the arrays of a decoded record. */
 #define CLUSTER_RECORD_DECODED_BYTES(length) (4096 + (size_t)(length)*32)
 
@@ -79,5 +84,8 @@ void cluster_record_write_broker(struct wire_writer *writer, const struct cluste
 
 /* Writes a whole BROKER_LEAVING record. */
 void cluster_record_write_leaving(struct wire_writer *writer, uint32_t broker_id, bool is_leaving);
+/* Writes a whole BROKER_DRAINED record. */
+void cluster_record_write_drained(struct wire_writer *writer, uint32_t broker_id,
+                                  enum cluster_drain drain);
 
 #endif

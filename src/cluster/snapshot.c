@@ -6,7 +6,7 @@
  *     then for each record: uint32 length | record (record.h)
  *
  * The order is fixed, so that equal states give equal bytes: counters, given-up data directories,
- * brokers by id (a leaving one with its BROKER_LEAVING record), dynamic configs, topics by name,
+ * brokers by id (each with its marks as leaving or drained), dynamic configs, topics by name,
  * credentials, ACLs, quotas, feature levels, configs of groups, tiered storage.
  *
  * Restoring checks all bytes like any input, because a snapshot may be damaged or forged.
@@ -49,6 +49,7 @@ static void describe_partition(struct cluster_partition *partition,
     int32_t count = (int32_t)partition->replica_count;
     description->raft_group_id = (int64_t)partition->raft_group_id;
     description->assignment_version = partition->assignment_version;
+    description->is_explicit = partition->is_explicit;
     description->has_lost_founder = partition->has_lost_founder;
     description->replicas = partition->replicas;
     description->replicas_count = count;
@@ -76,9 +77,14 @@ static void write_topic(struct wire_writer *writer, const struct cluster_topic *
         record.configs[i].value = wire_string_from(topic->config.overrides[i].value);
     }
     size_t position = cluster_record_frame_begin(writer);
-    cluster_record_begin_version(writer, CLUSTER_RECORD_TOPIC_STATE,
-                                 CLUSTER_RECORD_TOPIC_STATE_VERSION);
-    topic_state_record_encode(&record, CLUSTER_RECORD_TOPIC_STATE_VERSION, writer);
+    int16_t version = CLUSTER_RECORD_TOPIC_STATE_VERSION;
+    for (int32_t i = 0; i < record.partitions_count; i++) {
+        if (record.partitions[i].is_explicit) {
+            version = CLUSTER_RECORD_TOPIC_STATE_EXPLICIT_VERSION;
+        }
+    }
+    cluster_record_begin_version(writer, CLUSTER_RECORD_TOPIC_STATE, version);
+    topic_state_record_encode(&record, version, writer);
     cluster_record_frame_end(writer, position);
     memory_free(record.partitions);
     memory_free(record.configs);
@@ -89,6 +95,7 @@ static size_t leaving_count(const struct cluster_metadata *metadata)
     size_t count = 0;
     for (size_t i = 0; i < metadata->broker_count; i++) {
         count += metadata->brokers[i].is_leaving ? 1 : 0;
+        count += metadata->brokers[i].drain != CLUSTER_DRAIN_NONE ? 1 : 0;
     }
     return count;
 }
@@ -99,6 +106,11 @@ static void write_broker(struct wire_writer *writer, const struct cluster_metada
     size_t position = cluster_record_frame_begin(writer);
     cluster_record_write_broker(writer, broker, &metadata->id);
     cluster_record_frame_end(writer, position);
+    if (broker->drain != CLUSTER_DRAIN_NONE) {
+        position = cluster_record_frame_begin(writer);
+        cluster_record_write_drained(writer, broker->id, broker->drain);
+        cluster_record_frame_end(writer, position);
+    }
     if (broker->is_leaving) {
         position = cluster_record_frame_begin(writer);
         cluster_record_write_leaving(writer, broker->id, true);
@@ -206,6 +218,7 @@ static bool take_partition(struct cluster_partition *partition,
                            const struct topic_state_record_partition *description, int16_t version)
 {
     partition->raft_group_id = (uint64_t)description->raft_group_id;
+    partition->is_explicit = description->is_explicit;
     partition->has_lost_founder =
         version == 1 ? description->assignment_version > 0 : description->has_lost_founder;
     return partition_take_replicas(partition, description->replicas, description->replicas_count) &&
@@ -311,7 +324,7 @@ static bool restore_record(struct cluster_metadata *metadata, const uint8_t *rec
     if (good && kind == CLUSTER_RECORD_CLUSTER_COUNTERS) {
         good = restore_counters(metadata, &cursor, version);
     } else if (good &&
-               (kind == CLUSTER_RECORD_BROKER_REGISTERED ||
+               (kind == CLUSTER_RECORD_BROKER_REGISTERED || kind == CLUSTER_RECORD_BROKER_DRAINED ||
                 kind == CLUSTER_RECORD_BROKER_CONFIG_CHANGED ||
                 kind == CLUSTER_RECORD_GROUP_CONFIG_CHANGED ||
                 kind == CLUSTER_RECORD_ACLS_CHANGED || kind == CLUSTER_RECORD_CREDENTIALS_CHANGED ||

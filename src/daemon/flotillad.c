@@ -11,6 +11,7 @@
 #include "base/trace.h"
 #include "base/version.h"
 #include "broker/broker.h"
+#include "broker/config/memory_budget.h"
 #include "broker/state/archive_store.h"
 #include "broker/state/broker_end.h"
 #include "daemon/config_check.h"
@@ -20,6 +21,7 @@
 #include "daemon/log_sink.h"
 #include "daemon/ready_line.h"
 #include "daemon/service_manager.h"
+#include "io/control_group.h"
 #include "schema/protobuf/loader.h"
 
 #include <errno.h>
@@ -275,6 +277,9 @@ int main(int count, char **arguments)
     } else if (lacks_address(&config)) {
         status = EXIT_TRY_AGAIN;
     } else {
+        memory_budget_apply(&config,
+                            (uint64_t)sysconf(_SC_PHYS_PAGES) * (uint64_t)sysconf(_SC_PAGESIZE),
+                            (uint64_t)io_mebibytes_granted("") << 20);
         status = confine_and_run(&config, &sources);
     }
     config_faults_free(&faults);

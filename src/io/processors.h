@@ -18,9 +18,4 @@ uint32_t io_processors_allowed(void);
  * process. */
 bool io_processors_are_given(void);
 
-/* Returns the processor time that control groups grant (cpu.max, cpu.cfs_quota_us), in processors,
- * rounded up; UINT32_MAX: no limit.  root: the directory above /proc and /sys, "" except in tests.
- */
-uint32_t io_processors_granted(const char *root);
-
 #endif

@@ -17,6 +17,7 @@
 #include "base/memory.h"
 #include "base/task.h"
 #include "base/trace.h"
+#include "io/control_group.h"
 #include "io/flusher.h"
 #include "io/job_thread.h"
 #include "io/loop_internal.h"
@@ -50,7 +51,7 @@ struct shard {
     bool has_thread;
     void (*start)(struct shard *shard);
     struct shard_stack outboxes[SHARDS_MAX];
-    uint32_t outboxes_filled; /* bit per receiver */
+    uint64_t outboxes_filled; /* bit per receiver */
     struct list_node *taken;  /* taken out of the inbox, oldest first, not yet delivered */
 
     char padding[IO_CACHE_LINE_BYTES];
@@ -140,7 +141,7 @@ static void shard_publish(struct io_source *source)
 {
     struct shard *shard = container_of(source, struct shard, source);
     while (shard->outboxes_filled != 0) {
-        uint32_t to = (uint32_t)__builtin_ctz(shard->outboxes_filled);
+        uint32_t to = (uint32_t)__builtin_ctzll(shard->outboxes_filled);
         struct shard *receiver = shard->shards->shards[to];
         shard->outboxes_filled &= shard->outboxes_filled - 1;
         shard_push(&receiver->inbox, &shard->outboxes[to]);
@@ -175,7 +176,7 @@ static uint32_t default_count(void)
     uint32_t allowed = io_processors_allowed();
     uint32_t granted = io_processors_granted("");
     uint32_t count = granted < allowed ? granted : allowed;
-    return count < SHARDS_MAX ? count : SHARDS_MAX;
+    return count < SHARDS_DEFAULT_MAX ? count : SHARDS_DEFAULT_MAX;
 }
 
 struct shards *shards_new(uint32_t count, uint64_t seed)
@@ -363,7 +364,7 @@ void shard_post(struct shard *from, uint32_t to, struct shard_message *message)
         outbox->bottom = &message->node;
     }
     outbox->top = &message->node;
-    from->outboxes_filled |= 1u << to;
+    from->outboxes_filled |= 1ULL << to;
 }
 
 void shard_post_from_outside(struct shard *shard, struct shard_message *message)

@@ -23,7 +23,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#define SHARDS_MAX 16
+#define SHARDS_MAX 64
+#define SHARDS_DEFAULT_MAX 16 /* brokers below feature level 8 refuse a peer with more */
 
 struct shard;
 
@@ -35,7 +36,7 @@ struct shard_message {
 struct shards;
 
 /* Makes count shards with their loops, which do not run yet.  0: one shard for each processor that
- * the process may use by its affinity and its control groups, at most SHARDS_MAX. */
+ * the process may use by its affinity and its control groups, at most SHARDS_DEFAULT_MAX. */
 struct shards *shards_new(uint32_t count, uint64_t seed);
 uint32_t shards_count(const struct shards *shards);
 struct shard *shards_get(struct shards *shards, uint32_t id);

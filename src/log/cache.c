@@ -17,6 +17,14 @@ void log_cache_init(struct log_stream *stream)
     list_init(&stream->trimmable);
     map_init(&stream->cached_bufs);
     io_timer_init(&stream->idle_timer, idle_fire);
+    stream->cache_bytes_max = LOG_CACHE_BYTES_MAX;
+}
+
+void log_stream_limit_cache(struct log_stream *stream, uint64_t bytes)
+{
+    if (bytes < LOG_CACHE_KEPT_BYTES_MAX) {
+        stream->cache_bytes_max = bytes / LOG_CACHE_KEPT_TIMES;
+    }
 }
 
 void log_cache_free(struct log_stream *stream)
@@ -164,16 +172,17 @@ void log_cache_saved(struct log *log)
 
 void log_keep_after(struct log *log, uint64_t index)
 {
+    uint64_t kept_bytes_max = LOG_CACHE_KEPT_TIMES * log->stream->cache_bytes_max;
     log->tail.has_keeper = true;
     log->tail.keep_offset = log_offset_after(log, index);
     while (log->tail.is_unread && first_is_spare(log)) {
         drop_first(log);
     }
     set_trimmable(log, first_is_spare(log));
-    if (log->stream->cached_bytes > LOG_CACHE_KEPT_BYTES_MAX) {
+    if (log->stream->cached_bytes > kept_bytes_max) {
         log_cache_trim(log->stream);
     }
-    while (log->stream->cached_bytes > LOG_CACHE_KEPT_BYTES_MAX && first_is_in_file(log)) {
+    while (log->stream->cached_bytes > kept_bytes_max && first_is_in_file(log)) {
         drop_first(log);
     }
 }
@@ -190,7 +199,7 @@ bool log_is_in_memory_after(const struct log *log, uint64_t index)
 void log_cache_trim(struct log_stream *stream)
 {
     require(!stream->is_ending);
-    while (stream->cached_bytes > LOG_CACHE_BYTES_MAX && !list_is_empty(&stream->trimmable)) {
+    while (stream->cached_bytes > stream->cache_bytes_max && !list_is_empty(&stream->trimmable)) {
         struct log *log =
             container_of(list_first(&stream->trimmable), struct log, tail.trimmable_node);
         set_trimmable(log, false);

@@ -16,7 +16,8 @@
 #include "log/state.h"
 
 #define LOG_CACHE_BYTES_MAX (16u << 20)
-#define LOG_CACHE_KEPT_BYTES_MAX (64u << 20)
+#define LOG_CACHE_KEPT_TIMES 4
+#define LOG_CACHE_KEPT_BYTES_MAX (LOG_CACHE_KEPT_TIMES * LOG_CACHE_BYTES_MAX)
 #define LOG_CACHE_IDLE_MS 2000
 
 void log_cache_init(struct log_stream *stream);

@@ -163,6 +163,15 @@ bool log_is_dirty(const struct log *log);
 void log_stream_submit(struct log_stream *stream, const struct log_write *writes, size_t count,
                        void (*done)(void *owner, uint64_t write_id, int result));
 
+/* Lowers the memory in which the stream's logs may keep saved batches. */
+void log_stream_limit_cache(struct log_stream *stream, uint64_t bytes);
+
+struct log_stream_memory {
+    uint64_t unflushed_bytes; /* submitted and not durable */
+    uint64_t cached_bytes;    /* all other batches in memory */
+};
+struct log_stream_memory log_stream_memory(const struct log_stream *stream);
+
 struct log_stream_stats {
     struct counter flushes;
     struct counter bytes_written;

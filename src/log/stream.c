@@ -66,6 +66,13 @@ const struct log_stream_stats *log_stream_stats(const struct log_stream *stream)
     return &stream->stats;
 }
 
+struct log_stream_memory log_stream_memory(const struct log_stream *stream)
+{
+    uint64_t unflushed = stream->filling->flush.bytes + stream->flying->flush.bytes;
+    uint64_t cached = stream->cached_bytes > unflushed ? stream->cached_bytes - unflushed : 0;
+    return (struct log_stream_memory){unflushed, cached};
+}
+
 const struct log_flush_times *log_newest_flush(const struct log *log)
 {
     return &log->stream->newest_flush;

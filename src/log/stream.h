@@ -66,6 +66,7 @@ struct log_stream {
     struct list trimmable;  /* logs with batches in memory that nobody waits for */
     struct map cached_bufs; /* address of a buf -> number of tails' runs of entries in it */
     uint64_t cached_bytes;
+    uint64_t cache_bytes_max;
     struct io_timer idle_timer;
     struct log_stream_stats stats;
     struct log_flush_times newest_flush;

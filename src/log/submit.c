@@ -308,6 +308,7 @@ void log_submit_completed(struct log_unit *unit)
     }
     if (unit->checkpointed_base > log->checkpointed_base) {
         log->checkpointed_base = unit->checkpointed_base;
+        log_cache_loaded(log, log_active(log)); /* a busy log is never idle */
     }
     consider_checkpoint(log, unit);
     for (size_t i = 0; i < unit->unlinks.count; i++) {

@@ -73,6 +73,18 @@ size_t producer_count(const struct producer_table *table)
     return table->producers.count;
 }
 
+size_t producer_table_bytes(const struct producer_table *table)
+{
+    const size_t overhead_bytes = 64; /* of the map and the allocator */
+    return table->producers.count * (sizeof(struct producer) + overhead_bytes);
+}
+
+bool producer_is_new(const struct producer_table *table, const struct wire_batch *batch)
+{
+    return producer_has_sequences(batch) &&
+           producer_newest_state(table, batch->producer_id) == NULL;
+}
+
 /* ---- The state of one producer ---- */
 
 static struct producer_batch remembered_form(const struct wire_batch *batch, int64_t base_offset)

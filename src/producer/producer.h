@@ -94,6 +94,11 @@ uint64_t *producer_heads(const struct producer_table *table, size_t *count);
 /* Returns the number of producers, including those with only pending batches. */
 size_t producer_count(const struct producer_table *table);
 
+/* Returns about the memory that the producers take. */
+size_t producer_table_bytes(const struct producer_table *table);
+/* Returns true when the batch would add a producer to the table. */
+bool producer_is_new(const struct producer_table *table, const struct wire_batch *batch);
+
 /* The committed state of a producer. */
 struct producer_description {
     int64_t id;

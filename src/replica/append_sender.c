@@ -1,23 +1,32 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * append_sender.c -- carries out the sends of the Raft core: reads the entries from the log and
- * puts them into the peer's frame by reference.  A send to a learner waits when it would exceed the
- * learners' rate.
+ * puts them into the peer's frame by reference.  A send waits for the learners' rate
+ * (learner_rate.h), and then for room in the peer's window (send_window.h).
  *
  * Each send is reported to the core exactly once, also when nothing was sent.
  */
 #include "base/assert.h"
 #include "base/memory.h"
+#include "replica/back_pressure.h"
+#include "replica/learner_rate.h"
 #include "replica/manager.h"
 #include "replica/quarantine.h"
 
 #include <errno.h>
 #include <string.h>
 
+/* The core may have other entries for a refusing peer by then. */
+#define REFUSAL_NS 5000000000ULL
+
 struct replica_send {
     struct list_node node; /* in a list of waiting sends, or of spare ones */
     struct replica_group *group;
+    struct replica_peer *peer;
     struct raft_send send;
+    bool is_charged;         /* to the learners' rate */
+    uint64_t credit_bytes;   /* of a learner; 0: the send uses none */
+    uint64_t reserved_bytes; /* in the peer's window, while the read runs */
     struct log_read read;
 };
 
@@ -50,38 +59,6 @@ static void report_nothing(struct replica_group *group, const struct raft_send *
     }
 }
 
-/* ---- The rate of learners ---- */
-
-static bool is_to_learner(const struct replica_group *group, const struct raft_send *send)
-{
-    return raft_membership_has_learner(raft_membership(group->raft), send->to);
-}
-
-static bool must_wait(const struct replica_group *group, const struct raft_send *send)
-{
-    const struct replica_manager *manager = group->manager;
-    return manager->options.learner_bytes_per_second > 0 && is_to_learner(group, send) &&
-           (!list_is_empty(&manager->learner_sends) ||
-            io_now_ns(manager->loop) < manager->learner_due_ns);
-}
-
-void replica_set_learner_rate(struct replica_manager *manager, uint64_t bytes_per_second)
-{
-    manager->options.learner_bytes_per_second = bytes_per_second;
-}
-
-/* Moves the time of the next send to a learner by what these bytes cost. */
-static void charge(struct replica_manager *manager, uint64_t bytes)
-{
-    require(bytes <= UINT64_MAX / 1000000000u);
-    uint64_t rate = manager->options.learner_bytes_per_second;
-    if (rate > 0) {
-        uint64_t now_ns = io_now_ns(manager->loop);
-        uint64_t from_ns = manager->learner_due_ns > now_ns ? manager->learner_due_ns : now_ns;
-        manager->learner_due_ns = from_ns + bytes * 1000000000u / rate;
-    }
-}
-
 /* ---- Into the frame ---- */
 
 static bool is_still_wanted(const struct replica_group *group, const struct raft_send *send)
@@ -89,9 +66,11 @@ static bool is_still_wanted(const struct replica_group *group, const struct raft
     return raft_role(group->raft) == RAFT_LEADER && raft_term(group->raft) == send->term;
 }
 
-static void send_entries(struct replica_group *group, const struct raft_send *send,
-                         const struct log_entry *entries, size_t count)
+static void send_entries(const struct replica_send *sending, const struct log_entry *entries,
+                         size_t count)
 {
+    struct replica_group *group = sending->group;
+    const struct raft_send *send = &sending->send;
     require(group->state == GROUP_RUNNING);
     count = count < REPLICA_FRAME_ENTRIES_MAX ? count : REPLICA_FRAME_ENTRIES_MAX;
     uint64_t bytes = 0;
@@ -114,10 +93,13 @@ static void send_entries(struct replica_group *group, const struct raft_send *se
                                    .index_term = send->index_term,
                                    .commit = send->commit < last_index ? send->commit : last_index};
     replica_frame_add_append(frame, &message, entries, count);
-    if (is_to_learner(group, send)) {
-        charge(group->manager, bytes);
+    send_window_account(group, sending->peer)->credited_bytes +=
+        sending->credit_bytes > 0 ? bytes : 0;
+    if (sending->is_charged) {
+        learner_rate_charge(group->manager, bytes);
     }
     raft_append_sent(group->raft, send->to, last_index, bytes);
+    send_window_recount(group);
     if (send->bytes_max > 0 && bytes >= send->bytes_max) { /* a probe has no window */
         send_window_filled(group);
     }
@@ -141,98 +123,168 @@ static void read_failed(struct replica_group *group, const struct raft_send *sen
     report_nothing(group, send); /* the core sends again after the next heartbeats */
 }
 
+static bool is_refused(const struct replica_send *sending, const struct log_entry *first)
+{
+    return sending->peer->window_bytes == 0 && sending->peer->stream != NULL &&
+           !back_pressure_spares_group(sending->group) && first->kind == LOG_ENTRY_BATCH &&
+           !back_pressure_spares_batch(&first->payload);
+}
+
 static void read_done(struct log_read *read, int result, const struct log_entry *entries,
                       size_t count)
 {
     struct replica_send *sending = container_of(read, struct replica_send, read);
     struct replica_group *group = sending->group;
     require(group != NULL && group->holds > 0);
-    struct raft_send send = sending->send;
-    give_back(group->manager, sending);
+    sending->peer->reading_bytes -= sending->reserved_bytes;
+    group->manager->learner_reads -= sending->is_charged;
     if (group->state == GROUP_RUNNING) {
         /* Followers hold whole batches, so an entry that begins elsewhere shows damage in this log.
          */
-        bool is_misplaced = result == 0 && count > 0 && entries[0].first_index != send.index + 1;
+        bool is_misplaced =
+            result == 0 && count > 0 && entries[0].first_index != sending->send.index + 1;
         if (result < 0 || is_misplaced) {
-            read_failed(group, &send, is_misplaced ? -EBADMSG : result);
+            read_failed(group, &sending->send, is_misplaced ? -EBADMSG : result);
+        } else if (count > 0 && is_refused(sending, &entries[0])) {
+            list_append(&sending->peer->waiting_sends[REPLICA_SEND_REFUSED], &sending->node);
         } else {
-            send_entries(group, &send, entries, count);
+            send_entries(sending, entries, count);
         }
+    }
+    if (!list_is_linked(&sending->node)) {
+        give_back(group->manager, sending);
     }
     replica_group_unhold(group);
 }
 
-static void read_entries(struct replica_send *sending)
+static void give_up(struct replica_send *sending)
+{
+    struct replica_group *group = sending->group;
+    report_nothing(group, &sending->send);
+    give_back(group->manager, sending);
+}
+
+static void read_entries(struct replica_send *sending, uint64_t room_bytes)
 {
     require(sending->group != NULL && !list_is_linked(&sending->node));
     struct replica_group *group = sending->group;
     ensure(group->log != NULL); /* a group forgets its sends before its log is closed */
-    memset(&sending->read, 0, sizeof sending->read);
-    sending->read.after_index = sending->send.index;
-    sending->read.last_index = sending->send.last_index_max;
-    sending->read.bytes_max =
-        sending->send.bytes_max < SEND_WINDOW_BYTES ? sending->send.bytes_max : SEND_WINDOW_BYTES;
-    sending->read.done = read_done;
+    if (group->state != GROUP_RUNNING || !is_still_wanted(group, &sending->send)) {
+        give_up(sending);
+        return;
+    }
+    uint64_t bytes_max =
+        sending->send.bytes_max < room_bytes ? sending->send.bytes_max : room_bytes;
+    if (sending->credit_bytes > 0 && sending->credit_bytes < bytes_max) {
+        bytes_max = sending->credit_bytes;
+    }
+    sending->read = (struct log_read){.after_index = sending->send.index,
+                                      .last_index = sending->send.last_index_max,
+                                      .bytes_max = bytes_max,
+                                      .done = read_done};
+    sending->reserved_bytes = room_bytes; /* a probe's one entry may be of any size */
+    sending->peer->reading_bytes += room_bytes;
+    group->manager->learner_reads += sending->is_charged;
     replica_group_hold(group);
     log_read(group->log, &sending->read);
 }
 
-/* ---- Waiting for room ---- */
+/* ---- Waiting ---- */
+
+static enum replica_send_kind kind_of(const struct replica_send *sending)
+{
+    bool is_backlog = sending->send.index < sending->send.commit;
+    if (sending->group->id == REPLICA_CONTROLLER_GROUP_ID ||
+        (!is_backlog && back_pressure_spares_group(sending->group))) {
+        return REPLICA_SEND_ESSENTIAL;
+    }
+    return is_backlog ? REPLICA_SEND_BACKLOG : REPLICA_SEND_UNCOMMITTED;
+}
+
+static void serve_queue(struct replica_manager *manager, struct replica_peer *peer,
+                        enum replica_send_kind kind)
+{
+    struct list *queue = &peer->waiting_sends[kind];
+    while (!list_is_empty(queue)) {
+        uint64_t room_bytes = send_window_room(manager, peer, kind);
+        if (room_bytes == 0) {
+            return;
+        }
+        read_entries(container_of(list_take_first(queue), struct replica_send, node), room_bytes);
+    }
+}
+
+static void enqueue(struct replica_send *sending)
+{
+    enum replica_send_kind kind = kind_of(sending);
+    list_append(&sending->peer->waiting_sends[kind], &sending->node);
+    serve_queue(sending->group->manager, sending->peer, kind);
+}
+
+/* A broker that has just started would drop the probes of all groups that it has not opened yet. */
+static bool probes_silent_follower(const struct replica_group *group, const struct raft_send *send)
+{
+    struct raft_progress_view progress;
+    return send->bytes_max == 0 && send->index < send->commit &&
+           group->id != REPLICA_CONTROLLER_GROUP_ID &&
+           raft_progress_get(group->raft, send->to, &progress) && !progress.is_active;
+}
 
 void replica_send_append(struct replica_group *group, const struct raft_send *send)
 {
     require(group->state == GROUP_RUNNING);
     struct replica_manager *manager = group->manager;
-    bool is_connected = false;
-    bool has_room = replica_peer_has_room(manager, send->to, &is_connected);
-    if (!is_connected) {
+    struct replica_peer *peer = replica_peer_find(manager, send->to);
+    if (peer == NULL || peer->stream == NULL || probes_silent_follower(group, send)) {
         report_nothing(group, send);
         return;
     }
+    bool is_limited = learner_rate_applies(group, send->to);
     struct replica_send *sending = take_spare(manager);
     sending->group = group;
+    sending->peer = peer;
     sending->send = *send;
-    if (must_wait(group, send)) {
+    sending->credit_bytes = is_limited ? learner_rate_credit(group, peer, send) : 0;
+    sending->is_charged = is_limited && sending->credit_bytes == 0;
+    if (sending->is_charged) {
         list_append(&manager->learner_sends, &sending->node);
-    } else if (has_room) {
-        read_entries(sending);
     } else {
-        list_append(&replica_peer_find(manager, send->to)->waiting_sends, &sending->node);
+        enqueue(sending);
     }
 }
 
-/* Continues one send in each turn, because its size is known only after the read. */
-static void retry_learner(struct replica_manager *manager)
+/* Continues one send at a time, because its size is known only after the read. */
+static void retry_learners(struct replica_manager *manager)
 {
-    struct list_node *node = list_first(&manager->learner_sends);
-    if (node == NULL) {
-        return;
-    }
-    if (io_now_ns(manager->loop) >= manager->learner_due_ns) {
-        struct replica_send *sending = container_of(node, struct replica_send, node);
-        list_remove(node);
-        if (replica_peer_has_room(manager, sending->send.to, NULL)) {
-            read_entries(sending);
-        } else {
-            list_append(&replica_peer_find(manager, sending->send.to)->waiting_sends, node);
+    while (!list_is_empty(&manager->learner_sends) && manager->learner_reads == 0) {
+        if (io_now_ns(manager->loop) < manager->learner_due_ns) {
+            io_timer_start(manager->loop, &manager->learner_timer, manager->learner_due_ns);
+            return;
         }
-        io_loop_again(manager->loop);
-    } else {
-        io_timer_start(manager->loop, &manager->learner_timer, manager->learner_due_ns);
+        enqueue(container_of(list_take_first(&manager->learner_sends), struct replica_send, node));
+    }
+}
+
+static void give_up_queue(struct list *queue)
+{
+    struct list_node *node;
+    while ((node = list_take_first(queue)) != NULL) {
+        give_up(container_of(node, struct replica_send, node));
     }
 }
 
 void replica_sends_retry(struct replica_manager *manager)
 {
-    retry_learner(manager);
+    uint64_t now_ns = io_now_ns(manager->loop);
+    retry_learners(manager);
     for (uint32_t i = 0; i < manager->peer_count; i++) {
         struct replica_peer *peer = manager->peers_all[i];
-        struct list_node *node;
-        ensure(peer->stream != NULL || list_is_empty(&peer->waiting_sends));
-        while (!list_is_empty(&peer->waiting_sends) &&
-               replica_peer_has_room(manager, peer->broker_id, NULL)) {
-            node = list_take_first(&peer->waiting_sends);
-            read_entries(container_of(node, struct replica_send, node));
+        if (peer->window_bytes > 0 || now_ns >= peer->refusal_end_ns) {
+            peer->refusal_end_ns = now_ns + REFUSAL_NS;
+            give_up_queue(&peer->waiting_sends[REPLICA_SEND_REFUSED]);
+        }
+        for (enum replica_send_kind kind = 0; kind < REPLICA_SEND_REFUSED; kind++) {
+            serve_queue(manager, peer, kind);
         }
     }
 }
@@ -240,21 +292,16 @@ void replica_sends_retry(struct replica_manager *manager)
 void replica_sends_give_up(struct replica_manager *manager, struct replica_peer *peer)
 {
     require(peer->stream == NULL);
-    struct list_node *node;
     list_for_each(&manager->learner_sends, waiting)
     {
         struct replica_send *sending = container_of(waiting, struct replica_send, node);
-        if (sending->send.to == peer->broker_id) {
+        if (sending->peer == peer) {
             list_remove(waiting);
-            list_append(&peer->waiting_sends, waiting);
+            give_up(sending);
         }
     }
-    while ((node = list_take_first(&peer->waiting_sends)) != NULL) {
-        struct replica_send *sending = container_of(node, struct replica_send, node);
-        struct replica_group *group = sending->group;
-        struct raft_send send = sending->send;
-        give_back(manager, sending);
-        report_nothing(group, &send);
+    for (int kind = 0; kind < REPLICA_SEND_KINDS; kind++) {
+        give_up_queue(&peer->waiting_sends[kind]);
     }
 }
 
@@ -276,7 +323,9 @@ void replica_sends_forget(struct replica_group *group)
     struct replica_manager *manager = group->manager;
     forget_in(&manager->learner_sends, group);
     for (uint32_t i = 0; i < manager->peer_count; i++) {
-        forget_in(&manager->peers_all[i]->waiting_sends, group);
+        for (int kind = 0; kind < REPLICA_SEND_KINDS; kind++) {
+            forget_in(&manager->peers_all[i]->waiting_sends[kind], group);
+        }
     }
 }
 

@@ -84,6 +84,7 @@ static void apply_membership(struct replica_group *group, const struct log_entry
     ensure(is_known); /* checked when it was received or proposed */
     group->membership = membership;
     group->membership_index = entry->first_index;
+    replica_group_want_members(group);
 }
 
 /* The log moves its start by itself when it gets the new commit index. */

@@ -122,6 +122,11 @@ struct replica_group {
     /* Node in a list of groups to close, or of groups that wait for their tombstone. */
     struct list_node close_node;
 
+    struct follower_account *followers; /* of a leader (send_window.h) */
+    uint32_t follower_count;
+    uint64_t proposed_bytes;    /* since the start */
+    struct list_node room_node; /* in the manager's list of groups that wait for memory */
+
     /* Applying. */
     struct log_read apply_read;
     bool is_apply_reading;

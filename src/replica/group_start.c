@@ -13,9 +13,6 @@
 #include <string.h>
 
 #define INFLIGHT_MESSAGES_MAX 64
-/* A longer quiet period makes idle groups cheaper, and a lost leader that heartbeats.c overlooks is
- * replaced later. */
-#define QUIESCE_MS 3000
 #define UNCOMMITTED_BYTES_MAX (64u << 20)
 
 /* ---- The request ---- */
@@ -196,7 +193,7 @@ static struct raft *new_core(const struct replica_open *open,
         .node_id = manager->options.broker_id,
         .heartbeat_ticks = (uint32_t)(manager->options.heartbeat_ms * 1000000ull / REPLICA_TICK_NS),
         .election_ticks = (uint32_t)(manager->options.election_ms * 1000000ull / REPLICA_TICK_NS),
-        .quiesce_ticks = (uint32_t)(QUIESCE_MS * 1000000ull / REPLICA_TICK_NS),
+        .quiesce_ticks = (uint32_t)(REPLICA_QUIESCE_MS * 1000000ull / REPLICA_TICK_NS),
         .inflight_messages_max = INFLIGHT_MESSAGES_MAX,
         .inflight_bytes_max = SEND_WINDOW_BYTES,
         .uncommitted_bytes_max = UNCOMMITTED_BYTES_MAX,
@@ -290,6 +287,7 @@ static enum replica_result bring_to_life(struct replica_open *open)
     group->saved_term = open->found.term;
     group->submitted_term = open->found.term;
     replica_group_move(group, GROUP_RUNNING);
+    replica_group_want_members(group);
     commit_checkpoint_attach(group, open->record.join);
     replica_group_touched(group);
     replica_apply_mark(group);

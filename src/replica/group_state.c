@@ -77,6 +77,7 @@ struct replica_group *replica_group_new(struct replica_manager *manager, uint64_
     list_init(&group->barriers);
     list_init(&group->transfers);
     list_node_init(&group->dirty_node);
+    list_node_init(&group->room_node);
     list_node_init(&group->apply_node);
     list_node_init(&group->due_node);
     list_node_init(&group->close_node);
@@ -102,6 +103,13 @@ bool replica_group_is_voter(const struct replica_group *group)
 {
     return !group->is_joining && raft_membership_has_voter(raft_membership(group->raft),
                                                            group->manager->options.broker_id);
+}
+
+bool replica_group_has_reached_term(const struct replica_group *group)
+{
+    uint64_t term = 0;
+    return raft_term_at(group->raft, raft_saved_index(group->raft), &term) &&
+           term == raft_term(group->raft);
 }
 
 bool replica_group_vote_is_durable(const struct replica_group *group)

@@ -157,6 +157,8 @@ void replica_group_retire(struct replica_group *group)
     require(group->holds > 0);
     require(group->state != GROUP_RUNNING && !list_is_linked(&group->apply_node));
     replica_sends_forget(group);
+    send_window_recount(group);
+    list_remove(&group->room_node);
     replica_transfers_end(group);
     replica_install_drop(group);
     replica_barriers_fail(group);

@@ -18,5 +18,8 @@ bool replica_group_knows_leader(const struct replica_group *group);
 /* Returns the id of the next group that has run here before this start, but whose directory was not
  * found; 0 at the end.  Begin with position 0. */
 uint64_t replica_next_unopened(struct replica_manager *manager, size_t *position);
+/* Returns true when the log here is durable up to an entry of the present term.  A new leader
+ * counts followers as in sync before it knows that. */
+bool replica_group_has_reached_term(const struct replica_group *group);
 
 #endif

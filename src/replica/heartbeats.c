@@ -3,9 +3,9 @@
  * heartbeats.c -- heartbeats between this shard and the matching shards of other brokers, for all
  * their groups at once.
  *
- * Quiesced groups send nothing for seconds (raft/quiesce.c), so each manager sends every connected
- * peer a frame in every heartbeat interval, an empty one if need be.  When no frame of a peer
- * arrives for an election timeout, the manager tells every group once (raft_peer_silent), and
+ * Quiesced groups send nothing for seconds (raft/quiesce.c), so each manager sends every
+ * peer in use a frame in every heartbeat interval, an empty one if need be.  When no frame of a
+ * peer arrives for an election timeout, the manager tells every group once (raft_peer_silent), and
  * quiesced groups act as if they had missed the peer's own heartbeats.
  *
  * The manager watches a peer only if the peer's broker has as many shards as this one: only then
@@ -45,30 +45,29 @@ void replica_heartbeats_heard(struct replica_manager *manager, struct replica_pe
     ensure(manager->silence_due_ticks <= due_ticks);
 }
 
-static bool is_member(const struct replica_group *group, uint32_t broker_id)
+/* Frames are due only between a leader and its followers. */
+static bool is_awaited(const struct replica_group *group, uint32_t broker_id)
 {
-    const struct raft_membership *membership = raft_membership(group->raft);
-    return raft_membership_has_voter(membership, broker_id) ||
-           raft_membership_has_learner(membership, broker_id);
+    struct raft_progress_view progress;
+    return raft_leader(group->raft) == broker_id ||
+           raft_progress_get(group->raft, broker_id, &progress);
 }
 
 static void miss(struct replica_manager *manager, struct replica_peer *peer, uint64_t now_ticks)
 {
     ensure(peer->is_watched);
     peer->is_watched = false;
-    bool is_member_here = false;
+    bool is_missed = false;
     size_t position = 0;
     struct replica_group *group;
     while ((group = replica_group_next(manager, &position)) != NULL) {
-        is_member_here = is_member_here || is_member(group, peer->broker_id);
+        is_missed = is_missed || is_awaited(group, peer->broker_id);
         if (!group->is_installing) {
             raft_peer_silent(group->raft, peer->broker_id, peer->heard_ticks, now_ticks);
             replica_group_touched(group);
         }
     }
-    /* A peer without common groups may be silent: a shard sends no frames after its last group has
-     * gone. */
-    counter_add(&manager->stats.peers_missed, is_member_here ? 1 : 0);
+    counter_add(&manager->stats.peers_missed, is_missed ? 1 : 0);
 }
 
 void replica_heartbeats_look(struct replica_manager *manager)
@@ -113,7 +112,8 @@ void replica_heartbeats_send(struct replica_manager *manager)
     ensure(manager->heartbeat_due_ticks > now_ticks);
     for (uint32_t i = 0; i < manager->peer_count; i++) {
         struct replica_peer *peer = manager->peers_all[i];
-        if (replica_peer_has_room(manager, peer->broker_id, NULL)) {
+        if (now_ticks < peer->use_end_ticks &&
+            replica_peer_has_room(manager, peer->broker_id, NULL)) {
             replica_peer_open_frame(manager, peer);
         }
     }

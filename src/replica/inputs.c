@@ -6,6 +6,7 @@
  */
 #include "base/assert.h"
 #include "base/trace.h"
+#include "replica/back_pressure.h"
 #include "replica/manager.h"
 #include "replica/membership_codec.h"
 #include "wire/batch.h"
@@ -42,6 +43,16 @@ void replica_group_check_invariants(const struct replica_group *group)
     }
 }
 
+static uint64_t due_ticks_of(const struct replica_group *group)
+{
+    uint64_t due_ticks = raft_due_ticks(group->raft);
+    if (!group->manager->defers_campaigns || due_ticks == UINT64_MAX ||
+        raft_role(group->raft) != RAFT_FOLLOWER || raft_membership(group->raft)->voter_count < 2) {
+        return due_ticks;
+    }
+    return due_ticks + group->manager->options.election_ms * 1000000ULL / REPLICA_TICK_NS;
+}
+
 void replica_group_touched(struct replica_group *group)
 {
     require(group->state == GROUP_RUNNING);
@@ -55,8 +66,7 @@ void replica_group_touched(struct replica_group *group)
         replica_manager_wake(manager);
     }
     replica_apply_mark_if_moved(group);
-    replica_due_set(&manager->due, &group->due_node, &group->due_ticks,
-                    raft_due_ticks(group->raft));
+    replica_due_set(&manager->due, &group->due_node, &group->due_ticks, due_ticks_of(group));
 }
 
 void replica_group_sync_prefix(struct replica_group *group)
@@ -86,7 +96,7 @@ void replica_group_tick(struct replica_group *group, uint64_t now_ticks)
         /* An earlier read may have failed for lack of file descriptors. */
         replica_apply_mark(group);
     }
-    if (!group->is_installing && raft_due_ticks(group->raft) <= now_ticks) {
+    if (!group->is_installing && due_ticks_of(group) <= now_ticks) {
         raft_tick(group->raft, now_ticks);
     }
     replica_group_touched(group);
@@ -148,6 +158,7 @@ static bool append_batch(struct replica_group *group, const struct raft_entry *e
                                  .kind = LOG_ENTRY_BATCH,
                                  .payload = *payload};
     log_append_batch(group->log, &appended);
+    back_pressure_appended(group, payload->length_bytes);
     return true;
 }
 

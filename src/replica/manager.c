@@ -8,6 +8,7 @@
 #include "base/assert.h"
 #include "base/memory.h"
 #include "base/trace.h"
+#include "replica/back_pressure.h"
 #include "replica/group_vote.h"
 #include "replica/quarantine.h"
 #include "replica/turn.h"
@@ -106,6 +107,7 @@ struct replica_manager *replica_manager_new(const struct replica_manager_options
     init_lists(manager);
     replica_frame_reader_init(&manager->reader);
     manager->stream = log_stream_new(manager->loop);
+    back_pressure_begin(manager);
     replica_open_files_begin(manager);
     replica_turn_begin(manager);
     replica_snapshot_budget_begin(manager);
@@ -132,6 +134,8 @@ void replica_manager_free(struct replica_manager *manager)
     memory_free(manager->peers_all);
     map_free(&manager->quarantine_failed);
     memory_free(manager->writes);
+    memory_free(manager->sends);
+    memory_free(manager->snapshots);
     memory_free(manager->changed);
     memory_free(manager);
 }
@@ -158,6 +162,11 @@ void replica_manager_refuse_data(struct replica_manager *manager, bool refuses)
 {
     manager->refuses_data = refuses;
     log_stream_spare_disk(manager->stream, refuses);
+}
+
+void replica_manager_defer_campaigns(struct replica_manager *manager, bool defers)
+{
+    manager->defers_campaigns = defers;
 }
 
 /* ---- Groups ---- */

@@ -89,12 +89,24 @@ struct replica_manager {
     struct replica_frame_reader reader;
     struct list spare_sends; /* of struct replica_send */
 
-    /* Sends to learners are spread over time (append_sender.c). */
+    /* Sends to learners are spread over time (learner_rate.h). */
     struct list learner_sends; /* of struct replica_send that wait for their time */
     uint64_t learner_due_ns;   /* time of the next send */
     struct io_timer learner_timer;
+    uint32_t learner_reads; /* running reads that the rate has not paid for yet */
 
     struct send_window_loan large_window;
+    /* Effects of one group that feed the core again, and so wait for their release (turn.c). */
+    struct raft_send *sends;
+    uint32_t send_capacity;
+    uint32_t *snapshots;
+    uint32_t snapshot_capacity;
+
+    /* Memory (back_pressure.h). */
+    struct limit_account unflushed;
+    struct limit_account unsent;
+    struct limit_account cached;
+    struct list awaiting_room; /* groups, the longest waiting first */
 
     /* Opening and closing. */
     struct list opens_waiting;      /* of struct replica_open */
@@ -118,6 +130,7 @@ struct replica_manager {
     struct replica_scrubber scrubber;
     struct map quarantine_failed; /* ids of groups whose quarantine failed */
     bool refuses_data;            /* see replica_manager_refuse_data() */
+    bool defers_campaigns;
     bool has_disk_failed;
     uint64_t next_transfer_id;
 };

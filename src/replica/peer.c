@@ -41,7 +41,9 @@ struct replica_peer *replica_peer_of(struct replica_manager *manager, uint32_t b
     if (peer == NULL) {
         peer = memory_allocate_zeroed(sizeof *peer);
         peer->broker_id = broker_id;
-        list_init(&peer->waiting_sends);
+        for (int kind = 0; kind < REPLICA_SEND_KINDS; kind++) {
+            list_init(&peer->waiting_sends[kind]);
+        }
         io_timer_init(&peer->notice_timer, notices_due);
         replica_frame_init(&peer->frame);
         map_put(&manager->peers, broker_id, peer);
@@ -54,14 +56,47 @@ void replica_peers_free(struct replica_manager *manager)
 {
     for (uint32_t i = 0; i < manager->peer_count; i++) {
         struct replica_peer *peer = manager->peers_all[i];
-        ensure(list_is_empty(&peer->waiting_sends));
+        ensure(peer->inflight_bytes == 0 && peer->reading_bytes == 0);
         io_timer_stop(manager->loop, &peer->notice_timer);
         replica_frame_free(&peer->frame);
         memory_free(peer);
     }
 }
 
+/* A quiesced group sends again at the end of its quiet period. */
+static void note_use(const struct replica_manager *manager, struct replica_peer *peer)
+{
+    uint64_t ms = REPLICA_QUIESCE_MS + 2ULL * manager->options.election_ms;
+    peer->use_end_ticks = replica_now_ticks(manager) + ms * 1000000 / REPLICA_TICK_NS;
+}
+
+bool replica_peer_is_in_use(struct replica_manager *manager, uint32_t broker_id)
+{
+    const struct replica_peer *peer = replica_peer_find(manager, broker_id);
+    return peer != NULL && replica_now_ticks(manager) < peer->use_end_ticks;
+}
+
 /* ---- Coming and going ---- */
+
+void replica_group_want_members(const struct replica_group *group)
+{
+    const struct replica_manager_options *options = &group->manager->options;
+    const struct raft_membership *members = raft_membership(group->raft);
+    uint32_t voters = members->voter_count;
+    for (uint32_t i = 0; options->peer_wanted != NULL && i < voters + members->learner_count; i++) {
+        options->peer_wanted(options->owner,
+                             i < voters ? members->voters[i] : members->learners[i - voters]);
+    }
+}
+
+void replica_want_members(struct replica_manager *manager)
+{
+    size_t position = 0;
+    const struct replica_group *group;
+    while ((group = replica_group_next(manager, &position)) != NULL) {
+        replica_group_want_members(group);
+    }
+}
 
 void replica_peer_attach(struct replica_manager *manager, uint32_t broker_id,
                          struct io_stream *stream)
@@ -70,6 +105,8 @@ void replica_peer_attach(struct replica_manager *manager, uint32_t broker_id,
     struct replica_peer *peer = replica_peer_of(manager, broker_id);
     replica_frame_discard(&peer->frame);
     peer->stream = stream;
+    peer->window_bytes = REPLICA_PEER_WINDOW_BYTES_MAX;
+    note_use(manager, peer); /* the first frames claim this broker's id there */
     ensure(!peer->frame.is_open);
     size_t position = 0;
     struct replica_group *group;
@@ -129,8 +166,12 @@ void replica_peer_open_frame(struct replica_manager *manager, struct replica_pee
 
 struct replica_frame_writer *replica_peer_frame(struct replica_manager *manager, uint32_t broker_id)
 {
-    struct replica_peer *peer = replica_peer_find(manager, broker_id);
-    if (peer == NULL || peer->stream == NULL) {
+    struct replica_peer *peer = replica_peer_of(manager, broker_id);
+    note_use(manager, peer);
+    if (peer->stream == NULL) {
+        if (manager->options.peer_wanted != NULL) {
+            manager->options.peer_wanted(manager->options.owner, broker_id);
+        }
         return NULL;
     }
     if (replica_frame_bytes(&peer->frame) > REPLICA_FRAME_BYTES_SOFT) {
@@ -160,6 +201,12 @@ bool replica_peer_has_room(struct replica_manager *manager, uint32_t broker_id, 
     }
     return connected && io_stream_queued_bytes(peer->stream) + replica_frame_bytes(&peer->frame) <=
                             REPLICA_PEER_QUEUE_BYTES;
+}
+
+uint64_t replica_peer_unsent_bytes(const struct replica_peer *peer)
+{
+    return peer->reading_bytes + replica_frame_bytes(&peer->frame) +
+           (peer->stream != NULL ? io_stream_queued_bytes(peer->stream) : 0);
 }
 
 void replica_peers_flush(struct replica_manager *manager)

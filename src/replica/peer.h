@@ -20,15 +20,34 @@ struct replica_group;
 /* A peer with more bytes queued on its stream gets messages but no payload. */
 #define REPLICA_PEER_QUEUE_BYTES (8u << 20)
 
+/* A longer quiet period makes idle groups cheaper, and a lost leader that heartbeats.c overlooks is
+ * replaced later. */
+#define REPLICA_QUIESCE_MS 3000
+
+/* The queues of sends that wait for a peer, in the order in which they are served. */
+enum replica_send_kind {
+    REPLICA_SEND_ESSENTIAL, /* of the controller and the coordinators, which need no window */
+    REPLICA_SEND_UNCOMMITTED,
+    REPLICA_SEND_BACKLOG, /* committed entries, for which no producer waits */
+    REPLICA_SEND_REFUSED, /* data for a peer that takes none */
+    REPLICA_SEND_KINDS
+};
+
 struct replica_peer {
     uint32_t broker_id;
     struct io_stream *stream; /* NULL: not connected */
     struct replica_frame_writer frame;
     bool is_frame_due; /* false: the open frame holds only commit notices, which may wait */
-    struct io_timer notice_timer; /* ends that wait */
-    struct list waiting_sends;    /* of struct replica_send */
-    uint64_t heard_ticks; /* time of the last frame from its shard that hosts the same groups */
-    bool is_watched;      /* a frame came within the election timeout (heartbeats.c) */
+    struct io_timer notice_timer;                  /* ends that wait */
+    struct list waiting_sends[REPLICA_SEND_KINDS]; /* of struct replica_send */
+    uint64_t refusal_end_ns; /* when the refused sends return to their groups */
+    uint64_t window_bytes;   /* see replica_peer_set_window() */
+    uint64_t inflight_bytes; /* of all groups (send_window.h) */
+    uint64_t reading_bytes;  /* the most that running reads will add to them */
+    uint64_t use_end_ticks;  /* until then a group here may count on the peer */
+    uint64_t payload_ticks;  /* time of its last append */
+    uint64_t heard_ticks;    /* time of the last frame from its shard that hosts the same groups */
+    bool is_watched;         /* a frame came within the election timeout (heartbeats.c) */
 };
 
 /* Returns the peer, and creates it when it is new. */
@@ -47,6 +66,10 @@ void replica_peer_expect_payload(struct replica_manager *manager, uint32_t broke
  * tells whether the queue is full or the peer is not connected. */
 bool replica_peer_has_room(struct replica_manager *manager, uint32_t broker_id, bool *is_connected);
 struct replica_peer *replica_peer_find(struct replica_manager *manager, uint32_t broker_id);
+/* Returns the bytes that wait for the peer's socket, or are being read for it. */
+uint64_t replica_peer_unsent_bytes(const struct replica_peer *peer);
+/* Asks the owner for streams to the other members of a running group. */
+void replica_group_want_members(const struct replica_group *group);
 /* Queues the frames of this turn on their streams. */
 void replica_peers_flush(struct replica_manager *manager);
 /* Sends a message, or counts it as dropped when the peer is not connected. */

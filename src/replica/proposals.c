@@ -4,6 +4,7 @@
  */
 #include "base/assert.h"
 #include "log/scan.h"
+#include "replica/back_pressure.h"
 #include "replica/manager.h"
 #include "replica/recovery.h"
 #include "wire/batch.h"
@@ -71,7 +72,9 @@ enum replica_result replica_propose(struct replica_group *group, struct buf *buf
         return result;
     }
     struct raft_entry entry;
-    result = result_of(raft_propose(group->raft, record_span, batch_length, &entry));
+    result = back_pressure_admits_proposal(group)
+                 ? result_of(raft_propose(group->raft, record_span, batch_length, &entry))
+                 : REPLICA_FULL;
     if (result != REPLICA_OK) {
         note_refusal(group, result);
         return result;
@@ -85,6 +88,8 @@ enum replica_result replica_propose(struct replica_group *group, struct buf *buf
                                  .kind = LOG_ENTRY_BATCH,
                                  .payload = {buf, batch, batch_length}};
     log_append_batch(group->log, &appended);
+    back_pressure_appended(group, batch_length);
+    group->proposed_bytes += batch_length;
     ensure(log_next_offset(group->log) == *base_offset + record_span);
     replica_group_touched(group);
     return REPLICA_OK;
@@ -153,6 +158,15 @@ enum replica_result replica_propose_membership(struct replica_group *group,
         replica_group_touched(group);
     }
     return result;
+}
+
+void replica_group_set_observers(struct replica_group *group, const uint32_t *broker_ids,
+                                 uint32_t count)
+{
+    if (group->state == GROUP_RUNNING && !group->is_installing) {
+        raft_set_observers(group->raft, broker_ids, count, replica_now_ticks(group->manager));
+        replica_group_touched(group);
+    }
 }
 
 enum replica_result replica_transfer_leadership(struct replica_group *group, uint32_t node_id)

@@ -7,29 +7,21 @@
  */
 #include "base/assert.h"
 #include "base/trace.h"
+#include "replica/back_pressure.h"
 #include "replica/manager.h"
-#include "wire/batch.h"
 
-static bool is_marker(const struct buf_slice *payload)
-{
-    struct wire_batch batch;
-    return wire_batch_read(&batch, payload->data, payload->length_bytes) &&
-           wire_batch_is_control(&batch);
-}
-
-/* Returns true for data that a nearly full disk must not take.  The leader sees a follower that
- * lags, and sends the data again.  The controller's data is small, and everything else needs it.
- * Retention waits for the markers of open transactions. */
+/* Returns true for data that this broker cannot take now.  The leader sees a follower that lags,
+ * and waits until the broker tells it a window again. */
 static bool refuses(const struct replica_group *group, const struct raft_message *message)
 {
     const struct replica_manager *manager = group->manager;
-    if (!manager->refuses_data || message->kind != RAFT_MESSAGE_APPEND ||
-        message->raft_group_id == REPLICA_CONTROLLER_GROUP_ID || group->applier->is_essential) {
+    if (message->kind != RAFT_MESSAGE_APPEND || !back_pressure_refuses_data(manager) ||
+        back_pressure_spares_group(group)) {
         return false;
     }
     for (uint32_t i = 0; i < message->entry_count; i++) {
         if (message->entries[i].kind == RAFT_ENTRY_DATA &&
-            !is_marker(&manager->reader.payloads[i])) {
+            !back_pressure_spares_batch(&manager->reader.payloads[i])) {
             return true;
         }
     }
@@ -52,6 +44,9 @@ static void deliver(struct replica_manager *manager, uint32_t from, bool is_watc
             !replica_group_listens_to(group, from, item->placement)) {
             counter_add(&manager->stats.messages_dropped, 1);
             return;
+        }
+        if (item->message.kind == RAFT_MESSAGE_APPEND) {
+            replica_peer_of(manager, from)->payload_ticks = replica_now_ticks(manager);
         }
         if (refuses(group, &item->message)) {
             counter_add(&manager->stats.messages_dropped, 1);

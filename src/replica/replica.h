@@ -31,6 +31,7 @@
 #define REPLICA_REPLICA_H
 
 #include "base/counter.h"
+#include "base/shared_limit.h"
 #include "base/uuid.h"
 #include "io/shard.h"
 #include "io/stream.h"
@@ -57,11 +58,16 @@ struct replica_manager_options {
     struct uuid cluster_id;
     uint32_t heartbeat_ms;
     uint32_t election_ms;              /* default 500; the timeout is drawn from [n, 2n) */
-    uint64_t learner_bytes_per_second; /* upper bound for all learners together; 0: no bound */
-    uint64_t scrub_bytes_per_second;   /* rate at which the scrubber reads; 0: no scrubbing */
-    uint64_t scrub_interval_ms;        /* minimum time between the starts of two passes */
-    uint32_t open_files_max;           /* descriptors of all logs (io/file_pool.h); 0: no pool */
-    uint64_t frame_bytes_max;          /* the limit of other brokers; 0: none */
+    uint64_t learner_bytes_per_second; /* for the backlog of all learners; 0: no bound */
+    /* The managers of a broker share these four.  NULL: this manager is alone, or has no limit. */
+    _Atomic uint64_t *learner_due_ns; /* when the rate has paid for all sends so far */
+    struct shared_limit *unflushed_limit;
+    struct shared_limit *unsent_limit;
+    struct shared_limit *cache_limit;
+    uint64_t scrub_bytes_per_second; /* rate at which the scrubber reads; 0: no scrubbing */
+    uint64_t scrub_interval_ms;      /* minimum time between the starts of two passes */
+    uint32_t open_files_max;         /* descriptors of all logs (io/file_pool.h); 0: no pool */
+    uint64_t frame_bytes_max;        /* the limit of other brokers; 0: none */
     /* Time for which the news of a partition's commit may wait for another frame to its follower.
      */
     uint32_t commit_notice_ms;
@@ -71,6 +77,8 @@ struct replica_manager_options {
     /* Asked on the worker thread before a group is opened.  False refuses the group with
      * REPLICA_NO_FILES; group 1 is opened all the same.  NULL: always true. */
     bool (*are_files_left)(void);
+    /* Asks for a stream to a broker, unless there is one.  May be NULL. */
+    void (*peer_wanted)(void *owner, uint32_t broker_id);
     void *owner;
 };
 
@@ -87,7 +95,7 @@ enum replica_result {
     REPLICA_NO_FILES, /* the process has no file descriptor left; try again later */
     REPLICA_NOT_LEADER,
     REPLICA_NOT_READY, /* leader without a committed entry of its term */
-    REPLICA_FULL,      /* too many uncommitted bytes; try again after proposable() */
+    REPLICA_FULL,      /* too many uncommitted or unflushed bytes; try again after proposable() */
     REPLICA_BUSY,
     REPLICA_BAD_REQUEST,
     REPLICA_TOO_LARGE, /* the log or a follower would refuse the batch */
@@ -121,6 +129,10 @@ void replica_manager_scan(struct replica_manager *manager,
  * is exempt, and so are essential appliers, transaction markers and the writes of consensus itself.
  */
 void replica_manager_refuse_data(struct replica_manager *manager, bool refuses);
+
+/* While set, the replicas here campaign one election timeout later, so that others win if they can.
+ */
+void replica_manager_defer_campaigns(struct replica_manager *manager, bool defers);
 
 /* ---- Starting and stopping groups ---- */
 
@@ -298,7 +310,26 @@ struct replica_group_view {
 };
 void replica_group_view(const struct replica_group *group, struct replica_group_view *view);
 
+/* See raft_set_observers(). */
+void replica_group_set_observers(struct replica_group *group, const uint32_t *broker_ids,
+                                 uint32_t count);
+/* Fills in the leader's view of an observer.  Returns false when the broker is none. */
+bool replica_group_view_observer(const struct replica_group *group, uint32_t broker_id,
+                                 struct replica_member_view *observer);
+
 /* ---- Peers ---- */
+
+#define REPLICA_PEER_WINDOW_BYTES_MAX (32u << 20)
+
+/* Sets the payload that all groups together may have in flight to a broker, as that broker has told
+ * it.  0: the broker refuses data.  A new stream begins with the maximum. */
+void replica_peer_set_window(struct replica_manager *manager, uint32_t broker_id, uint64_t bytes);
+/* Returns the number of brokers that have lately sent payload to this manager. */
+uint32_t replica_sender_count(const struct replica_manager *manager);
+/* Calls peer_wanted() for the other members of all running groups. */
+void replica_want_members(struct replica_manager *manager);
+/* Returns true when a group here has lately sent a message to the broker, or tried to. */
+bool replica_peer_is_in_use(struct replica_manager *manager, uint32_t broker_id);
 
 /* Attaches a connected, authenticated stream to a broker.  The manager sends its frames on it until
  * the detach; the caller remains the owner. */

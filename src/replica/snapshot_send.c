@@ -74,7 +74,9 @@ static bool send_chunk(struct replica_group *group, struct replica_transfer *tra
 {
     require(transfer->sent <= transfer->snapshot.content.length_bytes);
     struct replica_manager *manager = group->manager;
-    if (!replica_peer_has_room(manager, transfer->node_id, NULL)) {
+    if (!replica_peer_has_room(manager, transfer->node_id, NULL) ||
+        (replica_peer_find(manager, transfer->node_id)->window_bytes == 0 &&
+         group->id != REPLICA_CONTROLLER_GROUP_ID)) {
         return false;
     }
     const struct buf_slice *content = &transfer->snapshot.content;

@@ -14,6 +14,7 @@
 #include "base/array.h"
 #include "base/assert.h"
 #include "base/task.h"
+#include "replica/back_pressure.h"
 #include "replica/manager.h"
 
 /* A collected group may be dirty again, because a send that was carried out at once asks for the
@@ -114,32 +115,21 @@ static void submit_writes(struct replica_manager *manager)
     manager->write_count = 0;
 }
 
-/* Effects that must wait until the core's effects are released, because they feed the core again.
- */
-struct collected {
-    struct raft_send sends[2 * RAFT_MEMBERS_MAX];
-    uint32_t snapshots[2 * RAFT_MEMBERS_MAX];
-    uint32_t send_count;
-    uint32_t snapshot_count;
-};
-
-static void take_effects(struct replica_group *group, const struct raft_effects *effects,
-                         struct collected *collected)
+static void take_effects(struct replica_group *group, const struct raft_effects *effects)
 {
     require(group->state == GROUP_RUNNING);
     for (uint32_t i = 0; i < effects->message_count; i++) {
         replica_peer_send_message(group, &effects->messages[i]);
     }
-    ensure(effects->send_count <= 2 * RAFT_MEMBERS_MAX);
+    struct replica_manager *manager = group->manager;
+    array_reserve(manager->sends, manager->send_capacity, effects->send_count);
     for (uint32_t i = 0; i < effects->send_count; i++) {
-        collected->sends[i] = effects->sends[i];
+        manager->sends[i] = effects->sends[i];
     }
-    collected->send_count = effects->send_count;
-    ensure(effects->snapshot_count <= 2 * RAFT_MEMBERS_MAX);
+    array_reserve(manager->snapshots, manager->snapshot_capacity, effects->snapshot_count);
     for (uint32_t i = 0; i < effects->snapshot_count; i++) {
-        collected->snapshots[i] = effects->snapshots[i];
+        manager->snapshots[i] = effects->snapshots[i];
     }
-    collected->snapshot_count = effects->snapshot_count;
     replica_barriers_decided(group, effects->barriers, effects->barrier_count, true);
     replica_barriers_decided(group, effects->barriers_failed, effects->barrier_failed_count, false);
     if (effects->commit_changed) {
@@ -152,25 +142,25 @@ static void collect_group(struct replica_group *group)
 {
     require(group->state == GROUP_RUNNING);
     struct raft_effects effects;
-    struct collected collected;
-    collected.send_count = 0;
-    collected.snapshot_count = 0;
     bool has_effects = raft_collect(group->raft, &effects);
     if (effects.write.id != 0 || log_is_dirty(group->log)) {
         add_write(group, &effects.write);
     }
     replica_group_check_joined(group);
     replica_group_note_change(group);
+    send_window_recount(group);
     if (!has_effects) {
         return;
     }
-    take_effects(group, &effects, &collected);
+    uint32_t send_count = effects.send_count;
+    uint32_t snapshot_count = effects.snapshot_count;
+    take_effects(group, &effects);
     raft_release(group->raft, &effects);
-    for (uint32_t i = 0; i < collected.send_count && group->state == GROUP_RUNNING; i++) {
-        replica_send_append(group, &collected.sends[i]);
+    for (uint32_t i = 0; i < send_count && group->state == GROUP_RUNNING; i++) {
+        replica_send_append(group, &group->manager->sends[i]);
     }
-    for (uint32_t i = 0; i < collected.snapshot_count && group->state == GROUP_RUNNING; i++) {
-        replica_transfer_start(group, collected.snapshots[i]);
+    for (uint32_t i = 0; i < snapshot_count && group->state == GROUP_RUNNING; i++) {
+        replica_transfer_start(group, group->manager->snapshots[i]);
     }
 }
 
@@ -249,10 +239,11 @@ static void run(struct io_turn_hook *hook)
     replica_installs_run(manager);
     replica_responses_give(manager);
     replica_barriers_respond(manager);
-    replica_sends_retry(manager);
     collect_groups(manager);
+    replica_sends_retry(manager);
     replica_heartbeats_send(manager);
     replica_peers_flush(manager);
+    back_pressure_end_turn(manager);
     submit_tombstones(manager);
     if (!list_is_empty(&manager->opens_waiting)) {
         log_stream_prepare_wal(manager->stream); /* for the first votes of these groups */

@@ -39,6 +39,36 @@ static uint64_t ns_ago(const struct replica_group *group, uint64_t ticks)
     return ticks == 0 || then_ns > now_ns ? UINT64_MAX : now_ns - then_ns;
 }
 
+static void view_progress(const struct replica_group *group,
+                          const struct raft_progress_view *progress,
+                          struct replica_member_view *member)
+{
+    member->is_active = progress->is_active;
+    member->match_index = progress->match_index;
+    member->heard_ns_ago = ns_ago(group, progress->heard_ticks);
+    member->caught_up_ns_ago = ns_ago(group, progress->caught_up_ticks);
+    if (progress->is_quiesced) {
+        const struct replica_peer *peer = replica_peer_find(group->manager, member->node_id);
+        ensure(peer != NULL); /* it has agreed to be quiesced */
+        member->heard_ns_ago = ns_ago(group, peer->heard_ticks);
+        member->caught_up_ns_ago = member->heard_ns_ago;
+    }
+}
+
+bool replica_group_view_observer(const struct replica_group *group, uint32_t broker_id,
+                                 struct replica_member_view *observer)
+{
+    struct raft_progress_view progress;
+    if (!raft_progress_get(group->raft, broker_id, &progress) || progress.is_voter ||
+        raft_membership_has_learner(raft_membership(group->raft), broker_id)) {
+        return false;
+    }
+    *observer = (struct replica_member_view){
+        .node_id = broker_id, .lag_indexes = raft_last_index(group->raft) - progress.match_index};
+    view_progress(group, &progress, observer);
+    return true;
+}
+
 static void view_member(const struct replica_group *group, struct replica_group_view *view,
                         uint32_t node_id, bool is_voter)
 {
@@ -59,16 +89,7 @@ static void view_member(const struct replica_group *group, struct replica_group_
             member->caught_up_ns_ago = 0;
         }
     } else if (raft_progress_get(group->raft, node_id, &progress)) {
-        member->is_active = progress.is_active;
-        member->match_index = progress.match_index;
-        member->heard_ns_ago = ns_ago(group, progress.heard_ticks);
-        member->caught_up_ns_ago = ns_ago(group, progress.caught_up_ticks);
-        if (progress.is_quiesced) {
-            const struct replica_peer *peer = replica_peer_find(group->manager, node_id);
-            ensure(peer != NULL); /* it has agreed to be quiesced */
-            member->heard_ns_ago = ns_ago(group, peer->heard_ticks);
-            member->caught_up_ns_ago = member->heard_ns_ago;
-        }
+        view_progress(group, &progress, member);
     } else {
         member->is_active = node_id == view->leader;
         return;

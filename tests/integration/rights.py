@@ -172,6 +172,8 @@ def cluster_probes(topics, broker):
         Probe("list_partition_reassignments", describe, {"topics": [{"name": name, "partition_indexes": [0]} for name in topics]}),
         Probe("alter_partition_reassignments", alter,
               {"topics": [{"name": name, "partitions": [{"replicas": [broker]}]} for name in topics]}),
+        Probe("balance_cluster", alter, {"action": 2}),
+        Probe("drain_broker", alter, {"broker_id": broker}),
         Probe("recommission_broker", alter, {"broker_id": broker}),
         Probe("restore_metadata", alter, {}),
         Probe("restore_schemas", alter, {}),

@@ -3,7 +3,7 @@
 Run as a program, it makes an archive for released/ with any build of the broker:
 
     /usr/bin/python3 tests/integration/stored_content.py FLOTILLAD ARCHIVE [--no-users] [--no-transactions] [--no-queues] [--no-archive]
-        [--no-registry] [--no-recovery]
+        [--no-registry] [--no-recovery] [--no-balance]
 
 Archives never change, so check() must go on accepting what fill() wrote at any time."""
 import argparse
@@ -187,6 +187,14 @@ def live_in_the_future(broker):
                               FAKETIME="+70y", DONT_FAKE_MONOTONIC=1, NO_FAKE_STAT=1, FAKETIME_FORCE_MONOTONIC_FIX=0)
 
 
+def assign_and_drain(cluster):
+    """Leaves the records of an explicit assignment and of a drain in the controller log."""
+    cluster.tool("topic", "create", "assigned", "--partitions", "1")
+    cluster.tool("topic", "reassign", "assigned", "--replicas", "3,2,1")
+    cluster.tool("topic", "delete", "assigned", "--yes")
+    cluster.tool("cluster", "drain", "3", "--until-restart", "--wait", "0s")
+
+
 def lose_majority(cluster):
     """Leaves skipped ids in the controller log."""
     first, *others = cluster.brokers.values()
@@ -242,6 +250,7 @@ def main():
     parser.add_argument("--no-queues", action="store_true", help="for builds without share groups")
     parser.add_argument("--no-archive", action="store_true", help="for builds without mirror topics and tiered storage")
     parser.add_argument("--no-registry", action="store_true", help="for builds without the schema registry")
+    parser.add_argument("--no-balance", action="store_true", help="for builds without drains and explicit assignments")
     parser.add_argument("--no-recovery", action="store_true", help="for builds whose recovery skips no ids")
     options = parser.parse_args()
     with tempfile.TemporaryDirectory() as directory:
@@ -259,6 +268,8 @@ def main():
             cluster.start()
             if not options.no_recovery:
                 lose_majority(cluster)
+            if not options.no_balance:
+                assign_and_drain(cluster)
             make_archive(cluster, options.archive, not options.no_transactions, not options.no_queues, not options.no_archive)
         finally:
             cluster.end()

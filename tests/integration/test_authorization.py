@@ -55,7 +55,8 @@ class Site:
         self.user = self.users[0]
         self.versions = {row["api_key"]: range(row["min_version"], row["max_version"] + 1)
                          for row in self.admin.ask("api_versions", 0)["api_keys"]}
-        for name in ("recommission_broker", "alter_backups", "describe_backups", "restore_metadata", "restore_schemas"):
+        for name in ("recommission_broker", "alter_backups", "describe_backups", "restore_metadata", "restore_schemas",
+                     "balance_cluster", "drain_broker"):
             self.versions[schema(name).type] = range(1)
         self.versions[schema("mirror_append").type] = range(1)
 

@@ -30,7 +30,7 @@ def test_every_fault_is_named_once_and_nothing_is_written(tmp_path):
     lines = [
         ("brokerid: 2", "c.yaml:1: unknown key 'brokerid'; did you mean 'broker_id'?"),
         ("log.dirs: /data", "c.yaml:2: unknown key 'log.dirs'; did you mean 'data_directory'?"),
-        ("shards: 99", "c.yaml:3: shards: '99' is not allowed; it takes a number from 0 to 16"),
+        ("shards: 99", "c.yaml:3: shards: '99' is not allowed; it takes a number from 0 to 64"),
         ("sasl: [PLAIN]", "it belongs into an entry of listeners"),
         ("listeners:\n- {name: a, address: 9092}", "c.yaml:6: address: '9092' is not allowed"),
         ("- {name: b, address: '127.0.0.1:1', rack: r}", "do not indent it"),

@@ -64,7 +64,7 @@ def test_a_wrong_config_is_refused_with_the_reason(tmp_path, text, wanted):
     (["--dev", "--no_such_key", "1"], "unknown flag '--no_such_key'"),
     (["--dev", "--shards"], "--shards needs a value"),
     (["--dev", "--broker-id", "0"], "broker_id: '0' is not allowed"),
-    (["--dev", "--shards", "17"], "a number from 0 to 16"),
+    (["--dev", "--shards", "65"], "a number from 0 to 64"),
 ])
 def test_wrong_flags(arguments, wanted):
     result = flotillad(*arguments)

@@ -21,7 +21,7 @@ OTHER_COMMANDS = {
     "transaction": "list describe abort",
     "schema": "list get register check delete import",
     "mirror": "status",
-    "cluster": "status health config configure add decommission upgrade recover bundle",
+    "cluster": "status health config configure add decommission upgrade recover bundle balance drain undrain may-stop",
     "backup": "list delete",
     "raft": "status",
     "fault": "add list wait clear move-leader expire-member abort-transaction clean advance-clock",

@@ -12,7 +12,7 @@ ROOT = pathlib.Path(__file__).resolve().parent.parent.parent
 
 # Format, file below src, old text, new text.
 CHANGES = [
-    ("peer_ping.schema", "wire/schemas/peer_ping.schema", "int32", "int64"),
+    ("peer_ping.schema", "wire/schemas/peer_ping.schema", " int32", " int64"),
     ("topic_deleted.schema", "wire/schemas/topic_deleted.schema", "flexible 0+", "flexible none"),
     ("index", "log/index.c", "put_uint64(at, summary->end_offset)", "put_uint32(at, summary->end_offset)"),
     ("write-ahead", "log/wal/wal_format.c", "put_uint64(at, extent->segment_base)", "put_uint64(at, record->position)"),

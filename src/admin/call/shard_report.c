@@ -86,6 +86,7 @@ static void copy_brokers(struct broker_shard *shard, struct shard_report *report
         struct broker_report *entry = &report->brokers[report->broker_count++];
         entry->broker = *broker;
         entry->is_live = broker_is_live(shard, broker->id);
+        entry->fitness = broker_fitness(shard, broker->id);
         entry->replica_count = cluster_broker_replica_count(shard->metadata, broker->id);
         entry->is_voter = votes_for_controllers(shard, broker->id);
         entry->has_told_votes =
@@ -99,10 +100,12 @@ static void copy_brokers(struct broker_shard *shard, struct shard_report *report
     }
 }
 
-static void count_leader(struct shard_report *report, uint32_t leader)
+static void count_leader(struct shard_report *report, uint32_t leader, bool is_replicated)
 {
     for (size_t i = 0; i < report->broker_count; i++) {
         report->brokers[i].leader_count += report->brokers[i].broker.id == leader ? 1 : 0;
+        report->brokers[i].transferable_count +=
+            report->brokers[i].broker.id == leader && is_replicated;
     }
 }
 
@@ -119,7 +122,7 @@ static void count_partitions(struct broker_shard *shard, struct shard_report *re
             bool known = leader_table_get(shard->leaders, topic->partitions[i].raft_group_id,
                                           &leader, &term);
             report->leaderless_partition_count += !known || leader == 0;
-            count_leader(report, leader);
+            count_leader(report, leader, topic->partitions[i].replica_count > 1);
         }
     }
 }

@@ -13,6 +13,7 @@
 #include "broker/broker.h"
 #include "broker/peer/peer_profile.h"
 #include "broker/reconcile/vote_census.h"
+#include "broker/state/fitness.h"
 
 #include <stdbool.h>
 #include <stddef.h>
@@ -29,6 +30,8 @@ struct group_report {
 
 struct broker_report {
     struct cluster_broker broker;
+    enum fitness fitness;
+    uint64_t transferable_count; /* partitions that it leads, and that have other replicas */
     bool is_live;
     uint64_t replica_count; /* replicas that are being added or removed included */
     uint64_t leader_count;

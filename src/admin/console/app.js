@@ -21,7 +21,7 @@ const SECTIONS = [
   {id: "access", title: "Access", all: usersPage, tabs: {acls: aclsPage, quotas: quotasPage}, isForMonitors: true},
   {id: "schemas", title: "Schemas", all: subjectsPage, one: subjectPage},
 ];
-const MONITORS_PATHS = ["health", "brokers", "partitions", "history"]; // need Describe on the cluster
+const MONITORS_PATHS = ["health", "brokers", "partitions", "history", "moves"]; // need Describe on the cluster
 const HEALTH = {ok: "Healthy", warning: "Needs attention", critical: "Critical"};
 const FAULT_INJECTION = "Fault injection is on: this broker is for tests, and fails on command.";
 const RETRY_MS = 1000;

@@ -6,6 +6,8 @@ import {bytes, count, exact, flow, plural} from "./format.js";
 import {badge, figures, heading, line} from "./parts.js";
 
 const COLOURS = 8;
+const MOVES_SHOWN = 20;
+const byRack = brokers => [...brokers].sort((one, other) => one.rack.localeCompare(other.rack));
 const dotsWidth = () => Math.max(find(".labels")?.clientWidth ?? 0, 100);
 const withCode = text => text.split("`").map((piece, i) => (i % 2 ? h("code", piece) : piece));
 
@@ -15,18 +17,26 @@ function brokerRow(broker, controller, layout, colourOf) {
     h("div",
       h("h2", h(`i.${colourOf(broker.id)}`), `Broker ${broker.id} `,
         !broker.live ? badge("critical", "down") : broker.leaving ? badge("warning", "leaving")
+          : broker.fitness !== "fit" ? badge("warning", broker.fitness.replaceAll("_", " "))
           : broker.id === controller && badge("quiet", "controller")),
-      h("p.quiet", {title: broker.version}, broker.kafka, broker.rack && ` · ${broker.rack}`),
+      h("p.quiet", {title: broker.version}, broker.kafka, broker.rack && ` · rack ${broker.rack}`),
       h("p.quiet", `leads ${exact(broker.leaders)} of ${exact(broker.replicas)}`)),
     dotsOf(broker, layout, colourOf),
     h("dl", fact("Messages/s", count(broker.records_in_per_second)),
       fact("Stored", bytes(broker.bytes)), fact("Free", bytes(broker.disk_free_bytes))));
 }
 
-export const fleetPage = {
-  paths: () => ({partitions: "partitions", history: "history"}),
+function moveRow(move) {
+  const way = (word, ids) => (ids.length > 0 ? ` ${word} broker ${ids.join(", ")}` : "");
+  return h("li", badge("quiet", "moving"),
+    h("p", `${move.topic}-${move.partition}${way("from", move.removing)}${way("to", move.adding)} `,
+      h("span.quiet", `${bytes(move.copied_bytes)} of ${bytes(move.bytes)}`)));
+}
 
-  view({health, brokers: cluster, partitions, history}, state) {
+export const fleetPage = {
+  paths: () => ({partitions: "partitions", history: "history", moves: "moves"}),
+
+  view({health, brokers: cluster, partitions, history, moves: {moves}}, state) {
     const colours = new Map(cluster.brokers.map(({id}, i) => [id, `colour${i % COLOURS}`]));
     const colourOf = id => colours.get(id) ?? "critical";
     const layout = state.layout = layOut(partitions.topics, dotsWidth(), state.layout);
@@ -42,9 +52,11 @@ export const fleetPage = {
       h("section.card",
         h("div.broker.head", h("div.labels", topicLabels(layout))),
         h("ul", {"aria-label": "Brokers"},
-          cluster.brokers.map(broker => brokerRow(broker, cluster.controller, layout, colourOf))),
+          byRack(cluster.brokers).map(broker => brokerRow(broker, cluster.controller, layout, colourOf))),
         partitions.topics.length ? legend() : h("p.empty.foot", "No topics yet. Try ",
           h("code", "flotilla topic create orders --partitions 12"))),
+      moves.length > 0 && h("ul.card.problems", {"aria-label": "Running moves"}, moves.slice(0, MOVES_SHOWN).map(moveRow),
+        moves.length > MOVES_SHOWN && h("li.quiet", `and ${exact(moves.length - MOVES_SHOWN)} more`)),
       health.problems.length > 0 && h("ul.card.problems", {"aria-label": "Problems"},
         health.problems.map(({severity, text, remedy}) =>
           h("li", badge(severity, severity), h("p", text, " ", h("span.quiet", withCode(remedy)))))),

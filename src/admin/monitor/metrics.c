@@ -53,6 +53,8 @@
 #define OAUTH_KEYS "flotilla_oauth_keys"
 #define OAUTH_FAILURES "flotilla_oauth_jwks_failures_total"
 #define ARCHIVE_MEMORY "flotilla_archive_memory_bytes"
+#define MEMORY_USED "flotilla_memory_used_bytes"
+#define MEMORY_LIMIT "flotilla_memory_limit_bytes"
 #define RESIDENT_BYTES "process_resident_memory_bytes"
 #define PROCESSOR_SECONDS "process_cpu_seconds_total"
 
@@ -318,6 +320,14 @@ static const struct metric_row rows[] = {
            "transaction_max_timeout_ms."),
     BROKER("flotilla_shards_short_of_disk", "", "gauge", shards_short_of_space,
            "Shards that take no new data, because the disk is nearly full."),
+    BROKER("flotilla_broker_unfit", "", "gauge", is_unfit,
+           "1 while the broker is not fit to lead; /v1/brokers has the reason."),
+    BROKER("flotilla_replicas_catching_up", "", "gauge", replicas_catching_up,
+           "Replicas that have not been in sync since the start."),
+    BROKER("flotilla_balance_moves_total", "", "counter", balance_moves,
+           "Reassignments that the balancer has started."),
+    BROKER("flotilla_producers_expired_early_total", "", "counter", producers_expired_early,
+           "Idempotent producers that a partition forgot because of producers_bytes_max."),
     BROKER("flotilla_shards_with_hung_disk", "", "gauge", shards_with_hung_disk,
            "Shards whose flush makes no progress; other brokers count this broker as down."),
     BROKER_MS("flotilla_backup_timestamp_seconds", "", "gauge", backup_time_ms,
@@ -481,6 +491,9 @@ static const struct metric_row rows[] = {
     STORE("flotilla_archive_bytes_total", "direction=\"download\"", downloaded_bytes, ""),
     COMPUTED(ARCHIVE_MEMORY, "use=\"...\"", "gauge",
              "Memory charged to archive_memory_bytes, for upload and for read."),
+    COMPUTED(MEMORY_USED, "use=\"...\"", "gauge",
+             "Memory charged to each part of memory_budget_bytes."),
+    COMPUTED(MEMORY_LIMIT, "use=\"...\"", "gauge", "Size of each part of memory_budget_bytes."),
     COMPUTED(RESIDENT_BYTES, "", "gauge", "Resident memory of the process."),
     COMPUTED(PROCESSOR_SECONDS, "", "counter", "Processor time used by the process."),
     COMPUTED(START_SECONDS, "", "gauge", "Time when the process started."),
@@ -780,6 +793,23 @@ static void print_token_keys(FILE *out, const struct jwks_keeper *keeper)
     }
 }
 
+static void print_memory(FILE *out, const struct broker *broker)
+{
+    print_head(out, MEMORY_USED);
+    for (enum memory_use use = 0; use < MEMORY_USE_COUNT; use++) {
+        uint64_t bytes = use == MEMORY_ARCHIVE
+                             ? budget_used_bytes(&broker->archive_memory[ARCHIVE_UPLOAD]) +
+                                   budget_used_bytes(&broker->archive_memory[ARCHIVE_READ])
+                             : shared_limit_used(&broker->memory[use]);
+        fprintf(out, MEMORY_USED "{use=\"%s\"} %" PRIu64 "\n", memory_use_label(use), bytes);
+    }
+    print_head(out, MEMORY_LIMIT);
+    for (enum memory_use use = 0; use < MEMORY_USE_COUNT; use++) {
+        fprintf(out, MEMORY_LIMIT "{use=\"%s\"} %" PRIu64 "\n", memory_use_label(use),
+                broker->memory[use].bytes_max);
+    }
+}
+
 static void print_archive_memory(FILE *out, const struct broker *broker)
 {
     print_head(out, ARCHIVE_MEMORY);
@@ -876,6 +906,7 @@ char *metrics_format(struct broker *broker, const struct admin_stats *admin,
     print_certificates(out, broker);
     print_token_keys(out, broker->token_keys);
     print_archive_memory(out, broker);
+    print_memory(out, broker);
     print_process(out);
     print_open_files(out);
     print_identity(out, broker, observer);

@@ -19,6 +19,7 @@ static void add_votes(struct vote_census *sum, const struct vote_census *shard)
     sum->replicas += shard->replicas;
     sum->closed += shard->closed;
     sum->filling += shard->filling;
+    sum->behind += shard->behind;
     sum->unheard += shard->unheard;
 }
 

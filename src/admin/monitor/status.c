@@ -55,12 +55,13 @@ static json_t *format_broker(const struct broker_report *report)
     char peer[CLUSTER_HOST_BYTES_MAX + 16];
     snprintf(kafka, sizeof kafka, "%s:%u", report->broker.kafka_host, report->broker.kafka_port);
     snprintf(peer, sizeof peer, "%s:%u", report->broker.peer_host, report->broker.peer_port);
-    return json_pack("{sI ss ss so sb sb sb sI sI so}", "id", (json_int_t)report->broker.id,
+    return json_pack("{sI ss ss so sb sb sb sI sI so ss sI}", "id", (json_int_t)report->broker.id,
                      "kafka", kafka, "peer", peer, "rack", format_rack(report->broker.rack), "live",
                      report->is_live, "leaving", report->broker.is_leaving, "controller_voter",
                      report->is_voter, "replicas", (json_int_t)report->replica_count, "leaders",
                      (json_int_t)report->leader_count, "replicas_without_vote",
-                     format_votes(report));
+                     format_votes(report), "fitness", fitness_row(report->fitness)->word,
+                     "transferable_leaders", (json_int_t)report->transferable_count);
 }
 
 /* Counts the replicas without a vote of this broker itself. */

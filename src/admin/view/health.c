@@ -3,6 +3,7 @@
  * health.c -- the table of problems, and the checks that find them.
  */
 #include "admin/view/health.h"
+#include "broker/config/memory_budget.h"
 
 #include <inttypes.h>
 #include <stdarg.h>
@@ -12,6 +13,9 @@
 #define DISK_FREE_PARTS 20 /* a twentieth */
 #define CERTIFICATE_DAYS_MIN 14
 #define UPLOAD_LAG_MINUTES_MAX 30
+/* From these on writes crawl, even if all brokers are alike. */
+#define SLOW_FLUSH_MS 500
+#define SLOW_LINK_MS 250
 
 enum problem {
     NO_CONTROLLER,
@@ -30,6 +34,17 @@ enum problem {
     CERTIFICATE_EXPIRES,
     BACKUP_FAILED,
     BACKUP_OVERDUE,
+    DISK_HANGS,
+    DISK_SLOW,
+    LINK_SLOW,
+    LINK_BROKEN,
+    CUT_OFF,
+    DRAINED,
+    CONTROLLERS_IN_ONE_RACK,
+    PARTITIONS_IN_ONE_RACK,
+    MEMORY_FULL,
+    MANY_PRODUCERS,
+    CONNECTIONS_FULL,
 };
 
 #define MAKE_ROOM                                                                                  \
@@ -78,6 +93,25 @@ static const struct problem_row {
                         "The broker's log says why the archive fails; otherwise the archive is too "
                         "slow. The disks fill until the uploads catch up."},
     [CERTIFICATE_EXPIRES] = {"certificate_expires", false, RENEW},
+    [DISK_HANGS] = {"disk_hangs", false, "Check the disk, and the broker's limit of open files."},
+    [DISK_SLOW] = {"disk_slow", false, "Check the disk and its limits of IOPS and throughput."},
+    [LINK_SLOW] = {"link_slow", false,
+                   "Check the network between the two brokers, and the load of their processors."},
+    [LINK_BROKEN] = {"link_broken", false, "Check routes and firewalls between the two brokers."},
+    [CUT_OFF] = {"broker_cut_off", false, "Check its network, and read its log."},
+    [DRAINED] = {"broker_drained", false, "After the work on it, run `flotilla cluster undrain`."},
+    [CONTROLLERS_IN_ONE_RACK] =
+        {"controllers_need_one_rack", false,
+         "Start the brokers of the other racks; the votes then move by themselves."},
+    [PARTITIONS_IN_ONE_RACK] = {"partitions_need_one_rack", false,
+                                "Run `flotilla cluster balance`; it moves explicit assignments "
+                                "only with --include-explicit."},
+    [MEMORY_FULL] = {"memory_full", false,
+                     "If disks and network keep up, raise memory_budget_bytes."},
+    [MANY_PRODUCERS] = {"many_producers", false,
+                        "Let applications reuse their producers, or raise producers_bytes_max."},
+    [CONNECTIONS_FULL] = {"connections_full", false,
+                          "Find the client that leaks connections, or raise connections_max."},
 };
 
 struct findings {
@@ -149,8 +183,55 @@ static void check_report(struct findings *findings, const struct view_broker *br
     }
 }
 
-static void check_broker(struct findings *findings, const struct view_broker *broker)
+/* Names all that holds up writes at a broker that runs. */
+static void check_delays(struct findings *findings, const struct view_broker *broker)
 {
+    const struct survey_broker_response *report = &broker->report;
+    if (broker->fitness == FITNESS_SLOW_DISK || report->flush_ms >= SLOW_FLUSH_MS) {
+        add_problem(findings, DISK_SLOW,
+                    "The disk of broker %u has lately been slow; a flush takes %u ms.", broker->id,
+                    report->flush_ms);
+    }
+    if (report->slowest_link_ms >= (broker->fitness == FITNESS_SLOW_NETWORK ? 1 : SLOW_LINK_MS)) {
+        add_problem(findings, LINK_SLOW, "A round trip from broker %u to broker %u takes %u ms.",
+                    broker->id, report->slowest_link_to, report->slowest_link_ms);
+    }
+    if (report->broken_link_to != 0) {
+        add_problem(findings, LINK_BROKEN,
+                    "Broker %u does not reach broker %u, although others do.", broker->id,
+                    report->broken_link_to);
+    }
+    for (enum memory_use use = 0; use < MEMORY_USE_COUNT; use++) {
+        if ((report->full_memory_uses >> use & 1) != 0) {
+            add_problem(findings, MEMORY_FULL,
+                        "Senders wait at broker %u, whose memory for %s is full.", broker->id,
+                        memory_use_label(use));
+        }
+    }
+    if (report->has_many_producers) {
+        add_problem(findings, MANY_PRODUCERS,
+                    "Broker %u has so many idempotent producers that it forgets silent ones after "
+                    "15 minutes.",
+                    broker->id);
+    }
+    if (report->refuses_connections) {
+        add_problem(findings, CONNECTIONS_FULL, "Broker %u refuses further connections.",
+                    broker->id);
+    }
+}
+
+static void check_broker(struct findings *findings, const struct view_broker *broker,
+                         bool has_controller)
+{
+    enum fitness fitness = broker->fitness;
+    if (fitness == FITNESS_DISK_HANGS || fitness == FITNESS_DRAINED ||
+        (fitness == FITNESS_CUT_OFF && has_controller)) {
+        add_problem(findings,
+                    fitness == FITNESS_DISK_HANGS ? DISK_HANGS
+                    : fitness == FITNESS_DRAINED  ? DRAINED
+                                                  : CUT_OFF,
+                    "Broker %u %s.", broker->id, fitness_row(fitness)->text);
+    }
     if (!broker->is_live) {
         add_problem(findings, BROKER_DOWN, "Broker %u is down.", broker->id);
         return;
@@ -162,6 +243,7 @@ static void check_broker(struct findings *findings, const struct view_broker *br
     }
     if (broker->report_state == REPORT_GIVEN) {
         check_report(findings, broker);
+        check_delays(findings, broker);
     } else if (broker->report_state == REPORT_SILENT) {
         add_problem(findings, BROKER_SILENT, "Broker %u has not told its state in time.",
                     broker->id);
@@ -179,7 +261,9 @@ static const struct view_partition *find_example(const struct filtered_view *fil
                              j < topic->partition_count;
              j++) {
             const struct view_partition *partition = &topic->partitions[j];
-            if (problem == LEADERLESS ? partition->leader != 0 : !partition->is_under_replicated) {
+            if (problem == LEADERLESS               ? partition->leader != 0
+                : problem == PARTITIONS_IN_ONE_RACK ? !partition->needs_one_rack
+                                                    : !partition->is_under_replicated) {
                 continue;
             }
             if (!topic->is_internal) {
@@ -219,11 +303,17 @@ void health_judge(const struct filtered_view *filtered, json_t *document)
                     view->own_id);
     }
     for (size_t i = 0; i < view->broker_count; i++) {
-        check_broker(&findings, &view->brokers[i]);
+        check_broker(&findings, &view->brokers[i], view->controller != 0);
     }
     check_partitions(&findings, filtered, LEADERLESS, view->leaderless, "no leader");
     check_partitions(&findings, filtered, UNDER_REPLICATED, view->under_replicated,
                      "too few replicas in sync");
+    if (view->controller_rack != NULL) {
+        add_problem(&findings, CONTROLLERS_IN_ONE_RACK,
+                    "The controllers have no majority without rack %s.", view->controller_rack);
+    }
+    check_partitions(&findings, filtered, PARTITIONS_IN_ONE_RACK, view->needing_one_rack,
+                     "no majority without one of the racks");
     const char *status = json_array_size(findings.problems) > 0 ? "warning" : "ok";
     json_object_set_new(document, "status",
                         json_string(findings.critical_count > 0 ? "critical" : status));

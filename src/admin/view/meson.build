@@ -1,6 +1,7 @@
 admin_sources += files(
   'health.c',
   'history.c',
+  'may_stop.c',
   'observer.c',
   'view.c',
   'view_json.c',

@@ -145,6 +145,9 @@ void view_take_report(struct cluster_view *view, struct view_broker *broker, str
         return;
     }
     broker->report = report;
+    if (broker->report_version >= 4) { /* newer than the last ping */
+        broker->fitness = fitness_from_wire(report.fitness);
+    }
     for (int32_t i = 0; i < report.shards_count; i++) {
         const struct survey_broker_response_shard *shard = &report.shards[i];
         broker->is_short_of_room = broker->is_short_of_room || shard->is_short_of_room;

@@ -18,6 +18,7 @@
 
 #include "base/arena.h"
 #include "base/map.h"
+#include "broker/state/fitness.h"
 #include "wire/survey_broker.h"
 
 /* Stands for every number that no broker has told. */
@@ -49,6 +50,7 @@ struct view_broker {
     const char *admin;
     bool is_live;
     bool is_leaving;
+    enum fitness fitness;
     bool is_too_old; /* for reports */
     int16_t report_version;
     int16_t lag_version; /* of MeasureLag */
@@ -72,6 +74,7 @@ struct view_replica {
     uint32_t broker_id;
     bool is_in_sync;
     const struct survey_broker_response_replica *reported; /* NULL: by no report */
+    uint8_t state;                                         /* enum cluster_replica_state */
 };
 
 struct view_partition {
@@ -81,6 +84,8 @@ struct view_partition {
     uint32_t replica_count;
     struct view_replica *replicas;
     bool is_under_replicated;
+    bool is_moving;
+    bool needs_one_rack; /* for its majority, although the racks allow better */
     const struct survey_broker_response_replica
         *reported; /* by the leader, else by a replica in sync */
     struct traffic traffic;
@@ -175,7 +180,9 @@ struct cluster_view {
     int64_t interval_ms; /* since the view before; 0: no rates */
     const char *cluster;
     uint32_t own_id;
-    uint32_t controller; /* 0: none */
+    uint32_t controller;                    /* 0: none */
+    struct view_partition controller_group; /* its voters; has no topic */
+    const char *controller_rack;            /* as needs_one_rack; NULL: none */
     bool has_metadata;
     int64_t feature_level;
     int64_t feature_level_max;   /* of this broker */
@@ -188,6 +195,7 @@ struct cluster_view {
     size_t group_count;
     int64_t omitted_groups;
     int64_t brokers_live;
+    int64_t needing_one_rack;
     int64_t leaderless;
     int64_t under_replicated;
     struct traffic traffic;

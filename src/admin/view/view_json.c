@@ -5,9 +5,11 @@
 #include "admin/view/view_json.h"
 
 #include "admin/view/health.h"
+#include "admin/view/may_stop.h"
 #include "admin/view/ranked.h"
 #include "base/assert.h"
 #include "base/memory.h"
+#include "cluster/cluster.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -169,6 +171,7 @@ static void write_brokers(const struct writing *writing)
         set(row, "rack", json_string(broker->rack));
         set(row, "live", json_boolean(broker->is_live));
         set(row, "leaving", json_boolean(broker->is_leaving));
+        set(row, "fitness", json_string(fitness_row(broker->fitness)->word));
         set(row, "version", json_pack("s?", broker->version));
         set(row, "admin", json_pack("s?", broker->admin));
         set(row, "started_ms", if_reported(broker, broker->report.started_ms));
@@ -179,6 +182,48 @@ static void write_brokers(const struct writing *writing)
         set(row, "disk_total_bytes", if_reported(broker, broker->report.disk_total_bytes));
         set(row, "connections", if_reported(broker, broker->connections));
         set_rates(writing, row, &broker->traffic);
+    }
+}
+
+static void write_may_stop(const struct writing *writing)
+{
+    may_stop_judge(writing->view, writing->document);
+}
+
+static void write_move(json_t *row, const struct view_partition *partition)
+{
+    int64_t size_bytes = partition->reported != NULL ? partition->reported->size_bytes : UNKNOWN;
+    int64_t bytes = 0;
+    int64_t copied_bytes = 0;
+    set(row, "topic", json_string(partition->topic->name));
+    set(row, "partition", number(view_partition_number(partition)));
+    json_t *adding = set(row, "adding", json_array());
+    json_t *removing = set(row, "removing", json_array());
+    for (uint32_t i = 0; i < partition->replica_count; i++) {
+        const struct view_replica *replica = &partition->replicas[i];
+        if (replica->state == CLUSTER_REPLICA_ADDING) {
+            append(adding, number(replica->broker_id));
+            add_known(&bytes, size_bytes);
+            add_known(&copied_bytes, replica->reported != NULL ? replica->reported->size_bytes : 0);
+        } else if (replica->state != CLUSTER_REPLICA_SETTLED) {
+            append(removing, number(replica->broker_id));
+        }
+    }
+    set(row, "bytes", number(size_bytes != UNKNOWN ? bytes : UNKNOWN));
+    set(row, "copied_bytes", number(copied_bytes));
+}
+
+static void write_moves(const struct writing *writing)
+{
+    json_t *rows = set(writing->document, "moves", json_array());
+    for (size_t i = 0; i < writing->view->topic_count; i++) {
+        const struct view_topic *topic = &writing->view->topics[i];
+        for (uint32_t j = 0; j < topic->partition_count; j++) {
+            if (topic->partitions[j].is_moving &&
+                filtered_view_has_topic(writing->filtered, topic, VIEW_MAY_DESCRIBE)) {
+                write_move(append(rows, json_object()), &topic->partitions[j]);
+            }
+        }
     }
 }
 
@@ -500,6 +545,8 @@ static const struct document_row {
 } documents[] = {
     {"/v1/health", write_health, NULL, NULL},
     {"/v1/brokers", write_brokers, NULL, NULL},
+    {"/v1/may-stop", write_may_stop, NULL, NULL},
+    {"/v1/moves", write_moves, NULL, NULL},
     {"/v1/topics", write_topics, write_topic, NULL},
     {"/v1/partitions", NULL, NULL, print_partitions},
     {"/v1/groups", write_groups, write_group, NULL},

@@ -6,6 +6,7 @@
 
 #include "admin/call/shard_query.h"
 #include "admin/call/shard_report.h"
+#include "base/array.h"
 #include "base/assert.h"
 #include "broker/api/topic/partition_status.h"
 #include "broker/controller/controller.h"
@@ -14,6 +15,8 @@
 #include "broker/peer/peer_link.h"
 #include "broker/peer/peer_profile.h"
 #include "broker/reconcile/vote_watch.h"
+#include "broker/route/leader_table.h"
+#include "cluster/racks.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -39,11 +42,9 @@ static void lay_profile(struct cluster_view *view, struct view_broker *broker,
                         ? keep_address(view, profile->admin_host, profile->admin_port)
                         : NULL;
     broker->is_too_old = !peer_profile_serves(profile, SURVEY_BROKER_TYPE, 0);
-    broker->report_version = peer_profile_serves(profile, SURVEY_BROKER_TYPE, 3)   ? 3
-                             : peer_profile_serves(profile, SURVEY_BROKER_TYPE, 2) ? 2
-                             : peer_profile_serves(profile, SURVEY_BROKER_TYPE, 1) ? 1
-                                                                                   : 0;
-    broker->lag_version = peer_profile_serves(profile, MEASURE_LAG_TYPE, 1) ? 1 : 0;
+    broker->report_version =
+        peer_profile_highest(profile, SURVEY_BROKER_TYPE, SURVEY_BROKER_VERSION_MAX);
+    broker->lag_version = peer_profile_highest(profile, MEASURE_LAG_TYPE, 1);
 }
 
 static void lay_broker(struct broker_shard *shard, struct cluster_view *view,
@@ -54,10 +55,14 @@ static void lay_broker(struct broker_shard *shard, struct cluster_view *view,
         .id = known->id,
         .address = keep_address(view, known->kafka_host, known->kafka_port),
         .rack = keep(view, known->rack),
-        .is_live = broker_is_live(shard, known->id),
+        .is_live = broker_is_running(shard, known->id),
+        .fitness = broker_fitness(shard, known->id),
         .is_leaving = known->is_leaving,
         .replicas = (int64_t)cluster_broker_replica_count(shard->metadata, known->id),
     };
+    if (broker->is_live && broker->fitness == FITNESS_DOWN) {
+        broker->fitness = FITNESS_BROKEN_LINK;
+    }
     if (known->id == shard->broker_id) {
         struct peer_profile own;
         peer_profile_own(shard, &own);
@@ -77,7 +82,8 @@ static void lay_broker(struct broker_shard *shard, struct cluster_view *view,
 /* Shows the partition as Metadata shows it to clients.  As in Kafka, a replica that a move adds is
  * not missed. */
 static void lay_partition(const struct broker_shard *shard, struct cluster_view *view,
-                          const struct cluster_partition *known, struct view_partition *partition)
+                          const struct cluster_partition *known, struct view_partition *partition,
+                          uint32_t spreadable)
 {
     struct partition_status reported;
     bool fits = partition_status_get(shard, known, &view->arena, &reported);
@@ -86,17 +92,25 @@ static void lay_partition(const struct broker_shard *shard, struct cluster_view 
     partition->leader = reported.leader > 0 ? (uint32_t)reported.leader : 0;
     partition->replica_count = known->replica_count;
     partition->replicas = view_allocate(view, known->replica_count, sizeof *partition->replicas);
-    int32_t held = 0;
+    uint32_t voters[CLUSTER_REPLICAS_MAX];
+    uint32_t voter_count = 0;
     int32_t next = 0; /* the replicas in sync have the order of all replicas */
     for (uint32_t i = 0; i < known->replica_count; i++) {
         bool is_in_sync =
             next < reported.in_sync_count && reported.in_sync[next] == reported.replicas[i];
-        partition->replicas[i] = (struct view_replica){known->replicas[i], is_in_sync, NULL};
+        partition->replicas[i] =
+            (struct view_replica){known->replicas[i], is_in_sync, NULL, known->states[i]};
         next += is_in_sync;
-        held += known->states[i] == CLUSTER_REPLICA_SETTLED ||
-                known->states[i] == CLUSTER_REPLICA_REMOVING;
+        voters[voter_count] = known->replicas[i];
+        voter_count += known->states[i] == CLUSTER_REPLICA_SETTLED ||
+                       known->states[i] == CLUSTER_REPLICA_REMOVING;
     }
-    partition->is_under_replicated = partition->leader != 0 && reported.in_sync_count < held;
+    partition->is_moving = cluster_partition_is_moving(known);
+    partition->needs_one_rack = (spreadable >> voter_count & 1) != 0 &&
+                                cluster_vital_rack(shard->metadata, voters, voter_count) != NULL;
+    view->needing_one_rack += partition->needs_one_rack;
+    partition->is_under_replicated =
+        partition->leader != 0 && reported.in_sync_count < (int32_t)voter_count;
 }
 
 static const char *override_text(struct cluster_view *view, const struct topic_config *config,
@@ -107,7 +121,7 @@ static const char *override_text(struct cluster_view *view, const struct topic_c
 }
 
 static void lay_topic(const struct broker_shard *shard, struct cluster_view *view,
-                      const struct cluster_topic *known)
+                      const struct cluster_topic *known, uint32_t spreadable)
 {
     const struct topic_config *config = &known->config;
     struct view_topic *topic = &view->topics[view->topic_count++];
@@ -125,11 +139,37 @@ static void lay_topic(const struct broker_shard *shard, struct cluster_view *vie
         .partition_count = known->partition_count,
     };
     for (uint32_t i = 0; i < known->partition_count; i++) {
-        lay_partition(shard, view, &known->partitions[i], &topic->partitions[i]);
+        lay_partition(shard, view, &known->partitions[i], &topic->partitions[i], spreadable);
     }
 }
 
-static void lay(struct broker_shard *shard, void *data)
+static void lay_controller_group(const struct broker_shard *shard, struct cluster_view *view,
+                                 uint32_t spreadable)
+{
+    const struct replica_group *group =
+        replica_group_find(shard->replicas, CLUSTER_CONTROLLER_GROUP_ID);
+    const struct leader_in_sync in_sync =
+        leader_table_in_sync(shard->leaders, CLUSTER_CONTROLLER_GROUP_ID);
+    struct replica_group_view members = {0};
+    struct view_partition *laid = &view->controller_group;
+    uint32_t voters[RAFT_MEMBERS_MAX] = {0};
+    if (group != NULL) {
+        replica_group_view(group, &members);
+    }
+    laid->leader = view->controller;
+    laid->replicas = view_allocate(view, members.member_count, sizeof *laid->replicas);
+    for (uint32_t i = 0; i < members.member_count && members.members[i].is_voter; i++) {
+        voters[i] = members.members[i].node_id;
+        laid->replicas[laid->replica_count++] = (struct view_replica){
+            .broker_id = voters[i],
+            .is_in_sync = array_has_id(in_sync.broker_ids, in_sync.count, voters[i])};
+    }
+    const char *rack =
+        spreadable != 0 ? cluster_vital_rack(shard->metadata, voters, laid->replica_count) : NULL;
+    view->controller_rack = rack != NULL ? keep(view, rack) : NULL;
+}
+
+void view_layout_fill(struct broker_shard *shard, void *data)
 {
     struct cluster_view *view = data;
     const struct cluster_metadata *metadata = shard->metadata;
@@ -150,10 +190,15 @@ static void lay(struct broker_shard *shard, void *data)
     while ((broker = cluster_broker_next(metadata, &position)) != NULL) {
         lay_broker(shard, view, broker);
     }
+    uint32_t spreadable = 0; /* bit n: the racks can hold n voters so that any one may fail */
+    for (uint32_t count = 3; count <= CLUSTER_REPLICAS_MAX; count++) {
+        spreadable |= (uint32_t)cluster_racks_can_spread(metadata, count) << count;
+    }
+    lay_controller_group(shard, view, spreadable);
     position = 0;
     const struct cluster_topic *topic = NULL;
     while ((topic = cluster_topic_next(metadata, &position)) != NULL) {
-        lay_topic(shard, view, topic);
+        lay_topic(shard, view, topic, spreadable);
     }
 }
 
@@ -165,8 +210,8 @@ static void discard(void *view)
 struct cluster_view *view_layout(struct broker *broker)
 {
     struct cluster_view *view = view_new();
-    if (!shard_query(broker_shard_at(broker, 0), (struct shard_query){lay, discard, view},
-                     SHARD_REPORT_WAIT_MS)) {
+    if (!shard_query(broker_shard_at(broker, 0),
+                     (struct shard_query){view_layout_fill, discard, view}, SHARD_REPORT_WAIT_MS)) {
         return NULL;
     }
     view_index(view);

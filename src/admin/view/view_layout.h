@@ -16,4 +16,9 @@ struct broker;
  * does not answer. */
 struct cluster_view *view_layout(struct broker *broker);
 
+struct broker_shard;
+
+/* Does the part of this on shard 0.  data is a new struct cluster_view. */
+void view_layout_fill(struct broker_shard *shard, void *data);
+
 #endif

@@ -8,6 +8,7 @@
 #include "broker/compaction/partition_compaction.h"
 
 #include "base/assert.h"
+#include "base/budget.h"
 #include "base/memory.h"
 #include "base/task.h"
 #include "base/trace.h"
@@ -30,12 +31,26 @@ struct partition_compactor {
     struct partition *partition; /* being compacted; NULL: none */
     struct log_compaction compaction;
     uint64_t *heads;
+    struct limit_account memory;
 };
 
 static void start_timer(struct partition_compactor *compactor, uint64_t pause_ns)
 {
     struct io_loop *loop = compactor->shard->loop;
     io_timer_start(loop, &compactor->timer, io_now_ns(loop) + pause_ns);
+}
+
+/* With less than compaction_memory_bytes a partition takes more rounds. */
+static size_t reserve_memory(struct partition_compactor *compactor)
+{
+    const struct broker_shard *shard = compactor->shard;
+    compactor->memory.limit = broker_memory_limit(shard, MEMORY_COMPACTION);
+    uint64_t bytes = limit_account_allowance(&compactor->memory, shard_count(shard->shard));
+    bytes = bytes > BUDGET_SMALL_BYTES ? bytes : BUDGET_SMALL_BYTES;
+    limit_account_set(&compactor->memory, bytes < shard->config->compaction_memory_bytes
+                                              ? bytes
+                                              : shard->config->compaction_memory_bytes);
+    return (size_t)compactor->memory.bytes;
 }
 
 struct partition_compaction *compaction_of(const struct partition *partition)
@@ -149,6 +164,7 @@ static void compacted(struct log_compaction *compaction, int result)
         replica_group_is_running(shard->replicas, partition->spec.raft_group_id)) {
         replica_group_report_damage(partition->group, "compaction cannot read the log");
     }
+    limit_account_set(&compactor->memory, 0);
     start_timer(compactor,
                 result == 0 ? NS_PER_MS : (uint64_t)shard->config->compaction_check_ms * NS_PER_MS);
 }
@@ -197,7 +213,7 @@ static void begin(struct partition_compactor *compactor, struct partition *parti
         .clock_lag_ms = io_wall_ms(shard->loop) - now_ms,
         .tombstone_offset = is_hosting ? floor : partition->tombstone_floor,
         .marker_offset = floor,
-        .memory_bytes = (size_t)config->compaction_memory_bytes,
+        .memory_bytes = reserve_memory(compactor),
         .bytes_per_second = config->compaction_bytes_per_second,
         .done = compacted,
         .owner = compactor,

@@ -45,6 +45,8 @@ struct config_group_count {
     uint32_t max;
 };
 
+enum auto_balance { AUTO_BALANCE_OFF, AUTO_BALANCE_REPAIR, AUTO_BALANCE_ALL };
+
 struct broker_config {
     uint32_t broker_id;
     char *cluster_name; /* every broker derives the cluster id from this name */
@@ -187,7 +189,13 @@ struct broker_config {
     uint32_t connections_per_address_per_second_max;
     uint32_t tls_handshakes_max;        /* in progress, on each listener for clients */
     uint64_t unauthenticated_bytes_max; /* memory of all connections before authentication */
-    uint64_t requests_bytes_max;        /* memory for unanswered requests, of all connections */
+    uint64_t memory_budget_bytes;       /* 0: none (memory_budget.h) */
+    uint64_t producers_bytes_max;
+    enum auto_balance auto_balance;
+    uint32_t auto_balance_interval_ms;
+    uint32_t dead_broker_ms;
+    char *preferred_leader_rack;
+    uint64_t requests_bytes_max; /* memory for unanswered requests, of all connections */
     uint32_t response_stall_ms;
     uint32_t connection_idle_ms;
     uint32_t request_partial_ms;         /* time from a request's first byte to its last */

@@ -16,6 +16,7 @@
 #define CONFIG_OBJECT struct broker_config
 
 static const char *const sandboxes[] = {"off", "basic", "strict", NULL};
+static const char *const auto_balances[] = {"off", "repair", "all", NULL};
 static const char *const migrations[] = {"disabled", "upgrade", "downgrade", "bidirectional", NULL};
 
 static const struct config_row rows[] = {
@@ -43,9 +44,9 @@ static const struct config_row rows[] = {
          "Rack or zone of this broker. The replicas of a partition are spread over racks."),
     PATH("data_directory", data_directory, "./flotilla-data", "log.dirs",
          "Directory for all data. The running broker locks it."),
-    UINT("shards", shards, "0", 0, 16, "",
+    UINT("shards", shards, "0", 0, 64, "",
          "Threads that serve requests. 0: one for each processor that the broker may use (affinity "
-         "and control groups count), at most 16."),
+         "and control groups count), at most 16. Set more only from feature level 8 on."),
     TEXT("log_level", log_level, "info", "",
          "Lowest level of log lines that the broker writes: debug, info, warn or error."),
 
@@ -166,6 +167,13 @@ static const struct config_row rows[] = {
          1099511627776, "queued.max.request.bytes",
          "Memory for large requests that have not arrived completely, for all clients together. "
          "Beyond this limit the broker reads them one after another."),
+    UINT("memory_budget_bytes", memory_budget_bytes, "0", 0, 1099511627776, "",
+         "Memory for requests, unflushed and unsent records, producers and caches together, at "
+         "least 64 MiB. Each has a fixed part, which also caps its own key. 0: three quarters of "
+         "the control group's limit, and at most half of the machine's memory."),
+    UINT("producers_bytes_max", producers_bytes_max, "268435456", 65536, 1099511627776, "",
+         "Memory for idempotent producers, about 300 bytes for each in each partition. Beyond it "
+         "the broker warns, and forgets producers after 15 minutes of silence."),
     UINT("requests_bytes_max", requests_bytes_max, "1073741824", 1048576, 1099511627776, "",
          "Memory for the unanswered requests of all clients. Beyond this limit the broker pauses "
          "reading."),
@@ -401,6 +409,16 @@ static const struct config_row rows[] = {
     UINT("leader_balance_delay_ms", leader_balance_delay_ms, "30000", 100, INT32_MAX, "",
          "Time for which a broker must be back before leaderships are transferred to it, and the "
          "time between two checks."),
+    WORD("auto_balance", auto_balance, auto_balances, "off", "",
+         "Moves that the controller leader starts by itself. repair: for racks, dead brokers, "
+         "filling disks and preferred_leader_rack. all: also to even out topics, bytes and load."),
+    UINT("auto_balance_interval_ms", auto_balance_interval_ms, "300000", 100, INT32_MAX, "",
+         "Time between two plans of auto_balance while no broker comes or goes."),
+    UINT("dead_broker_ms", dead_broker_ms, "1800000", 1000, INT32_MAX, "",
+         "Time after which a broker that is down loses its vote in the controller group, and a "
+         "balance replaces its replicas."),
+    TEXT("preferred_leader_rack", preferred_leader_rack, "", "",
+         "Rack in which new partitions and a balance put the preferred leaders."),
     UINT("catch_up_bytes_per_second", catch_up_bytes_per_second, "104857600", 0, INT64_MAX,
          "leader.replication.throttled.rate",
          "Highest rate at which this broker fills new replicas on other brokers. 0: no limit."),

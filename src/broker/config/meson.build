@@ -9,5 +9,6 @@ config_sources = files(
   'kafka_config_value.c',
   'listener_rules.c',
   'listener_table.c',
+  'memory_budget.c',
 )
 broker_sources += config_sources

@@ -15,6 +15,7 @@
 
 #include "auth/sasl.h"
 #include "base/counter.h"
+#include "base/shared_limit.h"
 #include "broker/connection/client.h"
 #include "broker/connection/connection.h"
 #include "broker/connection/fair_queue.h"
@@ -36,7 +37,8 @@ struct login;
 
 /* See connection_memory.c. */
 struct request_memory {
-    size_t share_bytes;
+    struct limit_account account;
+    uint32_t shard_count;
     size_t held_bytes;     /* by open connections */
     size_t orphaned_bytes; /* by requests whose connection is gone */
     struct list queue;     /* connections that wait for memory, oldest first */
@@ -66,6 +68,7 @@ struct connection_table {
     struct io_turn_hook hook;
     struct line_limit end_lines;
     struct list partials; /* connections that have received a part of a large request */
+    struct limit_account partial_memory;
     struct io_timer partial_timer;
     bool partials_are_over; /* they exceeded their limit at the last check */
     struct request_memory memory;

@@ -13,7 +13,7 @@
  *
  * Requests of brokers never wait: they commit the writes that clients wait for.
  *
- * Locality: the shard of the connections; each shard has an equal share of the limit.
+ * Locality: the shard of the connections; all shards share the limit.
  */
 #include "base/assert.h"
 #include "broker/connection/connection_internal.h"
@@ -22,9 +22,14 @@
 
 #define LOOK_NS 20000000ull
 
+static uint64_t allowance(const struct request_memory *memory)
+{
+    return limit_account_allowance(&memory->account, memory->shard_count);
+}
+
 static bool is_full(const struct request_memory *memory)
 {
-    return memory->held_bytes + memory->orphaned_bytes >= memory->share_bytes;
+    return memory->held_bytes + memory->orphaned_bytes >= allowance(memory);
 }
 
 /* Changes a charge of the connection.  connection NULL: the connection is gone. */
@@ -39,6 +44,7 @@ static void recharge(struct connection_table *table, struct connection *connecti
         memory->orphaned_bytes = memory->orphaned_bytes - *charge + bytes;
     }
     *charge = bytes;
+    limit_account_set(&memory->account, memory->held_bytes + memory->orphaned_bytes);
     counter_set(&table->shard->stats.connection.request_bytes,
                 memory->held_bytes + memory->orphaned_bytes);
     if (!list_is_empty(&memory->queue) && !is_full(memory)) {
@@ -165,7 +171,7 @@ static void look(struct io_timer *timer)
         largest = connection->held_bytes > largest->held_bytes ? connection : largest;
     }
     uint64_t now_ns = io_now_ns(shard->loop);
-    if (memory->held_bytes >= memory->share_bytes &&
+    if (memory->held_bytes >= allowance(memory) &&
         now_ns - memory->moved_ns >= shard->config->response_stall_ms * 1000000ull) {
         connection_evict(largest, &shard->stats.connection.closed_request_memory,
                          "its requests hold the most memory while others wait for room "
@@ -177,8 +183,8 @@ static void look(struct io_timer *timer)
 void connection_memory_init(struct connection_table *table)
 {
     const struct broker_shard *shard = table->shard;
-    table->memory.share_bytes = shard->config->requests_bytes_max / shard_count(shard->shard);
-    require(table->memory.share_bytes > 0);
+    table->memory.account.limit = broker_memory_limit(shard, MEMORY_REQUESTS);
+    table->memory.shard_count = shard_count(shard->shard);
     list_init(&table->memory.queue);
     io_timer_init(&table->memory.timer, look);
 }

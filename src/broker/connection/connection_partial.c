@@ -55,9 +55,9 @@ static void attend_first(struct connection *connection, uint64_t now_ns)
     set_waiting(connection, false);
 }
 
-static uint64_t limit_bytes(const struct broker_shard *shard)
+static uint64_t limit_bytes(const struct connection_table *table)
 {
-    return shard->config->requests_partial_bytes_max / shard_count(shard->shard);
+    return limit_account_allowance(&table->partial_memory, shard_count(table->shard->shard));
 }
 
 /* Starts the timer, so that it fires before incomplete requests can grow far beyond their limit. */
@@ -66,7 +66,9 @@ static void look_later(struct connection_table *table, size_t held)
     const struct broker_shard *shard = table->shard;
     uint64_t pause_ns = LOOK_MAX_NS;
     if (!table->partials_are_over) {
-        pause_ns = (limit_bytes(shard) - held) / RECEIVED_BYTES_PER_NS_MAX;
+        uint64_t limit = limit_bytes(table);
+        pause_ns = (limit > held ? limit - held : 0) / RECEIVED_BYTES_PER_NS_MAX /
+                   shard_count(shard->shard);
         pause_ns = pause_ns < LOOK_MIN_NS ? LOOK_MIN_NS : pause_ns;
         pause_ns = pause_ns > LOOK_MAX_NS ? LOOK_MAX_NS : pause_ns;
     }
@@ -78,6 +80,7 @@ static void look(struct io_timer *timer)
     struct connection_table *table = container_of(timer, struct connection_table, partial_timer);
     const struct broker_shard *shard = table->shard;
     if (list_is_empty(&table->partials)) {
+        limit_account_set(&table->partial_memory, 0);
         return;
     }
     size_t held = 0;
@@ -85,7 +88,8 @@ static void look(struct io_timer *timer)
     {
         held += held_bytes(container_of(node, struct connection, partial));
     }
-    bool is_over = held > limit_bytes(shard);
+    limit_account_set(&table->partial_memory, held);
+    bool is_over = held > limit_bytes(table);
     table->partials_are_over = is_over;
     uint64_t now_ns = io_now_ns(shard->loop);
     const struct list_node *first = list_first(&table->partials);
@@ -103,6 +107,7 @@ static void look(struct io_timer *timer)
 
 void connection_partial_init(struct connection_table *table)
 {
+    table->partial_memory.limit = broker_memory_limit(table->shard, MEMORY_PARTIAL_REQUESTS);
     list_init(&table->partials);
     io_timer_init(&table->partial_timer, look);
 }

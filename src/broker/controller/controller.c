@@ -55,6 +55,14 @@ bool controller_view(const struct broker_shard *shard, struct replica_group_view
     return view->leader == shard->broker_id;
 }
 
+bool controller_view_observer(const struct broker_shard *shard, uint32_t broker_id,
+                              struct replica_member_view *observer)
+{
+    const struct replica_group *group =
+        replica_group_find(shard->replicas, CLUSTER_CONTROLLER_GROUP_ID);
+    return group != NULL && replica_group_view_observer(group, broker_id, observer);
+}
+
 /* ---- Proposing ---- */
 
 static enum wire_error error_of(enum replica_result result)
@@ -167,6 +175,26 @@ size_t controller_live_brokers(const struct broker_shard *shard, uint32_t *broke
         }
     }
     return count;
+}
+
+/* A placement lasts, so a broker that is only starting gets its part. */
+static enum cluster_broker_use use_of(const void *shard, uint32_t broker_id)
+{
+    enum fitness fitness = broker_fitness(shard, broker_id);
+    if (!fitness_takes_data(fitness)) {
+        return CLUSTER_USE_NOTHING;
+    }
+    /* The verdict of a broker that the controller leader reaches is about to change. */
+    return fitness_is_better(FITNESS_STARTING, fitness) && fitness != FITNESS_CUT_OFF
+               ? CLUSTER_USE_FOLLOWERS
+               : CLUSTER_USE_ALL;
+}
+
+struct cluster_placement_hints controller_placement_hints(const struct broker_shard *shard)
+{
+    const char *rack = shard->config->preferred_leader_rack;
+    return (struct cluster_placement_hints){shard->broker->shard_count,
+                                            rack[0] != '\0' ? rack : NULL, use_of, shard};
 }
 
 /* ---- The group ---- */

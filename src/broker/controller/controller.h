@@ -33,6 +33,11 @@ uint32_t controller_leader(const struct broker_shard *shard);
  * the group. */
 bool controller_view(const struct broker_shard *shard, struct replica_group_view *view);
 
+/* Fills in the leader's view of a broker that follows the log without being a member.  Returns
+ * false when it is none. */
+bool controller_view_observer(const struct broker_shard *shard, uint32_t broker_id,
+                              struct replica_member_view *observer);
+
 /* Commits a record that was planned on this shard's metadata, and takes over the writer's content.
  * Calls done once: with the change, and NONE or change->error, after the record was applied here;
  * with NOT_CONTROLLER when this broker does not lead, or transfers the leadership; with
@@ -63,6 +68,8 @@ void controller_stop_groups(struct broker_shard *shard, const struct cluster_top
  * Returns how many ids were written. */
 size_t controller_live_brokers(const struct broker_shard *shard, uint32_t *broker_ids,
                                size_t capacity);
+
+struct cluster_placement_hints controller_placement_hints(const struct broker_shard *shard);
 
 /* Moves this broker's damaged replica of the controller group aside and puts an empty one in its
  * place, as replica_group_quarantine() does. */

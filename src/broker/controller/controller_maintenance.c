@@ -21,7 +21,6 @@
 
 #define PASS_NS 200000000ull
 #define WITHDRAWN_NS 5000000000ull
-#define MOVES_MAX 16 /* partitions that move off leaving brokers at the same time */
 
 struct controller_maintenance {
     struct broker_shard *shard;
@@ -31,7 +30,7 @@ struct controller_maintenance {
     uint32_t pending_records;    /* proposed records */
     struct lost_brokers lost_brokers;
     struct missing_votes missing_votes;
-    bool is_full_logged;  /* the group can have no more members */
+    bool has_observers;
     bool is_stuck_logged; /* a leaving broker cannot leave yet */
 };
 
@@ -51,6 +50,39 @@ static void take_step(struct broker_shard *shard, const struct replica_group_vie
     }
 }
 
+/* Brokers that find no place in the membership are observers.  A replica without a leader may know
+ * them only by their links, and needs them for a recovery. */
+static void keep_observers(struct controller_maintenance *maintenance)
+{
+    struct broker_shard *shard = maintenance->shard;
+    struct replica_group *group = replica_group_find(shard->replicas, CLUSTER_CONTROLLER_GROUP_ID);
+    uint32_t ids[CLUSTER_BROKERS_MAX];
+    uint32_t count = 0;
+    size_t position = 0;
+    const struct peer_status *peer = NULL;
+    while (count < CLUSTER_BROKERS_MAX &&
+           (peer = peer_links_next(shard->links, &position)) != NULL) {
+        if (peer->broker_id != maintenance->withdrawn &&
+            (cluster_broker_find(shard->metadata, peer->broker_id) != NULL ||
+             (!shard->metadata_is_loaded && peer->is_attached))) {
+            ids[count++] = peer->broker_id;
+        }
+    }
+    count = count >= RAFT_MEMBERS_MAX ? count : 0;
+    if (group != NULL && (count > 0 || maintenance->has_observers)) {
+        replica_group_set_observers(group, ids, count);
+        maintenance->has_observers = count > 0;
+    }
+}
+
+static enum controller_standing standing_of(const void *shard, uint32_t broker_id)
+{
+    if (broker_is_long_down(shard, broker_id)) {
+        return CONTROLLER_STANDING_DEAD;
+    }
+    return broker_is_live(shard, broker_id) ? CONTROLLER_STANDING_LIVE : CONTROLLER_STANDING_DOWN;
+}
+
 static void keep_members(struct controller_maintenance *maintenance)
 {
     struct broker_shard *shard = maintenance->shard;
@@ -66,17 +98,10 @@ static void keep_members(struct controller_maintenance *maintenance)
     if (io_now_ns(shard->loop) >= maintenance->withdrawn_until_ns) {
         maintenance->withdrawn = 0;
     }
-    bool is_full = view.member_count == RAFT_MEMBERS_MAX &&
-                   cluster_broker_count(shard->metadata) > RAFT_MEMBERS_MAX;
-    if (is_full && !maintenance->is_full_logged) {
-        trace_warn("the cluster has more than %d brokers: the others do not get the metadata; "
-                   "remove brokers",
-                   RAFT_MEMBERS_MAX);
-    }
-    maintenance->is_full_logged = is_full;
+    const struct controller_members_news news = {maintenance->lost, maintenance->withdrawn,
+                                                 standing_of, shard};
     if (view.is_membership_committed &&
-        controller_members_next(shard->metadata, &view, maintenance->lost, maintenance->withdrawn,
-                                &step)) {
+        controller_members_next(shard->metadata, &view, &news, &step)) {
         take_step(shard, &view, &step);
     }
 }
@@ -111,24 +136,6 @@ static void propose(struct controller_maintenance *maintenance, struct wire_writ
     }
 }
 
-static void move_replicas(struct controller_maintenance *maintenance)
-{
-    struct broker_shard *shard = maintenance->shard;
-    struct cluster_move moves[MOVES_MAX];
-    uint32_t live[CLUSTER_BROKERS_MAX];
-    size_t live_count = controller_live_brokers(shard, live, CLUSTER_BROKERS_MAX);
-    size_t count = cluster_plan_evacuation(shard->metadata, live, live_count, moves, MOVES_MAX);
-    for (size_t i = 0; i < count; i++) {
-        struct wire_writer record;
-        struct cluster_problem problem;
-        wire_writer_init(&record, 128);
-        cluster_plan_reassign_partition(shard->metadata, &moves[i].topic_id,
-                                        moves[i].target.partition, &moves[i].target, live,
-                                        live_count, &record, &problem);
-        propose(maintenance, &record, &problem);
-    }
-}
-
 /* Returns true when the broker has no vote and can learn from the controller log that it was
  * unregistered.  A former voter first has to become a learner that responds.  A broker that is down
  * learns it at its next start, when its registration is refused. */
@@ -142,6 +149,7 @@ static bool may_go(struct broker_shard *shard, uint32_t broker_id)
             return !member->is_voter && (member->is_active || !broker_is_live(shard, broker_id));
         }
     }
+    /* An observer learns it when it misses its leader and registers again. */
     return view.member_count == RAFT_MEMBERS_MAX || !broker_is_live(shard, broker_id);
 }
 
@@ -165,15 +173,10 @@ static void help_leavers(struct controller_maintenance *maintenance)
 {
     const struct cluster_broker *broker = NULL;
     size_t position = 0;
-    bool is_one_leaving = false;
     while ((broker = cluster_broker_next(maintenance->shard->metadata, &position)) != NULL) {
         if (broker->is_leaving) {
-            is_one_leaving = true;
             unregister(maintenance, broker->id);
         }
-    }
-    if (is_one_leaving) {
-        move_replicas(maintenance);
     }
 }
 
@@ -237,6 +240,7 @@ static void pass_due(struct broker_shard *shard)
 {
     struct controller_maintenance *maintenance = shard->controller_maintenance;
     lost_brokers_pass(&maintenance->lost_brokers);
+    keep_observers(maintenance);
     missing_votes_pass(&maintenance->missing_votes);
     if (!controller_is_leader(shard)) {
         maintenance->lost = 0;

@@ -129,6 +129,12 @@ static bool is_declared_lost(const struct lost_brokers_order *order, uint32_t br
     return false;
 }
 
+static bool is_offline(const struct lost_brokers *lost, uint32_t broker_id)
+{
+    return broker_id != lost->shard->broker_id && !is_declared_lost(&lost->order, broker_id) &&
+           !peer_link_responds(lost->shard->links, broker_id);
+}
+
 /* Returns a member of the leaderless controller group that neither responds nor is declared lost,
  * or 0.  Such a broker may have applied metadata that a recovery would contradict.  A recovery
  * from the newest copy waits for every member by itself. */
@@ -145,13 +151,49 @@ static uint32_t find_offline_member(const struct lost_brokers *lost)
     bool is_led = lost->census.controllers == 0 && view.leader != 0 &&
                   !is_declared_lost(&lost->order, view.leader);
     for (uint32_t i = 0; !is_led && i < view.member_count; i++) {
-        uint32_t id = view.members[i].node_id;
-        if (id != shard->broker_id && !is_declared_lost(&lost->order, id) &&
-            !peer_link_responds(shard->links, id)) {
-            return id;
+        if (is_offline(lost, view.members[i].node_id)) {
+            return view.members[i].node_id;
+        }
+    }
+    size_t position = 0;
+    const struct cluster_broker *observer = NULL;
+    while (!is_led && cluster_broker_count(shard->metadata) > RAFT_MEMBERS_MAX &&
+           (observer = cluster_broker_next(shard->metadata, &position)) != NULL) {
+        if (is_offline(lost, observer->id)) {
+            return observer->id;
         }
     }
     return 0;
+}
+
+/* Returns a broker with a replica of the partition if the lost brokers had its majority, else 0. */
+static uint32_t find_survivor(const struct lost_brokers *lost,
+                              const struct cluster_partition *partition)
+{
+    uint32_t survivor = 0;
+    uint32_t count = 0;
+    for (uint32_t i = 0; i < partition->replica_count; i++) {
+        if (!is_declared_lost(&lost->order, partition->replicas[i])) {
+            survivor = partition->replicas[i];
+            count++;
+        }
+    }
+    return 2 * count <= partition->replica_count && survivor != lost->shard->broker_id ? survivor
+                                                                                       : 0;
+}
+
+/* Returns another broker on which the order would find something to recover, or 0. */
+static uint32_t find_affected_broker(const struct lost_brokers *lost)
+{
+    uint32_t found = 0;
+    size_t position = 0;
+    const struct cluster_topic *topic = NULL;
+    while ((topic = cluster_topic_next(lost->shard->metadata, &position)) != NULL) {
+        for (uint32_t i = 0; found == 0 && i < topic->partition_count; i++) {
+            found = find_survivor(lost, &topic->partitions[i]);
+        }
+    }
+    return found;
 }
 
 static void write_result(struct lost_brokers *lost)
@@ -173,6 +215,7 @@ static void write_result(struct lost_brokers *lost)
         {"refused", lost->is_given_up},
         {"gone", census->gone},
         {"offline_id", find_offline_member(lost)},
+        {"affected_id", find_affected_broker(lost)},
     };
     for (size_t i = 0; i < sizeof lines / sizeof lines[0]; i++) {
         file->length +=

@@ -11,7 +11,8 @@
 #include <inttypes.h>
 #include <string.h>
 
-#define CAUGHT_UP_INDEXES 1000
+/* As for a replica that joins those in sync.  Under load some entries are always on their way. */
+#define CAUGHT_UP_NS 1000000000ULL
 
 enum member_role member_role_of(const struct replica_group_view *view, uint32_t broker_id,
                                 const struct replica_member_view **member)
@@ -33,8 +34,8 @@ enum member_role member_role_of(const struct replica_group_view *view, uint32_t 
 bool member_is_caught_up(const struct replica_group_view *view,
                          const struct replica_member_view *member)
 {
-    return member->is_active && (member->lag_indexes <= CAUGHT_UP_INDEXES ||
-                                 member->match_index + CAUGHT_UP_INDEXES >= view->commit_index);
+    return member->is_active &&
+           (member->match_index >= view->commit_index || member->caught_up_ns_ago <= CAUGHT_UP_NS);
 }
 
 bool member_has_lost_vote(const struct cluster_metadata *metadata,

@@ -25,8 +25,8 @@ enum member_role { MEMBER_NONE, MEMBER_LEARNER, MEMBER_VOTER };
 enum member_role member_role_of(const struct replica_group_view *view, uint32_t broker_id,
                                 const struct replica_member_view **member);
 
-/* Returns true when the member responds and lacks at most the last moments of the log, or of the
- * committed part.  As a voter such a member does not delay commits. */
+/* Returns true when the member responds and has all committed entries, or had the whole log a
+ * moment ago.  As a voter such a member does not delay commits. */
 bool member_is_caught_up(const struct replica_group_view *view,
                          const struct replica_member_view *member);
 

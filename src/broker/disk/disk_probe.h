@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * disk_probe.h -- notices a disk that hangs: its writes neither fail nor end.
+ * disk_probe.h -- measures how slow the disk is, and notices one that hangs: its writes neither
+ * fail nor end.
  *
  * Each shard checks its flush every second.  The disk hangs when the flush has not finished a
  * single file for DISK_PROBE_HUNG_NS.  The broker then tells the others (PeerPing), which count it
@@ -18,5 +19,13 @@
 #define DISK_PROBE_HUNG_NS 5000000000ull
 
 extern const struct shard_service disk_probe_service;
+
+struct broker;
+
+/* Returns the time that flushes have taken throughout the last seconds, on the slowest shard.  Any
+ * shard. */
+uint32_t disk_probe_flush_ms(const struct broker *broker);
+/* Takes the duration of a periodic sync, which stands in for the flushes of an idle shard. */
+void disk_probe_note_sync(struct broker_shard *shard, uint64_t duration_ns);
 
 #endif

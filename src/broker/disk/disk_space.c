@@ -31,18 +31,6 @@ struct disk_space {
     int result;
 };
 
-/* Transfers once only: if all brokers are short of space, leaderships would move in circles. */
-static void transfer_leaderships(struct broker_shard *shard)
-{
-    struct replica_group *group = NULL;
-    size_t position = 0;
-    while ((group = replica_group_next(shard->replicas, &position)) != NULL) {
-        if (replica_group_id(group) != CLUSTER_CONTROLLER_GROUP_ID) {
-            (void)replica_transfer_leadership(group, 0); /* refused if this replica does not lead */
-        }
-    }
-}
-
 static void set_short(struct broker_shard *shard, bool is_short,
                       const struct io_free_space *measured)
 {
@@ -65,7 +53,6 @@ static void set_short(struct broker_shard *shard, bool is_short,
                     shard->config->data_directory, measured->free_bytes,
                     shard->config->disk_reserve_bytes);
     }
-    transfer_leaderships(shard);
 }
 
 /* ---- Looking, where it may block ---- */

@@ -6,7 +6,7 @@
  * Each shard checks the free space every second, including quotas.  The shard is short of space
  * when at most disk_reserve_bytes are free, or when the file system has space for too few files.
  * Then the shard refuses produces with KAFKA_STORAGE_ERROR, which clients repeat; a controller here
- * creates no topics; the shard transfers its leaderships once, to brokers with space; and its
+ * creates no topics; the shard transfers its leaderships to brokers with space; and its
  * followers take no more data and lag.  Reads, retention and deletions continue.  Votes, term
  * starts, members, tombstones, snapshots and the controller's log are still written, into the
  * reserve, and then into the space of ballast.h.  All this ends when a little more than the

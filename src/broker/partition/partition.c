@@ -38,6 +38,7 @@ static void partition_apply(struct applier *applier, const struct log_entry *ent
     ensure(is_batch);
     struct partition *partition = of(applier);
     producer_committed(partition->producers, &batch, (int64_t)base_offset);
+    partition_count_producers(partition);
     attachments_apply(partition, &batch);
 }
 
@@ -261,6 +262,8 @@ static struct partition *partition_new(struct broker_shard *shard,
     partition->state = PARTITION_STARTING;
     begin_copy(partition);
     partition->producers = producer_table_new();
+    partition->traffic_marks[0].time_ns = partition->traffic_marks[1].time_ns =
+        io_now_ns(shard->loop);
     partition_transactions_init(&partition->transactions);
     partition->is_internal =
         internal_topic_of(wire_string_from(spec->topic), &spec->topic_id) != NULL;
@@ -289,6 +292,8 @@ static void partition_free(struct partition *partition)
     ensure(list_is_empty(&partition->offsets) && list_is_empty(&partition->observers));
     attachments_free(partition);
     partition_transactions_free(&partition->transactions);
+    producer_table_reset(partition->producers);
+    partition_count_producers(partition);
     producer_table_free(partition->producers);
     memory_free(partition);
 }

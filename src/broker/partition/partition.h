@@ -74,6 +74,12 @@ struct partition_traffic {
     uint64_t bytes_out;
 };
 
+/* Returns the bytes a second from and to clients: since a call that is at least ten minutes old, or
+ * else since the start. */
+uint64_t partition_load(struct partition *partition);
+/* Returns true when the broker's idempotent producers exceed producers_bytes_max. */
+bool partition_producers_are_many(const struct broker_shard *shard);
+
 /* A replica as reports see it; valid in this turn. */
 struct partition_view {
     struct replica_group *group;

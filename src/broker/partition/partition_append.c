@@ -210,6 +210,12 @@ static enum wire_error check(const struct partition *partition, struct produce_i
                    "message.timestamp.after.max.ms allow.";
         return WIRE_ERROR_INVALID_TIMESTAMP;
     }
+    if (limit_account_is_full(&partition->shard->producer_memory) &&
+        request_of(item)->scatter.request != NULL &&
+        producer_is_new(partition->producers, &item->batch)) {
+        *message = "The broker has no memory for another producer until silent ones expire.";
+        return WIRE_ERROR_NOT_ENOUGH_REPLICAS;
+    }
     bool needs_all =
         request_of(item)->acks == -1 && topic_check_binds(TOPIC_CHECK_REPLICAS, writer);
     return partition_check_replicas(partition, needs_all, message);

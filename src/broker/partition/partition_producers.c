@@ -14,6 +14,9 @@
 #include "log/write_age.h"
 #include "producer/producer.h"
 
+/* Three times the longest default of delivery.timeout.ms, after which clients repeat no batch. */
+#define EARLY_EXPIRATION_MS 900000
+
 struct dating {
     const struct log *log;
     int64_t wall_ms;
@@ -25,12 +28,35 @@ static int64_t write_age_ms(void *context, int64_t offset)
     return log_write_age_ms(dating->log, (uint64_t)offset, dating->wall_ms);
 }
 
+void partition_count_producers(struct partition *partition)
+{
+    struct limit_account *account = &partition->shard->producer_memory;
+    size_t bytes = producer_table_bytes(partition->producers);
+    limit_account_set(account, account->bytes - partition->producer_bytes + bytes);
+    partition->producer_bytes = bytes;
+}
+
+bool partition_producers_are_many(const struct broker_shard *shard)
+{
+    return shard->producer_memory.limit != NULL &&
+           limit_account_sum(&shard->producer_memory) >= shard->config->producers_bytes_max;
+}
+
 void partition_expire_producers(struct partition *partition, int64_t wall_ms)
 {
-    const struct broker_shard *shard = partition->shard;
+    struct broker_shard *shard = partition->shard;
     struct dating dating = {replica_group_log(partition->group), wall_ms};
-    producer_expire(partition->producers, (int64_t)(io_now_ns(shard->loop) / 1000000u),
-                    (int64_t)shard->config->producer_id_expiration_ms, write_age_ms, &dating);
+    int64_t now_ms = (int64_t)(io_now_ns(shard->loop) / 1000000U);
+    producer_expire(partition->producers, now_ms, (int64_t)shard->config->producer_id_expiration_ms,
+                    write_age_ms, &dating);
+    partition_count_producers(partition);
+    if (partition_producers_are_many(shard)) {
+        size_t before = producer_count(partition->producers);
+        producer_expire(partition->producers, now_ms, EARLY_EXPIRATION_MS, write_age_ms, &dating);
+        counter_add(&shard->stats.producers_expired_early,
+                    before - producer_count(partition->producers));
+        partition_count_producers(partition);
+    }
 }
 
 /* A replica without a ready leader may lack much of the committed log. */

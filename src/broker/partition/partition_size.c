@@ -17,6 +17,19 @@ bool partition_shows_log(const struct partition *partition)
            replica_group_is_running(partition->shard->replicas, partition->spec.raft_group_id);
 }
 
+uint64_t partition_load(struct partition *partition)
+{
+    const uint64_t second_ns = 1000000000;
+    struct traffic_mark *marks = partition->traffic_marks;
+    const struct traffic_mark now = {io_now_ns(partition->shard->loop),
+                                     partition->traffic.bytes_in + partition->traffic.bytes_out};
+    if (now.time_ns - marks[1].time_ns >= 600 * second_ns) {
+        marks[0] = marks[1];
+        marks[1] = now;
+    }
+    return (now.bytes - marks[0].bytes) / ((now.time_ns - marks[0].time_ns) / second_ns + 1);
+}
+
 bool partition_view(const struct partition *partition, struct partition_view *view)
 {
     if (partition == NULL || !partition_shows_log(partition)) {

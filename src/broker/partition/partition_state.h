@@ -77,6 +77,11 @@ struct partition {
     struct list deletes;       /* delete items that wait for the log's start to move */
     struct list observers;     /* partition_observer.h */
     struct partition_traffic traffic;
+    struct traffic_mark {
+        uint64_t time_ns;
+        uint64_t bytes;
+    } traffic_marks[2];                 /* the older one first; see partition_load() */
+    size_t producer_bytes;              /* as counted in the shard's account */
     struct archive_list *tier;          /* the remote tier (partition_tier.h); NULL: never tiered */
     const struct remote_reader *remote; /* is set before there is a remote tier */
     struct empty_run empty_run;         /* see partition_fetch() */
@@ -119,6 +124,8 @@ void partition_complete_saved(struct partition *partition);
  * replicas in sync, or NONE. */
 enum wire_error partition_check_replicas(const struct partition *partition, bool needs_all,
                                          const char **message);
+/* Updates the shard's account after a change of the producer table. */
+void partition_count_producers(struct partition *partition);
 /* Adds the batch to the traffic of the partition and of its shard. */
 void partition_count_appended(struct partition *partition, const struct wire_batch *batch);
 /* Proposes a borrowed batch of a feature, past all checks.  Returns the offset behind the batch, or

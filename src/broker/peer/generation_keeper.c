@@ -12,6 +12,7 @@
 #include "base/crc32c.h"
 #include "base/memory.h"
 #include "base/trace.h"
+#include "broker/disk/disk_probe.h"
 #include "broker/peer/peer_link.h"
 #include "broker/state/broker_end.h"
 #include "broker/state/broker_process.h"
@@ -30,6 +31,7 @@ struct generation_keeper {
     struct io_work work;
     struct buf *record; /* being written; NULL: no work runs */
     uint64_t generation;
+    uint64_t begin_ns;
     int write_result;
     int sync_result;
     int result_before; /* of the write before; a lasting failure is logged once */
@@ -125,6 +127,7 @@ static void record_written(struct io_work *work)
     struct generation_keeper *keeper = container_of(work, struct generation_keeper, work);
     buf_release(keeper->record);
     keeper->record = NULL;
+    disk_probe_note_sync(keeper->shard, io_now_ns(keeper->shard->loop) - keeper->begin_ns);
     if (keeper->sync_result != 0 || keeper->write_result == -EIO) {
         broker_abandon("cannot write the data directory's " COMMIT_CHECKPOINT_NAME " file");
     }
@@ -149,11 +152,24 @@ static bool has_company(const struct broker_shard *shard)
     return false;
 }
 
+/* Makes room for others in a full list. */
+static void forget_departed(struct broker_shard *shard)
+{
+    struct generations *known = &shard->generations;
+    for (uint32_t i = 0; i < known->count && known->count == GENERATIONS_MAX; i++) {
+        if (cluster_broker_find(shard->metadata, known->items[i].broker_id) == NULL) {
+            known->items[i] = known->items[--known->count];
+        }
+    }
+}
+
 static void raise_due(struct broker_shard *shard)
 {
     struct generation_keeper *keeper = shard->generation_keeper;
     if (keeper->record == NULL && shard->broker->has_joined && !shard->is_short_of_space &&
         has_company(shard)) {
+        forget_departed(shard);
+        keeper->begin_ns = io_now_ns(shard->loop);
         keeper->generation = atomic_load(&shard->broker->generation) + 1;
         keeper->record = encode(keeper->generation, &shard->generations);
         io_sync_work_submit(shard->loop, &keeper->work);

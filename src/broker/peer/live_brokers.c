@@ -6,6 +6,7 @@
 
 #include "broker/peer/peer_link.h"
 #include "broker/peer/peer_presence.h"
+#include "broker/state/broker_process.h"
 #include "broker/state/broker_shard.h"
 
 bool broker_is_live(const struct broker_shard *shard, uint32_t broker_id)
@@ -21,4 +22,54 @@ bool broker_is_live(const struct broker_shard *shard, uint32_t broker_id)
     }
     return shard->presence != NULL &&
            peer_presence_is_live(shard->presence, broker_id, io_now_ns(shard->loop));
+}
+
+bool broker_is_running(const struct broker_shard *shard, uint32_t broker_id)
+{
+    if (broker_is_live(shard, broker_id)) {
+        return true;
+    }
+    const struct peer_status *status = peer_link_status_of_shard_0(shard->links, broker_id);
+    return status != NULL && status->is_reached_by_others;
+}
+
+bool broker_may_be_running(const struct broker_shard *shard, uint32_t broker_id)
+{
+    const struct peer_status *status = peer_link_status_of_shard_0(shard->links, broker_id);
+    return atomic_load(&shard->broker->lacks_controller) && status != NULL && !status->is_gone;
+}
+
+bool broker_is_long_down(const struct broker_shard *shard, uint32_t broker_id)
+{
+    const struct peer_status *status = peer_link_status(shard->links, broker_id);
+    return status != NULL && !broker_is_running(shard, broker_id) &&
+           io_now_ns(shard->loop) - status->running_ns >=
+               shard->config->dead_broker_ms * 1000000ULL;
+}
+
+enum fitness broker_own_fitness(const struct broker_shard *shard)
+{
+    const struct broker *broker = shard->broker;
+    return broker->is_stopping                 ? FITNESS_STOPPING
+           : broker->shards_with_hung_disk > 0 ? FITNESS_DISK_HANGS
+           : shard->is_short_of_space          ? FITNESS_DISK_FULL
+                                               : broker->fitness;
+}
+
+enum fitness broker_fitness(const struct broker_shard *shard, uint32_t broker_id)
+{
+    const struct cluster_broker *broker = cluster_broker_find(shard->metadata, broker_id);
+    enum fitness marked = broker == NULL                        ? FITNESS_STARTING
+                          : broker->is_leaving                  ? FITNESS_LEAVING
+                          : broker->drain != CLUSTER_DRAIN_NONE ? FITNESS_DRAINED
+                                                                : FITNESS_FIT;
+    if (broker_id == shard->broker_id) {
+        return fitness_worse(marked, broker_own_fitness(shard));
+    }
+    const struct peer_status *status = peer_link_status(shard->links, broker_id);
+    if (status == NULL || !status->is_attached || io_now_ns(shard->loop) >= status->overdue_ns) {
+        return broker_is_live(shard, broker_id) ? fitness_worse(marked, FITNESS_STARTING)
+                                                : FITNESS_DOWN;
+    }
+    return fitness_worse(marked, status->disk_answers ? status->fitness : FITNESS_DISK_HANGS);
 }

@@ -7,6 +7,8 @@
 #ifndef BROKER_PEER_LIVE_BROKERS_H
 #define BROKER_PEER_LIVE_BROKERS_H
 
+#include "broker/state/fitness.h"
+
 #include <stdbool.h>
 #include <stdint.h>
 
@@ -16,5 +18,17 @@ struct broker_shard;
  * (peer_link.h).
  */
 bool broker_is_live(const struct broker_shard *shard, uint32_t broker_id);
+
+/* Returns true for a live broker, and for one that only other brokers reach. */
+bool broker_is_running(const struct broker_shard *shard, uint32_t broker_id);
+/* Returns true when this broker is cut off, and the other one may well be serving clients. */
+bool broker_may_be_running(const struct broker_shard *shard, uint32_t broker_id);
+/* Shard 0: returns true when nobody has reached the broker for dead_broker_ms. */
+bool broker_is_long_down(const struct broker_shard *shard, uint32_t broker_id);
+
+/* Returns this broker's verdict on itself, without the marks of the metadata. */
+enum fitness broker_own_fitness(const struct broker_shard *shard);
+/* Returns the verdict on any broker, as this shard knows it. */
+enum fitness broker_fitness(const struct broker_shard *shard, uint32_t broker_id);
 
 #endif

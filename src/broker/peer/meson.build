@@ -10,6 +10,7 @@ broker_sources += files(
   'peer_dial.c',
   'peer_guard.c',
   'peer_link.c',
+  'peer_mesh.c',
   'peer_presence.c',
   'peer_profile.c',
   'peer_request.c',

@@ -4,6 +4,7 @@
  */
 #include "broker/peer/peer_link.h"
 
+#include "base/arena.h"
 #include "base/assert.h"
 #include "base/map.h"
 #include "base/memory.h"
@@ -13,6 +14,7 @@
 #include "broker/peer/peer_request_frame.h"
 #include "broker/state/broker_hooks.h"
 #include "broker/state/broker_process.h"
+#include "broker/state/lasting_delay.h"
 #include "wire/peer_ping.h"
 
 #include <inttypes.h>
@@ -29,11 +31,18 @@
 #define HELD_NS 5000000000ull
 #define PING_NS 500000000ull
 #define SILENT_NS 10000000000ull
+#define UNUSED_PINGS_A_TURN 8
+#define UNUSED_PING_TURNS_MAX 10
+#define SWEEP_TURNS 60
+/* So few brokers share all their groups, and every shard dials them in advance. */
+#define FEW_BROKERS 3
 
 struct peer_links {
     struct broker_shard *shard;
-    struct map links; /* broker id -> struct peer_link */
+    struct map links;    /* broker id -> struct peer_link */
+    struct map statuses; /* broker id -> struct peer_status of shard 0; empty on that shard */
     struct io_timer ping;
+    uint64_t ping_turns;
     bool is_stopping;
 };
 
@@ -43,17 +52,15 @@ struct peer_link {
     uint32_t broker_id;
     struct io_timer retry;
     uint32_t backoff_ms;
-    uint64_t attached_ns;
-    bool is_attached;
+    struct peer_status status;
+    struct lasting_delay round_trip;
+    bool is_wanted; /* since the last sweep */
+    bool is_unused; /* closed by a sweep */
     bool was_handshake_slow;
     uint64_t ping_sent_ns;    /* time at which the unanswered ping was sent; 0: none */
     struct io_stream_way way; /* arrived: last known value; end: position behind the ping */
-    bool disk_answers;
     bool has_reported_votes;
     int32_t replicas_without_vote;
-    uint64_t responded_ns;
-    bool has_time;
-    struct time_range lead; /* of the broker's time over the monotonic clock here */
     char introduced_host[CLUSTER_HOST_BYTES_MAX + 1]; /* "": nobody said */
     uint16_t introduced_port;
 };
@@ -79,19 +86,84 @@ static void retry_due(struct io_timer *timer)
     link_dial(container_of(timer, struct peer_link, retry));
 }
 
+/* ---- Shard 0 as the link of all shards ---- */
+
+static bool is_on_shard_0(const struct peer_links *links)
+{
+    return broker_shard_id(links->shard) == 0;
+}
+
+struct link_message {
+    struct shard_message message;
+    uint32_t broker_id;
+    struct peer_status *status; /* of a link that shard 0 has attached; NULL: a frame for shard 0 */
+    struct buf *frame;
+};
+
+static void deliver_link_message(struct shard *shard, struct shard_message *message)
+{
+    struct link_message *posted = container_of(message, struct link_message, message);
+    struct broker_shard *state = shard_owner(shard);
+    if (posted->status == NULL) {
+        peer_link_send_in_order(state->links, posted->broker_id, posted->frame);
+    } else if (!state->is_closing) {
+        map_put(&state->links->statuses, posted->broker_id, posted->status);
+        state->hooks->peer_connected(state, posted->broker_id);
+    }
+    buf_release(posted->frame);
+    memory_free(posted);
+}
+
+static void post(const struct peer_links *links, uint32_t to, struct link_message content)
+{
+    struct link_message *posted = memory_allocate(sizeof *posted);
+    *posted = content;
+    list_node_init(&posted->message.node);
+    posted->message.deliver = deliver_link_message;
+    shard_post(links->shard->shard, to, &posted->message);
+}
+
+/* ---- Opening and closing ---- */
+
+static uint64_t turns_between_pings(const struct peer_links *links)
+{
+    uint64_t turns = 1 + links->links.count / UNUSED_PINGS_A_TURN;
+    return turns < UNUSED_PING_TURNS_MAX ? turns : UNUSED_PING_TURNS_MAX;
+}
+
+uint64_t peer_links_ping_ns_max(const struct peer_links *links)
+{
+    return turns_between_pings(links) * PING_NS;
+}
+
+static void note_response(struct peer_link *link)
+{
+    link->status.responded_ns = io_now_ns(link->links->shard->loop);
+    link->status.overdue_ns = link->status.responded_ns + PEER_LINK_RESPONSE_NS;
+}
+
 static void link_ready(struct peer_dial *dial)
 {
     struct peer_link *link = link_of(dial);
     struct broker_shard *shard = link->links->shard;
-    link->is_attached = true;
-    link->attached_ns = io_now_ns(shard->loop);
-    link->responded_ns = link->attached_ns; /* the hello */
+    link->status.attached_ns = io_now_ns(shard->loop);
+    note_response(link); /* the hello */
     link->ping_sent_ns = 0;
-    link->disk_answers = true;
+    link->status.disk_answers = true;
+    link->status.fitness = FITNESS_STARTING; /* until the first ping */
+    link->status.reached_count = 0;
+    link->status.is_gone = false;
+    link->status.is_attached = true;
     link->has_reported_votes = false;
     trace_info("Connected to broker %" PRIu32 " at %s:%u", link->broker_id, dial->host, dial->port);
     replica_peer_attach(shard->replicas, link->broker_id, dial->stream);
-    shard->hooks->peer_connected(shard, dial->stream);
+    if (is_on_shard_0(link->links)) {
+        shard->hooks->peer_connected(shard, link->broker_id);
+        for (uint32_t to = 1; to < shard->broker->shard_count; to++) {
+            post(link->links, to,
+                 (struct link_message){.broker_id = link->broker_id, .status = &link->status});
+        }
+    }
 }
 
 static void link_closed(struct peer_dial *dial, const char *reason, bool process_gone)
@@ -99,12 +171,15 @@ static void link_closed(struct peer_dial *dial, const char *reason, bool process
     struct peer_link *link = link_of(dial);
     struct broker_shard *shard = link->links->shard;
     link->was_handshake_slow = strcmp(reason, IO_REASON_HANDSHAKE_TIMEOUT) == 0;
-    if (link->is_attached) {
-        link->is_attached = false;
+    if (link->status.is_attached || link->status.attached_ns == 0) {
+        link->status.is_gone = process_gone; /* a later refusal may come from a firewall */
+    }
+    if (link->status.is_attached) {
+        link->status.is_attached = false;
         if (link->ping_sent_ns != 0) {
             peer_request_count(shard, PEER_PING_TYPE, false, link->ping_sent_ns);
         }
-        if (io_now_ns(shard->loop) - link->attached_ns >= HELD_NS) {
+        if (io_now_ns(shard->loop) - link->status.attached_ns >= HELD_NS) {
             link->backoff_ms = BACKOFF_MIN_MS;
         }
         trace_info("Connection to broker %" PRIu32 " at %s:%u ended: %s", link->broker_id,
@@ -114,7 +189,7 @@ static void link_closed(struct peer_dial *dial, const char *reason, bool process
         trace_debug("cannot reach broker %" PRIu32 " at %s:%u: %s", link->broker_id, dial->host,
                     dial->port, reason);
     }
-    if (!link->links->is_stopping) {
+    if (!link->links->is_stopping && !link->is_unused) {
         io_timer_start(shard->loop, &link->retry,
                        io_now_ns(shard->loop) + link->backoff_ms * 1000000ull);
         link->backoff_ms =
@@ -126,23 +201,46 @@ static void link_closed(struct peer_dial *dial, const char *reason, bool process
 
 static int16_t ping_version(const struct peer_link *link)
 {
-    int16_t version = PEER_PING_VERSION_MAX;
-    while (version > 0 && !peer_profile_serves(&link->dial.profile, PEER_PING_TYPE, version)) {
-        version--;
-    }
-    return version;
+    return peer_profile_highest(&link->dial.profile, PEER_PING_TYPE, PEER_PING_VERSION_MAX);
 }
 
 /* The broker has read its clock at some moment between the ping and its answer. */
 static void note_time(struct peer_link *link, const struct peer_ping_response *response)
 {
-    link->has_time = response->earliest_ms > 0 && response->earliest_ms <= response->latest_ms &&
-                     response->latest_ms <= INT64_MAX / 4;
-    if (link->has_time) {
+    bool has_time = response->earliest_ms > 0 && response->earliest_ms <= response->latest_ms &&
+                    response->latest_ms <= INT64_MAX / 4;
+    if (has_time) {
         int64_t sent_ms = (int64_t)(link->ping_sent_ns / AGE_CLOCK_NS_A_MS);
         int64_t now_ms = (int64_t)(io_clock_ns(link->links->shard->loop) / AGE_CLOCK_NS_A_MS);
-        link->lead = (struct time_range){response->earliest_ms - now_ms - 1,
-                                         response->latest_ms - sent_ms + 1};
+        link->status.earliest_lead_ms = response->earliest_ms - now_ms - 1;
+        link->status.latest_lead_ms = response->latest_ms - sent_ms + 1;
+    }
+    link->status.has_time = has_time;
+}
+
+/* Older brokers tell no fitness and no window, and count as fit. */
+static void note_fitness(struct peer_link *link, const struct peer_ping_response *response)
+{
+    struct broker_shard *shard = link->links->shard;
+    struct peer_status *status = &link->status;
+    enum fitness fitness = fitness_from_wire(response->fitness);
+    if (fitness != status->fitness) {
+        status->fitness_since_ns = io_now_ns(shard->loop);
+        status->fitness = (uint8_t)fitness;
+    }
+    status->disk_answers = response->disk_answers;
+    status->flush_ms = response->flush_ms;
+    status->nearest_ms = response->round_trip_ms;
+    status->round_trip_ms =
+        lasting_delay_add(&link->round_trip, io_clock_ns(shard->loop) - link->ping_sent_ns);
+    if (ping_version(link) >= 3) {
+        replica_peer_set_window(shard->replicas, link->broker_id, response->window_bytes);
+    }
+    status->reached_count = is_on_shard_0(link->links) ? (uint32_t)response->reached_count : 0;
+    if (status->reached_count > 0) {
+        size_t bytes = status->reached_count * sizeof status->reached[0];
+        status->reached =
+            memcpy(memory_reallocate(status->reached, bytes), response->reached, bytes);
     }
 }
 
@@ -151,18 +249,22 @@ static bool link_responded(struct peer_dial *dial, const uint8_t *frame, size_t 
     struct peer_link *link = link_of(dial);
     struct peer_ping_response response;
     struct wire_cursor cursor;
-    wire_cursor_init(&cursor, frame, length, NULL);
+    struct arena arena;
+    arena_init(&arena, sizeof(uint32_t) * 4 * CLUSTER_BROKERS_MAX);
+    wire_cursor_init(&cursor, frame, length, &arena);
     (void)wire_read_int32(&cursor); /* the correlation id, as there is one ping at a time */
     if (link->ping_sent_ns == 0 ||
         !peer_ping_response_decode(&response, ping_version(link), &cursor) ||
         !wire_expect_end(&cursor)) {
+        arena_free(&arena);
         return false;
     }
     peer_request_count(link->links->shard, PEER_PING_TYPE, true, link->ping_sent_ns);
     note_time(link, &response);
+    note_fitness(link, &response);
+    note_response(link);
+    arena_free(&arena);
     link->ping_sent_ns = 0;
-    link->responded_ns = io_now_ns(link->links->shard->loop);
-    link->disk_answers = response.disk_answers;
     link->has_reported_votes = true;
     link->replicas_without_vote = response.replicas_without_vote;
     if (response.generation > 0) {
@@ -192,18 +294,50 @@ static void look_at_way(struct peer_link *link)
 {
     uint64_t arrived = io_stream_way(link->dial.stream).arrived;
     if (arrived > link->way.arrived && arrived < link->way.end) {
-        link->responded_ns = io_now_ns(link->links->shard->loop);
+        note_response(link);
     }
     link->way.arrived = arrived;
+}
+
+static bool dials_all(const struct peer_links *links)
+{
+    return is_on_shard_0(links) || (links->shard->config->controller_count <= FEW_BROKERS &&
+                                    cluster_broker_count(links->shard->metadata) <= FEW_BROKERS);
+}
+
+/* Followers of one group keep a link to each other, which an election would have to wait for. */
+static void close_unused(struct peer_links *links)
+{
+    size_t position = 0;
+    struct peer_link *link = NULL;
+    replica_want_members(links->shard->replicas);
+    while ((link = map_next(&links->links, &position)) != NULL) {
+        link->is_unused =
+            !link->is_wanted && !replica_peer_is_in_use(links->shard->replicas, link->broker_id);
+        link->is_wanted = false;
+        if (link->is_unused) {
+            io_timer_stop(links->shard->loop, &link->retry);
+            peer_dial_close(&link->dial);
+        }
+    }
 }
 
 static void ping_due(struct io_timer *timer)
 {
     struct peer_links *links = container_of(timer, struct peer_links, ping);
+    bool pings_all = ++links->ping_turns % turns_between_pings(links) == 0;
+    if (links->ping_turns % SWEEP_TURNS == 0 && !dials_all(links)) {
+        close_unused(links);
+    }
     size_t position = 0;
     struct peer_link *link = NULL;
     while ((link = map_next(&links->links, &position)) != NULL) {
-        if (!link->is_attached) {
+        if (!link->status.is_attached) {
+            continue;
+        }
+        if (link->ping_sent_ns == 0 && !pings_all &&
+            !replica_peer_is_in_use(links->shard->replicas, link->broker_id)) {
+            link->status.overdue_ns = io_now_ns(links->shard->loop) + PEER_LINK_RESPONSE_NS;
             continue;
         }
         if (link->ping_sent_ns == 0) {
@@ -211,7 +345,7 @@ static void ping_due(struct io_timer *timer)
             continue;
         }
         look_at_way(link);
-        if (io_now_ns(links->shard->loop) - link->responded_ns >= SILENT_NS) {
+        if (io_now_ns(links->shard->loop) - link->status.responded_ns >= SILENT_NS) {
             peer_dial_give_up(&link->dial, "no answer", false);
         }
     }
@@ -229,6 +363,7 @@ static void peer_links_new(struct broker_shard *shard)
     struct peer_links *links = memory_allocate_zeroed(sizeof *links);
     links->shard = shard;
     map_init(&links->links);
+    map_init(&links->statuses);
     io_timer_init(&links->ping, ping_due);
     shard->links = links;
 }
@@ -238,6 +373,9 @@ static struct peer_link *link_add(struct peer_links *links, uint32_t broker_id)
     struct peer_link *link = memory_allocate_zeroed(sizeof *link);
     link->links = links;
     link->broker_id = broker_id;
+    link->status.broker_id = broker_id;
+    link->status.running_ns = io_now_ns(links->shard->loop);
+    link->status.responded_ns = io_now_ns(links->shard->loop);
     link->backoff_ms = BACKOFF_MIN_MS;
     io_timer_init(&link->retry, retry_due);
     peer_dial_init(&link->dial, links->shard, &link_handler);
@@ -257,9 +395,18 @@ static void ensure_link(struct peer_links *links, uint32_t broker_id)
     if (link == NULL) {
         link = link_add(links, broker_id);
     }
-    /* Dials again a link that is closed because its broker's address was unknown. */
+    link->is_wanted = true;
+    link->is_unused = false;
+    /* Dials again a link that was unused, or whose broker's address was unknown. */
     if (link->dial.state == PEER_DIAL_CLOSED && !io_timer_is_running(&link->retry)) {
         link_dial(link);
+    }
+}
+
+void peer_link_want(struct peer_links *links, uint32_t broker_id)
+{
+    if (!links->is_stopping && !is_on_shard_0(links) && broker_id != 0) {
+        ensure_link(links, broker_id);
     }
 }
 
@@ -327,11 +474,20 @@ void peer_links_update(struct peer_links *links)
     if (links->is_stopping) {
         return;
     }
+    size_t position = 0;
+    if (!dials_all(links)) {
+        const struct peer_link *link = NULL;
+        while ((link = map_next(&links->links, &position)) != NULL) {
+            if (link->is_wanted) {
+                ensure_link(links, link->broker_id);
+            }
+        }
+        return;
+    }
     const struct broker_config *config = links->shard->config;
     for (size_t i = 0; i < config->controller_count; i++) {
         ensure_link(links, config->controllers[i].id);
     }
-    size_t position = 0;
     const struct cluster_broker *broker = NULL;
     while ((broker = cluster_broker_next(links->shard->metadata, &position)) != NULL) {
         ensure_link(links, broker->id);
@@ -420,47 +576,73 @@ static void peer_links_free(struct broker_shard *shard)
 {
     struct peer_links *links = shard->links;
     require(peer_links_are_closed(shard));
+    size_t position = 0;
+    const struct peer_status *status = NULL;
+    while ((status = peer_links_next(links, &position)) != NULL) {
+        memory_free(status->reached);
+    }
+    map_free(&links->statuses);
     map_free_with_values(&links->links);
     memory_free(links);
 }
 
-bool peer_link_responds(const struct peer_links *links, uint32_t broker_id)
+struct peer_status *peer_links_next(const struct peer_links *links, size_t *position)
+{
+    struct peer_link *link = map_next(&links->links, position);
+    return link != NULL ? &link->status : NULL;
+}
+
+const struct peer_status *peer_link_status(const struct peer_links *links, uint32_t broker_id)
 {
     const struct peer_link *link = map_get(&links->links, broker_id);
-    return link != NULL && link->is_attached && link->disk_answers &&
-           io_now_ns(links->shard->loop) - link->responded_ns < PEER_LINK_RESPONSE_NS;
+    return link != NULL && (link->status.is_attached || is_on_shard_0(links))
+               ? &link->status
+               : map_get(&links->statuses, broker_id);
+}
+
+const struct peer_status *peer_link_status_of_shard_0(const struct peer_links *links,
+                                                      uint32_t broker_id)
+{
+    return is_on_shard_0(links) ? peer_link_status(links, broker_id)
+                                : map_get(&links->statuses, broker_id);
+}
+
+bool peer_link_responds(const struct peer_links *links, uint32_t broker_id)
+{
+    return peer_link_has_held(links, broker_id, 0);
 }
 
 bool peer_link_has_held(const struct peer_links *links, uint32_t broker_id, uint64_t time_ns)
 {
-    const struct peer_link *link = map_get(&links->links, broker_id);
-    return link != NULL && peer_link_responds(links, broker_id) &&
-           io_now_ns(links->shard->loop) - link->attached_ns >= time_ns;
+    const struct peer_status *status = peer_link_status(links, broker_id);
+    uint64_t now_ns = io_now_ns(links->shard->loop);
+    return status != NULL && status->is_attached && status->disk_answers &&
+           now_ns < status->overdue_ns && (time_ns == 0 || now_ns >= status->attached_ns + time_ns);
 }
 
 bool peer_link_votes(const struct peer_links *links, uint32_t broker_id, int32_t *without)
 {
     const struct peer_link *link = map_get(&links->links, broker_id);
-    bool is_reported = link != NULL && link->is_attached && link->has_reported_votes;
+    bool is_reported = link != NULL && link->status.is_attached && link->has_reported_votes;
     *without = is_reported ? link->replicas_without_vote : 0;
     return is_reported;
 }
 
 bool peer_link_time(const struct peer_links *links, uint32_t broker_id, struct time_range *time)
 {
-    const struct peer_link *link = map_get(&links->links, broker_id);
-    if (link == NULL || !link->has_time) {
+    const struct peer_status *status = peer_link_status_of_shard_0(links, broker_id);
+    if (status == NULL || !status->has_time) {
         return false;
     }
     int64_t now_ms = (int64_t)(io_now_ns(links->shard->loop) / AGE_CLOCK_NS_A_MS);
-    *time = (struct time_range){now_ms + link->lead.earliest_ms, now_ms + link->lead.latest_ms};
+    *time = (struct time_range){now_ms + status->earliest_lead_ms, now_ms + status->latest_lead_ms};
     return true;
 }
 
 bool peer_link_is_attached(const struct peer_links *links, uint32_t broker_id)
 {
-    const struct peer_link *link = map_get(&links->links, broker_id);
-    return link != NULL && link->is_attached;
+    const struct peer_status *status = peer_link_status(links, broker_id);
+    return status != NULL && status->is_attached;
 }
 
 const struct peer_profile *peer_link_profile(const struct peer_links *links, uint32_t broker_id)
@@ -477,23 +659,45 @@ static void send_frame(struct peer_link *link, struct buf *frame)
 
 bool peer_link_send(struct peer_links *links, uint32_t broker_id, struct buf *frame)
 {
-    struct peer_link *link = map_get(&links->links, broker_id);
-    if (link == NULL || !link->is_attached || !peer_dial_may_send(&link->dial, frame)) {
+    if (!peer_link_is_attached(links, broker_id)) {
         return false;
     }
-    send_frame(link, frame);
-    return true;
+    peer_link_want(links, broker_id);
+    struct peer_link *link = map_get(&links->links, broker_id);
+    if (link == NULL || !link->status.is_attached) {
+        peer_link_send_in_order(links, broker_id, frame);
+        return true;
+    }
+    bool is_served = peer_dial_may_send(&link->dial, frame);
+    if (is_served) {
+        send_frame(link, frame);
+    }
+    return is_served;
+}
+
+void peer_link_send_in_order(struct peer_links *links, uint32_t broker_id, struct buf *frame)
+{
+    if (links->is_stopping) {
+        return;
+    }
+    if (!is_on_shard_0(links)) {
+        post(links, 0,
+             (struct link_message){.broker_id = broker_id, .frame = buf_reference(frame)});
+        return;
+    }
+    size_t position = 0;
+    struct peer_link *link = NULL;
+    while ((link = map_next(&links->links, &position)) != NULL) {
+        if ((broker_id == 0 || broker_id == link->broker_id) && link->status.is_attached &&
+            peer_dial_may_send(&link->dial, frame)) {
+            send_frame(link, frame);
+        }
+    }
 }
 
 void peer_links_send(struct peer_links *links, struct buf *frame)
 {
-    size_t position = 0;
-    struct peer_link *link = NULL;
-    while ((link = map_next(&links->links, &position)) != NULL) {
-        if (link->is_attached && peer_dial_may_send(&link->dial, frame)) {
-            send_frame(link, frame);
-        }
-    }
+    peer_link_send_in_order(links, 0, frame);
 }
 
 bool peer_link_send_written(struct peer_links *links, uint32_t broker_id,

@@ -3,20 +3,23 @@
  * peer_link.h -- this shard's permanent connections to the other brokers, one for each.  The
  * replica manager sends its frames over them, and leaders are announced over them.
  *
- * A link exists to each broker in the controllers list and to each registered broker.  While the
- * metadata is unknown there is also one to each broker that has stated its address, or was named as
- * the controller leader: a new broker knows few others, and must answer those that bring the
- * metadata.  Later, brokers whose Raft groups send to this one keep such a link.  Such a broker may
- * have registered while this one was away, and may lead the controller group: then only that broker
- * can send the missing metadata, and only if it gets answers.  A broken link is dialled again after
- * 50 ms, then after twice as long each time, up to a second.
+ * Shard 0 has a link to each broker in the controllers list and to each registered broker.  While
+ * the metadata is unknown there is also one to each broker that has stated its address, or was
+ * named as the controller leader: a new broker knows few others, and must answer those that bring
+ * the metadata.  Later, brokers whose Raft groups send to this one keep such a link.  Such a broker
+ * may have registered while this one was away, and may lead the controller group: then only that
+ * broker can send the missing metadata, and only if it gets answers.  A broken link is dialled
+ * again after 50 ms, then after twice as long each time, up to a second.
+ *
+ * The other shards have links only to the brokers with which they share a Raft group, or to which
+ * they have lately sent a request.  For all others they rely on the link of shard 0.
  *
  * An open connection proves only that the kernel at its other end runs.  So every link sends
- * PeerPing twice a second.  A broker counts as down while it has not answered for
- * PEER_LINK_RESPONSE_NS, or reports that its disk hangs.  After ten seconds without a response the
- * link closes the connection and dials again: TCP may take a minute to resume after a network
- * failure, and two minutes to notice that a host has lost power.  While a ping waits behind earlier
- * bytes, and these arrive, that counts as a response.
+ * PeerPing twice a second, an unused one in a large cluster less often.  A broker counts as down
+ * while it has not answered for PEER_LINK_RESPONSE_NS, or reports that its disk hangs.  After ten
+ * seconds without a response the link closes the connection and dials again: TCP may take a minute
+ * to resume after a network failure, and two minutes to notice that a host has lost power.  While a
+ * ping waits behind earlier bytes, and these arrive, that counts as a response.
  *
  * Locality: one set for each shard.
  */
@@ -26,6 +29,7 @@
 #include "base/buf.h"
 #include "base/uuid.h"
 #include "broker/peer/peer_request_frame.h"
+#include "broker/state/fitness.h"
 #include "broker/state/shard_service.h"
 #include "broker/state/steady_clock.h"
 #include "cluster/cluster.h"
@@ -38,7 +42,43 @@
 struct peer_links;
 struct peer_profile;
 
+/* The news that a link has of its broker.  Only the link's shard writes it; other shards may read
+ * the atomic fields. */
+struct peer_status {
+    uint32_t broker_id;
+    _Atomic bool is_attached;
+    _Atomic bool is_gone; /* the connection ended in a way that shows the end of the process */
+    _Atomic bool is_reached_by_others; /* although not from here (peer_mesh.h) */
+    _Atomic bool disk_answers;
+    _Atomic bool has_time;
+    _Atomic uint8_t fitness; /* enum fitness */
+    _Atomic uint32_t flush_ms;
+    _Atomic uint32_t nearest_ms; /* the round trip to its nearest peer */
+    _Atomic uint64_t fitness_since_ns;
+    _Atomic uint64_t attached_ns;
+    _Atomic uint64_t overdue_ns;      /* from then on the broker counts as down */
+    _Atomic int64_t earliest_lead_ms; /* of the broker's time over the monotonic clock here */
+    _Atomic int64_t latest_lead_ms;
+    uint64_t responded_ns;    /* or else the time at which the link was made */
+    uint64_t running_ns;      /* the last time at which the broker may have served */
+    uint64_t broken_since_ns; /* with is_reached_by_others */
+    uint32_t round_trip_ms;   /* lasting */
+    uint32_t reached_count;   /* only on shard 0, as the next */
+    uint32_t *reached;        /* the brokers that answer this broker */
+};
+
 extern const struct shard_service peer_link_service;
+
+/* Dials a broker that this shard needs now. */
+void peer_link_want(struct peer_links *links, uint32_t broker_id);
+/* Returns the news of this shard's link if that is attached, else of shard 0's; NULL: none. */
+const struct peer_status *peer_link_status(const struct peer_links *links, uint32_t broker_id);
+const struct peer_status *peer_link_status_of_shard_0(const struct peer_links *links,
+                                                      uint32_t broker_id);
+/* Iterates over this shard's own links, from position 0. */
+struct peer_status *peer_links_next(const struct peer_links *links, size_t *position);
+/* Returns the longest time between two pings of a link. */
+uint64_t peer_links_ping_ns_max(const struct peer_links *links);
 
 /* Dials the brokers that have no link yet: at the start, and after a broker has registered. */
 void peer_links_update(struct peer_links *links);
@@ -78,7 +118,10 @@ const struct peer_profile *peer_link_profile(const struct peer_links *links, uin
 /* Queues a complete frame for one broker.  Returns false when the link is not attached, or the
  * broker does not serve the request. */
 bool peer_link_send(struct peer_links *links, uint32_t broker_id, struct buf *frame);
-/* Queues a complete frame on every attached link whose broker serves the request. */
+/* Queues a complete frame on the link of shard 0, where it keeps its order with those for all
+ * brokers.  broker_id 0: all. */
+void peer_link_send_in_order(struct peer_links *links, uint32_t broker_id, struct buf *frame);
+/* Queues a complete frame for every attached broker that serves the request. */
 void peer_links_send(struct peer_links *links, struct buf *frame);
 /* Complete and send a request that peer_request_frame_begin() has started. */
 bool peer_link_send_written(struct peer_links *links, uint32_t broker_id,

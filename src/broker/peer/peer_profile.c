@@ -158,6 +158,15 @@ bool peer_profile_serves(const struct peer_profile *profile, int16_t type, int16
     return false;
 }
 
+int16_t peer_profile_highest(const struct peer_profile *profile, int16_t type, int16_t version_max)
+{
+    int16_t version = version_max;
+    while (version > 0 && !peer_profile_serves(profile, type, version)) {
+        version--;
+    }
+    return version;
+}
+
 void peer_profile_explain_too_old(char *text, size_t size, const char *feature, int16_t level)
 {
     snprintf(text, size,

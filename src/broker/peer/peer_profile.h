@@ -61,6 +61,9 @@ bool peer_profile_read(struct peer_profile *profile, struct wire_cursor *cursor)
 /* Returns true when the broker takes this version of a request, directly or inside Forward. */
 bool peer_profile_serves(const struct peer_profile *profile, int16_t type, int16_t version);
 
+/* Returns the highest version up to version_max that the broker takes, or else 0. */
+int16_t peer_profile_highest(const struct peer_profile *profile, int16_t type, int16_t version_max);
+
 /* Writes the reason with which a broker ends whose build does not support this level. */
 void peer_profile_explain_too_old(char *text, size_t size, const char *feature, int16_t level);
 

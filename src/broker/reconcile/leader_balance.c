@@ -12,6 +12,7 @@
 #include "base/memory.h"
 #include "base/task.h"
 #include "base/trace.h"
+#include "broker/peer/live_brokers.h"
 #include "broker/peer/peer_link.h"
 #include "broker/reconcile/leader_transfer.h"
 #include "broker/state/broker_process.h"
@@ -46,8 +47,7 @@ static uint32_t better_leader(const struct broker_shard *shard, const struct rep
         return 0;
     }
     uint32_t preferred = cluster_partition_preferred_leader(&topic->partitions[number]);
-    const struct cluster_broker *broker = cluster_broker_find(shard->metadata, preferred);
-    if (preferred == shard->broker_id || broker == NULL || broker->is_leaving ||
+    if (preferred == shard->broker_id || broker_fitness(shard, preferred) != FITNESS_FIT ||
         !peer_link_has_held(shard->links, preferred, delay_ns(shard))) {
         return 0;
     }

@@ -4,6 +4,7 @@
  */
 #include "broker/reconcile/vote_census.h"
 
+#include "base/array.h"
 #include "base/assert.h"
 #include "broker/controller/controller_members.h"
 #include "broker/peer/live_brokers.h"
@@ -16,7 +17,10 @@
 #include <stdio.h>
 #include <string.h>
 
-enum vote_state { VOTES, IS_CLOSED, IS_FILLING, IS_UNHEARD, IS_LOST };
+/* After the metadata is loaded, leaders have announced their groups within this time. */
+#define ANNOUNCED_NS 2000000000ULL
+
+enum vote_state { VOTES, IS_BEHIND, IS_CLOSED, IS_FILLING, IS_UNHEARD, IS_LOST };
 
 /* ---- Partitions ---- */
 
@@ -97,24 +101,51 @@ static enum vote_state state_in_move(const struct broker_shard *shard,
     return is_filling ? IS_FILLING : VOTES;
 }
 
+/* Waiting does not help a group without a leader: the next broker may have to be started first. */
+static bool is_behind(const struct broker_shard *shard, uint64_t raft_group_id,
+                      struct vote_census_start *start)
+{
+    const struct replica_group *group = replica_group_find(shard->replicas, raft_group_id);
+    if (group == NULL || map_get(&start->behind, raft_group_id) == NULL) {
+        return false;
+    }
+    if (replica_leadership(group).leader == 0) {
+        return io_now_ns(shard->loop) < shard->metadata_loaded_ns + ANNOUNCED_NS;
+    }
+    const struct leader_in_sync in_sync = leader_table_in_sync(shard->leaders, raft_group_id);
+    if (!array_has_id(in_sync.broker_ids, in_sync.count, shard->broker_id) ||
+        !replica_group_has_reached_term(group)) {
+        return true;
+    }
+    (void)map_take(&start->behind, raft_group_id);
+    return false;
+}
+
 static void count(struct vote_census *census, enum vote_state state)
 {
     census->replicas++;
     census->closed += state == IS_CLOSED ? 1 : 0;
     census->filling += state == IS_FILLING ? 1 : 0;
     census->unheard += state == IS_UNHEARD ? 1 : 0;
+    census->behind += state == IS_BEHIND ? 1 : 0;
     census->lost += state == IS_LOST ? 1 : 0;
+}
+
+static bool is_on_shard(const struct broker_shard *shard, const struct cluster_partition *partition,
+                        uint32_t *position)
+{
+    return replica_shard_of_group(partition->raft_group_id, shard->broker->shard_count) ==
+               broker_shard_id(shard) &&
+           cluster_partition_find_replica(partition, shard->broker_id, position);
 }
 
 static void count_partition(struct vote_census *census, const struct broker_shard *shard,
                             const struct cluster_topic *topic, uint32_t number,
-                            const struct vote_census_start *start)
+                            struct vote_census_start *start)
 {
     const struct cluster_partition *partition = &topic->partitions[number];
     uint32_t position = 0;
-    if (replica_shard_of_group(partition->raft_group_id, shard->broker->shard_count) !=
-            broker_shard_id(shard) ||
-        !cluster_partition_find_replica(partition, shard->broker_id, &position)) {
+    if (!is_on_shard(shard, partition, &position)) {
         return;
     }
     bool is_settled = partition->states[position] == CLUSTER_REPLICA_SETTLED;
@@ -126,6 +157,8 @@ static void count_partition(struct vote_census *census, const struct broker_shar
     }
     if (partition->replica_count == 1) {
         state = state_alone(shard, partition->raft_group_id, state);
+    } else if (state == VOTES && is_behind(shard, partition->raft_group_id, start)) {
+        state = IS_BEHIND;
     }
     if (state == IS_LOST && census->lost == 0) {
         memcpy(census->lost_topic, topic->name, topic->name_length + 1);
@@ -139,33 +172,25 @@ static void count_partition(struct vote_census *census, const struct broker_shar
 
 /* ---- The replica of the controller group ---- */
 
-static uint32_t voters_wanted(const struct cluster_metadata *metadata)
-{
-    const struct cluster_broker *broker = NULL;
-    size_t position = 0;
-    uint32_t staying = 0;
-    while ((broker = cluster_broker_next(metadata, &position)) != NULL) {
-        staying += broker->is_leaving ? 0 : 1;
-    }
-    return controller_members_voters_wanted(staying);
-}
-
 bool vote_census_awaits_controller(const struct cluster_metadata *metadata,
                                    const struct replica_group_view *view, uint32_t broker_id,
                                    bool is_joining)
 {
     const struct cluster_broker *broker = cluster_broker_find(metadata, broker_id);
+    uint32_t voters[RAFT_MEMBERS_MAX];
     uint32_t others = 0;
     for (uint32_t i = 0; i < view->member_count; i++) {
+        voters[others] = view->members[i].node_id;
         others += view->members[i].is_voter && view->members[i].node_id != broker_id ? 1 : 0;
     }
     bool is_voter = member_role_of(view, broker_id, NULL) == MEMBER_VOTER;
     if ((is_voter && !is_joining) || broker == NULL || broker->is_leaving) {
         return false;
     }
-    uint32_t wanted = voters_wanted(metadata);
+    uint32_t wanted = controller_members_voters_wanted(metadata, 0);
     bool may_last = others + 1 >= wanted || (others + 1) % 2 == 1;
-    return others < wanted && may_last;
+    return others < wanted && may_last &&
+           controller_members_rack_has_room(metadata, voters, others, wanted, broker_id);
 }
 
 static enum vote_state controller_state(const struct broker_shard *shard)
@@ -193,16 +218,17 @@ void vote_census_begin(struct vote_census_start *start, const struct broker_shar
         for (uint32_t i = 0; i < topic->partition_count; i++) {
             const struct cluster_partition *partition = &topic->partitions[i];
             uint32_t place = 0;
-            if (cluster_partition_find_replica(partition, shard->broker_id, &place) &&
-                partition->states[place] != CLUSTER_REPLICA_SETTLED) {
-                (void)map_put(&start->moving, partition->raft_group_id, start);
+            if (is_on_shard(shard, partition, &place) && partition->replica_count > 1) {
+                bool is_settled = partition->states[place] == CLUSTER_REPLICA_SETTLED;
+                (void)map_put(is_settled ? &start->behind : &start->moving,
+                              partition->raft_group_id, start);
             }
         }
     }
 }
 
 void vote_census_add(struct vote_census *census, const struct broker_shard *shard,
-                     const struct vote_census_start *start)
+                     struct vote_census_start *start)
 {
     require(shard->metadata_is_loaded);
     const struct cluster_topic *topic = NULL;
@@ -226,6 +252,13 @@ void vote_census_text(const struct vote_census *census, char *text, size_t size)
 {
     uint32_t without = vote_census_without(census);
     text[0] = '\0';
+    if (without == 0 && census->behind > 0) {
+        snprintf(text, size,
+                 "%" PRIu32 " of %" PRIu32
+                 " replicas have not caught up since the start (%s-%" PRIu32 "%s)",
+                 census->behind, census->replicas, census->topic, census->partition,
+                 census->behind > 1 ? " among them" : "");
+    }
     if (without == 0) {
         return;
     }

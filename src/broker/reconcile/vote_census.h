@@ -10,6 +10,9 @@
  * started, which may have lost its vote with its disk, and a lost one that is to be removed, which
  * nobody fills again.
  *
+ * A replica with a vote is behind until its leader first counts it as in sync.  Later lag does not
+ * count, so that it takes no serving broker out of a load balancer.
+ *
  * Locality: the shard whose replicas are counted.
  */
 #ifndef BROKER_RECONCILE_VOTE_CENSUS_H
@@ -31,7 +34,9 @@ struct vote_census {
     uint32_t closed;  /* their logs are being opened or cannot be read */
     uint32_t filling; /* they started empty and are being filled */
     uint32_t unheard; /* they have not heard from their leader yet */
-    /* The first partition among these; topic "": none. */
+    /* Replicas with a vote that have not been in sync since this process started. */
+    uint32_t behind;
+    /* The first partition among all these; topic "": none. */
     char topic[CLUSTER_TOPIC_NAME_BYTES_MAX + 1];
     uint32_t partition;
     /* Replicas that started empty while no other broker has one: waiting does not help. */
@@ -43,13 +48,14 @@ struct vote_census {
 /* The metadata of a shard when this process loaded it; zeroed until then. */
 struct vote_census_start {
     uint64_t first_new_group_id; /* newer partitions do not count while they start */
+    struct map behind;           /* groups whose replica here has not been in sync since */
     struct map moving; /* groups in which a reassignment added or removed a replica here */
 };
 
 void vote_census_begin(struct vote_census_start *start, const struct broker_shard *shard);
 /* Adds the replicas of this shard, whose metadata must be loaded. */
 void vote_census_add(struct vote_census *census, const struct broker_shard *shard,
-                     const struct vote_census_start *start);
+                     struct vote_census_start *start);
 /* Returns true when an empty replica that a reassignment adds or removes, at this position, counts
  * as missing.  was_there: the replica existed before this process started. */
 bool vote_census_awaits_move(const struct cluster_partition *partition, uint32_t position,
@@ -62,7 +68,7 @@ bool vote_census_awaits_controller(const struct cluster_metadata *metadata,
                                    bool is_joining);
 /* Returns the number of replicas without a vote. */
 uint32_t vote_census_without(const struct vote_census *census);
-/* Writes the missing votes as a text for operators; "" when there are none. */
+/* Writes the missing votes, or else the lag, as a text for operators; "" when there is neither. */
 void vote_census_text(const struct vote_census *census, char *text, size_t size);
 
 #endif

@@ -63,6 +63,17 @@ int32_t vote_watch_without(const struct broker_shard *shard)
     return known == shard->broker->shard_count ? (int32_t)without : VOTES_UNKNOWN;
 }
 
+bool vote_watch_has_caught_up(const struct broker_shard *shard)
+{
+    for (uint32_t i = 0; i < shard->broker->shard_count; i++) {
+        if (counter_read(&shard->broker->vote_watches[i]->is_known) == 0 ||
+            counter_read(&shard->broker->shard_states[i].stats.replicas_catching_up) > 0) {
+            return false;
+        }
+    }
+    return true;
+}
+
 /* ---- Log lines ---- */
 
 struct sentence {
@@ -164,14 +175,15 @@ static void count_own(struct vote_watch *watch)
     bool is_known = vote_watch_count(shard, &census);
     uint32_t without = vote_census_without(&census);
     counter_set(&watch->without, without);
+    counter_set(&shard->stats.replicas_catching_up, census.behind);
     counter_set(&watch->is_known, is_known);
     if (census.filling > 0) {
         reconciler_hurry(
             shard->reconciler); /* starts the replicas, which then ask for their votes */
     }
     log_lost(watch, &census);
-    watch->count_again_ns =
-        io_now_ns(shard->loop) + (is_known && without == 0 ? COUNT_NS : COUNT_AGAIN_NS);
+    watch->count_again_ns = io_now_ns(shard->loop) +
+                            (is_known && without + census.behind == 0 ? COUNT_NS : COUNT_AGAIN_NS);
 }
 
 static void look_due(struct broker_shard *shard)
@@ -192,12 +204,14 @@ static void vote_watch_new(struct broker_shard *shard)
     struct vote_watch *watch = memory_allocate_zeroed(sizeof *watch);
     watch->shard = shard;
     map_init(&watch->start.moving);
+    map_init(&watch->start.behind);
     shard->broker->vote_watches[broker_shard_id(shard)] = watch;
 }
 
 static void vote_watch_free(struct broker_shard *shard)
 {
     map_free(&watch_of(shard)->start.moving);
+    map_free(&watch_of(shard)->start.behind);
     memory_free(watch_of(shard));
     shard->broker->vote_watches[broker_shard_id(shard)] = NULL;
 }

@@ -25,5 +25,7 @@ bool vote_watch_count(struct broker_shard *shard, struct vote_census *census);
 /* Returns how many replicas of this broker had no vote at the last count, over all shards, or
  * VOTES_UNKNOWN.  Any thread. */
 int32_t vote_watch_without(const struct broker_shard *shard);
+/* Returns true when all replicas of this broker have been in sync since its start. */
+bool vote_watch_has_caught_up(const struct broker_shard *shard);
 
 #endif

@@ -211,7 +211,7 @@ static void report_continue(struct broker_shard *shard, const void *data)
     memory_free(report);
 }
 
-static void copy_replica(struct report *report, const struct partition *partition,
+static void copy_replica(struct report *report, struct partition *partition,
                          const struct partition_view *replica)
 {
     struct survey_broker_response_shard *response = &report->part->response;
@@ -232,6 +232,7 @@ static void copy_replica(struct report *report, const struct partition *partitio
         .records_in = (int64_t)replica->traffic.records_in,
         .bytes_in = (int64_t)replica->traffic.bytes_in,
         .bytes_out = (int64_t)replica->traffic.bytes_out,
+        .load = (int64_t)partition_load(partition),
     };
     if (replica->is_internal) {
         array_reserve(report->coordinators, report->coordinator_capacity,
@@ -240,7 +241,7 @@ static void copy_replica(struct report *report, const struct partition *partitio
     }
 }
 
-static void perform(struct scatter_part *part)
+static void begin_report(struct scatter_part *part, bool has_groups)
 {
     struct broker_shard *shard = part->call.shard;
     /* Outside the request's budget: a broker that is short of memory must still report. */
@@ -257,17 +258,33 @@ static void perform(struct scatter_part *part)
         .replicas = allocate_rows(report, shard->partitions.count * sizeof *response->replicas),
     };
     size_t position = 0;
-    const struct partition *partition = NULL;
+    struct partition *partition = NULL;
     while ((partition = map_next(&shard->partitions, &position)) != NULL) {
         struct partition_view replica;
         if (partition_view(partition, &replica)) {
             copy_replica(report, partition, &replica);
         }
     }
+    report->coordinator_count = has_groups ? report->coordinator_count : 0;
     report_continue(shard, &report);
 }
 
+static void report_all(struct scatter_part *part)
+{
+    begin_report(part, true);
+}
+
+static void report_replicas(struct scatter_part *part)
+{
+    begin_report(part, false);
+}
+
+const struct scatter_type replica_report_scatter_type = {
+    .perform_part = report_replicas,
+    .part_bytes = sizeof(struct broker_report_part),
+};
+
 const struct scatter_type broker_report_scatter_type = {
-    .perform_part = perform,
+    .perform_part = report_all,
     .part_bytes = sizeof(struct broker_report_part),
 };

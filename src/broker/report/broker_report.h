@@ -21,6 +21,9 @@ struct broker_report_part {
  */
 extern const struct scatter_type broker_report_scatter_type;
 
+/* Lists only the replicas. */
+extern const struct scatter_type replica_report_scatter_type;
+
 struct lag_item {
     struct scatter_item head;
     const struct measure_lag_request_place *requested;

@@ -227,7 +227,7 @@ void leader_table_withdraw(struct broker_shard *shard, uint64_t raft_group_id)
     }
 }
 
-void leader_feed_announce(struct leader_feed *feed, struct io_stream *stream)
+void leader_feed_announce(struct leader_feed *feed, uint32_t broker_id)
 {
     struct leader_news *news = memory_allocate(ANNOUNCED_AT_ONCE_MAX * sizeof *news);
     struct replica_group *group = NULL;
@@ -239,16 +239,19 @@ void leader_feed_announce(struct leader_feed *feed, struct io_stream *stream)
             struct applier_leadership leadership = replica_leadership(group);
             if (leadership.leader == feed->shard->broker_id) {
                 uint64_t raft_group_id = replica_group_id(group);
-                news[count++] = (struct leader_news){
-                    .raft_group_id = raft_group_id,
-                    .term = leadership.term,
-                    .leader = leadership.leader,
-                    .in_sync = leader_table_in_sync(feed->shard->leaders, raft_group_id)};
+                news[count++] = (struct leader_news){.raft_group_id = raft_group_id,
+                                                     .term = leadership.term,
+                                                     .leader = leadership.leader,
+                                                     .in_sync = in_sync_now(feed->shard, group)};
+                if (news[count - 1].in_sync.count > 0 &&
+                    !is_announced(feed->shard->leaders, &news[count - 1])) {
+                    add(feed, &news[count - 1]); /* or the next change might seem to be none */
+                }
             }
         }
         if (count == ANNOUNCED_AT_ONCE_MAX || (group == NULL && count > 0)) {
             struct buf *frame = announcement(news, count);
-            io_stream_send(stream, (struct buf_slice){frame, frame->data, frame->length_bytes});
+            peer_link_send_in_order(feed->shard->links, broker_id, frame);
             buf_release(frame);
             count = 0;
         }

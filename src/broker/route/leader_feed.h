@@ -23,7 +23,7 @@ struct leader_feed;
 extern const struct shard_service leader_feed_service;
 
 /* Announces all groups that this shard leads to a broker that has just connected. */
-void leader_feed_announce(struct leader_feed *feed, struct io_stream *stream);
+void leader_feed_announce(struct leader_feed *feed, uint32_t broker_id);
 
 struct leader_news {
     uint64_t raft_group_id;

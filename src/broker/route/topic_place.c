@@ -102,7 +102,12 @@ struct topic_place_leader topic_place_leader(const struct broker_shard *shard,
     }
     /* Reports no leader while the leader's process is down: clients then ask again soon instead of
      * connecting to it. */
-    bool is_reachable = leader != 0 && broker_is_live(shard, leader);
+    bool is_reachable = leader != 0 && broker_is_running(shard, leader);
+    if (leader == 0) { /* perhaps only the replica here has lost it, with its link */
+        leader = leader_table_last(shard->leaders, raft_group_id, &term);
+        is_reachable =
+            leader != 0 && !broker_is_live(shard, leader) && broker_is_running(shard, leader);
+    }
     return (struct topic_place_leader){is_reachable ? (int32_t)leader : -1, (int32_t)term};
 }
 

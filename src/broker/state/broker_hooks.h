@@ -19,7 +19,6 @@ struct broker_shard;
 struct call_registry_request;
 struct call_registry_response;
 struct cluster_change;
-struct io_stream;
 struct leader_call_batch;
 struct partition_feature;
 struct request;
@@ -40,8 +39,8 @@ struct broker_hooks {
     void (*dispatch_request)(struct request *request);
     /* The shard has rules of fault injection: call the handler under them. */
     void (*run_with_faults)(struct request *request);
-    /* A link to another broker is ready to be used. */
-    void (*peer_connected)(struct broker_shard *shard, struct io_stream *stream);
+    /* Shard 0 has a new connection to a broker.  Called on every shard. */
+    void (*peer_connected)(struct broker_shard *shard, uint32_t broker_id);
     /* A group has a new leader, or a new term.  Called on every shard. */
     void (*leader_changed)(struct broker_shard *shard, uint64_t raft_group_id, uint32_t leader);
     /* This shard's metadata changed by one record, or as a whole by a snapshot (change NULL). */

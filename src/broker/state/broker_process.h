@@ -47,6 +47,9 @@ struct broker {
     struct certificate_watch *certificates;
     struct admission *admission; /* limits of connections */
     struct quota_ledger *quota_ledger;
+    struct shared_limit memory[MEMORY_USE_COUNT];
+    _Atomic uint32_t fetch_session_count;
+    _Atomic uint64_t learner_due_ns; /* of catch_up_bytes_per_second (replica.h) */
     struct budget request_pool;      /* for the requests of all clients */
     struct io_store *store;          /* NULL: no archive_url */
     struct budget archive_memory[2]; /* by enum archive_use */
@@ -63,7 +66,9 @@ struct broker {
     /* A replica joins groups with a lower id instead of founding them (data_directory.h).  Shard 0
      * writes this. */
     _Atomic uint64_t first_founded_group_id;
-    _Atomic uint64_t generation; /* of the data directory, durable; shard 0 writes this */
+    _Atomic uint64_t generation;   /* of the data directory, durable; shard 0 writes this */
+    _Atomic bool lacks_controller; /* shard 0 writes this */
+    _Atomic uint8_t fitness;       /* enum fitness; shard 0 writes this */
     _Atomic uint32_t shards_with_hung_disk; /* disk_probe.h */
 
     /* The admin port's worker for faults owns these, and gives each shard the first two: */

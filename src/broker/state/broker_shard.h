@@ -13,8 +13,10 @@
 #define BROKER_STATE_BROKER_SHARD_H
 
 #include "base/map.h"
+#include "base/shared_limit.h"
 #include "base/uuid.h"
 #include "broker/config/config.h"
+#include "broker/config/memory_budget.h"
 #include "broker/state/age_clock.h"
 #include "broker/state/broker_stats.h"
 #include "broker/state/effective_config.h"
@@ -70,7 +72,9 @@ struct broker_shard {
     uint32_t held_requests;       /* requests that wait before they begin (request_dispatch.c) */
     uint32_t controller_requests; /* requests for the controller leader that run here */
     struct budget *request_pool;  /* of the process (connection/request.h); NULL: none */
-    uint32_t assignor_jobs;       /* on the compute thread (coordinator/group_host.c) */
+    struct shared_limit *memory;  /* of the process, by enum memory_use; NULL: no limits */
+    struct limit_account producer_memory;
+    uint32_t assignor_jobs;               /* on the compute thread (coordinator/group_host.c) */
     struct pattern_job *last_pattern_job; /* the end of its queue; NULL: none runs */
 
     /* The state of the services (shard_service.h): */
@@ -78,6 +82,7 @@ struct broker_shard {
     struct age_clock age_clock;
     struct steady_clock steady_clock;
     struct disk_space *disk_space;
+    struct disk_probe *disk_probe;
     struct io_store_client *store;   /* NULL: no archive (archive_store.h) */
     struct peer_links *links;        /* connections to the other brokers */
     struct leader_feed *leader_feed; /* leader changes to announce */
@@ -99,6 +104,7 @@ struct broker_shard {
     struct producer_id_pool producer_ids;
     struct reconciler *reconciler;
     struct leader_balance *leader_balance;
+    struct leader_drain *leader_drain;
     struct repairs *repairs;
     struct backup_pins *backup_pins; /* NULL until a back-up has called */
     /* On shard 0 only, else NULL: */
@@ -112,6 +118,8 @@ struct broker_shard {
     struct peer_presence *presence; /* brokers connected to this one */
     struct raft_group_flows *flows;
     struct registration *registration;
+    struct fitness_watch *fitness_watch;
+    struct balancer *balancer;
     struct backup_keeper *backup_keeper; /* NULL without an archive */
 
     /* Fault injection; the admin port sets both (admin/api/faults.h): */
@@ -136,6 +144,12 @@ struct broker_shard {
 
 uint32_t broker_shard_count(const struct broker *broker);
 struct broker_shard *broker_shard_at(struct broker *broker, uint32_t position);
+
+static inline struct shared_limit *broker_memory_limit(const struct broker_shard *state,
+                                                       enum memory_use use)
+{
+    return state->memory != NULL ? &state->memory[use] : NULL;
+}
 
 static inline uint32_t broker_shard_id(const struct broker_shard *state)
 {

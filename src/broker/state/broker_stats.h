@@ -73,6 +73,12 @@ struct broker_stats {
     struct counter inter_broker_unauthorized;
     struct counter inter_broker_handled;
     struct counter shards_short_of_space;
+    struct counter lasting_flush_ms;     /* see disk_probe.h */
+    struct counter append_senders;       /* leaders that send to this shard */
+    struct counter replicas_catching_up; /* since the start (vote_census.h) */
+    struct counter is_unfit;             /* on shard 0 */
+    struct counter producers_expired_early;
+    struct counter balance_moves;
     struct counter shards_with_hung_disk;
     struct counter partition_open_transactions; /* as last counted, like the next two */
     struct counter partition_aborted_transactions;

@@ -16,9 +16,10 @@
 
 #include <stdint.h>
 
-#define GENERATIONS_MAX 16 /* as many brokers as can follow the controller log */
+#define GENERATIONS_MAX 16 /* as many as fit a record of the commit checkpoint */
 
 struct generations {
+    uint32_t own_id; /* of more brokers, this one remembers those with the next ids */
     uint32_t count;
     struct generation {
         uint32_t broker_id;

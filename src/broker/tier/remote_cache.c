@@ -607,8 +607,10 @@ static struct remote_cache *cache_of(struct broker_shard *shard)
     if (shard->remote_cache == NULL) {
         struct remote_cache *cache = memory_allocate_zeroed(sizeof *cache);
         cache->shard = shard;
-        cache->bytes_max =
-            archive_memory_limit(shard, ARCHIVE_READ) / broker_shard_count(shard->broker);
+        /* A sixteenth would leave a single reader no read-ahead.  archive_buf_new() bounds the sum.
+         */
+        uint32_t shards = broker_shard_count(shard->broker);
+        cache->bytes_max = archive_memory_limit(shard, ARCHIVE_READ) / (shards < 4 ? shards : 4);
         map_init(&cache->objects);
         list_init(&cache->queued);
         list_init(&cache->passed);

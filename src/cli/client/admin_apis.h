@@ -53,6 +53,8 @@
     X(offset_delete, OFFSET_DELETE_TYPE, 0) \
     X(offset_fetch, OFFSET_FETCH_TYPE, 7) \
     X(produce, PRODUCE_TYPE, 9) \
+    X(balance_cluster, BALANCE_CLUSTER_TYPE, 0) \
+    X(drain_broker, DRAIN_BROKER_TYPE, 0) \
     X(recommission_broker, RECOMMISSION_BROKER_TYPE, 0) \
     X(restore_metadata, RESTORE_METADATA_TYPE, 0) \
     X(restore_schemas, RESTORE_SCHEMAS_TYPE, 0) \

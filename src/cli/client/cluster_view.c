@@ -83,3 +83,14 @@ json_t *cluster_view_broker(const json_t *view, long long broker_id)
     }
     return NULL;
 }
+
+bool cluster_view_take_broker_id(const struct tool_options *options, const char *command,
+                                 int64_t *broker_id)
+{
+    const char *text = tool_positional(options, 0);
+    if (text == NULL) {
+        (void)tool_usage("cluster %s needs the id of a broker", command);
+        return false;
+    }
+    return tool_parse_number("the broker's id", text, 1, INT32_MAX, broker_id);
+}

@@ -18,4 +18,8 @@ json_t *cluster_view(const struct tool_options *options, struct admin_http_error
  * Returns NULL when the view is NULL or has no such broker. */
 json_t *cluster_view_broker(const json_t *view, long long broker_id);
 
+/* Reads the broker that `flotilla cluster COMMAND` names.  Returns false after a message. */
+bool cluster_view_take_broker_id(const struct tool_options *options, const char *command,
+                                 int64_t *broker_id);
+
 #endif

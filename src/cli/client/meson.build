@@ -12,6 +12,7 @@ cli_client_sources = files(
   'client_tls.c',
   'cluster_view.c',
   'configs.c',
+  'controller_call.c',
   'coordinators.c',
   'delivery.c',
   'direct_producer.c',

@@ -7,28 +7,30 @@
  * the next run makes a new plan from the present state.
  */
 #include "cli/client/cluster_view.h"
+#include "cli/client/kafka_exchange.h"
 #include "cli/client/reassignment.h"
-#include "cli/command/balance.h"
 #include "cli/command/command_table.h"
+#include "cli/command/replica_plan.h"
 #include "cli/tool/output.h"
 #include "cli/tool/progress.h"
 #include "cli/tool/units.h"
+#include "cluster/cluster.h"
 
 #include <stdio.h>
 #include <string.h>
 
 #define POLL_MS 500
-#define SILENT_MS 5000   /* a longer wait is reported, even where no progress is shown */
-#define UNDER_WAY_MAX 16 /* the same limit as for a broker that leaves */
+#define SILENT_MS 5000 /* a longer wait is reported, even where no progress is shown */
+#define UNDER_WAY_MAX 16
 #define PATIENCE_MS 600000
 
 struct addition {
     const struct tool_options *options;
     int32_t broker_id;
-    struct balance_broker *brokers;
+    struct planned_broker *brokers;
     size_t broker_count;
     const struct admin_partition *listed; /* all partitions at the time of the plan */
-    struct balance_partition *partitions; /* the plan for each of them */
+    struct planned_partition *partitions; /* the plan for each of them */
     size_t partition_count;
     size_t planned;
     size_t requested_count;
@@ -109,7 +111,7 @@ static void gather_brokers(struct addition *addition, const json_t *view)
     addition->brokers =
         admin_allocate(addition->options->admin, json_array_size(rows), sizeof *addition->brokers);
     FOR_EACH_ITEM (row, rows) {
-        addition->brokers[addition->broker_count++] = (struct balance_broker){
+        addition->brokers[addition->broker_count++] = (struct planned_broker){
             .id = (int32_t)member_or_zero(row, "id"),
             .rack = json_string_value(json_object_get(row, "rack")),
             .takes_part = member_is_true(row, "live") && !member_is_true(row, "leaving")};
@@ -139,10 +141,10 @@ static void gather_partitions(struct addition *addition, const json_t *moving)
     for (size_t i = 0; i < addition->partition_count; i++) {
         const struct admin_ids *replicas = &addition->listed[i].replicas;
         const json_t *row = find_moving(moving, &addition->listed[i]);
-        struct balance_partition *to = &addition->partitions[i];
+        struct planned_partition *to = &addition->partitions[i];
         to->topic = (uint32_t)(addition->listed[i].topic - admin->topics);
-        to->is_moving = row != NULL || replicas->count > BALANCE_REPLICAS_MAX;
-        for (int32_t j = 0; j < replicas->count && to->replica_count < BALANCE_REPLICAS_MAX; j++) {
+        to->is_moving = row != NULL || replicas->count > PLANNED_REPLICAS_MAX;
+        for (int32_t j = 0; j < replicas->count && to->replica_count < PLANNED_REPLICAS_MAX; j++) {
             if (!member_contains(row, "removing", replicas->ids[j])) {
                 to->replicas[to->replica_count++] = replicas->ids[j];
             }
@@ -171,7 +173,7 @@ static int check_response(const struct alter_partition_reassignments_response *r
 }
 
 static int request_move(struct admin_client *admin, const struct admin_partition *listed,
-                        struct balance_partition *planned)
+                        struct planned_partition *planned)
 {
     char place[300];
     struct reassignment_partition partition = {.partition_index = listed->index,
@@ -349,8 +351,8 @@ static int move_replicas(struct addition *addition, const json_t *view)
     gather_partitions(addition, moving);
     json_decref(moving);
     addition->planned =
-        balance_plan(addition->partitions, addition->partition_count, addition->brokers,
-                     addition->broker_count, addition->broker_id);
+        replica_plan_add_broker(addition->partitions, addition->partition_count, addition->brokers,
+                                addition->broker_count, addition->broker_id);
     int status = move_partitions(addition);
     return status == TOOL_DONE && addition->planned > 0 ? count_results(addition) : status;
 }
@@ -374,11 +376,7 @@ static int run_cluster_add(const struct tool_options *options)
 {
     int64_t broker_id;
     struct addition addition = {.options = options, .patience_ms = PATIENCE_MS};
-    const char *text = tool_positional(options, 0);
-    if (text == NULL) {
-        return tool_usage("cluster add needs the id of a broker");
-    }
-    if (!tool_parse_number("the broker's id", text, 1, INT32_MAX, &broker_id) ||
+    if (!cluster_view_take_broker_id(options, "add", &broker_id) ||
         !tool_take_number(options, "--patience-ms", 1, INT32_MAX, &addition.patience_ms)) {
         return TOOL_USAGE;
     }
@@ -387,6 +385,7 @@ static int run_cluster_add(const struct tool_options *options)
         return TOOL_FAILED;
     }
     addition.broker_id = (int32_t)broker_id;
+    kafka_exchange_use_client_id(CLUSTER_PLANNER_CLIENT_ID);
     int status = tool_has_flag(options, "--no-move") ? TOOL_DONE : move_replicas(&addition, view);
     json_decref(view);
     if (status == TOOL_DONE) {

@@ -3,8 +3,8 @@
  * cluster_decommission.c -- flotilla cluster decommission: removes a broker from the cluster and
  * shows the progress, or cancels the removal.
  */
-#include "cli/client/admin_client.h"
 #include "cli/client/cluster_view.h"
+#include "cli/client/controller_call.h"
 #include "cli/command/command_table.h"
 #include "cli/tool/output.h"
 #include "cli/tool/progress.h"
@@ -15,21 +15,17 @@
 
 #define POLL_MS 500
 #define MISSED_POLLS_REPORTED 10 /* longer than an election takes */
-#define TRY_AGAIN (-1)           /* not in enum tool_status */
 
-/* Reports the outcome, or returns TRY_AGAIN while the outcome is unknown. */
 static int check_result(long long broker_id, int16_t error, struct wire_string message)
 {
-    if (error == WIRE_ERROR_REQUEST_TIMED_OUT || error == WIRE_ERROR_NOT_CONTROLLER) {
-        return TRY_AGAIN;
-    }
     char subject[32];
     snprintf(subject, sizeof subject, "broker %lld", broker_id);
-    return admin_check_error(subject, error, message);
+    return controller_call_check(subject, error, message);
 }
 
-static int unregister(struct admin_client *admin, int32_t broker_id)
+static int unregister(struct admin_client *admin, void *context)
 {
+    int32_t broker_id = *(const int32_t *)context;
     const struct unregister_broker_request request = {.broker_id = broker_id};
     struct unregister_broker_response response;
     return ADMIN_CALL_ANY(admin, unregister_broker, &request, &response)
@@ -37,29 +33,14 @@ static int unregister(struct admin_client *admin, int32_t broker_id)
                : admin_report(admin);
 }
 
-static int recommission(struct admin_client *admin, int32_t broker_id)
+static int recommission(struct admin_client *admin, void *context)
 {
+    int32_t broker_id = *(const int32_t *)context;
     const struct recommission_broker_request request = {.broker_id = broker_id};
     struct recommission_broker_response response;
     return ADMIN_CALL_ANY(admin, recommission_broker, &request, &response)
                ? check_result(broker_id, response.error_code, response.error_message)
                : admin_report(admin);
-}
-
-/* Repeats a request whose leader was lost.  Both requests name the wanted state, so a second one
- * does no harm. */
-static int call_until_known(struct admin_client *admin, int32_t broker_id,
-                            int (*call)(struct admin_client *admin, int32_t broker_id))
-{
-    int tries = 1 + admin->options->timeout_ms / POLL_MS;
-    int status = call(admin, broker_id);
-    while (status == TRY_AGAIN && --tries > 0) {
-        progress_pause(POLL_MS);
-        status = call(admin, broker_id);
-    }
-    return status == TRY_AGAIN
-               ? tool_fail("no controller leader took the request in time: run the command again")
-               : status;
 }
 
 /* ---- Progress ---- */
@@ -100,16 +81,12 @@ static int follow(const struct tool_options *options, long long broker_id)
 static int run_cluster_decommission(const struct tool_options *options)
 {
     int64_t broker_id;
-    const char *text = tool_positional(options, 0);
-    if (text == NULL) {
-        return tool_usage("cluster decommission needs the id of a broker");
-    }
-    if (!tool_parse_number("the broker's id", text, 1, INT32_MAX, &broker_id)) {
+    if (!cluster_view_take_broker_id(options, "decommission", &broker_id)) {
         return TOOL_USAGE;
     }
     bool is_cancel = tool_has_flag(options, "--cancel");
-    int status =
-        call_until_known(options->admin, (int32_t)broker_id, is_cancel ? recommission : unregister);
+    int status = controller_call(options->admin, is_cancel ? recommission : unregister,
+                                 &(int32_t){(int32_t)broker_id});
     bool waits = !is_cancel && !tool_has_flag(options, "--no-wait");
     if (status == TOOL_DONE && waits) {
         status = follow(options, broker_id);

@@ -36,8 +36,9 @@ struct recovery {
 struct report {
     unsigned recoverable, controllers, led, whole, voteless, recovering, leaderless, refusable,
         refused, gone;
-    unsigned offline_id; /* 0: none */
-    bool knows_offline;  /* false: the broker is of a release that does not look */
+    unsigned offline_id;  /* 0: none */
+    unsigned affected_id; /* another broker that may have something to recover; 0: none */
+    bool knows_offline;   /* false: the broker is of a release that does not look */
 };
 
 /* ---- Files ---- */
@@ -71,7 +72,7 @@ static bool read_report(const struct recovery *recovery, struct report *report)
 {
     static const char format[] =
         "recoverable %u controllers %u led %u whole %u voteless %u recovering %u "
-        "leaderless %u refusable %u refused %u gone %u offline_id %u";
+        "leaderless %u refusable %u refused %u gone %u offline_id %u affected_id %u";
     char path[PATH_BYTES_MAX];
     FILE *file = fopen(path_of(recovery, LOST_BROKERS_RESULT_FILE, path), "r");
     if (file == NULL) {
@@ -79,10 +80,11 @@ static bool read_report(const struct recovery *recovery, struct report *report)
     }
     int fields = fscanf(file, format, &report->recoverable, &report->controllers, &report->led,
                         &report->whole, &report->voteless, &report->recovering, &report->leaderless,
-                        &report->refusable, &report->refused, &report->gone, &report->offline_id);
+                        &report->refusable, &report->refused, &report->gone, &report->offline_id,
+                        &report->affected_id);
     fclose(file);
     unlink(path);
-    report->knows_offline = fields == 11;
+    report->knows_offline = fields >= 11;
     return fields >= 10;
 }
 
@@ -271,6 +273,11 @@ static int run_trial(const struct recovery *recovery, struct report *report)
     }
     if (report->recoverable > 0 || report->refusable > 0) {
         return TOOL_DONE;
+    }
+    if (report->affected_id != 0) {
+        return tool_fail("nothing is lost here, but broker %u has a partition whose majority was "
+                         "on brokers %s: run the command there, unless it has run already",
+                         report->affected_id, recovery->lost);
     }
     return recovery->is_from_newest
                ? tool_fail("nothing is lost here: every Raft group of this broker has a leader; a "

@@ -84,6 +84,14 @@ static bool lacks_votes(const json_t *broker)
            (json_is_null(without) || json_integer_value(without) > 0);
 }
 
+/* Other words tell of a broker that is down or leaving, and a start soon ends. */
+static bool is_unfit(const json_t *broker)
+{
+    return json_object_get(broker, "fitness") != NULL && !member_is(broker, "fitness", "fit") &&
+           !member_is(broker, "fitness", "down") && !member_is(broker, "fitness", "leaving") &&
+           !member_is(broker, "fitness", "starting");
+}
+
 static void print_broker(const json_t *broker)
 {
     printf("  broker %lld  kafka %s  peers %s  %s%s  %s  replicas %lld  leaders %lld",
@@ -96,6 +104,12 @@ static void print_broker(const json_t *broker)
         printf("  WITHOUT VOTE %lld", member_or_zero(broker, "replicas_without_vote"));
     } else if (lacks_votes(broker)) {
         printf("  WITHOUT VOTES");
+    }
+    if (json_string_length(json_object_get(broker, "rack")) > 0) {
+        printf("  rack %s", member_text(broker, "rack"));
+    }
+    if (is_unfit(broker)) {
+        printf("  UNFIT %s", member_text(broker, "fitness"));
     }
     printf("\n");
 }
@@ -124,9 +138,12 @@ static struct table_cell state_cell(const json_t *broker)
 {
     bool is_live = member_is_true(broker, "live");
     bool is_leaving = member_is_true(broker, "leaving");
-    enum colour colour = is_leaving || lacks_votes(broker) ? COLOUR_YELLOW : COLOUR_GREEN;
-    return table_cell(is_live ? colour : COLOUR_RED, "%s%s%s", is_live ? "live" : "DOWN",
-                      is_leaving ? " LEAVING" : "", lacks_votes(broker) ? " WITHOUT VOTES" : "");
+    enum colour colour =
+        is_leaving || lacks_votes(broker) || is_unfit(broker) ? COLOUR_YELLOW : COLOUR_GREEN;
+    return table_cell(is_live ? colour : COLOUR_RED, "%s%s%s%s%s", is_live ? "live" : "DOWN",
+                      is_leaving ? " LEAVING" : "", lacks_votes(broker) ? " WITHOUT VOTES" : "",
+                      is_unfit(broker) ? " " : "",
+                      is_unfit(broker) ? member_text(broker, "fitness") : "");
 }
 
 static struct table_cell role_cell(const json_t *broker)
@@ -135,15 +152,12 @@ static struct table_cell role_cell(const json_t *broker)
                       member_is_true(broker, "controller_voter") ? "controller" : "observer");
 }
 
-static const struct table_column broker_columns[] = {{">BROKER", .number = "id"},
-                                                     {"STATE", .cell = state_cell},
-                                                     {"KAFKA", .text = "kafka"},
-                                                     {"PEERS", .text = "peer"},
-                                                     {"ROLE", .cell = role_cell},
-                                                     {">REPLICAS", .number = "replicas"},
-                                                     {">LEADERS", .number = "leaders"},
-                                                     {"VERSION", .text = "version"},
-                                                     {0}};
+static const struct table_column broker_columns[] = {
+    {">BROKER", .number = "id"},       {"STATE", .cell = state_cell},
+    {"KAFKA", .text = "kafka"},        {"PEERS", .text = "peer"},
+    {"ROLE", .cell = role_cell},       {">REPLICAS", .number = "replicas"},
+    {">LEADERS", .number = "leaders"}, {"VERSION", .text = "version"},
+    {"RACK", .text = "rack"},          {0}};
 
 /* A cluster can stay at a lower level unnoticed: after new builds, or when a founder was away. */
 static void print_upgrade_advice(const struct tool_options *options, const json_t *cluster)

@@ -3,18 +3,20 @@
  * topic_reassign.c -- flotilla topic reassign: moves the replicas of a topic's partitions, lists
  * the moves, and cancels them.
  */
+#include "cli/client/kafka_exchange.h"
 #include "cli/client/reassignment.h"
-#include "cli/command/balance.h"
 #include "cli/command/choice.h"
 #include "cli/command/command_table.h"
+#include "cli/command/replica_plan.h"
 #include "cli/tool/output.h"
+#include "cluster/cluster.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
-#define REPLICAS_MAX BALANCE_REPLICAS_MAX
+#define REPLICAS_MAX PLANNED_REPLICAS_MAX
 #define WAIT_POLL_US 500000
 
 struct reassign_request {
@@ -109,12 +111,12 @@ static void choose_replicas(const struct reassign_request *request, int32_t numb
 }
 
 /* Returns the running brokers with the numbers of their replicas. */
-static struct balance_broker *weigh_brokers(struct admin_client *admin)
+static struct planned_broker *weigh_brokers(struct admin_client *admin)
 {
-    struct balance_broker *brokers =
+    struct planned_broker *brokers =
         admin_allocate(admin, (size_t)admin->broker_count, sizeof *brokers);
     for (int32_t i = 0; i < admin->broker_count; i++) {
-        brokers[i] = (struct balance_broker){
+        brokers[i] = (struct planned_broker){
             .id = admin->brokers[i].id, .takes_part = true, .rack = admin->brokers[i].rack};
     }
     for (int32_t i = 0; i < admin->partition_count; i++) {
@@ -149,7 +151,7 @@ static bool resize(struct admin_client *admin, const char *topic,
     if (!check_at_rest(admin, topic) || choice_count_partitions(admin, topic) < 1) {
         return false;
     }
-    struct balance_broker *brokers = weigh_brokers(admin);
+    struct planned_broker *brokers = weigh_brokers(admin);
     for (int i = 0; i < count; i++) {
         const int32_t factor = partitions[i].replicas_count;
         const struct admin_partition *now =
@@ -165,10 +167,11 @@ static bool resize(struct admin_client *admin, const char *topic,
                       admin->broker_count);
             return false;
         }
-        struct balance_partition plan = {.replica_count = now->replicas.count};
+        struct planned_partition plan = {.replica_count = now->replicas.count};
         memcpy(plan.replicas, now->replicas.ids,
                (size_t)plan.replica_count * sizeof *plan.replicas);
-        balance_resize(&plan, factor, brokers, (size_t)admin->broker_count);
+        kafka_exchange_use_client_id(CLUSTER_PLANNER_CLIENT_ID);
+        replica_plan_resize(&plan, factor, brokers, (size_t)admin->broker_count);
         memcpy(partitions[i].replicas, plan.replicas, (size_t)factor * sizeof *plan.replicas);
     }
     return true;

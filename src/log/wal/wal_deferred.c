@@ -12,7 +12,6 @@
 #include "log/wal/wal.h"
 
 #define DEFERRED_NS 1000000000ULL
-#define CACHED_BYTES_MAX (2 * (uint64_t)LOG_CACHE_BYTES_MAX)
 
 static void timer_fired(struct io_timer *timer)
 {
@@ -72,7 +71,7 @@ bool wal_deferred_is_due(const struct log_wal *wal)
 {
     require(wal->deferred.batch_count > 0);
     return !io_timer_is_running(&wal->deferred.timer) || wal->deferred.is_full ||
-           wal->stream->cached_bytes > CACHED_BYTES_MAX;
+           wal->stream->cached_bytes > 2 * wal->stream->cache_bytes_max;
 }
 
 static void written(struct io_flush *submitted)

@@ -290,7 +290,11 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t length)
     trace_install(NULL, NULL, TRACE_ERROR);
     fake_loop_reset();
     fake_broker = (struct fake_broker){0};
+    broker.memory[MEMORY_REQUESTS] = (struct shared_limit){.bytes_max = config.requests_bytes_max};
+    broker.memory[MEMORY_PARTIAL_REQUESTS] =
+        (struct shared_limit){.bytes_max = config.requests_partial_bytes_max};
     shard = (struct broker_shard){.broker = &broker,
+                                  .memory = broker.memory,
                                   .config = &config,
                                   .hooks = &hooks,
                                   .limits.connections_max = PLACES,

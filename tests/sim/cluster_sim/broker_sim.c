@@ -7,12 +7,14 @@
  *
  * Runs COUNT seeds from N on, or as many as start within REAL seconds, or the seeds of FILE, whose
  * lines are "seed [with=FAULTS] why".  Every world has the FAULTS (names of swarm.h, separated by
- * commas) beside those that its seed draws.
+ * commas) beside those that its seed draws.  "--with lasting" runs the worlds of lasting/fleet.h
+ * instead.
  *
  * Exit status 0: no seed failed; 1: a seed failed, and the program printed how to repeat it; 2:
  * wrong arguments.  Before a signal ends the program, it prints the seed as well.
  */
 #include "cluster_sim/cluster_sim.h"
+#include "cluster_sim/lasting/fleet.h"
 #include "last_words.h"
 
 #include <errno.h>
@@ -63,6 +65,11 @@ static bool parse_number(const char *text, uint64_t *number)
     return errno == 0 && end != text && *end == 0;
 }
 
+static bool is_lasting(const char *with)
+{
+    return strcmp(with, "lasting") == 0;
+}
+
 static bool parse(int count, char **texts, struct arguments *arguments)
 {
     *arguments = (struct arguments){.seed = 1, .with = ""};
@@ -80,7 +87,8 @@ static bool parse(int count, char **texts, struct arguments *arguments)
         } else if (strcmp(texts[i], "--seed-file") == 0 && value[0] != 0) {
             arguments->seed_file = value;
             i++;
-        } else if (strcmp(texts[i], "--with") == 0 && swarm_names_are_known(value)) {
+        } else if (strcmp(texts[i], "--with") == 0 &&
+                   (is_lasting(value) || swarm_names_are_known(value))) {
             arguments->with = value;
             i++;
         } else if (strcmp(texts[i], "--keep-going") == 0) {
@@ -107,7 +115,10 @@ static bool run_seed(struct run *run, uint64_t seed, const char *with)
                                             .seed = seed,
                                             .steps = run->totals.steps,
                                             .simulated_s = (double)run->totals.simulated_ns / 1e9});
-    bool good = cluster_sim_run(seed, with, run->arguments->is_verbose, run->program, &run->totals);
+    bool good =
+        is_lasting(with)
+            ? lasting_run(seed, run->arguments->is_verbose, run->program, &run->totals)
+            : cluster_sim_run(seed, with, run->arguments->is_verbose, run->program, &run->totals);
     run->done++;
     run->failed += !good;
     return good || run->arguments->keep_going;
@@ -158,7 +169,8 @@ static bool run_file(struct run *run)
         uint64_t seed;
         const char *with = line[0] == '#' ? "" : split_line(line);
         if (line[0] != '#') {
-            is_good = parse_number(line, &seed) && swarm_names_are_known(with);
+            is_good =
+                parse_number(line, &seed) && (is_lasting(with) || swarm_names_are_known(with));
             goes_on = is_good && run_seed(run, seed, with);
         }
     }

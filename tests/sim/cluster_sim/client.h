@@ -27,7 +27,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#define CLIENT_BROKERS_MAX 8
+#define CLIENT_BROKERS_MAX 32
 
 enum client_result { CLIENT_ANSWERED, CLIENT_UNSENT, CLIENT_LOST };
 

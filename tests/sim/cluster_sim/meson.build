@@ -14,9 +14,10 @@ broker_sim = executable('broker_sim',
   'accident.c', 'segment_damage.c',
   'pipeline/topic_calls.c', 'pipeline/validator.c',
   'crossing.c', 'delayer.c', 'mirrorer.c', 'registrar.c', 'tiering.c',
+  'lasting/faults.c', 'lasting/fleet.c', 'lasting/inspection.c',
   sim_last_words,
   include_directories: cluster_sim_include,
-  dependencies: sim_world_dependency)
+  dependencies: [sim_world_dependency, admin_dependency])
 # A higher priority starts a long test early.  Under sanitizers, the suite many_seeds runs only in .ci/full.
 test('broker_sim', broker_sim, args: ['--seed', '1', '--seeds', '100'], suite: 'sim', timeout: 300, priority: 1)
 test('broker_sim_pipeline', broker_sim, args: ['--seed', '40000000', '--seeds', '16'], suite: 'sim', timeout: 300,
@@ -29,6 +30,8 @@ test('broker_sim_features', broker_sim, args: ['--seed', '100000000', '--seeds',
   priority: 1)
 test('broker_sim_accidents', broker_sim, args: ['--with', 'accident', '--seed', '1000', '--seeds', '20'],
   suite: 'sim', timeout: 300)
+test('broker_sim_lasting', broker_sim, args: ['--with', 'lasting', '--seed', '0', '--seeds', '24'], suite: 'sim', timeout: 300,
+  priority: 1)
 test('broker_sim_sweep', broker_sim, args: ['--with', 'sweep', '--seed', '0', '--seeds', '1000'],
   suite: ['sim', 'many_seeds'], timeout: 300, priority: 1)
 test('broker_sim_kept_seeds', broker_sim, args: ['--seed-file', files('seeds.txt')], suite: ['sim', 'many_seeds'],

@@ -121,6 +121,7 @@ struct sim_host {
 struct sim_link {
     bool is_cut;
     uint64_t clogged_until_ns;
+    uint64_t distance_ns;
 };
 
 struct sim_world {

@@ -132,6 +132,7 @@ void end_transmit(struct net_end *end, struct sim_packet *packet)
     const struct sim_network_options *options = &world->options.network;
     struct prng *prng = &world->network_prng;
     packet->at_ns = world->now_ns + sim_between(prng, options->delay_min_ns, options->delay_max_ns);
+    packet->at_ns += packet->length > 0 ? link_between(end, end_other(end))->distance_ns : 0;
     if (sim_happens(prng, options->slow_ppm)) {
         packet->at_ns += sim_between(prng, 0, options->slow_max_ns);
     }
@@ -523,6 +524,12 @@ bool sim_network_is_cut(const struct sim_world *world, uint32_t from, uint32_t t
 void sim_network_clog(struct sim_world *world, uint32_t from, uint32_t to, uint64_t until_ns)
 {
     link_of(world, from, to)->clogged_until_ns = until_ns;
+}
+
+void sim_network_set_distance(struct sim_world *world, uint32_t one, uint32_t other, uint64_t ns)
+{
+    link_of(world, one, other)->distance_ns = ns;
+    link_of(world, other, one)->distance_ns = ns;
 }
 
 uint32_t sim_network_reset(struct sim_world *world, uint32_t one, uint32_t other)

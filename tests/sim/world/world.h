@@ -236,6 +236,8 @@ void sim_network_heal_all(struct sim_world *world);
 bool sim_network_is_cut(const struct sim_world *world, uint32_t from, uint32_t to);
 /* Holds all packets of one direction until this time, then delivers them in order. */
 void sim_network_clog(struct sim_world *world, uint32_t from, uint32_t to, uint64_t until_ns);
+/* Makes every packet between two hosts take so much longer, in both directions. */
+void sim_network_set_distance(struct sim_world *world, uint32_t one, uint32_t other, uint64_t ns);
 /* Resets every connection between two hosts and returns their number. */
 uint32_t sim_network_reset(struct sim_world *world, uint32_t one, uint32_t other);
 /* Changes the mangler's and delay's settings from now on. */

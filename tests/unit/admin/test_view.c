@@ -95,8 +95,8 @@ static struct cluster_view *lay_out(void)
                                         .partition_count = 2};
     for (uint32_t i = 0; i < 2; i++) {
         struct view_replica *replicas = view_allocate(view, 2, sizeof *replicas);
-        replicas[0] = (struct view_replica){1, true, NULL};
-        replicas[1] = (struct view_replica){2, true, NULL};
+        replicas[0] = (struct view_replica){1, true, NULL, 0};
+        replicas[1] = (struct view_replica){2, true, NULL, 0};
         partitions[i] = (struct view_partition){.raft_group_id = FIRST_GROUP_ID + i,
                                                 .leader = world.leaders[i],
                                                 .replica_count = 2,

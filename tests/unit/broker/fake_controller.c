@@ -12,6 +12,7 @@
 #include "broker/controller/metadata_wait.h"
 #include "broker/peer/live_brokers.h"
 #include "broker/reconcile/leader_transfer.h"
+#include "broker/route/leader_table.h"
 #include "wire/allocate_producer_ids.h"
 #include "wire/create_topics.h"
 
@@ -139,6 +140,43 @@ bool broker_is_live(const struct broker_shard *shard, uint32_t broker_id)
 {
     (void)shard;
     return broker_id < 4 && !is_dead[broker_id];
+}
+
+uint32_t leader_table_last(const struct leader_table *table, uint64_t raft_group_id, uint64_t *term)
+{
+    uint32_t leader = 0;
+    (void)leader_table_get(table, raft_group_id, &leader, term);
+    return leader;
+}
+
+bool broker_is_running(const struct broker_shard *shard, uint32_t broker_id)
+{
+    return broker_is_live(shard, broker_id);
+}
+
+bool broker_may_be_running(const struct broker_shard *shard, uint32_t broker_id)
+{
+    return broker_is_live(shard, broker_id);
+}
+
+enum fitness broker_fitness(const struct broker_shard *shard, uint32_t broker_id)
+{
+    return broker_is_live(shard, broker_id) ? FITNESS_FIT : FITNESS_DOWN;
+}
+
+struct cluster_placement_hints controller_placement_hints(const struct broker_shard *shard)
+{
+    (void)shard;
+    return (struct cluster_placement_hints){0};
+}
+
+bool controller_view_observer(const struct broker_shard *shard, uint32_t broker_id,
+                              struct replica_member_view *observer)
+{
+    (void)shard;
+    (void)broker_id;
+    (void)observer;
+    return false;
 }
 
 bool controller_is_leader(const struct broker_shard *shard)

@@ -92,7 +92,12 @@ static int set_up(void **state)
     assert_true(broker_config_finish(&harness.config, error, sizeof error));
     harness.config.listeners[0].sasl = LISTENER_SASL_PLAIN;
     harness.config.reauthentication_ms = 600000;
-    harness.config.requests_bytes_max = MEMORY_BYTES;
+    /* This shard may hold MEMORY_BYTES / 2, because an eighth of the limit is kept for the other.
+     */
+    harness.broker.memory[MEMORY_REQUESTS].bytes_max = MEMORY_BYTES / 2 * 8 / 7;
+    harness.broker.memory[MEMORY_PARTIAL_REQUESTS].bytes_max =
+        harness.config.requests_partial_bytes_max;
+    harness.shard.memory = harness.broker.memory;
     harness.broker.config = &harness.config;
     harness.broker.admission = &harness.admission;
     harness.broker.client_listeners[0].config = &harness.config.listeners[0];

@@ -3,6 +3,7 @@
  * test_leader_balance.c -- tests when a shard transfers leadership.  Broker 1 leads one group that
  * prefers broker 2; the test sets the clock and the flushes.
  */
+#include "broker/peer/live_brokers.h"
 #include "broker/peer/peer_link.h"
 #include "broker/reconcile/leader_balance.h"
 #include "broker/reconcile/leader_transfer.h"
@@ -93,6 +94,12 @@ const struct cluster_broker *cluster_broker_find(UNUSED const struct cluster_met
 {
     static struct cluster_broker broker;
     return &broker;
+}
+
+enum fitness broker_fitness(const struct broker_shard *shard, uint32_t broker_id)
+{
+    return cluster_broker_find(shard->metadata, broker_id)->is_leaving ? FITNESS_LEAVING
+                                                                       : FITNESS_FIT;
 }
 
 bool peer_link_has_held(UNUSED const struct peer_links *links, UNUSED uint32_t broker_id,

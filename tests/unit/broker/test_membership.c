@@ -8,9 +8,13 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "base/prng.h"
 #include "broker/controller/controller_members.h"
 #include "broker/controller/founding.h"
 #include "broker/reconcile/vote_census.h"
+#include "broker/state/generations.h"
+#include "cluster/feature.h"
+#include "cluster/racks.h"
 
 #include <cmocka.h>
 #include <stdio.h>
@@ -64,6 +68,8 @@ struct world {
     struct cluster_metadata *metadata;
     struct replica_group_view view;
     uint32_t withdrawn; /* 0: none */
+    uint32_t dead;
+    char racks[40]; /* a letter by broker id; 0: none */
 };
 
 static void apply(struct cluster_metadata *metadata, struct wire_writer *record)
@@ -77,7 +83,8 @@ static void add_broker(struct world *world, uint32_t id)
 {
     struct wire_writer record;
     struct cluster_problem problem;
-    struct cluster_broker broker = {.id = id, .kafka_port = 1, .peer_port = 2};
+    struct cluster_broker broker = {
+        .id = id, .kafka_port = 1, .peer_port = 2, .rack = {world->racks[id]}};
     snprintf(broker.kafka_host, sizeof broker.kafka_host, "k");
     snprintf(broker.peer_host, sizeof broker.peer_host, "p");
     wire_writer_init(&record, 64);
@@ -98,6 +105,11 @@ static void leave(struct world *world, uint32_t id)
 static struct world world_new(uint32_t count)
 {
     struct world world = {.metadata = cluster_metadata_new()};
+    struct wire_writer record;
+    wire_writer_init(&record, 64);
+    assert_true(cluster_features_write_raise(
+        world.metadata, (int16_t[CLUSTER_FEATURES]){CLUSTER_LEVEL_NEWEST}, &record));
+    apply(world.metadata, &record);
     for (uint32_t id = 1; id <= count; id++) {
         add_broker(&world, id);
     }
@@ -120,12 +132,23 @@ static struct replica_member_view *member(struct world *world, uint32_t id)
     return NULL;
 }
 
+static enum controller_standing standing_of(const void *context, uint32_t id)
+{
+    const struct world *world = context;
+    const struct replica_member_view *found = NULL;
+    (void)member_role_of(&world->view, id, &found);
+    return id == world->dead                   ? CONTROLLER_STANDING_DEAD
+           : found == NULL || found->is_active ? CONTROLLER_STANDING_LIVE
+                                               : CONTROLLER_STANDING_DOWN;
+}
+
 /* Takes one step in a group whose members catch up at once.  Returns false when there is none. */
 static bool step(struct world *world, uint32_t lost)
 {
     struct controller_members_step next;
     struct raft_membership members;
-    if (!controller_members_next(world->metadata, &world->view, lost, world->withdrawn, &next)) {
+    const struct controller_members_news news = {lost, world->withdrawn, standing_of, world};
+    if (!controller_members_next(world->metadata, &world->view, &news, &next)) {
         return false;
     }
     if (next.is_transfer) {
@@ -145,8 +168,12 @@ static bool step(struct world *world, uint32_t lost)
             was_away =
                 was_away || (before.members[j].node_id == id && !before.members[j].is_active);
         }
-        world->view.members[world->view.member_count++] = (struct replica_member_view){
-            .node_id = id, .is_voter = is_voter, .is_active = !was_away, .match_index = 10};
+        world->view.members[world->view.member_count++] =
+            (struct replica_member_view){.node_id = id,
+                                         .is_voter = is_voter,
+                                         .is_active = !was_away,
+                                         .match_index = 10,
+                                         .caught_up_ns_ago = UINT64_MAX};
     }
     return true;
 }
@@ -263,7 +290,7 @@ static void test_a_withdrawn_replica_is_kept_out(void **state)
             }
             settle(&world);
             assert_int_equal(world.view.member_count, count);
-            assert_int_equal(voters(&world), controller_members_voters_wanted(count));
+            assert_int_equal(voters(&world), controller_members_voters_wanted(world.metadata, 0));
             cluster_metadata_free(world.metadata);
         }
     }
@@ -334,6 +361,55 @@ static void test_a_move_waits_for_votes_that_a_lost_disk_took(void **state)
     assert_true(awaits_move(3, 2, true));   /* the replica may have lost a vote */
 }
 
+static void assert_survives_any_rack(struct world *world)
+{
+    uint32_t ids[RAFT_MEMBERS_MAX];
+    for (uint32_t i = 0; i < voters(world); i++) {
+        ids[i] = world->view.members[i].node_id;
+    }
+    assert_int_equal(voters(world), controller_members_voters_wanted(world->metadata, 0));
+    if (cluster_racks_can_spread(world->metadata, 3)) {
+        assert_null(cluster_vital_rack(world->metadata, ids, voters(world)));
+    }
+}
+
+static void test_voters_survive_any_rack_in_whatever_order_brokers_come(void **state)
+{
+    (void)state;
+    for (uint64_t seed = 0; seed < 300; seed++) {
+        struct prng prng;
+        prng_init(&prng, seed);
+        struct world world = world_new(0);
+        for (uint32_t id = 1; id <= 30; id++) {
+            world.racks[id] = (char)(id < seed % 20 ? 'a' : 'a' + prng_below(&prng, 2 + seed % 3));
+            add_broker(&world, id);
+            settle(&world);
+            assert_survives_any_rack(&world);
+        }
+        world.dead = world.view.members[1].node_id;
+        member(&world, world.dead)->is_active = false;
+        settle(&world);
+        assert_survives_any_rack(&world);
+        assert_true(world.racks[world.dead] != 'a' || !member(&world, world.dead) ||
+                    !member(&world, world.dead)->is_voter);
+        cluster_metadata_free(world.metadata);
+    }
+}
+
+static void test_generations_of_the_next_brokers_outlast_news_of_all_others(void **state)
+{
+    (void)state;
+    struct generations known = {.own_id = 95};
+    const struct uuid id = directory(1);
+    generations_note(&known, 3, &id, 7);
+    for (uint32_t other = 4; other <= 100; other++) {
+        generations_note(&known, other, &id, other != known.own_id);
+    }
+    assert_int_equal(generations_find(&known, 3, &id), 7);
+    assert_int_equal(generations_find(&known, 96, &id), 1);
+    assert_int_equal(generations_find(&known, 94, &id), 0);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -347,6 +423,8 @@ int main(void)
         cmocka_unit_test(test_a_lost_disk_costs_the_vote_until_the_replica_is_filled),
         cmocka_unit_test(test_a_broker_waits_for_the_vote_that_it_will_get),
         cmocka_unit_test(test_a_move_waits_for_votes_that_a_lost_disk_took),
+        cmocka_unit_test(test_voters_survive_any_rack_in_whatever_order_brokers_come),
+        cmocka_unit_test(test_generations_of_the_next_brokers_outlast_news_of_all_others),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -61,13 +61,31 @@ _Noreturn void broker_abandon_outdated(struct wire_string message)
     abort();
 }
 
-static void peer_connected(struct broker_shard *shard, struct io_stream *stream)
+static void peer_connected(struct broker_shard *shard, uint32_t broker_id)
 {
     (void)shard;
-    (void)stream;
+    (void)broker_id;
 }
 
 static const struct broker_hooks hooks = {.peer_connected = peer_connected};
+
+void replica_peer_set_window(struct replica_manager *manager, uint32_t broker_id, uint64_t bytes)
+{
+    (void)manager;
+    (void)broker_id;
+    (void)bytes;
+}
+
+bool replica_peer_is_in_use(struct replica_manager *manager, uint32_t broker_id)
+{
+    (void)manager;
+    return broker_id != 0;
+}
+
+void replica_want_members(struct replica_manager *manager)
+{
+    (void)manager;
+}
 
 void replica_peer_attach(struct replica_manager *manager, uint32_t broker_id,
                          struct io_stream *stream)

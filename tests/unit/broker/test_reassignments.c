@@ -188,15 +188,15 @@ static void a_learner_is_caught_up_when_it_has_what_a_majority_has(void **state)
     (void)state;
     struct replica_group_view view = {.commit_index = 9000, .last_index = 10000};
     struct replica_member_view member = {
-        .match_index = 9500, .lag_indexes = 500, .is_active = true};
+        .match_index = 9500, .caught_up_ns_ago = UINT64_MAX, .is_active = true};
     assert_true(member_is_caught_up(&view, &member));
-    member =
-        (struct replica_member_view){.match_index = 8500, .lag_indexes = 1500, .is_active = true};
+    member = (struct replica_member_view){
+        .match_index = 8500, .caught_up_ns_ago = 900000000, .is_active = true};
     assert_true(member_is_caught_up(&view, &member));
     member.is_active = false;
     assert_false(member_is_caught_up(&view, &member));
-    member =
-        (struct replica_member_view){.match_index = 7000, .lag_indexes = 3000, .is_active = true};
+    member = (struct replica_member_view){
+        .match_index = 8999, .caught_up_ns_ago = 1100000000, .is_active = true};
     assert_false(member_is_caught_up(&view, &member));
 }
 

@@ -1,5 +1,5 @@
-test('cli_balance',
-  executable('test_cli_balance', 'test_balance.c', files('../../../src/cli/command/balance.c'),
+test('cli_replica_plan',
+  executable('test_cli_replica_plan', 'test_replica_plan.c', files('../../../src/cli/command/replica_plan.c'),
     dependencies: [base_dependency, cmocka_dependency]),
   suite: 'unit')
 test('cli_scram_client',

@@ -42,7 +42,7 @@ static struct buf *planned_partitions(const struct cluster_metadata *metadata, c
     struct cluster_problem problem;
     wire_writer_init(&writer, 64);
     cluster_plan_create_partitions(metadata, name, strlen(name), count, NULL, 0, fixture_live, 2,
-                                   &writer, &problem);
+                                   &(struct cluster_placement_hints){0}, &writer, &problem);
     assert_int_equal(problem.error, WIRE_ERROR_NONE);
     return wire_writer_take(&writer);
 }

@@ -3,9 +3,8 @@
  * test_leave.c -- a broker leaves the cluster: what is refused, where its replicas go, when it is
  * gone, and that a snapshot in the middle knows all of it.
  */
+#include "cluster/feature.h"
 #include "cluster_fixture.h"
-
-#define MOVES_MAX 4
 
 typedef void (*leave_plan)(const struct cluster_metadata *metadata, uint32_t broker_id,
                            struct wire_writer *record, struct cluster_problem *problem);
@@ -43,6 +42,7 @@ static void assert_survives_snapshot(const struct cluster_metadata *metadata)
     const struct cluster_broker *broker = NULL;
     while ((broker = cluster_broker_next(metadata, &position)) != NULL) {
         assert_int_equal(is_leaving(copy, broker->id), broker->is_leaving);
+        assert_int_equal(cluster_broker_find(copy, broker->id)->drain, broker->drain);
     }
     buf_release(content);
     cluster_metadata_free(copy);
@@ -62,82 +62,38 @@ static const struct cluster_topic *topic_of(const struct cluster_metadata *metad
     return cluster_topic_find(metadata, "t", 1);
 }
 
-/* Carries out one plan of moves and completes them; how many there were. */
-static size_t evacuate(struct cluster_metadata *metadata, const uint32_t *live, size_t live_count)
+static void move_to(struct cluster_metadata *metadata, uint32_t broker_id, bool is_planned)
 {
-    struct cluster_move moves[MOVES_MAX];
-    size_t count = cluster_plan_evacuation(metadata, live, live_count, moves, MOVES_MAX);
-    for (size_t i = 0; i < count; i++) {
-        struct wire_writer writer;
-        struct cluster_problem problem;
-        wire_writer_init(&writer, 64);
-        cluster_plan_reassign_partition(metadata, &moves[i].topic_id, moves[i].target.partition,
-                                        &moves[i].target, live, live_count, &writer, &problem);
-        assert_string_equal(problem.message, "");
-        fixture_apply(metadata, &writer);
-    }
-    if (count == MOVES_MAX) { /* all that may be under way are */
-        assert_int_equal(cluster_plan_evacuation(metadata, live, live_count, moves, MOVES_MAX), 0);
-    }
-    for (size_t i = 0; i < count; i++) {
-        const struct cluster_partition *partition =
-            &topic_of(metadata)->partitions[moves[i].target.partition];
-        struct wire_writer writer;
-        struct cluster_problem problem;
-        wire_writer_init(&writer, 64);
-        cluster_plan_complete_reassignment(metadata, partition->raft_group_id,
-                                           partition->assignment_version, &writer, &problem);
-        assert_string_equal(problem.message, "");
-        fixture_apply(metadata, &writer);
-    }
-    return count;
+    const struct cluster_assignment target = {
+        .replica_count = 1, .replicas = {broker_id}, .is_planned = is_planned};
+    const struct cluster_partition *partition = &topic_of(metadata)->partitions[0];
+    struct wire_writer writer;
+    struct cluster_problem problem;
+    wire_writer_init(&writer, 64);
+    cluster_plan_reassign_partition(metadata, &topic_of(metadata)->id, 0, &target, fixture_live, 3,
+                                    &writer, &problem);
+    fixture_apply(metadata, &writer);
+    wire_writer_init(&writer, 64);
+    cluster_plan_complete_reassignment(metadata, partition->raft_group_id,
+                                       partition->assignment_version, &writer, &problem);
+    fixture_apply(metadata, &writer);
 }
 
 static void test_a_broker_leaves(void **state)
 {
     (void)state;
-    struct cluster_metadata *metadata = cluster_with_topic(5, NULL, 20, 3);
-    uint64_t to_move = cluster_broker_replica_count(metadata, 2);
-    assert_int_equal(to_move, 12);
-    assert_int_equal(run(metadata, cluster_plan_decommission_broker, 2).error, WIRE_ERROR_NONE);
-    assert_true(is_leaving(metadata, 2));
-    assert_survives_snapshot(metadata);
+    struct cluster_metadata *metadata = cluster_with_topic(3, NULL, 1, 1);
     assert_int_equal(run(metadata, cluster_plan_unregister_broker, 2).error,
                      WIRE_ERROR_INVALID_REQUEST);
-    uint64_t moved = 0;
-    size_t count = 0;
-    while ((count = evacuate(metadata, fixture_live, 5)) > 0) {
-        moved += count;
-    }
-    assert_int_equal(moved, to_move);
-    for (uint32_t id = 1; id <= 5; id++) { /* and evenly */
-        assert_int_equal(cluster_broker_replica_count(metadata, id), id == 2 ? 0 : 15);
-    }
-    assert_int_equal(run(metadata, cluster_plan_unregister_broker, 2).error, WIRE_ERROR_NONE);
-    assert_null(cluster_broker_find(metadata, 2));
-    assert_int_equal(cluster_broker_count(metadata), 4);
-    assert_int_equal(run(metadata, cluster_plan_decommission_broker, 2).error,
-                     WIRE_ERROR_BROKER_ID_NOT_REGISTERED);
-    assert_survives_snapshot(metadata);
-    cluster_metadata_free(metadata);
-}
-
-static void test_racks_are_kept_apart(void **state)
-{
-    (void)state;
-    static const char *const racks[] = {"a", "b", "c", "a", "b", "c"};
-    struct cluster_metadata *metadata = cluster_with_topic(6, racks, 12, 3);
     assert_int_equal(run(metadata, cluster_plan_decommission_broker, 1).error, WIRE_ERROR_NONE);
-    while (evacuate(metadata, fixture_live, 6) > 0) {
-    }
-    for (uint32_t i = 0; i < 12; i++) {
-        const struct cluster_partition *partition = &topic_of(metadata)->partitions[i];
-        bool seen[3] = {false, false, false};
-        for (uint32_t j = 0; j < partition->replica_count; j++) {
-            seen[(partition->replicas[j] - 1) % 3] = true;
-        }
-        assert_true(seen[0] && seen[1] && seen[2]);
-    }
+    assert_true(is_leaving(metadata, 1));
+    assert_survives_snapshot(metadata);
+    assert_int_equal(run(metadata, cluster_plan_unregister_broker, 1).error,
+                     WIRE_ERROR_INVALID_REQUEST);
+    move_to(metadata, 2, true);
+    assert_int_equal(run(metadata, cluster_plan_unregister_broker, 1).error, WIRE_ERROR_NONE);
+    assert_null(cluster_broker_find(metadata, 1));
+    assert_survives_snapshot(metadata);
     cluster_metadata_free(metadata);
 }
 
@@ -190,25 +146,8 @@ static void test_cancelled(void **state)
     assert_true(is_leaving(metadata, 1));
     assert_int_equal(run(metadata, cluster_plan_recommission_broker, 1).error, WIRE_ERROR_NONE);
     assert_false(is_leaving(metadata, 1));
-    assert_int_equal(evacuate(metadata, fixture_live, 4), 0);
     assert_int_equal(run(metadata, cluster_plan_unregister_broker, 1).error,
                      WIRE_ERROR_INVALID_REQUEST);
-    cluster_metadata_free(metadata);
-}
-
-static void test_waits_for_a_broker_that_can_take_over(void **state)
-{
-    (void)state;
-    static const uint32_t live[] = {1, 2, 3};
-    struct cluster_metadata *metadata = cluster_with_topic(4, NULL, 4, 3);
-    assert_int_equal(run(metadata, cluster_plan_decommission_broker, 1).error, WIRE_ERROR_NONE);
-    /* Broker 4 is away, so partitions that 2 and 3 hold already find nobody. */
-    while (evacuate(metadata, live, 3) > 0) {
-    }
-    assert_true(cluster_broker_replica_count(metadata, 1) > 0);
-    while (evacuate(metadata, fixture_live, 4) > 0) {
-    }
-    assert_int_equal(cluster_broker_replica_count(metadata, 1), 0);
     cluster_metadata_free(metadata);
 }
 
@@ -300,19 +239,49 @@ static void test_no_way_back_to_a_leaver_that_is_needed(void **state)
     cluster_metadata_free(metadata);
 }
 
+static void drain(const struct cluster_metadata *metadata, uint32_t broker_id,
+                  struct wire_writer *record, struct cluster_problem *problem)
+{
+    cluster_plan_drain_broker(metadata, broker_id, CLUSTER_DRAIN_LASTING, record, problem);
+}
+
+static void test_drains_and_explicit_assignments_need_their_feature_level(void **state)
+{
+    (void)state;
+    struct cluster_metadata *metadata = cluster_with_topic(3, NULL, 1, 1);
+    const struct cluster_partition *partition = &topic_of(metadata)->partitions[0];
+    assert_int_equal(run(metadata, drain, 1).error, WIRE_ERROR_UNSUPPORTED_VERSION);
+    move_to(metadata, 2, false);
+    assert_false(partition->is_explicit);
+
+    struct wire_writer writer;
+    wire_writer_init(&writer, 64);
+    assert_true(cluster_features_write_raise(
+        metadata, (int16_t[CLUSTER_FEATURES]){CLUSTER_LEVEL_BALANCE}, &writer));
+    fixture_apply(metadata, &writer);
+    assert_int_equal(run(metadata, drain, 9).error, WIRE_ERROR_BROKER_ID_NOT_REGISTERED);
+    assert_int_equal(run(metadata, drain, 1).error, WIRE_ERROR_NONE);
+    assert_int_equal(cluster_broker_find(metadata, 1)->drain, CLUSTER_DRAIN_LASTING);
+    move_to(metadata, 3, false);
+    assert_true(partition->is_explicit);
+    assert_survives_snapshot(metadata);
+    move_to(metadata, 1, true);
+    assert_false(partition->is_explicit);
+    cluster_metadata_free(metadata);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_a_broker_leaves),
-        cmocka_unit_test(test_racks_are_kept_apart),
         cmocka_unit_test(test_nothing_is_placed_on_a_leaver),
         cmocka_unit_test(test_refused_when_too_few_would_remain),
         cmocka_unit_test(test_cancelled),
-        cmocka_unit_test(test_waits_for_a_broker_that_can_take_over),
         cmocka_unit_test(test_leaving_and_more_replicas_at_once),
         cmocka_unit_test(test_leaving_and_a_topic_at_once),
         cmocka_unit_test(test_the_last_two_at_once),
         cmocka_unit_test(test_no_way_back_to_a_leaver_that_is_needed),
+        cmocka_unit_test(test_drains_and_explicit_assignments_need_their_feature_level),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -125,7 +125,8 @@ static void add_partitions(struct run *run, size_t number)
     }
     wire_writer_init(&writer, 64);
     cluster_plan_create_partitions(run->planning, name, strlen(name), (int32_t)count, NULL, 0,
-                                   fixture_live, BROKERS, &writer, &problem);
+                                   fixture_live, BROKERS, &(struct cluster_placement_hints){0},
+                                   &writer, &problem);
     bool is_internal = strcmp(name, "__consumer_offsets") == 0; /* its number stays */
     if (!topic->exists || count == topic->partition_count || is_internal) {
         assert_int_equal(problem.error, topic->exists ? WIRE_ERROR_INVALID_PARTITIONS

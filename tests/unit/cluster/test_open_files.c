@@ -34,7 +34,7 @@ static enum wire_error try_grow(const struct cluster_metadata *metadata, const c
     struct cluster_problem problem;
     wire_writer_init(&writer, 64);
     cluster_plan_create_partitions(metadata, name, strlen(name), partitions, NULL, 0, fixture_live,
-                                   3, &writer, &problem);
+                                   3, &(struct cluster_placement_hints){0}, &writer, &problem);
     assert_int_equal(problem.error == WIRE_ERROR_NONE, wire_writer_length(&writer) > 0);
     wire_writer_free(&writer);
     return problem.error;
@@ -112,27 +112,6 @@ static void test_a_reassignment_counts_where_the_replica_is_new(void **state)
     cluster_metadata_free(metadata);
 }
 
-static void test_what_leaves_a_broker_goes_where_there_is_room(void **state)
-{
-    (void)state;
-    struct cluster_metadata *metadata = fixture_cluster(4, NULL);
-    struct cluster_topic_request request = fixture_request("t", 1, 4, 1, 4);
-    fixture_create(metadata, &request); /* one on each broker */
-    for (uint32_t id = 1; id <= 3; id++) {
-        tell_capacity(metadata, id, id == 3 ? 5 : 1);
-    }
-    struct wire_writer writer;
-    struct cluster_problem problem;
-    wire_writer_init(&writer, 64);
-    cluster_plan_decommission_broker(metadata, 4, &writer, &problem);
-    assert_int_equal(problem.error, WIRE_ERROR_NONE);
-    fixture_apply(metadata, &writer);
-    struct cluster_move moves[4];
-    assert_int_equal(cluster_plan_evacuation(metadata, fixture_live, 4, moves, 4), 1);
-    assert_int_equal(moves[0].target.replicas[0], 3);
-    cluster_metadata_free(metadata);
-}
-
 static void test_a_snapshot_keeps_what_brokers_told(void **state)
 {
     (void)state;
@@ -155,7 +134,6 @@ int main(void)
         cmocka_unit_test(test_what_does_not_fit_is_refused_with_the_numbers),
         cmocka_unit_test(test_a_broker_that_told_nothing_is_not_judged),
         cmocka_unit_test(test_a_reassignment_counts_where_the_replica_is_new),
-        cmocka_unit_test(test_what_leaves_a_broker_goes_where_there_is_room),
         cmocka_unit_test(test_a_snapshot_keeps_what_brokers_told),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

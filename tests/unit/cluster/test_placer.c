@@ -6,6 +6,7 @@
 
 #include "base/prng.h"
 #include "cluster/placer.h"
+#include "cluster/racks.h"
 
 struct spread {
     uint32_t leaders[64];
@@ -144,14 +145,17 @@ static void test_even_racks_stay_even(void **state)
     }
 }
 
-static void test_an_empty_broker_is_filled_first(void **state)
+static void test_an_empty_broker_gets_what_does_not_go_round(void **state)
 {
     (void)state;
     struct cluster_metadata *metadata = fixture_cluster(4, NULL);
     create(metadata, 1, 12, 3, 3);
     create(metadata, 2, 4, 1, 4);
     struct spread spread = spread_of(metadata);
-    assert_int_equal(spread.leaders[3], 4);
+    assert_int_equal(spread.leaders[3], 1); /* the topic is even first */
+    create(metadata, 3, 5, 1, 4);
+    create(metadata, 4, 1, 1, 4);
+    assert_int_equal(spread_of(metadata).leaders[3], 4);
     cluster_metadata_free(metadata);
 }
 
@@ -190,9 +194,96 @@ static void test_unknown_live_brokers_are_left_out(void **state)
 {
     (void)state;
     struct cluster_metadata *metadata = fixture_cluster(2, NULL);
-    struct placer *placer = placer_new(metadata, fixture_live, 10);
+    struct placer *placer =
+        placer_new(metadata, fixture_live, 10, &(struct cluster_placement_hints){0}, NULL);
     assert_int_equal(placer_broker_count(placer), 2);
     placer_free(placer);
+    cluster_metadata_free(metadata);
+}
+
+/* Returns the most leaders, or replicas, that any shard of any broker has. */
+static uint32_t busiest_shard(const struct cluster_metadata *metadata, uint32_t shards,
+                              uint32_t slots)
+{
+    uint32_t counts[16][16] = {{0}};
+    uint32_t most = 0;
+    size_t position = 0;
+    const struct cluster_topic *topic;
+    while ((topic = cluster_topic_next(metadata, &position)) != NULL) {
+        for (uint32_t i = 0; i < topic->partition_count * slots; i++) {
+            const struct cluster_partition *partition = &topic->partitions[i / slots];
+            uint32_t count =
+                ++counts[partition->replicas[i % slots] - 1][partition->raft_group_id % shards];
+            most = count > most ? count : most;
+        }
+    }
+    return most;
+}
+
+static void check_shards(uint32_t brokers, uint32_t shards, uint32_t topic_size)
+{
+    struct cluster_metadata *metadata = fixture_cluster(brokers, NULL);
+    for (uint32_t i = 0; i < 4 * brokers * shards / topic_size; i++) {
+        char name[32];
+        snprintf(name, sizeof name, "t%u", i);
+        struct cluster_topic_request request =
+            fixture_request(name, i + 1, (int32_t)topic_size, 3, brokers);
+        request.hints.shard_count = shards;
+        fixture_create(metadata, &request);
+    }
+    assert_in_range(busiest_shard(metadata, shards, 1), 4, 5);
+    assert_in_range(busiest_shard(metadata, shards, 3), 12, 15);
+    cluster_metadata_free(metadata);
+}
+
+static void test_no_shard_gets_a_third_more_than_the_mean(void **state)
+{
+    (void)state;
+    for (uint32_t brokers = 3; brokers <= 16; brokers++) {
+        for (uint32_t shards = 2; shards <= 16; shards += 2) {
+            check_shards(brokers, shards, 4 * brokers * shards);
+            check_shards(brokers, shards, brokers);
+            check_shards(brokers, shards, 1);
+        }
+    }
+}
+
+static void test_a_topic_made_in_an_outage_uses_all_racks(void **state)
+{
+    (void)state;
+    static const char *const racks[] = {"a", "b", "a", "b", "c", "c"};
+    struct cluster_metadata *metadata = fixture_cluster(6, racks);
+    assert_true(cluster_racks_can_spread(metadata, 5));
+    assert_false(cluster_racks_can_spread(metadata, 4));
+    assert_string_equal(cluster_vital_rack(metadata, (uint32_t[]){2, 1, 3}, 3), "a");
+    create(metadata, 1, 12, 3, 4);
+    for (uint32_t i = 0; i < 12; i++) {
+        const uint32_t *replicas =
+            cluster_topic_next(metadata, &(size_t){0})->partitions[i].replicas;
+        assert_null(cluster_vital_rack(metadata, replicas, 3));
+        assert_in_range(replicas[0], 1, 4);
+    }
+    cluster_metadata_free(metadata);
+}
+
+static enum cluster_broker_use use_of(const void *context, uint32_t broker_id)
+{
+    (void)context;
+    return broker_id == 1   ? CLUSTER_USE_NOTHING
+           : broker_id == 2 ? CLUSTER_USE_FOLLOWERS
+                            : CLUSTER_USE_ALL;
+}
+
+static void test_unfit_brokers_lead_nothing_and_full_ones_get_nothing(void **state)
+{
+    (void)state;
+    struct cluster_metadata *metadata = fixture_cluster(5, NULL);
+    struct cluster_topic_request request = fixture_request("t", 1, 12, 3, 5);
+    request.hints.use_of = use_of;
+    fixture_create(metadata, &request);
+    const struct spread spread = spread_of(metadata);
+    assert_memory_equal(spread.leaders, ((uint32_t[]){0, 0, 4, 4, 4}), 5 * sizeof(uint32_t));
+    assert_memory_equal(spread.replicas, ((uint32_t[]){0, 9, 9, 9, 9}), 5 * sizeof(uint32_t));
     cluster_metadata_free(metadata);
 }
 
@@ -203,10 +294,13 @@ int main(void)
         cmocka_unit_test(test_any_counts_are_nearly_even),
         cmocka_unit_test(test_replicas_are_on_different_racks),
         cmocka_unit_test(test_even_racks_stay_even),
-        cmocka_unit_test(test_an_empty_broker_is_filled_first),
+        cmocka_unit_test(test_an_empty_broker_gets_what_does_not_go_round),
         cmocka_unit_test(test_brokers_share_with_many_others),
         cmocka_unit_test(test_placement_is_a_function_of_the_state),
         cmocka_unit_test(test_unknown_live_brokers_are_left_out),
+        cmocka_unit_test(test_no_shard_gets_a_third_more_than_the_mean),
+        cmocka_unit_test(test_a_topic_made_in_an_outage_uses_all_racks),
+        cmocka_unit_test(test_unfit_brokers_lead_nothing_and_full_ones_get_nothing),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -186,15 +186,39 @@ static void test_assignments(void **state)
         enum wire_error error;
         const char *words;
     } cases[] = {
-        {{{0, 2, {1, 2}}, {1, 2, {2, 1}}}, 2, WIRE_ERROR_INVALID_REQUEST, "not both"},
-        {{{0, 2, {1, 2}}, {2, 2, {2, 1}}}, -1, WIRE_ERROR_INVALID_REPLICA_ASSIGNMENT, "0 to 1"},
-        {{{0, 2, {1, 2}}, {0, 2, {2, 1}}}, -1, WIRE_ERROR_INVALID_REPLICA_ASSIGNMENT, "each once"},
-        {{{0, 2, {1, 1}}, {1, 2, {2, 1}}}, -1, WIRE_ERROR_INVALID_REPLICA_ASSIGNMENT, "twice"},
-        {{{0, 2, {1, 9}}, {1, 2, {2, 1}}}, -1, WIRE_ERROR_INVALID_REPLICA_ASSIGNMENT, "broker 9"},
-        {{{0, 2, {1, 2}}, {1, 1, {2}}}, -1, WIRE_ERROR_INVALID_REPLICA_ASSIGNMENT, "others have"},
-        {{{0, 0, {0}}, {1, 1, {2}}}, -1, WIRE_ERROR_INVALID_REPLICA_ASSIGNMENT, "0 brokers"},
-        {{{0, 99, {1}}, {1, 1, {2}}}, -1, WIRE_ERROR_INVALID_REPLICA_ASSIGNMENT, "99 brokers"},
-        {{{0, 2, {1, 4}}, {1, 2, {2, 1}}}, -1, WIRE_ERROR_INVALID_REPLICA_ASSIGNMENT, "alive"},
+        {{{0, 2, {1, 2}, false}, {1, 2, {2, 1}, false}}, 2, WIRE_ERROR_INVALID_REQUEST, "not both"},
+        {{{0, 2, {1, 2}, false}, {2, 2, {2, 1}, false}},
+         -1,
+         WIRE_ERROR_INVALID_REPLICA_ASSIGNMENT,
+         "0 to 1"},
+        {{{0, 2, {1, 2}, false}, {0, 2, {2, 1}, false}},
+         -1,
+         WIRE_ERROR_INVALID_REPLICA_ASSIGNMENT,
+         "each once"},
+        {{{0, 2, {1, 1}, false}, {1, 2, {2, 1}, false}},
+         -1,
+         WIRE_ERROR_INVALID_REPLICA_ASSIGNMENT,
+         "twice"},
+        {{{0, 2, {1, 9}, false}, {1, 2, {2, 1}, false}},
+         -1,
+         WIRE_ERROR_INVALID_REPLICA_ASSIGNMENT,
+         "broker 9"},
+        {{{0, 2, {1, 2}, false}, {1, 1, {2}, false}},
+         -1,
+         WIRE_ERROR_INVALID_REPLICA_ASSIGNMENT,
+         "others have"},
+        {{{0, 0, {0}, false}, {1, 1, {2}, false}},
+         -1,
+         WIRE_ERROR_INVALID_REPLICA_ASSIGNMENT,
+         "0 brokers"},
+        {{{0, 99, {1}, false}, {1, 1, {2}, false}},
+         -1,
+         WIRE_ERROR_INVALID_REPLICA_ASSIGNMENT,
+         "99 brokers"},
+        {{{0, 2, {1, 4}, false}, {1, 2, {2, 1}, false}},
+         -1,
+         WIRE_ERROR_INVALID_REPLICA_ASSIGNMENT,
+         "alive"},
     };
     struct cluster_topic_request request = fixture_request("t", 1, -1, -1, 3);
     request.assignment_count = 2;
@@ -204,7 +228,7 @@ static void test_assignments(void **state)
         struct cluster_problem problem = fixture_try_create(metadata, &request);
         assert_refused(&problem, cases[i].error, cases[i].words);
     }
-    const struct cluster_assignment good[2] = {{1, 3, {2, 3, 4}}, {0, 3, {3, 2, 1}}};
+    const struct cluster_assignment good[2] = {{1, 3, {2, 3, 4}, false}, {0, 3, {3, 2, 1}, false}};
     request.assignments = good;
     request.partition_count = -1;
     const struct cluster_topic *topic = fixture_create(metadata, &request);
@@ -223,7 +247,8 @@ static struct cluster_problem plan_partitions(const struct cluster_metadata *met
     struct cluster_problem problem;
     wire_writer_init(writer, 64);
     cluster_plan_create_partitions(metadata, name, strlen(name), count, assignments,
-                                   assignment_count, fixture_live, 3, writer, &problem);
+                                   assignment_count, fixture_live, 3,
+                                   &(struct cluster_placement_hints){0}, writer, &problem);
     if (problem.error != WIRE_ERROR_NONE) {
         assert_int_equal(wire_writer_length(writer), 0);
         wire_writer_free(writer);
@@ -246,7 +271,7 @@ static void test_create_partitions(void **state)
     assert_refused(&problem, WIRE_ERROR_INVALID_PARTITIONS, "no increase");
     problem = plan_partitions(metadata, "t", INT32_MAX, NULL, 0, &writer);
     assert_int_equal(problem.error, WIRE_ERROR_POLICY_VIOLATION);
-    const struct cluster_assignment one[] = {{0, 2, {3, 1}}, {0, 1, {3}}};
+    const struct cluster_assignment one[] = {{0, 2, {3, 1}, false}, {0, 1, {3}, false}};
     problem = plan_partitions(metadata, "t", 5, one, 1, &writer);
     assert_refused(&problem, WIRE_ERROR_INVALID_REPLICA_ASSIGNMENT, "2 partitions are new, but 1");
     problem = plan_partitions(metadata, "t", 5, one, 2, &writer);

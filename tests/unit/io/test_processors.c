@@ -3,6 +3,7 @@
  * test_processors.c -- the quota of control groups, as files of both versions tell it.
  */
 #include "directory.h"
+#include "io/control_group.h"
 #include "io/file.h"
 #include "io/processors.h"
 
@@ -85,6 +86,21 @@ static void test_a_system_without_control_groups_grants_all(void **state)
     assert_true(io_processors_allowed() >= 1);
 }
 
+static void test_memory_is_the_lowest_limit_of_both_versions(void **state)
+{
+    const char *root = ((const struct directory *)*state)->path;
+    put(root, "proc/self/cgroup", "5:memory:/pod\n0::/pod/broker\n");
+    put(root, "sys/fs/cgroup/memory/pod/memory.limit_in_bytes", "9223372036854771712\n");
+    put(root, "sys/fs/cgroup/pod/broker/memory.max", "max\n");
+    assert_int_equal(io_mebibytes_granted(root), UINT32_MAX);
+    put(root, "sys/fs/cgroup/pod/memory.max", "8589934592\n");
+    assert_int_equal(io_mebibytes_granted(root), 8192);
+    put(root, "sys/fs/cgroup/pod/broker/memory.high", "1073741824\n");
+    assert_int_equal(io_mebibytes_granted(root), 1024);
+    put(root, "sys/fs/cgroup/memory/pod/memory.limit_in_bytes", "536870912\n");
+    assert_int_equal(io_mebibytes_granted(root), 512);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -92,6 +108,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_a_container_sees_its_own_group_at_the_top, begin, end),
         cmocka_unit_test_setup_teardown(test_version_1_has_a_hierarchy_for_processors, begin, end),
         cmocka_unit_test_setup_teardown(test_a_system_without_control_groups_grants_all, begin,
+                                        end),
+        cmocka_unit_test_setup_teardown(test_memory_is_the_lowest_limit_of_both_versions, begin,
                                         end),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -474,10 +474,15 @@ static void joining_replica_becomes_a_voter(void **state)
         .voter_count = 2, .learner_count = 1, .voters = {1, 2}, .learners = {3}});
     nodes_write(cluster, 1001, 10, 1000);
     nodes_assert_equal(cluster, 1001);
+    /* The backlog has used up the learners' rate.  New batches neither wait for it nor add to it.
+     */
+    const struct replica_manager *manager =
+        nodes_group(cluster, nodes_leader(cluster), 1001)->manager;
+    uint64_t due_ns = manager->learner_due_ns;
+    assert_true(due_ns / 1000000 >= begin_ms + 250);
     nodes_write(cluster, 1001, 1, 1000);
     nodes_assert_equal(cluster, 1001);
-    /* The first batches used up the learners' rate, so the last one had to wait. */
-    assert_true(now_ms() - begin_ms >= 250);
+    assert_int_equal(manager->learner_due_ns, due_ns);
     change_membership(
         &(struct raft_membership){.voter_count = 3, .voters = {1, 2, 3}, .version = 2});
 

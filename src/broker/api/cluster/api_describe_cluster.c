@@ -47,7 +47,7 @@ static bool describe_brokers(struct request *request, bool include_fenced,
     size_t position = 0;
     const struct cluster_broker *broker;
     while ((broker = cluster_broker_next(shard->metadata, &position)) != NULL) {
-        bool is_live = broker_is_live(shard, broker->id);
+        bool is_live = broker_is_running(shard, broker->id);
         struct listener_address address;
         if ((!is_live && !include_fenced) || !listener_address_find(request, broker, &address)) {
             continue;

@@ -26,7 +26,7 @@ typedef struct describe_quorum_response_replica_state replica_state;
 struct quorum {
     struct request *request;
     struct replica_group_view view;
-    replica_state states[RAFT_MEMBERS_MAX]; /* voters, then learners */
+    replica_state *states; /* voters, then learners and observers */
     int32_t voter_count;
     int32_t learner_count;
 };
@@ -39,23 +39,38 @@ static int64_t time_of(const struct quorum *quorum, uint64_t ns_ago)
     return io_wall_ms(quorum->request->shard->loop) - (int64_t)(ns_ago / 1000000u);
 }
 
+static void add_state(struct quorum *quorum, const struct replica_member_view *member)
+{
+    replica_state *state = &quorum->states[quorum->voter_count + quorum->learner_count];
+    bool is_leader = member->node_id == quorum->view.leader;
+    describe_quorum_response_replica_state_init(state);
+    state->replica_id = (int32_t)member->node_id;
+    state->log_end_offset = (int64_t)(is_leader ? quorum->view.last_index : member->match_index);
+    state->last_fetch_timestamp = time_of(quorum, member->heard_ns_ago);
+    state->last_caught_up_timestamp = time_of(quorum, member->caught_up_ns_ago);
+    quorum->voter_count += member->is_voter ? 1 : 0;
+    quorum->learner_count += member->is_voter ? 0 : 1;
+}
+
 static void add_states(struct quorum *quorum, bool voters)
 {
     for (uint32_t i = 0; i < quorum->view.member_count; i++) {
-        const struct replica_member_view *member = &quorum->view.members[i];
-        if (member->is_voter != voters) {
-            continue;
+        if (quorum->view.members[i].is_voter == voters) {
+            add_state(quorum, &quorum->view.members[i]);
         }
-        replica_state *state = &quorum->states[quorum->voter_count + quorum->learner_count];
-        bool is_leader = member->node_id == quorum->view.leader;
-        describe_quorum_response_replica_state_init(state);
-        state->replica_id = (int32_t)member->node_id;
-        state->log_end_offset =
-            (int64_t)(is_leader ? quorum->view.last_index : member->match_index);
-        state->last_fetch_timestamp = time_of(quorum, member->heard_ns_ago);
-        state->last_caught_up_timestamp = time_of(quorum, member->caught_up_ns_ago);
-        quorum->voter_count += voters ? 1 : 0;
-        quorum->learner_count += voters ? 0 : 1;
+    }
+}
+
+static void add_observers(struct quorum *quorum)
+{
+    const struct broker_shard *shard = quorum->request->shard;
+    const struct cluster_broker *broker = NULL;
+    struct replica_member_view observer;
+    size_t position = 0;
+    while ((broker = cluster_broker_next(shard->metadata, &position)) != NULL) {
+        if (controller_view_observer(shard, broker->id, &observer)) {
+            add_state(quorum, &observer);
+        }
     }
 }
 
@@ -124,8 +139,14 @@ static bool describe_quorum_describe(struct quorum *quorum,
                                      const struct describe_quorum_request *body,
                                      struct describe_quorum_response *response)
 {
+    size_t count = RAFT_MEMBERS_MAX + cluster_broker_count(quorum->request->shard->metadata);
+    quorum->states = arena_allocate_array(&quorum->request->arena, count, sizeof *quorum->states);
+    if (quorum->states == NULL) {
+        return false;
+    }
     add_states(quorum, true);
     add_states(quorum, false);
+    add_observers(quorum);
     if (!describe_quorum_response_init_for(response, body, &quorum->request->arena)) {
         return false;
     }

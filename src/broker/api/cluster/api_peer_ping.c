@@ -1,20 +1,47 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * api_peer_ping.c -- PeerPing (1015): tells a connected broker that this one is alive, and how
- * many replicas here have no vote (peer_link.h).
+ * api_peer_ping.c -- PeerPing (1015): tells a connected broker that this one is alive, how fit
+ * it is, and how much data it takes (peer_link.h).
  *
  * Locality: shard 0.
  */
 #include "broker/api/api.h"
+#include "broker/connection/connection.h"
+#include "broker/connection/peer_shard.h"
+#include "broker/disk/disk_probe.h"
 #include "broker/peer/generation_keeper.h"
+#include "broker/peer/live_brokers.h"
+#include "broker/peer/peer_mesh.h"
 #include "broker/reconcile/vote_watch.h"
 #include "broker/state/broker_process.h"
 #include "broker/state/data_age.h"
 #include "wire/peer_ping.h"
 
+#define WINDOW_BYTES_MIN (256u << 10)
+
+/* The leaders that send here share half of the memory for unflushed bytes. */
+static uint32_t window_bytes(const struct broker *broker)
+{
+    const struct shared_limit *unflushed = &broker->memory[MEMORY_UNFLUSHED];
+    uint64_t senders = 0;
+    bool refuses = shared_limit_used(unflushed) >= unflushed->bytes_max;
+    for (uint32_t i = 0; i < broker->shard_count; i++) {
+        const struct broker_stats *stats = &broker->shard_states[i].stats;
+        senders += counter_read(&stats->append_senders);
+        refuses = refuses || counter_read(&stats->shards_short_of_space) > 0;
+    }
+    uint64_t bytes = unflushed->bytes_max / 2 / (senders > 0 ? senders : 1);
+    bytes = bytes < REPLICA_PEER_WINDOW_BYTES_MAX ? bytes : REPLICA_PEER_WINDOW_BYTES_MAX;
+    return refuses ? 0 : bytes < WINDOW_BYTES_MIN ? WINDOW_BYTES_MIN : (uint32_t)bytes;
+}
+
 void api_peer_ping(struct request *request, struct peer_ping_request *body)
 {
     (void)body;
+    struct connection *connection = connection_of(request); /* NULL: that of another shard */
+    if (connection != NULL && connection_peer(connection)->holds_id) {
+        peer_shard_heard(connection); /* brokers without common groups send no frames */
+    }
     struct peer_ping_response response;
     peer_ping_response_init(&response);
     response.disk_answers = atomic_load(&request->shard->broker->shards_with_hung_disk) == 0;
@@ -23,5 +50,12 @@ void api_peer_ping(struct request *request, struct peer_ping_request *body)
     struct time_range time = data_age_steady_time(request->shard);
     response.earliest_ms = time.earliest_ms;
     response.latest_ms = time.latest_ms;
+    uint32_t reached[CLUSTER_BROKERS_MAX];
+    response.fitness = (int8_t)broker_own_fitness(request->shard);
+    response.flush_ms = disk_probe_flush_ms(request->shard->broker);
+    response.window_bytes = window_bytes(request->shard->broker);
+    response.reached = reached;
+    response.reached_count =
+        (int32_t)peer_mesh_list_reached(request->shard, reached, &response.round_trip_ms);
     peer_ping_respond(request, &response);
 }

@@ -7,8 +7,14 @@
  */
 #include "broker/api/api.h"
 #include "broker/backup/backup_keeper.h"
+#include "broker/connection/admission.h"
+#include "broker/disk/disk_probe.h"
 #include "broker/disk/disk_space.h"
+#include "broker/partition/partition.h"
 #include "broker/peer/certificate_watch.h"
+#include "broker/peer/live_brokers.h"
+#include "broker/peer/peer_mesh.h"
+#include "broker/reconcile/fitness_watch.h"
 #include "broker/report/broker_report.h"
 #include "broker/state/broker_process.h"
 #include "broker/state/jwks_keeper.h"
@@ -38,6 +44,7 @@ static void gathered(struct scatter *scatter)
     (void)backup_keeper_status(request->shard, &backups, &message);
     const struct backup_summary *newest =
         backups.newest != NULL ? backups.newest : &(struct backup_summary){0};
+    const struct peer_mesh mesh = peer_mesh_judge(request->shard);
     const struct survey_broker_response response = {
         .started_ms = request->shard->started_ms,
         .disk_free_bytes = (int64_t)space.free_bytes,
@@ -49,6 +56,16 @@ static void gathered(struct scatter *scatter)
         .backup_bytes = newest->bytes,
         .backup_has_failed = backups.failure[0] != '\0',
         .backup_is_overdue = backups.is_overdue,
+        .disk_reserve_bytes = (int64_t)request->shard->config->disk_reserve_bytes,
+        .fitness = (int8_t)broker_fitness(request->shard, request->shard->broker_id),
+        .flush_ms = disk_probe_flush_ms(request->shard->broker),
+        .slowest_link_ms = mesh.slowest_ms,
+        .slowest_link_to = mesh.slowest_to,
+        .broken_link_to = mesh.broken_to,
+        .full_memory_uses = fitness_watch_full_memory(request->shard),
+        .has_many_producers = partition_producers_are_many(request->shard),
+        .refuses_connections = atomic_load(&request->shard->broker->admission->total) >=
+                               request->shard->limits.connections_max,
         .shards = shards,
         .shards_count = (int32_t)scatter->part_count,
     };
@@ -57,9 +74,11 @@ static void gathered(struct scatter *scatter)
 
 void api_survey_broker(struct request *request, struct survey_broker_request *body)
 {
-    (void)body;
     struct scatter *scatter = request_allocate(request, 1, sizeof *scatter);
     if (scatter != NULL) {
-        scatter_send_to_all(scatter, request, &broker_report_scatter_type, gathered);
+        scatter_send_to_all(scatter, request,
+                            body->omits_groups ? &replica_report_scatter_type
+                                               : &broker_report_scatter_type,
+                            gathered);
     }
 }

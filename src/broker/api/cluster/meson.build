@@ -2,8 +2,10 @@
 broker_sources += files(
   'api_api_versions.c',
   'api_await_metadata.c',
+  'api_balance_cluster.c',
   'api_describe_cluster.c',
   'api_describe_quorum.c',
+  'api_drain_broker.c',
   'api_find_founders.c',
   'api_forward.c',
   'api_give_up_directories.c',

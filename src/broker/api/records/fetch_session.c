@@ -19,7 +19,7 @@ struct fetch_session_table {
     struct prng ids;
     struct map sessions; /* by id */
     struct list used;    /* least recently used first */
-    size_t bytes;
+    struct limit_account memory;
     uint64_t partitions;
     uint64_t evicted;
     uint64_t refused;
@@ -28,14 +28,14 @@ struct fetch_session_table {
 static void grow(struct fetch_session_table *table, struct fetch_session *session, size_t bytes)
 {
     session->bytes += bytes;
-    table->bytes += bytes;
+    limit_account_set(&table->memory, table->memory.bytes + bytes);
 }
 
 static void shrink(struct fetch_session_table *table, struct fetch_session *session, size_t bytes)
 {
-    ensure(session->bytes >= bytes && table->bytes >= bytes);
+    ensure(session->bytes >= bytes && table->memory.bytes >= bytes);
     session->bytes -= bytes;
-    table->bytes -= bytes;
+    limit_account_set(&table->memory, table->memory.bytes - bytes);
 }
 
 /* ---- Topics and partitions of a session ---- */
@@ -121,6 +121,9 @@ static void remove_session(struct fetch_session_table *table, struct fetch_sessi
     map_free(&session->topics);
     map_free(&session->places);
     map_take(&table->sessions, (uint64_t)session->id);
+    if (table->limits.shared_count != NULL) {
+        atomic_fetch_sub(table->limits.shared_count, 1);
+    }
     list_remove(&session->node);
     shrink(table, session, sizeof *session + strlen(session->principal) + 1);
     ensure(session->bytes == 0);
@@ -129,8 +132,10 @@ static void remove_session(struct fetch_session_table *table, struct fetch_sessi
 
 static bool has_space(const struct fetch_session_table *table, size_t bytes)
 {
-    return table->sessions.count < table->limits.sessions_max &&
-           table->bytes + bytes <= table->limits.bytes_max;
+    size_t count = table->limits.shared_count != NULL ? atomic_load(table->limits.shared_count)
+                                                      : table->sessions.count;
+    return count < table->limits.sessions_max && !limit_account_is_full(&table->memory) &&
+           table->memory.bytes + bytes <= table->limits.bytes_max;
 }
 
 static bool make_space(struct fetch_session_table *table, size_t bytes, uint64_t now_ns)
@@ -185,6 +190,9 @@ struct fetch_session *fetch_session_create(struct fetch_session_table *table, co
     map_init(&session->places);
     list_append(&table->used, &session->node);
     map_put(&table->sessions, (uint64_t)session->id, session);
+    if (table->limits.shared_count != NULL) {
+        atomic_fetch_add(table->limits.shared_count, 1);
+    }
     grow(table, session, sizeof *session + principal_bytes);
     return session;
 }
@@ -264,7 +272,8 @@ struct fetch_session_partition *fetch_session_put(struct fetch_session_table *ta
         partition->requested = *requested;
         return partition;
     }
-    bool has_space = table->bytes + partition_bytes <= table->limits.bytes_max;
+    bool has_space = !limit_account_is_full(&table->memory) &&
+                     table->memory.bytes + partition_bytes <= table->limits.bytes_max;
     if (session->partition_count == FETCH_SESSION_PARTITIONS_MAX || !has_space) {
         return NULL;
     }
@@ -325,6 +334,7 @@ struct fetch_session_table *fetch_session_table_new(const struct fetch_session_l
     require(limits->shard_id < SHARDS_MAX);
     struct fetch_session_table *table = memory_allocate_zeroed(sizeof *table);
     table->limits = *limits;
+    table->memory.limit = limits->shared_bytes;
     prng_init(&table->ids, limits->seed);
     map_init(&table->sessions);
     list_init(&table->used);
@@ -337,7 +347,7 @@ void fetch_session_table_free(struct fetch_session_table *table)
     while ((node = list_first(&table->used)) != NULL) {
         remove_session(table, container_of(node, struct fetch_session, node));
     }
-    ensure(table->bytes == 0 && table->partitions == 0);
+    ensure(table->memory.bytes == 0 && table->partitions == 0);
     map_free(&table->sessions);
     memory_free(table);
 }
@@ -347,7 +357,7 @@ struct fetch_session_stats fetch_session_table_stats(const struct fetch_session_
     return (struct fetch_session_stats){
         .sessions = table->sessions.count,
         .partitions = table->partitions,
-        .bytes = table->bytes,
+        .bytes = table->memory.bytes,
         .evicted = table->evicted,
         .refused = table->refused,
     };

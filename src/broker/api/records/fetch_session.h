@@ -26,6 +26,7 @@
 
 #include "base/list.h"
 #include "base/map.h"
+#include "base/shared_limit.h"
 #include "base/uuid.h"
 #include "wire/cursor.h"
 #include "wire/error.h"
@@ -94,6 +95,9 @@ struct fetch_session_news {
 struct fetch_session_limits {
     uint32_t sessions_max; /* 0: the table keeps none */
     size_t bytes_max;
+    /* Sums over the tables of all shards; NULL: this table is alone. */
+    _Atomic uint32_t *shared_count;
+    struct shared_limit *shared_bytes;
     uint32_t shard_id;
     uint64_t seed; /* makes the ids hard to guess */
 };

@@ -46,6 +46,8 @@ static void plan_target(struct metadata_write *write, const struct move *move,
                     "The request does not allow a change of the replication factor.");
         return;
     }
+    target.is_planned = !topic->partitions[number].is_explicit &&
+                        wire_string_equal(write->request->client_id, CLUSTER_PLANNER_CLIENT_ID);
     cluster_plan_reassign_partition(shard->metadata, &topic->id, number, &target, live,
                                     controller_live_brokers(shard, live, CLUSTER_BROKERS_MAX),
                                     &plan->record, &plan->problem);

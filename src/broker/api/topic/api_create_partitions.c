@@ -43,9 +43,11 @@ static void create_partitions_plan(struct metadata_write *write, uint32_t positi
         assignments[i].partition = topic->partition_count + i; /* the request has no numbers */
     }
     uint32_t live[CLUSTER_BROKERS_MAX];
-    cluster_plan_create_partitions(
-        shard->metadata, topic->name, topic->name_length, item->count, assignments, count, live,
-        controller_live_brokers(shard, live, CLUSTER_BROKERS_MAX), &plan->record, &plan->problem);
+    const struct cluster_placement_hints hints = controller_placement_hints(shard);
+    cluster_plan_create_partitions(shard->metadata, topic->name, topic->name_length, item->count,
+                                   assignments, count, live,
+                                   controller_live_brokers(shard, live, CLUSTER_BROKERS_MAX),
+                                   &hints, &plan->record, &plan->problem);
     plan->partition_count = (uint32_t)item->count - topic->partition_count;
 }
 

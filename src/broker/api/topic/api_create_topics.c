@@ -111,6 +111,7 @@ static void create_topics_plan(struct metadata_write *write, uint32_t position,
         .default_replication_factor = shard->config->default_replication_factor,
         .live_brokers = live,
         .live_broker_count = controller_live_brokers(shard, live, CLUSTER_BROKERS_MAX),
+        .hints = controller_placement_hints(shard),
     };
     cluster_plan_create_topic(shard->metadata, &request, &plan->record, &plan->problem);
     plan->partition_count = (uint32_t)partition_count_of(shard, topic);

@@ -112,6 +112,12 @@ static bool request_transfer(struct broker_shard *shard, const struct election *
                "The broker of the preferred leader is not running.");
         return false;
     }
+    if (fitness_is_better(FITNESS_STARTING, broker_fitness(shard, election->preferred))) {
+        decide(
+            election->result, WIRE_ERROR_PREFERRED_LEADER_NOT_AVAILABLE,
+            "The broker of the preferred leader is not fit to lead: see flotilla cluster status.");
+        return false;
+    }
     struct topic_place_leader leader = topic_place_leader(shard, election->raft_group_id);
     if (!election->is_duplicate && leader.id > 0 && leader.id != (int32_t)election->preferred) {
         leader_transfer_request(shard, election->raft_group_id, (uint32_t)leader.id,

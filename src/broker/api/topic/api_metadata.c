@@ -78,7 +78,8 @@ static void describe_brokers(struct metadata_work *work, struct metadata_respons
     while (work->is_complete &&
            (broker = cluster_broker_next(shard->metadata, &position)) != NULL) {
         struct listener_address address;
-        if (!broker_is_live(shard, broker->id) ||
+        /* A client that forgets the others would be cut off together with this broker. */
+        if ((!broker_is_running(shard, broker->id) && !broker_may_be_running(shard, broker->id)) ||
             !listener_address_find(work->request, broker, &address)) {
             continue;
         }

@@ -39,7 +39,7 @@ bool partition_status_get(const struct broker_shard *shard,
     for (uint32_t i = 0; i < count; i++) {
         int32_t id = (int32_t)partition->replicas[i];
         ids[i] = id;
-        if (id != leader.id && !broker_is_live(shard, partition->replicas[i])) {
+        if (id != leader.id && !broker_is_running(shard, partition->replicas[i])) {
             status->offline[status->offline_count++] = id;
         } else if (id == leader.id ||
                    array_has_id(in_sync.broker_ids, in_sync.count, partition->replicas[i])) {

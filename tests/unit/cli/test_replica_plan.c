@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * test_balance.c -- tests which replicas move to a broker that was added, and where a partition
- * gains or loses replicas.
+ * test_replica_plan.c -- tests which replicas move to a broker that was added, and where a
+ * partition gains or loses replicas.
  */
-#include "cli/command/balance.h"
+#include "cli/command/replica_plan.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -15,24 +15,24 @@
 #define PARTITIONS_MAX 64
 
 struct cluster {
-    struct balance_broker brokers[6];
+    struct planned_broker brokers[6];
     size_t broker_count;
-    struct balance_partition partitions[PARTITIONS_MAX];
+    struct planned_partition partitions[PARTITIONS_MAX];
     size_t partition_count;
 };
 
 static void add_broker(struct cluster *cluster, int32_t id, const char *rack)
 {
     cluster->brokers[cluster->broker_count++] =
-        (struct balance_broker){.id = id, .rack = rack, .takes_part = true};
+        (struct planned_broker){.id = id, .rack = rack, .takes_part = true};
 }
 
 /* Makes a partition whose replicas are the digits of the text, each a broker's id. */
-static struct balance_partition *add_partition(struct cluster *cluster, uint32_t topic,
+static struct planned_partition *add_partition(struct cluster *cluster, uint32_t topic,
                                                const char *replicas)
 {
-    struct balance_partition *partition = &cluster->partitions[cluster->partition_count++];
-    *partition = (struct balance_partition){.topic = topic};
+    struct planned_partition *partition = &cluster->partitions[cluster->partition_count++];
+    *partition = (struct planned_partition){.topic = topic};
     for (; *replicas != 0; replicas++) {
         partition->replicas[partition->replica_count++] = *replicas - '0';
     }
@@ -41,15 +41,15 @@ static struct balance_partition *add_partition(struct cluster *cluster, uint32_t
 
 static size_t plan(struct cluster *cluster, int32_t newcomer)
 {
-    return balance_plan(cluster->partitions, cluster->partition_count, cluster->brokers,
-                        cluster->broker_count, newcomer);
+    return replica_plan_add_broker(cluster->partitions, cluster->partition_count, cluster->brokers,
+                                   cluster->broker_count, newcomer);
 }
 
 static uint32_t count_of(const struct cluster *cluster, int32_t broker, bool as_first)
 {
     uint32_t count = 0;
     for (size_t i = 0; i < cluster->partition_count; i++) {
-        const struct balance_partition *partition = &cluster->partitions[i];
+        const struct planned_partition *partition = &cluster->partitions[i];
         for (int32_t j = 0; j < partition->replica_count; j++) {
             count += partition->replicas[j] == broker && (j == 0 || !as_first);
         }
@@ -57,7 +57,7 @@ static uint32_t count_of(const struct cluster *cluster, int32_t broker, bool as_
     return count;
 }
 
-static bool is_twice(const struct balance_partition *partition)
+static bool is_twice(const struct planned_partition *partition)
 {
     for (int32_t i = 0; i < partition->replica_count; i++) {
         for (int32_t j = 0; j < i; j++) {
@@ -177,8 +177,8 @@ static void test_an_empty_cluster(void **state)
 
 static void expect_resized(struct cluster *cluster, const char *before, const char *after)
 {
-    struct balance_partition *partition = add_partition(cluster, 0, before);
-    balance_resize(partition, (int32_t)strlen(after), cluster->brokers, cluster->broker_count);
+    struct planned_partition *partition = add_partition(cluster, 0, before);
+    replica_plan_resize(partition, (int32_t)strlen(after), cluster->brokers, cluster->broker_count);
     assert_int_equal(partition->replica_count, strlen(after));
     for (int32_t i = 0; i < partition->replica_count; i++) {
         assert_int_equal(partition->replicas[i], after[i] - '0');

@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * balance.c -- see balance.h.
+ * replica_plan.c -- see replica_plan.h.
  *
  * The plan takes one replica after the other from the broker that holds the most, of the topic of
  * which the newcomer holds the fewest.  Each step looks at all partitions, which costs little
  * compared with the move.
  */
-#include "cli/command/balance.h"
+#include "cli/command/replica_plan.h"
 
 #include "base/assert.h"
 #include "base/memory.h"
@@ -14,18 +14,18 @@
 #include <string.h>
 
 struct plan {
-    struct balance_partition *partitions;
+    struct planned_partition *partitions;
     size_t partition_count;
-    struct balance_broker *brokers;
+    struct planned_broker *brokers;
     size_t broker_count;
     size_t active_count; /* of the brokers that take part */
-    struct balance_broker *newcomer;
+    struct planned_broker *newcomer;
     uint32_t fair_count;
     uint32_t *topic_counts; /* the newcomer's replicas of each topic */
     size_t first_count;     /* partitions that prefer the newcomer as leader */
 };
 
-static struct balance_broker *find(const struct plan *plan, int32_t id)
+static struct planned_broker *find(const struct plan *plan, int32_t id)
 {
     for (size_t i = 0; i < plan->broker_count; i++) {
         if (plan->brokers[i].id == id) {
@@ -35,7 +35,7 @@ static struct balance_broker *find(const struct plan *plan, int32_t id)
     return NULL;
 }
 
-static int32_t position_of(const struct balance_partition *partition, int32_t broker_id)
+static int32_t position_of(const struct planned_partition *partition, int32_t broker_id)
 {
     for (int32_t i = 0; i < partition->replica_count; i++) {
         if (partition->replicas[i] == broker_id) {
@@ -49,13 +49,13 @@ static void count_replicas(struct plan *plan)
 {
     size_t total = 0;
     for (size_t i = 0; i < plan->partition_count; i++) {
-        const struct balance_partition *partition = &plan->partitions[i];
+        const struct planned_partition *partition = &plan->partitions[i];
         int32_t position = position_of(partition, plan->newcomer->id);
         plan->topic_counts[partition->topic] += position >= 0;
         plan->first_count += position == 0;
-        require(partition->replica_count <= BALANCE_REPLICAS_MAX);
+        require(partition->replica_count <= PLANNED_REPLICAS_MAX);
         for (int32_t j = 0; j < partition->replica_count; j++) {
-            struct balance_broker *broker = find(plan, partition->replicas[j]);
+            struct planned_broker *broker = find(plan, partition->replicas[j]);
             if (broker != NULL && broker->takes_part) {
                 broker->replica_count++;
                 total++;
@@ -69,11 +69,11 @@ static void count_replicas(struct plan *plan)
 }
 
 /* Returns whether the rack holds another replica of the partition than the one at position. */
-static bool has_rack(const struct plan *plan, const struct balance_partition *partition,
+static bool has_rack(const struct plan *plan, const struct planned_partition *partition,
                      int32_t position, const char *rack)
 {
     for (int32_t i = 0; i < partition->replica_count; i++) {
-        const struct balance_broker *broker = find(plan, partition->replicas[i]);
+        const struct planned_broker *broker = find(plan, partition->replicas[i]);
         if (i != position && broker != NULL && strcmp(broker->rack, rack) == 0) {
             return true;
         }
@@ -81,8 +81,8 @@ static bool has_rack(const struct plan *plan, const struct balance_partition *pa
     return false;
 }
 
-static bool may_take(const struct plan *plan, const struct balance_partition *partition,
-                     int32_t position, const struct balance_broker *donor)
+static bool may_take(const struct plan *plan, const struct planned_partition *partition,
+                     int32_t position, const struct planned_broker *donor)
 {
     if (position < 0 || partition->is_moving || partition->is_planned ||
         position_of(partition, plan->newcomer->id) >= 0) {
@@ -95,13 +95,13 @@ static bool may_take(const struct plan *plan, const struct balance_partition *pa
 }
 
 /* Returns the best partition to take from the donor, or NULL. */
-static struct balance_partition *choose(const struct plan *plan, const struct balance_broker *donor)
+static struct planned_partition *choose(const struct plan *plan, const struct planned_broker *donor)
 {
-    struct balance_partition *best = NULL;
+    struct planned_partition *best = NULL;
     uint32_t best_cost = UINT32_MAX;
     bool is_first_wanted = plan->first_count < plan->partition_count / plan->active_count;
     for (size_t i = 0; i < plan->partition_count; i++) {
-        struct balance_partition *partition = &plan->partitions[i];
+        struct planned_partition *partition = &plan->partitions[i];
         int32_t position = position_of(partition, donor->id);
         if (!may_take(plan, partition, position, donor)) {
             continue;
@@ -116,8 +116,8 @@ static struct balance_partition *choose(const struct plan *plan, const struct ba
     return best;
 }
 
-static void take(struct plan *plan, struct balance_partition *partition,
-                 struct balance_broker *donor)
+static void take(struct plan *plan, struct planned_partition *partition,
+                 struct planned_broker *donor)
 {
     int32_t position = position_of(partition, donor->id);
     require(position >= 0 && donor->replica_count > plan->fair_count);
@@ -134,10 +134,10 @@ static bool take_one(struct plan *plan)
 {
     uint32_t bound = UINT32_MAX; /* brokers with this many replicas or more have none to give */
     for (;;) {
-        struct balance_broker *donor = NULL;
-        struct balance_partition *partition = NULL;
+        struct planned_broker *donor = NULL;
+        struct planned_partition *partition = NULL;
         for (size_t i = 0; i < plan->broker_count; i++) {
-            struct balance_broker *broker = &plan->brokers[i];
+            struct planned_broker *broker = &plan->brokers[i];
             if (broker->replica_count < bound && broker->replica_count > plan->fair_count &&
                 (donor == NULL || broker->replica_count > donor->replica_count)) {
                 donor = broker;
@@ -160,8 +160,9 @@ static bool take_one(struct plan *plan)
     }
 }
 
-size_t balance_plan(struct balance_partition *partitions, size_t partition_count,
-                    struct balance_broker *brokers, size_t broker_count, int32_t newcomer)
+size_t replica_plan_add_broker(struct planned_partition *partitions, size_t partition_count,
+                               struct planned_broker *brokers, size_t broker_count,
+                               int32_t newcomer)
 {
     struct plan plan = {.partitions = partitions,
                         .partition_count = partition_count,
@@ -190,18 +191,18 @@ size_t balance_plan(struct balance_partition *partitions, size_t partition_count
 /* ---- The replication factor ---- */
 
 /* Returns how little the broker suits the partition, apart from its replica at position. */
-static uint64_t cost_of(const struct plan *plan, const struct balance_partition *partition,
-                        int32_t position, const struct balance_broker *broker)
+static uint64_t cost_of(const struct plan *plan, const struct planned_partition *partition,
+                        int32_t position, const struct planned_broker *broker)
 {
     return (uint64_t)has_rack(plan, partition, position, broker->rack) << 32 |
            broker->replica_count;
 }
 
-static void add_replica(const struct plan *plan, struct balance_partition *partition)
+static void add_replica(const struct plan *plan, struct planned_partition *partition)
 {
-    struct balance_broker *best = NULL;
+    struct planned_broker *best = NULL;
     for (size_t i = 0; i < plan->broker_count; i++) {
-        struct balance_broker *broker = &plan->brokers[i];
+        struct planned_broker *broker = &plan->brokers[i];
         if (position_of(partition, broker->id) < 0 &&
             (best == NULL ||
              cost_of(plan, partition, -1, broker) < cost_of(plan, partition, -1, best))) {
@@ -213,19 +214,19 @@ static void add_replica(const struct plan *plan, struct balance_partition *parti
     partition->replicas[partition->replica_count++] = best->id;
 }
 
-static void remove_replica(const struct plan *plan, struct balance_partition *partition)
+static void remove_replica(const struct plan *plan, struct planned_partition *partition)
 {
     int32_t worst = partition->replica_count - 1;
     uint64_t worst_cost = 0;
     for (int32_t i = worst; i >= 0; i--) {
-        const struct balance_broker *broker = find(plan, partition->replicas[i]);
+        const struct planned_broker *broker = find(plan, partition->replicas[i]);
         uint64_t cost = broker != NULL ? cost_of(plan, partition, i, broker) : UINT64_MAX;
         if (cost > worst_cost && (i > 0 || broker == NULL)) {
             worst = i;
             worst_cost = cost;
         }
     }
-    struct balance_broker *broker = find(plan, partition->replicas[worst]);
+    struct planned_broker *broker = find(plan, partition->replicas[worst]);
     if (broker != NULL) {
         broker->replica_count--;
     }
@@ -234,11 +235,11 @@ static void remove_replica(const struct plan *plan, struct balance_partition *pa
             (size_t)(partition->replica_count - worst) * sizeof *partition->replicas);
 }
 
-void balance_resize(struct balance_partition *partition, int32_t factor,
-                    struct balance_broker *brokers, size_t broker_count)
+void replica_plan_resize(struct planned_partition *partition, int32_t factor,
+                         struct planned_broker *brokers, size_t broker_count)
 {
     const struct plan plan = {.brokers = brokers, .broker_count = broker_count};
-    require(factor > 0 && factor <= BALANCE_REPLICAS_MAX);
+    require(factor > 0 && factor <= PLANNED_REPLICAS_MAX);
     while (partition->replica_count < factor) {
         add_replica(&plan, partition);
     }

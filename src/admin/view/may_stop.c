@@ -1,0 +1,87 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * may_stop.c -- see may_stop.h.
+ */
+#include "admin/view/may_stop.h"
+
+#include "base/memory.h"
+#include "cluster/cluster.h"
+
+/* The groups that would stop together with one broker. */
+struct dependants {
+    json_int_t waiting;      /* until their other replicas are in sync */
+    json_int_t unreplicated; /* have fewer than three replicas, so waiting does not help */
+    uint32_t awaited_broker;
+};
+
+static bool votes(const struct view_replica *replica)
+{
+    return replica->is_in_sync || replica->state == CLUSTER_REPLICA_SETTLED ||
+           replica->state == CLUSTER_REPLICA_REMOVING;
+}
+
+/* A replica counts as in sync for 30 seconds after its broker has begun to fall behind. */
+static bool keeps_up(const struct cluster_view *view, const struct view_replica *replica)
+{
+    const struct view_broker *broker = view_broker(view, replica->broker_id);
+    return replica->is_in_sync && broker != NULL && broker->report_state != REPORT_SILENT &&
+           fitness_takes_data(broker->fitness) && broker->fitness != FITNESS_STARTING &&
+           broker->fitness != FITNESS_SLOW_DISK && broker->fitness != FITNESS_BROKEN_LINK;
+}
+
+static void count_group(const struct cluster_view *view, const struct view_partition *group,
+                        struct dependants *all)
+{
+    for (uint32_t i = 0; i < group->replica_count; i++) {
+        const struct view_broker *broker = view_broker(view, group->replicas[i].broker_id);
+        uint32_t voters = 0;
+        uint32_t left = 0;
+        uint32_t awaited = 0;
+        for (uint32_t j = 0; j < group->replica_count; j++) {
+            const struct view_replica *other = &group->replicas[j];
+            bool stands_in = j != i && group->leader != 0 && keeps_up(view, other);
+            voters += votes(other);
+            left += stands_in;
+            awaited = j != i && votes(other) && !stands_in ? other->broker_id : awaited;
+        }
+        if (broker != NULL && votes(&group->replicas[i]) && 2 * left <= voters) {
+            struct dependants *found = &all[broker - view->brokers];
+            found->unreplicated += voters < 3;
+            found->waiting += voters >= 3;
+            found->awaited_broker = voters >= 3 ? awaited : found->awaited_broker;
+        }
+    }
+}
+
+static json_t *reason_of(const struct dependants *found)
+{
+    if (found->waiting > 0) {
+        return json_sprintf("Raft groups would lose their majority (%lld); wait for broker %u",
+                            found->waiting, found->awaited_broker);
+    }
+    return found->unreplicated > 0
+               ? json_sprintf("Raft groups with fewer than three replicas would be offline (%lld)",
+                              found->unreplicated)
+               : json_null();
+}
+
+void may_stop_judge(const struct cluster_view *view, json_t *document)
+{
+    struct dependants *all = memory_allocate_zeroed(view->broker_count * sizeof *all);
+    json_t *rows = json_array();
+    count_group(view, &view->controller_group, all);
+    for (size_t i = 0; i < view->topic_count; i++) {
+        for (uint32_t j = 0; j < view->topics[i].partition_count; j++) {
+            count_group(view, &view->topics[i].partitions[j], all);
+        }
+    }
+    for (size_t i = 0; i < view->broker_count; i++) {
+        json_array_append_new(rows,
+                              json_pack("{sI sb sI sI so}", "id", (json_int_t)view->brokers[i].id,
+                                        "may_stop", all[i].waiting + all[i].unreplicated == 0,
+                                        "waiting_groups", all[i].waiting, "unreplicated_groups",
+                                        all[i].unreplicated, "reason", reason_of(&all[i])));
+    }
+    json_object_set_new(document, "brokers", rows);
+    memory_free(all);
+}

@@ -1,0 +1,5 @@
+# The controller leader's work around the planner.
+broker_sources += files(
+  'balancer.c',
+  'planning.c',
+)

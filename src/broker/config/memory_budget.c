@@ -1,0 +1,53 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * memory_budget.c -- see memory_budget.h.
+ */
+#include "broker/config/memory_budget.h"
+
+#define NO_BUDGET_BYTES (1ULL << 50)
+
+static const struct {
+    const char *label;
+    uint32_t parts;
+} uses[] = {
+#define X(name, label, parts) {label, parts},
+    MEMORY_USES(X)
+#undef X
+};
+
+const char *memory_use_label(enum memory_use use)
+{
+    return uses[use].label;
+}
+
+static uint64_t smaller(uint64_t one, uint64_t other)
+{
+    return one < other ? one : other;
+}
+
+uint64_t memory_budget_limit(const struct broker_config *config, enum memory_use use)
+{
+    uint64_t budget =
+        config->memory_budget_bytes != 0 ? config->memory_budget_bytes : NO_BUDGET_BYTES;
+    uint64_t own_key = use == MEMORY_REQUESTS           ? config->requests_bytes_max
+                       : use == MEMORY_PARTIAL_REQUESTS ? config->requests_partial_bytes_max
+                       : use == MEMORY_ARCHIVE          ? config->archive_memory_bytes
+                                                        : UINT64_MAX;
+    return smaller(budget / MEMORY_BUDGET_PARTS * uses[use].parts, own_key);
+}
+
+void memory_budget_apply(struct broker_config *config, uint64_t machine_bytes,
+                         uint64_t control_group_bytes)
+{
+    if (config->memory_budget_bytes == 0) {
+        config->memory_budget_bytes = smaller(machine_bytes / 2, control_group_bytes / 4 * 3);
+    }
+    if (config->memory_budget_bytes < MEMORY_BUDGET_BYTES_MIN) {
+        config->memory_budget_bytes = MEMORY_BUDGET_BYTES_MIN;
+    }
+    config->requests_bytes_max = memory_budget_limit(config, MEMORY_REQUESTS);
+    config->requests_partial_bytes_max = memory_budget_limit(config, MEMORY_PARTIAL_REQUESTS);
+    config->archive_memory_bytes = memory_budget_limit(config, MEMORY_ARCHIVE);
+    config->producers_bytes_max =
+        smaller(config->producers_bytes_max, memory_budget_limit(config, MEMORY_PRODUCERS) / 4 * 3);
+}

@@ -1,0 +1,204 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * faults.c -- the faults that last, each with its bounds and the rules that only it has.
+ */
+#include "cluster_sim/lasting/fleet.h"
+#include "cluster_sim/lasting/inspection.h"
+#include "cluster_sim/producer.h"
+
+static struct sim_host *victim_of(const struct fleet *fleet)
+{
+    return sim_host_at(fleet->world, fleet->victim);
+}
+
+static struct inspected_metadata metadata_of(const struct fleet *fleet)
+{
+    return inspect_metadata(sim_host_at(fleet->world, fleet->witness), fleet->victim);
+}
+
+/* ---- Disks ---- */
+
+/* The load leaves a backlog that leaders could send again and again. */
+static void fill_disk(struct fleet *fleet)
+{
+    sim_disk_set_capacity(victim_of(fleet), sim_disk_used(victim_of(fleet)) + (128 << 20));
+    fleet_load(fleet, 1000);
+    (void)fleet_pass(fleet, 4 * FLEET_SECOND);
+}
+
+static void slow_disk(struct fleet *fleet)
+{
+    uint64_t ns = (400 + prng_below(&fleet->prng, 1600)) * FLEET_MS;
+    sim_disk_set_syncs(victim_of(fleet), ns, ns);
+}
+
+static void hang_disk(struct fleet *fleet)
+{
+    sim_disk_slow(victim_of(fleet), 3600 * FLEET_SECOND);
+}
+
+static void slow_all_disks(struct fleet *fleet)
+{
+    uint64_t changes = metadata_of(fleet).changes;
+    for (uint32_t id = 1; id <= fleet->size; id++) {
+        sim_disk_set_syncs(sim_host_at(fleet->world, id), 500 * FLEET_MS, 700 * FLEET_MS);
+    }
+    if (fleet_pass(fleet, 20 * FLEET_SECOND) && metadata_of(fleet).changes != changes) {
+        sim_world_fail(fleet->world, "rest: leaders have moved, although all disks are slow");
+    }
+}
+
+/* ---- Links ---- */
+
+static void move_far(struct fleet *fleet)
+{
+    for (uint32_t id = 1; id <= fleet->size; id++) {
+        if (id != fleet->victim) {
+            sim_network_set_distance(fleet->world, fleet->victim, id, 150 * FLEET_MS);
+        }
+    }
+}
+
+static void break_link(struct fleet *fleet)
+{
+    sim_network_cut(fleet->world, fleet->victim, fleet->witness);
+    if (prng_below(&fleet->prng, 2) == 0) {
+        sim_network_cut(fleet->world, fleet->witness, fleet->victim);
+    }
+}
+
+static void cut_off(struct fleet *fleet)
+{
+    for (uint32_t id = 1; id <= fleet->size; id++) {
+        if (id != fleet->victim) {
+            sim_network_cut(fleet->world, fleet->victim, id);
+            sim_network_cut(fleet->world, id, fleet->victim);
+        }
+    }
+}
+
+/* ---- Brokers ---- */
+
+static void lose_rack(struct fleet *fleet)
+{
+    uint32_t held = metadata_of(fleet).held;
+    for (uint32_t id = 1; id <= fleet->size; id++) {
+        if (fleet_rack(fleet, id) == fleet_rack(fleet, fleet->victim)) {
+            sim_host_kill(sim_host_at(fleet->world, id));
+        }
+    }
+    if (!fleet_pass(fleet, 30 * FLEET_SECOND)) {
+        return;
+    }
+    if (metadata_of(fleet).held != held) {
+        sim_world_fail(fleet->world, "balance: the replicas of a lost rack have moved");
+    }
+    fleet_load(fleet, 1); /* a new idempotent producer */
+    if (fleet_pass(fleet, 5 * FLEET_SECOND) &&
+        (!sim_producer_is_ready(fleet->bulk) || metadata_of(fleet).controller == 0)) {
+        sim_world_fail(fleet->world, "liveness: the controllers have stopped with one rack");
+    }
+}
+
+static bool is_replaced(struct fleet *fleet)
+{
+    return metadata_of(fleet).held == 0 && !metadata_of(fleet).subject_votes;
+}
+
+static void lose_broker(struct fleet *fleet)
+{
+    sim_host_cut_power(victim_of(fleet));
+    (void)fleet_await(fleet, is_replaced, 40, "balance: a dead broker is not replaced");
+}
+
+static bool is_victim_ready(struct fleet *fleet)
+{
+    return inspect_is_ready(victim_of(fleet));
+}
+
+static bool has_victim_ended(struct fleet *fleet)
+{
+    return sim_host_state(victim_of(fleet)) == SIM_HOST_IDLE;
+}
+
+static void stop_victim(struct fleet *fleet)
+{
+    sim_host_terminate(victim_of(fleet));
+    (void)fleet_await(fleet, has_victim_ended, 8, "a broker does not end");
+}
+
+/* Each broker is stopped as soon as the one before it says that it is ready. */
+static void restart_in_turn(struct fleet *fleet)
+{
+    fleet_load(fleet, 300);
+    for (uint32_t turn = 0; turn < 3 && sim_world_failure(fleet->world) == NULL; turn++) {
+        fleet->victim = (fleet->victim + fleet->size / 3 - 1) % fleet->size + 1;
+        stop_victim(fleet);
+        if (fleet_pass(fleet, 3 * FLEET_SECOND)) {
+            fleet_start(fleet, fleet->victim);
+            (void)fleet_await(fleet, is_victim_ready, 10, "readiness: a broker is not ready");
+        }
+    }
+}
+
+/* The backlog is several times the memory for unflushed bytes, and the disk slower than the
+ * network. */
+static void return_far_behind(struct fleet *fleet)
+{
+    int64_t acked[HISTORY_PARTITIONS_MAX];
+    stop_victim(fleet);
+    fleet_load(fleet, 8000);
+    (void)fleet_pass(fleet, 5 * FLEET_SECOND);
+    sim_producer_quiet(fleet->bulk);
+    for (uint32_t i = 0; i < HISTORY_PARTITIONS_MAX; i++) {
+        acked[i] = history_partition(&fleet->history, 0, i)->acked_max;
+    }
+    if (!fleet_pass(fleet, FLEET_SECOND)) {
+        return;
+    }
+    sim_disk_set_syncs(victim_of(fleet), 40 * FLEET_MS, 45 * FLEET_MS);
+    fleet_start(fleet, fleet->victim);
+    bool is_ready = fleet_await(fleet, is_victim_ready, 60, "readiness: a broker is not ready");
+    for (uint32_t i = 0; is_ready && i < HISTORY_PARTITIONS_MAX; i++) {
+        if (inspect_end_offset(victim_of(fleet), "t0", i) <= acked[i]) {
+            sim_world_fail(fleet->world, "readiness: the broker is ready, but t0-%u is behind", i);
+        }
+    }
+    sim_disk_set_syncs(victim_of(fleet), FLEET_MS, FLEET_MS);
+    (void)fleet_pass(fleet, 10 * FLEET_SECOND);
+}
+
+static bool has_its_part(struct fleet *fleet)
+{
+    return metadata_of(fleet).held > 0 && metadata_of(fleet).moving == 0;
+}
+
+/* Producers write more than catch_up_bytes_per_second, and the new broker is some way off. */
+static void grow_under_load(struct fleet *fleet)
+{
+    fleet_load(fleet, 700);
+    for (uint32_t id = 1; id <= fleet->size; id++) {
+        if (id != fleet->victim) {
+            sim_network_set_distance(fleet->world, fleet->victim, id, 20 * FLEET_MS);
+        }
+    }
+    fleet_start(fleet, fleet->victim);
+    (void)fleet_await(fleet, has_its_part, 60, "balance: the moves to a new broker do not end");
+}
+
+const struct lasting_fault lasting_faults[] = {
+    {"a full disk", fill_disk, "disk_full", 0, 1000, 3, false},
+    {"a slow disk", slow_disk, "disk_slow", 15000, 250, 3, false},
+    {"a disk that hangs", hang_disk, "disk_hangs", 10000, 1000, 3, false},
+    {"slow disks everywhere", slow_all_disks, "disk_slow", 0, 10000, 3, false},
+    {"a far broker", move_far, "link_slow", 25000, 250, 3, false},
+    {"a broken link", break_link, "link_broken", 15000, 1000, 3, false},
+    {"a broker that is cut off", cut_off, "broker_down", 10000, 1000, 3, false},
+    {"a lost rack", lose_rack, "broker_down", 0, 3000, 3, false},
+    {"a dead broker", lose_broker, "broker_down", 20000, 6000, 6, false},
+    {"a rolling restart", restart_in_turn, NULL, 0, 1000, 3, false},
+    {"a return from far behind", return_far_behind, NULL, 0, 3000, 3, false},
+    {"a new broker", grow_under_load, NULL, 0, 1000, 6, true},
+};
+
+const size_t lasting_fault_count = sizeof lasting_faults / sizeof lasting_faults[0];
