@@ -126,7 +126,7 @@ static bool read_message(struct tell_transactions_request *message, struct buf_s
 }
 
 /* Serves the part of this shard.  Returns a bit for each shard that the message concerns. */
-static uint32_t serve_own_part(struct broker_shard *shard, uint32_t from_broker_id,
+static uint64_t serve_own_part(struct broker_shard *shard, uint32_t from_broker_id,
                                const struct tell_transactions_request *message)
 {
     if (shard->is_closing) {
@@ -134,11 +134,11 @@ static uint32_t serve_own_part(struct broker_shard *shard, uint32_t from_broker_
     }
     uint32_t here = broker_shard_id(shard);
     uint32_t count = shard_count(shard->shard);
-    uint32_t concerned = 0;
+    uint64_t concerned = 0;
     for (int32_t i = 0; i < message->replies_count; i++) {
         const struct tell_transactions_request_reply *response = &message->replies[i];
         uint32_t to = leader_call_shard_id(response->call_id);
-        concerned |= 1u << to;
+        concerned |= 1ULL << to;
         if (to == here) {
             leader_calls_take_response(shard, response->call_id,
                                        (enum wire_error)response->error_code);
@@ -146,7 +146,7 @@ static uint32_t serve_own_part(struct broker_shard *shard, uint32_t from_broker_
     }
     for (int32_t i = 0; i < message->markers_count; i++) {
         uint32_t to = replica_shard_of_group((uint64_t)message->markers[i].raft_group_id, count);
-        concerned |= 1u << to;
+        concerned |= 1ULL << to;
         if (to == here) {
             serve_marker(shard, from_broker_id, &message->markers[i]);
         }
@@ -154,7 +154,7 @@ static uint32_t serve_own_part(struct broker_shard *shard, uint32_t from_broker_
     for (int32_t i = 0; i < message->verifications_count; i++) {
         uint32_t to =
             replica_shard_of_group((uint64_t)message->verifications[i].raft_group_id, count);
-        concerned |= 1u << to;
+        concerned |= 1ULL << to;
         if (to == here) {
             serve_verification(shard, from_broker_id, &message->verifications[i]);
         }
@@ -179,7 +179,7 @@ bool txn_message_serve(struct broker_shard *shard, uint32_t from_broker_id, stru
     struct tell_transactions_request message;
     struct arena arena;
     bool is_valid = read_message(&message, body, &arena);
-    uint32_t concerned = is_valid ? serve_own_part(shard, from_broker_id, &message) : 0;
+    uint64_t concerned = is_valid ? serve_own_part(shard, from_broker_id, &message) : 0;
     arena_free(&arena);
     for (uint32_t to = 0; to < shard_count(shard->shard); to++) {
         if (to != broker_shard_id(shard) && (concerned >> to & 1) != 0) {
