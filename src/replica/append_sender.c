@@ -18,6 +18,8 @@
 
 /* The core may have other entries for a refusing peer by then. */
 #define REFUSAL_NS 5000000000ULL
+/* New entries go first, but a group that lags may need the same follower for its majority. */
+#define BACKLOG_WAIT_NS 100000000ULL
 
 struct replica_send {
     struct list_node node; /* in a list of waiting sends, or of spare ones */
@@ -205,12 +207,23 @@ static void serve_queue(struct replica_manager *manager, struct replica_peer *pe
                         enum replica_send_kind kind)
 {
     struct list *queue = &peer->waiting_sends[kind];
+    struct list *backlog = &peer->waiting_sends[REPLICA_SEND_BACKLOG];
+    uint64_t now_ns = io_now_ns(manager->loop);
     while (!list_is_empty(queue)) {
         uint64_t room_bytes = send_window_room(manager, peer, kind);
         if (room_bytes == 0) {
             return;
         }
-        read_entries(container_of(list_take_first(queue), struct replica_send, node), room_bytes);
+        struct list *next = queue;
+        if (kind == REPLICA_SEND_UNCOMMITTED && !list_is_empty(backlog) &&
+            now_ns >= peer->backlog_due_ns) {
+            next = backlog;
+            room_bytes = room_bytes / 2 + 1;
+        }
+        if (next == backlog) {
+            peer->backlog_due_ns = now_ns + BACKLOG_WAIT_NS;
+        }
+        read_entries(container_of(list_take_first(next), struct replica_send, node), room_bytes);
     }
 }
 

@@ -40,6 +40,7 @@ struct replica_peer {
     bool is_frame_due; /* false: the open frame holds only commit notices, which may wait */
     struct io_timer notice_timer;                  /* ends that wait */
     struct list waiting_sends[REPLICA_SEND_KINDS]; /* of struct replica_send */
+    uint64_t backlog_due_ns; /* from then on, a waiting send of backlog goes before new entries */
     uint64_t refusal_end_ns; /* when the refused sends return to their groups */
     uint64_t window_bytes;   /* see replica_peer_set_window() */
     uint64_t inflight_bytes; /* of all groups (send_window.h) */
