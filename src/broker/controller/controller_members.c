@@ -245,7 +245,11 @@ static uint32_t choose_voter(const struct census *census)
     /* An even number of voters may only be a step on the way to an odd one. */
     struct census after = *census;
     after.voters[after.voter_count++] = candidate;
-    return find_candidate(&after) != 0 ? candidate : 0;
+    uint32_t second = find_candidate(&after);
+    const struct replica_member_view *learner = NULL;
+    bool follows = second != 0 && (member_role_of(census->view, second, &learner) == MEMBER_NONE ||
+                                   is_promotable(census->metadata, census->view, learner));
+    return follows ? candidate : 0;
 }
 
 /* Removes a learner, so that an observer can take its place. */
