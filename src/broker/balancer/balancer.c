@@ -8,6 +8,7 @@
 #include "base/trace.h"
 #include "broker/controller/controller.h"
 #include "broker/peer/live_brokers.h"
+#include "cluster/feature.h"
 
 #include <inttypes.h>
 
@@ -226,6 +227,8 @@ static void plan_if_due(struct broker_shard *shard, uint64_t digest)
     if (balancer->state == BALANCE_RUNNING && has_changed) {
         begin_plan(shard, balancer->ordered_scope);
     } else if (config->auto_balance != AUTO_BALANCE_OFF &&
+               cluster_feature_level(shard->metadata, CLUSTER_FEATURE_FLOTILLA) >=
+                   CLUSTER_LEVEL_BALANCE &&
                (has_changed || now_ns >= balancer->auto_plan_ns)) {
         /* Running moves cannot change, so a plan around them would move other replicas in vain. */
         bool evens_out =

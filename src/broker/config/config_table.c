@@ -410,7 +410,8 @@ static const struct config_row rows[] = {
          "Time for which a broker must be back before leaderships are transferred to it, and the "
          "time between two checks."),
     WORD("auto_balance", auto_balance, auto_balances, "off", "",
-         "Moves that the controller leader starts by itself. repair: for racks, dead brokers, "
+         "Moves that the controller leader starts by itself, from feature level 8 on. repair: for "
+         "racks, dead brokers, "
          "filling disks and preferred_leader_rack. all: also to even out topics, bytes and load."),
     UINT("auto_balance_interval_ms", auto_balance_interval_ms, "300000", 100, INT32_MAX, "",
          "Time between two plans of auto_balance while no broker comes or goes."),
