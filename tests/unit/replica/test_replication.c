@@ -446,6 +446,25 @@ static void change_membership(const struct raft_membership *members)
     nodes_run_until(cluster, membership_is_committed);
 }
 
+static void proposals_wait_while_unflushed_bytes_fill_their_limit(void **state)
+{
+    (void)state;
+    static struct shared_limit limit = {.bytes_max = 100000};
+    nodes_start_everywhere(cluster, 1001);
+    nodes_run_until(cluster, nodes_have_leader);
+    uint32_t leader = nodes_leader(cluster);
+    cluster->node[leader].manager->unflushed.limit = &limit;
+    uint32_t accepted = 0;
+    while (accepted < 20 && nodes_propose(cluster, leader, 1001, 10000)) {
+        accepted++;
+    }
+    assert_int_equal(accepted, 8); /* the last quarter is kept for the appends of other leaders */
+    cluster->wanted = accepted;
+    nodes_run_until(cluster, nodes_have_applied);
+    nodes_write(cluster, 1001, 50, 10000);
+    nodes_assert_equal(cluster, 1001);
+}
+
 static uint64_t now_ms(void)
 {
     struct timespec now;
@@ -585,6 +604,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(three_elect_and_replicate, nodes_setup_three,
                                         nodes_teardown),
         cmocka_unit_test_setup_teardown(large_batches_arrive, nodes_setup_three, nodes_teardown),
+        cmocka_unit_test_setup_teardown(proposals_wait_while_unflushed_bytes_fill_their_limit,
+                                        nodes_setup_three, nodes_teardown),
         cmocka_unit_test_setup_teardown(leader_lost_and_back, nodes_setup_three, nodes_teardown),
         cmocka_unit_test_setup_teardown(a_moved_start_reaches_every_replica_and_stays,
                                         nodes_setup_three, nodes_teardown),

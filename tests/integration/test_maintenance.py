@@ -1,0 +1,95 @@
+"""flotilla cluster drain, undrain, may-stop and balance, and a cluster of more than 16 brokers."""
+import collections
+import json
+
+import pytest
+from cluster import wait_for
+
+UNWELL = 3
+
+
+def leaders(cluster, topic, partitions):
+    return {cluster.leader_of(topic, partition).number for partition in range(partitions)}
+
+
+def fitness(cluster, number):
+    return next(row["fitness"] for row in cluster.brokers[1].status("/v1/cluster")["brokers"] if row["id"] == number)
+
+
+def restart(broker):
+    assert broker.stop() == 0
+    broker.start()
+    broker.cluster.wait_until_ready()
+
+
+def join(cluster, numbers):
+    controllers = ", ".join(f"{n}@{cluster.brokers[n].host}:{cluster.brokers[n].peer_port}" for n in (1, 2, 3))
+    for number in numbers:
+        cluster.brokers[number].extra["controllers"] = f"[{controllers}]"
+        cluster.brokers[number].start()
+    cluster.wait_until_ready()
+
+
+def plan(cluster, *flags):
+    return json.loads(cluster.tool("cluster", "balance", "-o", "json", *flags).stdout)
+
+
+def test_a_drained_broker_leads_nothing_until_the_drain_ends(make_cluster):
+    cluster = make_cluster(tls=False).start()
+    cluster.create_topic("t", 6, 3)
+    cluster.tool("cluster", "drain", 2)
+    assert 2 not in leaders(cluster, "t", 6)
+    restart(cluster.brokers[2])
+    wait_for(lambda: fitness(cluster, 2) == "drained", "the drain outlasts a restart")
+    cluster.tool("cluster", "undrain", 2)
+    wait_for(lambda: fitness(cluster, 2) == "fit", "the drain ends")
+    cluster.tool("cluster", "drain", 2, "--until-restart")
+    wait_for(lambda: fitness(cluster, 2) == "drained", "the second drain begins")
+    restart(cluster.brokers[2])
+    wait_for(lambda: fitness(cluster, 2) == "fit", "the restart ends the drain")
+    assert cluster.tool("cluster", "drain", 9, check=False).returncode == 1
+
+
+def test_a_broker_may_stop_only_while_a_majority_stays(make_cluster):
+    cluster = make_cluster(tls=False).start()
+    cluster.create_topic("t", 3, 3)
+
+    def verdict(*flags):
+        return cluster.tool("cluster", "may-stop", 2, *flags, check=False).returncode
+    assert verdict("--wait", "1m") == 0
+    cluster.brokers[3].kill()
+    wait_for(lambda: verdict("--allow-unreplicated") == UNWELL, "broker 2 is needed")
+    cluster.brokers[3].start()
+    assert verdict("--wait", "1m") == 0
+    cluster.create_topic("pairs", 3, 2)
+    wait_for(lambda: verdict() == UNWELL, "partitions of two replicas need both")
+    assert verdict("--wait", "1m", "--allow-unreplicated") == 0
+
+
+def test_balance_fills_a_new_broker_when_told_and_comes_to_rest(make_cluster):
+    cluster = make_cluster(size=4, tls=False)
+    join(cluster, (1, 2, 3))
+    cluster.create_topic("t", 8, 3)
+    records = [str(number) for number in range(200)]
+    cluster.tool("produce", "t", stdin="\n".join(records) + "\n")
+    join(cluster, (4,))
+
+    def replicas():
+        return collections.Counter(number for reports in cluster.groups("t").values() for number in reports)
+    wait_for(lambda: any(4 in move["to"] for move in plan(cluster)["moves"]), "the plan fills broker 4")
+    assert replicas()[4] == 0
+    assert plan(cluster, "--repair-only")["moves"] == []
+    assert plan(cluster, "--apply")["outcome"] == "applied"
+    wait_for(lambda: replicas() == {1: 6, 2: 6, 3: 6, 4: 6}, "the brokers are even")
+    assert plan(cluster)["moves"] == []
+    assert sorted(cluster.tool("consume", "t", "--count", len(records)).stdout.split(), key=int) == records
+
+
+@pytest.mark.slow
+def test_brokers_beyond_the_sixteenth_follow_the_metadata_and_lead(make_cluster):
+    cluster = make_cluster(size=18, tls=False, shards=1)
+    join(cluster, (1, 2, 3))
+    join(cluster, range(4, 19))
+    wait_for(lambda: all(fitness(cluster, number) == "fit" for number in cluster.brokers), "all brokers are fit")
+    cluster.create_topic("t", 18, 1)
+    assert leaders(cluster, "t", 18) == set(cluster.brokers)
