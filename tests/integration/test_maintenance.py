@@ -1,4 +1,4 @@
-"""flotilla cluster drain, undrain, may-stop and balance, and a cluster of more than 16 brokers."""
+"""flotilla cluster drain, undrain, may-stop and balance, the memory budget, and a cluster of more than 16 brokers."""
 import collections
 import json
 
@@ -83,6 +83,12 @@ def test_balance_fills_a_new_broker_when_told_and_comes_to_rest(make_cluster):
     wait_for(lambda: replicas() == {1: 6, 2: 6, 3: 6, 4: 6}, "the brokers are even")
     assert plan(cluster)["moves"] == []
     assert sorted(cluster.tool("consume", "t", "--count", len(records)).stdout.split(), key=int) == records
+
+
+@pytest.mark.parametrize(("budget", "limit"), [(0, 1 << 40), (512 << 20, 96 << 20)])
+def test_only_a_configured_budget_caps_a_configured_key(make_cluster, budget, limit):
+    cluster = make_cluster(size=1, tls=False, memory_budget_bytes=budget, requests_bytes_max=1 << 40).start()
+    assert cluster.brokers[1].metric("flotilla_memory_limit_bytes", 'use="requests"') == limit
 
 
 @pytest.mark.slow

@@ -4,6 +4,8 @@
  */
 #include "broker/config/memory_budget.h"
 
+#include "broker/config/config_table.h"
+
 #define NO_BUDGET_BYTES (1ULL << 50)
 
 static const struct {
@@ -25,29 +27,46 @@ static uint64_t smaller(uint64_t one, uint64_t other)
     return one < other ? one : other;
 }
 
-uint64_t memory_budget_limit(const struct broker_config *config, enum memory_use use)
+static uint64_t part_of(const struct broker_config *config, enum memory_use use)
 {
     uint64_t budget =
         config->memory_budget_bytes != 0 ? config->memory_budget_bytes : NO_BUDGET_BYTES;
-    uint64_t own_key = use == MEMORY_REQUESTS           ? config->requests_bytes_max
-                       : use == MEMORY_PARTIAL_REQUESTS ? config->requests_partial_bytes_max
-                       : use == MEMORY_ARCHIVE          ? config->archive_memory_bytes
-                                                        : UINT64_MAX;
-    return smaller(budget / MEMORY_BUDGET_PARTS * uses[use].parts, own_key);
+    return budget / MEMORY_BUDGET_PARTS * uses[use].parts;
+}
+
+uint64_t memory_budget_limit(const struct broker_config *config, enum memory_use use)
+{
+    return use == MEMORY_REQUESTS           ? config->requests_bytes_max
+           : use == MEMORY_PARTIAL_REQUESTS ? config->requests_partial_bytes_max
+           : use == MEMORY_ARCHIVE          ? config->archive_memory_bytes
+                                            : part_of(config, use);
+}
+
+/* These keys are older than the budget, so a default budget keeps a value that was changed. */
+static uint64_t capped_key(const struct broker_config *config, enum memory_use use,
+                           bool is_default_budget)
+{
+    struct broker_config defaults;
+    broker_config_init(&defaults);
+    uint64_t bytes = memory_budget_limit(config, use);
+    bool is_kept = is_default_budget && bytes != memory_budget_limit(&defaults, use);
+    broker_config_free(&defaults);
+    return is_kept ? bytes : smaller(bytes, part_of(config, use));
 }
 
 void memory_budget_apply(struct broker_config *config, uint64_t machine_bytes,
                          uint64_t control_group_bytes)
 {
-    if (config->memory_budget_bytes == 0) {
+    bool is_default = config->memory_budget_bytes == 0;
+    if (is_default) {
         config->memory_budget_bytes = smaller(machine_bytes / 2, control_group_bytes / 4 * 3);
     }
     if (config->memory_budget_bytes < MEMORY_BUDGET_BYTES_MIN) {
         config->memory_budget_bytes = MEMORY_BUDGET_BYTES_MIN;
     }
-    config->requests_bytes_max = memory_budget_limit(config, MEMORY_REQUESTS);
-    config->requests_partial_bytes_max = memory_budget_limit(config, MEMORY_PARTIAL_REQUESTS);
-    config->archive_memory_bytes = memory_budget_limit(config, MEMORY_ARCHIVE);
+    config->requests_bytes_max = capped_key(config, MEMORY_REQUESTS, is_default);
+    config->requests_partial_bytes_max = capped_key(config, MEMORY_PARTIAL_REQUESTS, is_default);
+    config->archive_memory_bytes = capped_key(config, MEMORY_ARCHIVE, is_default);
     config->producers_bytes_max =
         smaller(config->producers_bytes_max, memory_budget_limit(config, MEMORY_PRODUCERS) / 4 * 3);
 }
