@@ -41,14 +41,35 @@ static bool has_settled(const struct broker_shard *shard, uint64_t since_ns)
            io_now_ns(shard->loop) >= since_ns + SETTLE_NS;
 }
 
+static bool has_quicker_disk(const struct broker_shard *shard, const struct peer_status *status)
+{
+    return (uint64_t)status->flush_ms * FITNESS_SLOW_TIMES <= disk_probe_flush_ms(shard->broker);
+}
+
 static bool is_fitter(const struct broker_shard *shard, uint32_t broker_id)
 {
     enum fitness own = shard->leader_drain->fitness;
     const struct peer_status *status = peer_link_status(shard->links, broker_id);
     return status != NULL && fitness_is_better(broker_fitness(shard, broker_id), own) &&
            has_settled(shard, status->fitness_since_ns) &&
-           (own != FITNESS_SLOW_DISK ||
-            (uint64_t)status->flush_ms * FITNESS_SLOW_TIMES <= disk_probe_flush_ms(shard->broker));
+           (own != FITNESS_SLOW_DISK || has_quicker_disk(shard, status));
+}
+
+/* The verdict slow_disk outlasts the moment at which other disks turn out as slow.  One quick peer
+ * among slow ones commits no sooner, and the elections would only add flushes. */
+static bool is_slow_like_others(const struct broker_shard *shard)
+{
+    uint32_t live = 0;
+    uint32_t quick = 0;
+    size_t position = 0;
+    const struct peer_status *status = NULL;
+    while ((status = peer_links_next(shard->links, &position)) != NULL) {
+        if (broker_is_live(shard, status->broker_id)) {
+            live++;
+            quick += has_quicker_disk(shard, status);
+        }
+    }
+    return quick < 2 && quick < live;
 }
 
 static bool has_fitter_peer(const struct broker_shard *shard)
@@ -134,7 +155,8 @@ static void end_turn(struct broker_shard *shard)
     }
     /* Brokers that start together keep what they have won, or the first would lead everything. */
     bool yields = fitness_is_better(FITNESS_STARTING, fitness) &&
-                  has_settled(shard, drain->fitness_since_ns) && has_fitter_peer(shard);
+                  has_settled(shard, drain->fitness_since_ns) && has_fitter_peer(shard) &&
+                  (fitness != FITNESS_SLOW_DISK || !is_slow_like_others(shard));
     replica_manager_defer_campaigns(shard->replicas, yields);
     drain->own = own;
     drain->pass_ns = now_ns + (yields ? pass(shard) : PASS_NS);
