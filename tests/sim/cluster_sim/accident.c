@@ -231,7 +231,10 @@ bool accident_watch(struct accident *accident)
     if (is_down(host_of(accident)) && accident_excuses(accident, accident->host)) {
         sim_disk_remove(host_of(accident), ROOT "/meta");
     }
-    return has_wrong_bytes(accident);
+    /* A broker finds the damage of its controller replica only while it opens that replica. */
+    struct broker *broker = sim_host_broker(host_of(accident));
+    return has_wrong_bytes(accident) ||
+           (broker != NULL && !broker_shard_at(broker, 0)->metadata_is_loaded);
 }
 
 void accident_begin(struct accident *accident, uint32_t host)

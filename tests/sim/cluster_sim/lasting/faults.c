@@ -156,7 +156,7 @@ static void return_far_behind(struct fleet *fleet)
     if (!fleet_pass(fleet, FLEET_SECOND)) {
         return;
     }
-    sim_disk_set_syncs(victim_of(fleet), 40 * FLEET_MS, 45 * FLEET_MS);
+    sim_disk_set_syncs(victim_of(fleet), 300 * FLEET_MS, 310 * FLEET_MS);
     fleet_start(fleet, fleet->victim);
     bool is_ready = fleet_await(fleet, is_victim_ready, 60, "readiness: a broker is not ready");
     for (uint32_t i = 0; is_ready && i < HISTORY_PARTITIONS_MAX; i++) {

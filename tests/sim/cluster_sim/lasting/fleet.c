@@ -344,10 +344,11 @@ bool lasting_run(uint64_t seed, bool is_verbose, const char *program,
     if (failure != NULL) {
         sim_world_print_log(fleet->world, stderr);
         fprintf(stderr,
-                "\nseed %" PRIu64
-                " FAILED with %s, victim %u of %u brokers\n  %s\nreplay: %s --seed %" PRIu64
+                "\nseed %" PRIu64 " FAILED at %.3f s, step %" PRIu64
+                ", with %s, victim %u of %u brokers\n  %s\nreplay: %s --seed %" PRIu64
                 " --with lasting\n",
-                seed, fleet->fault->name, fleet->victim, fleet->size, failure, program, seed);
+                seed, (double)sim_world_now_ns(fleet->world) / 1e9, sim_world_steps(fleet->world),
+                fleet->fault->name, fleet->victim, fleet->size, failure, program, seed);
     }
     totals->digest = totals->digest * 31 + sim_world_digest(fleet->world);
     totals->steps += sim_world_steps(fleet->world);
