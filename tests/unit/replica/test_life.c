@@ -10,6 +10,7 @@
 #include "replica/commit_checkpoint_file.h"
 #include "replica/frame.h"
 #include "replica/group_vote.h"
+#include "replica/manager.h"
 #include "wire/batch.h"
 
 #include <setjmp.h>
@@ -761,11 +762,35 @@ static void damaged_directory_without_an_entry_can_be_deleted(void **state)
     assert_false(io_path_exists(path_of("groups/77")));
 }
 
+static bool checkpoint_is_written(struct nodes *nodes)
+{
+    return commit_checkpoint_is_written(nodes->node[0].manager->checkpoint);
+}
+
+/* The writes of a running broker are not synced. */
+static void stop_waits_for_a_sync_of_a_written_checkpoint(void **state)
+{
+    (void)state;
+    const struct commit_checkpoint_owner owner = {.cluster_id = cluster->cluster_id,
+                                                  .broker_id = cluster->node[0].broker_id};
+    nodes_stop_manager(cluster, 0);
+    assert_true(commit_checkpoint_create(cluster->node[0].directory, &owner, false) >= 0);
+    nodes_start_manager(cluster, 0);
+    nodes_start_everywhere(cluster, GROUP);
+    nodes_write(cluster, GROUP, 3, 100);
+    nodes_run_until(cluster, checkpoint_is_written);
+    assert_false(commit_checkpoint_finish(manager()->checkpoint));
+    nodes_run_until(cluster, checkpoint_is_written);
+    assert_true(commit_checkpoint_finish(manager()->checkpoint));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(group_of_one_serves, begin, nodes_teardown),
         cmocka_unit_test_setup_teardown(failed_flush_is_final, begin, nodes_teardown),
+        cmocka_unit_test_setup_teardown(stop_waits_for_a_sync_of_a_written_checkpoint, begin,
+                                        nodes_teardown),
         cmocka_unit_test_setup_teardown(refusals, begin, nodes_teardown),
         cmocka_unit_test_setup_teardown(start_twice_at_once, begin, nodes_teardown),
         cmocka_unit_test_setup_teardown(stop_overtakes_start, begin, nodes_teardown),
