@@ -7,6 +7,7 @@
 #include "wire/batch.h"
 
 #define PROPOSALS_PERCENT 75
+#define SMALL_SNAPSHOT_BYTES (1u << 20)
 #define SENDER_TICKS (5000000000ULL / REPLICA_TICK_NS)
 
 void back_pressure_begin(struct replica_manager *manager)
@@ -89,6 +90,12 @@ bool back_pressure_spares_batch(const struct buf_slice *payload)
     struct wire_batch batch;
     return wire_batch_read(&batch, payload->data, payload->length_bytes) &&
            wire_batch_is_control(&batch);
+}
+
+bool back_pressure_spares_snapshot(const struct replica_group *group,
+                                   const struct replica_snapshot_place *place)
+{
+    return group->id == REPLICA_CONTROLLER_GROUP_ID || place->total_bytes <= SMALL_SNAPSHOT_BYTES;
 }
 
 uint32_t replica_sender_count(const struct replica_manager *manager)

@@ -30,5 +30,9 @@ bool back_pressure_refuses_data(const struct replica_manager *manager);
 bool back_pressure_spares_group(const struct replica_group *group);
 /* Returns true for a transaction marker, for which retention waits. */
 bool back_pressure_spares_batch(const struct buf_slice *payload);
+/* Returns true for a snapshot of the controller, or a small one: its install frees the whole log of
+ * a follower that retention has overtaken. */
+bool back_pressure_spares_snapshot(const struct replica_group *group,
+                                   const struct replica_snapshot_place *place);
 
 #endif

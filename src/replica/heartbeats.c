@@ -8,19 +8,24 @@
  * peer arrives for an election timeout, the manager tells every group once (raft_peer_silent), and
  * quiesced groups act as if they had missed the peer's own heartbeats.
  *
- * The manager watches a peer only if the peer's broker has as many shards as this one: only then
- * one shard there hosts all the groups that this shard shares with it.  Followers of a leader with
- * another number of shards do not quiesce.
+ * The manager watches each shard of a peer that can share groups with this one.  A broker with as
+ * many shards as this one has one such shard.
  *
- * Invariant: silence_due_ticks is not later than the earliest heard_ticks of a watched peer plus an
- * election timeout.
+ * Invariant: silence_due_ticks is not later than the earliest heard_ticks of a watched shard plus
+ * an election timeout.
  *
  * Locality: the shard of its manager.
  */
 #include "replica/heartbeats.h"
 
 #include "base/assert.h"
+#include "base/memory.h"
 #include "replica/manager.h"
+
+struct shard_watch {
+    uint64_t heard_ticks; /* time of the shard's last frame */
+    bool is_on;           /* that frame came within the election timeout */
+};
 
 static uint64_t ticks_of(uint32_t ms)
 {
@@ -34,15 +39,15 @@ static uint64_t earlier(uint64_t left, uint64_t right)
 
 /* ---- Hearing ---- */
 
-void replica_heartbeats_heard(struct replica_manager *manager, struct replica_peer *peer)
+static struct shard_watch *watch_of(const struct replica_peer *peer, uint64_t raft_group_id)
 {
-    peer->heard_ticks = replica_now_ticks(manager);
-    uint64_t due_ticks = peer->heard_ticks + ticks_of(manager->options.election_ms);
-    if (!peer->is_watched) {
-        peer->is_watched = true;
-        manager->silence_due_ticks = earlier(manager->silence_due_ticks, due_ticks);
-    }
-    ensure(manager->silence_due_ticks <= due_ticks);
+    return &peer->watches[replica_shard_of_group(raft_group_id, peer->shard_count) /
+                          peer->shard_stride];
+}
+
+uint64_t replica_heartbeats_heard_ticks(const struct replica_peer *peer, uint64_t raft_group_id)
+{
+    return watch_of(peer, raft_group_id)->heard_ticks;
 }
 
 /* Frames are due only between a leader and its followers. */
@@ -53,21 +58,58 @@ static bool is_awaited(const struct replica_group *group, uint32_t broker_id)
            raft_progress_get(group->raft, broker_id, &progress);
 }
 
-static void miss(struct replica_manager *manager, struct replica_peer *peer, uint64_t now_ticks)
+static void miss(struct replica_manager *manager, const struct replica_peer *peer,
+                 struct shard_watch *watch)
 {
-    ensure(peer->is_watched);
-    peer->is_watched = false;
+    watch->is_on = false;
     bool is_missed = false;
     size_t position = 0;
     struct replica_group *group;
     while ((group = replica_group_next(manager, &position)) != NULL) {
+        if (watch_of(peer, group->id) != watch) {
+            continue;
+        }
         is_missed = is_missed || is_awaited(group, peer->broker_id);
         if (!group->is_installing) {
-            raft_peer_silent(group->raft, peer->broker_id, peer->heard_ticks, now_ticks);
+            raft_peer_silent(group->raft, peer->broker_id, watch->heard_ticks,
+                             replica_now_ticks(manager));
             replica_group_touched(group);
         }
     }
     counter_add(&manager->stats.peers_missed, is_missed ? 1 : 0);
+}
+
+/* Misses the peer's shards whose frames are due by until_ticks. */
+static void look_at_peer(struct replica_manager *manager, struct replica_peer *peer,
+                         uint64_t until_ticks)
+{
+    for (uint32_t i = 0; i * peer->shard_stride < peer->shard_count; i++) {
+        struct shard_watch *watch = &peer->watches[i];
+        uint64_t due_ticks = watch->heard_ticks + ticks_of(manager->options.election_ms);
+        if (watch->is_on && due_ticks <= until_ticks) {
+            miss(manager, peer, watch);
+        } else if (watch->is_on) {
+            manager->silence_due_ticks = earlier(manager->silence_due_ticks, due_ticks);
+        }
+    }
+}
+
+void replica_heartbeats_heard(struct replica_manager *manager,
+                              const struct replica_frame_head *head)
+{
+    struct replica_peer *peer = replica_peer_of(manager, head->broker_id);
+    if (head->shard_count != peer->shard_count) {
+        look_at_peer(manager, peer, REPLICA_DUE_NEVER); /* the shards of an earlier process */
+        peer->shard_count = head->shard_count;
+        peer->shard_stride = replica_shard_stride(manager->shard_count, head->shard_count);
+        memory_free(peer->watches);
+        peer->watches =
+            memory_allocate_zeroed(peer->shard_count / peer->shard_stride * sizeof *peer->watches);
+    }
+    struct shard_watch *watch = &peer->watches[head->shard / peer->shard_stride];
+    *watch = (struct shard_watch){.heard_ticks = replica_now_ticks(manager), .is_on = true};
+    manager->silence_due_ticks = earlier(
+        manager->silence_due_ticks, watch->heard_ticks + ticks_of(manager->options.election_ms));
 }
 
 void replica_heartbeats_look(struct replica_manager *manager)
@@ -78,13 +120,7 @@ void replica_heartbeats_look(struct replica_manager *manager)
     }
     manager->silence_due_ticks = REPLICA_DUE_NEVER;
     for (uint32_t i = 0; i < manager->peer_count; i++) {
-        struct replica_peer *peer = manager->peers_all[i];
-        uint64_t due_ticks = peer->heard_ticks + ticks_of(manager->options.election_ms);
-        if (peer->is_watched && due_ticks <= now_ticks) {
-            miss(manager, peer, now_ticks);
-        } else if (peer->is_watched) {
-            manager->silence_due_ticks = earlier(manager->silence_due_ticks, due_ticks);
-        }
+        look_at_peer(manager, manager->peers_all[i], now_ticks);
     }
 }
 

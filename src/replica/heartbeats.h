@@ -10,11 +10,16 @@
 
 #include <stdint.h>
 
+struct replica_frame_head;
 struct replica_manager;
 struct replica_peer;
 
-/* Notes a frame from the peer's shard that hosts the same groups as this one. */
-void replica_heartbeats_heard(struct replica_manager *manager, struct replica_peer *peer);
+/* Notes a frame from a peer's shard that can share groups with this one. */
+void replica_heartbeats_heard(struct replica_manager *manager,
+                              const struct replica_frame_head *head);
+/* Returns the time of the last frame from the peer's shard of this group.  The peer must have sent
+ * a frame. */
+uint64_t replica_heartbeats_heard_ticks(const struct replica_peer *peer, uint64_t raft_group_id);
 /* Tells the groups which peers have been silent for an election timeout.  Called once a turn,
  * before groups are collected. */
 void replica_heartbeats_look(struct replica_manager *manager);

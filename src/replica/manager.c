@@ -6,6 +6,7 @@
 
 #include "base/array.h"
 #include "base/assert.h"
+#include "base/divisor.h"
 #include "base/memory.h"
 #include "base/trace.h"
 #include "replica/back_pressure.h"
@@ -170,6 +171,11 @@ void replica_manager_defer_campaigns(struct replica_manager *manager, bool defer
 }
 
 /* ---- Groups ---- */
+
+uint32_t replica_shard_stride(uint32_t shard_count, uint32_t other_shard_count)
+{
+    return greatest_common_divisor(shard_count, other_shard_count);
+}
 
 uint32_t replica_shard_of_group(uint64_t raft_group_id, uint32_t shard_count)
 {

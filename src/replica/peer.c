@@ -59,6 +59,7 @@ void replica_peers_free(struct replica_manager *manager)
         ensure(peer->inflight_bytes == 0 && peer->reading_bytes == 0);
         io_timer_stop(manager->loop, &peer->notice_timer);
         replica_frame_free(&peer->frame);
+        memory_free(peer->watches);
         memory_free(peer);
     }
 }

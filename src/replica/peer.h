@@ -47,8 +47,9 @@ struct replica_peer {
     uint64_t reading_bytes;  /* the most that running reads will add to them */
     uint64_t use_end_ticks;  /* until then a group here may count on the peer */
     uint64_t payload_ticks;  /* time of its last append */
-    uint64_t heard_ticks;    /* time of the last frame from its shard that hosts the same groups */
-    bool is_watched;         /* a frame came within the election timeout (heartbeats.c) */
+    uint32_t shard_count;    /* of its broker; 0: it has sent no frame */
+    uint32_t shard_stride;   /* see replica_shard_stride() */
+    struct shard_watch *watches; /* for each shard that can share groups (heartbeats.c) */
 };
 
 /* Returns the peer, and creates it when it is new. */

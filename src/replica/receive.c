@@ -28,8 +28,7 @@ static bool refuses(const struct replica_group *group, const struct raft_message
     return false;
 }
 
-static void deliver(struct replica_manager *manager, uint32_t from, bool is_watched,
-                    struct replica_frame_item *item)
+static void deliver(struct replica_manager *manager, uint32_t from, struct replica_frame_item *item)
 {
     require(item->kind != REPLICA_FRAME_BAD && item->kind != REPLICA_FRAME_SKIPPED);
     struct replica_group *group = replica_group_find(manager, item->raft_group_id);
@@ -52,13 +51,9 @@ static void deliver(struct replica_manager *manager, uint32_t from, bool is_watc
             counter_add(&manager->stats.messages_dropped, 1);
             return;
         }
-        if (!is_watched) {
-            /* This manager would not notice the silence of such a sender. */
-            item->message.quiesce_ticks = 0;
-        }
         replica_group_receive(group, &item->message, manager->reader.payloads);
     } else if (item->kind == REPLICA_FRAME_CHUNK && manager->refuses_data &&
-               item->raft_group_id != REPLICA_CONTROLLER_GROUP_ID) {
+               !back_pressure_spares_snapshot(group, &item->chunk.place)) {
         counter_add(&manager->stats.messages_dropped, 1);
     } else if (item->kind == REPLICA_FRAME_CHUNK) {
         replica_install_chunk(group, from, &item->chunk);
@@ -68,7 +63,7 @@ static void deliver(struct replica_manager *manager, uint32_t from, bool is_watc
 }
 
 /* Returns false when the rest of the frame cannot be read. */
-static bool take_item(struct replica_manager *manager, uint32_t from, bool is_watched,
+static bool take_item(struct replica_manager *manager, uint32_t from,
                       struct replica_frame_item *item)
 {
     if (item->kind == REPLICA_FRAME_BAD) {
@@ -84,7 +79,7 @@ static bool take_item(struct replica_manager *manager, uint32_t from, bool is_wa
                    (unsigned long long)item->raft_group_id, from, manager->reader.damage);
         counter_add(&manager->stats.messages_dropped, 1);
     } else {
-        deliver(manager, from, is_watched, item);
+        deliver(manager, from, item);
     }
     return true;
 }
@@ -95,23 +90,21 @@ bool replica_receive_frame(struct replica_manager *manager, uint32_t from_broker
     require(!manager->is_in_apply);
     struct replica_frame_head head;
     if (!replica_frame_reader_begin(&manager->reader, buf, frame, length, &head) ||
-        head.broker_id != from_broker || from_broker == manager->options.broker_id) {
+        head.shard_count > SHARDS_MAX || head.broker_id != from_broker ||
+        from_broker == manager->options.broker_id) {
         trace_warn("broker %u: refused a peer frame that is malformed or names another broker",
                    from_broker);
         return false;
     }
     counter_add(&manager->stats.frames_received, 1);
-    bool is_watched = head.shard_count == manager->shard_count && head.shard == manager->shard;
-    if (is_watched) {
-        replica_heartbeats_heard(manager, replica_peer_of(manager, from_broker));
-    }
+    replica_heartbeats_heard(manager, &head);
     for (;;) {
         struct replica_frame_item item;
         replica_frame_reader_next(&manager->reader, &item);
         if (item.kind == REPLICA_FRAME_END) {
             return true;
         }
-        if (!take_item(manager, from_broker, is_watched, &item)) {
+        if (!take_item(manager, from_broker, &item)) {
             return false;
         }
     }

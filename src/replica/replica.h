@@ -107,6 +107,8 @@ const char *replica_result_text(enum replica_result result);
 /* Returns the shard that hosts a group: a fixed function of the id, which is > 0.  Shard 0 hosts
  * group 1. */
 uint32_t replica_shard_of_group(uint64_t raft_group_id, uint32_t shard_count);
+/* Shards of two brokers can share groups when their numbers differ by a multiple of the result. */
+uint32_t replica_shard_stride(uint32_t shard_count, uint32_t other_shard_count);
 
 /* Creates groups/ and tombstones/ and reads the tombstones.  May block.  Returns NULL, with a
  * message in error, on failure. */

@@ -50,7 +50,7 @@ static void view_progress(const struct replica_group *group,
     if (progress->is_quiesced) {
         const struct replica_peer *peer = replica_peer_find(group->manager, member->node_id);
         ensure(peer != NULL); /* it has agreed to be quiesced */
-        member->heard_ns_ago = ns_ago(group, peer->heard_ticks);
+        member->heard_ns_ago = ns_ago(group, replica_heartbeats_heard_ticks(peer, group->id));
         member->caught_up_ns_ago = member->heard_ns_ago;
     }
 }

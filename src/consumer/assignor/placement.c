@@ -5,6 +5,7 @@
  * Quotas come first, racks second, and old owners third.
  */
 #include "base/assert.h"
+#include "base/divisor.h"
 #include "base/memory.h"
 #include "consumer/assignor/rack_match.h"
 
@@ -18,22 +19,12 @@ struct placement {
     struct seat **open; /* space for all seats */
 };
 
-static int32_t common_divisor(int32_t a, int32_t b)
-{
-    while (b != 0) {
-        int32_t rest = a % b;
-        a = b;
-        b = rest;
-    }
-    return a;
-}
-
 /* Steps of the golden ratio visit all units once, and evenly from the start.  So members give up
  * partitions of all topics, and a new member does not get the whole last topic. */
 static int32_t stride_for(int32_t count)
 {
     int32_t stride = (int32_t)((int64_t)count * 618034 / 1000000);
-    while (common_divisor(count, stride) != 1) {
+    while (greatest_common_divisor((uint32_t)count, (uint32_t)stride) != 1) {
         stride++;
     }
     return stride;

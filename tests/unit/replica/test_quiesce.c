@@ -133,6 +133,8 @@ static uint64_t election_ticks_after_offer(uint32_t follower, uint16_t shard_cou
     uint32_t leader = nodes_leader(cluster);
     struct raft *raft = core_of(follower);
     struct replica_frame_head head = {.broker_id = cluster->node[leader].broker_id,
+                                      .shard =
+                                          (uint16_t)replica_shard_of_group(GROUP_ID, shard_count),
                                       .shard_count = shard_count};
     struct raft_message heartbeat = {.kind = RAFT_MESSAGE_HEARTBEAT,
                                      .raft_group_id = GROUP_ID,
@@ -155,13 +157,49 @@ static uint64_t election_ticks_after_offer(uint32_t follower, uint16_t shard_cou
     return raft_due_ticks(raft) - replica_now_ticks(cluster->node[follower].manager);
 }
 
-static void leader_with_another_shard_count_cannot_quiesce_a_group(void **state)
+static void leader_with_any_shard_count_quiesces_a_group(void **state)
 {
     (void)state;
     nodes_run_until(cluster, is_silent);
     uint32_t follower = (nodes_leader(cluster) + 1) % 3;
-    assert_in_range(election_ticks_after_offer(follower, 1), 300 + 50, 300 + 100);
-    assert_in_range(election_ticks_after_offer(follower, 2), 50, 100);
+    for (uint16_t shard_count = 1; shard_count <= SHARDS_MAX; shard_count++) {
+        assert_in_range(election_ticks_after_offer(follower, shard_count), 300 + 50, 300 + 100);
+    }
+}
+
+static uint32_t watcher;
+static uint64_t misses_before;
+
+static bool has_missed_leader(struct nodes *nodes)
+{
+    (void)nodes;
+    return counter_read(&stats_of(watcher)->peers_missed) > misses_before;
+}
+
+/* Plays a shard of the old leader that has no part in the group. */
+static bool misses_leader_beside_a_live_shard(struct nodes *nodes)
+{
+    const struct replica_frame_head head = {.broker_id = nodes->node[old_leader].broker_id,
+                                            .shard =
+                                                (uint16_t)replica_shard_of_group(GROUP_ID + 1, 3),
+                                            .shard_count = 3};
+    replica_heartbeats_heard(nodes->node[watcher].manager, &head);
+    return has_missed_leader(nodes);
+}
+
+static void each_shard_of_a_peer_is_watched(void **state)
+{
+    (void)state;
+    nodes_run_until(cluster, is_silent);
+    old_leader = nodes_leader(cluster);
+    watcher = (old_leader + 1) % 3;
+    replica_peer_detach(cluster->node[old_leader].manager, cluster->node[watcher].broker_id, false);
+    nodes_run_until(cluster, has_missed_leader);
+    assert_in_range(election_ticks_after_offer(watcher, 3), 300 + 50, 300 + 100);
+    misses_before = counter_read(&stats_of(watcher)->peers_missed);
+    nodes_run_until(cluster, misses_leader_beside_a_live_shard);
+    assert_true(raft_due_ticks(core_of(watcher)) <=
+                replica_now_ticks(cluster->node[watcher].manager) + 100);
 }
 
 int main(void)
@@ -173,8 +211,9 @@ int main(void)
                                         nodes_teardown),
         cmocka_unit_test_setup_teardown(peer_without_shared_groups_is_not_watched, begin,
                                         nodes_teardown),
-        cmocka_unit_test_setup_teardown(leader_with_another_shard_count_cannot_quiesce_a_group,
-                                        begin, nodes_teardown),
+        cmocka_unit_test_setup_teardown(each_shard_of_a_peer_is_watched, begin, nodes_teardown),
+        cmocka_unit_test_setup_teardown(leader_with_any_shard_count_quiesces_a_group, begin,
+                                        nodes_teardown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -4,8 +4,8 @@
  * the replica managers of the groups.  Has no response.
  *
  * A broker with as many shards as this one places every group on the same shard number, so its
- * shard n sends only to shard n here.  Otherwise every shard here gets the frame and takes the
- * messages for its own groups.  The frame is not copied.
+ * shard n sends only to shard n here.  Otherwise every shard here that can share groups with the
+ * sender gets the frame, and takes the messages for its own groups.  The frame is not copied.
  *
  * Locality: the shard of the link (peer_shard.h); deliver_frame() on the shard of the groups.
  */
@@ -87,13 +87,13 @@ void api_raft_frame(struct request *request)
 
     uint32_t here = broker_shard_id(shard);
     uint32_t count = shard->broker->shard_count;
-    bool is_paired = peer->shard_count == count;
-    for (uint32_t to = 0; to < count; to++) {
-        if (to != here && (!is_paired || peer->shard_id == to)) {
+    uint32_t stride = replica_shard_stride(count, peer->shard_count);
+    for (uint32_t to = peer->shard_id % stride; to < count; to += stride) {
+        if (to != here) {
             post_frame(request, to);
         }
     }
-    bool is_for_us = !is_paired || peer->shard_id == here;
+    bool is_for_us = peer->shard_id % stride == here % stride;
     if (is_for_us && !replica_receive_frame(shard->replicas, peer->broker_id, request->frame,
                                             request->body, request->body_length)) {
         request_drop_malformed(request, "Raft frame");
