@@ -11,6 +11,7 @@
 #include "base/assert.h"
 #include "base/memory.h"
 #include "base/trace.h"
+#include "replica/back_pressure.h"
 #include "replica/manager.h"
 
 #define WINDOW_BYTES (1u << 20)
@@ -76,7 +77,7 @@ static bool send_chunk(struct replica_group *group, struct replica_transfer *tra
     struct replica_manager *manager = group->manager;
     if (!replica_peer_has_room(manager, transfer->node_id, NULL) ||
         (replica_peer_find(manager, transfer->node_id)->window_bytes == 0 &&
-         group->id != REPLICA_CONTROLLER_GROUP_ID)) {
+         !back_pressure_spares_snapshot(group, &transfer->snapshot.place))) {
         return false;
     }
     const struct buf_slice *content = &transfer->snapshot.content;

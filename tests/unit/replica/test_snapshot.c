@@ -218,6 +218,30 @@ static void follower_is_sent_a_snapshot(void **state)
     nodes_assert_equal(cluster, GROUP);
 }
 
+static uint32_t full_node;
+
+/* Plays the pings of the full node. */
+static bool full_node_has_restored(struct nodes *nodes)
+{
+    for (uint32_t i = 1; i < 3; i++) {
+        replica_peer_set_window(nodes->node[(full_node + i) % 3].manager,
+                                nodes->node[full_node].broker_id, 0);
+    }
+    return nodes_applier(nodes, full_node, GROUP)->restores == 1;
+}
+
+static void full_follower_takes_the_snapshot_that_frees_its_log(void **state)
+{
+    (void)state;
+    full_node = leave_one_behind();
+    nodes_start_manager(cluster, full_node);
+    replica_manager_refuse_data(cluster->node[full_node].manager, true);
+    nodes_connect(cluster);
+    assert_false(full_node_has_restored(cluster));
+    assert_int_equal(start(full_node, true), REPLICA_OK);
+    nodes_run_until(cluster, full_node_has_restored);
+}
+
 static bool is_size_logged;
 
 static void note_line(enum trace_level level, const char *line, void *context)
@@ -408,6 +432,8 @@ int main(void)
                                         nodes_teardown),
         cmocka_unit_test_setup_teardown(follower_is_sent_a_snapshot, nodes_setup_three,
                                         nodes_teardown),
+        cmocka_unit_test_setup_teardown(full_follower_takes_the_snapshot_that_frees_its_log,
+                                        nodes_setup_three, nodes_teardown),
         cmocka_unit_test_setup_teardown(leader_logs_a_snapshot_that_is_too_large, nodes_setup_three,
                                         nodes_teardown),
         cmocka_unit_test_setup_teardown(learner_gets_no_snapshot_of_a_replaying_leader,
