@@ -115,11 +115,16 @@ def test_a_broker_notifies_its_manager_and_can_be_checked_while_it_runs(tmp_path
 
 
 @pytest.mark.parametrize(("path", "fault"), [("missing/data", "missing does not exist"), ("~/data", "only a shell knows ~"),
-                                             ("link", "link does not exist")])
+                                             ("link", "link does not exist"), ("d1,d2", "looks like a list")])
 def test_the_check_refuses_a_data_directory_that_the_start_cannot_make(tmp_path, path, fault):
     (tmp_path / "link").symlink_to("nowhere")
     assert fault in faults(tmp_path, f"data_directory: {path}")
     assert check(tmp_path, "data_directory: new/").returncode == 0
+
+
+def test_a_data_directory_that_exists_may_have_a_comma(tmp_path):
+    (tmp_path / "d1,d2").mkdir()
+    assert check(tmp_path, "data_directory: d1,d2").returncode == 0
 
 
 def test_a_peer_listener_that_the_other_brokers_cannot_reach_is_named(tmp_path):

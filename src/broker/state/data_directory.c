@@ -276,11 +276,25 @@ static bool identity_read(struct data_directory *directory, struct identity_file
     return files->meta == -ENOENT;
 }
 
+/* Kafka's log.dirs is a list.  A directory that exists may have any name. */
+static bool is_one_path(const char *path, char *error, size_t error_size)
+{
+    if (strchr(path, ',') == NULL || io_path_exists(path)) {
+        return true;
+    }
+    snprintf(error, error_size,
+             "data_directory: %s looks like a list, but a broker has one directory: name only one, "
+             "or make this one first",
+             path);
+    return false;
+}
+
 bool data_directory_check(const struct broker_config *config, char *error, size_t error_size)
 {
     struct data_directory directory = {.path = config->data_directory};
     struct identity_files files;
-    return identity_read(&directory, &files, config, error, error_size);
+    return is_one_path(directory.path, error, error_size) &&
+           identity_read(&directory, &files, config, error, error_size);
 }
 
 /* Without this file nothing is known about an existing directory: all its data may be new. */
@@ -320,6 +334,9 @@ static bool prepare(struct data_directory *directory, const struct broker_config
                     char *error, size_t error_size)
 {
     char path[PATH_BYTES_MAX];
+    if (!is_one_path(config->data_directory, error, error_size)) {
+        return false;
+    }
     int result = io_directory_make(config->data_directory);
     if (result != 0) {
         snprintf(error, error_size, "cannot make data directory %s: %s", config->data_directory,
