@@ -185,7 +185,8 @@ static const struct metric_row rows[] = {
            "Accepted authentications that renewed the session of an open connection."),
     BROKER("flotilla_connections_closed_total", "reason=\"authentication_timeout\"", "counter",
            connection.closed_authentication_timeout,
-           "Client connections closed at a deadline, at a limit of memory, or with their user."),
+           "Client connections closed at a deadline, at a limit of memory, with their user, or by "
+           "a broker that is cut off."),
     BROKER("flotilla_connections_closed_total", "reason=\"unauthenticated_limit\"", "counter",
            connection.closed_unauthenticated_limit, ""),
     BROKER("flotilla_connections_closed_total", "reason=\"session_expired\"", "counter",
@@ -194,6 +195,8 @@ static const struct metric_row rows[] = {
            connection.closed_user_deleted, ""),
     BROKER("flotilla_connections_closed_total", "reason=\"request_memory\"", "counter",
            connection.closed_request_memory, ""),
+    BROKER("flotilla_connections_closed_total", "reason=\"cut_off\"", "counter",
+           connection.closed_cut_off, ""),
     BROKER("flotilla_unauthenticated_connections", "", "gauge", connection.unauthenticated_open,
            "Open connections that have yet to authenticate."),
     BROKER("flotilla_unauthenticated_bytes", "", "gauge", connection.unauthenticated_bytes,

@@ -55,6 +55,11 @@ struct connection_attachment {
 
 struct list *connection_attachments(struct connection *connection);
 
+/* Called before the response to a request for leaders or coordinators.  Clients prefer a broker to
+ * which they are connected, however little it knows.  So an isolated broker closes the connection
+ * after the response, once the client has asked it for two seconds. */
+void connection_refer_client(struct request *request, bool is_isolated);
+
 /* Returns NULL when the request came by no connection, or when its connection is gone. */
 struct connection *connection_of(const struct request *request);
 const struct peer_identity *connection_peer(const struct connection *connection);

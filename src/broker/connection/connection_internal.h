@@ -150,6 +150,7 @@ struct connection {
     struct session session;
     struct fair_entry unauthenticated; /* in the table's queue until the first login succeeds */
     uint64_t muted_until_ns;           /* does not read before: the client is above a quota */
+    uint64_t referred_ns;              /* see connection_refer_client(); 0: not yet */
     size_t held_bytes;                 /* memory of its exchanges and unsent responses */
     size_t unsent_bytes;               /* the second part of that, as last seen */
     size_t unsent_record_bytes;        /* queued from memory; charged if unsent at the next look */

@@ -22,6 +22,7 @@
 /* kafka-python drops the refusal of a login when it reads the end of the connection along with it.
  */
 #define REFUSAL_LINGER_NS 100000000ull
+#define REFERRAL_NS 2000000000ull /* a tool that examines this broker has finished by then */
 
 /* ---- Exchanges ---- */
 
@@ -188,7 +189,7 @@ static void end_by_exchange(struct connection *connection, const struct request 
     if (request->drop_reason != NULL) {
         report_drop(connection, request);
         close_after_responses(&connection->timer);
-    } else { /* a refused login, which has its own line */
+    } else { /* a refused login, which has its own line, or a referral */
         set_timer(connection, close_after_responses, REFUSAL_LINGER_NS);
     }
 }
@@ -219,6 +220,22 @@ static void send_responses(struct connection *connection)
     connection_unblock_later(connection);
 }
 
+void connection_refer_client(struct request *request, bool is_isolated)
+{
+    struct connection *connection = connection_of(request);
+    uint64_t now_ns = io_now_ns(request->shard->loop);
+    if (connection == NULL) {
+        return;
+    }
+    if (!is_isolated || connection->referred_ns == 0) {
+        connection->referred_ns = is_isolated ? now_ns : 0;
+    } else if (now_ns - connection->referred_ns >= REFERRAL_NS) {
+        connection->referred_ns = 0;
+        container_of(request, struct exchange, request)->closes = true;
+        counter_add(&request->shard->stats.connection.closed_cut_off, 1);
+    }
+}
+
 void exchange_finish(struct request *request, struct wire_writer *body, bool close_connection)
 {
     struct exchange *exchange = container_of(request, struct exchange, request);
@@ -228,7 +245,7 @@ void exchange_finish(struct request *request, struct wire_writer *body, bool clo
                                   io_clock_ns(request->shard->loop) - request->received_ns);
     }
     exchange->is_finished = true;
-    exchange->closes = close_connection;
+    exchange->closes = exchange->closes || close_connection;
     uint32_t throttle_ms = quota_request_end(request->shard, &request->quota,
                                              request->wants_no_response ? NULL : body);
     if (body != NULL) {

@@ -39,6 +39,23 @@ bool broker_may_be_running(const struct broker_shard *shard, uint32_t broker_id)
     return atomic_load(&shard->broker->lacks_controller) && status != NULL && !status->is_gone;
 }
 
+bool broker_is_isolated(const struct broker_shard *shard)
+{
+    if (!atomic_load(&shard->broker->lacks_controller)) {
+        return false;
+    }
+    uint32_t reached = 0;
+    uint32_t silent = 0;
+    size_t position = 0;
+    const struct cluster_broker *broker = NULL;
+    while ((broker = cluster_broker_next(shard->metadata, &position)) != NULL) {
+        bool is_live = broker_is_live(shard, broker->id);
+        reached += is_live;
+        silent += !is_live && broker_may_be_running(shard, broker->id);
+    }
+    return silent > 0 && silent >= reached;
+}
+
 bool broker_is_long_down(const struct broker_shard *shard, uint32_t broker_id)
 {
     const struct peer_status *status = peer_link_status(shard->links, broker_id);
@@ -56,6 +73,18 @@ enum fitness broker_own_fitness(const struct broker_shard *shard)
                                                : broker->fitness;
 }
 
+enum fitness broker_reported_fitness(const struct broker_shard *shard, uint32_t broker_id)
+{
+    if (broker_id == shard->broker_id) {
+        return broker_own_fitness(shard);
+    }
+    const struct peer_status *status = peer_link_status(shard->links, broker_id);
+    if (status == NULL || !status->is_attached || io_now_ns(shard->loop) >= status->overdue_ns) {
+        return broker_is_live(shard, broker_id) ? FITNESS_STARTING : FITNESS_DOWN;
+    }
+    return status->disk_answers ? status->fitness : FITNESS_DISK_HANGS;
+}
+
 enum fitness broker_fitness(const struct broker_shard *shard, uint32_t broker_id)
 {
     const struct cluster_broker *broker = cluster_broker_find(shard->metadata, broker_id);
@@ -63,13 +92,5 @@ enum fitness broker_fitness(const struct broker_shard *shard, uint32_t broker_id
                           : broker->is_leaving                  ? FITNESS_LEAVING
                           : broker->drain != CLUSTER_DRAIN_NONE ? FITNESS_DRAINED
                                                                 : FITNESS_FIT;
-    if (broker_id == shard->broker_id) {
-        return fitness_worse(marked, broker_own_fitness(shard));
-    }
-    const struct peer_status *status = peer_link_status(shard->links, broker_id);
-    if (status == NULL || !status->is_attached || io_now_ns(shard->loop) >= status->overdue_ns) {
-        return broker_is_live(shard, broker_id) ? fitness_worse(marked, FITNESS_STARTING)
-                                                : FITNESS_DOWN;
-    }
-    return fitness_worse(marked, status->disk_answers ? status->fitness : FITNESS_DISK_HANGS);
+    return fitness_worse(marked, broker_reported_fitness(shard, broker_id));
 }

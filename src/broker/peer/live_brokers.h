@@ -23,12 +23,17 @@ bool broker_is_live(const struct broker_shard *shard, uint32_t broker_id);
 bool broker_is_running(const struct broker_shard *shard, uint32_t broker_id);
 /* Returns true when this broker is cut off, and the other one may well be serving clients. */
 bool broker_may_be_running(const struct broker_shard *shard, uint32_t broker_id);
+/* Returns true when this broker is cut off, and at least half of the brokers that may run are out
+ * of its reach. */
+bool broker_is_isolated(const struct broker_shard *shard);
 /* Shard 0: returns true when nobody has reached the broker for dead_broker_ms. */
 bool broker_is_long_down(const struct broker_shard *shard, uint32_t broker_id);
 
 /* Returns this broker's verdict on itself, without the marks of the metadata. */
 enum fitness broker_own_fitness(const struct broker_shard *shard);
-/* Returns the verdict on any broker, as this shard knows it. */
+/* Returns any broker's verdict on itself, as this shard knows it. */
+enum fitness broker_reported_fitness(const struct broker_shard *shard, uint32_t broker_id);
+/* Returns the worse of that verdict and the broker's marks in the metadata. */
 enum fitness broker_fitness(const struct broker_shard *shard, uint32_t broker_id);
 
 #endif

@@ -24,6 +24,7 @@ struct connection_stats {
     struct counter closed_unauthenticated_limit;
     struct counter closed_session_expired;
     struct counter closed_user_deleted;
+    struct counter closed_cut_off;
     struct counter closed_request_memory;
     struct counter unauthenticated_open;  /* now */
     struct counter unauthenticated_bytes; /* charged to unauthenticated_bytes_max now */

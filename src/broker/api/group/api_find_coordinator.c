@@ -12,8 +12,10 @@
 #include "broker/access/access.h"
 #include "broker/api/api.h"
 #include "broker/api/topic_creation.h"
+#include "broker/connection/connection.h"
 #include "broker/connection/listener_address.h"
 #include "broker/coordinator/coordinator_kind.h"
+#include "broker/peer/live_brokers.h"
 #include "broker/route/delayed_operation.h"
 #include "broker/route/topic_place.h"
 #include "broker/state/broker_shard.h"
@@ -139,6 +141,7 @@ static void respond(struct find_work *work)
         response.host = found->host;
         response.port = found->port;
     }
+    connection_refer_client(request, broker_is_isolated(request->shard));
     find_coordinator_respond(request, &response);
 }
 

@@ -14,6 +14,7 @@
 #include "broker/api/leader_endpoints.h"
 #include "broker/api/topic/partition_status.h"
 #include "broker/api/topic_creation.h"
+#include "broker/connection/connection.h"
 #include "broker/connection/listener_address.h"
 #include "broker/controller/advertised_controller.h"
 #include "broker/controller/first_metadata.h"
@@ -261,6 +262,7 @@ static void respond(struct metadata_work *work)
         describe_requested_topics(work, &response);
     }
     if (work->is_complete) {
+        connection_refer_client(request, broker_is_isolated(shard));
         metadata_respond(request, &response);
     } else {
         request_drop_over_budget(request);
