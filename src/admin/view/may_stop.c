@@ -25,7 +25,7 @@ static bool keeps_up(const struct cluster_view *view, const struct view_replica 
 {
     const struct view_broker *broker = view_broker(view, replica->broker_id);
     return replica->is_in_sync && broker != NULL && broker->report_state != REPORT_SILENT &&
-           fitness_takes_data(broker->fitness) && broker->fitness != FITNESS_STARTING &&
+           fitness_takes_data(broker->fitness) && !broker->is_starting &&
            broker->fitness != FITNESS_SLOW_DISK && broker->fitness != FITNESS_BROKEN_LINK &&
            broker->fitness != FITNESS_CUT_OFF;
 }

@@ -50,6 +50,7 @@ struct view_broker {
     const char *admin;
     bool is_live;
     bool is_leaving;
+    bool is_starting; /* also when the mark of a drain hides that verdict */
     enum fitness fitness;
     bool is_too_old; /* for reports */
     int16_t report_version;

@@ -58,6 +58,7 @@ static void lay_broker(struct broker_shard *shard, struct cluster_view *view,
         .is_live = broker_is_running(shard, known->id),
         .fitness = broker_fitness(shard, known->id),
         .is_leaving = known->is_leaving,
+        .is_starting = broker_reported_fitness(shard, known->id) == FITNESS_STARTING,
         .replicas = (int64_t)cluster_broker_replica_count(shard->metadata, known->id),
     };
     if (broker->is_live && broker->fitness == FITNESS_DOWN) {
