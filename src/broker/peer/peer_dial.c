@@ -16,6 +16,7 @@
 #include "broker/peer/peer_request_frame.h"
 #include "broker/state/broker_end.h"
 #include "broker/state/broker_process.h"
+#include "cluster/feature.h"
 #include "wire/peer_hello.h"
 
 #include <inttypes.h>
@@ -256,12 +257,31 @@ static void on_data(struct io_stream *stream)
     }
 }
 
+/* An older build closes the connection without a response. */
+static void explain_refusal(const struct peer_dial *dial)
+{
+    struct broker_shard *shard = dial->shard;
+    uint64_t source = line_limit_source(LINE_LIMIT_SOURCE, dial->host, strlen(dial->host));
+    uint64_t missed = 0;
+    if (shard->broker->shard_count > SHARDS_DEFAULT_MAX && broker_shard_id(shard) == 0 &&
+        cluster_feature_level(shard->metadata, CLUSTER_FEATURE_FLOTILLA) < CLUSTER_LEVEL_BALANCE &&
+        line_limit_allows_source(&shard->unauthorized_lines, io_now_ns(shard->loop), source,
+                                 &missed)) {
+        trace_warn("broker %" PRIu32 " closed the connection, as older builds do for more than 16 "
+                   "shards: lower shards here until every broker is upgraded",
+                   dial->broker_id);
+    }
+}
+
 static void on_close(struct io_stream *stream, const char *reason)
 {
     struct peer_dial *dial = io_stream_owner(stream);
     bool is_nobody_there =
         !dial->is_closed_by_us && (reason[0] == '\0' || strcmp(reason, "connection refused") == 0 ||
                                    strcmp(reason, "connection reset") == 0);
+    if (is_nobody_there && dial->state == PEER_DIAL_GREETING) {
+        explain_refusal(dial);
+    }
     if (dial->close_reason != NULL) {
         reason = dial->close_reason;
     }
