@@ -46,7 +46,8 @@ static const struct config_row rows[] = {
          "Directory for all data. The running broker locks it."),
     UINT("shards", shards, "0", 0, 64, "",
          "Threads that serve requests. 0: one for each processor that the broker may use (affinity "
-         "and control groups count), at most 16. Set more only from feature level 8 on."),
+         "and control groups count), at most 16. Builds without feature level 8 refuse a peer with "
+         "more."),
     TEXT("log_level", log_level, "info", "",
          "Lowest level of log lines that the broker writes: debug, info, warn or error."),
 
@@ -417,8 +418,9 @@ static const struct config_row rows[] = {
     UINT("auto_balance_interval_ms", auto_balance_interval_ms, "300000", 100, INT32_MAX, "",
          "Time between two plans of auto_balance while no broker comes or goes."),
     UINT("dead_broker_ms", dead_broker_ms, "1800000", 1000, INT32_MAX, "",
-         "Time after which a broker that is down loses its vote in the controller group, and a "
-         "balance replaces its replicas."),
+         "Time after which a broker that is down counts as dead. Another broker then takes its "
+         "vote in the controller group, and a "
+         "balance its replicas, as far as racks allow (design/balance.md)."),
     TEXT("preferred_leader_rack", preferred_leader_rack, "", "",
          "Rack in which new partitions and a balance put the preferred leaders."),
     UINT("catch_up_bytes_per_second", catch_up_bytes_per_second, "104857600", 0, INT64_MAX,
