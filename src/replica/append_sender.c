@@ -252,6 +252,7 @@ void replica_send_append(struct replica_group *group, const struct raft_send *se
         report_nothing(group, send);
         return;
     }
+    replica_peer_note_busy(manager, peer);
     bool is_limited = learner_rate_applies(group, send->to);
     struct replica_send *sending = take_spare(manager);
     sending->group = group;

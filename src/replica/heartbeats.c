@@ -22,6 +22,8 @@
 #include "base/memory.h"
 #include "replica/manager.h"
 
+#define MANY_PEERS 8
+
 struct shard_watch {
     uint64_t heard_ticks; /* time of the shard's last frame */
     bool is_on;           /* that frame came within the election timeout */
@@ -58,7 +60,7 @@ static bool is_awaited(const struct replica_group *group, uint32_t broker_id)
            raft_progress_get(group->raft, broker_id, &progress);
 }
 
-static void miss(struct replica_manager *manager, const struct replica_peer *peer,
+static void miss(struct replica_manager *manager, struct replica_peer *peer,
                  struct shard_watch *watch)
 {
     watch->is_on = false;
@@ -76,7 +78,10 @@ static void miss(struct replica_manager *manager, const struct replica_peer *pee
             replica_group_touched(group);
         }
     }
-    counter_add(&manager->stats.peers_missed, is_missed ? 1 : 0);
+    if (is_missed) {
+        counter_add(&manager->stats.peers_missed, 1);
+        replica_peer_note_busy(manager, peer);
+    }
 }
 
 /* Misses the peer's shards whose frames are due by until_ticks. */
@@ -136,13 +141,22 @@ static bool has_listeners(const struct replica_manager *manager)
     return false;
 }
 
+/* These frames are most of the work of an idle broker in a large cluster. */
+static uint32_t interval_ms(const struct replica_manager *manager)
+{
+    uint32_t longest_ms = manager->options.election_ms / 3;
+    return manager->peer_count >= MANY_PEERS && longest_ms > manager->options.heartbeat_ms
+               ? longest_ms
+               : manager->options.heartbeat_ms;
+}
+
 void replica_heartbeats_send(struct replica_manager *manager)
 {
     uint64_t now_ticks = replica_now_ticks(manager);
     if (now_ticks < manager->heartbeat_due_ticks || manager->groups.count == 0) {
         return;
     }
-    uint64_t interval_ticks = ticks_of(manager->options.heartbeat_ms);
+    uint64_t interval_ticks = ticks_of(interval_ms(manager));
     ensure(interval_ticks > 0);
     manager->heartbeat_due_ticks = (now_ticks / interval_ticks + 1) * interval_ticks;
     ensure(manager->heartbeat_due_ticks > now_ticks);

@@ -11,6 +11,8 @@
 #include "base/memory.h"
 #include "replica/manager.h"
 
+#define BUSY_TICKS (3000000000ULL / REPLICA_TICK_NS)
+
 struct replica_peer *replica_peer_find(struct replica_manager *manager, uint32_t broker_id)
 {
     return map_get(&manager->peers, broker_id);
@@ -77,6 +79,17 @@ bool replica_peer_is_in_use(struct replica_manager *manager, uint32_t broker_id)
     return peer != NULL && replica_now_ticks(manager) < peer->use_end_ticks;
 }
 
+void replica_peer_note_busy(const struct replica_manager *manager, struct replica_peer *peer)
+{
+    peer->busy_end_ticks = replica_now_ticks(manager) + BUSY_TICKS;
+}
+
+bool replica_peer_is_busy(struct replica_manager *manager, uint32_t broker_id)
+{
+    const struct replica_peer *peer = replica_peer_find(manager, broker_id);
+    return peer != NULL && replica_now_ticks(manager) < peer->busy_end_ticks;
+}
+
 /* ---- Coming and going ---- */
 
 void replica_group_want_members(const struct replica_group *group)
@@ -108,6 +121,7 @@ void replica_peer_attach(struct replica_manager *manager, uint32_t broker_id,
     peer->stream = stream;
     peer->window_bytes = REPLICA_PEER_WINDOW_BYTES_MAX;
     note_use(manager, peer); /* the first frames claim this broker's id there */
+    replica_peer_note_busy(manager, peer);
     ensure(!peer->frame.is_open);
     size_t position = 0;
     struct replica_group *group;

@@ -46,6 +46,7 @@ struct replica_peer {
     uint64_t inflight_bytes; /* of all groups (send_window.h) */
     uint64_t reading_bytes;  /* the most that running reads will add to them */
     uint64_t use_end_ticks;  /* until then a group here may count on the peer */
+    uint64_t busy_end_ticks; /* see replica_peer_is_busy() */
     uint64_t payload_ticks;  /* time of its last append */
     uint32_t shard_count;    /* of its broker; 0: it has sent no frame */
     uint32_t shard_stride;   /* see replica_shard_stride() */
@@ -54,6 +55,7 @@ struct replica_peer {
 
 /* Returns the peer, and creates it when it is new. */
 struct replica_peer *replica_peer_of(struct replica_manager *manager, uint32_t broker_id);
+void replica_peer_note_busy(const struct replica_manager *manager, struct replica_peer *peer);
 /* Begins the peer's frame of this turn unless it exists.  The peer must be connected. */
 void replica_peer_open_frame(struct replica_manager *manager, struct replica_peer *peer);
 /* Returns the frame for further items, and begins it if necessary.  Returns NULL when the peer is

@@ -45,7 +45,9 @@ static void deliver(struct replica_manager *manager, uint32_t from, struct repli
             return;
         }
         if (item->message.kind == RAFT_MESSAGE_APPEND) {
-            replica_peer_of(manager, from)->payload_ticks = replica_now_ticks(manager);
+            struct replica_peer *peer = replica_peer_of(manager, from);
+            peer->payload_ticks = replica_now_ticks(manager);
+            replica_peer_note_busy(manager, peer);
         }
         if (refuses(group, &item->message)) {
             counter_add(&manager->stats.messages_dropped, 1);

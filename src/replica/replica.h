@@ -332,6 +332,9 @@ uint32_t replica_sender_count(const struct replica_manager *manager);
 void replica_want_members(struct replica_manager *manager);
 /* Returns true when a group here has lately sent a message to the broker, or tried to. */
 bool replica_peer_is_in_use(struct replica_manager *manager, uint32_t broker_id);
+/* Returns true for a few seconds after an append to or from the broker, its attachment, or its
+ * silence. */
+bool replica_peer_is_busy(struct replica_manager *manager, uint32_t broker_id);
 
 /* Attaches a connected, authenticated stream to a broker.  The manager sends its frames on it until
  * the detach; the caller remains the owner. */

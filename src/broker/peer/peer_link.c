@@ -31,8 +31,8 @@
 #define HELD_NS 5000000000ull
 #define PING_NS 500000000ull
 #define SILENT_NS 10000000000ull
-#define UNUSED_PINGS_A_TURN 8
-#define UNUSED_PING_TURNS_MAX 10
+#define IDLE_PINGS_A_TURN 8
+#define IDLE_PING_TURNS_MAX 10
 #define SWEEP_TURNS 60
 /* So few brokers share all their groups, and every shard dials them in advance. */
 #define FEW_BROKERS 3
@@ -127,8 +127,8 @@ static void post(const struct peer_links *links, uint32_t to, struct link_messag
 
 static uint64_t turns_between_pings(const struct peer_links *links)
 {
-    uint64_t turns = 1 + links->links.count / UNUSED_PINGS_A_TURN;
-    return turns < UNUSED_PING_TURNS_MAX ? turns : UNUSED_PING_TURNS_MAX;
+    uint64_t turns = 1 + links->links.count / IDLE_PINGS_A_TURN;
+    return turns < IDLE_PING_TURNS_MAX ? turns : IDLE_PING_TURNS_MAX;
 }
 
 uint64_t peer_links_ping_ns_max(const struct peer_links *links)
@@ -336,7 +336,7 @@ static void ping_due(struct io_timer *timer)
             continue;
         }
         if (link->ping_sent_ns == 0 && !pings_all &&
-            !replica_peer_is_in_use(links->shard->replicas, link->broker_id)) {
+            !replica_peer_is_busy(links->shard->replicas, link->broker_id)) {
             link->status.overdue_ns = io_now_ns(links->shard->loop) + PEER_LINK_RESPONSE_NS;
             continue;
         }

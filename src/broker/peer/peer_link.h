@@ -15,7 +15,7 @@
  * they have lately sent a request.  For all others they rely on the link of shard 0.
  *
  * An open connection proves only that the kernel at its other end runs.  So every link sends
- * PeerPing twice a second, an unused one in a large cluster less often.  A broker counts as down
+ * PeerPing twice a second, an idle one in a large cluster less often.  A broker counts as down
  * while it has not answered for PEER_LINK_RESPONSE_NS, or reports that its disk hangs.  After ten
  * seconds without a response the link closes the connection and dials again: TCP may take a minute
  * to resume after a network failure, and two minutes to notice that a host has lost power.  While a

@@ -82,6 +82,11 @@ bool replica_peer_is_in_use(struct replica_manager *manager, uint32_t broker_id)
     return broker_id != 0;
 }
 
+bool replica_peer_is_busy(struct replica_manager *manager, uint32_t broker_id)
+{
+    return replica_peer_is_in_use(manager, broker_id);
+}
+
 void replica_want_members(struct replica_manager *manager)
 {
     (void)manager;
