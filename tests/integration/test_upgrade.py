@@ -30,9 +30,9 @@ def broker_of(commit):
     return release_build.broker_of(commit)
 
 
-@pytest.fixture
-def before():
-    return broker_of(release_build.BEFORE)
+@pytest.fixture(params=[release_build.WITHOUT_QUEUES, release_build.BEFORE], ids=lambda commit: commit[:7])
+def before(request):
+    return broker_of(request.param)
 
 
 @pytest.fixture
@@ -157,7 +157,8 @@ def test_transactional_clients_wait_for_the_upgrade_and_then_copy_exactly_once(m
 
 
 @pytest.mark.slow
-def test_queues_wait_for_the_upgrade_and_then_lose_no_job(make_cluster, before):
+def test_queues_wait_for_the_upgrade_and_then_lose_no_job(make_cluster):
+    before = broker_of(release_build.WITHOUT_QUEUES)
     cluster = run_with(make_cluster(tls=False, offsets_topic_partitions=1), before, before, before)
     cluster.create_topic("jobs")
     direct, worker = Load(cluster, "jobs"), SteadyWorker(cluster, "jobs")
@@ -190,7 +191,7 @@ def test_queues_wait_for_the_upgrade_and_then_lose_no_job(make_cluster, before):
     assert sorted(brokers.read("jobs")) == sorted(
         str(number).zfill(load.digits) for load in (direct, delayed) for _, number in load.acknowledged)
     assert not worker.came_again
-    assert_no_misreading(cluster, expected="unknown request type 78")  # the worker's ShareFetch at the release before
+    assert_no_misreading(cluster, expected="unknown request type 78")  # the worker's ShareFetch at the old release
 
 
 def test_the_level_rises_only_with_all_brokers_and_then_shuts_out_a_build_without_levels(make_cluster, old):
