@@ -77,10 +77,12 @@ def scene(directory):
         return {"line": line, "status": result.returncode, **shape_of(line, result.stdout.replace(cluster_id, "ID"))}
 
     cluster = Cluster(directory, size=1, tls=False, shards=1, offsets_topic_partitions=1,
-                      group_initial_rebalance_delay_ms=0)
+                      group_initial_rebalance_delay_ms=0, registry=True, share_topic_partitions=1,
+                      fault_injection="true", archive_url=f"file://{directory}/archive")
     try:
         shell = Shell(cluster.start())
         shell.place["env"]["FLOTILLA_ADMIN"] = cluster.brokers[1].admin
+        shell.place["env"]["ARCHIVE"] = cluster.extra["archive_url"]
         cluster_id = cluster.brokers[1].status("/v1/cluster")["cluster_id"]
         shell("flotilla topic create held --partitions 2")
         shell("for p in 0 1; do seq 3 | flotilla produce held --partition $p --acks 1; done")
