@@ -31,7 +31,7 @@ void raft_lag_begin(struct raft *raft)
 void raft_lag_quiesced(struct raft *raft, struct raft_progress *progress)
 {
     require(raft->is_quiesced);
-    ensure(progress->nonce == 0);
+    ensure(progress->nonce == 0 || progress->is_observer);
     ensure(progress->match == raft->last_index);
     progress->lag_start_ticks = raft->quiesce_end_ticks;
 }

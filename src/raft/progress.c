@@ -301,9 +301,11 @@ bool raft_progress_wants_send(const struct raft *raft, const struct raft_progres
 
 bool raft_progress_is_idle(const struct raft *raft, const struct raft_progress *progress)
 {
+    /* An observer gets no vote, so its nonce stays. */
+    bool awaits_vote = !progress->is_observer &&
+                       (progress->match_counted != progress->match || progress->nonce != 0);
     return progress->state == RAFT_REPLICATE && progress->match == raft->last_index &&
-           progress->match_counted == progress->match &&
-           progress->commit_sent == raft->commit_index && progress->nonce == 0 &&
+           progress->commit_sent == raft->commit_index && !awaits_vote &&
            raft->barrier_count == 0 && raft->transfer_target == 0;
 }
 

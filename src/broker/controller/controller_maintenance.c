@@ -192,6 +192,12 @@ static void request_vote(struct broker_shard *shard)
         leader == shard->broker_id) {
         return;
     }
+    struct replica_group_view view;
+    replica_group_view(controller->group, &view);
+    if (view.member_count == RAFT_MEMBERS_MAX &&
+        member_role_of(&view, shard->broker_id, NULL) == MEMBER_NONE) {
+        return; /* an observer has no vote to ask for */
+    }
     struct readmit_replica_request request;
     readmit_replica_request_init(&request);
     request.raft_group_id = CLUSTER_CONTROLLER_GROUP_ID;
