@@ -388,6 +388,38 @@ static void leadership_moves_on_request(void **state)
     nodes_assert_equal(cluster, 1001);
 }
 
+/* Keeps group 1002 busy. */
+static bool backlog_has_arrived(struct nodes *nodes)
+{
+    (void)nodes_propose(nodes, transfer_target, 1002, 100);
+    nodes->raft_group_id = 1001;
+    return nodes_have_applied(nodes);
+}
+
+static void backlog_moves_on_a_link_that_other_groups_fill(void **state)
+{
+    (void)state;
+    nodes_start_everywhere(cluster, 1002);
+    nodes_write(cluster, 1002, 1, 100);
+    transfer_target = nodes_leader(cluster);
+    struct node *leader = &cluster->node[transfer_target];
+    nodes_start_everywhere(cluster, 1001);
+    nodes_write(cluster, 1001, 1, 100);
+    (void)replica_transfer_leadership(nodes_group(cluster, nodes_leader(cluster), 1001),
+                                      leader->broker_id);
+    nodes_run_until(cluster, target_leads);
+    uint32_t away = (transfer_target + 1) % 3;
+    nodes_cut_off(cluster, away);
+    nodes_write(cluster, 1001, 10, 100);
+    struct replica_peer *peer = replica_peer_find(leader->manager, cluster->node[away].broker_id);
+    const uint64_t used_bytes = REPLICA_PEER_WINDOW_BYTES_MAX / 4 * 3;
+    peer->inflight_bytes += used_bytes;
+    nodes_connect(cluster);
+    nodes_run_until(cluster, backlog_has_arrived);
+    peer->inflight_bytes -= used_bytes;
+    assert_int_equal(nodes_applier(cluster, away, 1001)->batches, 11);
+}
+
 static bool proposals_are_taken_again(struct nodes *nodes)
 {
     return nodes_applier(nodes, (transfer_target + 2) % 3, 1001)->proposables > 0;
@@ -627,6 +659,8 @@ int main(void)
                                         nodes_teardown),
         cmocka_unit_test_setup_teardown(read_barrier_needs_a_majority, nodes_setup_three,
                                         nodes_teardown),
+        cmocka_unit_test_setup_teardown(backlog_moves_on_a_link_that_other_groups_fill,
+                                        nodes_setup_three, nodes_teardown),
         cmocka_unit_test_setup_teardown(leadership_moves_on_request, nodes_setup_three,
                                         nodes_teardown),
         cmocka_unit_test_setup_teardown(a_transfer_that_is_given_up_is_reported, nodes_setup_three,
