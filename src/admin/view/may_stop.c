@@ -4,6 +4,7 @@
  */
 #include "admin/view/may_stop.h"
 
+#include "base/array.h"
 #include "base/memory.h"
 #include "cluster/cluster.h"
 
@@ -20,14 +21,40 @@ static bool votes(const struct view_replica *replica)
            replica->state == CLUSTER_REPLICA_REMOVING;
 }
 
-/* A replica counts as in sync for 30 seconds after its broker has begun to fall behind. */
-static bool keeps_up(const struct cluster_view *view, const struct view_replica *replica)
+/* A replica counts as in sync for 30 seconds after it has begun to fall behind. */
+static bool lags(const struct view_partition *group, uint32_t broker_id)
+{
+    for (uint32_t i = 0; i < group->replica_count; i++) {
+        const struct survey_broker_response_replica *reported = group->replicas[i].reported;
+        if (reported != NULL &&
+            array_has_id(reported->lagging, (size_t)reported->lagging_count, broker_id)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* A broken link to the broker that stops does no harm. */
+static bool misses_replica(const struct view_partition *group, const struct view_broker *broker,
+                           uint32_t stopping)
+{
+    for (uint32_t i = 0; i < group->replica_count; i++) {
+        if (i != stopping && group->replicas[i].broker_id == broker->report.broken_link_to) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool keeps_up(const struct cluster_view *view, const struct view_partition *group,
+                     const struct view_replica *replica, uint32_t stopping)
 {
     const struct view_broker *broker = view_broker(view, replica->broker_id);
     return replica->is_in_sync && broker != NULL && broker->report_state != REPORT_SILENT &&
            fitness_takes_data(broker->fitness) && !broker->is_starting &&
-           broker->fitness != FITNESS_SLOW_DISK && broker->fitness != FITNESS_BROKEN_LINK &&
-           broker->fitness != FITNESS_CUT_OFF;
+           broker->fitness != FITNESS_STARTING && broker->fitness != FITNESS_SLOW_DISK &&
+           broker->fitness != FITNESS_CUT_OFF && !lags(group, broker->id) &&
+           !misses_replica(group, broker, stopping);
 }
 
 static void count_group(const struct cluster_view *view, const struct view_partition *group,
@@ -40,7 +67,7 @@ static void count_group(const struct cluster_view *view, const struct view_parti
         uint32_t awaited = 0;
         for (uint32_t j = 0; j < group->replica_count; j++) {
             const struct view_replica *other = &group->replicas[j];
-            bool stands_in = j != i && group->leader != 0 && keeps_up(view, other);
+            bool stands_in = j != i && group->leader != 0 && keeps_up(view, group, other, i);
             voters += votes(other);
             left += stands_in;
             awaited = j != i && votes(other) && !stands_in ? other->broker_id : awaited;

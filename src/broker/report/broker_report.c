@@ -10,6 +10,7 @@
 
 #include "archive/list.h"
 #include "base/array.h"
+#include "broker/controller/membership_step.h"
 #include "broker/coordinator/coordinator.h"
 #include "broker/mirror/partition_mirror.h"
 #include "broker/partition/partition.h"
@@ -211,6 +212,23 @@ static void report_continue(struct broker_shard *shard, const void *data)
     memory_free(report);
 }
 
+static void list_lagging(struct report *report, const struct replica_group *group,
+                         struct survey_broker_response_replica *row)
+{
+    struct replica_group_view view;
+    replica_group_view(group, &view);
+    for (uint32_t i = 0; i < view.member_count; i++) {
+        if (view.members[i].node_id == view.leader ||
+            member_is_caught_up(&view, &view.members[i])) {
+            continue;
+        }
+        if (row->lagging == NULL) {
+            row->lagging = allocate_rows(report, view.member_count * sizeof *row->lagging);
+        }
+        row->lagging[row->lagging_count++] = view.members[i].node_id;
+    }
+}
+
 static void copy_replica(struct report *report, struct partition *partition,
                          const struct partition_view *replica)
 {
@@ -234,6 +252,9 @@ static void copy_replica(struct report *report, struct partition *partition,
         .bytes_out = (int64_t)replica->traffic.bytes_out,
         .load = (int64_t)partition_load(partition),
     };
+    if (replica_leadership(replica->group).leader == report->shard->broker_id) {
+        list_lagging(report, replica->group, &response->replicas[response->replicas_count - 1]);
+    }
     if (replica->is_internal) {
         array_reserve(report->coordinators, report->coordinator_capacity,
                       report->coordinator_count + 1);
