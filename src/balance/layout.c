@@ -79,6 +79,16 @@ static void list_by_rack(struct layout *layout)
     require(count == layout->broker_count);
 }
 
+static uint32_t count_running(const struct balance_input *input,
+                              const struct balance_replicas *replicas)
+{
+    uint32_t running = 0;
+    for (uint32_t i = 0; i < replicas->count; i++) {
+        running += input->brokers[replicas->brokers[i]].state < BALANCE_BROKER_DOWN;
+    }
+    return running;
+}
+
 void layout_init(struct layout *layout, const struct balance_input *input)
 {
     *layout = (struct layout){
@@ -95,11 +105,13 @@ void layout_init(struct layout *layout, const struct balance_input *input)
         const struct balance_partition *given = &input->partitions[i];
         require(given->replicas.count > 0 && given->bytes >= 0 && given->load >= 0);
         uint16_t shards = (uint16_t)layout->brokers[given->replicas.brokers[0]].shard_count;
+        bool has_majority = 2 * count_running(input, &given->replicas) > given->replicas.count;
         layout->partitions[i] = (struct layout_partition){
             .given = given,
             .replicas = given->replicas,
             .topic = given->topic,
-            .is_free = !given->is_explicit && !given->is_moving,
+            .is_free = !given->is_explicit && !given->is_moving && has_majority,
+            .has_majority = has_majority,
             .usual_shard_count = shards,
             .usual_shard = (uint16_t)((given->raft_group_id - 1) % shards),
             .goals = {BALANCE_GOAL_COUNT, BALANCE_GOAL_COUNT},

@@ -43,7 +43,8 @@ struct layout_partition {
     struct balance_replicas replicas;
     /* Every pass reads these, which would cost a miss of the cache and a division. */
     uint32_t topic;
-    bool is_free;               /* neither explicit nor moving */
+    bool is_free;               /* has its majority, and is neither explicit nor moving */
+    bool has_majority;          /* most of its brokers run */
     uint16_t usual_shard_count; /* of its first leader */
     uint16_t usual_shard;
     uint8_t goals[LAYERS]; /* the most urgent that has moved it; BALANCE_GOAL_COUNT: none */

@@ -30,16 +30,6 @@ static bool runs(const struct layout_broker *broker)
 }
 
 /* Without a leader a move would never end, and hold up others. */
-static bool has_majority(const struct replica *replica)
-{
-    const struct balance_replicas *replicas = &replica->partition->given->replicas;
-    uint32_t running = 0;
-    for (uint32_t i = 0; i < replicas->count; i++) {
-        running += runs(&replica->layout->brokers[replicas->brokers[i]]);
-    }
-    return 2 * running > replicas->count;
-}
-
 static bool can_take(const struct replica *replica, uint32_t to, int64_t percent)
 {
     return replica->layout->brokers[to].is_usable &&
@@ -202,7 +192,7 @@ static void repair_partition(struct layout *layout, struct layout_partition *par
     for (uint32_t i = partition->replicas.count; i > 0; i--) {
         const struct replica replica = {layout, partition, partition->replicas.brokers[i - 1]};
         if (goals[goal].must_move(&replica) &&
-            (goal == BALANCE_LEAVING || has_majority(&replica))) {
+            (goal == BALANCE_LEAVING || partition->has_majority)) {
             repair_replica(&replica, goal);
         }
     }

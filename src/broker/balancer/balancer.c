@@ -37,6 +37,7 @@ struct balancer {
     struct planning_scope ordered_scope; /* with BALANCE_RUNNING */
     uint64_t pause_end_ns;               /* before which the balancer makes no plan of its own */
     uint64_t auto_plan_ns;
+    struct cluster_problem refusal; /* of the latest move of the order that could not begin */
     bool is_refusal_logged;
 };
 
@@ -59,19 +60,33 @@ static uint64_t digest_brokers(const struct broker_shard *shard)
 
 struct running {
     uint32_t all;
-    uint32_t advancing; /* their targets are live, so they take bandwidth */
+    uint32_t advancing; /* their targets and most of their voters run, so they take bandwidth */
+    uint32_t planned;   /* the advancing ones that no operator has begun */
+    uint32_t leaving;   /* the advancing ones with a broker that leaves */
 };
 
 static void count_move(const struct broker_shard *shard, const struct cluster_partition *partition,
                        struct running *running)
 {
     bool advances = true;
+    bool has_leaver = false;
+    int32_t margin = 0; /* voters that run, less those that do not */
     for (uint32_t i = 0; i < partition->replica_count; i++) {
-        advances = advances && (partition->states[i] != CLUSTER_REPLICA_ADDING ||
-                                fitness_takes_data(broker_fitness(shard, partition->replicas[i])));
+        uint32_t id = partition->replicas[i];
+        uint8_t state = partition->states[i];
+        const struct cluster_broker *broker = cluster_broker_find(shard->metadata, id);
+        has_leaver = has_leaver || (broker != NULL && broker->is_leaving);
+        if (state == CLUSTER_REPLICA_ADDING) {
+            advances = advances && fitness_takes_data(broker_fitness(shard, id));
+        } else if (state == CLUSTER_REPLICA_SETTLED || state == CLUSTER_REPLICA_REMOVING) {
+            margin += broker_is_running(shard, id) ? 1 : -1;
+        }
     }
+    advances = advances && margin > 0;
     running->all++;
     running->advancing += advances;
+    running->planned += advances && !partition->is_explicit;
+    running->leaving += advances && has_leaver;
 }
 
 static struct running count_running(const struct broker_shard *shard)
@@ -95,6 +110,9 @@ static void recorded(void *context, enum wire_error error, const struct cluster_
     (void)change;
     shard->balancer->pending_records--;
     counter_add(&shard->stats.balance_moves, error == WIRE_ERROR_NONE);
+    if (error != WIRE_ERROR_NONE) {
+        shard->balancer->applied_digest = 0; /* plans again */
+    }
 }
 
 /* Returns false when an operator has assigned the partition since the plan. */
@@ -143,6 +161,7 @@ static bool start_move(struct broker_shard *shard, const struct balance_move *mo
     }
     balancer->is_refusal_logged = is_refused;
     if (is_refused) {
+        balancer->refusal = problem;
         wire_writer_free(&record);
         return false;
     }
@@ -166,11 +185,18 @@ static void start_moves(struct broker_shard *shard)
     const struct balance_plan *plan = &balancer->applied->plan;
     uint32_t live[CLUSTER_BROKERS_MAX];
     size_t live_count = controller_live_brokers(shard, live, CLUSTER_BROKERS_MAX);
-    size_t running = count_running(shard).advancing;
+    const struct running running = count_running(shard);
+    size_t started = 0;
     while (balancer->next_move < plan->move_count &&
-           balancer->pending_records < RECORDS_A_PASS_MAX &&
-           (running < RUNNING_MIN || running < RUNNING_A_BROKER * live_count)) {
-        running += start_move(shard, &plan->moves[balancer->next_move++], live, live_count);
+           balancer->pending_records < RECORDS_A_PASS_MAX) {
+        const struct balance_move *move = &plan->moves[balancer->next_move];
+        size_t rivals =
+            started + (move->goal == BALANCE_LEAVING ? running.leaving : running.planned);
+        if (rivals >= RUNNING_MIN && rivals >= RUNNING_A_BROKER * live_count) {
+            break;
+        }
+        started += start_move(shard, move, live, live_count);
+        balancer->next_move++;
     }
     if (balancer->next_move == plan->move_count) {
         drop_moves(balancer);
@@ -197,6 +223,7 @@ static void planned(struct broker_shard *shard, struct planning *planning)
     }
     if (applies && order != NULL) {
         balancer->state = BALANCE_RUNNING;
+        balancer->refusal.error = WIRE_ERROR_NONE;
         balancer->ordered_scope = order->scope;
     }
     if (order != NULL) {
@@ -225,6 +252,7 @@ static void plan_if_due(struct broker_shard *shard, uint64_t digest)
         return;
     }
     if (balancer->state == BALANCE_RUNNING && has_changed) {
+        balancer->refusal.error = WIRE_ERROR_NONE;
         begin_plan(shard, balancer->ordered_scope);
     } else if (config->auto_balance != AUTO_BALANCE_OFF &&
                cluster_feature_level(shard->metadata, CLUSTER_FEATURE_FLOTILLA) >=
@@ -313,6 +341,8 @@ struct balancer_progress balancer_progress(const struct broker_shard *shard)
     struct balancer_progress progress = {.state = balancer->state,
                                          .awaited_broker = balancer->awaited_broker,
                                          .running_count = count_running(shard).all};
+    progress.refusal =
+        balancer->refusal.error != WIRE_ERROR_NONE ? balancer->refusal.message : NULL;
     for (uint32_t i = balancer->next_move;
          balancer->applied != NULL && i < balancer->applied->plan.move_count; i++) {
         progress.waiting_count++;

@@ -35,6 +35,7 @@ void balancer_cancel(struct broker_shard *shard);
 struct balancer_progress {
     enum balance_order_state state;
     uint32_t awaited_broker; /* of the latest plan that was applied */
+    const char *refusal;     /* why a move could not begin; NULL: all could */
     uint32_t running_count;
     uint32_t waiting_count;
     int64_t waiting_bytes;

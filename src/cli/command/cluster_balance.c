@@ -122,6 +122,10 @@ static int follow(const struct tool_options *options, struct exchange *exchange)
                              ? "the balance was cancelled"
                              : "the balance goes on; flotilla cluster balance --cancel ends it");
     }
+    if (news->error_message.length > 0) {
+        return controller_call_check("a move", WIRE_ERROR_INVALID_REPLICA_ASSIGNMENT,
+                                     news->error_message);
+    }
     if (news->running_count > 0) {
         return tool_fail(
             "%d moves wait for a broker that is down or full: see flotilla cluster health",

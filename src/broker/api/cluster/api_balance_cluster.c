@@ -30,7 +30,7 @@ static struct balance_cluster_response describe_progress(const struct broker_sha
 {
     const struct balancer_progress progress = balancer_progress(shard);
     return (struct balance_cluster_response){
-        .error_message = wire_string_from(NULL),
+        .error_message = wire_string_from(progress.refusal),
         .state = (int8_t)progress.state,
         .awaited_broker = (int32_t)progress.awaited_broker,
         .running_count = (int32_t)progress.running_count,
