@@ -75,8 +75,8 @@ size_t producer_count(const struct producer_table *table)
 
 size_t producer_table_bytes(const struct producer_table *table)
 {
-    const size_t overhead_bytes = 64; /* of the map and the allocator */
-    return table->producers.count * (sizeof(struct producer) + overhead_bytes);
+    return table->producers.count * (sizeof(struct producer) + PRODUCER_OVERHEAD_BYTES) +
+           producer_refusals_bytes(table);
 }
 
 bool producer_is_new(const struct producer_table *table, const struct wire_batch *batch)

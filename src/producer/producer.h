@@ -64,6 +64,7 @@ void producer_assume_fillers(struct producer_table *table);
  * moment at which it is appended or recognized as a duplicate. */
 void producer_arrived(struct producer_table *table, const struct wire_batch *batch);
 void producer_refused(struct producer_table *table, const struct wire_batch *batch);
+bool producer_has_refusal(const struct producer_table *table, const struct wire_batch *batch);
 void producer_taken(struct producer_table *table, const struct wire_batch *batch);
 /* Returns true when the batch might overtake one that the client will send again.  The batch then
  * gets a retriable error, whatever producer_check() says. */

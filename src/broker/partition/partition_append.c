@@ -82,11 +82,24 @@ static void leave_list(struct produce_item *item)
 
 /* ---- Completion ---- */
 
+static bool lacks_memory_for_producer(const struct partition *partition,
+                                      const struct wire_batch *batch)
+{
+    return limit_account_is_full(&partition->shard->producer_memory) &&
+           producer_is_new(partition->producers, batch);
+}
+
 static void note_refusal(const struct produce_item *item)
 {
     struct partition *partition = partition_of_item(&item->head);
-    if (partition != NULL && wire_error_is_retriable(item->head.error)) {
+    if (partition == NULL || !wire_error_is_retriable(item->head.error)) {
+        return;
+    }
+    /* The later batches of an unknown producer wait also without a note. */
+    if (!lacks_memory_for_producer(partition, &item->batch) ||
+        producer_has_refusal(partition->producers, &item->batch)) {
         producer_refused(partition->producers, &item->batch);
+        partition_count_producers(partition);
     }
 }
 
@@ -210,9 +223,8 @@ static enum wire_error check(const struct partition *partition, struct produce_i
                    "message.timestamp.after.max.ms allow.";
         return WIRE_ERROR_INVALID_TIMESTAMP;
     }
-    if (limit_account_is_full(&partition->shard->producer_memory) &&
-        request_of(item)->scatter.request != NULL &&
-        producer_is_new(partition->producers, &item->batch)) {
+    if (request_of(item)->scatter.request != NULL &&
+        lacks_memory_for_producer(partition, &item->batch)) {
         *message = "The broker has no memory for another producer until silent ones expire.";
         return WIRE_ERROR_NOT_ENOUGH_REPLICAS;
     }
