@@ -45,6 +45,7 @@ enum problem {
     MEMORY_FULL,
     MANY_PRODUCERS,
     CONNECTIONS_FULL,
+    TOO_FEW_REPLICAS,
 };
 
 #define MAKE_ROOM                                                                                  \
@@ -112,6 +113,8 @@ static const struct problem_row {
                         "Let applications reuse their producers, or raise producers_bytes_max."},
     [CONNECTIONS_FULL] = {"connections_full", false,
                           "Find the client that leaks connections, or raise connections_max."},
+    [TOO_FEW_REPLICAS] = {"too_few_replicas", false,
+                          "Writes with acks=all fail. Lower min.insync.replicas, or add replicas."},
 };
 
 struct findings {
@@ -250,6 +253,11 @@ static void check_broker(struct findings *findings, const struct view_broker *br
     }
 }
 
+static bool has_too_few_replicas(const struct view_topic *topic)
+{
+    return !topic->is_internal && topic->replication_factor < topic->insync_replicas_min;
+}
+
 /* Returns the first partition with the problem that the HTTP client may see, or NULL. */
 static const struct view_partition *find_example(const struct filtered_view *filtered,
                                                  enum problem problem)
@@ -262,6 +270,7 @@ static const struct view_partition *find_example(const struct filtered_view *fil
              j++) {
             const struct view_partition *partition = &topic->partitions[j];
             if (problem == LEADERLESS               ? partition->leader != 0
+                : problem == TOO_FEW_REPLICAS       ? !has_too_few_replicas(topic)
                 : problem == PARTITIONS_IN_ONE_RACK ? !partition->needs_one_rack
                                                     : !partition->is_under_replicated) {
                 continue;
@@ -308,6 +317,12 @@ void health_judge(const struct filtered_view *filtered, json_t *document)
     check_partitions(&findings, filtered, LEADERLESS, view->leaderless, "no leader");
     check_partitions(&findings, filtered, UNDER_REPLICATED, view->under_replicated,
                      "too few replicas in sync");
+    int64_t unwritable = 0;
+    for (size_t i = 0; i < view->topic_count; i++) {
+        unwritable += has_too_few_replicas(&view->topics[i]) ? view->topics[i].partition_count : 0;
+    }
+    check_partitions(&findings, filtered, TOO_FEW_REPLICAS, unwritable,
+                     "fewer replicas than min.insync.replicas");
     if (view->controller_rack != NULL) {
         add_problem(&findings, CONTROLLERS_IN_ONE_RACK,
                     "The controllers have no majority without rack %s.", view->controller_rack);

@@ -105,6 +105,7 @@ struct view_topic {
     const char *name;
     bool is_internal;
     uint32_t replication_factor;
+    int64_t insync_replicas_min;
     int64_t retention_ms;
     int64_t retention_bytes;
     const char *cleanup_policy;

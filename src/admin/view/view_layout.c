@@ -130,6 +130,8 @@ static void lay_topic(const struct broker_shard *shard, struct cluster_view *vie
         .name = keep(view, known->name),
         .is_internal = known->is_internal,
         .replication_factor = cluster_partition_replication_factor(&known->partitions[0]),
+        .insync_replicas_min =
+            strtoll(effective_config_text(shard, config, "min.insync.replicas"), NULL, 10),
         .retention_ms = strtoll(effective_config_text(shard, config, "retention.ms"), NULL, 10),
         .retention_bytes =
             strtoll(effective_config_text(shard, config, "retention.bytes"), NULL, 10),
