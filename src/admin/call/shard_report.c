@@ -100,12 +100,12 @@ static void copy_brokers(struct broker_shard *shard, struct shard_report *report
     }
 }
 
-static void count_leader(struct shard_report *report, uint32_t leader, bool is_replicated)
+static void count_leader(struct shard_report *report, uint32_t leader, bool is_transferable)
 {
     for (size_t i = 0; i < report->broker_count; i++) {
         report->brokers[i].leader_count += report->brokers[i].broker.id == leader ? 1 : 0;
         report->brokers[i].transferable_count +=
-            report->brokers[i].broker.id == leader && is_replicated;
+            report->brokers[i].broker.id == leader && is_transferable;
     }
 }
 
@@ -122,7 +122,9 @@ static void count_partitions(struct broker_shard *shard, struct shard_report *re
             bool known = leader_table_get(shard->leaders, topic->partitions[i].raft_group_id,
                                           &leader, &term);
             report->leaderless_partition_count += !known || leader == 0;
-            count_leader(report, leader, topic->partitions[i].replica_count > 1);
+            count_leader(report, leader,
+                         topic->partitions[i].replica_count > 1 &&
+                             broker_is_running(shard, leader));
         }
     }
 }
