@@ -36,7 +36,8 @@ bool broker_is_running(const struct broker_shard *shard, uint32_t broker_id)
 bool broker_may_be_running(const struct broker_shard *shard, uint32_t broker_id)
 {
     const struct peer_status *status = peer_link_status_of_shard_0(shard->links, broker_id);
-    return atomic_load(&shard->broker->lacks_controller) && status != NULL && !status->is_gone;
+    return atomic_load(&shard->broker->lacks_controller) && status != NULL &&
+           (!status->is_gone || shard->broker->fitness == FITNESS_CUT_OFF);
 }
 
 bool broker_is_isolated(const struct broker_shard *shard)

@@ -21,7 +21,8 @@ bool broker_is_live(const struct broker_shard *shard, uint32_t broker_id);
 
 /* Returns true for a live broker, and for one that only other brokers reach. */
 bool broker_is_running(const struct broker_shard *shard, uint32_t broker_id);
-/* Returns true when this broker is cut off, and the other one may well be serving clients. */
+/* Returns true when this broker is cut off, and the other one may well be serving clients.  A proxy
+ * or firewall can make a process seem gone. */
 bool broker_may_be_running(const struct broker_shard *shard, uint32_t broker_id);
 /* Returns true when this broker is cut off, and at least half of the brokers that may run are out
  * of its reach. */
