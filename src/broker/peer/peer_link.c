@@ -42,6 +42,7 @@ struct peer_links {
     struct map links;    /* broker id -> struct peer_link */
     struct map statuses; /* broker id -> struct peer_status of shard 0; empty on that shard */
     struct io_timer ping;
+    uint64_t ping_due_ns;
     uint64_t ping_turns;
     bool is_stopping;
 };
@@ -56,8 +57,10 @@ struct peer_link {
     struct lasting_delay round_trip;
     bool is_wanted; /* since the last sweep */
     bool is_unused; /* closed by a sweep */
+    bool is_shared; /* the other shards have its status */
     bool was_handshake_slow;
     uint64_t ping_sent_ns;    /* time at which the unanswered ping was sent; 0: none */
+    uint64_t ping_due_ns;     /* earlier than that when this broker lacks processor time */
     struct io_stream_way way; /* arrived: last known value; end: position behind the ping */
     bool has_reported_votes;
     int32_t replicas_without_vote;
@@ -96,7 +99,8 @@ static bool is_on_shard_0(const struct peer_links *links)
 struct link_message {
     struct shard_message message;
     uint32_t broker_id;
-    struct peer_status *status; /* of a link that shard 0 has attached; NULL: a frame for shard 0 */
+    struct peer_status *status; /* of a link of shard 0; NULL: a frame for shard 0 */
+    bool has_attached;
     struct buf *frame;
 };
 
@@ -108,7 +112,9 @@ static void deliver_link_message(struct shard *shard, struct shard_message *mess
         peer_link_send_in_order(state->links, posted->broker_id, posted->frame);
     } else if (!state->is_closing) {
         map_put(&state->links->statuses, posted->broker_id, posted->status);
-        state->hooks->peer_connected(state, posted->broker_id);
+        if (posted->has_attached) {
+            state->hooks->peer_connected(state, posted->broker_id);
+        }
     }
     buf_release(posted->frame);
     memory_free(posted);
@@ -121,6 +127,18 @@ static void post(const struct peer_links *links, uint32_t to, struct link_messag
     list_node_init(&posted->message.node);
     posted->message.deliver = deliver_link_message;
     shard_post(links->shard->shard, to, &posted->message);
+}
+
+static void share_status(struct peer_link *link)
+{
+    const struct peer_links *links = link->links;
+    for (uint32_t to = 1; is_on_shard_0(links) && to < links->shard->broker->shard_count; to++) {
+        post(links, to,
+             (struct link_message){.broker_id = link->broker_id,
+                                   .status = &link->status,
+                                   .has_attached = link->status.is_attached});
+    }
+    link->is_shared = true;
 }
 
 /* ---- Opening and closing ---- */
@@ -159,10 +177,7 @@ static void link_ready(struct peer_dial *dial)
     replica_peer_attach(shard->replicas, link->broker_id, dial->stream);
     if (is_on_shard_0(link->links)) {
         shard->hooks->peer_connected(shard, link->broker_id);
-        for (uint32_t to = 1; to < shard->broker->shard_count; to++) {
-            post(link->links, to,
-                 (struct link_message){.broker_id = link->broker_id, .status = &link->status});
-        }
+        share_status(link);
     }
 }
 
@@ -232,7 +247,7 @@ static void note_fitness(struct peer_link *link, const struct peer_ping_response
     status->flush_ms = response->flush_ms;
     status->nearest_ms = response->round_trip_ms;
     status->round_trip_ms =
-        lasting_delay_add(&link->round_trip, io_clock_ns(shard->loop) - link->ping_sent_ns);
+        lasting_delay_add(&link->round_trip, io_clock_ns(shard->loop) - link->ping_due_ns);
     if (ping_version(link) >= 3) {
         replica_peer_set_window(shard->replicas, link->broker_id, response->window_bytes);
     }
@@ -284,6 +299,7 @@ static void send_ping(struct peer_link *link)
     peer_ping_request_encode(&ping, ping_version(link), &writer);
     peer_request_frame_send(&writer, link->dial.stream);
     link->ping_sent_ns = io_clock_ns(link->links->shard->loop);
+    link->ping_due_ns = link->links->ping_due_ns;
     link->way = io_stream_way(link->dial.stream);
 }
 
@@ -322,6 +338,12 @@ static void close_unused(struct peer_links *links)
     }
 }
 
+static void schedule_pings(struct peer_links *links)
+{
+    links->ping_due_ns = io_now_ns(links->shard->loop) + PING_NS;
+    io_timer_start(links->shard->loop, &links->ping, links->ping_due_ns);
+}
+
 static void ping_due(struct io_timer *timer)
 {
     struct peer_links *links = container_of(timer, struct peer_links, ping);
@@ -332,6 +354,9 @@ static void ping_due(struct io_timer *timer)
     size_t position = 0;
     struct peer_link *link = NULL;
     while ((link = map_next(&links->links, &position)) != NULL) {
+        if (!link->is_shared) {
+            share_status(link); /* other brokers may reach a broker that this one never has */
+        }
         if (!link->status.is_attached) {
             continue;
         }
@@ -349,7 +374,7 @@ static void ping_due(struct io_timer *timer)
             peer_dial_give_up(&link->dial, "no answer", false);
         }
     }
-    io_timer_start(links->shard->loop, timer, io_now_ns(links->shard->loop) + PING_NS);
+    schedule_pings(links);
 }
 
 static const struct peer_dial_handler link_handler = {
@@ -381,7 +406,7 @@ static struct peer_link *link_add(struct peer_links *links, uint32_t broker_id)
     peer_dial_init(&link->dial, links->shard, &link_handler);
     map_put(&links->links, broker_id, link);
     if (!io_timer_is_running(&links->ping)) {
-        io_timer_start(links->shard->loop, &links->ping, io_now_ns(links->shard->loop) + PING_NS);
+        schedule_pings(links);
     }
     return link;
 }

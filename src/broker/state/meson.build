@@ -9,6 +9,7 @@ broker_sources += files(
   'generations.c',
   'ballast.c',
   'jwks_keeper.c',
+  'lasting_delay.c',
   'sasl_facts.c',
   'shard_service.c',
 )
