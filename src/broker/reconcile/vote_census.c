@@ -8,6 +8,7 @@
 #include "base/assert.h"
 #include "broker/controller/controller_members.h"
 #include "broker/peer/live_brokers.h"
+#include "broker/peer/peer_link.h"
 #include "broker/reconcile/reconciler.h"
 #include "broker/route/leader_table.h"
 #include "broker/state/broker_process.h"
@@ -19,6 +20,8 @@
 
 /* After the metadata is loaded, leaders have announced their groups within this time. */
 #define ANNOUNCED_NS 2000000000ULL
+/* And other brokers have told within this time whether they reach a silent one. */
+#define LINKS_JUDGED_NS 15000000000ULL
 
 enum vote_state { VOTES, IS_BEHIND, IS_CLOSED, IS_FILLING, IS_UNHEARD, IS_LOST };
 
@@ -101,16 +104,34 @@ static enum vote_state state_in_move(const struct broker_shard *shard,
     return is_filling ? IS_FILLING : VOTES;
 }
 
+/* Returns true when the partition may have a leader beyond a broken link. */
+static bool has_unreached_replica(const struct broker_shard *shard,
+                                  const struct cluster_partition *partition)
+{
+    bool is_early = io_now_ns(shard->loop) < shard->metadata_loaded_ns + LINKS_JUDGED_NS;
+    for (uint32_t i = 0; i < partition->replica_count; i++) {
+        uint32_t id = partition->replicas[i];
+        const struct peer_status *status = peer_link_status_of_shard_0(shard->links, id);
+        if (status != NULL && !broker_is_live(shard, id) &&
+            (status->is_reached_by_others || (is_early && !status->is_gone))) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* Waiting does not help a group without a leader: the next broker may have to be started first. */
-static bool is_behind(const struct broker_shard *shard, uint64_t raft_group_id,
+static bool is_behind(const struct broker_shard *shard, const struct cluster_partition *partition,
                       struct vote_census_start *start)
 {
+    uint64_t raft_group_id = partition->raft_group_id;
     const struct replica_group *group = replica_group_find(shard->replicas, raft_group_id);
     if (group == NULL || map_get(&start->behind, raft_group_id) == NULL) {
         return false;
     }
     if (replica_leadership(group).leader == 0) {
-        return io_now_ns(shard->loop) < shard->metadata_loaded_ns + ANNOUNCED_NS;
+        return io_now_ns(shard->loop) < shard->metadata_loaded_ns + ANNOUNCED_NS ||
+               has_unreached_replica(shard, partition);
     }
     const struct leader_in_sync in_sync = leader_table_in_sync(shard->leaders, raft_group_id);
     if (!array_has_id(in_sync.broker_ids, in_sync.count, shard->broker_id) ||
@@ -157,7 +178,7 @@ static void count_partition(struct vote_census *census, const struct broker_shar
     }
     if (partition->replica_count == 1) {
         state = state_alone(shard, partition->raft_group_id, state);
-    } else if (state == VOTES && is_behind(shard, partition->raft_group_id, start)) {
+    } else if (state == VOTES && is_behind(shard, partition, start)) {
         state = IS_BEHIND;
     }
     if (state == IS_LOST && census->lost == 0) {
