@@ -625,3 +625,23 @@ def test_the_page_outlives_its_own_broker(browser, cluster, broker):
     assert browser.find(".notice a").get_attribute("href") == f"http://{cluster.brokers[2].admin}/#fleet"
     broker.start()
     wait_for(lambda: browser.texts(".notice") == [], "the broker's return")
+
+
+def test_the_fleet_shows_racks_and_a_move_while_it_runs(browser, make_cluster):
+    cluster = make_cluster(tls=False, catch_up_bytes_per_second=1000)  # so that the move lasts
+    for broker, rack in zip(cluster.brokers.values(), ["west", "east", "north"], strict=True):
+        broker.extra["rack"] = rack
+    cluster.start().create_topic("moved", 1, 1)
+    produce(cluster, "moved", [{"value": "x" * 530_000}] * 10)
+    source = cluster.leader_of("moved").number
+    browser.open(cluster.brokers[1], "fleet", "Broker 3")
+    assert re.findall(r"Broker (\d).*?rack (\w+)", "".join(browser.texts("li.broker")), re.DOTALL) == [
+        ("2", "east"), ("3", "north"), ("1", "west")]
+
+    moves, target = "[aria-label='Running moves']", source % 3 + 1
+    assert not browser.texts(moves)
+    cluster.tool("topic", "reassign", "moved", "--replicas", target)
+    browser.sees(f"moved-0 from broker {source} to broker {target} ", moves)
+    browser.sees(" of 5.", moves)
+    cluster.tool("topic", "reassign", "moved", "--cancel")
+    browser.sees_no(moves)
