@@ -51,7 +51,7 @@ class ControlPlane(contextlib.ExitStack):
                     "--tls-cert-file=apiserver.crt", "--tls-private-key-file=key", "--authorization-mode=RBAC",
                     "--service-account-key-file=key", "--service-account-signing-key-file=key",
                     f"--service-account-issuer={API}", f"--service-cluster-ip-range={SERVICE_NETWORK}",
-                    "--disable-admission-plugins=TaintNodesByCondition")
+                    "--disable-admission-plugins=TaintNodesByCondition", "--feature-gates=PodTopologyLabelsAdmission=true")
         wait_for(self.is_ready, "the API server", 5 * PATIENCE_SECONDS)
         client = ("--kubeconfig=kubeconfig", "--secure-port=0", "--leader-elect=false")
         self.launch("kube-controller-manager", *client, f"--controllers={CONTROLLERS}")
@@ -80,8 +80,9 @@ class ControlPlane(contextlib.ExitStack):
         self.callback(process.kill)
 
     def is_ready(self):
+        """The controllers give up when the server is not healthy within ten seconds of their start."""
         try:
-            return self.call("GET", "/api/v1/namespaces/default")
+            return self.call("GET", "/api/v1/namespaces/default") and self.attempt("kubectl get --raw /readyz").returncode == 0
         except (ApiError, OSError):
             return False
 
