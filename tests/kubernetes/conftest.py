@@ -50,5 +50,6 @@ def kubelet(shared_kubelet):
     pods = list(shared_kubelet.pods.values())
     for pod in pods[-8:]:
         print(f"---- {pod.name} at {pod.address}, statuses {pod.statuses}\n{pod.log()[-3000:]}")  # shown after a failure
+        print(f"preStop: status {pod.hook_status} after {pod.hook_seconds} s\n{pod.hook_output()}")
     assert not shared_kubelet.plane.faults
     assert not any(faults_in(pod.log()) for pod in pods)

@@ -2,6 +2,7 @@
 probes it, and reports to the API server, so that the real controllers decide what happens next."""
 import http.client
 import itertools
+import math
 import re
 import ssl
 import subprocess
@@ -15,20 +16,35 @@ from volumes import Volumes
 POD_NETWORK = "10.244.0"
 TURN_SECONDS = 0.5
 RESTART_SECONDS = 10
+STOP_SECONDS_MIN = 2  # after a hook that has used up the grace period
+UNITS = {"": 1, "k": 10**3, "M": 10**6, "G": 10**9, "Ki": 2**10, "Mi": 2**20, "Gi": 2**30}
 
 
 def expand(text, variables):
     return re.sub(r"\$\((\w+)\)", lambda found: variables.get(found[1], found[0]), text)
 
 
+def quantity(text):
+    number, unit = re.fullmatch(r"(\d+)(\D*)", text).groups()
+    return int(number) * UNITS[unit]
+
+
+def value_from(pod, source):
+    """Serves the downward API, in which a missing label is empty."""
+    if reference := source.get("resourceFieldRef"):
+        kind, resource = reference["resource"].split(".")
+        amount = pod["spec"]["containers"][0]["resources"][kind][resource]
+        return str(math.ceil(quantity(amount) / (quantity(reference["divisor"]) or 1)))
+    field = source["fieldRef"]["fieldPath"].removeprefix("metadata.")
+    label = re.fullmatch(r"labels\['(.+)'\]", field)
+    return pod["metadata"].get("labels", {}).get(label[1], "") if label else pod["metadata"][field]
+
+
 def variables_of(pod):
-    metadata = pod["metadata"]
-    fields = {"metadata.name": metadata["name"]}
-    fields |= {f"metadata.labels['{key}']": value for key, value in metadata.get("labels", {}).items()}
     variables = {}
     for entry in pod["spec"]["containers"][0].get("env", []):
         source = entry.get("valueFrom")
-        variables[entry["name"]] = fields[source["fieldRef"]["fieldPath"]] if source else expand(entry["value"], variables)
+        variables[entry["name"]] = value_from(pod, source) if source else expand(entry.get("value", ""), variables)
     return variables
 
 
@@ -81,6 +97,11 @@ class Pod:
         self.is_over = False
         self.grace_seconds = pod["spec"]["terminationGracePeriodSeconds"]
         self.statuses = []  # the exit status of each run of the container
+        self.hook_path = self.log_path.with_suffix(".hook")
+        self.hook_status = self.hook_seconds = None  # of the last preStop hook that has ended
+
+    def hook_output(self):
+        return self.hook_path.read_text() if self.hook_path.exists() else ""
 
     def log(self):
         return self.log_path.read_text() if self.log_path.exists() else ""
@@ -144,6 +165,22 @@ class Pod:
             if turn % 4 == 0:
                 self.volumes.refresh()
 
+    def run_pre_stop(self):
+        """Runs the hook, whose words the kubelet does not expand.  Returns the seconds that are left for the stop."""
+        hook = self.container.get("lifecycle", {}).get("preStop")
+        if hook is None or self.grace_seconds == 0 or self.kubelet.is_closing.is_set():
+            return self.grace_seconds
+        begun = time.monotonic()
+        try:
+            with self.hook_path.open("wb") as output:
+                self.hook_status = subprocess.call(
+                    [*self.kubelet.podman, "exec", self.container_name, *hook["exec"]["command"]], timeout=self.grace_seconds,
+                    env=self.kubelet.engine.environment, stdin=subprocess.DEVNULL, stdout=output, stderr=output)
+        except subprocess.TimeoutExpired:
+            self.kubelet.plane.faults.append(f"the hook of {self.name} has used up the grace period: {self.hook_output()}")
+        self.hook_seconds = time.monotonic() - begun
+        return max(int(self.grace_seconds - self.hook_seconds), STOP_SECONDS_MIN)
+
     def run_container(self):
         engine = self.kubelet.engine
         with self.log_path.open("ab") as log:
@@ -152,8 +189,9 @@ class Pod:
         try:
             self.watch(process)
         finally:
+            seconds = self.run_pre_stop() if process.poll() is None else 0
             while process.poll() is None:  # the container may not exist yet
-                engine.podman("stop", f"--time={self.grace_seconds}", self.container_name, status=None)
+                engine.podman("stop", f"--time={seconds}", self.container_name, status=None)
                 time.sleep(TURN_SECONDS)
             self.statuses.append(process.returncode)
         # A decommissioned broker ends with 0, and with 3 at each later start.
