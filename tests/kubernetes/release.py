@@ -1,4 +1,5 @@
 """An installed chart, the commands of docs/KUBERNETES.md for it, and a client in a pod of its own."""
+import contextlib
 import json
 import re
 import shlex
@@ -46,6 +47,19 @@ class Release:
 
         wait_for(are_ready, f"{replicas} ready pods")
         self.tool("cluster health --wait 2m")
+
+    def racks(self):
+        return [broker.get("rack") or None for broker in json.loads(self.tool("cluster status -o json"))["brokers"]]
+
+    @contextlib.contextmanager
+    def without(self, pod):
+        """Deletes a pod, and gives no new pod a node until the `with` ends."""
+        self.run("kubectl cordon -l kubernetes.io/hostname")
+        try:
+            self.run(f"kubectl -n {self.namespace} delete pod {pod.name}")
+            yield
+        finally:
+            self.run("kubectl uncordon -l kubernetes.io/hostname")
 
     def uninstall(self):
         self.run(f"helm uninstall {self.helm_name} -n {self.namespace}")

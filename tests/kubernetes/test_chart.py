@@ -7,14 +7,14 @@ CHART = "packaging/helm/flotilla"
 TRIAL = "--set image=flotilla,insecure=true"
 SECURED = "--set image=flotilla,secrets.brokers=a,secrets.listener=b,secrets.admin=c"
 EVERY_VALUE = {
-    "replicas": 16, "imagePullSecrets": [{"name": "registry"}], "sasl": ["OAUTHBEARER", "PLAIN"],
+    "replicas": 128, "imagePullSecrets": [{"name": "registry"}], "sasl": ["OAUTHBEARER", "PLAIN"],
     "config": {"disk_reserve_bytes": 10737418240, "super_users": ["User:CN=a,O=b"], "authorization": False},
     "storage": {"size": "1Ti", "className": "fast"}, "resources": {"limits": {"memory": "4Gi"}},
     "external": {"domain": "kafka.example.com", "annotations": {"example.com/internal": "true"}},
     "oneBrokerPerNode": False, "nodeSelector": {"disk": "ssd"}, "tolerations": [{"key": "kafka", "operator": "Exists"}],
     "priorityClassName": "system-cluster-critical", "podAnnotations": {"example.com/scrape": "true"},
     "podLabels": {"team": "shop", "app.kubernetes.io/name": "other"}, "clusterDomain": "k8s.example",
-    "schemaRegistry": True}
+    "schemaRegistry": True, "racks": ["a", "b"], "terminationGracePeriodSeconds": 600}
 
 
 @pytest.fixture(scope="module")
@@ -57,8 +57,23 @@ def test_values_reach_the_objects(submit):
     assert 8081 in [port["containerPort"] for port in container["ports"]]
     assert "for: registry" in " ".join(container["args"])
     assert "affinity" not in template["spec"]
-    for key in ("imagePullSecrets", "nodeSelector", "tolerations", "priorityClassName"):
+    for key in ("imagePullSecrets", "nodeSelector", "tolerations", "priorityClassName", "terminationGracePeriodSeconds"):
         assert template["spec"][key] == EVERY_VALUE[key]
+
+
+@pytest.mark.parametrize(("values", "follows", "warns"), [
+    ("replicas=3", True, False),
+    ("resources.limits.cpu=2", True, False),
+    ("resources.limits.memory=2Gi,config.requests_bytes_max=2GiB", False, False),
+    ("resources=null", False, False),
+    ("config.memory_budget_bytes=0", False, False),
+    *((f"config.{key}=2GiB", False, True) for key in (
+        "requests_bytes_max", "requests_partial_bytes_max", "producers_bytes_max", "archive_memory_bytes",
+        "compaction_memory_bytes"))])
+def test_the_budget_follows_the_request_unless_other_values_decide(plane, values, follows, warns):
+    output = plane.run(f"helm install ships {CHART} --dry-run=server {TRIAL},{values}")
+    assert ("resource: requests.memory" in output) == follows
+    assert ("WARNING: The memory budget" in output) == warns
 
 
 @pytest.mark.parametrize(("arguments", "reason"), [
@@ -67,7 +82,9 @@ def test_values_reach_the_objects(submit):
     (f"ships {SECURED},secrets.admin=", "set secrets.admin to the name of a Secret"),
     (f"ships {SECURED},insecure=true", "insecure=true turns TLS and logins off"),
     (f"ships {TRIAL},config.broker_id=7", "the chart sets config.broker_id itself"),
-    (f"ships {TRIAL},replicas=17", "replicas"),
+    (f"ships {TRIAL},replicas=129", "replicas"),
+    (f"ships {TRIAL},terminationGracePeriodSeconds=29", "terminationGracePeriodSeconds"),
+    (f"ships {TRIAL},'racks={{a b}}'", "racks"),
     (f"ships {TRIAL},replica=5", "replica"),
     (f"ships {TRIAL} --kube-version 1.27.0", "requires kubeVersion"),
     (f"{'s' * 43} {TRIAL}", "choose a shorter release name"),

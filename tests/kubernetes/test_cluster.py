@@ -55,6 +55,7 @@ def test_a_trial_grows_to_three_brokers_and_outlives_its_release(kubelet):
     first = trial.pods()
     trial.run(f"helm upgrade trial packaging/helm/flotilla {values}")
     trial.wait_until_well(without=first)
+    assert first[0].hook_status == 0 and first[0].hook_seconds < 20
     trial.tool("topic reassign hello --replicas 1,2,3 --wait")
 
     before = trial.pods()
@@ -72,6 +73,10 @@ def test_three_brokers_form_in_three_zones_and_demand_a_login(release):
     assert "wants authentication" in release.run(f"! kubectl -n kafka exec client -- {stranger} 2>&1")
 
 
+def test_brokers_take_their_racks_from_the_zones_of_their_nodes(release):
+    assert release.racks() == [f"zone{int(pod.pod['spec']['nodeName'][-1]) % 3}" for pod in release.pods()]
+
+
 def test_an_upgrade_under_load_replaces_one_pod_at_a_time(release, kubelet):
     before = release.pods()
     first_event = len(kubelet.events)
@@ -81,8 +86,24 @@ def test_an_upgrade_under_load_replaces_one_pod_at_a_time(release, kubelet):
     assert [event for event in kubelet.events[first_event:] if event[0].startswith("flotilla")] == [
         (f"flotilla-{number}", event) for number in (3, 2, 1) for event in ("deleted", "ready")]
     assert [pod.statuses for pod in before] == [[0]] * 3
+    for number, pod in enumerate(before, 1):
+        assert pod.hook_output().endswith(f"broker {number}: may stop\nbroker {number}: drained\n")
     assert not {pod.address for pod in before} & {pod.address for pod in release.pods()}
     assert "default_partitions" in release.run("kubectl -n kafka exec flotilla-2 -- cat /etc/flotilla/config/flotilla.yaml")
+
+
+def test_a_rolling_restart_waits_while_another_broker_is_away(release):
+    first, _, third = before = release.pods()
+    with Load(release.plane, release.client, "waiting"):
+        with release.without(first):
+            release.run("kubectl -n kafka rollout restart statefulset/flotilla")
+            wait_for(lambda: third.hook_output().count("wait for broker 1") >= 2 or third.is_over, "a hook that waits")
+            assert not third.is_over
+            release.tool("produce orders --value accepted", pod=2)
+        release.run("kubectl -n kafka rollout status statefulset/flotilla")
+        release.wait_until_well(without=before)
+    assert "broker 3: may stop" in third.hook_output()
+    assert (third.hook_status, third.statuses) == (0, [0])
 
 
 def test_a_drain_takes_only_one_broker(release):

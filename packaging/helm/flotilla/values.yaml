@@ -8,6 +8,10 @@ imagePullSecrets: []
 # Brokers. Run `flotilla cluster decommission` for the highest ids before you lower this number.
 replicas: 3
 
+# The racks of brokers 1, 2, 3 and so on. Other brokers take the zone of their node, from Kubernetes 1.35 on.
+# The list places no pod, so name the zones in which the volumes are. config.rack wins over both.
+racks: []
+
 # Names of three Secrets in the release's namespace. All are required, unless insecure is true.
 secrets:
   # TLS between brokers: ca.pem, and brokerN.pem and brokerN.key of every broker, from `flotilla cert`.
@@ -41,10 +45,14 @@ storage:
   # Empty: the cluster's default class.
   className: ""
 
+# The memory budget of a broker is three quarters of its memory limit, or else of its request.
 resources:
   requests:
     cpu: "1"
     memory: 1Gi
+
+# A deleted pod waits until the cluster can spare its broker, for up to this time less 30 seconds.
+terminationGracePeriodSeconds: 120
 
 # A Service for each broker, for clients outside Kubernetes.
 external:

@@ -68,3 +68,17 @@
   sasl: {{ toJson .Values.sasl }}
   {{- end }}
 {{- end }}
+
+{{/* Not empty when the pod's memory request is the only measure for a budget. A broker finds a limit by itself. */}}
+{{- define "flotilla.hasOnlyMemoryRequest" }}
+  {{- $resources := .Values.resources | default dict }}
+  {{- if and ($resources.requests).memory (not ($resources.limits).memory) (not (hasKey .Values.config "memory_budget_bytes")) }}
+    {{- true }}
+  {{- end }}
+{{- end }}
+
+{{/* The keys of the value config that a budget could lower. The chart sets no budget beside them. */}}
+{{- define "flotilla.memoryKeys" }}
+  {{- pick .Values.config "requests_bytes_max" "requests_partial_bytes_max" "producers_bytes_max" "archive_memory_bytes"
+    "compaction_memory_bytes" | keys | sortAlpha | join ", " }}
+{{- end }}

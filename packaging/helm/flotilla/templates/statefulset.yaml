@@ -1,5 +1,7 @@
 {{- $name := include "flotilla.name" . }}
 {{- $scheme := ternary "HTTP" "HTTPS" .Values.insecure }}
+{{- /* `helm upgrade --reuse-values` leaves out the defaults of newer values. */}}
+{{- $graceSeconds := .Values.terminationGracePeriodSeconds | default 120 | int }}
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
@@ -30,6 +32,7 @@ spec:
     spec:
       automountServiceAccountToken: false
       enableServiceLinks: false
+      terminationGracePeriodSeconds: {{ $graceSeconds }}
       securityContext:
         runAsNonRoot: true
         runAsUser: 9092
@@ -43,7 +46,12 @@ spec:
         - name: broker
           image: {{ .Values.image | quote }}
           imagePullPolicy: {{ .Values.imagePullPolicy }}
-          command: [flotillad]
+          command:
+            - bash
+            - -c
+            - |
+              {{- .Files.Get "scripts/start.sh" | trim | nindent 14 }}
+            - start
           args:
             - --config=/etc/flotilla/config/flotilla.yaml
             - --broker-id=$(BROKER_ID)
@@ -59,7 +67,20 @@ spec:
               valueFrom:
                 fieldRef:
                   fieldPath: metadata.labels['apps.kubernetes.io/pod-index']
-            # These variables serve `kubectl exec POD -- flotilla ...`.
+            {{- if not (hasKey .Values.config "rack") }}
+            - name: ZONE
+              valueFrom:
+                fieldRef:
+                  fieldPath: metadata.labels['topology.kubernetes.io/zone']
+            - name: RACKS
+              value: {{ join " " .Values.racks | quote }}
+            {{- end }}
+            {{- if and (include "flotilla.hasOnlyMemoryRequest" .) (not (include "flotilla.memoryKeys" .)) }}
+            - name: MEMORY_REQUEST_MIB
+              valueFrom:
+                resourceFieldRef: {resource: requests.memory, divisor: 1Mi}
+            {{- end }}
+            # These variables serve the preStop hook and `kubectl exec POD -- flotilla ...`.
             - name: FLOTILLA_BROKERS
               value: $(POD_NAME).{{ include "flotilla.podDomain" . }}:9092
             {{- if not .Values.insecure }}
@@ -84,6 +105,21 @@ spec:
             - {name: registry, containerPort: 8081}
             {{- end }}
             - {name: brokers, containerPort: 19092}
+          lifecycle:
+            preStop:
+              exec:
+                command:
+                  - bash
+                  - -c
+                  - |
+                    {{- .Files.Get "scripts/pre-stop.sh" | trim | nindent 20 }}
+                  - pre-stop
+                  - {{ $graceSeconds | quote }}
+                  - {{ include "flotilla.podDomain" . }}
+                  {{- with (include "flotilla.config" . | fromYaml).admin_tokens_file }}
+                  # The token works with every mechanism, and after a change of the password.
+                  - --admin-token-file={{ . }}
+                  {{- end }}
           # After a crash, a broker with much data may check its logs for long.
           startupProbe:
             httpGet: {path: /healthz, port: admin, scheme: {{ $scheme }}}
@@ -95,7 +131,7 @@ spec:
             periodSeconds: 10
             timeoutSeconds: 5
             failureThreshold: 6
-          # Updates and drains stop the next broker only when the replicas of this one have their votes.
+          # Updates and drains stop the next broker only when the replicas of this one have caught up.
           readinessProbe:
             httpGet: {path: /readyz, port: admin, scheme: {{ $scheme }}}
             periodSeconds: 2
