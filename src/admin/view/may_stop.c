@@ -52,7 +52,8 @@ static bool keeps_up(const struct cluster_view *view, const struct view_partitio
     const struct view_broker *broker = view_broker(view, replica->broker_id);
     return replica->is_in_sync && broker != NULL && broker->report_state != REPORT_SILENT &&
            fitness_takes_data(broker->fitness) && !broker->is_starting &&
-           broker->fitness != FITNESS_STARTING && broker->fitness != FITNESS_SLOW_DISK &&
+           broker->fitness != FITNESS_STARTING &&
+           (broker->fitness != FITNESS_SLOW_DISK || broker->report.flush_ms < FITNESS_SLOW_MS) &&
            broker->fitness != FITNESS_CUT_OFF && !lags(group, broker->id) &&
            !misses_replica(group, broker, stopping);
 }

@@ -15,34 +15,22 @@
 #include "broker/reconcile/vote_watch.h"
 #include "broker/state/broker_process.h"
 #include "broker/state/jwks_keeper.h"
+#include "broker/state/lasting_delay.h"
 
 #include <string.h>
 
 #define LOOK_NS 500000000ULL
-#define CUT_OFF_LOOKS 10  /* longer than an election takes */
-#define RECOVERY_LOOKS 60 /* for which a slow broker must be quick again */
+#define CUT_OFF_LOOKS 10 /* longer than an election takes */
 #define FULL_MEMORY_LOOKS 20
 
 struct fitness_watch {
     uint32_t looks_without_metadata;
-    uint32_t slow_disk_looks; /* left, as the next */
-    uint32_t slow_network_looks;
+    struct slowness disk;
+    struct slowness network;
     uint32_t full_looks[MEMORY_USE_COUNT];
     enum fitness logged;
     bool has_logged_producers;
 };
-
-/* A slow broker has to become twice as quick as the threshold, or it would flap. */
-static bool is_slow(uint32_t *looks_left, uint64_t own_ms, uint64_t others_ms)
-{
-    own_ms *= *looks_left > 0 ? 2 : 1;
-    if (own_ms >= FITNESS_SLOW_MS && own_ms >= FITNESS_SLOW_TIMES * others_ms) {
-        *looks_left = RECOVERY_LOOKS;
-    } else if (*looks_left > 0) {
-        (*looks_left)--;
-    }
-    return *looks_left > 0;
-}
 
 static bool has_expired_certificate(const struct broker_shard *shard)
 {
@@ -78,9 +66,9 @@ static enum fitness judge(struct broker_shard *shard)
         [FITNESS_BROKEN_LINK] = mesh.is_at_fault,
         [FITNESS_SLOW_NETWORK] =
             !is_in_leader_rack(shard->config) &&
-            is_slow(&watch->slow_network_looks, mesh.nearest_ms, mesh.others_nearest_ms),
+            slowness_judge(&watch->network, mesh.nearest_ms, mesh.others_nearest_ms),
         [FITNESS_SLOW_DISK] =
-            is_slow(&watch->slow_disk_looks, disk_probe_flush_ms(broker), mesh.others_flush_ms),
+            slowness_judge(&watch->disk, disk_probe_flush_ms(broker), mesh.others_flush_ms),
         [FITNESS_NO_TOKEN_KEYS] = jwks_keeper_lacks_keys(broker),
         [FITNESS_CERTIFICATE_EXPIRED] = has_expired_certificate(shard),
         [FITNESS_CUT_OFF] = watch->looks_without_metadata >= CUT_OFF_LOOKS,
@@ -128,7 +116,8 @@ static void watch_memory(struct broker_shard *shard)
     bool has_many = partition_producers_are_many(shard);
     if (has_many && !watch->has_logged_producers) {
         trace_warn("idempotent producers exceed producers_bytes_max, so silent ones are forgotten "
-                   "after 15 minutes: let applications reuse their producers, or raise the key");
+                   "after 15 minutes: let applications reuse their producers, or raise the key and "
+                   "memory_budget_bytes");
     }
     watch->has_logged_producers = has_many;
 }

@@ -4,9 +4,15 @@
  */
 #include "broker/state/lasting_delay.h"
 
+#include "broker/state/fitness.h"
+
 #include <string.h>
 
 #define LATEST_SAMPLES 7
+#define RECOVERY_LOOKS_MIN 60
+#define RECOVERY_LOOKS_MAX (32 * RECOVERY_LOOKS_MIN)
+#define RELAPSE_LOOKS 1200
+#define THIRD (LASTING_DELAY_SAMPLES / 3 + 1)
 
 /* Returns the highest delay that `needed` of the latest `count` samples have reached, at least
  * min_ms. */
@@ -30,5 +36,26 @@ uint32_t lasting_delay_add(struct lasting_delay *delay, uint64_t sample_ns)
     memmove(samples_ms + 1, samples_ms, (LASTING_DELAY_SAMPLES - 1) * sizeof *samples_ms);
     samples_ms[0] = ms < INT32_MAX ? (uint32_t)ms : INT32_MAX;
     uint32_t steady_ms = reached_by(samples_ms, LATEST_SAMPLES - 1, LATEST_SAMPLES, 0);
-    return reached_by(samples_ms, LASTING_DELAY_SAMPLES / 3 + 1, LASTING_DELAY_SAMPLES, steady_ms);
+    uint32_t frequent_ms = reached_by(samples_ms, THIRD, LASTING_DELAY_SAMPLES, steady_ms);
+    uint32_t recent_ms = reached_by(samples_ms, 1, THIRD, 0);
+    return frequent_ms < recent_ms ? frequent_ms : recent_ms;
+}
+
+/* A broker may be quick only because it leads nothing.  So it has to be twice as quick as the
+ * threshold, and twice as long after each relapse. */
+bool slowness_judge(struct slowness *slowness, uint64_t own_ms, uint64_t others_ms)
+{
+    bool was_slow = slowness->quick_looks < slowness->recovery_looks;
+    own_ms *= was_slow ? 2 : 1;
+    if (own_ms >= FITNESS_SLOW_MS && own_ms >= FITNESS_SLOW_TIMES * others_ms) {
+        slowness->quick_looks = 0;
+        if (slowness->recovery_looks == 0) {
+            slowness->recovery_looks = RECOVERY_LOOKS_MIN;
+        } else if (!was_slow && slowness->recovery_looks < RECOVERY_LOOKS_MAX) {
+            slowness->recovery_looks *= 2;
+        }
+    } else if (++slowness->quick_looks == slowness->recovery_looks + RELAPSE_LOOKS) {
+        *slowness = (struct slowness){0};
+    }
+    return slowness->quick_looks < slowness->recovery_looks;
 }

@@ -7,6 +7,7 @@
 #ifndef BROKER_STATE_LASTING_DELAY_H
 #define BROKER_STATE_LASTING_DELAY_H
 
+#include <stdbool.h>
 #include <stdint.h>
 
 #define LASTING_DELAY_SAMPLES 40
@@ -17,7 +18,16 @@ struct lasting_delay {
 };
 
 /* Adds a sample.  Returns the delay in ms that six of the latest seven samples have reached, or a
- * third of all. */
+ * third of all, with one of the latest third among them. */
 uint32_t lasting_delay_add(struct lasting_delay *delay, uint64_t sample_ns);
+
+/* Zeroed: never slow. */
+struct slowness {
+    uint32_t recovery_looks; /* for which the broker must be quick again */
+    uint32_t quick_looks;
+};
+
+/* Called twice a second.  Returns true while a broker with this delay counts as slow. */
+bool slowness_judge(struct slowness *slowness, uint64_t own_ms, uint64_t others_ms);
 
 #endif

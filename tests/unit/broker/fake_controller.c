@@ -6,6 +6,7 @@
 
 #include "base/assert.h"
 #include "broker/broker.h"
+#include "broker/connection/connection.h"
 #include "broker/connection/request.h"
 #include "broker/controller/controller.h"
 #include "broker/controller/forward.h"
@@ -152,6 +153,12 @@ uint32_t leader_table_last(const struct leader_table *table, uint64_t raft_group
 bool broker_is_running(const struct broker_shard *shard, uint32_t broker_id)
 {
     return broker_is_live(shard, broker_id);
+}
+
+bool broker_is_isolated(const struct broker_shard *shard)
+{
+    (void)shard;
+    return false;
 }
 
 bool broker_may_be_running(const struct broker_shard *shard, uint32_t broker_id)
@@ -359,4 +366,10 @@ void forward_for_client(const struct request *request, int16_t type, int16_t ver
                         void *context)
 {
     forward_to_controller(request->shard, type, version, body, timeout_ms, done, context);
+}
+
+void connection_refer_client(struct request *request, bool is_isolated)
+{
+    (void)request;
+    (void)is_isolated;
 }

@@ -34,12 +34,38 @@ static void steady_and_returning_delays_count_until_they_end(void **state)
     (void)state;
     assert_int_equal(delay_after(".......###.###"), 2000);
     assert_int_equal(delay_after("#####......#####......#####......"), 2000);
-    assert_int_equal(delay_after("####################..........................."), 1);
+    assert_int_equal(delay_after("####################.............."), 1);
+}
+
+static uint32_t seconds_to_recover(struct slowness *slowness)
+{
+    assert_true(slowness_judge(slowness, 100, 25));
+    assert_true(slowness_judge(slowness, 50, 25));
+    uint32_t looks = 1;
+    while (slowness_judge(slowness, 49, 1)) {
+        looks++;
+    }
+    return looks / 2;
+}
+
+static void each_relapse_doubles_the_recovery(void **state)
+{
+    (void)state;
+    struct slowness slowness = {0};
+    for (uint32_t seconds = 30; seconds <= 960; seconds *= 2) {
+        assert_int_equal(seconds_to_recover(&slowness), seconds);
+    }
+    assert_int_equal(seconds_to_recover(&slowness), 960);
+    for (uint32_t look = 0; look < 1200; look++) {
+        assert_false(slowness_judge(&slowness, 2000, 501));
+    }
+    assert_int_equal(seconds_to_recover(&slowness), 30);
 }
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(each_relapse_doubles_the_recovery),
         cmocka_unit_test(hiccups_do_not_count),
         cmocka_unit_test(steady_and_returning_delays_count_until_they_end),
     };
