@@ -72,6 +72,13 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} starts again and again."
 
+      - alert: FlotillaBrokerUnfit
+        expr: flotilla_broker_unfit > 0
+        for: 30m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} is not fit to lead."
+
       - alert: FlotillaDiskLow
         expr: flotilla_disk_free_bytes / flotilla_disk_size_bytes < 0.2
         for: 10m

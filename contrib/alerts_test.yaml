@@ -155,6 +155,17 @@ tests:
 
   - interval: 1m
     input_series:
+      - {series: 'flotilla_broker_unfit{job="flotilla",instance="a"}', values: 1x90}
+      - {series: 'flotilla_broker_unfit{job="flotilla",instance="b"}', values: 0x20 1x70}
+    alert_rule_test:
+      - alertname: FlotillaBrokerUnfit
+        eval_time: 35m
+        exp_alerts:
+          - exp_labels: {job: flotilla, severity: warning, instance: "a"}
+            exp_annotations: {summary: "a is not fit to lead."}
+
+  - interval: 1m
+    input_series:
       - {series: 'flotilla_shards_with_hung_disk{job="flotilla",instance="a"}', values: 1x90}
       - {series: 'flotilla_shards_with_hung_disk{job="flotilla",instance="b"}', values: 0x90}
     alert_rule_test:

@@ -46,6 +46,7 @@ enum problem {
     MANY_PRODUCERS,
     CONNECTIONS_FULL,
     TOO_FEW_REPLICAS,
+    UNKNOWN_LEADER_RACK,
 };
 
 #define MAKE_ROOM                                                                                  \
@@ -110,9 +111,12 @@ static const struct problem_row {
     [MEMORY_FULL] = {"memory_full", false,
                      "If disks and network keep up, raise memory_budget_bytes."},
     [MANY_PRODUCERS] = {"many_producers", false,
-                        "Let applications reuse their producers, or raise producers_bytes_max."},
+                        "Let applications reuse their producers, or raise producers_bytes_max and "
+                        "memory_budget_bytes."},
     [CONNECTIONS_FULL] = {"connections_full", false,
                           "Find the client that leaks connections, or raise connections_max."},
+    [UNKNOWN_LEADER_RACK] = {"unknown_leader_rack", false,
+                             "Compare it with the key rack of the brokers."},
     [TOO_FEW_REPLICAS] = {"too_few_replicas", false,
                           "Writes with acks=all fail. Lower min.insync.replicas, or add replicas."},
 };
@@ -195,9 +199,12 @@ static void check_delays(struct findings *findings, const struct view_broker *br
                     "The disk of broker %u has lately been slow; a flush takes %u ms.", broker->id,
                     report->flush_ms);
     }
-    if (report->slowest_link_ms >= (broker->fitness == FITNESS_SLOW_NETWORK ? 1 : SLOW_LINK_MS)) {
+    if (report->slowest_link_ms >= SLOW_LINK_MS) {
         add_problem(findings, LINK_SLOW, "A round trip from broker %u to broker %u takes %u ms.",
                     broker->id, report->slowest_link_to, report->slowest_link_ms);
+    } else if (broker->fitness == FITNESS_SLOW_NETWORK) {
+        add_problem(findings, LINK_SLOW, "The round trips of broker %u have lately been slow.",
+                    broker->id);
     }
     if (report->broken_link_to != 0) {
         add_problem(findings, LINK_BROKEN,
@@ -323,6 +330,9 @@ void health_judge(const struct filtered_view *filtered, json_t *document)
     }
     check_partitions(&findings, filtered, TOO_FEW_REPLICAS, unwritable,
                      "fewer replicas than min.insync.replicas");
+    if (view->lacks_leader_rack) {
+        add_problem(&findings, UNKNOWN_LEADER_RACK, "No broker is in preferred_leader_rack.");
+    }
     if (view->controller_rack != NULL) {
         add_problem(&findings, CONTROLLERS_IN_ONE_RACK,
                     "The controllers have no majority without rack %s.", view->controller_rack);

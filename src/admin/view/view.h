@@ -184,6 +184,7 @@ struct cluster_view {
     uint32_t own_id;
     uint32_t controller;                    /* 0: none */
     struct view_partition controller_group; /* its voters; has no topic */
+    bool lacks_leader_rack;                 /* preferred_leader_rack names a rack without brokers */
     const char *controller_rack;            /* as needs_one_rack; NULL: none */
     bool has_metadata;
     int64_t feature_level;

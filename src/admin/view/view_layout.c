@@ -190,8 +190,11 @@ void view_layout_fill(struct broker_shard *shard, void *data)
     }
     size_t position = 0;
     const struct cluster_broker *broker = NULL;
+    const char *leader_rack = shard->config->preferred_leader_rack;
+    view->lacks_leader_rack = leader_rack[0] != '\0';
     while ((broker = cluster_broker_next(metadata, &position)) != NULL) {
         lay_broker(shard, view, broker);
+        view->lacks_leader_rack = view->lacks_leader_rack && strcmp(broker->rack, leader_rack) != 0;
     }
     uint32_t spreadable = 0; /* bit n: the racks can hold n voters so that any one may fail */
     for (uint32_t count = 3; count <= CLUSTER_REPLICAS_MAX; count++) {
