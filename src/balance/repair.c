@@ -9,7 +9,7 @@
 #define DISK_FILLS_PERCENT 85
 #define DISK_RELIEVED_PERCENT 80
 #define DISK_GAP_PERCENT 3 /* by which the receiver stays emptier, so that nothing moves back */
-#define RANKS 5
+#define RANKS 6
 
 /* A replica that a goal may move. */
 struct replica {
@@ -29,7 +29,6 @@ static bool runs(const struct layout_broker *broker)
     return broker->given->state < BALANCE_BROKER_DOWN;
 }
 
-/* Without a leader a move would never end, and hold up others. */
 static bool can_take(const struct replica *replica, uint32_t to, int64_t percent)
 {
     return replica->layout->brokers[to].is_usable &&
@@ -140,6 +139,7 @@ static struct rank rank_of(const struct replica *replica, uint32_t to)
         count_beside(replica, to) - (broker->rack == layout->brokers[replica->from].rack);
     return (struct rank){{!layout_has_room(layout, replica->partition, to, 100),
                           2 * beside + (broker->given->state == BALANCE_BROKER_UNFIT),
+                          !layout_has_room(layout, replica->partition, to, DISK_FILLS_PERCENT),
                           tally->topic_count, tally->weight, tally->count}};
 }
 
@@ -191,8 +191,9 @@ static void repair_partition(struct layout *layout, struct layout_partition *par
 {
     for (uint32_t i = partition->replicas.count; i > 0; i--) {
         const struct replica replica = {layout, partition, partition->replicas.brokers[i - 1]};
+        /* A move needs a leader.  A running one may have it among the replicas that it removes. */
         if (goals[goal].must_move(&replica) &&
-            (goal == BALANCE_LEAVING || partition->has_majority)) {
+            (goal == BALANCE_LEAVING || partition->has_majority || partition->given->is_moving)) {
             repair_replica(&replica, goal);
         }
     }

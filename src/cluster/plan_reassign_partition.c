@@ -110,8 +110,7 @@ void cluster_plan_cancel_reassignment(const struct cluster_metadata *metadata,
                     partition);
         return;
     }
-    /* Explicit, or the balancer would begin the move again. */
-    write_target(plan_assignment_version(metadata, true), topic_id, partition,
+    write_target(plan_assignment_version(metadata, present->is_explicit), topic_id, partition,
                  present->assignment_version, before.replicas, before.replica_count, record);
     plan_accept(problem);
 }
