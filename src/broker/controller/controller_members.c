@@ -220,10 +220,13 @@ static uint32_t find_candidate(const struct census *census)
         best = score < lowest ? broker->id : best;
         lowest = score < lowest ? score : lowest;
     }
-    return best != 0 && controller_members_rack_has_room(census->metadata, census->voters,
-                                                         census->voter_count, census->wanted, best)
-               ? best
-               : 0;
+    /* A group that the loss of any voter would stop has nothing to lose by a crowded rack. */
+    bool lacks_reserve = census->dead_count > 0 && census->voter_count <= census->dead_count + 1;
+    bool is_welcome =
+        best != 0 && (lacks_reserve ||
+                      controller_members_rack_has_room(census->metadata, census->voters,
+                                                       census->voter_count, census->wanted, best));
+    return is_welcome ? best : 0;
 }
 
 /* Returns the broker that is to get a vote next, or 0. */

@@ -396,6 +396,28 @@ static void test_voters_survive_any_rack_in_whatever_order_brokers_come(void **s
     }
 }
 
+static void test_a_dead_voter_that_is_alone_in_its_rack_is_replaced_until_it_returns(void **state)
+{
+    (void)state;
+    struct world world = world_new(0);
+    for (uint32_t id = 1; id <= 5; id++) {
+        world.racks[id] = "aaabc"[id - 1];
+        add_broker(&world, id);
+        settle(&world);
+    }
+    assert_true(member(&world, 5)->is_voter);
+    world.dead = 5;
+    member(&world, 5)->is_active = false;
+    settle(&world);
+    assert_false(member(&world, 5)->is_voter);
+    assert_int_equal(voters(&world), 3);
+    world.dead = 0;
+    member(&world, 5)->is_active = true;
+    settle(&world);
+    assert_survives_any_rack(&world);
+    cluster_metadata_free(world.metadata);
+}
+
 static void test_generations_of_the_next_brokers_outlast_news_of_all_others(void **state)
 {
     (void)state;
@@ -424,6 +446,7 @@ int main(void)
         cmocka_unit_test(test_a_broker_waits_for_the_vote_that_it_will_get),
         cmocka_unit_test(test_a_move_waits_for_votes_that_a_lost_disk_took),
         cmocka_unit_test(test_voters_survive_any_rack_in_whatever_order_brokers_come),
+        cmocka_unit_test(test_a_dead_voter_that_is_alone_in_its_rack_is_replaced_until_it_returns),
         cmocka_unit_test(test_generations_of_the_next_brokers_outlast_news_of_all_others),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
