@@ -26,7 +26,7 @@
 
 struct shard_watch {
     uint64_t heard_ticks; /* time of the shard's last frame */
-    bool is_on;           /* that frame came within the election timeout */
+    bool is_on;           /* the shard was heard within the election timeout */
 };
 
 static uint64_t ticks_of(uint32_t ms)

@@ -14,7 +14,7 @@
 #include "log/write_age.h"
 #include "producer/producer.h"
 
-/* Three times the longest default of delivery.timeout.ms, after which clients repeat no batch. */
+/* Three times the longest default of delivery.timeout.ms in Java and librdkafka. */
 #define EARLY_EXPIRATION_MS 900000
 
 struct dating {
