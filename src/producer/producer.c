@@ -73,16 +73,19 @@ size_t producer_count(const struct producer_table *table)
     return table->producers.count;
 }
 
+/* A refusal reserves the memory of its producer, or refusals alone could lock all producers out. */
 size_t producer_table_bytes(const struct producer_table *table)
 {
-    return table->producers.count * (sizeof(struct producer) + PRODUCER_OVERHEAD_BYTES) +
-           producer_refusals_bytes(table);
+    const size_t overhead_bytes = 64; /* of the map and the allocator */
+    return (table->producers.count + table->refusals.count) *
+           (sizeof(struct producer) + overhead_bytes);
 }
 
 bool producer_is_new(const struct producer_table *table, const struct wire_batch *batch)
 {
     return producer_has_sequences(batch) &&
-           producer_newest_state(table, batch->producer_id) == NULL;
+           producer_newest_state(table, batch->producer_id) == NULL &&
+           map_get(&table->refusals, (uint64_t)batch->producer_id) == NULL;
 }
 
 /* ---- The state of one producer ---- */

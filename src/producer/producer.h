@@ -64,7 +64,6 @@ void producer_assume_fillers(struct producer_table *table);
  * moment at which it is appended or recognized as a duplicate. */
 void producer_arrived(struct producer_table *table, const struct wire_batch *batch);
 void producer_refused(struct producer_table *table, const struct wire_batch *batch);
-bool producer_has_refusal(const struct producer_table *table, const struct wire_batch *batch);
 void producer_taken(struct producer_table *table, const struct wire_batch *batch);
 /* Returns true when the batch might overtake one that the client will send again.  The batch then
  * gets a retriable error, whatever producer_check() says. */
@@ -97,7 +96,7 @@ size_t producer_count(const struct producer_table *table);
 
 /* Returns about the memory that the producers take. */
 size_t producer_table_bytes(const struct producer_table *table);
-/* Returns true when the batch would add a producer to the table. */
+/* Returns true when the batch would add a producer whose memory does not count yet. */
 bool producer_is_new(const struct producer_table *table, const struct wire_batch *batch);
 
 /* The committed state of a producer. */

@@ -55,11 +55,6 @@ static void keep_newest(struct producer_table *table, size_t count)
     }
 }
 
-size_t producer_refusals_bytes(const struct producer_table *table)
-{
-    return table->refusals.count * (sizeof(struct refusal) + PRODUCER_OVERHEAD_BYTES);
-}
-
 void producer_refusals_free(struct producer_table *table)
 {
     keep_newest(table, 0);
@@ -93,11 +88,6 @@ void producer_arrived(struct producer_table *table, const struct wire_batch *bat
         refusal->round_first = sequence;
     }
     refusal->latest = sequence;
-}
-
-bool producer_has_refusal(const struct producer_table *table, const struct wire_batch *batch)
-{
-    return find(table, batch) != NULL;
 }
 
 void producer_refused(struct producer_table *table, const struct wire_batch *batch)

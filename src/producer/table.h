@@ -109,9 +109,6 @@ void producer_join_line(struct producer_table *table, struct producer *producer)
 /* Returns true when the batch continues a sequence whose end the table does not know. */
 bool producer_resumes(const struct producer_table *table, const struct wire_batch *batch);
 
-#define PRODUCER_OVERHEAD_BYTES 64 /* of the map and the allocator, for each entry */
-
-size_t producer_refusals_bytes(const struct producer_table *table);
 void producer_refusals_expire(struct producer_table *table, int64_t now_ms, int64_t kept_ms);
 void producer_refusals_free(struct producer_table *table);
 

@@ -96,8 +96,7 @@ static void note_refusal(const struct produce_item *item)
         return;
     }
     /* The later batches of an unknown producer wait also without a note. */
-    if (!lacks_memory_for_producer(partition, &item->batch) ||
-        producer_has_refusal(partition->producers, &item->batch)) {
+    if (!lacks_memory_for_producer(partition, &item->batch)) {
         producer_refused(partition->producers, &item->batch);
         partition_count_producers(partition);
     }

@@ -147,11 +147,24 @@ static void a_forgotten_refusal_costs_a_round_and_no_record(void **state)
     assert_true(offer(batch_at(4), false));
 }
 
+static void a_refusal_reserves_the_memory_of_its_producer(void **state)
+{
+    (void)state;
+    const struct wire_batch batch = batch_at(0);
+    assert_true(producer_is_new(table, &batch));
+    assert_false(offer(batch, true));
+    size_t reserved_bytes = producer_table_bytes(table);
+    assert_false(producer_is_new(table, &batch));
+    assert_true(offer(batch, false));
+    assert_int_equal(producer_table_bytes(table), reserved_bytes);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, make_table, free_table)
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        TEST(a_refusal_reserves_the_memory_of_its_producer),
         TEST(any_three_rounds_keep_the_order_and_tell_of_no_gap),
         TEST(two_connections_side_by_side_are_no_new_round),
         TEST(a_batch_that_never_comes_again_costs_two_rounds),
