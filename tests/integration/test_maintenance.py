@@ -1,9 +1,10 @@
 """flotilla cluster drain, undrain, may-stop and balance, the memory budget, and a cluster of more than 16 brokers."""
 import collections
-import json
 
 import pytest
 from cluster import wait_for
+from disk import Disk
+from operating import create_on, fitness, join, may_stop, plan, write
 
 UNWELL = 3
 
@@ -12,26 +13,10 @@ def leaders(cluster, topic, partitions):
     return {cluster.leader_of(topic, partition).number for partition in range(partitions)}
 
 
-def fitness(cluster, number):
-    return next(row["fitness"] for row in cluster.brokers[1].status("/v1/cluster")["brokers"] if row["id"] == number)
-
-
 def restart(broker):
     assert broker.stop() == 0
     broker.start()
     broker.cluster.wait_until_ready()
-
-
-def join(cluster, numbers):
-    controllers = ", ".join(f"{n}@{cluster.brokers[n].host}:{cluster.brokers[n].peer_port}" for n in (1, 2, 3))
-    for number in numbers:
-        cluster.brokers[number].extra["controllers"] = f"[{controllers}]"
-        cluster.brokers[number].start()
-    cluster.wait_until_ready()
-
-
-def plan(cluster, *flags):
-    return json.loads(cluster.tool("cluster", "balance", "-o", "json", *flags).stdout)
 
 
 def test_a_drained_broker_leads_nothing_until_the_drain_ends(make_cluster):
@@ -40,13 +25,13 @@ def test_a_drained_broker_leads_nothing_until_the_drain_ends(make_cluster):
     cluster.tool("cluster", "drain", 2)
     assert 2 not in leaders(cluster, "t", 6)
     restart(cluster.brokers[2])
-    wait_for(lambda: fitness(cluster, 2) == "drained", "the drain outlasts a restart")
+    wait_for(lambda: fitness(cluster.brokers[1], 2) == "drained", "the drain outlasts a restart")
     cluster.tool("cluster", "undrain", 2)
-    wait_for(lambda: fitness(cluster, 2) == "fit", "the drain ends")
+    wait_for(lambda: fitness(cluster.brokers[1], 2) == "fit", "the drain ends")
     cluster.tool("cluster", "drain", 2, "--until-restart")
-    wait_for(lambda: fitness(cluster, 2) == "drained", "the second drain begins")
+    wait_for(lambda: fitness(cluster.brokers[1], 2) == "drained", "the second drain begins")
     restart(cluster.brokers[2])
-    wait_for(lambda: fitness(cluster, 2) == "fit", "the restart ends the drain")
+    wait_for(lambda: fitness(cluster.brokers[1], 2) == "fit", "the restart ends the drain")
     assert cluster.tool("cluster", "drain", 9, check=False).returncode == 1
 
 
@@ -64,6 +49,32 @@ def test_a_broker_may_stop_only_while_a_majority_stays(make_cluster):
     cluster.create_topic("pairs", 3, 2)
     wait_for(lambda: verdict() == UNWELL, "partitions of two replicas need both")
     assert verdict("--wait", "1m", "--allow-unreplicated") == 0
+
+
+def test_a_follower_that_lags_stands_in_for_no_broker(make_cluster):
+    cluster = make_cluster(tls=False)
+    disk = Disk(cluster.brokers[3])
+    witness = cluster.start().brokers[1]
+    create_on(cluster, "t", [1, 2, 3])
+    wait_for(lambda: may_stop(witness) == {1, 2, 3}, "every broker may stop")
+    disk.obey("delay sync 2000")
+
+    def is_lag_noticed():
+        write(cluster, "t")
+        return may_stop(witness) == {3} and fitness(disk.broker, 3) == "fit"
+    wait_for(is_lag_noticed, "brokers 1 and 2 are needed before the disk of broker 3 counts as slow")
+    disk.obey("delay sync 0")
+    wait_for(lambda: may_stop(witness) == {1, 2, 3}, "broker 3 has caught up")
+
+
+def test_the_drain_of_a_broker_that_is_down_waits_for_no_transfer(make_cluster):
+    cluster = make_cluster(tls=False).start()
+    create_on(cluster, "pair", [2, 3])
+    write(cluster, "pair")
+    leader = cluster.leader_of("pair")
+    leader.kill()
+    cluster.controller()
+    assert cluster.tool("cluster", "drain", leader.number, "--wait", "20s").stdout == f"broker {leader.number}: drained\n"
 
 
 def test_balance_fills_a_new_broker_when_told_and_comes_to_rest(make_cluster):
@@ -96,6 +107,6 @@ def test_brokers_beyond_the_sixteenth_follow_the_metadata_and_lead(make_cluster)
     cluster = make_cluster(size=18, tls=False, shards=1)
     join(cluster, (1, 2, 3))
     join(cluster, range(4, 19))
-    wait_for(lambda: all(fitness(cluster, number) == "fit" for number in cluster.brokers), "all brokers are fit")
+    wait_for(lambda: all(fitness(cluster.brokers[1], number) == "fit" for number in cluster.brokers), "all brokers are fit")
     cluster.create_topic("t", 18, 1)
     assert leaders(cluster, "t", 18) == set(cluster.brokers)
