@@ -130,6 +130,17 @@ tests:
 
   - interval: 1m
     input_series:
+      - {series: 'flotilla_broker_unfit{job="flotilla",instance="a"}', values: 1x90}
+      - {series: 'flotilla_broker_unfit{job="flotilla",instance="b"}', values: 0x20 1x70}
+    alert_rule_test:
+      - alertname: FlotillaBrokerUnfit
+        eval_time: 35m
+        exp_alerts:
+          - exp_labels: {job: flotilla, severity: warning, instance: "a"}
+            exp_annotations: {summary: "a is not fit to lead."}
+
+  - interval: 1m
+    input_series:
       - {series: 'flotilla_disk_free_bytes{job="flotilla",instance="a"}', values: 19x90}
       - {series: 'flotilla_disk_free_bytes{job="flotilla",instance="b"}', values: 21x90}
       - {series: 'flotilla_disk_size_bytes{job="flotilla",instance="a"}', values: 100x90}
@@ -152,17 +163,6 @@ tests:
         exp_alerts:
           - exp_labels: {job: flotilla, severity: critical, instance: "a"}
             exp_annotations: {summary: "a takes no new data, because its disk is full."}
-
-  - interval: 1m
-    input_series:
-      - {series: 'flotilla_broker_unfit{job="flotilla",instance="a"}', values: 1x90}
-      - {series: 'flotilla_broker_unfit{job="flotilla",instance="b"}', values: 0x20 1x70}
-    alert_rule_test:
-      - alertname: FlotillaBrokerUnfit
-        eval_time: 35m
-        exp_alerts:
-          - exp_labels: {job: flotilla, severity: warning, instance: "a"}
-            exp_annotations: {summary: "a is not fit to lead."}
 
   - interval: 1m
     input_series:
