@@ -77,7 +77,8 @@ class Probe:
             if message.value() != BULK_RECORD:
                 stored[message.partition()].append(int(message.value()))
         for partition in range(self.partitions):
-            assert stored[partition] == [ack.number for ack in self.acks if ack.partition == partition], f"partition {partition} differs"
+            sent = sorted(ack.number for ack in self.acks if ack.partition == partition)  # a retry can reorder the callbacks
+            assert stored[partition] == sent, f"partition {partition} differs, and lacks {set(sent) - set(stored[partition])}"
 
 
 def longest(acks: list[Ack]) -> float:
