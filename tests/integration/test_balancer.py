@@ -32,7 +32,8 @@ def test_moves_without_a_leader_hold_up_no_decommission(make_cluster):
     kill(cluster, 5)
     cluster.tool("topic", "reassign", "stuck", "--replicas", 1)
     cluster.tool("cluster", "decommission", 4, "--no-wait")
-    wait_for(lambda: replicas(cluster, "t") == {1, 2, 3}, "the replica leaves broker 4")
+    assert cluster.brokers[4].ended() == 0
+    assert replicas(cluster, "t") == {1, 2, 3}
     result = cluster.tool("cluster", "balance", "--apply", "--repair-only", check=False)
     assert result.returncode == 1
     assert f"{MOVES_AT_ONCE} moves wait for a broker" in result.stderr
