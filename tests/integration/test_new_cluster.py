@@ -4,6 +4,7 @@ import time
 
 from confluent_kafka.admin import AdminClient, NewTopic
 
+from cluster import wait_for
 from messages import Client
 
 
@@ -40,6 +41,14 @@ def test_a_topic_can_be_created_in_the_first_moment(make_cluster):
     client = AdminClient({"bootstrap.servers": cluster.bootstrap})
     created = client.create_topics([NewTopic("early", 1, 1)], request_timeout=60, operation_timeout=30)
     assert created["early"].result(60) is None
+
+
+def test_a_broker_is_not_cut_off_while_an_election_may_last(make_cluster):
+    broker = make_cluster(size=3, tls=False, election_ms=1600).brokers[1]
+    begin = time.monotonic()
+    broker.start()
+    wait_for(lambda: "gets no metadata from a controller" in broker.log(), "the broker is cut off")
+    assert time.monotonic() - begin > 4 * 1.6, "two rounds of at most twice election_ms"
 
 
 def test_a_healthy_start_logs_no_warning(make_cluster):

@@ -20,7 +20,8 @@
 #include <string.h>
 
 #define LOOK_NS 500000000ULL
-#define CUT_OFF_LOOKS 10 /* longer than an election takes */
+#define CUT_OFF_MS_MIN 5000
+#define CUT_OFF_ELECTION_TIMEOUTS 5 /* longer than an election with one split vote takes */
 #define FULL_MEMORY_LOOKS 20
 
 struct fitness_watch {
@@ -52,6 +53,12 @@ static bool is_in_leader_rack(const struct broker_config *config)
            strcmp(config->rack, config->preferred_leader_rack) == 0;
 }
 
+static bool is_cut_off(const struct broker_shard *shard)
+{
+    uint64_t ms = shard->fitness_watch->looks_without_metadata * (LOOK_NS / 1000000);
+    return ms >= CUT_OFF_MS_MIN && ms / CUT_OFF_ELECTION_TIMEOUTS >= shard->config->election_ms;
+}
+
 static enum fitness judge(struct broker_shard *shard)
 {
     struct fitness_watch *watch = shard->fitness_watch;
@@ -71,7 +78,7 @@ static enum fitness judge(struct broker_shard *shard)
             slowness_judge(&watch->disk, disk_probe_flush_ms(broker), mesh.others_flush_ms),
         [FITNESS_NO_TOKEN_KEYS] = jwks_keeper_lacks_keys(broker),
         [FITNESS_CERTIFICATE_EXPIRED] = has_expired_certificate(shard),
-        [FITNESS_CUT_OFF] = watch->looks_without_metadata >= CUT_OFF_LOOKS,
+        [FITNESS_CUT_OFF] = is_cut_off(shard),
     };
     enum fitness worst = FITNESS_FIT;
     for (enum fitness fitness = 0; fitness < FITNESS_COUNT; fitness++) {

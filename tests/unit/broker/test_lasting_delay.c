@@ -52,14 +52,14 @@ static void each_relapse_doubles_the_recovery(void **state)
 {
     (void)state;
     struct slowness slowness = {0};
-    for (uint32_t seconds = 30; seconds <= 960; seconds *= 2) {
+    for (uint32_t seconds = 20; seconds <= 1280; seconds *= 2) {
         assert_int_equal(seconds_to_recover(&slowness), seconds);
     }
-    assert_int_equal(seconds_to_recover(&slowness), 960);
+    assert_int_equal(seconds_to_recover(&slowness), 1280);
     for (uint32_t look = 0; look < 1200; look++) {
         assert_false(slowness_judge(&slowness, 2000, 501));
     }
-    assert_int_equal(seconds_to_recover(&slowness), 30);
+    assert_int_equal(seconds_to_recover(&slowness), 20);
 }
 
 int main(void)
