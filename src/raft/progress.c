@@ -146,10 +146,13 @@ static void progress_add(struct raft *raft, uint32_t node_id, uint64_t next_inde
         raft->progress =
             memory_reallocate(raft->progress, raft->progress_capacity * sizeof(raft->progress[0]));
     }
+    /* A snapshot waits for the reply to a heartbeat: a node drops one of a term it does not know.
+     */
     raft->progress[raft->progress_count++] =
         (struct raft_progress){.node_id = node_id,
                                .state = RAFT_PROBE,
                                .is_observer = !raft_is_member(raft, node_id),
+                               .is_paused = next_index < raft->first_index,
                                .next = next_index,
                                .contact_ticks = raft->now_ticks};
 }

@@ -50,6 +50,7 @@ foreach name : [
   'no-second-vote-after-restart',
   'noop-first',
   'observer-follows-without-membership',
+  'observer-learns-the-term-before-a-snapshot',
   'observer-without-vote-quiesces',
   'one-way-partition',
   'paper-commit-only-own-term',
