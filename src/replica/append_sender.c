@@ -279,6 +279,19 @@ static void retry_learners(struct replica_manager *manager)
     }
 }
 
+void replica_sends_release_voters(struct replica_group *group)
+{
+    list_for_each(&group->manager->learner_sends, node)
+    {
+        struct replica_send *sending = container_of(node, struct replica_send, node);
+        if (sending->group == group && !learner_rate_applies(group, sending->send.to)) {
+            list_remove(node);
+            sending->is_charged = false;
+            list_append(&sending->peer->waiting_sends[kind_of(sending)], node);
+        }
+    }
+}
+
 static void give_up_queue(struct list *queue)
 {
     struct list_node *node;

@@ -86,6 +86,8 @@ void replica_peers_free(struct replica_manager *manager);
 void replica_send_append(struct replica_group *group, const struct raft_send *send);
 /* Continues sends that waited for space. */
 void replica_sends_retry(struct replica_manager *manager);
+/* Ends the wait for the learners' rate of sends whose receiver is no longer a learner. */
+void replica_sends_release_voters(struct replica_group *group);
 /* Returns the waiting sends to the core after the connection was lost. */
 void replica_sends_give_up(struct replica_manager *manager, struct replica_peer *peer);
 /* Drops the waiting sends of a group that leaves service. */

@@ -155,6 +155,7 @@ enum replica_result replica_propose_membership(struct replica_group *group,
     if (result == REPLICA_OK) {
         replica_group_append_control(group, &entry);
         ensure(log_last_index(group->log) == entry.last_index);
+        replica_sends_release_voters(group);
         replica_group_touched(group);
     }
     return result;

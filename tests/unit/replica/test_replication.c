@@ -504,6 +504,35 @@ static uint64_t now_ms(void)
     return (uint64_t)now.tv_sec * 1000 + (uint64_t)now.tv_nsec / 1000000;
 }
 
+static bool a_send_waits_for_the_rate(struct nodes *nodes)
+{
+    uint32_t leader = nodes_leader(nodes);
+    return leader != NODES_MAX && !list_is_empty(&nodes->node[leader].manager->learner_sends);
+}
+
+static bool learner_may_vote(struct nodes *nodes)
+{
+    uint32_t leader = nodes_leader(nodes);
+    return leader != NODES_MAX && !raft_is_voteless(nodes_group(nodes, leader, 1001)->raft, 3);
+}
+
+/* Promotes learner 3 while a send to it waits for a rate that is used up for an hour. */
+static void promote_behind_the_rate(void)
+{
+    static const struct raft_membership unchanged = {
+        .voter_count = 2, .learner_count = 1, .voters = {1, 2}, .learners = {3}, .version = 1};
+    nodes_run_until(cluster, learner_may_vote);
+    for (uint32_t i = 0; i < 2; i++) {
+        cluster->node[i].manager->learner_due_ns = (now_ms() + 3600000) * 1000000;
+    }
+    proposed_members = &unchanged;
+    nodes_run_until(cluster, membership_is_taken);
+    nodes_run_until(cluster, a_send_waits_for_the_rate);
+    change_membership(
+        &(struct raft_membership){.voter_count = 3, .voters = {1, 2, 3}, .version = 2});
+    assert_false(a_send_waits_for_the_rate(cluster));
+}
+
 /* A third replica joins two members: it starts empty, becomes a learner and then a voter, and
  * finally its vote is needed. */
 static void joining_replica_becomes_a_voter(void **state)
@@ -534,8 +563,7 @@ static void joining_replica_becomes_a_voter(void **state)
     nodes_write(cluster, 1001, 1, 1000);
     nodes_assert_equal(cluster, 1001);
     assert_int_equal(manager->learner_due_ns, due_ns);
-    change_membership(
-        &(struct raft_membership){.voter_count = 3, .voters = {1, 2, 3}, .version = 2});
+    promote_behind_the_rate();
 
     /* After a restart the replica still knows that it may vote, and no majority exists without it.
      */
