@@ -416,7 +416,8 @@ static const struct config_row rows[] = {
          "racks, dead brokers, "
          "filling disks and preferred_leader_rack. all: also to even out topics, bytes and load."),
     UINT("auto_balance_interval_ms", auto_balance_interval_ms, "300000", 100, INT32_MAX, "",
-         "Time between two plans of auto_balance while no broker comes or goes."),
+         "Time between two plans of auto_balance while no broker comes or goes. A plan uses the "
+         "mean load of at least two such intervals."),
     UINT("dead_broker_ms", dead_broker_ms, "1800000", 1000, INT32_MAX, "",
          "Time after which a broker that is down counts as dead. Another broker then takes its "
          "vote in the controller group, and a "

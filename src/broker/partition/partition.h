@@ -74,8 +74,8 @@ struct partition_traffic {
     uint64_t bytes_out;
 };
 
-/* Returns the bytes a second from and to clients: since a call that is at least ten minutes old, or
- * else since the start. */
+/* Returns the bytes a second from and to clients: since a call that is at least twice
+ * auto_balance_interval_ms old, or else since the start. */
 uint64_t partition_load(struct partition *partition);
 /* Returns true when the broker's idempotent producers exceed producers_bytes_max. */
 bool partition_producers_are_many(const struct broker_shard *shard);

@@ -20,10 +20,11 @@ bool partition_shows_log(const struct partition *partition)
 uint64_t partition_load(struct partition *partition)
 {
     const uint64_t second_ns = 1000000000;
+    uint64_t window_ns = 2 * 1000000ULL * partition->shard->config->auto_balance_interval_ms;
     struct traffic_mark *marks = partition->traffic_marks;
     const struct traffic_mark now = {io_now_ns(partition->shard->loop),
                                      partition->traffic.bytes_in + partition->traffic.bytes_out};
-    if (now.time_ns - marks[1].time_ns >= 600 * second_ns) {
+    if (now.time_ns - marks[1].time_ns >= window_ns) {
         marks[0] = marks[1];
         marks[1] = now;
     }
