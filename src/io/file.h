@@ -81,9 +81,10 @@ int io_path_replace(const char *path, const void *content, size_t length);
 int io_path_lock(const char *path);
 /* The space of the file system that holds path, with the limits of quotas for this process. */
 struct io_free_space {
-    uint64_t free_bytes;  /* UINT64_MAX: not known; Kafka's -1 as a signed number */
-    uint64_t total_bytes; /* of the file system; likewise */
-    uint64_t free_files;  /* UINT64_MAX: not limited */
+    uint64_t free_bytes;     /* UINT64_MAX: not known; Kafka's -1 as a signed number */
+    uint64_t total_bytes;    /* of the file system; likewise */
+    uint64_t unusable_bytes; /* of the total: reserved for root, or beyond a quota */
+    uint64_t free_files;     /* UINT64_MAX: not limited */
 };
 int io_path_free_space(const char *path, struct io_free_space *room);
 /* Makes a file that occupies this many bytes of the disk until it is removed.  Returns -EOPNOTSUPP

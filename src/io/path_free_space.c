@@ -40,9 +40,14 @@ static void apply_quota(int directory, int kind, unsigned id, struct io_free_spa
     uint64_t blocks = lower_limit(quota.dqb_bsoftlimit, quota.dqb_bhardlimit);
     uint64_t files = lower_limit(quota.dqb_isoftlimit, quota.dqb_ihardlimit);
     if (blocks != 0) {
-        lower(&space->free_bytes, blocks * QUOTA_BLOCK_BYTES, quota.dqb_curspace);
+        uint64_t limit_bytes = blocks * QUOTA_BLOCK_BYTES;
+        uint64_t free_bytes = space->free_bytes;
+        lower(&space->free_bytes, limit_bytes, quota.dqb_curspace);
         if (space->total_bytes == UINT64_MAX) {
-            space->total_bytes = blocks * QUOTA_BLOCK_BYTES;
+            space->total_bytes = limit_bytes;
+        }
+        if (space->free_bytes < free_bytes && limit_bytes < space->total_bytes) {
+            space->unusable_bytes = space->total_bytes - limit_bytes;
         }
     }
     if (files != 0) {
@@ -58,9 +63,12 @@ int io_path_free_space(const char *path, struct io_free_space *space)
     }
     /* ramfs, tmpfs with size=0 and some FUSE file systems tell no size. */
     bool has_size = status.f_blocks > 0;
+    uint64_t reserved_blocks =
+        status.f_bfree > status.f_bavail ? status.f_bfree - status.f_bavail : 0;
     *space = (struct io_free_space){
         .free_bytes = has_size ? (uint64_t)status.f_bavail * status.f_frsize : UINT64_MAX,
         .total_bytes = has_size ? (uint64_t)status.f_blocks * status.f_frsize : UINT64_MAX,
+        .unusable_bytes = reserved_blocks < status.f_blocks ? reserved_blocks * status.f_frsize : 0,
         .free_files = status.f_files > 0 ? (uint64_t)status.f_favail : UINT64_MAX,
     };
     int directory = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);

@@ -998,7 +998,7 @@ int statvfs(const char *path, struct statvfs *status)
     int result = fstatvfs_at(path, status);
     hold();
     if (result == 0 && disk.room_bytes >= 0 && is_ours(path)) {
-        status->f_bavail = (fsblkcnt_t)disk.room_bytes / status->f_frsize;
+        status->f_bfree = status->f_bavail = (fsblkcnt_t)disk.room_bytes / status->f_frsize;
     }
     let_go();
     return result;

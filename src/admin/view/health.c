@@ -154,7 +154,8 @@ static void check_report(struct findings *findings, const struct view_broker *br
         add_problem(findings, DISK_FULL, "Broker %u takes no new data, because its disk is full.",
                     broker->id);
     } else if (report->disk_free_bytes >= 0 &&
-               report->disk_free_bytes < report->disk_total_bytes / DISK_FREE_PARTS) {
+               report->disk_free_bytes < report->disk_total_bytes / DISK_FREE_PARTS -
+                                             report->disk_unusable_bytes / DISK_FREE_PARTS) {
         add_problem(findings, DISK_LOW, "The disk of broker %u has only %" PRId64 " MB free.",
                     broker->id, report->disk_free_bytes / 1000000);
     }

@@ -160,7 +160,8 @@ static bool take_report(struct balance_input *input, uint32_t position, const st
                    report.shards_count <= SHARDS_MAX;
     if (is_read) {
         broker->shard_count = (uint32_t)report.shards_count;
-        broker->disk_total_bytes = amount(report.disk_total_bytes);
+        broker->disk_total_bytes =
+            amount(amount(report.disk_total_bytes) - amount(report.disk_unusable_bytes));
         broker->disk_free_bytes =
             amount(report.disk_free_bytes) - amount(report.disk_reserve_bytes);
     }

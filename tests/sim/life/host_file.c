@@ -205,7 +205,8 @@ int io_file_sync_uncovered(struct io_file *file)
 int io_path_free_space(const char *path, struct io_free_space *room)
 {
     (void)path;
-    *room = (struct io_free_space){UINT64_MAX, UINT64_MAX, UINT64_MAX};
+    *room = (struct io_free_space){
+        .free_bytes = UINT64_MAX, .total_bytes = UINT64_MAX, .free_files = UINT64_MAX};
     return 0;
 }
 

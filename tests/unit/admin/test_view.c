@@ -29,6 +29,7 @@ static struct world {
     struct survey_broker_response_position positions[2];
     struct survey_broker_response_member member;
     struct survey_broker_response_group group;
+    int16_t report_versions[2];
     int reads_left;
     struct cluster_view *view;
     struct history *history;
@@ -42,6 +43,7 @@ static int begin(void **state)
     world = (struct world){
         .now_ms = START_MS,
         .leaders = {1, 2},
+        .report_versions = {0, 1}, /* broker 1 runs the release before */
         .answers = {REPORT_GIVEN, REPORT_GIVEN},
         .report = {.disk_free_bytes = 50,
                    .disk_total_bytes = 100,
@@ -147,7 +149,7 @@ static void look_after(int64_t ms)
         struct wire_writer writer;
         wire_writer_init(&writer, 64);
         world.report.shards = &world.shards[i];
-        view->brokers[i].report_version = (int16_t)i; /* broker 1 runs the release before */
+        view->brokers[i].report_version = world.report_versions[i];
         survey_broker_response_encode(&world.report, view->brokers[i].report_version, &writer);
         view_take_report(view, &view->brokers[i], wire_writer_take(&writer));
     }
@@ -301,6 +303,20 @@ static void a_disk_without_a_size_is_not_low(void **state)
     expect("/v1/health", "'status':'ok'");
 }
 
+static void free_space_is_compared_with_the_quota(void **state)
+{
+    (void)state;
+    world.report_versions[0] = world.report_versions[1] = SURVEY_BROKER_VERSION_MAX;
+    world.report.disk_total_bytes = 10000;
+    world.report.disk_unusable_bytes = 9900;
+    world.report.disk_free_bytes = 5;
+    look_after(0);
+    expect("/v1/health", "'status':'ok'");
+    world.report.disk_free_bytes = 4;
+    look_after(0);
+    expect("/v1/health", "'code':'disk_low'");
+}
+
 static void health_names_the_worst_first(void **state)
 {
     (void)state;
@@ -420,6 +436,7 @@ int main(void)
         TEST(an_unknown_lag_is_not_zero),
         TEST(a_follower_speaks_for_a_leader_of_an_older_release),
         TEST(a_disk_without_a_size_is_not_low),
+        TEST(free_space_is_compared_with_the_quota),
         TEST(health_names_the_worst_first),
         TEST(no_page_names_what_the_http_client_may_not_describe),
         TEST(names_of_any_bytes_stay_text),

@@ -86,6 +86,7 @@ static void test_quotas_bound_the_room(void **state)
     of_user.dqb_ihardlimit = 50;
     assert_int_equal(io_path_free_space(directory.path, &room), 0);
     assert_int_equal(room.free_bytes, 100 * 1024 - 5000);
+    assert_int_equal(room.total_bytes - room.unusable_bytes, 100 * 1024);
     assert_int_equal(room.free_files, 43);
 
     of_group = of_user;
@@ -93,6 +94,7 @@ static void test_quotas_bound_the_room(void **state)
     of_group.dqb_isoftlimit = 10;
     assert_int_equal(io_path_free_space(directory.path, &room), 0);
     assert_int_equal(room.free_bytes, 0);
+    assert_int_equal(room.total_bytes - room.unusable_bytes, 4 * 1024);
     assert_int_equal(room.free_files, 3);
     directory_end(&directory);
 }

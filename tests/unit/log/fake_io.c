@@ -460,7 +460,8 @@ int io_file_sync_uncovered(struct io_file *file)
 int io_path_free_space(const char *path, struct io_free_space *space)
 {
     (void)path;
-    *space = (struct io_free_space){disk.free_bytes, UINT64_MAX, UINT64_MAX};
+    *space = (struct io_free_space){
+        .free_bytes = disk.free_bytes, .total_bytes = UINT64_MAX, .free_files = UINT64_MAX};
     return 0;
 }
 

@@ -49,6 +49,7 @@ static void gathered(struct scatter *scatter)
         .started_ms = request->shard->started_ms,
         .disk_free_bytes = (int64_t)space.free_bytes,
         .disk_total_bytes = (int64_t)space.total_bytes,
+        .disk_unusable_bytes = (int64_t)space.unusable_bytes,
         .certificate_days = fewest_certificate_days(request->shard),
         .lacks_token_keys = jwks_keeper_lacks_keys(request->shard->broker),
         .backup_name = wire_string_from(newest->name),
