@@ -127,9 +127,9 @@ void raft_peer_connected(struct raft *raft, uint32_t node_id)
     /* The node may have a new process with an empty disk, even if its connection broke before this
      * leader won. */
     raft_lag_disconnected(progress);
-    raft_quiesce_end(raft); /* the next heartbeat asks the node */
-    if (progress->state == RAFT_PROBE) {
-        progress->is_paused = false;
+    raft_quiesce_end(raft);              /* the next heartbeat asks the node */
+    if (progress->state == RAFT_PROBE) { /* a snapshot waits until the node knows the term */
+        progress->is_paused = progress->next < raft->first_index;
     }
     raft->is_dirty = true;
 }
