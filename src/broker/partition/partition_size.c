@@ -19,8 +19,7 @@ bool partition_shows_log(const struct partition *partition)
 
 uint64_t partition_load(struct partition *partition)
 {
-    const uint64_t second_ns = 1000000000;
-    uint64_t window_ns = 2 * 1000000ULL * partition->shard->config->auto_balance_interval_ms;
+    uint64_t window_ns = 2 * NS_PER_MS * partition->shard->config->auto_balance_interval_ms;
     struct traffic_mark *marks = partition->traffic_marks;
     const struct traffic_mark now = {io_now_ns(partition->shard->loop),
                                      partition->traffic.bytes_in + partition->traffic.bytes_out};
@@ -28,7 +27,8 @@ uint64_t partition_load(struct partition *partition)
         marks[0] = marks[1];
         marks[1] = now;
     }
-    return (now.bytes - marks[0].bytes) / ((now.time_ns - marks[0].time_ns) / second_ns + 1);
+    uint64_t elapsed_ms = (now.time_ns - marks[0].time_ns) / NS_PER_MS + 1;
+    return (now.bytes - marks[0].bytes) * 1000 / elapsed_ms;
 }
 
 bool partition_view(const struct partition *partition, struct partition_view *view)
