@@ -80,7 +80,7 @@ groups:
           summary: "{{ $labels.instance }} is not fit to lead."
 
       - alert: FlotillaDiskLow
-        expr: flotilla_disk_free_bytes / flotilla_disk_size_bytes < 0.2
+        expr: flotilla_disk_free_bytes / (flotilla_disk_usable_bytes or flotilla_disk_size_bytes) < 0.2
         for: 10m
         labels: {severity: warning}
         annotations:

@@ -144,7 +144,8 @@ tests:
       - {series: 'flotilla_disk_free_bytes{job="flotilla",instance="a"}', values: 19x90}
       - {series: 'flotilla_disk_free_bytes{job="flotilla",instance="b"}', values: 21x90}
       - {series: 'flotilla_disk_size_bytes{job="flotilla",instance="a"}', values: 100x90}
-      - {series: 'flotilla_disk_size_bytes{job="flotilla",instance="b"}', values: 100x90}
+      - {series: 'flotilla_disk_size_bytes{job="flotilla",instance="b"}', values: 1000x90}
+      - {series: 'flotilla_disk_usable_bytes{job="flotilla",instance="b"}', values: 100x90}
     alert_rule_test:
       - {alertname: FlotillaDiskLow, eval_time: 9m, exp_alerts: []}
       - alertname: FlotillaDiskLow

@@ -110,7 +110,7 @@ def test_traffic_is_counted_by_topic_and_requests_are_timed(cluster, client):
              == [50, size, size, size], "the traffic")
     told = samples(cluster.brokers[1])
     assert told['flotilla_request_duration_seconds_sum{request="Produce"}'] > 0
-    assert 0 < told["flotilla_disk_free_bytes"] < told["flotilla_disk_size_bytes"]
+    assert 0 < told["flotilla_disk_free_bytes"] < told["flotilla_disk_usable_bytes"] <= told["flotilla_disk_size_bytes"]
     assert 10 < told["process_open_fds"] < told["process_max_fds"]
     shown(cluster.brokers[4], "topic", "busy", lambda row: append(cluster, "busy", 1) and row["records_in_per_second"])
     shown(cluster.brokers[4], "topic", "busy", lambda row: row["records_in_per_second"] == 0)

@@ -35,6 +35,7 @@ enum metric {
     FEATURE_LEVEL,
     FEATURE_LEVEL_MAX,
     DISK_TOTAL,
+    DISK_USABLE,
     DISK_FREE,
     DISK_USED,
     TOPIC_BYTES,
@@ -87,6 +88,8 @@ static const struct view_metric {
                            "Highest level of flotilla.version that this broker supports."},
     [DISK_TOTAL] = {OF_SUMMARY, "flotilla_disk_size_bytes", "gauge",
                     "Size of the file system under the data directory."},
+    [DISK_USABLE] = {OF_SUMMARY, "flotilla_disk_usable_bytes", "gauge",
+                     "That size without the blocks reserved for root, or a tighter quota."},
     [DISK_FREE] = {OF_SUMMARY, "flotilla_disk_free_bytes", "gauge",
                    "Space there that the broker may still use, disk_reserve_bytes included."},
     [DISK_USED] = {OF_SUMMARY, "flotilla_disk_used_bytes", "gauge",
@@ -181,6 +184,7 @@ static void gather_cluster(struct samples *samples, const struct cluster_view *v
     values[UNDER_REPLICATED] = view->under_replicated;
     values[FEATURE_LEVEL] = view->feature_level;
     values[DISK_TOTAL] = own->report.disk_total_bytes;
+    values[DISK_USABLE] = own->report.disk_total_bytes - own->report.disk_unusable_bytes;
     values[DISK_FREE] = own->report.disk_free_bytes;
     values[DISK_USED] = own->size_bytes;
     for (size_t i = 0; i < view->broker_count; i++) {
