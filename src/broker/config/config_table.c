@@ -405,7 +405,8 @@ static const struct config_row rows[] = {
          "Time between two heartbeats from a leader to its followers."),
     UINT("election_ms", election_ms, "1000", 100, 60000, "",
          "Election timeout: a follower that hears nothing for one to two times this long asks for "
-         "an election. Closed connections reveal at once that a leader's process has ended."),
+         "an election. Closed connections reveal at once that a leader's process has ended. A "
+         "broker counts as cut off after five times this long, and no sooner than 5 seconds."),
     BOOLEAN("leader_balance", leader_balance, "true", "auto.leader.rebalance.enable",
             "Transfers the leadership of partitions back to their preferred leaders."),
     UINT("leader_balance_delay_ms", leader_balance_delay_ms, "30000", 100, INT32_MAX, "",
