@@ -193,6 +193,20 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} cannot read tiered records from the archive, and their consumers wait."
 
+      - alert: FlotillaArchiveNotOwned
+        expr: flotilla_archive_not_owned > 0
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} finds that its cluster does not own the archive, and the disks fill."
+
+      - alert: FlotillaRemoteRecordsLost
+        expr: flotilla_tier_lost_objects + flotilla_tier_objects_ahead > 0
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: "Tiered partitions of {{ $labels.instance }} differ from the archive: records are lost."
+
       - alert: FlotillaUploadsBehind
         expr: flotilla_tier_upload_lag_seconds > 900
         labels: {severity: warning}

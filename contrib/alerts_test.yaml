@@ -353,6 +353,25 @@ tests:
 
   - interval: 1m
     input_series:
+      - {series: 'flotilla_archive_not_owned{job="flotilla",instance="a"}', values: 1x90}
+      - {series: 'flotilla_archive_not_owned{job="flotilla",instance="b"}', values: 0x90}
+      - {series: 'flotilla_tier_lost_objects{job="flotilla",instance="a"}', values: 0x5 1x80}
+      - {series: 'flotilla_tier_objects_ahead{job="flotilla",instance="a"}', values: 0x90}
+    alert_rule_test:
+      - alertname: FlotillaArchiveNotOwned
+        eval_time: 3m
+        exp_alerts:
+          - exp_labels: {job: flotilla, severity: warning, instance: "a"}
+            exp_annotations: {summary: "a finds that its cluster does not own the archive, and the disks fill."}
+      - {alertname: FlotillaRemoteRecordsLost, eval_time: 5m}
+      - alertname: FlotillaRemoteRecordsLost
+        eval_time: 9m
+        exp_alerts:
+          - exp_labels: {job: flotilla, severity: critical, instance: "a"}
+            exp_annotations: {summary: "Tiered partitions of a differ from the archive: records are lost."}
+
+  - interval: 1m
+    input_series:
       - {series: 'flotilla_tier_upload_lag_seconds{job="flotilla",instance="a"}', values: 0+60x90}
       - {series: 'flotilla_tier_upload_lag_seconds{job="flotilla",instance="b"}', values: 30x90}
     alert_rule_test:

@@ -1,4 +1,4 @@
-archive_sources = files('key.c', 'list.c', 'manifest.c', 'object.c')
+archive_sources = files('claim.c', 'key.c', 'list.c', 'manifest.c', 'object.c')
 archive_library = static_library('archive', archive_sources,
   include_directories: source_include,
   dependencies: [base_dependency, wire_dependency])

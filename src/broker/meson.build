@@ -13,7 +13,7 @@ broker_sources = files(
 )
 foreach folder : ['config', 'state', 'disk', 'peer', 'quota', 'connection', 'fault', 'access', 'route', 'partition',
                   'compaction', 'tier', 'mirror', 'delay', 'validation', 'share', 'coordinator', 'report', 'controller', 'balancer',
-                  'backup', 'reconcile', 'api']
+                  'ownership', 'backup', 'reconcile', 'api']
   subdir(folder)
 endforeach
 

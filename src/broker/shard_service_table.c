@@ -23,6 +23,7 @@
 #include "broker/disk/alive_mark.h"
 #include "broker/disk/disk_probe.h"
 #include "broker/disk/disk_space.h"
+#include "broker/ownership/archive_owner.h"
 #include "broker/partition/appender.h"
 #include "broker/partition/partition_retention.h"
 #include "broker/partition/partition_scatter.h"
@@ -113,6 +114,7 @@ const struct shard_service *const shard_service_table[] = {
     &registration_service,
     &raft_group_flow_service,
     &backup_pins_service,
+    &archive_owner_service,
     &backup_keeper_service,
     NULL,
 };

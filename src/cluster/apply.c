@@ -622,6 +622,8 @@ static apply_function function_of_kind(uint16_t kind)
         return features_apply;
     case CLUSTER_RECORD_GROUP_CONFIG_CHANGED:
         return group_configs_apply;
+    case CLUSTER_RECORD_ARCHIVE_CLAIMED:
+        return archive_claim_apply;
     default:
         return NULL; /* kinds of a newer version, and those for snapshots only */
     }

@@ -27,12 +27,13 @@ enum cluster_feature {
 #define CLUSTER_LEVEL_WRITE_AHEAD 2
 #define CLUSTER_LEVEL_TRANSACTIONS 2 /* and groups of the consumer protocol */
 #define CLUSTER_LEVEL_LOSS_DETECTION 3
-#define CLUSTER_LEVEL_QUEUES 4   /* share groups, streams groups and delayed messages */
-#define CLUSTER_LEVEL_ARCHIVE 5  /* mirror topics, back-ups and tiered storage */
-#define CLUSTER_LEVEL_REGISTRY 6 /* the schema registry and schema validation */
-#define CLUSTER_LEVEL_RECOVERY 7 /* a recovery skips group ids */
-#define CLUSTER_LEVEL_BALANCE 8  /* drained brokers, explicit assignments, more than 16 brokers */
-#define CLUSTER_LEVEL_NEWEST CLUSTER_LEVEL_BALANCE
+#define CLUSTER_LEVEL_QUEUES 4    /* share groups, streams groups and delayed messages */
+#define CLUSTER_LEVEL_ARCHIVE 5   /* mirror topics, back-ups and tiered storage */
+#define CLUSTER_LEVEL_REGISTRY 6  /* the schema registry and schema validation */
+#define CLUSTER_LEVEL_RECOVERY 7  /* a recovery skips group ids */
+#define CLUSTER_LEVEL_BALANCE 8   /* drained brokers, explicit assignments, more than 16 brokers */
+#define CLUSTER_LEVEL_OWNERSHIP 9 /* the claim on the archive */
+#define CLUSTER_LEVEL_NEWEST CLUSTER_LEVEL_OWNERSHIP
 
 /* The levels of the other features mean what they mean in Kafka. */
 #define CLUSTER_GROUP_CONSUMER_PROTOCOL 1      /* KIP-848 */

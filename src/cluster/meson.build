@@ -7,6 +7,7 @@ cluster_sources = files(
   'acl_table.c',
   'address.c',
   'apply.c',
+  'archive_claim.c',
   'credential.c',
   'directory.c',
   'dynamic_config.c',

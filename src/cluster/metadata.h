@@ -20,6 +20,7 @@
 #include "cluster/group_config.h"
 #include "cluster/security.h"
 #include "cluster/topic_entry.h"
+#include "wire/archive_claimed.h"
 
 struct broker_config_entry {
     uint32_t broker_id; /* 0: of all brokers */
@@ -71,6 +72,7 @@ struct cluster_metadata {
     struct quota_table quotas;
     struct ordered_set group_configs;
     struct tiering_state tiering;
+    struct archive_claimed_record archive_claim;
     struct security_changes changes;
     struct cluster_owner owner; /* in no record and no snapshot */
     struct topic_entry
@@ -149,6 +151,12 @@ void tiering_note_deletion(struct cluster_metadata *metadata, const struct clust
 size_t tiering_write_snapshot(struct wire_writer *writer, const struct cluster_metadata *metadata);
 bool tiering_restore(struct cluster_metadata *metadata, struct wire_cursor *cursor,
                      int16_t version);
+
+bool archive_claim_apply(struct cluster_metadata *metadata, struct wire_cursor *cursor,
+                         int16_t version, struct cluster_change *change);
+/* Returns the number of records written. */
+size_t archive_claim_write_snapshot(struct wire_writer *writer,
+                                    const struct cluster_metadata *metadata);
 
 void group_configs_init(struct cluster_metadata *metadata);
 bool group_configs_can_add(const struct cluster_metadata *metadata,

@@ -38,7 +38,8 @@
     X(GROUP_CONFIG_CHANGED, 19, group_config_changed, LOG_AND_SNAPSHOT)                            \
     X(TIERING_STATE, 20, tiering_state, SNAPSHOT)                                                  \
     X(IDS_SKIPPED, 21, ids_skipped, LOG)                                                           \
-    X(BROKER_DRAINED, 22, broker_drained, LOG_AND_SNAPSHOT)
+    X(BROKER_DRAINED, 22, broker_drained, LOG_AND_SNAPSHOT)                                        \
+    X(ARCHIVE_CLAIMED, 23, archive_claimed, LOG_AND_SNAPSHOT)
 
 enum cluster_record_kind {
 #define X(name, number, schema, place) CLUSTER_RECORD_##name = number,

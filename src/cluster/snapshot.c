@@ -190,6 +190,7 @@ void cluster_snapshot_write(const struct cluster_metadata *metadata, struct buf 
     count += features_write_snapshot(&writer, metadata);
     count += group_configs_write_snapshot(&writer, metadata);
     count += tiering_write_snapshot(&writer, metadata);
+    count += archive_claim_write_snapshot(&writer, metadata);
     wire_patch_int32(&writer, count_position, (int32_t)count);
     uint32_t checksum = crc32c(0, writer.buf->data + CHECKED_POSITION,
                                wire_writer_length(&writer) - CHECKED_POSITION);
@@ -327,7 +328,8 @@ static bool restore_record(struct cluster_metadata *metadata, const uint8_t *rec
                (kind == CLUSTER_RECORD_BROKER_REGISTERED || kind == CLUSTER_RECORD_BROKER_DRAINED ||
                 kind == CLUSTER_RECORD_BROKER_CONFIG_CHANGED ||
                 kind == CLUSTER_RECORD_GROUP_CONFIG_CHANGED ||
-                kind == CLUSTER_RECORD_ACLS_CHANGED || kind == CLUSTER_RECORD_CREDENTIALS_CHANGED ||
+                kind == CLUSTER_RECORD_ARCHIVE_CLAIMED || kind == CLUSTER_RECORD_ACLS_CHANGED ||
+                kind == CLUSTER_RECORD_CREDENTIALS_CHANGED ||
                 kind == CLUSTER_RECORD_QUOTAS_CHANGED || kind == CLUSTER_RECORD_FEATURES_RAISED)) {
         good = restore_change(metadata, record, length);
     } else if (good && kind == CLUSTER_RECORD_BROKER_LEAVING) {

@@ -173,6 +173,7 @@ def cluster_probes(topics, broker):
         Probe("alter_partition_reassignments", alter,
               {"topics": [{"name": name, "partitions": [{"replicas": [broker]}]} for name in topics]}),
         Probe("balance_cluster", alter, {"action": 2}),
+        Probe("claim_archive", alter, {"validate_only": True}),
         Probe("drain_broker", alter, {"broker_id": broker}),
         Probe("recommission_broker", alter, {"broker_id": broker}),
         Probe("restore_metadata", alter, {}),

@@ -56,7 +56,7 @@ class Site:
         self.versions = {row["api_key"]: range(row["min_version"], row["max_version"] + 1)
                          for row in self.admin.ask("api_versions", 0)["api_keys"]}
         for name in ("recommission_broker", "alter_backups", "describe_backups", "restore_metadata", "restore_schemas",
-                     "balance_cluster", "drain_broker"):
+                     "balance_cluster", "drain_broker", "claim_archive"):
             self.versions[schema(name).type] = range(1)
         self.versions[schema("mirror_append").type] = range(1)
 

@@ -62,7 +62,7 @@ class Lab(Site):
         self.versions = {row["api_key"]: range(row["min_version"], row["max_version"] + 1)
                          for row in self.admin.ask("api_versions", 0)["api_keys"]}
         for name in ("recommission_broker", "alter_backups", "describe_backups", "restore_metadata", "restore_schemas",
-                     "mirror_append", "balance_cluster", "drain_broker"):
+                     "mirror_append", "balance_cluster", "drain_broker", "claim_archive"):
             self.versions[schema(name).type] = range(1)
         self.brokers.describe("makes the coordinator")
         self.brokers.group_offset("makes the coordinator", "any")

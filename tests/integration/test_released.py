@@ -76,11 +76,14 @@ def test_stored_delay_topics_forward_what_waits_and_repeat_nothing(make_cluster)
         stored_queues.check_delay(cluster, layer)
 
 
-def test_stored_mirror_topics_and_tiered_topics_go_on(make_cluster):
+@pytest.mark.parametrize("name", ["format5-archive", "format9-ownership"])
+def test_stored_mirror_topics_and_tiered_topics_go_on(make_cluster, name):
     cluster = stored_archive.use_archive(make_cluster(**stored_content.CONFIG, **stored_content.USERS))
-    unpack(cluster, RELEASED / "format5-archive.tar.xz").start()
+    unpack(cluster, RELEASED / f"{name}.tar.xz").start()
     for layer in stored_transactions.LAYERS:
         stored_archive.check(cluster, layer)
+    upgrade(cluster)
+    assert "already" in cluster.tool("archive", "claim").stdout
     assert "damaged" not in cluster.all_logs()
 
 

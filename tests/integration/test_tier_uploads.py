@@ -29,7 +29,7 @@ class Tiered:
         self.archive = archive
         self.cluster = make_cluster(**{
             "size": size, "archive_url": f"file://{archive}", "retention_check_ms": 100, "leader_balance": "false",
-            "archive_delete_delay_ms": 100, "archive_memory_bytes": 131072, **keys}).start()
+            "archive_delete_delay_ms": 100, "archive_orphan_retention_ms": 100, "archive_memory_bytes": 131072, **keys}).start()
         self.brokers = Brokers.of(self.cluster)
         self.end = 0
 
@@ -237,7 +237,7 @@ def test_records_stay_on_disk_while_the_archive_is_away(make_tiered):
 
 
 def test_replicas_keep_their_records_when_the_directory_is_not_shared(make_cluster, tmp_path):
-    cluster = make_cluster(size=3, retention_check_ms=100, leader_balance="false")
+    cluster = make_cluster(size=3, retention_check_ms=100, leader_balance="false", founding_level=8)  # without a claim
     for number, broker in cluster.brokers.items():
         broker.extra["archive_url"] = f"file://{tmp_path}/archive{number}"
     tiered = Tiered(lambda **_: cluster, None).create()

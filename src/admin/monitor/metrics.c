@@ -340,6 +340,9 @@ static const struct metric_row rows[] = {
            "Size of the newest whole back-up, on the controller leader."),
     BROKER("flotilla_backup_overdue", "", "gauge", backup_is_overdue,
            "1 on the controller leader while a back-up is a whole backup_interval_ms late."),
+    BROKER("flotilla_archive_not_owned", "", "gauge", archive_is_not_owned,
+           "1 while another cluster has claimed the archive, or the archive lacks this cluster's "
+           "marker."),
     BROKER("flotilla_backups_failed_total", "", "counter", backups_failed,
            "Back-ups that this broker has begun as the controller leader, and not completed."),
     BROKER("flotilla_compactions_total", "result=\"ok\"", "counter", compactions,
@@ -408,6 +411,17 @@ static const struct metric_row rows[] = {
                   "in the partitions that this broker leads."),
     BROKER("flotilla_tier_deleted_objects_total", "", "counter", tier.deleted_objects,
            "Objects that this broker has deleted from tiered storage."),
+    BROKER("flotilla_tier_repaired_objects_total", "", "counter", tier.repaired_objects,
+           "Objects that the archive had lost, and that this broker has uploaded again."),
+    BROKER("flotilla_tier_unknown_objects", "", "gauge", tier.unknown_objects,
+           "Objects that wait for archive_orphan_retention_ms, in the partitions that this broker "
+           "leads."),
+    BROKER(
+        "flotilla_tier_objects_ahead", "", "gauge", tier.objects_ahead,
+        "Objects with records beyond the ends of these partitions, which have lost these records."),
+    BROKER("flotilla_tier_lost_objects", "", "gauge", tier.lost_objects,
+           "Objects of these partitions that the archive lacks, and whose records the leader has "
+           "dropped."),
     BROKER("flotilla_transactional_ids", "", "gauge", txn.ids,
            "Transactional ids that this broker coordinates."),
     BROKER("flotilla_transactions", "state=\"open\"", "gauge", txn.open,

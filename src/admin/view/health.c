@@ -3,6 +3,8 @@
  * health.c -- the table of problems, and the checks that find them.
  */
 #include "admin/view/health.h"
+
+#include "archive/claim.h"
 #include "broker/config/memory_budget.h"
 
 #include <inttypes.h>
@@ -47,6 +49,10 @@ enum problem {
     CONNECTIONS_FULL,
     TOO_FEW_REPLICAS,
     UNKNOWN_LEADER_RACK,
+    FENCED_FROM_ARCHIVE,
+    OTHER_ARCHIVE,
+    OBJECTS_AHEAD,
+    OBJECTS_LOST,
 };
 
 #define MAKE_ROOM                                                                                  \
@@ -94,6 +100,18 @@ static const struct problem_row {
     [UPLOADS_BEHIND] = {"uploads_behind", false,
                         "The broker's log says why the archive fails; otherwise the archive is too "
                         "slow. The disks fill until the uploads catch up."},
+    [FENCED_FROM_ARCHIVE] = {"archive_fenced", false,
+                             "If this is the real cluster, stop its copies and run `flotilla "
+                             "archive claim`. Give a copy another archive_url."},
+    [OTHER_ARCHIVE] = {"archive_replaced", false,
+                       "Correct archive_url, or finish copying the archive. To go on with this "
+                       "one, run `flotilla archive claim`."},
+    [OBJECTS_AHEAD] = {"archive_ahead", false,
+                       "The broker's log names the folder. Move the objects to a safe place: they "
+                       "may be the only copy of their records."},
+    [OBJECTS_LOST] = {"remote_records_lost", true,
+                      "`flotilla archive verify` names the offsets. Put the objects back, or "
+                      "delete the records so that consumers go on."},
     [CERTIFICATE_EXPIRES] = {"certificate_expires", false, RENEW},
     [DISK_HANGS] = {"disk_hangs", false, "Check the disk, and the broker's limit of open files."},
     [DISK_SLOW] = {"disk_slow", false, "Check the disk and its limits of IOPS and throughput."},
@@ -191,6 +209,30 @@ static void check_report(struct findings *findings, const struct view_broker *br
     }
 }
 
+static void check_archive(struct findings *findings, const struct view_broker *broker)
+{
+    if (broker->report.archive_ownership == ARCHIVE_FENCED) {
+        add_problem(findings, FENCED_FROM_ARCHIVE,
+                    "A copy of this cluster, or a later state of it, owns the archive.");
+    } else if (broker->report.archive_ownership == ARCHIVE_REPLACED) {
+        add_problem(findings, OTHER_ARCHIVE,
+                    "The archive of broker %u is not the one that this cluster has claimed.",
+                    broker->id);
+    }
+    if (broker->objects_ahead > 0) {
+        add_problem(findings, OBJECTS_AHEAD,
+                    "The archive has %" PRId64
+                    " object%s beyond the ends of the partitions that broker %u leads.",
+                    broker->objects_ahead, plural(broker->objects_ahead), broker->id);
+    }
+    if (broker->lost_objects > 0) {
+        add_problem(findings, OBJECTS_LOST,
+                    "The archive lacks %" PRId64
+                    " object%s of the partitions that broker %u leads.",
+                    broker->lost_objects, plural(broker->lost_objects), broker->id);
+    }
+}
+
 /* Names all that holds up writes at a broker that runs. */
 static void check_delays(struct findings *findings, const struct view_broker *broker)
 {
@@ -254,6 +296,7 @@ static void check_broker(struct findings *findings, const struct view_broker *br
     }
     if (broker->report_state == REPORT_GIVEN) {
         check_report(findings, broker);
+        check_archive(findings, broker);
         check_delays(findings, broker);
     } else if (broker->report_state == REPORT_SILENT) {
         add_problem(findings, BROKER_SILENT, "Broker %u has not told its state in time.",

@@ -173,6 +173,7 @@ struct broker_config {
     char *archive_role_arn;
     uint32_t archive_timeout_ms;
     uint32_t archive_delete_delay_ms;
+    uint32_t archive_orphan_retention_ms;
     uint64_t archive_memory_bytes;
     uint64_t archive_upload_bytes_per_second; /* 0: no limit */
     uint32_t backup_interval_ms;              /* 0: no schedule */

@@ -455,6 +455,9 @@ static const struct config_row rows[] = {
     UINT("archive_delete_delay_ms", archive_delete_delay_ms, "300000", 10, INT32_MAX, "",
          "Time for which a deleted object of tiered storage stays in the archive, so that its "
          "readers can finish."),
+    UINT("archive_orphan_retention_ms", archive_orphan_retention_ms, "259200000", 10, INT32_MAX, "",
+         "Time for which an object stays in the archive although the cluster does not know it. It "
+         "may hold the records of a history that the cluster has lost."),
     UINT("archive_memory_bytes", archive_memory_bytes, "268435456", 65536, 1099511627776, "",
          "Memory for the archive, of all shards: half for uploads, half for reads."),
     UINT("archive_upload_bytes_per_second", archive_upload_bytes_per_second, "0", 0, INT64_MAX, "",

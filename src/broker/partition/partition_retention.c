@@ -25,11 +25,8 @@ static struct log_retention retention_on_disk(const struct partition *partition)
                                                                          : PARTITION_RETENTION);
 }
 
-void partition_apply_retention(struct partition *partition, int64_t now_ms)
+void partition_drop_segments(struct partition *partition, int64_t now_ms)
 {
-    if (!partition_shows_log(partition)) {
-        return;
-    }
     struct log *log = replica_group_log(partition->group);
     /* Until the metadata has caught up with the moment of the start, the topic's configs may have
      * changed.  So nothing is deleted before that. */
@@ -42,6 +39,15 @@ void partition_apply_retention(struct partition *partition, int64_t now_ms)
             replica_take_snapshot(partition->group); /* for the next look */
         }
     }
+}
+
+void partition_apply_retention(struct partition *partition, int64_t now_ms)
+{
+    if (!partition_shows_log(partition)) {
+        return;
+    }
+    const struct log *log = replica_group_log(partition->group);
+    partition_drop_segments(partition, now_ms);
     const struct log_retention total = partition_retention(partition, PARTITION_RETENTION);
     attachments_call(partition, retained, &total, now_ms);
     producer_forget_aborts(partition->producers, (int64_t)log_start_offset(log),

@@ -18,5 +18,7 @@ extern const struct shard_service retention_service;
 void partition_apply_retention(struct partition *partition, int64_t now_ms);
 /* Does the same out of turn.  Returns false while a later call would drop more. */
 bool partition_retain_now(struct partition *partition);
+/* Drops the segments alone.  The replica must run. */
+void partition_drop_segments(struct partition *partition, int64_t now_ms);
 
 #endif

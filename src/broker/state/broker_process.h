@@ -54,6 +54,7 @@ struct broker {
     struct io_store *store;          /* NULL: no archive_url */
     struct budget archive_memory[2]; /* by enum archive_use */
     struct archive_read_queue archive_read_queue;
+    _Atomic uint8_t archive_ownership; /* enum archive_ownership; shard 0 writes it */
     struct client_listener client_listeners[CLIENT_LISTENERS_MAX]; /* as in config->listeners */
     struct cluster_endpoint endpoints[CLUSTER_ENDPOINTS_MAX];      /* to be registered */
     size_t endpoint_count;

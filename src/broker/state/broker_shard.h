@@ -120,6 +120,7 @@ struct broker_shard {
     struct registration *registration;
     struct fitness_watch *fitness_watch;
     struct balancer *balancer;
+    struct archive_owner *archive_owner; /* NULL without an archive */
     struct backup_keeper *backup_keeper; /* NULL without an archive */
 
     /* Fault injection; the admin port sets both (admin/api/faults.h): */

@@ -35,6 +35,10 @@ struct tier_stats {
     struct counter uploaded_bytes;
     struct counter failed_uploads;
     struct counter deleted_objects;
+    struct counter repaired_objects; /* by followers too */
+    struct counter unknown_objects;  /* gauge, as the next two: see struct sweep_findings */
+    struct counter objects_ahead;
+    struct counter lost_objects;
     struct counter upload_lag_ms; /* gauge: the longest wait of records that are due */
 };
 
@@ -88,6 +92,7 @@ struct broker_stats {
     struct counter backup_time_ms; /* of the newest whole back-up, as is the next */
     struct counter backup_bytes;
     struct counter backup_is_overdue;
+    struct counter archive_is_not_owned;
     struct counter compactions;
     struct counter compactions_failed;
     struct counter compaction_read_bytes;

@@ -42,7 +42,8 @@
 #define DATA_FORMAT_REGISTRY 6       /* the same */
 #define DATA_FORMAT_RECOVERY 7       /* the same */
 #define DATA_FORMAT_BALANCE 8        /* the same */
-#define DATA_FORMAT_NEWEST DATA_FORMAT_BALANCE
+#define DATA_FORMAT_OWNERSHIP 9      /* the same */
+#define DATA_FORMAT_NEWEST DATA_FORMAT_OWNERSHIP
 
 /* A broker that founded the controller group, with the directory that it had then. */
 struct data_directory_founder {

@@ -89,6 +89,12 @@ static void send_object(struct io_work *work)
                                              &job->upload->object);
         job->problem = job->trailer == NULL ? "too many aborted transactions" : NULL;
     }
+    const struct archive_object *original = job->upload->original;
+    if (job->problem == NULL && original != NULL &&
+        original->trailer_crc != job->upload->object.trailer_crc) {
+        job->problem = "the object is lost, and this replica would store other bytes: "
+                       "archive_memory_bytes has changed, or the topic was once compacted";
+    }
     if (job->problem != NULL || job->is_cancelled) {
         finish(job, RANGE_UPLOAD_UNREADABLE, job->problem);
         return;
@@ -243,6 +249,11 @@ void range_upload_start(struct partition *partition, struct range_upload *upload
         .capacity_bytes = range_bytes < object_bytes ? (size_t)range_bytes : object_bytes,
         .pause_ns = MEMORY_PAUSE_NS,
     };
+    if (upload->original != NULL) {
+        job->term = upload->original->term;
+        job->nonce = upload->original->nonce;
+        job->capacity_bytes = upload->original->batch_bytes;
+    }
     upload->job = job;
     /* A reader takes whole chunks, so small objects get small ones. */
     size_t chunk_bytes =

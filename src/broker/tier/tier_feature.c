@@ -70,15 +70,13 @@ static void leadership_changed(struct partition *partition, bool has_lost)
 static void retained(struct partition *partition, const struct log_retention *total, int64_t now_ms)
 {
     tier_leader_look(partition, total, now_ms);
-    tier_probe(partition);
+    tier_probe(partition, now_ms);
 }
 
 static uint64_t hold(const struct partition *partition, enum partition_removal removal)
 {
     if (removal == PARTITION_LOCAL_RETENTION) {
-        int64_t list_end = archive_list_end(partition->tier);
-        int64_t probed_offset = tier_of(partition)->probed_offset;
-        return (uint64_t)(list_end < probed_offset ? list_end : probed_offset);
+        return (uint64_t)tier_of(partition)->seen_offset;
     }
     /* An archived record would outlast its tombstone. */
     return removal == PARTITION_COMPACTION && archive_list_count(partition->tier) > 0

@@ -85,9 +85,7 @@ void tier_leader_applied(struct tier_leader *leader, const struct archive_note *
 
 /* ---- Decisions ---- */
 
-/* Returns true while this broker's metadata is older than that of an earlier leader.  Old configs
- * could switch tiering off, or shorten the retention. */
-static bool has_old_configs(const struct partition *partition)
+bool tier_has_old_configs(const struct partition *partition)
 {
     return partition->tier->config_version >
            cluster_tier_config_version(partition->shard->metadata);
@@ -164,7 +162,7 @@ void tier_leader_look(struct partition *partition, const struct log_retention *t
     if (is_tiered && partition->shard->store == NULL) {
         log_obstacle(leader, "upload", "this broker has no archive_url");
     }
-    if (is_tiered && partition->tier != NULL && has_old_configs(partition)) {
+    if (is_tiered && partition->tier != NULL && tier_has_old_configs(partition)) {
         log_obstacle(leader, "retention", "an earlier leader knew newer configs of tiered topics");
     } else if (is_tiered && (partition->tier == NULL || !partition->rules.tier.is_enabled)) {
         reset_list(leader);
@@ -197,13 +195,20 @@ static void tick(struct broker_shard *shard)
 {
     struct tier_shard *tiers = tiers_of(shard);
     uint64_t lag_ns = 0;
+    struct sweep_findings sum = {0};
     list_for_each(&tiers->leaders, node)
     {
         struct tier_leader *leader = container_of(node, struct tier_leader, node);
         uint64_t waited_ns = measure_lag_ns(leader, io_now_ns(shard->loop));
         lag_ns = waited_ns > lag_ns ? waited_ns : lag_ns;
+        sum.unknown += leader->findings.unknown;
+        sum.ahead += leader->findings.ahead;
+        sum.lost += leader->findings.lost;
     }
     counter_set(&shard->stats.tier.upload_lag_ms, lag_ns / NS_PER_MS);
+    counter_set(&shard->stats.tier.unknown_objects, sum.unknown);
+    counter_set(&shard->stats.tier.objects_ahead, sum.ahead);
+    counter_set(&shard->stats.tier.lost_objects, sum.lost);
     tier_sweep_deleted_topics(tiers);
 }
 
@@ -224,7 +229,8 @@ static void stop(struct broker_shard *shard)
 static bool is_idle(const struct broker_shard *shard)
 {
     const struct tier_shard *tiers = shard->tiers;
-    return tiers == NULL || (tiers->running_uploads == 0 && tiers->running_sweep == NULL);
+    return tiers == NULL || (tiers->running_uploads == 0 && tiers->running_repairs == 0 &&
+                             tiers->running_sweep == NULL);
 }
 
 static void release(struct broker_shard *shard)

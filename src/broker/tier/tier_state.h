@@ -16,7 +16,7 @@
 
 struct tier_replica {
     struct tier_leader *leader; /* NULL unless this broker leads */
-    int64_t probed_offset;      /* end of the newest object that this replica has found */
+    int64_t seen_offset;        /* the segments below may go; 0 outside the calls of tier_probe.c */
     bool is_probing;
 };
 
@@ -31,6 +31,13 @@ struct sweep_schedule {
     uint64_t due_ns;
     bool is_soon;   /* due_ns is the end of a grace period, and not of the long pause */
     bool is_untidy; /* the folder may hold objects that no planned sweep deletes */
+};
+
+/* The differences between a partition's folder and its list, in objects. */
+struct sweep_findings {
+    uint64_t unknown; /* in no note: orphans of failed uploads, or of another history */
+    uint64_t ahead;   /* beyond the end of the log, so of another history */
+    uint64_t lost;    /* missing in the archive, and no longer whole in the local log */
 };
 
 /* Lives within one term in which this broker leads the partition. */
@@ -48,8 +55,14 @@ struct tier_leader {
 
     struct list_node sweep_node; /* in tiers->sweep_queue, or in no list */
     struct sweep_schedule sweep;
-    int64_t planned_offset; /* where the list began when the next sweep was planned */
-    int64_t expired_offset; /* the grace period of the objects below is over */
+    int64_t planned_offset;         /* where the list began when the next sweep was planned */
+    int64_t expired_offset;         /* the grace period of the objects below is over */
+    int64_t local_start;            /* when the last sweep became due */
+    struct sweep_findings findings; /* of the last whole sweep */
+    /* From this time on (0: never), a sweep deletes the unknown objects that were stored until
+     * orphans_until_ms by the archive's clock. */
+    uint64_t orphans_due_ns;
+    int64_t orphans_until_ms;
 };
 
 struct tier_shard {
@@ -62,6 +75,7 @@ struct tier_shard {
     struct io_timer upload_timer;
     uint64_t paused_until_ns;
     uint32_t running_uploads;
+    uint32_t running_repairs;
 
     struct list sweep_queue;
     struct tier_sweep *running_sweep;     /* NULL: none */
@@ -70,8 +84,12 @@ struct tier_shard {
     bool are_deleted_topics_queued;
 };
 
-/* Looks for the newest object in the archive, unless this replica has found it. */
-void tier_probe(struct partition *partition);
+/* Begins to drop the segments that are due, as far as the archive has their objects. */
+void tier_probe(struct partition *partition, int64_t now_ms);
+
+/* Returns true while this broker's metadata is older than that of an earlier leader.  Old configs
+ * could switch tiering off, or shorten the retention. */
+bool tier_has_old_configs(const struct partition *partition);
 
 /* tier_upload.c */
 void tier_uploads_init(struct tier_shard *tiers);

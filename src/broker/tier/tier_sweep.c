@@ -2,17 +2,20 @@
  *
  * tier_sweep.c -- lists a folder of the archive, and deletes the objects that can never count.
  *
- * A partition's leader sweeps its folder: objects below the log's start, and orphans of failed
- * uploads and deposed leaders.  The controller leader sweeps the folders of deleted topics.  Both
- * judge by committed state alone, so nothing has to remember an unfinished deletion.
+ * A partition's leader sweeps its folder: objects below the log's start, and unknown ones after
+ * days.  The controller leader sweeps the folders of deleted topics.  Both judge by committed
+ * state, and only while the cluster owns the archive.
  *
  * A shard runs one sweep at a time, with one request at a time.
  */
 #include "base/memory.h"
+#include "base/trace.h"
 #include "broker/controller/controller.h"
+#include "broker/ownership/archive_owner.h"
 #include "broker/tier/tier_state.h"
 #include "cluster/tiering.h"
 
+#include <inttypes.h>
 #include <stdio.h>
 
 /* A PUT may take effect long after it has failed.  So a tidy folder is swept again after this many
@@ -26,42 +29,133 @@ struct tier_sweep {
     struct io_store_page *page; /* NULL before the first */
     uint32_t position;          /* in page */
     struct io_store_request request;
+
+    /* The state of a partition's leader when the sweep began: */
+    uint64_t term;
+    int64_t remote_end; /* the list's records below are in the archive alone */
+    bool deletes_orphans;
+
+    struct sweep_findings findings;
+    uint64_t remote_count;    /* the list's objects that were found, and begin below remote_end */
+    int64_t unknown_until_ms; /* when the newest unknown object was stored */
 };
 
 static void begin_next(struct tier_shard *tiers);
 
 /* ---- The verdict ---- */
 
+/* Returns NULL when the leadership of the sweep has ended. */
 static struct tier_leader *find_leader(const struct tier_sweep *sweep)
 {
     const struct partition *partition = partition_find(sweep->tiers->shard, sweep->raft_group_id);
-    return partition != NULL && tier_of(partition) != NULL ? tier_of(partition)->leader : NULL;
+    bool is_unchanged = partition != NULL && partition_shows_log(partition) &&
+                        partition->tier != NULL && partition->leadership.term == sweep->term;
+    return is_unchanged ? tier_of(partition)->leader : NULL;
 }
 
-/* The verdict holds even if this leader is deposed without knowing.  It has applied all notes of
- * earlier terms, knows those of its own, and leaves the objects of later terms alone. */
-static bool is_left_over(const struct tier_leader *leader, const struct archive_object *object)
+enum verdict { NEEDED, DELETED, UNKNOWN, AHEAD };
+
+static bool is_switched_off(const struct partition *partition)
+{
+    return partition->tier->count == 0 && !partition->rules.tier.is_enabled &&
+           !tier_has_old_configs(partition);
+}
+
+/* Judges an object that is not in the list.  A deletion is right even if this leader is deposed
+ * without knowing.  It has applied all notes of earlier terms, knows those of its own, and leaves
+ * the objects of later terms alone. */
+static enum verdict judge_unlisted(const struct tier_leader *leader,
+                                   const struct archive_object *object)
 {
     const struct partition *partition = leader->partition;
-    bool is_in_grace = object->end_offset > leader->expired_offset &&
-                       object->end_offset <= partition->tier->start_offset;
-    return object->term <= partition->leadership.term &&
-           !archive_list_has(partition->tier, object) && !tier_uploads_have(leader, object) &&
-           !is_in_grace;
+    if ((uint64_t)object->end_offset > log_next_offset(replica_group_log(partition->group))) {
+        return AHEAD;
+    }
+    if (object->term > partition->leadership.term || tier_uploads_have(leader, object)) {
+        return NEEDED;
+    }
+    if (object->end_offset <= partition->tier->start_offset) {
+        return object->end_offset <= leader->expired_offset ? DELETED : NEEDED;
+    }
+    return is_switched_off(partition) ? DELETED : UNKNOWN;
 }
 
-static bool may_delete(const struct tier_sweep *sweep, const char *key)
+/* Returns true when the object is to be deleted, and counts the others. */
+static bool judge(struct tier_sweep *sweep, const struct io_store_entry *entry)
 {
     struct archive_folder folder;
     struct archive_object object;
-    if (!archive_key_parse(key, &folder, &object)) {
+    if (!archive_key_parse(entry->key, &folder, &object)) {
         return false;
     }
     if (sweep->raft_group_id == 0) {
         return cluster_tiered_topic_is_deleted(sweep->tiers->shard->metadata, &folder.topic_id);
     }
     const struct tier_leader *leader = find_leader(sweep);
-    return leader != NULL && leader->partition->tier != NULL && is_left_over(leader, &object);
+    const struct archive_list *list = leader->partition->tier;
+    if (archive_list_has(list, &object)) {
+        const struct archive_object *listed = &archive_list_find(list, object.first_offset)->object;
+        sweep->remote_count += object.first_offset < sweep->remote_end &&
+                               entry->size_bytes == archive_object_bytes(listed);
+        return false;
+    }
+    enum verdict verdict = judge_unlisted(leader, &object);
+    sweep->findings.ahead += verdict == AHEAD;
+    if (verdict != UNKNOWN) {
+        return verdict == DELETED;
+    }
+    if (sweep->deletes_orphans && entry->modified_ms <= leader->orphans_until_ms) {
+        return true;
+    }
+    sweep->findings.unknown++;
+    sweep->unknown_until_ms =
+        entry->modified_ms > sweep->unknown_until_ms ? entry->modified_ms : sweep->unknown_until_ms;
+    return false;
+}
+
+/* ---- The findings ---- */
+
+static uint64_t count_lost(const struct tier_sweep *sweep, const struct archive_list *list)
+{
+    uint64_t count = 0;
+    while (count < list->count && list->entries[count].object.first_offset < sweep->remote_end) {
+        count++;
+    }
+    return count > sweep->remote_count ? count - sweep->remote_count : 0;
+}
+
+/* The retention of unknown objects begins when a leader finds them, because they may be old when a
+ * cluster returns to an older state. */
+static void plan_orphans(struct tier_leader *leader, const struct tier_sweep *sweep)
+{
+    const struct broker_shard *shard = sweep->tiers->shard;
+    if (sweep->findings.unknown == 0 || sweep->findings.ahead > 0) {
+        leader->orphans_due_ns = 0;
+    } else if (leader->orphans_due_ns == 0 || sweep->deletes_orphans) {
+        leader->orphans_due_ns =
+            io_now_ns(shard->loop) + shard->config->archive_orphan_retention_ms * NS_PER_MS;
+        leader->orphans_until_ms = sweep->unknown_until_ms;
+        trace_info("tiered storage: %s has %" PRIu64
+                   " unknown objects, which stay for archive_orphan_retention_ms",
+                   sweep->folder, sweep->findings.unknown);
+    }
+}
+
+static void take_findings(struct tier_leader *leader, struct tier_sweep *sweep)
+{
+    struct sweep_findings *found = &sweep->findings;
+    const struct partition *partition = leader->partition;
+    found->lost = count_lost(sweep, partition->tier);
+    if (found->ahead > leader->findings.ahead || found->lost > leader->findings.lost) {
+        trace_warn("tiered storage: %s differs from partition %s-%" PRIu32 ": %" PRIu64
+                   " objects are lost, and %" PRIu64
+                   " lie beyond the end of the log; see flotilla cluster health",
+                   sweep->folder, partition->spec.topic, partition->spec.partition, found->lost,
+                   found->ahead);
+    }
+    leader->findings = *found;
+    leader->sweep.is_untidy |= found->ahead > 0 || found->lost > 0; /* so that the alarm can end */
+    plan_orphans(leader, sweep);
 }
 
 /* ---- One sweep ---- */
@@ -89,26 +183,26 @@ static void go_on(struct tier_sweep *sweep)
 {
     const struct io_store_page *page = sweep->page;
     while (sweep->position < page->count) {
-        const char *key = page->entries[sweep->position++].key;
-        if (may_delete(sweep, key)) {
-            submit(sweep, IO_STORE_DELETE, key);
+        const struct io_store_entry *entry = &page->entries[sweep->position++];
+        if (judge(sweep, entry)) {
+            submit(sweep, IO_STORE_DELETE, entry->key);
             return;
         }
     }
     if (page->cursor[0] != '\0') {
         submit(sweep, IO_STORE_LIST, sweep->folder);
-    } else {
-        end_sweep(sweep);
+        return;
     }
+    if (sweep->raft_group_id != 0) {
+        take_findings(find_leader(sweep), sweep);
+    }
+    end_sweep(sweep);
 }
 
-static void fail(struct tier_sweep *sweep)
+static void give_up(struct tier_sweep *sweep)
 {
     struct tier_shard *tiers = sweep->tiers;
     struct tier_leader *leader = find_leader(sweep);
-    if (sweep->request.result != IO_STORE_CANCELLED) {
-        tier_log_failure(tiers, "deletion", sweep->folder, sweep->request.error);
-    }
     if (leader != NULL) {
         leader->sweep.is_untidy = true;
     } else if (sweep->raft_group_id == 0) {
@@ -121,7 +215,10 @@ static void answered(struct io_store_request *request)
 {
     struct tier_sweep *sweep = container_of(request, struct tier_sweep, request);
     if (request->result != IO_STORE_OK) {
-        fail(sweep);
+        if (request->result != IO_STORE_CANCELLED) {
+            tier_log_failure(sweep->tiers, "deletion", sweep->folder, request->error);
+        }
+        give_up(sweep);
         return;
     }
     if (request->operation == IO_STORE_LIST) {
@@ -131,7 +228,18 @@ static void answered(struct io_store_request *request)
     } else {
         counter_add(&sweep->tiers->shard->stats.tier.deleted_objects, 1);
     }
-    go_on(sweep);
+    if (archive_ownership_allows_deletion(archive_ownership(sweep->tiers->shard)) &&
+        (sweep->raft_group_id == 0 || find_leader(sweep) != NULL)) {
+        go_on(sweep);
+    } else {
+        give_up(sweep);
+    }
+}
+
+static bool are_orphans_due(const struct tier_leader *leader)
+{
+    return leader->orphans_due_ns != 0 &&
+           io_now_ns(leader->tiers->shard->loop) >= leader->orphans_due_ns;
 }
 
 static void begin_next(struct tier_shard *tiers)
@@ -150,6 +258,10 @@ static void begin_next(struct tier_shard *tiers)
             container_of(list_take_first(&tiers->sweep_queue), struct tier_leader, sweep_node);
         const struct archive_folder folder = partition_tier_folder(leader->partition);
         sweep->raft_group_id = folder.group_id;
+        int64_t list_end = archive_list_end(leader->partition->tier);
+        sweep->term = leader->partition->leadership.term;
+        sweep->remote_end = leader->local_start < list_end ? leader->local_start : list_end;
+        sweep->deletes_orphans = are_orphans_due(leader);
         archive_folder_prefix(sweep->folder, &folder);
     }
     tiers->running_sweep = sweep;
@@ -193,13 +305,21 @@ void tier_sweep_partition(struct tier_leader *leader)
     if (list == NULL || tiers->shard->store == NULL) {
         return;
     }
+    if (archive_ownership_is_lost(archive_ownership(tiers->shard))) {
+        leader->sweep.is_untidy = true;
+        leader->orphans_due_ns = 0;
+        return;
+    }
     if (take_due(&leader->sweep, tiers->shard)) {
+        leader->local_start =
+            (int64_t)log_start_offset(replica_group_log(leader->partition->group));
         leader->expired_offset = leader->planned_offset;
         list_remove(&leader->sweep_node);
         list_append(&tiers->sweep_queue, &leader->sweep_node);
         begin_next(tiers);
     }
-    if (plan(&leader->sweep, tiers->shard, list->start_offset != leader->planned_offset)) {
+    if (plan(&leader->sweep, tiers->shard,
+             list->start_offset != leader->planned_offset || are_orphans_due(leader))) {
         leader->planned_offset = list->start_offset;
     }
 }

@@ -9,6 +9,7 @@
 #include "base/memory.h"
 #include "base/task.h"
 #include "base/trace.h"
+#include "broker/ownership/archive_owner.h"
 #include "broker/state/data_age.h"
 #include "broker/tier/range_upload.h"
 #include "broker/tier/tier_state.h"
@@ -240,7 +241,8 @@ static int64_t next_offset(const struct tier_leader *leader)
 static void begin_next(struct tier_leader *leader)
 {
     int64_t first_offset = next_offset(leader);
-    if (first_offset >= leader->due_offset) {
+    if (first_offset >= leader->due_offset ||
+        archive_ownership_is_lost(archive_ownership(leader->tiers->shard))) {
         return;
     }
     const struct archive_folder folder = partition_tier_folder(leader->partition);

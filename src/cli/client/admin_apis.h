@@ -54,6 +54,7 @@
     X(offset_fetch, OFFSET_FETCH_TYPE, 7) \
     X(produce, PRODUCE_TYPE, 9) \
     X(balance_cluster, BALANCE_CLUSTER_TYPE, 0) \
+    X(claim_archive, CLAIM_ARCHIVE_TYPE, 0) \
     X(drain_broker, DRAIN_BROKER_TYPE, 0) \
     X(recommission_broker, RECOMMISSION_BROKER_TYPE, 0) \
     X(restore_metadata, RESTORE_METADATA_TYPE, 0) \

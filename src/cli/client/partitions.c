@@ -151,6 +151,14 @@ bool partition_list_range(struct admin_client *admin, const struct admin_partiti
            list(admin, &one, (struct search){.time_ms = TIME_OF_END, .offsets = &range->end});
 }
 
+bool partitions_list_local_starts(struct admin_client *admin,
+                                  const struct partition_set *partitions, int64_t **offsets)
+{
+    const struct search search = new_search(admin, partitions, TIME_OF_LOCAL_START);
+    *offsets = search.offsets;
+    return list(admin, partitions, search);
+}
+
 bool partitions_list_stable(struct admin_client *admin, const struct partition_set *partitions,
                             int64_t **offsets)
 {

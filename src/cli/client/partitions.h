@@ -48,6 +48,8 @@ bool partitions_list_ranges(struct admin_client *admin, const struct partition_s
 /* Does the same for one partition, and keeps no memory. */
 bool partition_list_range(struct admin_client *admin, const struct admin_partition *partition,
                           struct offset_range *range);
+bool partitions_list_local_starts(struct admin_client *admin,
+                                  const struct partition_set *partitions, int64_t **offsets);
 /* Lists the last stable offsets, at which readers with read_committed stop. */
 bool partitions_list_stable(struct admin_client *admin, const struct partition_set *partitions,
                             int64_t **offsets);

@@ -58,6 +58,8 @@ const struct tool_command *const command_table[] = {
     &command_backup_verify,
     &command_backup_delete,
     &command_backup_restore,
+    &command_archive_claim,
+    &command_archive_verify,
     &command_raft_status,
     &command_top,
     &command_bench,

@@ -62,6 +62,8 @@ extern const struct tool_command command_backup_list;
 extern const struct tool_command command_backup_verify;
 extern const struct tool_command command_backup_delete;
 extern const struct tool_command command_backup_restore;
+extern const struct tool_command command_archive_claim;
+extern const struct tool_command command_archive_verify;
 extern const struct tool_command command_raft_status;
 extern const struct tool_command command_top;
 extern const struct tool_command command_bench;

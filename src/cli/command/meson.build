@@ -2,6 +2,8 @@ cli_command_sources = files(
   'acl.c',
   'acl_check.c',
   'acl_words.c',
+  'archive_claim.c',
+  'archive_verify.c',
   'backup.c',
   'backup_restore.c',
   'bench.c',

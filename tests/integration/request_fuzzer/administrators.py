@@ -171,6 +171,7 @@ def operator(_known, chance):
     yield Request("alter_backups", {"deleted_name": chance.choice(names) if len(names) > 2 else None})
     yield Request("unregister_broker", {"broker_id": RETIRED}, is_exact=True)  # a removed broker would rightly end
     yield Request("balance_cluster", {"action": chance.randrange(4)})
+    yield Request("claim_archive", {"validate_only": True})
     drained = chance.choice((*BROKERS, RETIRED))
     yield Request("drain_broker", {"broker_id": drained, "is_drained": chance.random() < 0.1})
     yield Request("recommission_broker", {"broker_id": chance.choice((*BROKERS, RETIRED))})

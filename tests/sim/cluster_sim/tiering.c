@@ -7,6 +7,7 @@
 #include "base/map.h"
 #include "base/memory.h"
 #include "broker/broker.h"
+#include "broker/ownership/archive_owner.h"
 #include "broker/partition/partition_tier.h"
 #include "cluster_sim/cluster_sim.h"
 #include "cluster_sim/rest.h"
@@ -18,6 +19,7 @@
 #define TICK_NS (100 * MS)
 #define CALM_DELAY_MAX_NS (10 * MS)
 #define GARBLED_MAX 16
+#define MARKERS_MAX 3
 
 struct garbled_byte {
     char key[IO_STORE_KEY_SIZE];
@@ -30,6 +32,9 @@ struct sim_tiering {
     struct map starts; /* by Raft group id: the highest log start that any replica has applied */
     bool has_deleted;  /* since the last check */
     uint64_t weather_ends_ns;
+    bool swallows;        /* the bucket acknowledges some uploads, and loses them */
+    struct map swallowed; /* by nonce: such objects, until a replica uploads them again */
+    struct map stored;    /* by nonce: all objects that were ever uploaded */
     struct garbled_byte garbled[GARBLED_MAX];
     uint32_t garbled_count;
 };
@@ -43,6 +48,7 @@ void tiering_configure_broker(const struct tier_plan *plan, struct broker_config
         config->archive_url = memory_duplicate_string("s3://world");
         config->archive_memory_bytes = plan->memory_bytes;
         config->archive_delete_delay_ms = plan->delete_delay_ms;
+        config->archive_orphan_retention_ms = 2 * plan->delete_delay_ms;
     }
 }
 
@@ -83,19 +89,26 @@ int64_t tiering_log_start(struct cluster_sim *sim, uint32_t host, uint64_t raft_
     return partition != NULL ? partition->tier->start_offset : 0;
 }
 
-static void check_objects(struct cluster_sim *sim, const struct partition *partition,
-                          int64_t start_offset)
+/* Returns how many of the list's objects the bucket has. */
+static size_t check_objects(struct cluster_sim *sim, const struct partition *partition,
+                            int64_t start_offset)
 {
     const struct archive_folder folder = partition_tier_folder(partition);
+    int64_t local_start = (int64_t)log_start_offset(replica_group_log(partition->group));
+    size_t count = 0;
     for (size_t i = 0; i < partition->tier->count; i++) {
         const struct archive_object *object = &partition->tier->entries[i].object;
         char key[ARCHIVE_KEY_BYTES];
-        if (object->end_offset > start_offset &&
-            sim_bucket_find(sim->world, archive_key(key, &folder, object)) == NULL) {
+        bool is_local = local_start <= object->first_offset || local_start <= start_offset;
+        if (sim_bucket_find(sim->world, archive_key(key, &folder, object)) != NULL) {
+            count++;
+        } else if (object->end_offset > start_offset &&
+                   !(is_local && map_get(&sim->tiering->swallowed, object->nonce) != NULL)) {
             sim_world_fail(sim->world, "object-lost: %s-%u names %s", partition->spec.topic,
                            partition->spec.partition, key);
         }
     }
+    return count;
 }
 
 static bool lasts(const struct cluster_sim *sim, const struct uuid *topic_id)
@@ -129,7 +142,7 @@ static void watch_replicas(struct sim_tiering *tiering, uint32_t host, bool chec
             }
             *start = each->tier->start_offset > *start ? each->tier->start_offset : *start;
             if (checks) {
-                check_objects(tiering->sim, each, *start);
+                (void)check_objects(tiering->sim, each, *start);
             }
         }
     }
@@ -139,8 +152,49 @@ static void bucket_changed(void *context, enum io_store_operation operation,
                            const struct sim_object *object)
 {
     struct sim_tiering *tiering = context;
-    (void)object;
-    tiering->has_deleted = tiering->has_deleted || operation == IO_STORE_DELETE;
+    struct archive_folder folder;
+    struct archive_object named;
+    for (uint32_t i = 0; i < tiering->garbled_count; i++) {
+        if (strcmp(tiering->garbled[i].key, object->key) == 0) {
+            tiering->garbled[i].key[0] = '\0'; /* the damage has gone with the old bytes */
+        }
+    }
+    if (!archive_key_parse(object->key, &folder, &named)) {
+        return;
+    }
+    if (operation == IO_STORE_DELETE) {
+        tiering->has_deleted = true;
+    } else if (map_get(&tiering->stored, named.nonce) != NULL) {
+        (void)map_take(&tiering->swallowed, named.nonce);
+    } else {
+        map_put(&tiering->stored, named.nonce, tiering);
+        if (tiering->swallows && prng_below(&tiering->prng, 4) == 0) {
+            map_put(&tiering->swallowed, named.nonce, tiering);
+            sim_bucket_lose(tiering->sim->world, object->key);
+        }
+    }
+}
+
+static size_t count_markers(struct sim_world *world)
+{
+    size_t count = 0;
+    for (size_t i = 0; i < sim_bucket_count(world); i++) {
+        count += strstr(sim_bucket_at(world, i)->key, "/owner/") != NULL;
+    }
+    return count;
+}
+
+/* No world has a second cluster, so no fault may cost the cluster its archive. */
+static bool all_own_the_archive(struct cluster_sim *sim)
+{
+    for (uint32_t host = 1; host <= sim->swarm.brokers; host++) {
+        struct broker *broker = sim_host_broker(sim->hosts[host]);
+        if (broker != NULL &&
+            archive_ownership_is_lost(archive_reported_ownership(broker_shard_at(broker, 0)))) {
+            return false;
+        }
+    }
+    return true;
 }
 
 bool tiering_is_tidy(struct cluster_sim *sim)
@@ -156,12 +210,13 @@ bool tiering_is_tidy(struct cluster_sim *sim)
             uint32_t host = rest_find_leader(sim, id, &view);
             const struct partition *partition = host != 0 ? replica_at(sim, host, id) : NULL;
             if (partition != NULL && partition->leadership.is_leader) {
-                check_objects(sim, partition, 0);
-                count += partition->tier->count;
+                count += check_objects(sim, partition, partition->tier->start_offset);
             }
         }
     }
-    return count == sim_bucket_count(sim->world) && sim_bucket_pending_changes(sim->world) == 0;
+    size_t markers = count_markers(sim->world);
+    return count + markers == sim_bucket_count(sim->world) && markers <= MARKERS_MAX &&
+           all_own_the_archive(sim) && sim_bucket_pending_changes(sim->world) == 0;
 }
 
 uint64_t tiering_read_bytes(struct cluster_sim *sim)
@@ -231,6 +286,7 @@ static void change_weather(struct sim_tiering *tiering, bool is_rough)
             garble(tiering);
         }
     }
+    tiering->swallows = is_rough && draw(tiering, 4) == 0;
     sim_bucket_set_options(world, &options);
     sim_bucket_set_down(world, is_rough && draw(tiering, 8) == 0);
     tiering->weather_ends_ns = is_rough ? sim_world_now_ns(world) + draw(tiering, 4000) * MS : 0;
@@ -262,6 +318,8 @@ struct sim_tiering *tiering_new(struct cluster_sim *sim)
     tiering->sim = sim;
     prng_init(&tiering->prng, sim->swarm.seed ^ 0x6275636b6574ull);
     map_init(&tiering->starts);
+    map_init(&tiering->swallowed);
+    map_init(&tiering->stored);
     sim_bucket_watch(sim->world, bucket_changed, tiering);
     sim_world_schedule(sim->world, sim_world_now_ns(sim->world) + TICK_NS, tick, tiering);
     return tiering;
@@ -271,6 +329,8 @@ void tiering_free(struct sim_tiering *tiering)
 {
     if (tiering != NULL) {
         map_free_with_values(&tiering->starts);
+        map_free(&tiering->swallowed);
+        map_free(&tiering->stored);
         memory_free(tiering);
     }
 }

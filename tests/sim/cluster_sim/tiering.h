@@ -1,14 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * tiering.h -- gives a world tiered storage: every topic that is not compacted keeps little more
- * than its last segment, and the bucket fails, loses answers, writes late, and cuts or garbles
- * bodies.
+ * than its last segment, and the bucket fails, loses answers and acknowledged uploads, writes late,
+ * and cuts or garbles bodies.
  *
  * The usual clients read these topics.  So their rules demand that each offset is served once, from
  * one of the tiers.  Two rules are checked here:
  *
  * - object-lost: the bucket lacks an object that a Raft log names, and whose records are not
- *   deleted.
+ *   deleted.  For an upload that the bucket has lost: a replica has dropped the records.
  * - object-left: an object that no Raft log names stays, though the faults have ended.
  */
 #ifndef TESTS_SIM_CLUSTER_SIM_TIERING_H

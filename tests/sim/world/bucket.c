@@ -8,6 +8,7 @@
 #include "bucket.h"
 
 #include "base/assert.h"
+#include "base/crc32c.h"
 #include "base/memory.h"
 #include "base/text.h"
 #include "internal.h"
@@ -168,9 +169,10 @@ static void apply_change(void *context)
     const struct sim_object *old = sim_bucket_find(the_world, object->key);
     list_remove(&change->node);
     bucket->change_count--;
+    object->checksum =
+        change->operation == IO_STORE_PUT ? crc32c(0, object->data, object->size_bytes) : 0;
     if (old != NULL && change->operation == IO_STORE_PUT &&
-        (old->size_bytes != object->size_bytes ||
-         memcmp(old->data, object->data, old->size_bytes) != 0)) {
+        (old->size_bytes != object->size_bytes || old->checksum != object->checksum)) {
         sim_world_fail(the_world, "a PUT has changed the content of object %s", object->key);
     }
     if (old != NULL && change->operation == IO_STORE_DELETE && bucket->watch != NULL) {

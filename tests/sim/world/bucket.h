@@ -34,6 +34,7 @@ struct sim_object {
     char key[IO_STORE_KEY_SIZE];
     uint8_t *data; /* a test may damage it */
     size_t size_bytes;
+    uint32_t checksum; /* of the data before any damage */
     int64_t modified_ms;
 };
 

@@ -1,4 +1,4 @@
-foreach name : ['list', 'object']
+foreach name : ['claim', 'list', 'object']
   test('archive_' + name,
     executable('test_archive_' + name, 'test_' + name + '.c', dependencies: [archive_dependency, cmocka_dependency]),
     suite: 'unit')

@@ -41,9 +41,10 @@ static void test_request_table_is_sorted_and_whole(void **state)
             row->class == REQUEST_INTER_BROKER || row->class == REQUEST_CONTROLLER;
         bool is_for_operators =
             row->type == RECOMMISSION_BROKER_TYPE || row->type == DRAIN_BROKER_TYPE ||
-            row->type == BALANCE_CLUSTER_TYPE || row->type == MIRROR_APPEND_TYPE ||
-            row->type == ALTER_BACKUPS_TYPE || row->type == DESCRIBE_BACKUPS_TYPE ||
-            row->type == RESTORE_METADATA_TYPE || row->type == RESTORE_SCHEMAS_TYPE;
+            row->type == CLAIM_ARCHIVE_TYPE || row->type == BALANCE_CLUSTER_TYPE ||
+            row->type == MIRROR_APPEND_TYPE || row->type == ALTER_BACKUPS_TYPE ||
+            row->type == DESCRIBE_BACKUPS_TYPE || row->type == RESTORE_METADATA_TYPE ||
+            row->type == RESTORE_SCHEMAS_TYPE;
         assert_int_equal(is_between_brokers || is_for_operators,
                          row->type >= REQUEST_FIRST_PEER_TYPE);
     }

@@ -7,7 +7,10 @@
 
 #include "base/memory.h"
 #include "broker/controller/controller.h"
+#include "broker/ownership/archive_owner.h"
 #include "broker/partition/attachment.h"
+#include "broker/partition/partition_hold.h"
+#include "broker/partition/partition_retention.h"
 #include "broker/state/data_age.h"
 #include "broker/tier/range_upload.h"
 #include "broker/tier/tier_leader.h"
@@ -15,6 +18,7 @@
 
 #define TERM 5
 #define GRACE_MS 1000
+#define ORPHAN_MS 1000000000
 #define OBJECT_OFFSETS 10
 #define EVENTS_MAX 16
 
@@ -36,6 +40,9 @@ static struct world {
     struct archive_object objects[EVENTS_MAX]; /* of the uploads */
     size_t upload_count;
     struct io_store_request *request;
+    int64_t modified_ms; /* of a listed object */
+    enum archive_ownership ownership;
+    uint64_t dropped_end; /* of the segments that retention was allowed to drop */
 } world;
 
 /* ---- The surroundings ---- */
@@ -85,6 +92,32 @@ uint32_t shard_id(const struct shard *shard)
 int64_t data_age_time_ms(struct broker_shard *shard)
 {
     return 1;
+}
+
+int64_t data_age_deletion_time_ms(struct broker_shard *shard)
+{
+    return 1;
+}
+
+enum archive_ownership archive_ownership(const struct broker_shard *shard)
+{
+    return world.ownership;
+}
+
+bool partition_shows_log(const struct partition *partition)
+{
+    return true;
+}
+
+struct log_retention partition_retention(const struct partition *partition,
+                                         enum partition_removal removal)
+{
+    return (struct log_retention){0};
+}
+
+void partition_drop_segments(struct partition *partition, int64_t now_ms)
+{
+    world.dropped_end = tier_feature.hold(partition, PARTITION_LOCAL_RETENTION);
 }
 
 bool controller_is_leader(const struct broker_shard *shard)
@@ -274,6 +307,7 @@ static bool sweep_deletes_key(const char *key)
             request->page =
                 memory_allocate_zeroed(sizeof *request->page + sizeof request->page->entries[0]);
             request->page->count = 1;
+            request->page->entries[0].modified_ms = world.modified_ms;
             (void)snprintf(request->page->entries[0].key, IO_STORE_KEY_SIZE, "%s", key);
         }
         has_deleted = has_deleted || request->operation == IO_STORE_DELETE;
@@ -293,10 +327,29 @@ static bool sweep_deletes(const struct archive_object *object)
 static bool next_sweep_deletes(const struct archive_object *object)
 {
     look();
-    (void)sweep_deletes_key("");
+    if (world.request != NULL && sweep_deletes(object)) {
+        return true;
+    }
     world.now_ns += 100 * NS_PER_MS * GRACE_MS;
     look();
     return sweep_deletes(object);
+}
+
+static bool is_swept_after_days(const struct archive_object *object)
+{
+    assert_false(next_sweep_deletes(object));
+    assert_false(next_sweep_deletes(object));
+    world.now_ns += ORPHAN_MS * NS_PER_MS;
+    return next_sweep_deletes(object);
+}
+
+static void answer_probe(enum io_store_result result)
+{
+    struct io_store_request *request = world.request;
+    world.request = NULL;
+    request->result = result;
+    request->object_bytes = archive_object_bytes(&world.objects[0]);
+    request->done(request);
 }
 
 static int set_up(void **state)
@@ -305,7 +358,8 @@ static int set_up(void **state)
     static const struct partition_feature *const features[] = {&tier_feature, NULL};
     static const struct broker_hooks hooks = {.partition_features = features};
     world = (struct world){
-        .config = {.archive_delete_delay_ms = GRACE_MS},
+        .config = {.archive_delete_delay_ms = GRACE_MS, .archive_orphan_retention_ms = ORPHAN_MS},
+        .ownership = ARCHIVE_OWNED,
         .shard = {.config = &world.config,
                   .hooks = &hooks,
                   .metadata = fixture_cluster(1, NULL),
@@ -378,7 +432,7 @@ static void a_failed_upload_is_repeated_with_all_later_ones(void **state)
     run_timer();
     assert_int_equal(world.note_count, world.applied_count);
     assert_int_equal(world.uploads[3]->first_offset, 10);
-    assert_true(next_sweep_deletes(&world.objects[2]));
+    assert_true(is_swept_after_days(&world.objects[2]));
 }
 
 static void uploads_end_at_the_last_stable_offset(void **state)
@@ -407,10 +461,30 @@ static void replicas_keep_all_that_is_not_archived(void **state)
     assert_int_equal(tier_feature.hold(&world.partition, PARTITION_LOCAL_RETENTION), 0);
     archive_up_to(20);
     assert_int_equal(tier_feature.hold(&world.partition, PARTITION_LOCAL_RETENTION), 0);
-    tier_of(&world.partition)->probed_offset = 20;
-    assert_int_equal(tier_feature.hold(&world.partition, PARTITION_LOCAL_RETENTION), 20);
+    world.closed_end = 30;
+    tier_probe(&world.partition, 1);
+    answer_probe(IO_STORE_OK);
+    assert_int_equal(world.dropped_end, 10);
+    answer_probe(IO_STORE_OK);
+    assert_int_equal(world.dropped_end, 20);
+    assert_null(world.request);
+    assert_int_equal(tier_feature.hold(&world.partition, PARTITION_LOCAL_RETENTION), 0);
     switch_off(); /* or this broker has old metadata */
     assert_true(partition_is_tiered(&world.partition));
+}
+
+static void a_missing_object_is_uploaded_again_and_keeps_its_segments(void **state)
+{
+    (void)state;
+    archive_up_to(30);
+    tier_probe(&world.partition, 1);
+    answer_probe(IO_STORE_OK);
+    answer_probe(IO_STORE_MISSING);
+    assert_int_equal(world.upload_count, 4);
+    assert_int_equal(world.uploads[3]->original->nonce, world.objects[1].nonce);
+    end_upload(3, RANGE_UPLOAD_OK);
+    answer_probe(IO_STORE_OK);
+    assert_int_equal(world.dropped_end, 10);
 }
 
 static void retention_moves_the_start_and_spares_kept_offsets(void **state)
@@ -476,15 +550,48 @@ static void a_sweep_spares_all_that_counts_or_still_may(void **state)
     world.closed_end = 20;
     look();
     end_reading(1);
-    assert_false(next_sweep_deletes(&world.objects[0]));
-    assert_false(next_sweep_deletes(&world.objects[1]));
+    assert_false(is_swept_after_days(&world.objects[0]));
+    assert_false(is_swept_after_days(&world.objects[1]));
     end_upload(1, RANGE_UPLOAD_OK);
-    assert_false(next_sweep_deletes(&world.objects[1]));
+    assert_false(is_swept_after_days(&world.objects[1]));
     struct archive_object other = {
         .first_offset = 20, .end_offset = 30, .term = TERM + 1, .nonce = 99};
-    assert_false(next_sweep_deletes(&other));
+    assert_false(is_swept_after_days(&other));
     other.term = TERM - 1;
-    assert_true(next_sweep_deletes(&other));
+    assert_true(is_swept_after_days(&other));
+}
+
+static void each_unknown_object_gets_the_whole_retention(void **state)
+{
+    (void)state;
+    archive_up_to(10);
+    assert_false(next_sweep_deletes(&(struct archive_object){.end_offset = 10, .nonce = 98}));
+    world.now_ns += ORPHAN_MS * NS_PER_MS;
+    world.modified_ms++;
+    assert_true(is_swept_after_days(&(struct archive_object){.end_offset = 10, .nonce = 99}));
+}
+
+static void an_object_beyond_the_end_of_the_log_stays(void **state)
+{
+    (void)state;
+    archive_up_to(10);
+    assert_false(is_swept_after_days(&(struct archive_object){.end_offset = 1001}));
+    tier_service.tick(&world.shard);
+    assert_int_equal(counter_read(&world.shard.stats.tier.objects_ahead), 1);
+}
+
+static void only_a_proven_owner_deletes(void **state)
+{
+    (void)state;
+    archive_up_to(20);
+    archive_list_move_start(world.partition.tier, 10);
+    tier_probe(&world.partition, 1);
+    world.ownership = ARCHIVE_UNPROVEN;
+    answer_probe(IO_STORE_OK);
+    assert_int_equal(world.dropped_end, 0);
+    assert_false(is_swept_after_days(&world.objects[0]));
+    world.ownership = ARCHIVE_OWNED;
+    assert_true(next_sweep_deletes(&world.objects[0]));
 }
 
 static void a_deleted_object_gets_a_whole_grace_period(void **state)
@@ -563,11 +670,15 @@ int main(void)
         TEST(uploads_end_at_the_last_stable_offset),
         TEST(the_list_begins_behind_a_deletion_that_is_not_committed_yet),
         TEST(replicas_keep_all_that_is_not_archived),
+        TEST(a_missing_object_is_uploaded_again_and_keeps_its_segments),
         TEST(retention_moves_the_start_and_spares_kept_offsets),
         TEST(a_gap_behind_the_list_ends_it),
         TEST(old_configs_delete_nothing),
         TEST(switching_on_again_waits_for_the_empty_list),
         TEST(a_sweep_spares_all_that_counts_or_still_may),
+        TEST(each_unknown_object_gets_the_whole_retention),
+        TEST(an_object_beyond_the_end_of_the_log_stays),
+        TEST(only_a_proven_owner_deletes),
         TEST(a_deleted_object_gets_a_whole_grace_period),
         TEST(the_controller_sweeps_only_topics_that_it_has_deleted),
         TEST(an_older_level_stores_nothing_of_tiered_storage),

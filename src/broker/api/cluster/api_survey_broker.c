@@ -10,6 +10,7 @@
 #include "broker/connection/admission.h"
 #include "broker/disk/disk_probe.h"
 #include "broker/disk/disk_space.h"
+#include "broker/ownership/archive_owner.h"
 #include "broker/partition/partition.h"
 #include "broker/peer/certificate_watch.h"
 #include "broker/peer/live_brokers.h"
@@ -57,6 +58,7 @@ static void gathered(struct scatter *scatter)
         .backup_bytes = newest->bytes,
         .backup_has_failed = backups.failure[0] != '\0',
         .backup_is_overdue = backups.is_overdue,
+        .archive_ownership = (int8_t)archive_reported_ownership(request->shard),
         .disk_reserve_bytes = (int64_t)request->shard->config->disk_reserve_bytes,
         .fitness = (int8_t)broker_fitness(request->shard, request->shard->broker_id),
         .flush_ms = disk_probe_flush_ms(request->shard->broker),

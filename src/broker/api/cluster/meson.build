@@ -5,6 +5,7 @@ broker_sources += files(
   'api_balance_cluster.c',
   'api_describe_cluster.c',
   'api_describe_quorum.c',
+  'api_claim_archive.c',
   'api_drain_broker.c',
   'api_find_founders.c',
   'api_forward.c',

@@ -1,0 +1,169 @@
+"""Nothing is deleted on a guess: copies of a cluster, a cluster that returns to an older state, and archives that lose objects."""
+import json
+import shutil
+
+import pytest
+
+from cluster import wait_for
+from levels import upgrade
+from test_tier_uploads import TOPIC, Tiered
+
+KEEPS_SEGMENTS = {"local.retention.ms": -2}
+LISTINGS = 'flotilla_archive_requests_total{operation="list"}'
+
+
+@pytest.fixture
+def make_tiered(make_cluster, tmp_path):
+    return lambda **options: Tiered(make_cluster, tmp_path / "archive", **options)
+
+
+def wait_for_problems(tiered, *codes):
+    def problems():
+        return {problem["code"] for problem in tiered.cluster.brokers[1].status("/v1/health")["problems"]} - {"disk_low"}
+    wait_for(lambda: problems() == set(codes), f"health names {codes}")
+
+
+def outlast_grace_periods(tiered):
+    """Waits until a broker has listed the archive a dozen times."""
+    broker = tiered.cluster.brokers[1]
+    before = broker.metric(LISTINGS)
+    wait_for(lambda: broker.metric(LISTINGS) >= before + 12, "further listings")
+
+
+def markers(tiered):
+    return sorted(tiered.archive.glob("*/owner/*/[0-9]*"))
+
+
+def claim(tiered):
+    assert tiered.cluster.tool("archive", "claim", check=False).returncode == 1
+    assert json.loads(tiered.cluster.tool("archive", "claim", "--yes", "-o", "json").stdout) == {"outcome": "claimed"}
+
+
+def exchange(tiered, spare):
+    """Starts the broker with the spare data directory, which is at first a copy. The present one becomes the spare."""
+    directory = tiered.cluster.brokers[1].directory
+    assert not tiered.cluster.stop_all()
+    if spare.exists():
+        present = shutil.move(directory, spare.with_name("present"))
+        shutil.move(spare, directory)
+        shutil.move(present, spare)
+    else:
+        shutil.copytree(directory, spare)
+    tiered.cluster.start()
+
+
+def go_back_in_time(tiered, spare):
+    """Returns the objects of the later state."""
+    tiered.produce(5)
+    tiered.wait_for_empty_disks()
+    exchange(tiered, spare)
+    copied = markers(tiered)
+    tiered.produce(20)
+    tiered.wait_for_empty_disks()
+    wait_for(lambda: not copied or not copied[-1].exists(), "the claim is renewed")
+    exchange(tiered, spare)
+    return tiered.objects()
+
+
+def lose_archive(tiered):
+    assert not tiered.cluster.stop_all()
+    shutil.rmtree(tiered.archive)
+    (tiered.archive / ".flotilla-archive").mkdir(parents=True)
+    tiered.cluster.start()
+
+
+def test_a_copy_deletes_nothing(make_tiered, tmp_path):
+    tiered = make_tiered().create()
+    objects = go_back_in_time(tiered, tmp_path / "spare")
+    wait_for_problems(tiered, "archive_fenced")
+    assert tiered.total("flotilla_archive_not_owned") == 1
+    tiered.delete_before(-1)
+    outlast_grace_periods(tiered)
+    tiered.cluster.tool("topic", "delete", TOPIC)
+    outlast_grace_periods(tiered)
+    assert tiered.objects() == objects
+
+    exchange(tiered, tmp_path / "spare")
+    assert "already" in tiered.cluster.tool("archive", "claim").stdout
+    tiered.assert_serves(0)
+
+
+def test_a_claim_fences_the_previous_owner_and_spares_its_records(make_tiered, tmp_path):
+    tiered = make_tiered().create()
+    objects = go_back_in_time(tiered, tmp_path / "spare")
+    claim(tiered)
+    wait_for_problems(tiered, "archive_ahead")
+    outlast_grace_periods(tiered)
+    assert tiered.objects() == objects
+
+    exchange(tiered, tmp_path / "spare")
+    wait_for_problems(tiered, "archive_fenced")
+    tiered.produce(5)
+    outlast_grace_periods(tiered)
+    assert tiered.objects() == objects
+    claim(tiered)
+    tiered.wait_for_empty_disks()
+    tiered.assert_serves(0)
+    wait_for_problems(tiered)
+
+
+def test_a_copy_below_level_9_spares_later_records(make_tiered, tmp_path):
+    tiered = make_tiered(founding_level=8).create()
+    objects = go_back_in_time(tiered, tmp_path / "spare")
+    wait_for_problems(tiered, "archive_ahead")
+    assert tiered.objects() == objects
+    assert "feature level 9" in tiered.cluster.tool("archive", "claim", "--yes", check=False).stderr
+    assert not markers(tiered)
+    upgrade(tiered.cluster)
+    wait_for(lambda: markers(tiered), "the first claim")
+
+
+def test_replicas_fill_a_new_archive_before_they_drop_segments(make_tiered):
+    tiered = make_tiered(size=3).create(KEEPS_SEGMENTS)
+    tiered.produce(31)
+    wait_for(lambda: tiered.covers(0, 300) and len(markers(tiered)) > 1, "the uploads and the claim")
+    lose_archive(tiered)
+    tiered.alter({"local.retention.ms": 1})
+    wait_for_problems(tiered, "archive_replaced")
+    outlast_grace_periods(tiered)
+    assert set(tiered.local_starts().values()) == {0}
+    assert not tiered.objects()
+
+    claim(tiered)
+    tiered.wait_for_empty_disks()
+    assert tiered.total("flotilla_tier_repaired_objects_total") > 0
+    tiered.assert_serves(0)
+    wait_for_problems(tiered)
+
+
+def test_every_object_of_a_segment_is_checked(make_tiered):
+    tiered = make_tiered().create({**KEEPS_SEGMENTS, "segment.bytes": 70000})
+    tiered.produce(70)
+    wait_for(lambda: len(tiered.objects()) >= 4, "the segment's objects")
+    contents = {each.path: each.path.read_bytes() for each in tiered.objects()[1:3]}
+    lost, cut = contents
+    lost.unlink()
+    cut.write_bytes(contents[cut][:-1])
+    tiered.alter({"local.retention.ms": 1})
+    tiered.wait_for_empty_disks()
+    assert {path: path.read_bytes() for path in contents} == contents
+
+
+def test_health_and_verify_name_a_lost_object(make_tiered):
+    tiered = make_tiered().create()
+    tiered.produce(40)
+    tiered.wait_for_empty_disks()
+
+    def verify(*options):
+        result = tiered.cluster.tool("archive", "verify", "-o", "json", *options, check=False)
+        counts = json.loads(result.stdout)
+        return result.returncode, counts["partitions"], counts["failed_partitions"], counts["records"]
+    assert verify() == (0, 1, 0, tiered.end)
+    lost = tiered.objects()[1]
+    lost.path.unlink()
+    tiered.cluster.kill_and_restart()
+    wait_for_problems(tiered, "remote_records_lost")
+    assert verify(TOPIC, "--timeout-ms", 2000) == (1, 1, 1, lost.first)
+    tiered.delete_before(lost.end)
+    wait_for_problems(tiered)
+    assert verify() == (0, 1, 0, tiered.end - lost.end)
