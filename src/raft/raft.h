@@ -247,7 +247,9 @@ void raft_receive(struct raft *raft, const struct raft_message *message, uint64_
 enum raft_result raft_propose(struct raft *raft, uint64_t span_indexes, uint64_t bytes,
                               struct raft_entry *entry);
 
-/* Appends one CONTROL entry, which covers one index, in the same way. */
+/* Appends one CONTROL entry, which covers one index, in the same way.  It may exceed
+ * uncommitted_bytes_max by a sixteenth, because the data may wait for the disk space that it frees.
+ */
 enum raft_result raft_propose_control(struct raft *raft, uint64_t bytes, struct raft_entry *entry);
 
 /* Proposes a membership that differs from the current one by one voter or learner added, removed or

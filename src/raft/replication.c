@@ -90,8 +90,9 @@ static enum raft_result propose(struct raft *raft, enum raft_entry_kind kind, ui
     if (raft->transfer_target != 0) {
         return RAFT_BUSY;
     }
-    bool is_room = bytes <= raft->options.uncommitted_bytes_max &&
-                   raft->backlog_bytes <= raft->options.uncommitted_bytes_max - bytes;
+    uint64_t bytes_max = raft->options.uncommitted_bytes_max;
+    bytes_max += kind == RAFT_ENTRY_CONTROL ? bytes_max / 16 : 0;
+    bool is_room = bytes <= bytes_max && raft->backlog_bytes <= bytes_max - bytes;
     if (!is_room && raft->backlog_bytes > 0) {
         return RAFT_FULL; /* an entry larger than the limit is accepted if it is alone */
     }

@@ -129,7 +129,8 @@ static bool is_refused(const struct replica_send *sending, const struct log_entr
 {
     return sending->peer->window_bytes == 0 && sending->peer->stream != NULL &&
            !back_pressure_spares_group(sending->group) && first->kind == LOG_ENTRY_BATCH &&
-           !back_pressure_spares_batch(&first->payload);
+           !back_pressure_spares_batch(&first->payload) &&
+           !back_pressure_holds_up_control(sending->group, sending->send.index);
 }
 
 static void read_done(struct log_read *read, int result, const struct log_entry *entries,

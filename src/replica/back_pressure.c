@@ -80,6 +80,22 @@ bool back_pressure_refuses_data(const struct replica_manager *manager)
     return manager->refuses_data || has_reached(manager, 100);
 }
 
+bool back_pressure_holds_up_control(const struct replica_group *group, uint64_t index)
+{
+    const struct log *log = group->log;
+    return index >= raft_commit_index(group->raft) && index < log_last_index(log) &&
+           log_last_index(log) - index > log_next_offset(log) - log_offset_after(log, index);
+}
+
+bool back_pressure_take_reserve(struct replica_manager *manager, uint64_t bytes)
+{
+    if (bytes > manager->reserve_bytes || has_reached(manager, 100)) {
+        return false;
+    }
+    manager->reserve_bytes -= bytes;
+    return true;
+}
+
 bool back_pressure_spares_group(const struct replica_group *group)
 {
     return group->id == REPLICA_CONTROLLER_GROUP_ID || group->applier->is_essential;

@@ -26,6 +26,13 @@ bool back_pressure_admits_proposal(struct replica_group *group);
 /* Returns true while followers take no data, for lack of memory or disk space. */
 bool back_pressure_refuses_data(const struct replica_manager *manager);
 
+/* Returns true when the batches after this index are uncommitted, and a control entry waits behind
+ * them.  The entry may free the full disks, and cannot commit unless a full follower takes them.
+ */
+bool back_pressure_holds_up_control(const struct replica_group *group, uint64_t index);
+/* Returns true when a follower with a full disk has taken the bytes from its reserve. */
+bool back_pressure_take_reserve(struct replica_manager *manager, uint64_t bytes);
+
 /* Returns true for a group whose data is small, and needed by everything else. */
 bool back_pressure_spares_group(const struct replica_group *group);
 /* Returns true for a transaction marker, for which retention waits. */

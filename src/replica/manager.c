@@ -165,6 +165,11 @@ void replica_manager_refuse_data(struct replica_manager *manager, bool refuses)
     log_stream_spare_disk(manager->stream, refuses);
 }
 
+void replica_manager_allow_reserve(struct replica_manager *manager, uint64_t bytes)
+{
+    manager->reserve_bytes = bytes;
+}
+
 void replica_manager_defer_campaigns(struct replica_manager *manager, bool defers)
 {
     manager->defers_campaigns = defers;

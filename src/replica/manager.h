@@ -130,6 +130,7 @@ struct replica_manager {
     struct replica_scrubber scrubber;
     struct map quarantine_failed; /* ids of groups whose quarantine failed */
     bool refuses_data;            /* see replica_manager_refuse_data() */
+    uint64_t reserve_bytes;       /* see replica_manager_allow_reserve() */
     bool defers_campaigns;
     bool has_disk_failed;
     uint64_t next_transfer_id;

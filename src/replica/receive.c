@@ -14,18 +14,20 @@
  * and waits until the broker tells it a window again. */
 static bool refuses(const struct replica_group *group, const struct raft_message *message)
 {
-    const struct replica_manager *manager = group->manager;
+    struct replica_manager *manager = group->manager;
     if (message->kind != RAFT_MESSAGE_APPEND || !back_pressure_refuses_data(manager) ||
         back_pressure_spares_group(group)) {
         return false;
     }
+    uint64_t bytes = 0;
     for (uint32_t i = 0; i < message->entry_count; i++) {
         if (message->entries[i].kind == RAFT_ENTRY_DATA &&
             !back_pressure_spares_batch(&manager->reader.payloads[i])) {
-            return true;
+            bytes += manager->reader.payloads[i].length_bytes;
         }
     }
-    return false;
+    return bytes > 0 &&
+           (message->index < message->commit || !back_pressure_take_reserve(manager, bytes));
 }
 
 static void deliver(struct replica_manager *manager, uint32_t from, struct replica_frame_item *item)

@@ -131,6 +131,9 @@ void replica_manager_scan(struct replica_manager *manager,
  * is exempt, and so are essential appliers, transaction markers and the writes of consensus itself.
  */
 void replica_manager_refuse_data(struct replica_manager *manager, bool refuses);
+/* Lets these followers still take so many bytes of uncommitted batches, until the next call.  A
+ * leader that knows their refusal sends only those that stand before a control entry. */
+void replica_manager_allow_reserve(struct replica_manager *manager, uint64_t bytes);
 
 /* While set, the replicas here campaign one election timeout later, so that others win if they can.
  */

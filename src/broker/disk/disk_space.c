@@ -10,6 +10,7 @@
 #include "base/memory.h"
 #include "base/trace.h"
 #include "broker/state/ballast.h"
+#include "broker/state/broker_process.h"
 #include "broker/state/broker_shard.h"
 
 #include <errno.h>
@@ -109,6 +110,18 @@ static bool is_short(const struct disk_space *looked)
     return looked->measured.free_bytes <= reserve || looked->measured.free_files <= FILES_MIN;
 }
 
+/* Returns the shard's part of the upper half of the reserve.  Leaders of older builds do not hold
+ * back their data, and would use it up. */
+static uint64_t usable_reserve_bytes(const struct disk_space *looked)
+{
+    const struct broker_shard *shard = looked->shard;
+    if (shard->data_format < DATA_FORMAT_BALANCE || looked->measured.free_files <= FILES_MIN / 2) {
+        return 0;
+    }
+    return less(looked->measured.free_bytes, shard->config->disk_reserve_bytes / 2) /
+           shard->broker->shard_count;
+}
+
 static void looked_at(struct io_work *work)
 {
     struct disk_space *looked = container_of(work, struct disk_space, work);
@@ -120,6 +133,7 @@ static void looked_at(struct io_work *work)
         return;
     }
     looked->known = looked->measured;
+    replica_manager_allow_reserve(shard->replicas, usable_reserve_bytes(looked));
     if (is_short(looked) != shard->is_short_of_space) {
         set_short(shard, !shard->is_short_of_space, &looked->measured);
     }

@@ -309,6 +309,12 @@ void replica_group_quarantine(struct replica_manager *manager, uint64_t raft_gro
     replica_group_stop(manager, raft_group_id, false, done, context);
 }
 
+void replica_manager_allow_reserve(struct replica_manager *manager, uint64_t bytes)
+{
+    (void)manager;
+    (void)bytes;
+}
+
 void replica_manager_refuse_data(struct replica_manager *manager, bool refuses)
 {
     (void)manager;
