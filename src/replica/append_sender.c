@@ -125,12 +125,29 @@ static void read_failed(struct replica_group *group, const struct raft_send *sen
     report_nothing(group, send); /* the core sends again after the next heartbeats */
 }
 
+/* Returns true when a full peer gets this send.  A send that the peer has dropped waits like a
+ * refused one, and the group keeps its turn meanwhile. */
+static bool take_reserve_turn(const struct replica_send *sending)
+{
+    const struct replica_group *group = sending->group;
+    struct reserve_turn *turn = &sending->peer->reserve_turn;
+    uint64_t now_ns = io_now_ns(group->manager->loop);
+    uint64_t pause_ns = turn->raft_group_id != group->id     ? 2 * REFUSAL_NS
+                        : sending->send.index <= turn->index ? REFUSAL_NS / 2
+                                                             : 0;
+    if (!back_pressure_holds_up_control(group, sending->send.index) ||
+        (turn->raft_group_id != 0 && now_ns < turn->sent_ns + pause_ns)) {
+        return false;
+    }
+    *turn = (struct reserve_turn){group->id, sending->send.index, now_ns};
+    return true;
+}
+
 static bool is_refused(const struct replica_send *sending, const struct log_entry *first)
 {
     return sending->peer->window_bytes == 0 && sending->peer->stream != NULL &&
            !back_pressure_spares_group(sending->group) && first->kind == LOG_ENTRY_BATCH &&
-           !back_pressure_spares_batch(&first->payload) &&
-           !back_pressure_holds_up_control(sending->group, sending->send.index);
+           !back_pressure_spares_batch(&first->payload);
 }
 
 static void read_done(struct log_read *read, int result, const struct log_entry *entries,
@@ -148,7 +165,7 @@ static void read_done(struct log_read *read, int result, const struct log_entry 
             result == 0 && count > 0 && entries[0].first_index != sending->send.index + 1;
         if (result < 0 || is_misplaced) {
             read_failed(group, &sending->send, is_misplaced ? -EBADMSG : result);
-        } else if (count > 0 && is_refused(sending, &entries[0])) {
+        } else if (count > 0 && is_refused(sending, &entries[0]) && !take_reserve_turn(sending)) {
             list_append(&sending->peer->waiting_sends[REPLICA_SEND_REFUSED], &sending->node);
         } else {
             send_entries(sending, entries, count);

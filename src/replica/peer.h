@@ -33,6 +33,14 @@ enum replica_send_kind {
     REPLICA_SEND_KINDS
 };
 
+/* The group that may use the disk reserve of a full peer.  Several groups at once would use it up
+ * before any of them has freed a byte. */
+struct reserve_turn {
+    uint64_t raft_group_id;
+    uint64_t index; /* of the last send */
+    uint64_t sent_ns;
+};
+
 struct replica_peer {
     uint32_t broker_id;
     struct io_stream *stream; /* NULL: not connected */
@@ -42,14 +50,15 @@ struct replica_peer {
     struct list waiting_sends[REPLICA_SEND_KINDS]; /* of struct replica_send */
     uint64_t backlog_due_ns; /* from then on, a waiting send of backlog goes before new entries */
     uint64_t refusal_end_ns; /* when the refused sends return to their groups */
-    uint64_t window_bytes;   /* see replica_peer_set_window() */
-    uint64_t inflight_bytes; /* of all groups (send_window.h) */
-    uint64_t reading_bytes;  /* the most that running reads will add to them */
-    uint64_t use_end_ticks;  /* until then a group here may count on the peer */
-    uint64_t busy_end_ticks; /* see replica_peer_is_busy() */
-    uint64_t payload_ticks;  /* time of its last append */
-    uint32_t shard_count;    /* of its broker; 0: it has sent no frame */
-    uint32_t shard_stride;   /* see replica_shard_stride() */
+    struct reserve_turn reserve_turn;
+    uint64_t window_bytes;       /* see replica_peer_set_window() */
+    uint64_t inflight_bytes;     /* of all groups (send_window.h) */
+    uint64_t reading_bytes;      /* the most that running reads will add to them */
+    uint64_t use_end_ticks;      /* until then a group here may count on the peer */
+    uint64_t busy_end_ticks;     /* see replica_peer_is_busy() */
+    uint64_t payload_ticks;      /* time of its last append */
+    uint32_t shard_count;        /* of its broker; 0: it has sent no frame */
+    uint32_t shard_stride;       /* see replica_shard_stride() */
     struct shard_watch *watches; /* for each shard that can share groups (heartbeats.c) */
 };
 
