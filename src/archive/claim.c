@@ -66,6 +66,9 @@ enum archive_ownership archive_markers_judge(const struct archive_markers *marke
                                              const struct archive_claimed_record *claim)
 {
     const struct archive_marker newest = markers->newest;
+    if (claim->epoch == 0) {
+        return newest.epoch == 0 ? ARCHIVE_UNCLAIMED : ARCHIVE_FENCED;
+    }
     if (newest.epoch < claim->epoch && claim->previous_token == 0) {
         return ARCHIVE_UNPROVEN;
     }

@@ -52,6 +52,19 @@ static size_t place_of(const struct archive_list *list, int64_t offset)
     return low;
 }
 
+/* The new object must have all records of the old one that are not deleted. */
+static void replace(struct archive_list *list, const struct archive_object *object)
+{
+    size_t place = place_of(list, object->end_offset - 1);
+    struct archive_object *old = place < list->count ? &list->entries[place].object : NULL;
+    if (old != NULL && object->end_offset == old->end_offset &&
+        (place == 0 ? object->first_offset <= list->start_offset
+                    : object->first_offset == old->first_offset)) {
+        list->bytes = list->bytes - archive_object_bytes(old) + archive_object_bytes(object);
+        *old = *object;
+    }
+}
+
 static void drop_first(struct archive_list *list, size_t count)
 {
     for (size_t i = 0; i < count; i++) {
@@ -81,6 +94,8 @@ void archive_list_apply(struct archive_list **list, const struct archive_note *n
     }
     if (note->kind == ARCHIVE_NOTE_OBJECT) {
         (void)add(*list, &note->entry);
+    } else if (note->kind == ARCHIVE_NOTE_REPLACEMENT) {
+        replace(*list, &note->entry.object);
     } else {
         drop_first(*list, (*list)->count);
         archive_list_move_start(*list, note->start_offset);
@@ -125,7 +140,7 @@ void archive_note_encode(const struct archive_note *note, struct wire_writer *wr
 {
     wire_write_int8(writer, (int8_t)note->kind);
     wire_write_int64(writer, (int64_t)note->config_version);
-    if (note->kind == ARCHIVE_NOTE_OBJECT) {
+    if (note->kind != ARCHIVE_NOTE_RESET) {
         write_entry(&note->entry, writer);
     } else {
         wire_write_int64(writer, note->start_offset);
@@ -137,12 +152,12 @@ bool archive_note_decode(struct archive_note *note, const uint8_t *data, size_t 
     struct wire_cursor cursor;
     wire_cursor_init(&cursor, data, length, NULL);
     int8_t kind = wire_read_int8(&cursor);
-    if (kind != ARCHIVE_NOTE_RESET && kind != ARCHIVE_NOTE_OBJECT) {
+    if (kind < ARCHIVE_NOTE_RESET || kind > ARCHIVE_NOTE_REPLACEMENT) {
         return false;
     }
     *note = (struct archive_note){.kind = (enum archive_note_kind)kind,
                                   .config_version = (uint64_t)read_natural(&cursor)};
-    if (kind == ARCHIVE_NOTE_OBJECT) {
+    if (kind != ARCHIVE_NOTE_RESET) {
         note->entry = read_entry(&cursor);
     } else {
         note->start_offset = read_natural(&cursor);

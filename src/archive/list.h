@@ -36,15 +36,16 @@ struct archive_list {
 
 /* The first byte of a partition's note: append only. */
 enum archive_note_kind {
-    ARCHIVE_NOTE_RESET = 1, /* makes the list, or empties it */
-    ARCHIVE_NOTE_OBJECT,    /* adds an object that is in the archive */
+    ARCHIVE_NOTE_RESET = 1,   /* makes the list, or empties it */
+    ARCHIVE_NOTE_OBJECT,      /* adds an object that is in the archive */
+    ARCHIVE_NOTE_REPLACEMENT, /* of a lost object; needs CLUSTER_LEVEL_OWNERSHIP */
 };
 
 struct archive_note {
     enum archive_note_kind kind;
     uint64_t config_version;    /* cluster_tier_config_version() at the leader */
     int64_t start_offset;       /* RESET: of the log */
-    struct archive_entry entry; /* OBJECT */
+    struct archive_entry entry; /* OBJECT and REPLACEMENT */
 };
 
 void archive_note_encode(const struct archive_note *note, struct wire_writer *writer);

@@ -118,6 +118,18 @@ def test_a_copy_below_level_9_spares_later_records(make_tiered, tmp_path):
     wait_for(lambda: markers(tiered), "the first claim")
 
 
+def test_a_copy_from_before_the_first_claim_is_fenced(make_tiered, tmp_path):
+    tiered = make_tiered(founding_level=8)
+    exchange(tiered, tmp_path / "spare")
+    upgrade(tiered.cluster)
+    wait_for(lambda: markers(tiered), "the first claim")
+    exchange(tiered, tmp_path / "spare")
+    wait_for_problems(tiered, "archive_fenced")
+    upgrade(tiered.cluster)
+    outlast_grace_periods(tiered)
+    claim(tiered)
+
+
 def test_replicas_fill_a_new_archive_before_they_drop_segments(make_tiered):
     tiered = make_tiered(size=3).create(KEEPS_SEGMENTS)
     tiered.produce(31)
@@ -147,6 +159,28 @@ def test_every_object_of_a_segment_is_checked(make_tiered):
     tiered.alter({"local.retention.ms": 1})
     tiered.wait_for_empty_disks()
     assert {path: path.read_bytes() for path in contents} == contents
+
+
+def test_the_leader_replaces_lost_objects_that_it_cannot_repeat(make_tiered):
+    tiered = make_tiered().create({**KEEPS_SEGMENTS, "remote.log.copy.disable": "true"})
+    tiered.produce(40)
+    tiered.alter({"remote.log.copy.disable": "false", "local.retention.bytes": 40000})
+    wait_for(lambda: tiered.covers(0, 390) and tiered.local_starts() == {1: 30}, "an object spans the local start")
+    assert not tiered.cluster.stop_all()
+    for each in tiered.objects():
+        each.path.unlink()
+    tiered.cluster.brokers[1].extra["archive_memory_bytes"] = 1 << 20  # gives other chunks
+    tiered.cluster.start()
+    tiered.alter({"local.retention.ms": 1})
+    wait_for(lambda: tiered.total("flotilla_tier_repaired_objects_total") >= 2, "the later objects")
+    wait_for_problems(tiered, "remote_records_lost")
+    assert tiered.local_starts() == {1: 30}
+
+    tiered.delete_before(30)
+    tiered.wait_for_empty_disks()
+    tiered.cluster.kill_and_restart()
+    tiered.assert_serves(30)
+    wait_for_problems(tiered)
 
 
 def test_health_and_verify_name_a_lost_object(make_tiered):

@@ -10,6 +10,7 @@
 #include "base/memory.h"
 #include "base/trace.h"
 #include "broker/controller/controller.h"
+#include "broker/controller/founding.h"
 #include "broker/state/broker_process.h"
 #include "broker/state/broker_shard.h"
 #include "cluster/archive_claim.h"
@@ -19,6 +20,8 @@
 #define TICK_NS (250 * NS_PER_MS)
 #define RETRY_NS (2 * NS_PER_SECOND) /* after a request that has failed */
 #define CHECKS_A_RENEWAL 10
+#define CHECKS_AFTER_REFUSAL 1000 /* until the next deletion: a bucket may protect young objects   \
+                                   */
 /* The previous owner may renew its claim until it sees the new marker. */
 #define TAKEOVER_EPOCHS 1000000
 
@@ -30,6 +33,7 @@ struct archive_owner {
     bool is_leader;           /* of the controller, when the check began */
     uint64_t check_ns;
     uint64_t renewal_ns;
+    uint64_t deletion_ns;
     struct archive_claimed_record claim; /* when the check began */
     struct io_store_page *page;          /* NULL outside a listing */
     struct archive_markers markers;
@@ -44,14 +48,24 @@ static void begin_check(struct archive_owner *owner);
 
 enum archive_ownership archive_ownership(const struct broker_shard *shard)
 {
-    return shard->metadata_is_loaded && cluster_archive_claim(shard->metadata).epoch == 0
-               ? ARCHIVE_UNCLAIMED
-               : atomic_load(&shard->broker->archive_ownership);
+    return atomic_load(&shard->broker->archive_ownership);
 }
 
 enum archive_ownership archive_reported_ownership(const struct broker_shard *shard)
 {
     return shard->archive_owner != NULL ? shard->archive_owner->reported : ARCHIVE_UNCLAIMED;
+}
+
+/* The archive's id comes from the cluster's founding, so a copy from before the first claim finds
+ * the markers too. */
+static struct archive_claimed_record present_claim(const struct broker_shard *shard)
+{
+    struct archive_claimed_record claim = cluster_archive_claim(shard->metadata);
+    const struct data_directory_founder *founders = NULL;
+    if (claim.epoch == 0 && founding_founders(shard->founding, &founders) > 0) {
+        claim.archive_id = founders[0].directory_id;
+    }
+    return claim;
 }
 
 static void publish(struct archive_owner *owner, enum archive_ownership verdict)
@@ -108,11 +122,8 @@ static void retry_soon(struct archive_owner *owner)
 
 static struct archive_claimed_record next_claim(const struct broker_shard *shard)
 {
-    struct archive_claimed_record claim = cluster_archive_claim(shard->metadata);
-    if (claim.epoch++ == 0) {
-        uint64_t high = io_random(shard->loop);
-        claim.archive_id = uuid_from_random(high, io_random(shard->loop));
-    }
+    struct archive_claimed_record claim = present_claim(shard);
+    claim.epoch++;
     claim.previous_token = claim.token;
     claim.token = (int64_t)(io_random(shard->loop) | 1);
     return claim;
@@ -153,6 +164,10 @@ static void marker_changed(struct io_store_request *request)
 {
     struct archive_owner *owner = end_request(request);
     if (request->operation == IO_STORE_DELETE) {
+        if (request->result == IO_STORE_REFUSED) {
+            owner->deletion_ns =
+                io_now_ns(owner->shard->loop) + CHECKS_AFTER_REFUSAL * check_pause_ns(owner->shard);
+        }
         return; /* an old marker that stays does no harm */
     }
     if (request->result == IO_STORE_OK) {
@@ -181,12 +196,19 @@ static void take_step(struct archive_owner *owner)
         change_marker(owner, IO_STORE_PUT, (struct archive_marker){claim->epoch, claim->token});
     } else if (claim->previous_token == 0 || io_now_ns(owner->shard->loop) >= owner->renewal_ns) {
         propose_claim(owner);
-    } else if (owner->markers.oldest.epoch < claim->epoch - 1) {
+    } else if (owner->markers.oldest.epoch < claim->epoch - 1 &&
+               io_now_ns(owner->shard->loop) >= owner->deletion_ns) {
         change_marker(owner, IO_STORE_DELETE, owner->markers.oldest);
     }
 }
 
 /* ---- A check ---- */
+
+static bool has_level(const struct broker_shard *shard)
+{
+    return cluster_feature_level(shard->metadata, CLUSTER_FEATURE_FLOTILLA) >=
+           CLUSTER_LEVEL_OWNERSHIP;
+}
 
 static bool has_newer_claim(const struct archive_owner *owner)
 {
@@ -207,7 +229,7 @@ static void judge(struct archive_owner *owner)
         return; /* the next tick checks again */
     }
     publish(owner, verdict);
-    if (owner->is_leader && !archive_ownership_is_lost(verdict)) {
+    if (owner->is_leader && has_level(owner->shard) && !archive_ownership_is_lost(verdict)) {
         take_step(owner);
     }
 }
@@ -220,7 +242,7 @@ static void page_listed(struct io_store_request *request)
     memory_free(owner->page);
     owner->page = NULL;
     if (request->result != IO_STORE_OK) {
-        if (archive_ownership(owner->shard) == ARCHIVE_OWNED) {
+        if (!archive_ownership_is_lost(archive_ownership(owner->shard))) {
             publish(owner, ARCHIVE_UNPROVEN);
         }
         retry_soon(owner);
@@ -251,7 +273,7 @@ static void list_page(struct archive_owner *owner)
 static void begin_check(struct archive_owner *owner)
 {
     struct broker_shard *shard = owner->shard;
-    owner->claim = cluster_archive_claim(shard->metadata);
+    owner->claim = present_claim(shard);
     owner->is_leader = controller_takes_requests(shard);
     owner->renewal_ns = owner->is_leader ? owner->renewal_ns : 0; /* a new leader renews at once */
     owner->markers = (struct archive_markers){0};
@@ -264,18 +286,13 @@ static void begin_check(struct archive_owner *owner)
 static void tick(struct broker_shard *shard)
 {
     struct archive_owner *owner = shard->archive_owner;
-    if (owner->is_busy || !shard->metadata_is_loaded ||
-        cluster_feature_level(shard->metadata, CLUSTER_FEATURE_FLOTILLA) <
-            CLUSTER_LEVEL_OWNERSHIP) {
+    if (owner->is_busy || !shard->metadata_is_loaded) {
         return;
     }
     bool is_leader = controller_takes_requests(shard);
-    if (cluster_archive_claim(shard->metadata).epoch == 0) {
-        if (is_leader) {
-            propose_claim(owner);
-        }
-    } else if (io_now_ns(shard->loop) >= owner->check_ns || has_newer_claim(owner) ||
-               is_leader != owner->is_leader) {
+    bool may_claim = is_leader && has_level(shard) && owner->reported == ARCHIVE_UNCLAIMED;
+    if (io_now_ns(shard->loop) >= owner->check_ns || has_newer_claim(owner) ||
+        is_leader != owner->is_leader || may_claim) {
         begin_check(owner);
     }
 }

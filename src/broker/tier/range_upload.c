@@ -81,6 +81,20 @@ static void describe(struct io_work *work)
     job->problem = archive_writer_add(&job->writer, job->batches->data, job->batches->length_bytes);
 }
 
+/* Returns NULL when the object may take the place of the lost one. */
+static const char *match_original(struct range_upload *upload)
+{
+    const struct archive_object *original = upload->original;
+    if (upload->object.trailer_crc == original->trailer_crc) {
+        upload->object.term = original->term;
+        upload->object.nonce = original->nonce;
+        return NULL;
+    }
+    return upload->may_differ && upload->object.end_offset == original->end_offset
+               ? NULL
+               : "the object is lost, and this replica's log gives other bytes";
+}
+
 static void send_object(struct io_work *work)
 {
     struct upload_job *job = container_of(work, struct upload_job, work);
@@ -89,11 +103,8 @@ static void send_object(struct io_work *work)
                                              &job->upload->object);
         job->problem = job->trailer == NULL ? "too many aborted transactions" : NULL;
     }
-    const struct archive_object *original = job->upload->original;
-    if (job->problem == NULL && original != NULL &&
-        original->trailer_crc != job->upload->object.trailer_crc) {
-        job->problem = "the object is lost, and this replica would store other bytes: "
-                       "archive_memory_bytes has changed, or the topic was once compacted";
+    if (job->problem == NULL && job->upload->original != NULL) {
+        job->problem = match_original(job->upload);
     }
     if (job->problem != NULL || job->is_cancelled) {
         finish(job, RANGE_UPLOAD_UNREADABLE, job->problem);
@@ -250,8 +261,6 @@ void range_upload_start(struct partition *partition, struct range_upload *upload
         .pause_ns = MEMORY_PAUSE_NS,
     };
     if (upload->original != NULL) {
-        job->term = upload->original->term;
-        job->nonce = upload->original->nonce;
         job->capacity_bytes = upload->original->batch_bytes;
     }
     upload->job = job;

@@ -29,9 +29,10 @@ struct range_upload {
      * earlier when it has reached archive_object_bytes_max(). */
     int64_t limit_offset;
     bool ends_with_term; /* the object also ends before a batch of another leader epoch */
-    /* Set to store a lost object again, under its key.  The upload fails unless the log gives the
-     * same bytes.  Borrowed until done. */
+    /* Set to store a lost object again; borrowed until done.  The same bytes get the same key.
+     * Other bytes get a new key with may_differ, and else fail the upload. */
     const struct archive_object *original;
+    bool may_differ;
     /* Called when the fields object and leader_epoch are set.  The owner may now start the next
      * upload, at object.end_offset.  May be NULL. */
     void (*sending)(struct range_upload *upload);

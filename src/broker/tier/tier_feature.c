@@ -88,7 +88,8 @@ const struct partition_feature tier_feature = {
     .name = "tier",
     .state_bytes = sizeof(struct tier_replica),
     .is_wanted = is_wanted,
-    .note_kinds = 1u << ARCHIVE_NOTE_OBJECT | 1u << ARCHIVE_NOTE_RESET,
+    .note_kinds =
+        1u << ARCHIVE_NOTE_OBJECT | 1u << ARCHIVE_NOTE_RESET | 1u << ARCHIVE_NOTE_REPLACEMENT,
     .snapshot_mark = -1,
     .attach = attach,
     .detach = reset,

@@ -74,7 +74,7 @@ void tier_leader_applied(struct tier_leader *leader, const struct archive_note *
     }
     if (note->kind == ARCHIVE_NOTE_OBJECT) {
         tier_uploads_applied(leader, &note->entry.object);
-    } else {
+    } else if (note->kind == ARCHIVE_NOTE_RESET) {
         leader->is_resetting = false;
     }
     if (!archive_list_has(leader->partition->tier, &note->entry.object)) {

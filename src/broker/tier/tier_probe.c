@@ -25,7 +25,7 @@ struct probe {
     uint64_t raft_group_id;
     uint64_t copy_id;
     int64_t end_offset; /* of the segments that are due */
-    bool has_repaired;  /* the pass has become too long to drop anything */
+    bool has_gap;       /* an object was missing, so this pass drops nothing more */
     struct archive_object object;
     struct io_store_request request;
     struct range_upload upload;
@@ -56,11 +56,10 @@ static struct partition *partition_of(const struct probe *probe)
                : NULL;
 }
 
-static void fail(struct probe *probe, const char *error)
+static void report(const struct probe *probe, const char *error)
 {
     counter_add(&probe->tiers->shard->stats.remote_read_errors, 1);
     tier_log_failure(probe->tiers, "check of an object", probe->request.key, error);
-    end_probe(probe);
 }
 
 static void go_on(struct probe *probe, const struct partition *partition)
@@ -83,32 +82,45 @@ static void repaired(struct range_upload *upload, enum range_upload_result resul
     counter_add(&probe->tiers->shard->stats.tier.repaired_objects, result == RANGE_UPLOAD_OK);
     if (partition == NULL || result == RANGE_UPLOAD_GONE) {
         end_probe(probe);
-    } else if (result != RANGE_UPLOAD_OK) {
-        fail(probe, error);
-    } else {
-        go_on(probe, partition);
+        return;
     }
+    struct tier_leader *leader = tier_of(partition)->leader;
+    if (result != RANGE_UPLOAD_OK) {
+        report(probe, error);
+    } else if (upload->object.nonce != probe->object.nonce && leader != NULL &&
+               upload->object.term == partition->leadership.term) {
+        const struct archive_note note = {.kind = ARCHIVE_NOTE_REPLACEMENT,
+                                          .entry.object = upload->object};
+        (void)tier_propose(leader, note); /* or after the next pass */
+    }
+    go_on(probe, partition);
 }
 
 static void repair(struct probe *probe, struct partition *partition)
 {
     const struct archive_object *object = &probe->object;
+    int64_t start_offset = partition->tier->start_offset;
+    int64_t first_offset =
+        object->first_offset > start_offset ? object->first_offset : start_offset;
+    probe->has_gap = true;
     if (archive_ownership(partition->shard) != ARCHIVE_OWNED) {
-        fail(probe, "the object is missing or has another size: archive_url must name the same "
-                    "place on all brokers");
-    } else if ((uint64_t)object->first_offset <
-               log_start_offset(replica_group_log(partition->group))) {
-        fail(probe, "the object is lost, and this replica has only its last records");
+        report(probe, "the object is missing or has another size: archive_url must name the same "
+                      "place on all brokers");
+        end_probe(probe);
+    } else if ((uint64_t)first_offset < log_start_offset(replica_group_log(partition->group))) {
+        report(probe, "the object is lost, and this replica has only its last records: delete the "
+                      "records below the local start");
+        go_on(probe, partition);
     } else if (probe->tiers->running_repairs == REPAIRS_A_SHARD ||
                (uint64_t)object->end_offset > replica_high_watermark(partition->group)) {
         end_probe(probe);
     } else {
-        probe->has_repaired = true;
         probe->tiers->running_repairs++;
         probe->upload = (struct range_upload){.folder = partition_tier_folder(partition),
-                                              .first_offset = object->first_offset,
+                                              .first_offset = first_offset,
                                               .limit_offset = object->end_offset,
                                               .original = object,
+                                              .may_differ = tier_of(partition)->leader != NULL,
                                               .done = repaired};
         range_upload_start(partition, &probe->upload);
     }
@@ -131,12 +143,13 @@ static void answered(struct io_store_request *request)
     if (partition == NULL || request->result == IO_STORE_CANCELLED) {
         end_probe(probe);
     } else if (request->result != IO_STORE_OK && request->result != IO_STORE_MISSING) {
-        fail(probe, request->error);
+        report(probe, request->error);
+        end_probe(probe);
     } else if (request->result == IO_STORE_MISSING ||
                request->object_bytes != archive_object_bytes(&probe->object)) {
         repair(probe, partition);
     } else {
-        if (!probe->has_repaired) {
+        if (!probe->has_gap) {
             drop_segments_below(partition, probe->object.end_offset);
         }
         go_on(probe, partition);

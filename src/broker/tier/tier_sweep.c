@@ -53,7 +53,7 @@ static struct tier_leader *find_leader(const struct tier_sweep *sweep)
     return is_unchanged ? tier_of(partition)->leader : NULL;
 }
 
-enum verdict { NEEDED, DELETED, UNKNOWN, AHEAD };
+enum verdict { NEEDED, DELETED, UNKNOWN, LATER_TERM, AHEAD };
 
 static bool is_switched_off(const struct partition *partition)
 {
@@ -71,7 +71,10 @@ static enum verdict judge_unlisted(const struct tier_leader *leader,
     if ((uint64_t)object->end_offset > log_next_offset(replica_group_log(partition->group))) {
         return AHEAD;
     }
-    if (object->term > partition->leadership.term || tier_uploads_have(leader, object)) {
+    if (object->term > partition->leadership.term) {
+        return LATER_TERM;
+    }
+    if (tier_uploads_have(leader, object)) {
         return NEEDED;
     }
     if (object->end_offset <= partition->tier->start_offset) {
@@ -101,6 +104,7 @@ static bool judge(struct tier_sweep *sweep, const struct io_store_entry *entry)
     }
     enum verdict verdict = judge_unlisted(leader, &object);
     sweep->findings.ahead += verdict == AHEAD;
+    sweep->findings.unknown += verdict == LATER_TERM;
     if (verdict != UNKNOWN) {
         return verdict == DELETED;
     }

@@ -33,6 +33,12 @@ static bool read_range(struct admin_client *admin, const struct admin_partition 
                           (long long)cursor.next_offset, (long long)range.end);
         }
         log_cursor_close(&cursor);
+        if (cursor.state == LOG_CURSOR_FAILED) {
+            tool_fail("%s-%d: the archive fails at offset %lld, and the local log starts at %lld; "
+                      "the leader's log names the object and its offsets",
+                      partition->topic->name, partition->index, (long long)cursor.next_offset,
+                      (long long)range.end);
+        }
         struct offset_range log;
         if (cursor.state != LOG_CURSOR_DELETED || !partition_list_range(admin, partition, &log)) {
             return cursor.state == LOG_CURSOR_COMPLETE;

@@ -68,6 +68,27 @@ static void only_an_object_that_continues_the_list_counts(void **state)
     archive_list_free(list);
 }
 
+static void a_replacement_must_have_all_records_that_count(void **state)
+{
+    (void)state;
+    static const int64_t rows[][3] = {{20, 30, true},  {21, 30, false}, {19, 30, false},
+                                      {20, 29, false}, {50, 60, false}, {16, 20, false},
+                                      {15, 20, true}};
+    struct archive_list *list = four_objects();
+    archive_list_move_start(list, 15);
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        struct archive_note note = object_note(rows[i][0], rows[i][1], 0, 0);
+        note.kind = ARCHIVE_NOTE_REPLACEMENT;
+        note.entry.object.nonce = i;
+        note.entry.object.batch_bytes++;
+        apply(&list, note);
+        assert_int_equal(archive_list_has(list, &note.entry.object), rows[i][2]);
+    }
+    assert_int_equal(archive_list_bytes(list), 4 * OBJECT_BYTES + 2);
+    assert_int_equal(list->entries[1].leader_epoch, 2);
+    archive_list_free(list);
+}
+
 static void an_upload_does_not_bring_deleted_records_back(void **state)
 {
     (void)state;
@@ -153,6 +174,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(only_an_object_that_continues_the_list_counts),
+        cmocka_unit_test(a_replacement_must_have_all_records_that_count),
         cmocka_unit_test(an_upload_does_not_bring_deleted_records_back),
         cmocka_unit_test(offsets_times_and_epochs_are_found),
         cmocka_unit_test(retention_stops_at_the_first_object_that_it_keeps),
