@@ -9,7 +9,7 @@ store_dependencies = [dependency('expat').partial_dependency(compile_args: true,
 io_trust_sources = files('tls_files.c', 'tls_trust.c')
 io_store_sources = files(
   'address.c', 'curl_library.c', 'plugin.c', 'store.c', 'store_bucket.c', 'store_credentials.c',
-  'store_directory.c', 'store_documents.c', 'store_transfer.c', 'thread.c',
+  'store_directory.c', 'store_documents.c', 'store_signature.c', 'store_transfer.c', 'thread.c',
 )
 io_sources = io_trust_sources + io_store_sources + files(
   'connect.c',

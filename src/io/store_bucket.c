@@ -257,10 +257,10 @@ static const char *describe(struct store_server *server, const struct io_store_o
                  host, name_length, name);
     }
     length = strspn(options->region, NAME_CHARACTERS "ABCDEFGHIJKLMNOPQRSTUVWXYZ");
-    if (options->region[length] != '\0' || length > 63) {
+    if (options->region[length] != '\0' || length >= sizeof server->region) {
         return "write the region as the server names it, such as eu-central-1";
     }
-    snprintf(server->signing, sizeof server->signing, "aws:amz:%s:s3", options->region);
+    snprintf(server->region, sizeof server->region, "%s", options->region);
     return NULL;
 }
 

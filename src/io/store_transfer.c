@@ -1,11 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * store_transfer.c -- see store_transfer.h.  libcurl signs correctly only if the query is sorted
- * and encoded, and x-amz-content-sha256 is set.
+ * store_transfer.c -- see store_transfer.h.
  */
 #include "io/store_transfer.h"
 
 #include "base/memory.h"
+#include "base/text.h"
+#include "io/store_signature.h"
 
 #include <inttypes.h>
 #include <openssl/evp.h>
@@ -163,6 +164,7 @@ static size_t take_bytes(char *data, size_t size, size_t count, void *context)
 
 /* ---- The request ---- */
 
+/* The signature needs the query in sorted order. */
 static void write_address(const struct store_server *server, const struct io_store_request *request,
                           char address[ADDRESS_SIZE])
 {
@@ -191,6 +193,54 @@ static bool add_header(const struct io_curl *curl, struct store_transfer *transf
     return headers != NULL;
 }
 
+/* Writes the value of the header Host, which omits the usual port.  Returns the rest of the URL. */
+static const char *split_address(const char *address, char *host, size_t host_size)
+{
+    const char *authority = strstr(address, "://") + strlen("://");
+    const char *target = strchr(authority, '/');
+    snprintf(host, host_size, "%.*s", (int)(target - authority), authority);
+    char *port = strrchr(host, ':');
+    if (port != NULL && strcmp(port, text_begins_with(address, "https") ? ":443" : ":80") == 0) {
+        *port = '\0';
+    }
+    return target;
+}
+
+static bool add_signed_headers(const struct store_server *server, struct io_store_job *job,
+                               const char *address)
+{
+    static const char *const methods[IO_STORE_OPERATIONS] = {[IO_STORE_PUT] = "PUT",
+                                                             [IO_STORE_GET] = "GET",
+                                                             [IO_STORE_LIST] = "GET",
+                                                             [IO_STORE_DELETE] = "DELETE"};
+    struct store_transfer *transfer = job->transfer;
+    char host[sizeof server->address];
+    char now[STORE_TIME_SIZE];
+    char authorization[STORE_AUTHORIZATION_SIZE];
+    store_signature_time(now);
+    const struct store_header headers[] = {
+        {"content-md5", transfer->md5},
+        {"host", host},
+        {"x-amz-content-sha256", STORE_UNSIGNED_PAYLOAD},
+        {"x-amz-date", now},
+        {"x-amz-security-token", transfer->keys.token},
+    };
+    const struct store_signed_request request = {
+        .method = methods[job->request->operation],
+        .target = split_address(address, host, sizeof host),
+        .headers = headers,
+        .header_count = sizeof headers / sizeof headers[0],
+        .time = now,
+        .region = server->region,
+    };
+    bool is_good = store_sign(&request, &transfer->keys, authorization);
+    for (size_t i = 0; is_good && i < request.header_count; i++) {
+        is_good = *headers[i].value == '\0' ||
+                  add_header(server->curl, transfer, headers[i].name, headers[i].value);
+    }
+    return is_good && add_header(server->curl, transfer, "Authorization", authorization);
+}
+
 static bool set_operation(const struct io_curl *curl, struct io_store_job *job)
 {
     const struct io_store_request *request = job->request;
@@ -206,7 +256,7 @@ static bool set_operation(const struct io_curl *curl, struct io_store_job *job)
         curl->easy_setopt(easy, CURLOPT_READDATA, job);
         curl->easy_setopt(easy, CURLOPT_SEEKFUNCTION, rewind_content);
         curl->easy_setopt(easy, CURLOPT_SEEKDATA, &transfer->attempt);
-        return add_header(curl, transfer, "Content-MD5", transfer->md5);
+        break;
     case IO_STORE_GET:
         if (request->body != NULL) {
             request->body->length_bytes = 0;
@@ -230,7 +280,6 @@ bool store_transfer_begin(const struct store_server *server, struct io_store_job
     const struct io_curl *curl = server->curl;
     struct store_transfer *transfer = job->transfer;
     struct store_attempt *attempt = &transfer->attempt;
-    const struct store_keys *keys = &transfer->keys;
     char address[ADDRESS_SIZE];
     CURL *easy = curl->easy_init();
     *attempt = (struct store_attempt){.curl = curl, .easy = easy, .moved_ns = store_clock_ns()};
@@ -242,13 +291,8 @@ bool store_transfer_begin(const struct store_server *server, struct io_store_job
     curl->easy_setopt(easy, CURLOPT_HEADERDATA, attempt);
     write_address(server, job->request, address);
     return easy != NULL && io_curl_aim(easy, address, server->trust) && set_operation(curl, job) &&
-           add_header(curl, transfer, "x-amz-content-sha256", "UNSIGNED-PAYLOAD") &&
-           (*keys->token == '\0' ||
-            add_header(curl, transfer, "x-amz-security-token", keys->token)) &&
-           curl->easy_setopt(easy, CURLOPT_HTTPHEADER, attempt->headers) == CURLE_OK &&
-           curl->easy_setopt(easy, CURLOPT_AWS_SIGV4, server->signing) == CURLE_OK &&
-           curl->easy_setopt(easy, CURLOPT_USERNAME, keys->id) == CURLE_OK &&
-           curl->easy_setopt(easy, CURLOPT_PASSWORD, keys->secret) == CURLE_OK;
+           add_signed_headers(server, job, address) &&
+           curl->easy_setopt(easy, CURLOPT_HTTPHEADER, attempt->headers) == CURLE_OK;
 }
 
 /* ---- The answer ---- */

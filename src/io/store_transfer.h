@@ -21,7 +21,7 @@ struct store_server {
     SSL_CTX *trust;
     char address[512];              /* of the bucket; ends with '/' */
     char prefix[IO_STORE_KEY_SIZE]; /* ends with '/', or is "" */
-    char signing[96];               /* for CURLOPT_AWS_SIGV4 */
+    char region[64];
 };
 
 /* A job keeps this over all its attempts. */

@@ -1,7 +1,8 @@
-"""An S3 server and the sources of its credentials on loopback, which misbehave on command. It checks no signatures."""
+"""An S3 server and the sources of its credentials on loopback, which misbehave on command. It checks every signature."""
 import base64
 import datetime
 import hashlib
+import hmac
 import http.server
 import json
 import re
@@ -32,6 +33,19 @@ def cut_body(handler):
     hang_up(handler)
 
 
+def signature(request, names, scope, secret):
+    """Computes Signature Version 4 as a server does, from the decoded request."""
+    query = sorted([urllib.parse.quote(part, safe="") for part in pair] for pair in request.query.items())
+    canonical = [request.method, urllib.parse.quote(urllib.parse.unquote(request.path)), "&".join(map("=".join, query)),
+                 *(f"{name}:{','.join(request.headers.get_all(name, []))}" for name in sorted(names)), "",
+                 ";".join(sorted(names)), request.headers["x-amz-content-sha256"]]
+    text = ["AWS4-HMAC-SHA256", request.headers["x-amz-date"], scope, hashlib.sha256("\n".join(canonical).encode()).hexdigest()]
+    key = f"AWS4{secret}".encode()
+    for part in *scope.split("/"), "\n".join(text):
+        key = hmac.digest(key, part.encode(), "sha256")
+    return key.hex()
+
+
 class Handler(http.server.BaseHTTPRequestHandler):
     protocol_version = "HTTP/1.1"
     disable_nagle_algorithm = True
@@ -46,12 +60,14 @@ class Handler(http.server.BaseHTTPRequestHandler):
             return hang_up(self)
         mock, address = self.server, urllib.parse.urlsplit(self.path)
         request = types.SimpleNamespace(method=self.command, path=address.path, headers=self.headers, body=body,
-                                        query=dict(urllib.parse.parse_qsl(address.query)))
+                                        query=dict(urllib.parse.parse_qsl(address.query, keep_blank_values=True)))
         is_for_bucket = "x-amz-content-sha256" in self.headers
         with mock.lock:
             (mock.requests if is_for_bucket else mock.key_requests).append(request)
             script = mock.script if is_for_bucket else mock.key_script
-            answer = script.pop(0) if script else (mock.serve_bucket if is_for_bucket else mock.serve_keys)(request)
+            answer = is_for_bucket and (mock.check_signature(request) or mock.fault(request))
+            if not answer:
+                answer = script.pop(0) if script else (mock.serve_bucket if is_for_bucket else mock.serve_keys)(request)
         if callable(answer):
             return answer(self)
         status, body, *headers = answer
@@ -65,7 +81,8 @@ class Handler(http.server.BaseHTTPRequestHandler):
 
 
 class MockBucket(http.server.ThreadingHTTPServer):
-    """script, key_script: the next answers, each (status, body, headers...) or a function of the handler."""
+    """script, key_script: the next answers, each (status, body, headers...) or a function of the handler.
+    fault: a function of a request to the bucket, which returns such an answer or None."""
     request_queue_size = 128
 
     def __init__(self, directory, tls=None):
@@ -76,6 +93,7 @@ class MockBucket(http.server.ThreadingHTTPServer):
         self.lock = threading.Lock()
         self.objects, self.requests, self.script, self.key_requests, self.key_script = {}, [], [], [], []
         self.issued_keys, self.key_life_seconds = 0, 3600
+        self.secret, self.region, self.fault = SECRET, "us-east-1", lambda request: None
         (directory / "secrets").mkdir()
         self.credentials_file = directory / "secrets" / "credentials"
         self.credentials_file.write_text(f"aws_access_key_id = key0\naws_secret_access_key = {SECRET}\n")
@@ -103,6 +121,20 @@ class MockBucket(http.server.ThreadingHTTPServer):
 
     def last_key_id(self):
         return re.search(r"Credential=(\w+)/", self.requests[-1].headers["Authorization"])[1]
+
+    def check_signature(self, request):
+        """Returns the refusal, or None."""
+        parts = re.fullmatch(r"AWS4-HMAC-SHA256 Credential=[^/]+/(\S+), ?SignedHeaders=(\S+), ?Signature=(\w+)",
+                             request.headers.get("Authorization", ""))
+        sent = datetime.datetime.strptime(request.headers["x-amz-date"], "%Y%m%dT%H%M%S%z")
+        if not parts or parts[1] != f"{sent:%Y%m%d}/{self.region}/s3/aws4_request":
+            return error(400, "AuthorizationHeaderMalformed")
+        if abs(datetime.datetime.now(datetime.timezone.utc) - sent) > datetime.timedelta(minutes=15):
+            return error(403, "RequestTimeTooSkewed")
+        names = parts[2].split(";")
+        if any(re.match("host|content-md5|x-amz-", name) and name not in names for name in map(str.lower, request.headers)):
+            return error(403, "AccessDenied")
+        return None if parts[3] == signature(request, names, parts[1], self.secret) else error(403, "SignatureDoesNotMatch")
 
     def serve_bucket(self, request):
         key = request.path.removeprefix("/bucket/")

@@ -110,10 +110,21 @@ def test_a_virtual_host_has_the_bucket_in_its_name(tmp_path, mock, settings):
     assert (mock.requests[0].headers["Host"], mock.requests[0].path) == (f"bucket.localhost:{mock.server_port}", "/p/a")
 
 
+def test_the_signature_covers_the_region_and_any_continuation_token(tmp_path, mock, settings):
+    token = "1+a/b= %2B&?*~é"
+    with Store(tmp_path, settings | {"archive_region": "eu-central-1"}) as store:
+        assert "another region" in store.page().error
+        mock.region = "eu-central-1"
+        succeeds(store.page("a/", cursor=token, shallow=1))
+    assert mock.requests[-1].query["continuation-token"] == token
+
+
 # ---- Credentials ----
 
 def test_a_changed_file_counts_at_once(mock, store):
     replace_file(mock.credentials_file, b"[default]\naws_access_key_id = fresh\naws_secret_access_key = s\n")
+    assert "the secret key is wrong" in store.delete("a").error
+    mock.secret = "s"
     succeeds(store.delete("a"))
     assert mock.last_key_id() == "fresh"
     replace_file(mock.credentials_file, f"{SECRET}\n".encode())
