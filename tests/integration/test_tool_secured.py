@@ -417,3 +417,73 @@ def test_a_told_admin_address_without_tls_gets_no_secret(site, make_cluster):
     words = f"cluster status {TRUST} {CERTIFICATE} --admin-token-file admin.token"
     assert "has no TLS" in with_one_address(site, address, words).stderr
     assert with_one_address(site, address, f"{words} --allow-plain-without-tls").returncode == 0
+
+
+# ---- A Java client's properties ----
+
+JAAS = ("sasl.mechanism=SCRAM-SHA-256\nsasl.jaas.config=org.apache.kafka.common.security.scram.ScramLoginModule required \\\n"
+        f'  username="{ADMIN}" password="{ADMIN_PASSWORD}";')
+SASL_SSL = f"security.protocol=SASL_SSL\nssl.truststore.type=PEM\nssl.truststore.location=certs/ca.pem\n{JAAS}\n"
+SSL = f"security.protocol=SSL\nssl.truststore.location=trust.p12\nssl.truststore.password={ADMIN_PASSWORD}\n"
+
+
+@pytest.fixture(scope="module")
+def stores(site):
+    """Makes key stores, and returns their PEM texts as continued lines."""
+    pair = "-in certs/client-robot.pem -inkey certs/client-robot.key"
+    for command in (f"pkcs12 -export {pair} -out robot.p12", f"pkcs12 -export -legacy {pair} -out old.p12",
+                    "pkcs12 -export -nokeys -in certs/ca.pem -out trust.p12", "pkcs8 -topk8 -in certs/client-robot.key -out locked"):
+        subprocess.run(["openssl", *command.split(), "-passout", "file:admin.password"], cwd=site.directory, check=True)
+    texts = {name: (site.directory / path).read_text().strip() for name, path in
+             {"ca": "certs/ca.pem", "chain": "certs/client-robot.pem", "key": "locked"}.items()}
+    site.write("robot.pem", texts["key"] + "\n" + texts["chain"])
+    (site.directory / "robot.jks").write_bytes(bytes.fromhex("feedfeed00000002"))
+    return {name: text.replace("\n", " \\\n  ") for name, text in texts.items()}
+
+
+@pytest.mark.parametrize("text", [
+    SASL_SSL + "acks=all\nssl.endpoint.identification.algorithm=https",
+    *(SSL + f"ssl.keystore.location={name}.p12\nssl.keystore.password={ADMIN_PASSWORD}" for name in ("robot", "old")),
+    SSL + f"ssl.keystore.location=robot.pem\nssl.key.password={ADMIN_PASSWORD}",
+    "security.protocol=ssl\nssl.truststore.certificates={ca}\nssl.keystore.certificate.chain={chain}\nssl.keystore.key={key}\n"
+    f"ssl.key.password={ADMIN_PASSWORD}"], ids=["sasl", "pkcs12", "rc2", "pem", "inline"])
+def test_properties_serve_every_way_and_replace_the_environment(site, stores, text, topic_name):
+    site.write("client.properties", text.format(**stores))
+    for command in f"topic create {topic_name}", f"produce {topic_name}", "raft status":
+        assert "ignoring" not in site.run(command, "--command-config client.properties --admin-token-file admin.token",
+                                          listener="sasl" if JAAS in text else "mutual",
+                                          environment={"FLOTILLA_USER": "other"}).stderr
+
+
+@pytest.mark.parametrize(("text", "status", "message"), [
+    (SSL + "ssl.keystore.location=robot.jks", 2, "keytool -importkeystore -srckeystore 'robot.jks' -destkeystore 'robot.jks.p12'"),
+    (SSL + "ssl.truststore.password=not-the-secret", 2, "trust.p12: the store's password is wrong"),
+    (SSL + "ssl.keystore.location=robot.pem", 2, "ssl.key.password is wrong or missing"),
+    (SSL + "ssl.keystore.location=certs/ca.pem", 2, "no private key"),
+    (SSL + "ssl.keystore.location=nowhere", 2, "No such file"),
+    (SSL + "ssl.truststore.location=wrong", 2, "no certificate"),
+    (SSL + "ssl.truststore.certificates={ca}", 2, "keep one of the two"),
+    ("security.protocol=TLS", 2, "security.protocol must be"),
+    (SASL_SSL + "sasl.mechanism=GSSAPI", 2, "sasl.mechanism must be"),
+    (SASL_SSL + "sasl.mechanism=OAUTHBEARER", 2, "add --token-file"),
+    (SASL_SSL.replace(";", " tokenauth=true;"), 2, "no other option"),
+    (SASL_SSL + "config.providers=file", 2, "no config.providers"),
+    (SASL_SSL + "security.protocol=SASL_PLAINTEXT\nsasl.mechanism=PLAIN", 2, "--allow-plain-without-tls"),
+    (SASL_SSL + "ssl.truststore.location=foreign/ca.pem", 1, "unknown authority"),
+    (SASL_SSL + "ssl.cipher.suites=TLS_AES_256_GCM_SHA384", 0, "ignoring ssl.cipher.suites"),
+    (SASL_SSL + "ssl.endpoint.identification.algorithm=", 0, "always verifies host names")], ids=lambda value: str(value)[-20:])
+def test_no_security_property_fails_or_is_ignored_in_silence(site, stores, text, status, message):
+    site.write("client.properties", text.format(**stores))
+    assert message in site.run(BY_METADATA, "--command-config client.properties", status=status).stderr
+
+
+def test_a_mirror_takes_its_source_from_properties(site, make_cluster, topic_name, tmp_path, monkeypatch):
+    monkeypatch.setenv("XDG_CONFIG_HOME", str(tmp_path))
+    site.run(f"topic create {topic_name}")
+    site.run(f"produce {topic_name}")
+    target = make_cluster(size=1, tls=False).start()
+    path = site.write("old.properties", SASL_SSL.replace("certs/", f"{site.directory}/certs/") +
+                      f"bootstrap.servers=SASL_SSL://{site.broker.kafka} , {site.broker.kafka}")
+    target.tool("profile", "set", "old", "--command-config", path)
+    target.tool("mirror", "run", topic_name, "--from-profile", "old", "--exit")
+    assert target.tool("consume", topic_name, "--count", 1).stdout == "a line\n"

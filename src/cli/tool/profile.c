@@ -28,7 +28,8 @@ bool profile_has_address(const json_t *profile)
 {
     return profile_value(profile, SHARED_BROKERS) != NULL ||
            profile_value(profile, SHARED_ADMIN) != NULL ||
-           profile_value(profile, SHARED_REGISTRY) != NULL;
+           profile_value(profile, SHARED_REGISTRY) != NULL ||
+           profile_value(profile, SHARED_COMMAND_CONFIG) != NULL;
 }
 
 json_t *profile_find(const json_t *document, const char *name)

@@ -7,6 +7,7 @@
 #include "cli/tool/tool.h"
 
 #include <errno.h>
+#include <stdio.h>
 #include <string.h>
 #include <strings.h>
 #include <sys/stat.h>
@@ -17,8 +18,7 @@ bool security_mechanism_is(const struct security *security, const char *name)
     return security->mechanism != NULL && strcmp(security->mechanism, name) == 0;
 }
 
-/* Returns Kafka's spelling of a mechanism that takes a password, or NULL. */
-static const char *password_mechanism(const char *text)
+const char *security_password_mechanism(const char *text)
 {
     static const char *const names[] = {"SCRAM-SHA-512", "SCRAM-SHA-256", "PLAIN"};
     for (size_t i = 0; i < sizeof names / sizeof names[0]; i++) {
@@ -42,7 +42,7 @@ static const char *settle(struct security *security)
         if (security->token_file != NULL) {
             return "--user and --token-file do not go together";
         }
-        security->mechanism = password_mechanism(security->mechanism);
+        security->mechanism = security_password_mechanism(security->mechanism);
         if (security->mechanism == NULL) {
             return "--mechanism takes SCRAM-SHA-512, SCRAM-SHA-256 or PLAIN";
         }
@@ -90,6 +90,10 @@ static bool take_password(struct security *security)
         secret_note_blanks(&security->secret, "--password-file");
         return is_read;
     }
+    if (security->password != NULL) {
+        snprintf(security->secret.text, sizeof security->secret.text, "%s", security->password);
+        return true;
+    }
     const char *problem = secret_ask(&security->secret, "Password", security->user);
     if (problem != NULL) {
         tool_usage("%s: add --password-file FILE", problem);
@@ -117,6 +121,7 @@ void security_wipe(struct security *security)
 {
     secret_wipe(&security->secret);
     secret_wipe(&security->admin_token);
+    properties_free(&security->properties);
 }
 
 void security_current_token(const struct security *security, struct secret *token)

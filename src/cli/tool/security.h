@@ -9,6 +9,8 @@
 #ifndef CLI_TOOL_SECURITY_H
 #define CLI_TOOL_SECURITY_H
 
+#include "cli/tool/key_store.h"
+#include "cli/tool/properties.h"
 #include "cli/tool/secret.h"
 
 #include <stdbool.h>
@@ -27,6 +29,12 @@ struct security {
     bool allows_plain_without_tls;
     bool is_of_other_cluster; /* a mirror's source, which has authorities of its own */
 
+    /* From --command-config; the texts above may point here. */
+    struct properties properties;
+    const char *password;
+    char trust_store_path[KEY_STORE_PATH_BYTES];
+    char key_store_path[KEY_STORE_PATH_BYTES];
+
     struct secret secret; /* the user's password, or the token */
     struct secret admin_token;
 };
@@ -36,6 +44,9 @@ struct security {
 bool security_prepare(struct security *security);
 void security_wipe(struct security *security);
 
+/* Returns Kafka's spelling of a mechanism that takes a password, or NULL.  text NULL: the default.
+ */
+const char *security_password_mechanism(const char *text);
 bool security_mechanism_is(const struct security *security, const char *name);
 /* Reads the token file again, as tokens expire while a command runs.  Gives the first token when
  * the file is a pipe or cannot be read.  Any thread may call this function. */

@@ -3,6 +3,7 @@
  * shared_options.c -- see shared_options.h.
  */
 #include "cli/tool/shared_options.h"
+#include "cli/tool/command_config.h"
 #include "cli/tool/profile.h"
 
 #include <stdlib.h>
@@ -19,6 +20,8 @@ const struct tool_option shared_options[SHARED_COUNT + 1] = {
     [SHARED_ADMIN] = {"--admin", 0, "LIST", "admin addresses (default: the brokers tell them)"},
     [SHARED_REGISTRY] = {"--registry", 0, "LIST",
                          "URLs of the schema registry (default: the brokers tell them)"},
+    [SHARED_COMMAND_CONFIG] = {"--command-config", 0, "FILE",
+                               "addresses, TLS and login from a Java client.properties"},
     [SHARED_TLS] = {"--tls", 0, NULL, "use TLS, and trust the authorities of the system"},
     [SHARED_TLS_CA] = {"--tls-ca", 0, "FILE", "use TLS, and trust the authorities in this file"},
     [SHARED_TLS_CERTIFICATE] = {"--tls-certificate", 0, "FILE",
@@ -50,6 +53,7 @@ const char *shared_options_variable(int option)
         [SHARED_BROKERS] = "FLOTILLA_BROKERS",
         [SHARED_ADMIN] = "FLOTILLA_ADMIN",
         [SHARED_REGISTRY] = "FLOTILLA_REGISTRY",
+        [SHARED_COMMAND_CONFIG] = "FLOTILLA_COMMAND_CONFIG",
         [SHARED_TLS] = "FLOTILLA_TLS",
         [SHARED_TLS_CA] = "FLOTILLA_TLS_CA",
         [SHARED_TLS_CERTIFICATE] = "FLOTILLA_TLS_CERTIFICATE",
@@ -80,14 +84,16 @@ static bool find_profile(struct tool_options *options, const json_t **profile)
     const char *name = options->shared[SHARED_PROFILE];
     if (name == NULL) {
         if (options->shared[SHARED_BROKERS] != NULL || options->shared[SHARED_ADMIN] != NULL ||
-            options->shared[SHARED_REGISTRY] != NULL) {
+            options->shared[SHARED_REGISTRY] != NULL ||
+            options->shared[SHARED_COMMAND_CONFIG] != NULL) {
             return true;
         }
         name = from_environment(SHARED_PROFILE);
     }
     if (name == NULL &&
         (from_environment(SHARED_BROKERS) != NULL || from_environment(SHARED_ADMIN) != NULL ||
-         from_environment(SHARED_REGISTRY) != NULL)) {
+         from_environment(SHARED_REGISTRY) != NULL ||
+         from_environment(SHARED_COMMAND_CONFIG) != NULL)) {
         return true;
     }
     options->profiles = profile_load();
@@ -150,6 +156,24 @@ static bool read_security(const char *const values[SHARED_COUNT], struct securit
            read_flag(values, SHARED_ALLOW_PLAIN, &security->allows_plain_without_tls);
 }
 
+/* The file's secrets never go to the default addresses. */
+static bool read_command_config(const char *values[SHARED_COUNT], struct security *security)
+{
+    const char *path = values[SHARED_COMMAND_CONFIG];
+    if (path == NULL) {
+        return true;
+    }
+    if (!command_config_apply(path, security, &values[SHARED_BROKERS])) {
+        return false;
+    }
+    if (values[SHARED_BROKERS] == NULL && values[SHARED_ADMIN] == NULL &&
+        values[SHARED_REGISTRY] == NULL) {
+        tool_usage("%s has no bootstrap.servers: add --brokers", path);
+        return false;
+    }
+    return true;
+}
+
 static bool read_output(const char *form, struct tool_options *options)
 {
     if (form == NULL) {
@@ -188,7 +212,14 @@ bool shared_options_take(struct tool_options *options, bool uses_profiles)
     if (uses_profiles && !find_profile(options, &profile)) {
         return false;
     }
-    take_usual(values, profile);
+    /* A file among the arguments replaces the environment, as a profile does. */
+    if (profile != NULL || values[SHARED_COMMAND_CONFIG] == NULL) {
+        take_usual(values, profile);
+    }
+    if (!read_security(values, options->security) ||
+        (uses_profiles && !read_command_config(values, options->security))) {
+        return false;
+    }
     if (values[SHARED_TIMEOUT] != NULL &&
         !tool_parse_number(shared_options[SHARED_TIMEOUT].name, values[SHARED_TIMEOUT], 1, 3600000,
                            &timeout_ms)) {
@@ -201,8 +232,7 @@ bool shared_options_take(struct tool_options *options, bool uses_profiles)
     options->timeout_ms = (int)timeout_ms;
     options->reach_ms = values[SHARED_TIMEOUT] != NULL ? (int)timeout_ms : DEFAULT_REACH_MS;
     return read_output(values[SHARED_OUTPUT], options) &&
-           read_partitioner(values[SHARED_PARTITIONER], &options->partitioner) &&
-           read_security(values, options->security);
+           read_partitioner(values[SHARED_PARTITIONER], &options->partitioner);
 }
 
 bool shared_options_take_other(struct tool_options *other, const struct tool_options *first,
@@ -220,6 +250,9 @@ bool shared_options_take_other(struct tool_options *other, const struct tool_opt
         }
         take_usual(values, profile);
     }
+    if (!read_security(values, other->security) || !read_command_config(values, other->security)) {
+        return false;
+    }
     if (values[kind] == NULL) {
         tool_usage("the profile %s has no %s", profile_name, shared_options[kind].name);
         return false;
@@ -229,5 +262,5 @@ bool shared_options_take_other(struct tool_options *other, const struct tool_opt
     other->timeout_ms = first->timeout_ms;
     other->security->is_of_other_cluster = true;
     other->reach_ms = first->reach_ms;
-    return read_security(values, other->security);
+    return true;
 }

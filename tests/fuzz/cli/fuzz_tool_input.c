@@ -12,6 +12,7 @@
 #include "cli/tool/message_json.h"
 #include "cli/tool/offset_file.h"
 #include "cli/tool/profile.h"
+#include "cli/tool/properties.h"
 #include "cli/tool/units.h"
 #include "fuzz/fuzz.h"
 
@@ -102,6 +103,24 @@ static void try_command_line(char *text, struct arena *arena)
     command_line_free(&line);
 }
 
+static void try_properties(struct line text)
+{
+    struct properties properties;
+    struct jaas_login login;
+    (void)properties_parse(&properties, text);
+    for (size_t i = 0; i < properties.count; i++) {
+        char *value = memory_duplicate_string(properties.entries[i].value);
+        json_t *utf8 = json_string(value);
+        ensure(utf8 != NULL);
+        if (properties_parse_jaas(value, &login) && login.password != NULL) {
+            ensure(strlen(login.password) < json_string_length(utf8));
+        }
+        json_decref(utf8);
+        memory_free(value);
+    }
+    properties_free(&properties);
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t length)
 {
     const struct line line = {length > 0 ? (const char *)data : "", length};
@@ -110,6 +129,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t length)
     struct offset_row row;
     struct arena arena;
     message_arena_init(&arena);
+    try_properties(line);
     try_record(line, &arena);
     try_stream(text, length, &arena);
     try_command_line(text, &arena);

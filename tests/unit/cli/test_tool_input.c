@@ -284,9 +284,53 @@ static void the_source_of_an_import_gets_no_login_of_the_environment(void **stat
     assert_null(security.user);
 }
 
+static void properties_are_read_as_java_reads_them(void **state)
+{
+    (void)state;
+    static const char *const cases[][2] = {
+        {"\xef\xbb\xbfk=v", "v"},
+        {" k : = v \r\n", "= v"},
+        {"k v#w", "v#w"},
+        {"k=1\rk=2", "2"},
+        {"# c \\\nk=v\n!k=w", "v"},
+        {"k=a\\\r\n   b\\\n\nc", "ab"},
+        {"k=a\\\\\nb", "a\\"},
+        {"\\k=a\\tb\\:\\", "a\tb:"},
+        {"k=\xe4\\u20ac\\ud83d\\ude00", "\u00e4\u20ac\U0001f600"},
+        {"k=\\u12", NULL},
+        {"k=\\u0000", NULL},
+        {"k=\\ud83dx", NULL},
+    };
+    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+        struct properties properties;
+        const char *fault = properties_parse(&properties, line_of(cases[i][0]));
+        assert_int_equal(fault != NULL, cases[i][1] == NULL);
+        if (fault == NULL) {
+            assert_string_equal(properties_take(&properties, "k"), cases[i][1]);
+        }
+        properties_free(&properties);
+    }
+}
+
+static void a_jaas_entry_is_read_whole_or_refused(void **state)
+{
+    (void)state;
+    struct jaas_login login;
+    char good[] = "a.B required password = 'x; \\'\"\\\\' username=bob;";
+    assert_true(properties_parse_jaas(good, &login));
+    assert_string_equal(login.user, "bob");
+    assert_string_equal(login.password, "x; '\"\\");
+    char bad[][24] = {"", "a;", "a b", "a b c;", "a b c=;", "a b c=\"d;", "a b c='\\", "a b; c d;"};
+    for (size_t i = 0; i < sizeof bad / sizeof bad[0]; i++) {
+        assert_false(properties_parse_jaas(bad[i], &login));
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(properties_are_read_as_java_reads_them),
+        cmocka_unit_test(a_jaas_entry_is_read_whole_or_refused),
         cmocka_unit_test(units_are_exact),
         cmocka_unit_test(offsets_are_never_guessed),
         cmocka_unit_test(records_keep_null_empty_and_binary_apart),
