@@ -15,8 +15,11 @@
 
 struct listed {
     uint64_t bytes;
-    bool is_old;   /* beyond the grace */
-    bool is_named; /* by a manifest or a draft */
+    int64_t age_ms;
+    const struct listed *named_by; /* the newest manifest or draft that names it; NULL: none */
+    struct listed *next_chosen;
+    bool is_object;
+    bool is_spared;
     bool is_garbage;
     char key[];
 };
@@ -29,20 +32,24 @@ struct listed_manifest {
 
 struct catalog {
     struct uuid cluster_id;
-    struct map keys;                   /* of struct listed */
-    struct listed_manifest *manifests; /* from the first read on by name, a draft second */
+    struct backup_manifest_record today; /* has only the directories in use */
+    struct arena arena;                  /* of the keys, so that millions are freed quickly */
+    struct map keys;                     /* of struct listed */
+    struct listed_manifest *manifests;   /* from the first read on by name, a draft second */
     size_t manifest_count;
     size_t manifest_capacity;
-    size_t read_count;
+    size_t read_count; /* from the end */
     struct buf *newest;
     bool has_unreadable; /* a manifest that may name any object */
-    size_t garbage_position;
+    struct listed *chosen;
 };
 
-struct catalog *catalog_new(const struct uuid *cluster_id)
+struct catalog *catalog_new(const struct uuid *cluster_id, const struct cluster_metadata *metadata)
 {
     struct catalog *catalog = memory_allocate_zeroed(sizeof *catalog);
     catalog->cluster_id = *cluster_id;
+    backup_directories_note(&catalog->today, metadata);
+    arena_init(&catalog->arena, SIZE_MAX);
     map_init(&catalog->keys);
     return catalog;
 }
@@ -50,7 +57,9 @@ struct catalog *catalog_new(const struct uuid *cluster_id)
 void catalog_free(struct catalog *catalog)
 {
     if (catalog != NULL) {
-        map_free_with_values(&catalog->keys);
+        map_free(&catalog->keys);
+        arena_free(&catalog->arena);
+        memory_free(catalog->today.directories);
         memory_free(catalog->manifests);
         buf_release(catalog->newest);
         memory_free(catalog);
@@ -59,12 +68,12 @@ void catalog_free(struct catalog *catalog)
 
 /* ---- Keys ---- */
 
-static bool is_object_key(const struct catalog *catalog, const char *key,
-                          struct archive_folder *folder)
+static bool is_object_key(const struct catalog *catalog, const char *key)
 {
+    struct archive_folder folder;
     struct archive_object object;
-    return archive_key_parse(key, folder, &object) && folder->area == ARCHIVE_AREA_BACKUP &&
-           uuid_equal(&folder->cluster_id, &catalog->cluster_id);
+    return archive_key_parse(key, &folder, &object) && folder.area == ARCHIVE_AREA_BACKUP &&
+           uuid_equal(&folder.cluster_id, &catalog->cluster_id);
 }
 
 void catalog_add_key(struct catalog *catalog, const char *key, uint64_t bytes, int64_t age_ms)
@@ -73,15 +82,15 @@ void catalog_add_key(struct catalog *catalog, const char *key, uint64_t bytes, i
     const char *draft = manifest_key_name(key, &catalog->cluster_id, MANIFEST_DRAFT);
     const char *name =
         draft != NULL ? draft : manifest_key_name(key, &catalog->cluster_id, MANIFEST_FINAL);
-    struct archive_folder folder;
-    if ((name == NULL && !is_object_key(catalog, key, &folder)) ||
+    if ((name == NULL && !is_object_key(catalog, key)) ||
         map_get_bytes(&catalog->keys, key, length) != NULL) {
         return;
     }
-    struct listed *listed = memory_allocate_zeroed(sizeof *listed + length + 1);
+    struct listed *listed = arena_allocate(&catalog->arena, sizeof *listed + length + 1);
     listed->bytes = bytes;
-    listed->is_old = age_ms > CATALOG_GRACE_MS;
-    listed->is_garbage = draft != NULL && listed->is_old;
+    listed->age_ms = age_ms;
+    listed->is_object = name == NULL;
+    listed->is_garbage = draft != NULL && age_ms > CATALOG_GRACE_MS;
     memcpy(listed->key, key, length + 1);
     map_put_bytes(&catalog->keys, listed->key, length, listed);
     if (name != NULL) {
@@ -124,6 +133,12 @@ static int compare_manifests(const void *left_pointer, const void *right_pointer
     return order != 0 ? order : left->is_draft - right->is_draft;
 }
 
+static struct listed_manifest *first_unread(const struct catalog *catalog)
+{
+    require(catalog->read_count < catalog->manifest_count);
+    return &catalog->manifests[catalog->manifest_count - 1 - catalog->read_count];
+}
+
 const char *catalog_unread_key(struct catalog *catalog)
 {
     if (catalog->read_count == 0 && catalog->manifest_count > 0) {
@@ -131,8 +146,8 @@ const char *catalog_unread_key(struct catalog *catalog)
               compare_manifests);
     }
     for (; catalog->read_count < catalog->manifest_count; catalog->read_count++) {
-        struct listed_manifest *manifest = &catalog->manifests[catalog->read_count];
-        if (catalog->read_count > 0 &&
+        struct listed_manifest *manifest = first_unread(catalog);
+        if (manifest > catalog->manifests &&
             strcmp(manifest[-1].summary.name, manifest->summary.name) == 0) {
             manifest->listed->is_garbage = true; /* a draft whose manifest has arrived */
         }
@@ -143,45 +158,29 @@ const char *catalog_unread_key(struct catalog *catalog)
     return NULL;
 }
 
-static bool has_objects(const struct catalog *catalog, const struct backup_manifest_record *record)
+/* Returns true when all objects are listed with their size. */
+static bool name_objects(struct catalog *catalog, const struct backup_manifest_record *record,
+                         const struct listed *manifest)
 {
-    for (int32_t i = 0; i < record->partitions_count; i++) {
-        const manifest_partition *partition = &record->partitions[i];
-        if (catalog_listed_count(catalog, partition) < manifest_object_count(partition)) {
-            return false;
-        }
-    }
-    return true;
-}
-
-bool catalog_has_objects(const struct catalog *catalog, const struct buf *content)
-{
-    struct manifest manifest;
-    bool is_whole = manifest_decode(&manifest, content->data, content->length_bytes) == NULL &&
-                    has_objects(catalog, &manifest.record);
-    manifest_free(&manifest);
-    return is_whole;
-}
-
-static void name_objects(struct catalog *catalog, const struct backup_manifest_record *record)
-{
+    bool is_whole = true;
     for (int32_t i = 0; i < record->partitions_count; i++) {
         const manifest_partition *partition = &record->partitions[i];
         for (size_t j = 0; j < manifest_object_count(partition); j++) {
             struct archive_object object = manifest_object_at(partition, j);
             struct listed *listed = find_object(catalog, partition, &object);
-            if (listed != NULL) {
-                listed->is_named = true;
+            if (listed != NULL && listed->named_by == NULL) {
+                listed->named_by = manifest;
             }
+            is_whole = is_whole && listed != NULL && listed->bytes == archive_object_bytes(&object);
         }
     }
+    return is_whole;
 }
 
-void catalog_take_manifest(struct catalog *catalog, struct buf *content,
-                           const struct cluster_metadata *metadata)
+/* Completes the summary.  Returns false when the content is not this manifest. */
+static bool read_manifest(struct catalog *catalog, struct listed_manifest *listed,
+                          const struct buf *content)
 {
-    require(catalog->read_count < catalog->manifest_count);
-    struct listed_manifest *listed = &catalog->manifests[catalog->read_count++];
     struct backup_summary *summary = &listed->summary;
     struct manifest manifest;
     const struct backup_manifest_record *record = &manifest.record;
@@ -190,22 +189,39 @@ void catalog_take_manifest(struct catalog *catalog, struct buf *content,
                                    !uuid_equal(&record->cluster_id, &catalog->cluster_id))) {
         summary->fault = "the manifest is that of another back-up";
     }
-    if (summary->fault != NULL) {
-        catalog->has_unreadable = true;
-    } else {
-        name_objects(catalog, record);
-        summary->fault = has_objects(catalog, record) ? NULL : "an object is missing or cut short";
-        summary->is_foreign = backup_directories_in_use(record, metadata) == 0;
+    bool is_valid = summary->fault == NULL;
+    if (is_valid) {
+        bool is_whole = name_objects(catalog, record, listed->listed);
+        summary->fault = is_whole ? NULL : "an object is missing or cut short";
+        summary->is_foreign = backup_directories_shared(record, &catalog->today) == 0;
         summary->partition_count = record->partitions_count;
         summary->cut_ms = record->cut_ms;
         summary->bytes = manifest_object_bytes(record);
         summary->uploaded_bytes = record->uploaded_bytes;
-        if (!listed->is_draft && !summary->is_foreign) {
-            buf_release(catalog->newest);
-            catalog->newest = buf_reference(content);
-        }
     }
     manifest_free(&manifest);
+    return is_valid;
+}
+
+struct backup_summary catalog_summarize(struct catalog *catalog, const char *name,
+                                        const struct buf *content)
+{
+    struct listed_manifest unlisted = {0};
+    snprintf(unlisted.summary.name, sizeof unlisted.summary.name, "%s", name);
+    (void)read_manifest(catalog, &unlisted, content);
+    return unlisted.summary;
+}
+
+void catalog_take_manifest(struct catalog *catalog, struct buf *content)
+{
+    struct listed_manifest *listed = first_unread(catalog);
+    catalog->read_count++;
+    listed->summary.fault = "the archive does not deliver the manifest";
+    if (content == NULL || !read_manifest(catalog, listed, content)) {
+        catalog->has_unreadable = true;
+    } else if (catalog->newest == NULL && !listed->is_draft && !listed->summary.is_foreign) {
+        catalog->newest = buf_reference(content);
+    }
 }
 
 struct backup_summary *catalog_summaries(const struct catalog *catalog, size_t *count)
@@ -227,65 +243,86 @@ const struct buf *catalog_newest(const struct catalog *catalog)
 
 /* ---- Garbage ---- */
 
-static bool choose_manifests(struct catalog *catalog, const struct catalog_rules *rules)
+void catalog_spare(struct catalog *catalog, const manifest_partition *partition)
 {
-    bool has_chosen = false;
+    for (size_t i = 0; i < manifest_object_count(partition); i++) {
+        struct archive_object object = manifest_object_at(partition, i);
+        struct listed *listed = find_object(catalog, partition, &object);
+        if (listed != NULL) {
+            listed->is_spared = true;
+        }
+    }
+}
+
+static void choose(struct catalog *catalog, struct listed *listed)
+{
+    listed->is_garbage = true;
+    listed->next_chosen = catalog->chosen;
+    catalog->chosen = listed;
+}
+
+bool catalog_choose_manifests(struct catalog *catalog, const struct catalog_rules *rules,
+                              struct leftovers *leftovers)
+{
+    require(catalog->read_count == catalog->manifest_count);
     uint32_t newer_count = 0; /* of whole back-ups */
     for (size_t i = catalog->manifest_count; i-- > 0;) {
         const struct listed_manifest *manifest = &catalog->manifests[i];
         const struct backup_summary *summary = &manifest->summary;
         bool is_own = summary->cut_ms > 0 && !summary->is_foreign;
+        bool is_surplus = is_own && rules->keep > 0 && newer_count >= rules->keep &&
+                          strcmp(summary->name, rules->spared_name) != 0;
         if (manifest->is_draft) {
             continue;
         }
-        if (strcmp(summary->name, rules->deleted_name) == 0 ||
-            (is_own && rules->keep > 0 && newer_count >= rules->keep)) {
-            manifest->listed->is_garbage = has_chosen = true;
+        if (is_surplus || strcmp(summary->name, rules->deleted_name) == 0) {
+            choose(catalog, manifest->listed);
+            if (i + 1 < catalog->manifest_count && manifest[1].is_draft &&
+                manifest[1].listed->is_garbage) {
+                choose(catalog, manifest[1].listed); /* or else its draft would keep the objects */
+            }
         } else {
             newer_count += is_own && summary->fault == NULL;
         }
     }
-    return has_chosen;
+    size_t position = 0;
+    const struct listed *listed;
+    while (catalog->chosen != NULL && (listed = map_next(&catalog->keys, &position)) != NULL) {
+        if (listed->named_by != NULL && listed->named_by->is_garbage) {
+            leftovers_add_known(leftovers, listed->key);
+        }
+    }
+    return catalog->chosen != NULL;
 }
 
-/* An operator can give two clusters one id, so an object of an unknown topic may be on its way into
- * a back-up of the other one. */
-static bool is_leftover(const struct catalog *catalog, const struct listed *listed,
-                        const struct catalog_rules *rules)
+struct catalog_unknown catalog_choose_leftovers(struct catalog *catalog,
+                                                struct leftovers *leftovers, int64_t now_ms)
 {
-    struct archive_folder folder;
-    if (listed->is_named || !is_object_key(catalog, listed->key, &folder)) {
-        return false;
-    }
-    const struct listed *earlier =
-        rules->earlier != NULL
-            ? map_get_bytes(&rules->earlier->keys, listed->key, strlen(listed->key))
-            : NULL;
-    return listed->is_old || (earlier != NULL && earlier->is_named) ||
-           cluster_topic_find_id(rules->metadata, &folder.topic_id) != NULL;
-}
-
-bool catalog_choose_garbage(struct catalog *catalog, const struct catalog_rules *rules)
-{
-    require(catalog->read_count == catalog->manifest_count);
-    if (choose_manifests(catalog, rules)) {
-        return true;
-    }
+    require(catalog->read_count == catalog->manifest_count && catalog->chosen == NULL);
+    struct catalog_unknown unknown = {0};
     size_t position = 0;
     struct listed *listed;
-    while (!catalog->has_unreadable && (listed = map_next(&catalog->keys, &position)) != NULL) {
-        listed->is_garbage = listed->is_garbage || is_leftover(catalog, listed, rules);
+    while ((listed = map_next(&catalog->keys, &position)) != NULL) {
+        bool is_unnamed = listed->is_object && listed->named_by == NULL;
+        bool may_go = is_unnamed && leftovers_judge(leftovers, listed->key, listed->age_ms, now_ms);
+        if (listed->is_garbage || (may_go && !listed->is_spared && !catalog->has_unreadable)) {
+            choose(catalog, listed);
+        } else if (is_unnamed && !may_go) {
+            unknown.count++;
+            unknown.bytes += listed->bytes;
+            snprintf(unknown.example_key, sizeof unknown.example_key, "%s", listed->key);
+        }
     }
-    return false;
+    leftovers_end_sweep(leftovers);
+    return unknown;
 }
 
 const char *catalog_next_garbage(struct catalog *catalog)
 {
-    const struct listed *listed;
-    while ((listed = map_next(&catalog->keys, &catalog->garbage_position)) != NULL) {
-        if (listed->is_garbage) {
-            return listed->key;
-        }
+    const struct listed *listed = catalog->chosen;
+    if (listed == NULL) {
+        return NULL;
     }
-    return NULL;
+    catalog->chosen = listed->next_chosen;
+    return listed->key;
 }

@@ -6,15 +6,16 @@
  * The caller adds all listed keys, and then the manifests that the catalog asks for.  Only a
  * controller leader that is confirmed after this may delete (docs/design/backup.md).
  *
- * Does no I/O.  Locality: its owner.
+ * Does no I/O.  Locality: its owner, on any thread.
  */
 #ifndef BACKUP_CATALOG_H
 #define BACKUP_CATALOG_H
 
 #include "archive/manifest.h"
+#include "backup/leftovers.h"
 #include "cluster/cluster.h"
 
-/* Until this age, a manifest may still follow a draft, or name an object of an unknown topic. */
+/* Until this age, a manifest may still follow a draft. */
 #define CATALOG_GRACE_MS (24 * 3600 * INT64_C(1000))
 
 struct backup_summary {
@@ -29,16 +30,17 @@ struct backup_summary {
 
 struct catalog;
 
-struct catalog *catalog_new(const struct uuid *cluster_id);
+/* Keeps no pointer into the metadata. */
+struct catalog *catalog_new(const struct uuid *cluster_id, const struct cluster_metadata *metadata);
 void catalog_free(struct catalog *catalog); /* accepts NULL */
 
 /* Ignores a key that no back-up of the cluster has written. */
 void catalog_add_key(struct catalog *catalog, const char *key, uint64_t bytes, int64_t age_ms);
-/* Returns the key of the next manifest to read, or NULL after the last one. */
+/* Returns the key of the next manifest to read, the newest first, or NULL after the last one. */
 const char *catalog_unread_key(struct catalog *catalog);
-/* Takes the content of this key, and its own reference if it needs one. */
-void catalog_take_manifest(struct catalog *catalog, struct buf *content,
-                           const struct cluster_metadata *metadata);
+/* Takes the content of this key, and its own reference if it needs one.  NULL: the archive has not
+ * delivered it. */
+void catalog_take_manifest(struct catalog *catalog, struct buf *content);
 
 /* Returns the back-ups by ascending name, in an array that the caller frees. */
 struct backup_summary *catalog_summaries(const struct catalog *catalog, size_t *count);
@@ -47,19 +49,32 @@ const struct buf *catalog_newest(const struct catalog *catalog);
 /* Returns how many of the partition's first objects are listed with their size. */
 size_t catalog_listed_count(const struct catalog *catalog, const manifest_partition *partition);
 
-/* Returns true when all objects of a valid manifest are listed with their size. */
-bool catalog_has_objects(const struct catalog *catalog, const struct buf *content);
+/* Judges a manifest that is not in the archive yet. */
+struct backup_summary catalog_summarize(struct catalog *catalog, const char *name,
+                                        const struct buf *content);
 
 struct catalog_rules {
     const char *deleted_name; /* or "" */
     uint32_t keep;            /* the cluster's newest whole back-ups; 0: all back-ups stay */
-    const struct cluster_metadata *metadata;
-    const struct catalog *earlier; /* the catalog that has chosen manifests; may be NULL */
+    const char *spared_name;  /* stays beside these, or "" */
 };
 
-/* Chooses the keys to delete.  Returns true when a manifest is among them.  Objects are chosen only
- * otherwise, by a catalog that has seen the manifests gone. */
-bool catalog_choose_garbage(struct catalog *catalog, const struct catalog_rules *rules);
+/* The unknown objects that stay (leftovers.h). */
+struct catalog_unknown {
+    uint64_t count;
+    uint64_t bytes;
+    char example_key[ARCHIVE_KEY_BYTES];
+};
+
+/* Keeps the objects of an unfinished back-up from being chosen. */
+void catalog_spare(struct catalog *catalog, const manifest_partition *partition);
+/* Chooses the manifests to delete, and returns true if there are any.  Their objects are left to a
+ * later catalog, which has seen the manifests gone. */
+bool catalog_choose_manifests(struct catalog *catalog, const struct catalog_rules *rules,
+                              struct leftovers *leftovers);
+/* Chooses the drafts and objects to delete.  now_ms: of a monotonic clock. */
+struct catalog_unknown catalog_choose_leftovers(struct catalog *catalog,
+                                                struct leftovers *leftovers, int64_t now_ms);
 /* Returns the next chosen key, or NULL. */
 const char *catalog_next_garbage(struct catalog *catalog);
 

@@ -33,19 +33,26 @@ void backup_directories_note(struct backup_manifest_record *record,
     }
 }
 
+int32_t backup_directories_shared(const struct backup_manifest_record *record,
+                                  const struct backup_manifest_record *other)
+{
+    int32_t count = 0;
+    for (int32_t i = 0; i < record->directories_count; i++) {
+        bool is_shared = false;
+        for (int32_t j = 0; j < other->directories_count && !is_shared; j++) {
+            is_shared = uuid_equal(&record->directories[i], &other->directories[j]);
+        }
+        count += is_shared;
+    }
+    return count;
+}
+
 int32_t backup_directories_in_use(const struct backup_manifest_record *record,
                                   const struct cluster_metadata *metadata)
 {
     struct backup_manifest_record today;
     backup_directories_note(&today, metadata);
-    int32_t count = 0;
-    for (int32_t i = 0; i < record->directories_count; i++) {
-        bool is_used = false;
-        for (int32_t j = 0; j < today.directories_count && !is_used; j++) {
-            is_used = uuid_equal(&record->directories[i], &today.directories[j]);
-        }
-        count += is_used;
-    }
+    int32_t count = backup_directories_shared(record, &today);
     memory_free(today.directories);
     return count;
 }

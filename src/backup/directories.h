@@ -19,5 +19,8 @@ void backup_directories_note(struct backup_manifest_record *record,
 /* Returns how many of the record's directories are in use. */
 int32_t backup_directories_in_use(const struct backup_manifest_record *record,
                                   const struct cluster_metadata *metadata);
+/* Returns how many directories both records have. */
+int32_t backup_directories_shared(const struct backup_manifest_record *record,
+                                  const struct backup_manifest_record *other);
 
 #endif

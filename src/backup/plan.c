@@ -5,6 +5,7 @@
 #include "backup/plan.h"
 
 #include "backup/directories.h"
+#include "backup/scope.h"
 #include "base/assert.h"
 #include "base/map.h"
 #include "base/memory.h"
@@ -20,112 +21,34 @@
 #define RANK_OF_COORDINATORS (-2) /* of transactions, whose log no back-up needs */
 
 struct backup_entry {
-    manifest_partition record;  /* as last noted, without its objects */
-    struct wire_writer objects; /* their descriptions */
-    int32_t rank;               /* partitions of a higher rank are noted earlier */
+    struct backup_chain chain;
+    bool is_included; /* in this round */
+    int32_t rank;     /* partitions of a higher rank are noted earlier */
     int64_t hold_term;
+    int64_t first_cut_offset; /* of this job; 0: none yet */
+    int64_t reach_max;        /* in this job */
 };
 
 struct backup_plan {
     char name[BACKUP_NAME_SIZE];
     struct backup_manifest_record record; /* without metadata and partitions; owns directories */
     const struct cluster_metadata *metadata;
+    const char *excluded_topics;
+    struct leftovers *leftovers;
     struct map entries;   /* by Raft group */
     struct buf *snapshot; /* of the metadata at the beginning of the round, as is the next */
     uint64_t next_group_id;
     int64_t cut_id;
     enum backup_kind step;
     int32_t rank;        /* of the partitions that are being noted */
-    uint64_t *group_ids; /* of the entries, ascending */
+    uint64_t *group_ids; /* of the included entries, ascending */
     size_t group_count;
     size_t called_count; /* of these, in this step */
     int32_t partition_count;
     int32_t finished_count;
+    uint64_t gain_count;
     char obstacle[800];
 };
-
-/* ---- Objects ---- */
-
-static manifest_partition with_objects(const struct backup_entry *entry)
-{
-    manifest_partition record = entry->record;
-    record.objects =
-        (struct wire_bytes){entry->objects.buf->data, (int32_t)wire_writer_length(&entry->objects)};
-    return record;
-}
-
-/* Returns the first offset that is still to be uploaded. */
-static int64_t reach_of(const manifest_partition *record, size_t object_count)
-{
-    int64_t end = object_count > 0 ? manifest_object_at(record, object_count - 1).end_offset : 0;
-    return end > record->start_offset ? end : record->start_offset;
-}
-
-static int64_t reach(const struct backup_entry *entry)
-{
-    manifest_partition record = with_objects(entry);
-    return reach_of(&record, manifest_object_count(&record));
-}
-
-static void keep_objects(struct backup_entry *entry, size_t first, size_t end)
-{
-    struct buf *buf = entry->objects.buf;
-    buf->length_bytes = (end - first) * ARCHIVE_OBJECT_ENCODED_BYTES;
-    memmove(buf->data, buf->data + first * ARCHIVE_OBJECT_ENCODED_BYTES, buf->length_bytes);
-}
-
-/* Compaction may have removed a tombstone for a record in the earlier objects.  Only a leader that
- * has led since then knows that it has not: any other may have received a compacted log. */
-static bool may_continue(const manifest_partition *before, int64_t offset,
-                         const struct tell_backup_request *note)
-{
-    return note->clean_offset <= offset &&
-           (!note->is_compacted || note->leader_term == before->leader_term);
-}
-
-/* Keeps the earlier objects that fit the new cut. */
-static void take_note(struct backup_entry *entry, const struct tell_backup_request *note)
-{
-    manifest_partition before = with_objects(entry);
-    size_t end = manifest_object_count(&before);
-    /* A restore reads is_compacted as the state at the cut, not that of earlier objects. */
-    if (note->end_offset < before.end_offset || note->is_compacted != before.is_compacted) {
-        end = 0;
-    } else if (end > 0 && reach_of(&before, end) < note->end_offset) {
-        struct archive_object last = manifest_object_at(&before, end - 1);
-        end -= last.batch_bytes < BACKUP_SMALL_OBJECT_BYTES;
-        end = may_continue(&before, reach_of(&before, end), note) ? end : 0;
-    }
-    /* Each replica has its own retention, so a new leader's log may begin earlier. */
-    int64_t start = end > 0 && before.start_offset > note->start_offset ? before.start_offset
-                                                                        : note->start_offset;
-    size_t first = start < note->end_offset ? 0 : end;
-    while (first < end && manifest_object_at(&before, first).end_offset <= start) {
-        first++;
-    }
-    /* Objects that stay unchanged also stay those of their leader. */
-    if (first == end || reach_of(&before, end) < note->end_offset) {
-        entry->record.leader_term = note->leader_term;
-        entry->record.is_compacted = note->is_compacted;
-    }
-    keep_objects(entry, first, end);
-    entry->record.start_offset = start;
-    entry->record.end_offset = note->end_offset;
-}
-
-static void take_object(struct backup_plan *plan, struct backup_entry *entry,
-                        struct wire_bytes description)
-{
-    struct wire_cursor cursor;
-    wire_cursor_init(&cursor, description.data, (size_t)description.length, NULL);
-    struct archive_object object = archive_object_decode(&cursor);
-    /* Any other answer is a late copy of an earlier one. */
-    if (wire_expect_end(&cursor) && object.first_offset <= reach(entry) &&
-        object.end_offset > reach(entry)) {
-        archive_object_encode(&object, &entry->objects);
-        plan->record.uploaded_bytes += (int64_t)archive_object_bytes(&object);
-    }
-}
 
 /* ---- Life ---- */
 
@@ -134,8 +57,7 @@ static struct backup_entry *entry_for(struct backup_plan *plan, uint64_t raft_gr
     struct backup_entry *entry = map_get(&plan->entries, raft_group_id);
     if (entry == NULL) {
         entry = memory_allocate_zeroed(sizeof *entry);
-        entry->record.raft_group_id = (int64_t)raft_group_id;
-        wire_writer_init(&entry->objects, ARCHIVE_OBJECT_ENCODED_BYTES);
+        backup_chain_init(&entry->chain, raft_group_id);
         map_put(&plan->entries, raft_group_id, entry);
     }
     return entry;
@@ -146,24 +68,24 @@ static void forget_entries(struct backup_plan *plan)
     size_t position = 0;
     struct backup_entry *entry;
     while ((entry = map_next(&plan->entries, &position)) != NULL) {
-        wire_writer_free(&entry->objects);
+        backup_chain_free(&entry->chain);
     }
     map_free_with_values(&plan->entries);
     map_init(&plan->entries);
 }
 
-static void adopt(struct backup_plan *plan, const struct catalog *catalog)
+void backup_plan_adopt(struct backup_plan *plan, const struct catalog *catalog)
 {
     const struct buf *content = catalog_newest(catalog);
+    if (content == NULL) {
+        return;
+    }
     struct manifest newest;
     const char *fault = manifest_decode(&newest, content->data, content->length_bytes);
     ensure(fault == NULL);
     for (int32_t i = 0; i < newest.record.partitions_count; i++) {
         const manifest_partition *partition = &newest.record.partitions[i];
-        struct backup_entry *entry = entry_for(plan, (uint64_t)partition->raft_group_id);
-        entry->record = *partition;
-        wire_write_raw(&entry->objects, partition->objects.data,
-                       catalog_listed_count(catalog, partition) * ARCHIVE_OBJECT_ENCODED_BYTES);
+        backup_chain_adopt(&entry_for(plan, (uint64_t)partition->raft_group_id)->chain, partition);
     }
     size_t bytes = (size_t)newest.record.directories_count * sizeof(struct uuid);
     plan->record.directories = memcpy(memory_allocate(bytes), newest.record.directories, bytes);
@@ -171,17 +93,37 @@ static void adopt(struct backup_plan *plan, const struct catalog *catalog)
     manifest_free(&newest);
 }
 
-struct backup_plan *backup_plan_new(const char *name, const struct uuid *cluster_id,
-                                    const struct catalog *catalog)
+void backup_plan_begin_job(struct backup_plan *plan, const char *name,
+                           const struct catalog *catalog)
 {
-    struct backup_plan *plan = memory_allocate_zeroed(sizeof *plan);
     snprintf(plan->name, sizeof plan->name, "%s", name);
     plan->record.name = wire_string_from(plan->name);
-    plan->record.cluster_id = *cluster_id;
-    map_init(&plan->entries);
-    if (catalog != NULL && catalog_newest(catalog) != NULL) {
-        adopt(plan, catalog);
+    plan->gain_count = 0;
+    struct backup_entry *entry;
+    for (size_t position = 0; (entry = map_next(&plan->entries, &position)) != NULL;) {
+        manifest_partition record = backup_chain_record(&entry->chain);
+        backup_chain_truncate(&entry->chain, catalog_listed_count(catalog, &record));
+        entry->first_cut_offset = entry->reach_max = 0;
     }
+}
+
+void backup_plan_spare(const struct backup_plan *plan, struct catalog *catalog)
+{
+    const struct backup_entry *entry;
+    for (size_t position = 0; (entry = map_next(&plan->entries, &position)) != NULL;) {
+        manifest_partition record = backup_chain_record(&entry->chain);
+        catalog_spare(catalog, &record);
+    }
+}
+
+struct backup_plan *backup_plan_new(const struct uuid *cluster_id, const char *excluded_topics,
+                                    struct leftovers *leftovers)
+{
+    struct backup_plan *plan = memory_allocate_zeroed(sizeof *plan);
+    plan->record.cluster_id = *cluster_id;
+    plan->excluded_topics = excluded_topics;
+    plan->leftovers = leftovers;
+    map_init(&plan->entries);
     return plan;
 }
 
@@ -212,9 +154,8 @@ static void sort_group_ids(struct backup_plan *plan)
     memory_free(plan->group_ids);
     plan->group_ids = memory_allocate(plan->entries.count * sizeof *plan->group_ids);
     for (size_t position = 0; (entry = map_next(&plan->entries, &position)) != NULL;) {
-        uint64_t id = (uint64_t)entry->record.raft_group_id;
-        if (id < plan->next_group_id) { /* an earlier back-up may know a forgotten partition */
-            plan->group_ids[count++] = id;
+        if (entry->is_included) {
+            plan->group_ids[count++] = (uint64_t)entry->chain.record.raft_group_id;
         }
     }
     plan->group_count = count;
@@ -240,6 +181,39 @@ static int32_t rank_of(const struct cluster_metadata *metadata, const struct clu
     return rank;
 }
 
+static void include_topic(struct backup_plan *plan, const struct cluster_topic *topic)
+{
+    int32_t rank = rank_of(plan->metadata, topic);
+    for (uint32_t i = 0; i < topic->partition_count; i++) {
+        struct backup_entry *entry = entry_for(plan, topic->partitions[i].raft_group_id);
+        if (!uuid_equal(&entry->chain.record.topic_id, &topic->id)) {
+            backup_chain_truncate(&entry->chain, 0); /* a return to a copy repeats group ids */
+        }
+        plan->partition_count += !entry->is_included && rank != RANK_OF_COORDINATORS;
+        entry->chain.record.topic_id = topic->id;
+        entry->rank = rank;
+        entry->is_included = true;
+    }
+}
+
+/* A delay topic cannot be restored without its target, which is therefore never left out. */
+static void include_topics(struct backup_plan *plan)
+{
+    struct backup_entry *entry;
+    const struct cluster_topic *topic;
+    for (size_t position = 0; (entry = map_next(&plan->entries, &position)) != NULL;) {
+        entry->is_included = false;
+    }
+    for (size_t position = 0; (topic = cluster_topic_next(plan->metadata, &position)) != NULL;) {
+        if (backup_scope_omits(topic, plan->excluded_topics)) {
+            continue;
+        }
+        for (; topic != NULL; topic = cluster_delay_target(plan->metadata, &topic->id)) {
+            include_topic(plan, topic);
+        }
+    }
+}
+
 void backup_plan_begin_round(struct backup_plan *plan, const struct cluster_metadata *metadata,
                              int64_t cut_id, int64_t now_ms)
 {
@@ -258,24 +232,14 @@ void backup_plan_begin_round(struct backup_plan *plan, const struct cluster_meta
     plan->called_count = 0;
     plan->partition_count = plan->finished_count = 0;
     plan->obstacle[0] = '\0';
-    size_t position = 0;
-    const struct cluster_topic *topic;
-    while ((topic = cluster_topic_next(metadata, &position)) != NULL) {
-        int32_t rank = rank_of(metadata, topic);
-        for (uint32_t i = 0; i < topic->partition_count; i++) {
-            struct backup_entry *entry = entry_for(plan, topic->partitions[i].raft_group_id);
-            entry->record.topic_id = topic->id;
-            entry->rank = rank;
-            plan->partition_count += rank != RANK_OF_COORDINATORS;
-        }
-    }
+    include_topics(plan);
     sort_group_ids(plan);
 }
 
 static bool exists(const struct backup_plan *plan, const struct backup_entry *entry)
 {
     return entry != NULL &&
-           !cluster_group_is_deleted(plan->metadata, (uint64_t)entry->record.raft_group_id);
+           !cluster_group_is_deleted(plan->metadata, (uint64_t)entry->chain.record.raft_group_id);
 }
 
 static bool is_called(const struct backup_plan *plan, const struct backup_entry *entry)
@@ -342,13 +306,15 @@ bool backup_plan_advance(struct backup_plan *plan)
 struct tell_backup_request backup_plan_call(const struct backup_plan *plan,
                                             const struct backup_entry *entry)
 {
+    bool proves = plan->step == BACKUP_UPLOAD && entry->chain.needs_proof;
     return (struct tell_backup_request){
-        .kind = (int8_t)plan->step,
-        .raft_group_id = entry->record.raft_group_id,
+        .kind = (int8_t)(proves ? BACKUP_PROVE : plan->step),
+        .raft_group_id = entry->chain.record.raft_group_id,
         .cut_id = plan->cut_id,
         .cluster_id = plan->record.cluster_id,
-        .start_offset = reach(entry),
-        .end_offset = entry->record.end_offset,
+        .start_offset = backup_chain_reach(&entry->chain),
+        .end_offset = entry->chain.record.end_offset,
+        .object = proves ? backup_chain_unproven(&entry->chain) : (struct wire_bytes){0},
     };
 }
 
@@ -362,11 +328,33 @@ void backup_plan_spoil(struct backup_plan *plan, const struct backup_entry *entr
     }
     if (entry == NULL) {
         snprintf(plan->obstacle, sizeof plan->obstacle, "%.*s", reason.length, reason.data);
-    } else if (cluster_group_find(plan->metadata, (uint64_t)entry->record.raft_group_id, &topic,
-                                  &number)) {
+    } else if (cluster_group_find(plan->metadata, (uint64_t)entry->chain.record.raft_group_id,
+                                  &topic, &number)) {
         snprintf(plan->obstacle, sizeof plan->obstacle, "partition %s-%" PRIu32 ": %.*s",
                  topic->name, number, reason.length, reason.data);
     }
+}
+
+/* Returns true when the partition is complete, and its leader has dropped the pin. */
+static bool take_object(struct backup_plan *plan, struct backup_entry *entry,
+                        struct wire_bytes description)
+{
+    struct backup_chain *chain = &entry->chain;
+    struct wire_cursor cursor;
+    wire_cursor_init(&cursor, description.data, (size_t)description.length, NULL);
+    struct archive_object object = archive_object_decode(&cursor);
+    if (!wire_expect_end(&cursor) || !backup_chain_extend(chain, &object)) {
+        return backup_chain_reach(chain) >= chain->record.end_offset;
+    }
+    char key[ARCHIVE_KEY_BYTES];
+    leftovers_add_known(plan->leftovers, manifest_object_key(key, &plan->record.cluster_id,
+                                                             &chain->record, &object));
+    plan->record.uploaded_bytes += (int64_t)archive_object_bytes(&object);
+    if (entry->reach_max < object.end_offset && entry->reach_max < entry->first_cut_offset) {
+        entry->reach_max = object.end_offset;
+        plan->gain_count++;
+    }
+    return object.end_offset >= chain->record.end_offset;
 }
 
 bool backup_plan_take_answer(struct backup_plan *plan, struct backup_entry *entry,
@@ -382,10 +370,15 @@ bool backup_plan_take_answer(struct backup_plan *plan, struct backup_entry *entr
     } else if (plan->step == BACKUP_RELEASE && answer->leader_term != entry->hold_term) {
         backup_plan_spoil(plan, entry, wire_string_from("the leader has changed during the cut"));
     } else if (plan->step == BACKUP_NOTE) {
-        take_note(entry, answer);
+        backup_chain_take_note(&entry->chain, answer);
+        if (entry->first_cut_offset == 0) {
+            entry->first_cut_offset = answer->end_offset;
+        }
+    } else if (plan->step == BACKUP_UPLOAD && entry->chain.needs_proof) {
+        backup_chain_take_proof(&entry->chain, answer->object.length > 0);
+        return plan->obstacle[0] != '\0';
     } else if (plan->step == BACKUP_UPLOAD) {
-        take_object(plan, entry, answer->object);
-        if (reach(entry) < entry->record.end_offset) {
+        if (!take_object(plan, entry, answer->object)) {
             return plan->obstacle[0] != '\0';
         }
         plan->finished_count++;
@@ -395,9 +388,14 @@ bool backup_plan_take_answer(struct backup_plan *plan, struct backup_entry *entr
 
 struct backup_progress backup_plan_progress(const struct backup_plan *plan)
 {
-    return (struct backup_progress){plan->step, plan->obstacle[0] != '\0' ? plan->obstacle : NULL,
-                                    plan->partition_count, plan->finished_count,
-                                    plan->record.uploaded_bytes};
+    return (struct backup_progress){
+        .step = plan->step,
+        .obstacle = plan->obstacle[0] != '\0' ? plan->obstacle : NULL,
+        .partition_count = plan->partition_count,
+        .finished_count = plan->finished_count,
+        .uploaded_bytes = plan->record.uploaded_bytes,
+        .gain_count = plan->gain_count,
+    };
 }
 
 struct buf *backup_plan_manifest(const struct backup_plan *plan)
@@ -410,7 +408,7 @@ struct buf *backup_plan_manifest(const struct backup_plan *plan)
     for (size_t i = 0; i < plan->group_count; i++) {
         const struct backup_entry *entry = map_get(&plan->entries, plan->group_ids[i]);
         if (exists(plan, entry) && entry->rank != RANK_OF_COORDINATORS) {
-            record.partitions[record.partitions_count++] = with_objects(entry);
+            record.partitions[record.partitions_count++] = backup_chain_record(&entry->chain);
         }
     }
     struct buf *content = manifest_encode(&record);

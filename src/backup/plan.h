@@ -4,7 +4,8 @@
  * and at last a manifest (docs/design/backup.md).
  *
  * A round is a cut and the uploads up to it.  A step begins when all calls of the one before have
- * ended.  A spoiled round is followed by another, which keeps the uploads that still fit.
+ * ended.  A spoiled round is followed by another, which keeps the uploads that still fit.  So does
+ * the job after a failed one.
  *
  * Does no I/O and knows no time.  Locality: its owner.
  */
@@ -12,6 +13,7 @@
 #define BACKUP_PLAN_H
 
 #include "backup/catalog.h"
+#include "backup/chain.h"
 #include "wire/error.h"
 #include "wire/tell_backup.h"
 
@@ -24,12 +26,14 @@ enum backup_kind {
     BACKUP_UPLOAD,  /* partition: upload the next object */
     BACKUP_RENEW,   /* broker: keep the pins of this cut, and drop those of earlier ones */
     BACKUP_ANSWER,
+    /* Partition, before its uploads: answer with the call's object if the log has its batches. */
+    BACKUP_PROVE,
 };
 
 /* An answer with this error asks for the same call again.  Any other error spoils the round. */
 #define BACKUP_NOT_YET WIRE_ERROR_LEADER_NOT_AVAILABLE
-/* A smaller last object is uploaded again with the new records, so that objects do not pile up. */
-#define BACKUP_SMALL_OBJECT_BYTES (1u << 20)
+/* An answer with this error also ends the job: the leader has waited in vain for the archive. */
+#define BACKUP_ARCHIVE_DOWN WIRE_ERROR_KAFKA_STORAGE_ERROR
 
 struct backup_plan;
 struct backup_entry; /* a partition in the plan; valid until the next round */
@@ -40,12 +44,23 @@ struct backup_progress {
     int32_t partition_count;
     int32_t finished_count;
     int64_t uploaded_bytes;
+    /* Uploads that have brought a partition closer to the job's first cut than it ever was. */
+    uint64_t gain_count;
 };
 
-/* Begins with the listed objects of the catalog's newest manifest.  catalog may be NULL. */
-struct backup_plan *backup_plan_new(const char *name, const struct uuid *cluster_id,
-                                    const struct catalog *catalog);
+/* The plan tells leftovers of its uploads.  excluded_topics: see scope.h.  Both are borrowed. */
+struct backup_plan *backup_plan_new(const struct uuid *cluster_id, const char *excluded_topics,
+                                    struct leftovers *leftovers);
 void backup_plan_free(struct backup_plan *plan); /* accepts NULL */
+
+/* The next three may take long, and run on any thread. */
+/* Gives a new plan the objects of the catalog's newest manifest, if it has one. */
+void backup_plan_adopt(struct backup_plan *plan, const struct catalog *catalog);
+/* Names the back-up, and keeps only the objects that the catalog lists. */
+void backup_plan_begin_job(struct backup_plan *plan, const char *name,
+                           const struct catalog *catalog);
+/* Keeps a sweep from deleting the objects with which the next job goes on. */
+void backup_plan_spare(const struct backup_plan *plan, struct catalog *catalog);
 
 /* The metadata is borrowed until the end of the plan, and may change. */
 void backup_plan_begin_round(struct backup_plan *plan, const struct cluster_metadata *metadata,

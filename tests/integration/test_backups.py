@@ -3,15 +3,18 @@ read manifests and objects themselves. test_restore.py checks the cut under tran
 import collections
 import contextlib
 import json
+import pathlib
 import shutil
 import struct
 import subprocess
 
 import pytest
 
+import release_build
 from cluster import PATIENCE_SECONDS, wait_for
-from messages import Reader, batch, read_struct, schema, section
-from transactional import Brokers, Producer, decode, first_error, succeed
+from messages import Reader, batch, crc32c, read_struct, schema, section, write_struct
+from test_upgrade import broker_of
+from transactional import GROUP, Brokers, Producer, decode, first_error, succeed
 
 MANIFEST_HEAD_BYTES = 10
 SMALL_OBJECTS = {"archive_memory_bytes": 1 << 20}  # of 128 KiB
@@ -88,6 +91,9 @@ class Archive:
                 yield tool
             finally:
                 tool.kill()
+
+    def unknown_bytes(self):
+        return self.cluster.controller().metric("flotilla_backup_unknown_bytes")
 
     def problems(self):
         return {problem["code"] for problem in self.cluster.controller().status("/v1/health")["problems"]}
@@ -174,13 +180,13 @@ def test_damage_is_found_and_never_built_on(make_archive):
     assert archive.values(healed) == lines
     assert [row["name"] for row in archive.backup("list") if row["fault"]] == [lost]
 
-    objects = archive.objects()
+    objects, unknown = archive.objects(), archive.named(healed)
     flip_byte(archive.manifest_path(healed), -1)
     assert "checksum is wrong" in archive.refusal("verify")
     archive.backup("delete", flipped)
     assert archive.objects() == objects  # the unreadable manifest may name any of them
     archive.backup("delete", healed)
-    assert (archive.names(), archive.objects()) == ([lost], set())
+    assert (archive.names(), archive.objects()) == ([lost], unknown)
 
 
 def test_an_open_transaction_is_cut_and_goes_on(make_archive):
@@ -219,16 +225,19 @@ def test_retention_and_compaction_wait_for_the_upload(make_archive):
     archive.backup("verify", later)
 
 
-def test_records_that_are_deleted_before_their_upload_cause_a_new_cut(make_archive):
-    archive = make_archive(**SMALL_OBJECTS, archive_upload_bytes_per_second=100_000)
-    archive.cluster.create_topic("t")
-    lines = archive.produce("t", 4000)  # would take 40 seconds
+def test_deleted_records_are_hidden_at_once_and_uploaded_all_the_same(make_archive):
+    archive = make_archive(**SLOW, retention_check_ms=100)
+    archive.cluster.create_topic("t", config="segment.bytes=50000")
+    lines = archive.produce("t", 900)
     with archive.creating() as tool:
-        lines += archive.produce("t", 2)
-        archive.cluster.tool("topic", "trim", "t", "--before", 4001)
+        archive.cluster.tool("topic", "trim", "t", "--before", 850)
+        assert archive.brokers.fetch("t", offset=900)["log_start_offset"] == 850
         name = name_from(tool)
-    assert archive.values(name) == lines[4001:]
+    assert archive.values(name) == lines
     assert archive.objects() == archive.named(name)
+    assert archive.values(archive.create()) == lines[850:]
+    erased = f"849 {KILOBYTE}".encode()
+    assert not any(erased in path.read_bytes() for path in archive.named(archive.create("--full")))
 
 
 def test_a_back_up_has_the_remote_tier_in_objects_of_its_own(make_archive):
@@ -274,32 +283,33 @@ def test_a_back_up_outlasts_the_kills_of_the_controller_leader_and_a_partition_l
     cluster.wait_until_ready()
     lead_at(cluster, "t", slow.number)
     with archive.creating() as tool:
-        leftovers, controller = archive.objects() - archive.named(kept), cluster.controller()
+        controller = cluster.controller()
         controller.kill()
-        wait_for(lambda: not leftovers & archive.objects() or tool.poll() is not None, "the sweep of the next leader")
+        wait_for(lambda: archive.unknown_bytes() or tool.poll() is not None, "the sweep of the next leader")
         controller.start()
         cluster.wait_until_ready()
         slow.kill()
         name = name_from(tool)
     assert (archive.values(kept), archive.values(name)) == (lines[:10], lines)
     archive.backup("delete", kept)
-    assert archive.objects() == archive.named(*archive.names())
+    unnamed = archive.objects() - archive.named(*archive.names())
+    wait_for(lambda: archive.unknown_bytes() == sum(path.stat().st_size for path in unnamed), "the report of all leftovers")
 
 
-def test_a_broker_stops_during_a_back_up_and_sweeps_after_its_start(make_archive):
+def test_a_broker_stops_during_a_back_up_and_reports_the_uploads_after_its_start(make_archive):
     archive = make_archive(**SMALL_OBJECTS, archive_upload_bytes_per_second=100_000)
     archive.cluster.create_topic("t")
     archive.produce("t", 4000)
     with archive.creating():
         archive.cluster.brokers[1].stop()
-    assert archive.objects()
+    objects = archive.objects()
     archive.cluster.start()
-    wait_for(lambda: not archive.objects(), "the sweep")
-    assert archive.names() == []
+    assert wait_for(archive.unknown_bytes, "the sweep") == sum(path.stat().st_size for path in objects)
+    assert (archive.names(), archive.objects()) == ([], objects)
 
 
 def test_the_schedule_keeps_a_number_and_reports_a_failing_archive(make_archive):
-    archive = make_archive(backup_interval_ms=300, backup_keep=2)
+    archive = make_archive(backup_interval_ms=300, backup_keep=2, backup_retry_ms=0)
     broker = archive.cluster.brokers[1]
     assert archive.names() == []  # an empty cluster may be waiting for its restore
     archive.cluster.create_topic("t")
@@ -326,3 +336,132 @@ def test_brokers_with_different_archives_make_no_back_up(make_archive, tmp_path)
 
 def test_a_cluster_without_an_archive_says_so(make_archive):
     assert "need archive_url" in make_archive(archive_url="").refusal("create")
+
+
+def test_a_cluster_that_has_gone_back_in_time_continues_only_objects_with_its_own_records(make_archive, tmp_path):
+    """Both histories have the same offsets, terms and sizes, and give the same group id to a new topic."""
+    archive = make_archive(**SMALL_OBJECTS)
+    cluster, broker = archive.cluster, archive.cluster.brokers[1]
+    for topic in "same", "forked":
+        cluster.create_topic(topic)
+    same = archive.produce("same", 300)
+    broker.stop()
+    shutil.copytree(broker.directory, tmp_path / "copy")
+    parts = {}
+    for history in "a", "b":
+        cluster.start()
+        archive = Archive(cluster, archive.path)
+        cluster.create_topic(history)
+        lines = [archive.produce(topic, 300, filling=history * 1000) for topic in ("forked", history)]
+        name = archive.create()
+        assert [archive.values(name, position) for position in range(3)] == [same, *lines]
+        parts[history] = archive.parts(name)
+        broker.stop()
+        shutil.rmtree(broker.directory)
+        shutil.copytree(tmp_path / "copy", broker.directory)
+    assert parts["a"][0].paths == parts["b"][0].paths
+
+
+def test_a_new_leader_continues_objects_whose_records_are_only_in_the_remote_tier(make_archive):
+    archive = make_archive(size=3, **SMALL_OBJECTS, retention_check_ms=100)
+    cluster = archive.cluster
+    cluster.create_topic("t")
+    archive.produce("t", 300)
+    archive.create()
+    cluster.tool("topic", "configure", "t", "remote.storage.enable=true", "local.retention.ms=1")
+    wait_for(lambda: {group["start_offset"] for group in cluster.groups("t")[0].values()} == {300}, "empty disks")
+    lead_at(cluster, "t", min(set(cluster.brokers) - {cluster.controller().number, cluster.leader_of("t").number}))
+    assert archive.backup("create")["uploaded_bytes"] == 0
+
+
+def test_back_ups_go_on_beside_the_release_before(make_cluster, tmp_path):
+    cluster = make_cluster(tls=False, archive_url=f"file://{tmp_path}/archive", leader_balance="false", **SMALL_OBJECTS)
+    this_build = cluster.brokers[1].program
+    for broker in cluster.brokers.values():
+        broker.program = broker_of(release_build.BEFORE)
+    archive = Archive(cluster.start(), tmp_path / "archive")
+    cluster.create_topic("t")
+    lines = archive.produce("t", 300)
+    archive.create()
+    while (controller := cluster.controller()).program != this_build:
+        controller.stop()
+        if sum(broker.program == this_build for broker in cluster.brokers.values()) < 2:
+            controller.program = this_build
+        controller.start()
+        cluster.wait_until_ready()
+    lead_at(cluster, "t", controller.number)
+    assert archive.backup("create")["uploaded_bytes"] == 0
+    lead_at(cluster, "t", next(broker.number for broker in cluster.brokers.values() if broker.program != this_build))
+    lines += archive.produce("t", 5)
+    assert archive.values(archive.create()) == lines
+
+
+def test_excluded_topics_are_named_and_not_restored(make_archive, make_cluster):
+    archive = make_archive(backup_exclude_topics="cache,logs.*")
+    for topic in "logs.web", "orders":
+        archive.cluster.create_topic(topic)
+        lines = archive.produce(topic, 2)
+    succeed(first_error(archive.brokers.ask((GROUP, "g"), "offset_commit", 8, group_id="g", generation_id_or_member_epoch=-1, topics=[
+        {"name": topic, "partitions": [{"committed_offset": 1}]} for topic in ("logs.web", "orders")])))
+    assert archive.values(archive.create()) == lines
+    assert archive.cluster.tool("backup", "verify").stderr == "flotilla: the back-up leaves out topic logs.web\n"
+    target = make_cluster(size=1, tls=False, offsets_topic_partitions=1).start()
+    target.tool("backup", "restore", "--from", f"file://{archive.path}")
+    for listing in target.tool("topic", "list").stdout, target.tool("group", "describe", "g").stdout:
+        assert "orders" in listing and "logs.web" not in listing
+
+
+def begin_restore(archive, source, name, *options):
+    """Lets a restore fail at its first object. Returns a function that finishes it."""
+    command, path = ["backup", "restore", name, "--from", f"file://{source.path}", *options], min(source.named(name))
+    flip_byte(path, 100)
+    assert archive.cluster.tool(*command, check=False).returncode == 1
+    flip_byte(path, 100)
+    return lambda: archive.cluster.tool(*command)
+
+
+def test_no_back_up_has_an_unfinished_restore_and_one_follows_it(make_archive, tmp_path):
+    lost = make_archive()
+    lost.cluster.create_topic("t")
+    lines = lost.produce("t", 3)
+    new = make_archive(archive_url=f"file://{tmp_path}/new", backup_interval_ms=86_400_000, backup_keep=1)
+    new.path = tmp_path / "new"
+    finish = begin_restore(new, lost, lost.create())
+    assert "a restore is not finished" in new.refusal("create")
+    assert new.names() == []
+    finish()
+    [first] = wait_for(new.names, "a back-up")
+    assert new.values(first) == lines
+
+    finish = begin_restore(new, new, first, "--topic", "t", "--as", "again")
+    second = new.create()
+    assert (len(new.parts(second)), new.names()) == (1, [first, second])
+    finish()
+    third = wait_for(lambda: set(new.names()) - {first, second}, "a back-up after the restore of one topic").pop()
+    assert new.values(third, 1) == lines
+
+
+def processor_times(broker):
+    """Returns the nanoseconds of the shards and of the other threads."""
+    times = collections.Counter()
+    for thread in pathlib.Path(f"/proc/{broker.process.pid}/task").iterdir():
+        kind = "shards" if (thread / "comm").read_text().startswith("shard") else "others"
+        times[kind] += int((thread / "schedstat").read_text().split()[0])
+    return times
+
+
+def test_large_manifests_are_read_off_the_shards(make_archive):
+    archive = make_archive()
+    archive.cluster.create_topic("t")
+    path, count = archive.manifest_path(archive.create()), 150_000
+    shape, content = section(schema("backup_manifest"), "record"), path.read_bytes()
+    manifest = read_struct(Reader(content[MANIFEST_HEAD_BYTES:]), shape, 0, False)
+    manifest["partitions"][0].update(end_offset=count, objects=b"".join(
+        struct.pack(">qqqQQIII", offset, offset + 1, 0, 1, 1, 100, 100, 0) for offset in range(count)))
+    record = write_struct(shape, manifest, 0, False)
+    path.write_bytes(content[:MANIFEST_HEAD_BYTES - 4] + struct.pack(">I", crc32c(record)) + record)
+    before = processor_times(archive.cluster.brokers[1])
+    archive.create()
+    spent = processor_times(archive.cluster.brokers[1]) - before
+    assert "an object is missing" in archive.backup("list")[0]["fault"]
+    assert 0 < spent["shards"] < spent["others"]

@@ -343,6 +343,9 @@ static const struct metric_row rows[] = {
     BROKER("flotilla_archive_not_owned", "", "gauge", archive_is_not_owned,
            "1 while another cluster has claimed the archive, or the archive lacks this cluster's "
            "marker."),
+    BROKER("flotilla_backup_unknown_bytes", "", "gauge", backup_unknown_bytes,
+           "Size of the objects that no back-up names and that are kept for now, on the controller "
+           "leader."),
     BROKER("flotilla_backups_failed_total", "", "counter", backups_failed,
            "Back-ups that this broker has begun as the controller leader, and not completed."),
     BROKER("flotilla_compactions_total", "result=\"ok\"", "counter", compactions,

@@ -1,17 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * backup_keeper.c -- see backup_keeper.h.  A job is a chain of steps, each of which names the next:
- *
- *     create:  scan, rounds, scan, write the draft, confirm, write the manifest, sweep
- *     sweep:   scan, confirm, delete; once more when a manifest was among the deleted
+ * backup_keeper.c -- see backup_keeper.h.
  */
 #include "broker/backup/backup_keeper.h"
 
+#include "backup/scope.h"
 #include "base/memory.h"
 #include "base/trace.h"
-#include "broker/backup/backup_round.h"
-#include "broker/backup/backup_scan.h"
-#include "broker/controller/advertised_controller.h"
+#include "broker/backup/backup_job.h"
 #include "broker/controller/controller.h"
 #include "cluster/feature.h"
 
@@ -20,54 +16,36 @@
 #include <string.h>
 
 #define TICK_NS (250 * NS_PER_MS)
-#define FUTILE_ROUNDS_MAX 6
-#define ROUND_PAUSE_MS 250 /* doubles with each futile round */
-#define RETRY_MIN_MS 1000  /* of a failed job; doubles likewise */
+#define RETRY_MIN_MS 1000 /* of a failed job; doubles with each failure */
 #define RETRY_MAX_MS 300000
+#define UNKNOWN_SWEEP_NS (NS_PER_SECOND * 6 * 3600) /* between sweeps while objects are unknown */
+/* A restore brings the schemas first, so internal topics alone may be the beginning of one. */
+#define FIRST_TOPIC_WAIT_MS 600000
 
-struct job;
-typedef void (*job_step)(struct job *job);
-
-struct job {
-    struct backup_keeper *keeper;
-    uint64_t term;
-    char name[BACKUP_NAME_SIZE]; /* "": a sweep alone */
-    bool creates;                /* until the manifest is written */
-    bool deletes;
-    bool is_full;
-    job_step next;
-    struct backup_scan scan;
-    struct catalog *catalog;
-    struct catalog *earlier; /* the catalog that had the deleted manifests */
-    struct backup_round round;
-    struct io_timer pause;
-    uint32_t futile_rounds;
-    int32_t finished_max; /* of partitions in any round */
-    struct buf *manifest;
+struct retry {
+    uint64_t due_ns;
+    uint64_t pause_ms;
 };
 
 struct backup_keeper {
     struct broker_shard *shard;
-    struct job *job;
-    uint64_t term; /* the fields below belong to this term of the leadership; 0: a follower */
-    uint64_t led_since_ns;
+    struct backup_job *job;
     uint32_t cut_count;
+    uint64_t term; /* the fields below belong to this term of the leadership; 0: a follower */
+    struct backup_memory memory;      /* unless the job has it */
     struct backup_summary *summaries; /* NULL: the archive was not read yet */
     size_t summary_count;
-    bool needs_sweep;
-    uint64_t retry_ns;
-    uint64_t retry_pause_ms;
+    struct catalog_unknown unknown;
+    struct backup_scope scope; /* of the metadata at the next index */
+    uint64_t scope_index;
+    uint64_t empty_ns;     /* last time without topics, or the beginning of the term */
+    uint64_t restoring_ns; /* last time of a restore; 0: a back-up has followed */
+    struct retry creation;
+    struct retry sweep;
     bool has_failed_to_create;
     char failed_name[BACKUP_NAME_SIZE];
     char failure[1024];
 };
-
-static uint64_t leader_term(const struct broker_shard *shard)
-{
-    struct replica_group_view view;
-    bool leads = !shard->is_closing && controller_takes_requests(shard);
-    return leads && controller_view(shard, &view) ? view.term : 0;
-}
 
 static const struct backup_summary *newest_whole(const struct backup_keeper *keeper)
 {
@@ -79,265 +57,185 @@ static const struct backup_summary *newest_whole(const struct backup_keeper *kee
     return NULL;
 }
 
-/* ---- The chain of a job ---- */
+/* ---- Jobs ---- */
 
-static void end_job(struct job *job)
+static void take_summaries(struct backup_job *job, const struct catalog *catalog)
 {
-    backup_round_cancel(&job->round);
-    io_timer_stop(job->keeper->shard->loop, &job->pause);
-    backup_plan_free(job->round.plan);
-    catalog_free(job->catalog);
-    catalog_free(job->earlier);
-    buf_release(job->manifest);
-    job->keeper->job = NULL;
-    memory_free(job);
-}
-
-static void fail(struct job *job, const char *reason)
-{
-    struct backup_keeper *keeper = job->keeper;
-    if (job->creates) {
-        trace_warn("back-up %s has failed: %s", job->name, reason);
-    } else {
-        trace_warn("the controller cannot list or delete back-ups: %s", reason);
-    }
-    counter_add(&keeper->shard->stats.backups_failed, job->creates);
-    if (job->name[0] != '\0' || !keeper->has_failed_to_create) {
-        memcpy(keeper->failed_name, job->name, sizeof job->name);
-        snprintf(keeper->failure, sizeof keeper->failure, "%s", reason);
-        keeper->has_failed_to_create = job->creates;
-    }
-    uint64_t pause_ms = keeper->retry_pause_ms > 0 ? 2 * keeper->retry_pause_ms : RETRY_MIN_MS;
-    keeper->retry_pause_ms = pause_ms < RETRY_MAX_MS ? pause_ms : RETRY_MAX_MS;
-    keeper->retry_ns = io_now_ns(keeper->shard->loop) + keeper->retry_pause_ms * NS_PER_MS;
-    end_job(job);
-}
-
-static void abandon(struct job *job)
-{
-    if (job->creates) {
-        trace_info("back-up %s ends unfinished, because this broker no longer leads the controller",
-                   job->name);
-        counter_add(&job->keeper->shard->stats.backups_failed, 1);
-    }
-    end_job(job);
-}
-
-static void go_on(void *context, bool may_lead)
-{
-    struct job *job = context;
-    if (!may_lead || leader_term(job->keeper->shard) != job->term) {
-        abandon(job);
-    } else if (job->scan.error[0] != '\0') {
-        fail(job, job->scan.error);
-    } else {
-        job->next(job);
-    }
-}
-
-static void scanned(struct backup_scan *scan)
-{
-    go_on(container_of(scan, struct job, scan), true);
-}
-
-static void round_ended(struct backup_round *round)
-{
-    go_on(container_of(round, struct job, round), true);
-}
-
-static void paused(struct io_timer *timer)
-{
-    go_on(container_of(timer, struct job, pause), true);
-}
-
-static void scan_then(struct job *job, job_step next)
-{
-    job->next = next;
-    catalog_free(job->catalog);
-    job->catalog = catalog_new(&job->scan.cluster_id);
-    backup_scan_fill(&job->scan, job->catalog);
-}
-
-static void confirm_then(struct job *job, job_step next)
-{
-    job->next = next;
-    controller_confirm_leadership(job->keeper->shard, go_on, job);
-}
-
-/* ---- Sweeping ---- */
-
-static void sweep(struct job *job);
-
-static void swept(struct job *job)
-{
-    struct backup_keeper *keeper = job->keeper;
-    keeper->needs_sweep = false;
-    if (!keeper->has_failed_to_create) {
-        keeper->failure[0] = keeper->failed_name[0] = '\0';
-        keeper->retry_pause_ms = keeper->retry_ns = 0;
-    }
-    end_job(job);
-}
-
-static void sweep_again(struct job *job)
-{
-    catalog_free(job->earlier);
-    job->earlier = job->catalog;
-    job->catalog = NULL;
-    sweep(job);
-}
-
-/* No later leader had begun when the catalog was complete, so all manifests that any can build on
- * are in the catalog. */
-static void delete_garbage(struct job *job)
-{
-    struct backup_keeper *keeper = job->keeper;
+    struct backup_keeper *keeper = job->shard->backup_keeper;
     memory_free(keeper->summaries);
-    keeper->summaries = catalog_summaries(job->catalog, &keeper->summary_count);
-    const struct catalog_rules rules = {
-        .deleted_name = job->deletes ? job->name : "",
-        .keep = keeper->shard->config->backup_keep,
-        .metadata = keeper->shard->metadata,
-        .earlier = job->earlier,
-    };
-    job->next = catalog_choose_garbage(job->catalog, &rules) ? sweep_again : swept;
-    backup_scan_delete_garbage(&job->scan, job->catalog);
+    keeper->summaries = catalog_summaries(catalog, &keeper->summary_count);
 }
 
-static void confirm_catalog(struct job *job)
+static struct backup_job *new_job(struct backup_keeper *keeper, const char *name,
+                                  void (*done)(struct backup_job *job,
+                                               enum backup_job_result result, const char *failure))
 {
-    confirm_then(job, delete_garbage);
-}
-
-static void sweep(struct job *job)
-{
-    scan_then(job, confirm_catalog);
-}
-
-/* ---- Creating ---- */
-
-static void created(struct job *job)
-{
-    struct backup_progress progress = backup_plan_progress(job->round.plan);
-    trace_info("back-up %s is complete: %" PRId64 " new bytes", job->name, progress.uploaded_bytes);
-    job->creates = job->keeper->has_failed_to_create = false;
-    sweep(job);
-}
-
-static void write_manifest(struct job *job)
-{
-    job->next = created;
-    backup_scan_write(&job->scan, MANIFEST_FINAL, job->name, job->manifest);
-}
-
-/* Every later leader then sees the draft, and spares its objects however late the manifest is. */
-static void confirm_draft(struct job *job)
-{
-    confirm_then(job, write_manifest);
-}
-
-static void write_draft(struct job *job)
-{
-    job->manifest = backup_plan_manifest(job->round.plan);
-    if (job->manifest->length_bytes > MANIFEST_BYTES_MAX) {
-        fail(job, "the manifest is too large: make a full back-up, which has fewer objects");
-    } else if (!catalog_has_objects(job->catalog, job->manifest)) {
-        fail(job, "the archive lacks objects that brokers have uploaded: archive_url must name the "
-                  "same place on all brokers");
-    } else {
-        job->next = confirm_draft;
-        backup_scan_write(&job->scan, MANIFEST_DRAFT, job->name, job->manifest);
-    }
-}
-
-static void start_round(struct job *job);
-
-static void judge_round(struct job *job)
-{
-    struct backup_progress progress = backup_plan_progress(job->round.plan);
-    if (progress.obstacle == NULL) {
-        scan_then(job, write_draft);
-        return;
-    }
-    if (progress.finished_count > job->finished_max) {
-        job->finished_max = progress.finished_count;
-        job->futile_rounds = 0;
-    }
-    if (job->round.has_met_silence || ++job->futile_rounds == FUTILE_ROUNDS_MAX) {
-        fail(job, progress.obstacle);
-        return;
-    }
-    trace_info("back-up %s makes a new cut: %s", job->name, progress.obstacle);
-    struct io_loop *loop = job->keeper->shard->loop;
-    job->next = start_round;
-    io_timer_start(loop, &job->pause,
-                   io_now_ns(loop) + (ROUND_PAUSE_MS * NS_PER_MS << (job->futile_rounds - 1)));
-}
-
-static void start_round(struct job *job)
-{
-    job->keeper->cut_count += 2;
-    job->round.cut_id = (int64_t)(job->term << 32 | job->keeper->cut_count);
-    job->next = judge_round;
-    backup_round_start(&job->round);
-}
-
-static void make_plan(struct job *job)
-{
-    job->round.plan =
-        backup_plan_new(job->name, &job->scan.cluster_id, job->is_full ? NULL : job->catalog);
-    catalog_free(job->catalog);
-    job->catalog = NULL;
-    start_round(job);
-}
-
-/* ---- Beginning a job ---- */
-
-static struct job *new_job(struct backup_keeper *keeper)
-{
-    struct job *job = memory_allocate_zeroed(sizeof *job);
-    job->keeper = keeper;
+    struct backup_job *job = memory_allocate_zeroed(sizeof *job);
+    job->shard = keeper->shard;
     job->term = keeper->term;
-    job->scan.shard = job->round.shard = keeper->shard;
-    job->scan.cluster_id = advertised_cluster_id(keeper->shard);
-    job->scan.done = scanned;
-    job->round.done = round_ended;
-    io_timer_init(&job->pause, paused);
-    keeper->needs_sweep = true;
+    job->memory = keeper->memory;
+    snprintf(job->name, sizeof job->name, "%s", name);
+    job->has_own_backup = newest_whole(keeper) != NULL;
+    job->cut_count = &keeper->cut_count;
+    job->listed = take_summaries;
+    job->done = done;
+    keeper->memory = (struct backup_memory){0};
+    keeper->sweep.due_ns = 0;
     keeper->job = job;
     return job;
 }
 
-static void create(struct backup_keeper *keeper, bool is_full)
+static void free_job(struct backup_keeper *keeper)
 {
-    struct job *job = new_job(keeper);
-    job->creates = true;
-    job->is_full = is_full;
-    backup_name_after(job->name, io_wall_ms(keeper->shard->loop),
-                      keeper->summary_count > 0 ? keeper->summaries[keeper->summary_count - 1].name
-                                                : "");
-    scan_then(job, make_plan);
+    struct backup_job *job = keeper->job;
+    if (job->term == keeper->term) {
+        keeper->memory = job->memory;
+    } else {
+        backup_memory_free(&job->memory);
+    }
+    memory_free(job);
+    keeper->job = NULL;
 }
 
-/* Forgets all that an earlier leadership has known.  A job that waits for the archive or for a
- * barrier ends at its next step. */
+static void note_failure(struct backup_keeper *keeper, struct retry *retry, const char *failure)
+{
+    const char *name = keeper->job->name;
+    if (name[0] != '\0' || !keeper->has_failed_to_create) {
+        memcpy(keeper->failed_name, name, sizeof keeper->failed_name);
+        snprintf(keeper->failure, sizeof keeper->failure, "%s", failure);
+        keeper->has_failed_to_create = retry == &keeper->creation;
+    }
+    uint64_t pause_ms = retry->pause_ms > 0 ? 2 * retry->pause_ms : RETRY_MIN_MS;
+    retry->pause_ms = pause_ms < RETRY_MAX_MS ? pause_ms : RETRY_MAX_MS;
+    retry->due_ns = io_now_ns(keeper->shard->loop) + retry->pause_ms * NS_PER_MS;
+}
+
+static void note_unknown(struct backup_keeper *keeper, const struct catalog_unknown *unknown)
+{
+    if (unknown->count > keeper->unknown.count) {
+        trace_warn("the archive has objects that no back-up names: %" PRIu64 " with %" PRIu64
+                   " bytes, such as %s; they stay until they are seven days old",
+                   unknown->count, unknown->bytes, unknown->example_key);
+    }
+    keeper->unknown = *unknown;
+}
+
+static void swept(struct backup_job *job, enum backup_job_result result, const char *failure)
+{
+    struct backup_keeper *keeper = job->shard->backup_keeper;
+    if (result != BACKUP_JOB_ABANDONED && job->has_counted_unknown) {
+        note_unknown(keeper, &job->unknown);
+    }
+    if (result == BACKUP_JOB_FAILED) {
+        trace_warn("the controller cannot list or delete back-ups: %s", failure);
+        note_failure(keeper, &keeper->sweep, failure);
+    } else if (result == BACKUP_JOB_DONE) {
+        uint64_t again_ns = io_now_ns(keeper->shard->loop) + UNKNOWN_SWEEP_NS;
+        keeper->sweep = (struct retry){.due_ns = job->unknown.count > 0 ? again_ns : UINT64_MAX};
+        if (!keeper->has_failed_to_create) {
+            keeper->failure[0] = keeper->failed_name[0] = '\0';
+        }
+    }
+    free_job(keeper);
+}
+
+/* A back-up that cannot be read back leaves the next one due, and without a pause the schedule
+ * would fill the archive. */
+static void swept_after_creation(struct backup_job *job, enum backup_job_result result,
+                                 const char *failure)
+{
+    struct backup_keeper *keeper = job->shard->backup_keeper;
+    const struct backup_summary *newest = newest_whole(keeper);
+    if (result != BACKUP_JOB_ABANDONED && (newest == NULL || strcmp(newest->name, job->name) < 0)) {
+        keeper->creation.due_ns =
+            io_now_ns(job->shard->loop) + job->shard->config->backup_interval_ms * NS_PER_MS;
+    }
+    swept(job, result, failure);
+}
+
+static void add_backup(struct backup_keeper *keeper)
+{
+    const struct backup_summary summary = keeper->job->created;
+    trace_info("back-up %s is complete: %" PRId64 " new bytes", summary.name,
+               summary.uploaded_bytes);
+    keeper->summaries =
+        memory_reallocate(keeper->summaries, (keeper->summary_count + 1) * sizeof summary);
+    keeper->summaries[keeper->summary_count++] = summary;
+    keeper->has_failed_to_create = false;
+    keeper->creation = (struct retry){0};
+    if (keeper->job->cut_ns > keeper->restoring_ns) {
+        keeper->restoring_ns = 0;
+    }
+    free_job(keeper);
+    backup_job_sweep(new_job(keeper, summary.name, swept_after_creation), false);
+}
+
+static void created(struct backup_job *job, enum backup_job_result result, const char *failure)
+{
+    struct backup_keeper *keeper = job->shard->backup_keeper;
+    if (result == BACKUP_JOB_DONE) {
+        add_backup(keeper);
+        return;
+    }
+    if (result == BACKUP_JOB_FAILED) {
+        trace_warn("back-up %s has failed: %s", job->name, failure);
+        note_failure(keeper, &keeper->creation, failure);
+    } else {
+        trace_info("back-up %s ends unfinished, because this broker no longer leads the controller",
+                   job->name);
+    }
+    counter_add(&keeper->shard->stats.backups_failed, 1);
+    free_job(keeper);
+}
+
+static void create(struct backup_keeper *keeper, bool is_full)
+{
+    char name[BACKUP_NAME_SIZE];
+    backup_name_after(name, io_wall_ms(keeper->shard->loop),
+                      keeper->summary_count > 0 ? keeper->summaries[keeper->summary_count - 1].name
+                                                : "");
+    backup_job_create(new_job(keeper, name, created), is_full);
+}
+
+/* ---- The schedule ---- */
+
+/* Forgets all that an earlier leadership has known. */
 static void follow_leadership(struct backup_keeper *keeper)
 {
-    uint64_t term = leader_term(keeper->shard);
-    struct job *job = keeper->job;
-    if (job != NULL && job->term != term &&
-        (job->round.is_running || io_timer_is_running(&job->pause))) {
-        abandon(job);
+    uint64_t term = backup_leader_term(keeper->shard);
+    if (keeper->job != NULL && keeper->job->term != term) {
+        backup_job_abandon(keeper->job);
     }
     if (term != keeper->term) {
         memory_free(keeper->summaries);
+        backup_memory_free(&keeper->memory);
         *keeper = (struct backup_keeper){.shard = keeper->shard,
                                          .job = keeper->job,
-                                         .term = term,
-                                         .led_since_ns = io_now_ns(keeper->shard->loop),
                                          .cut_count = keeper->cut_count,
-                                         .needs_sweep = true};
+                                         .term = term,
+                                         .empty_ns = io_now_ns(keeper->shard->loop)};
     }
+}
+
+static void follow_topics(struct backup_keeper *keeper)
+{
+    const struct broker_shard *shard = keeper->shard;
+    struct replica_group_view view;
+    if (controller_view(shard, &view) && view.applied_index != keeper->scope_index) {
+        keeper->scope_index = view.applied_index;
+        keeper->scope = backup_scope_of(shard->metadata);
+    }
+    if (keeper->scope.restoring_count > 0) {
+        keeper->restoring_ns = io_now_ns(shard->loop);
+    }
+    if (cluster_topic_count(shard->metadata) == 0) {
+        keeper->empty_ns = io_now_ns(shard->loop);
+    }
+}
+
+static bool awaits_restore(const struct backup_keeper *keeper)
+{
+    return backup_scope_is_unfinished(&keeper->scope, newest_whole(keeper) != NULL);
 }
 
 static bool has_level(const struct broker_shard *shard)
@@ -356,7 +254,10 @@ static int64_t lateness_ms(const struct backup_keeper *keeper)
         return -1;
     }
     if (newest == NULL) {
-        return (int64_t)((io_now_ns(shard->loop) - keeper->led_since_ns) / NS_PER_MS);
+        uint32_t interval_ms = shard->config->backup_interval_ms;
+        int64_t wait_ms = interval_ms < FIRST_TOPIC_WAIT_MS ? interval_ms : FIRST_TOPIC_WAIT_MS;
+        return (int64_t)((io_now_ns(shard->loop) - keeper->empty_ns) / NS_PER_MS) -
+               (keeper->scope.settled_count == 0 ? wait_ms : 0);
     }
     int64_t age_ms = io_wall_ms(shard->loop) - newest->cut_ms;
     return (age_ms >= 0 ? age_ms : -age_ms) - shard->config->backup_interval_ms;
@@ -368,23 +269,38 @@ static bool is_overdue(const struct backup_keeper *keeper)
            lateness_ms(keeper) > keeper->shard->config->backup_interval_ms;
 }
 
+static bool is_due(const struct backup_keeper *keeper)
+{
+    const struct broker_shard *shard = keeper->shard;
+    const struct backup_scope *scope = &keeper->scope;
+    bool follows_restore =
+        keeper->restoring_ns != 0 && scope->restoring_count == 0 && scope->settled_count > 0;
+    return shard->config->backup_interval_ms != 0 && keeper->summaries != NULL &&
+           io_now_ns(shard->loop) >= keeper->creation.due_ns && !awaits_restore(keeper) &&
+           (follows_restore || lateness_ms(keeper) >= 0);
+}
+
 static void tick(struct broker_shard *shard)
 {
     struct backup_keeper *keeper = shard->backup_keeper;
     follow_leadership(keeper);
+    if (keeper->term != 0 && shard->config->backup_interval_ms != 0) {
+        follow_topics(keeper);
+    }
     const struct backup_summary *newest = newest_whole(keeper);
     counter_set(&shard->stats.backup_time_ms, newest != NULL ? (uint64_t)newest->cut_ms : 0);
     counter_set(&shard->stats.backup_bytes, newest != NULL ? (uint64_t)newest->bytes : 0);
     counter_set(&shard->stats.backup_is_overdue, is_overdue(keeper));
+    counter_set(&shard->stats.backup_unknown_bytes, keeper->unknown.bytes);
     /* The first registration gives the cluster its id. */
     if (keeper->term == 0 || keeper->job != NULL || !has_level(shard) ||
-        cluster_broker_count(shard->metadata) == 0 || io_now_ns(shard->loop) < keeper->retry_ns) {
+        cluster_broker_count(shard->metadata) == 0) {
         return;
     }
-    if (keeper->needs_sweep) {
-        sweep(new_job(keeper));
-    } else if (lateness_ms(keeper) >= 0) {
+    if (is_due(keeper)) {
         create(keeper, false);
+    } else if (io_now_ns(shard->loop) >= keeper->sweep.due_ns) {
+        backup_job_sweep(new_job(keeper, "", swept), false);
     }
 }
 
@@ -396,7 +312,7 @@ static enum wire_error check(struct broker_shard *shard, bool begins_job, const 
     if (keeper != NULL) {
         tick(shard);
     }
-    if (leader_term(shard) == 0) {
+    if (backup_leader_term(shard) == 0) {
         *message = "The controller has no leader.";
         return WIRE_ERROR_NOT_CONTROLLER;
     }
@@ -435,9 +351,7 @@ enum wire_error backup_keeper_status(struct broker_shard *shard, struct backup_s
     status->is_overdue = is_overdue(keeper);
     if (keeper->job != NULL) {
         status->work_name = keeper->job->name;
-    }
-    if (keeper->job != NULL && keeper->job->round.plan != NULL) {
-        status->progress = backup_plan_progress(keeper->job->round.plan);
+        status->progress = backup_job_progress(keeper->job);
     }
     return WIRE_ERROR_NONE;
 }
@@ -445,10 +359,16 @@ enum wire_error backup_keeper_status(struct broker_shard *shard, struct backup_s
 enum wire_error backup_keeper_create(struct broker_shard *shard, bool is_full, const char **message)
 {
     enum wire_error error = check(shard, true, message);
-    if (error == WIRE_ERROR_NONE) {
-        create(shard->backup_keeper, is_full);
+    if (error != WIRE_ERROR_NONE) {
+        return error;
     }
-    return error;
+    follow_topics(shard->backup_keeper);
+    if (awaits_restore(shard->backup_keeper)) {
+        *message = BACKUP_UNFINISHED_RESTORE;
+        return WIRE_ERROR_POLICY_VIOLATION;
+    }
+    create(shard->backup_keeper, is_full);
+    return WIRE_ERROR_NONE;
 }
 
 enum wire_error backup_keeper_delete(struct broker_shard *shard, struct wire_string name,
@@ -458,10 +378,7 @@ enum wire_error backup_keeper_delete(struct broker_shard *shard, struct wire_str
     struct backup_keeper *keeper = shard->backup_keeper;
     for (size_t i = 0; error == WIRE_ERROR_NONE && i < keeper->summary_count; i++) {
         if (wire_string_equal(name, keeper->summaries[i].name)) {
-            struct job *job = new_job(keeper);
-            job->deletes = true;
-            memcpy(job->name, keeper->summaries[i].name, sizeof job->name);
-            sweep(job);
+            backup_job_sweep(new_job(keeper, keeper->summaries[i].name, swept), true);
             return WIRE_ERROR_NONE;
         }
     }

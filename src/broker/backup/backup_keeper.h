@@ -4,7 +4,8 @@
  * schedule (docs/design/backup.md).
  *
  * The keeper does one job at a time, and stores nothing: the archive alone says which back-ups
- * exist.  Every job ends with a sweep, and a new leader begins with one.
+ * exist.  A sweep follows every back-up, and a new leader begins with one.  A failing sweep never
+ * delays a back-up.
  *
  * Locality: shard 0.
  */

@@ -8,10 +8,12 @@
 #include "broker/backup/backup_pins.h"
 #include "broker/backup/backup_round.h"
 #include "broker/peer/peer_link.h"
+#include "broker/peer/peer_profile.h"
 #include "broker/route/shard_call.h"
 #include "broker/state/broker_shard.h"
 
 #define VERSION 0
+#define PROOF_VERSION 1 /* has the same fields */
 
 struct message {
     struct tell_backup_request body;
@@ -40,13 +42,13 @@ bool backup_message_serve(struct broker_shard *shard, uint32_t from_broker_id,
     struct wire_cursor cursor;
     wire_cursor_init(&cursor, body.data, body.length_bytes, NULL);
     if (!tell_backup_request_decode(&message.body, VERSION, &cursor) || !wire_expect_end(&cursor) ||
-        call->kind < 0 || call->kind > BACKUP_ANSWER || call->raft_group_id < 0 ||
+        call->kind < 0 || call->kind > BACKUP_PROVE || call->raft_group_id < 0 ||
         call->start_offset < 0 || call->end_offset < 0 ||
         (call->kind == BACKUP_ANSWER && call->start_offset > call->end_offset)) {
         return false;
     }
-    uint32_t owner =
-        call->kind < BACKUP_RENEW ? shard_of_raft_group(shard, (uint64_t)call->raft_group_id) : 0;
+    bool is_for_leader = call->kind != BACKUP_RENEW && call->kind != BACKUP_ANSWER;
+    uint32_t owner = is_for_leader ? shard_of_raft_group(shard, (uint64_t)call->raft_group_id) : 0;
     for (uint32_t i = 0; !shard->is_closing && i < shard_count(shard->shard); i++) {
         if (i == owner || call->kind == BACKUP_RENEW) {
             buf_reference(body.buf);
@@ -56,15 +58,27 @@ bool backup_message_serve(struct broker_shard *shard, uint32_t from_broker_id,
     return true;
 }
 
+bool backup_message_is_served(const struct broker_shard *shard, uint32_t broker_id,
+                              const struct tell_backup_request *body)
+{
+    if (body->kind != BACKUP_PROVE || broker_id == shard->broker_id) {
+        return true;
+    }
+    const struct peer_profile *profile = peer_link_profile(shard->links, broker_id);
+    return profile != NULL && peer_profile_serves(profile, TELL_BACKUP_TYPE, PROOF_VERSION);
+}
+
 void backup_message_send(struct broker_shard *shard, uint32_t broker_id,
                          const struct tell_backup_request *body)
 {
+    struct wire_writer writer;
     if (broker_id != shard->broker_id) {
-        (void)peer_link_notify(shard->links, broker_id, TELL_BACKUP_TYPE,
-                               tell_backup_request_encode, body);
+        int16_t version = body->kind == BACKUP_PROVE ? PROOF_VERSION : VERSION;
+        peer_request_frame_begin(&writer, TELL_BACKUP_TYPE, version);
+        tell_backup_request_encode(body, version, &writer);
+        (void)peer_link_send_written(shard->links, broker_id, &writer);
         return;
     }
-    struct wire_writer writer;
     wire_writer_init(&writer, sizeof *body);
     tell_backup_request_encode(body, VERSION, &writer);
     struct buf *frame = wire_writer_take(&writer);

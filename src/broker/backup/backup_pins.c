@@ -6,6 +6,8 @@
 
 #include "base/memory.h"
 #include "broker/backup/backup_message.h"
+#include "broker/backup/backup_outage.h"
+#include "broker/backup/backup_proof.h"
 #include "broker/backup/partition_pin.h"
 #include "broker/coordinator/coordinator.h"
 #include "broker/partition/partition.h"
@@ -15,6 +17,7 @@
 
 #define LEASE_NS (30000 * NS_PER_MS)
 #define LEADER_CHANGED "the leader has changed"
+#define TIER_REMEDY ": trim the topic, or name it in backup_exclude_topics"
 
 /* A call that is still to be answered. */
 struct caller {
@@ -30,9 +33,11 @@ struct pin {
     int64_t start_offset;       /* of the log when it was pinned */
     struct archive_object last; /* the newest upload, for a repeated call */
     struct upload *upload;      /* NULL: none runs */
+    struct backup_outage outage;
 };
 
-/* An object comes from the local log, or is a copy from the remote tier. */
+/* An object comes from the local log, or is a copy from the remote tier.  A proof takes the
+ * place of the uploads that it saves. */
 struct upload {
     struct caller caller;
     struct pin *pin; /* NULL: dropped meanwhile */
@@ -41,6 +46,7 @@ struct upload {
     struct buf_slice content; /* of the copy; a reference */
     struct io_work check;
     bool is_damaged;
+    struct backup_proof proof;
 };
 
 struct backup_pins {
@@ -92,6 +98,7 @@ static void drop_pin(struct broker_shard *shard, struct pin *pin)
         pin->upload->pin = NULL;
         range_upload_cancel(&pin->upload->range);
         io_store_cancel(shard->store, &pin->upload->copy);
+        backup_proof_cancel(&pin->upload->proof);
     }
     memory_free(pin);
 }
@@ -128,7 +135,7 @@ static void add_pin(const struct caller *caller, int64_t start_offset)
 /* ---- The cut ---- */
 
 /* The start is the one from before the cut.  An application that commits its offsets and deletes
- * the records before them then spoils the round, instead of leaving a group without its data. */
+ * the records before them thus leaves no group of the back-up without its data. */
 static void confirmed(void *context, bool is_confirmed)
 {
     struct caller *caller = context;
@@ -188,38 +195,76 @@ static void answer_with_object(const struct caller *caller, const struct archive
     wire_writer_free(&writer);
 }
 
-static void end_upload(struct upload *upload, const char *failure)
+static struct upload *add_upload(struct pin *pin, const struct upload *upload)
 {
-    const struct caller *caller = &upload->caller;
-    const struct archive_object *object = &upload->range.object;
+    pin->upload = memory_allocate(sizeof *upload);
+    *pin->upload = *upload;
+    upload->caller.shard->backup_pins->upload_count++;
+    return pin->upload;
+}
+
+static void remove_upload(struct upload *upload)
+{
     if (upload->pin != NULL) {
         upload->pin->upload = NULL;
-        if (failure != NULL) {
-            refuse(caller, failure);
-        } else {
-            upload->pin->last = *object;
-            bool is_last = object->end_offset >= caller->call.end_offset;
-            partition_pin(partition_of(caller), is_last ? -1 : object->end_offset);
-            answer_with_object(caller, object);
-        }
     }
-    caller->shard->backup_pins->upload_count--;
+    upload->caller.shard->backup_pins->upload_count--;
     buf_release(upload->content.buf);
     memory_free(upload);
+}
+
+static bool still_leads(const struct caller *caller)
+{
+    struct partition_extent extent;
+    return partition_extent(partition_of(caller), &extent) && extent.term == caller->term;
+}
+
+static void take_object(const struct caller *caller, struct pin *pin,
+                        const struct archive_object *object)
+{
+    pin->last = *object;
+    pin->outage = (struct backup_outage){0};
+    bool is_last = object->end_offset >= caller->call.end_offset;
+    partition_pin(partition_of(caller), is_last ? -1 : object->end_offset);
+    if (still_leads(caller)) {
+        partition_note_proven(partition_of(caller), object);
+    }
+    answer_with_object(caller, object);
+}
+
+/* The caller repeats a call that is put off, which then finds the records wherever they are. */
+static void end_upload(struct upload *upload, enum io_store_result result, const char *error)
+{
+    const struct caller *caller = &upload->caller;
+    struct pin *pin = upload->pin;
+    if (pin == NULL) {
+        /* the round is over */
+    } else if (result == IO_STORE_OK) {
+        take_object(caller, pin, &upload->range.object);
+    } else if (result == IO_STORE_REFUSED || result == IO_STORE_MISSING) {
+        refuse(caller, error);
+    } else if (result == IO_STORE_CANCELLED ||
+               backup_outage_allows_retry(&pin->outage, caller->shard)) {
+        put_off(caller);
+    } else {
+        answer(caller, (struct tell_backup_request){.error_code = BACKUP_ARCHIVE_DOWN,
+                                                    .error = wire_string_from(error)});
+    }
+    remove_upload(upload);
 }
 
 static void uploaded(struct range_upload *range, enum range_upload_result result, const char *error)
 {
     end_upload(container_of(range, struct upload, range),
-               result == RANGE_UPLOAD_OK     ? NULL
-               : result == RANGE_UPLOAD_GONE ? "the replica has stopped, or has deleted records"
-                                             : error);
+               result == RANGE_UPLOAD_GONE         ? IO_STORE_CANCELLED
+               : result == RANGE_UPLOAD_UNREADABLE ? IO_STORE_REFUSED
+                                                   : range->store_result,
+               error);
 }
 
 static void copy_written(struct io_store_request *request)
 {
-    end_upload(container_of(request, struct upload, copy),
-               request->result == IO_STORE_OK ? NULL : request->error);
+    end_upload(container_of(request, struct upload, copy), request->result, request->error);
 }
 
 static void check_copy(struct io_work *work)
@@ -236,7 +281,7 @@ static void write_copy(struct io_work *work)
     struct broker_shard *shard = upload->caller.shard;
     struct archive_object *object = &upload->range.object;
     if (upload->is_damaged || upload->pin == NULL) {
-        end_upload(upload, "an object of the remote tier is damaged");
+        end_upload(upload, IO_STORE_REFUSED, "an object of the remote tier is damaged" TIER_REMEDY);
         return;
     }
     upload->copy = (struct io_store_request){.operation = IO_STORE_PUT,
@@ -254,12 +299,22 @@ static void copy_read(struct io_store_request *request)
     upload->content =
         (struct buf_slice){request->body, request->body->data, request->body->length_bytes};
     if (request->result != IO_STORE_OK) {
-        end_upload(upload, request->error);
+        end_upload(upload, request->result,
+                   request->result == IO_STORE_MISSING
+                       ? "an object of the remote tier is missing" TIER_REMEDY
+                       : request->error);
         return;
     }
     upload->check = (struct io_work){.run = check_copy, .done = write_copy};
     list_node_init(&upload->check.node);
     io_work_submit(upload->caller.shard->loop, &upload->check);
+}
+
+static struct archive_folder folder_of(const struct caller *caller)
+{
+    return (struct archive_folder){caller->call.cluster_id, ARCHIVE_AREA_BACKUP,
+                                   partition_spec_of(partition_of(caller))->topic_id,
+                                   (uint64_t)caller->call.raft_group_id};
 }
 
 static void start_upload(const struct caller *caller, struct pin *pin, bool is_local)
@@ -269,8 +324,7 @@ static void start_upload(const struct caller *caller, struct pin *pin, bool is_l
     struct upload upload = {
         .caller = *caller,
         .pin = pin,
-        .range = {.folder = {caller->call.cluster_id, ARCHIVE_AREA_BACKUP,
-                             partition_spec_of(partition)->topic_id, pin->raft_group_id},
+        .range = {.folder = folder_of(caller),
                   .first_offset = caller->call.start_offset,
                   .limit_offset = caller->call.end_offset,
                   .done = uploaded},
@@ -289,14 +343,18 @@ static void start_upload(const struct caller *caller, struct pin *pin, bool is_l
             return;
         }
     }
-    pin->upload = memory_allocate(sizeof upload);
-    *pin->upload = upload;
-    shard->backup_pins->upload_count++;
     if (is_local) {
-        range_upload_start(partition, &pin->upload->range);
+        range_upload_start(partition, &add_upload(pin, &upload)->range);
     } else {
-        io_store_submit(shard->store, &pin->upload->copy);
+        io_store_submit(shard->store, &add_upload(pin, &upload)->copy);
     }
+}
+
+static bool must_wait(const struct caller *caller, const struct pin *pin,
+                      const struct partition_extent *extent)
+{
+    return pin->upload != NULL || extent->high_watermark < caller->call.end_offset ||
+           io_now_ns(caller->shard->loop) < pin->outage.retry_ns;
 }
 
 static void serve_upload(const struct caller *caller, const struct partition_extent *extent)
@@ -310,12 +368,66 @@ static void serve_upload(const struct caller *caller, const struct partition_ext
         refuse(caller, LEADER_CHANGED);
     } else if (pin->last.first_offset <= offset && offset < pin->last.end_offset) {
         answer_with_object(caller, &pin->last);
-    } else if (pin->upload != NULL || extent->high_watermark < caller->call.end_offset) {
+    } else if (must_wait(caller, pin, extent)) {
         put_off(caller);
-    } else if (offset < extent->start_offset) {
+    } else if (offset < extent->start_offset && offset < extent->local_start_offset) {
         refuse(caller, "records were deleted between the cut and their upload");
     } else {
         start_upload(caller, pin, offset >= extent->local_start_offset);
+    }
+}
+
+/* ---- Proofs ---- */
+
+static void vouch_for(const struct caller *caller, const struct archive_object *object)
+{
+    partition_note_proven(partition_of(caller), object);
+    answer_with_object(caller, object);
+}
+
+static void compared(struct backup_proof *proof, enum backup_proof_result result, const char *error)
+{
+    struct upload *upload = container_of(proof, struct upload, proof);
+    if (upload->pin == NULL || result == BACKUP_PROOF_GONE || !still_leads(&upload->caller)) {
+        end_upload(upload, IO_STORE_CANCELLED, NULL);
+        return;
+    }
+    if (result == BACKUP_PROOF_UNREACHABLE) {
+        end_upload(upload, IO_STORE_RETRIABLE, error);
+        return;
+    }
+    if (result == BACKUP_PROOF_SAME) {
+        vouch_for(&upload->caller, &proof->object);
+    } else {
+        answer(&upload->caller, (struct tell_backup_request){0});
+    }
+    upload->pin->outage = (struct backup_outage){0};
+    remove_upload(upload);
+}
+
+static void serve_proof(const struct caller *caller, const struct partition_extent *extent,
+                        struct wire_bytes description)
+{
+    struct pin *pin = pin_of(caller);
+    struct wire_cursor cursor;
+    wire_cursor_init(&cursor, description.data, (size_t)description.length, NULL);
+    const struct archive_object object = archive_object_decode(&cursor);
+    if (pin == NULL || !wire_expect_end(&cursor)) {
+        refuse(caller, pin == NULL ? LEADER_CHANGED : "the call names no object");
+    } else if (partition_has_proven(partition_of(caller), &object)) {
+        vouch_for(caller, &object);
+    } else if (must_wait(caller, pin, extent)) {
+        put_off(caller);
+    } else {
+        const struct upload upload = {
+            .caller = *caller,
+            .pin = pin,
+            .proof = {.shard = caller->shard,
+                      .folder = folder_of(caller),
+                      .object = object,
+                      .done = compared},
+        };
+        backup_proof_start(&add_upload(pin, &upload)->proof);
     }
 }
 
@@ -361,6 +473,8 @@ void backup_pins_serve(struct broker_shard *shard, uint32_t from_broker_id,
         refuse(&caller, "its leader has no archive_url");
     } else if (call->kind == BACKUP_UPLOAD) {
         serve_upload(&caller, &extent);
+    } else if (call->kind == BACKUP_PROVE) {
+        serve_proof(&caller, &extent, call->object);
     } else if (call->kind == BACKUP_PIN || call->kind == BACKUP_NOTE) {
         if (call->kind == BACKUP_PIN && coordinator == NULL && pin_of(&caller) == NULL) {
             add_pin(&caller, extent.start_offset);

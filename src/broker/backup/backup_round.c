@@ -62,7 +62,7 @@ static bool route(struct leader_call *leader_call)
     leader_call->raft_group_id = raft_group_id;
     if (io_now_ns(round->shard->loop) >= call->deadline_ns) {
         backup_plan_spoil(round->plan, call->entry, wire_string_from("no leader answers"));
-        round->has_met_silence = !is_in_cut(round);
+        round->has_timed_out = !is_in_cut(round);
     } else if (!cluster_group_is_deleted(round->shard->metadata, raft_group_id) &&
                (progress.obstacle == NULL || progress.step == BACKUP_RELEASE)) {
         return true;
@@ -76,6 +76,11 @@ static void send_call(const struct leader_call *leader_call, uint32_t broker_id)
 {
     const struct entry_call *call = container_of(leader_call, struct entry_call, call);
     struct tell_backup_request body = backup_plan_call(call->round->plan, call->entry);
+    if (!backup_message_is_served(leader_call->shard, broker_id, &body)) {
+        /* An older release proves nothing.  This broker answers so in its place. */
+        body = (struct tell_backup_request){.kind = BACKUP_ANSWER};
+        broker_id = leader_call->shard->broker_id;
+    }
     body.call_id = leader_call->id;
     backup_message_send(leader_call->shard, broker_id, &body);
 }
@@ -114,6 +119,7 @@ void backup_round_take_answer(struct broker_shard *shard, const struct tell_back
         }
         return;
     }
+    round->has_timed_out |= answer->error_code == BACKUP_ARCHIVE_DOWN;
     if (!backup_plan_take_answer(round->plan, call->entry, answer)) {
         start_call(round, call->entry);
     }
@@ -164,7 +170,7 @@ void backup_round_start(struct backup_round *round)
     struct io_loop *loop = round->shard->loop;
     list_init(&round->calls);
     round->is_running = true;
-    round->has_met_silence = false;
+    round->has_timed_out = false;
     io_timer_init(&round->renewal, renew);
     io_timer_start(loop, &round->renewal, 0);
     backup_plan_begin_round(round->plan, round->shard->metadata, round->cut_id, io_wall_ms(loop));

@@ -26,7 +26,7 @@ struct backup_round {
     uint32_t call_count;
     struct io_timer renewal;
     bool is_running;
-    bool has_met_silence; /* a leader has not answered for so long that another round is useless */
+    bool has_timed_out; /* a leader or the archive is away, so another round is useless */
 };
 
 void backup_round_start(struct backup_round *round);

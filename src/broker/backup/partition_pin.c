@@ -4,9 +4,23 @@
  */
 #include "broker/backup/partition_pin.h"
 
+#include "broker/partition/partition_hold.h"
 #include "broker/partition/partition_state.h"
 #include "broker/partition/partition_tier.h"
+#include "broker/state/broker_shard.h"
 #include "log/compaction/compaction.h"
+
+struct proven_object {
+    uint64_t leader_term; /* 0: none */
+    uint64_t nonce;
+    uint32_t trailer_crc;
+};
+
+struct backup_replica {
+    bool is_pinned;
+    uint64_t pinned_offset;
+    struct proven_object proven[2]; /* the newest first */
+};
 
 bool partition_extent(const struct partition *partition, struct partition_extent *extent)
 {
@@ -19,7 +33,7 @@ bool partition_extent(const struct partition *partition, struct partition_extent
     *extent = (struct partition_extent){
         .term = partition->leadership.term,
         .start_offset = (int64_t)partition_log_start(partition),
-        .local_start_offset = (int64_t)log_start_offset(log),
+        .local_start_offset = (int64_t)partition_first_kept_offset(partition),
         .high_watermark = (int64_t)view.high_watermark,
         .committed_offset = (int64_t)log_offset_after(log, view.commit_index),
         .clean_offset = (int64_t)log_compacted_offset(log),
@@ -43,22 +57,55 @@ bool partition_remote_object(const struct partition *partition, int64_t offset,
 void partition_pin(struct partition *partition, int64_t offset)
 {
     if (partition != NULL) {
-        int64_t *pinned_offset = partition_attach(partition, &backup_feature);
-        *pinned_offset = offset;
+        struct backup_replica *replica = partition_attach(partition, &backup_feature);
+        replica->is_pinned = offset >= 0;
+        replica->pinned_offset = (uint64_t)offset;
     }
+}
+
+static bool is_proof_of(const struct proven_object *proven, const struct partition *partition,
+                        const struct archive_object *object)
+{
+    return proven->leader_term == partition->leadership.term && proven->nonce == object->nonce &&
+           proven->trailer_crc == object->trailer_crc;
+}
+
+void partition_note_proven(struct partition *partition, const struct archive_object *object)
+{
+    struct backup_replica *replica = partition_attach(partition, &backup_feature);
+    if (!is_proof_of(&replica->proven[0], partition, object)) {
+        replica->proven[1] = replica->proven[0];
+        replica->proven[0] =
+            (struct proven_object){partition->leadership.term, object->nonce, object->trailer_crc};
+    }
+}
+
+bool partition_has_proven(const struct partition *partition, const struct archive_object *object)
+{
+    const struct backup_replica *replica = partition_attached(partition, &backup_feature);
+    return replica != NULL && (is_proof_of(&replica->proven[0], partition, object) ||
+                               is_proof_of(&replica->proven[1], partition, object));
+}
+
+static uint64_t pinned_offset(const struct partition *partition)
+{
+    const struct backup_replica *replica = partition_attached(partition, &backup_feature);
+    return replica->is_pinned ? replica->pinned_offset : PARTITION_NO_HOLD;
 }
 
 static uint64_t hold(const struct partition *partition, enum partition_removal removal)
 {
-    const int64_t *pinned_offset = partition_attached(partition, &backup_feature);
-    if (*pinned_offset < 0) {
-        return PARTITION_NO_HOLD;
+    uint64_t offset = pinned_offset(partition);
+    if (removal == PARTITION_COMPACTION) {
+        return offset != PARTITION_NO_HOLD ? 0 : PARTITION_NO_HOLD;
     }
-    return removal == PARTITION_COMPACTION ? 0 : (uint64_t)*pinned_offset;
+    bool yields = removal == PARTITION_LOCAL_RETENTION || partition->shard->is_short_of_space;
+    return yields ? PARTITION_NO_HOLD : offset;
 }
 
 const struct partition_feature backup_feature = {
     .name = "backup",
-    .state_bytes = sizeof(int64_t),
+    .state_bytes = sizeof(struct backup_replica),
     .hold = hold,
+    .hold_deleted = pinned_offset,
 };

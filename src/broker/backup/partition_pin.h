@@ -3,7 +3,8 @@
  * partition_pin.h -- keeps a replica's records as they are, until a back-up has uploaded them.
  *
  * A pinned replica begins no compaction, and its retention stops at the pinned offset.
- * DeleteRecords passes a pin.
+ * DeleteRecords hides records from clients at once, but their local segments stay.  A pin keeps no
+ * segment that the remote tier has, and none on a full disk.
  *
  * Locality: the shard of the partition.
  */
@@ -18,8 +19,8 @@ extern const struct partition_feature backup_feature;
 
 struct partition_extent {
     uint64_t term;
-    int64_t start_offset; /* of both tiers */
-    int64_t local_start_offset;
+    int64_t start_offset;       /* of both tiers */
+    int64_t local_start_offset; /* may lie below, by deleted records that the pin keeps */
     int64_t high_watermark;
     /* May lie above the high watermark, and so may that of a follower, which consumers see. */
     int64_t committed_offset;
@@ -34,5 +35,10 @@ bool partition_remote_object(const struct partition *partition, int64_t offset,
                              struct archive_object *object, char key[ARCHIVE_KEY_BYTES]);
 /* Offset -1 removes the pin.  Accepts NULL. */
 void partition_pin(struct partition *partition, int64_t offset);
+
+/* The leader remembers the last two objects that it has uploaded or compared in its term, because
+ * the next back-up continues one of them. */
+void partition_note_proven(struct partition *partition, const struct archive_object *object);
+bool partition_has_proven(const struct partition *partition, const struct archive_object *object);
 
 #endif

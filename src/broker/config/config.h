@@ -178,6 +178,8 @@ struct broker_config {
     uint64_t archive_upload_bytes_per_second; /* 0: no limit */
     uint32_t backup_interval_ms;              /* 0: no schedule */
     uint32_t backup_keep;                     /* 0: all */
+    uint32_t backup_retry_ms;
+    char *backup_exclude_topics;
 
     uint32_t heartbeat_ms;
     uint32_t election_ms;

@@ -469,6 +469,11 @@ static const struct config_row rows[] = {
     UINT("backup_keep", backup_keep, "0", 0, 100000, "",
          "Number of whole back-ups that the controller leader keeps; it deletes all older ones. 0: "
          "all stay."),
+    UINT("backup_retry_ms", backup_retry_ms, "600000", 0, UINT32_MAX, "",
+         "Time for which a running back-up waits for an archive that is down, before it fails."),
+    TEXT("backup_exclude_topics", backup_exclude_topics, "", "",
+         "Topics that back-ups leave out, between commas; * stands for any text. The value of the "
+         "controller leader counts."),
 
     UINT(
         "disk_reserve_bytes", disk_reserve_bytes, "268435456", 0, INT64_MAX, "",

@@ -98,6 +98,8 @@ struct partition_feature {
                   const char **message);
     /* Returns the first offset that the removal must spare, or PARTITION_NO_HOLD. */
     uint64_t (*hold)(const struct partition *partition, enum partition_removal removal);
+    /* Returns the first offset that it still reads after DeleteRecords, or PARTITION_NO_HOLD. */
+    uint64_t (*hold_deleted)(const struct partition *partition);
 };
 
 /* Attaches a feature of the table, unless it is attached.  Returns its state. */

@@ -25,6 +25,19 @@ struct partition_hold partition_lowest_hold(const struct partition *partition,
     return lowest;
 }
 
+uint64_t partition_first_kept_offset(const struct partition *partition)
+{
+    const struct log *log = replica_group_log(partition->group);
+    uint64_t wanted_offset = log_start_offset(log);
+    for_each_attachment (partition, at) {
+        uint64_t offset = at->feature->hold_deleted != NULL ? at->feature->hold_deleted(partition)
+                                                            : PARTITION_NO_HOLD;
+        wanted_offset = offset < wanted_offset ? offset : wanted_offset;
+    }
+    uint64_t stored_offset = log_offset_after(log, log_first_index(log) - 1);
+    return wanted_offset > stored_offset ? wanted_offset : stored_offset;
+}
+
 static struct log_retention limits_of(const struct partition *partition,
                                       enum partition_removal removal)
 {

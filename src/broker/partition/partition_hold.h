@@ -24,5 +24,8 @@ struct partition_hold partition_held_back(const struct partition *partition, int
 /* Returns the topic's limits for one of the two retentions, with the lowest hold. */
 struct log_retention partition_retention(const struct partition *partition,
                                          enum partition_removal removal);
+/* Returns the first local offset whose batch and aborted transactions are kept.  It lies below the
+ * log's start while a feature reads records that DeleteRecords has hidden from clients. */
+uint64_t partition_first_kept_offset(const struct partition *partition);
 
 #endif

@@ -28,9 +28,11 @@ static struct log_retention retention_on_disk(const struct partition *partition)
 void partition_drop_segments(struct partition *partition, int64_t now_ms)
 {
     struct log *log = replica_group_log(partition->group);
+    bool keeps_deleted = partition_first_kept_offset(partition) < log_start_offset(log) &&
+                         !partition->shard->is_short_of_space;
     /* Until the metadata has caught up with the moment of the start, the topic's configs may have
      * changed.  So nothing is deleted before that. */
-    if (partition->rules.deletes_old && partition->shard->metadata_is_loaded) {
+    if (partition->rules.deletes_old && partition->shard->metadata_is_loaded && !keeps_deleted) {
         struct log_retention retention = retention_on_disk(partition);
         if (log_apply_retention(log, &retention, now_ms)) {
             replica_log_changed(partition->group);
@@ -46,11 +48,10 @@ void partition_apply_retention(struct partition *partition, int64_t now_ms)
     if (!partition_shows_log(partition)) {
         return;
     }
-    const struct log *log = replica_group_log(partition->group);
     partition_drop_segments(partition, now_ms);
     const struct log_retention total = partition_retention(partition, PARTITION_RETENTION);
     attachments_call(partition, retained, &total, now_ms);
-    producer_forget_aborts(partition->producers, (int64_t)log_start_offset(log),
+    producer_forget_aborts(partition->producers, (int64_t)partition_first_kept_offset(partition),
                            (int64_t)partition->tombstone_floor);
     partition_expire_producers(partition, now_ms);
 }

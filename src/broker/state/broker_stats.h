@@ -88,10 +88,11 @@ struct broker_stats {
     struct counter partition_aborted_transactions;
     struct counter partitions_with_late_transactions;
     struct counter backups_failed;
-    /* These three are 0 unless this broker leads the controller. */
+    /* These four are 0 unless this broker leads the controller. */
     struct counter backup_time_ms; /* of the newest whole back-up, as is the next */
     struct counter backup_bytes;
     struct counter backup_is_overdue;
+    struct counter backup_unknown_bytes;
     struct counter archive_is_not_owned;
     struct counter compactions;
     struct counter compactions_failed;

@@ -9,6 +9,7 @@
 
 #include "base/assert.h"
 #include "base/memory.h"
+#include "broker/partition/partition_hold.h"
 #include "broker/partition/partition_state.h"
 #include "broker/state/archive_store.h"
 
@@ -49,19 +50,19 @@ static void finish(struct upload_job *job, enum range_upload_result result, cons
     buf_release(job->trailer);
     archive_writer_free(&job->writer);
     job->upload->job = NULL;
+    job->upload->store_result = job->request.result;
     job->upload->done(job->upload, job->is_cancelled ? RANGE_UPLOAD_GONE : result, error);
     memory_free(job);
 }
 
-/* Returns NULL when the upload cannot go on.  The aborts below the log's start are forgotten, so
+/* Returns NULL when the upload cannot go on.  The aborts below the kept offsets are forgotten, so
  * the first offset is needed until the end. */
 static struct partition *partition_of(const struct upload_job *job)
 {
     struct partition *partition = partition_find(job->shard, job->raft_group_id);
     bool has_range = partition != NULL && partition_shows_log(partition) &&
                      partition->copy_id == job->copy_id &&
-                     log_start_offset(replica_group_log(partition->group)) <=
-                         (uint64_t)job->upload->first_offset;
+                     partition_first_kept_offset(partition) <= (uint64_t)job->upload->first_offset;
     return has_range && !job->is_cancelled && !job->shard->is_closing ? partition : NULL;
 }
 

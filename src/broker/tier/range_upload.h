@@ -11,6 +11,7 @@
 #define BROKER_TIER_RANGE_UPLOAD_H
 
 #include "archive/key.h"
+#include "io/store.h"
 
 struct partition;
 
@@ -40,8 +41,9 @@ struct range_upload {
     void (*done)(struct range_upload *upload, enum range_upload_result result, const char *error);
 
     struct archive_object object;
-    int32_t leader_epoch;   /* of the last batch */
-    struct upload_job *job; /* private */
+    int32_t leader_epoch;              /* of the last batch */
+    enum io_store_result store_result; /* for FAILED */
+    struct upload_job *job;            /* private */
 };
 
 /* The partition must run (partition_view()); it may end before the upload does. */

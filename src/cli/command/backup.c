@@ -148,6 +148,10 @@ static int run_backup_create(const struct tool_options *options)
     if (backup->fault.length > 0) {
         return admin_check_error(subject, WIRE_ERROR_UNKNOWN_SERVER_ERROR, backup->fault);
     }
+    if (wire_string_equal(state.failed_name, name)) {
+        admin_check_error("the back-up is whole, but the clean-up after it has failed",
+                          WIRE_ERROR_UNKNOWN_SERVER_ERROR, state.failure);
+    }
     return tool_report(options, row_of(backup, &state.cluster_id),
                        "made back-up %s: %s, of which %s are new\n", tool_shown(name),
                        units_size(backup->bytes).text, units_size(backup->uploaded_bytes).text);
@@ -274,6 +278,18 @@ static size_t verify_objects(struct io_store *store, const struct backup *backup
     return fault_count;
 }
 
+static void note_omitted_topics(const struct backup *backup)
+{
+    size_t position = 0;
+    const struct cluster_topic *topic;
+    while ((topic = cluster_topic_next(backup->metadata, &position)) != NULL) {
+        if (!topic->is_internal &&
+            manifest_find(&backup->manifest.record, topic->partitions[0].raft_group_id) == NULL) {
+            tool_fail("the back-up leaves out topic %s", topic->name);
+        }
+    }
+}
+
 static int verify(const struct tool_options *options, struct io_store *store,
                   const struct backup_place *place)
 {
@@ -287,6 +303,7 @@ static int verify(const struct tool_options *options, struct io_store *store,
                   "one that shares no object with it",
                   place->name, fault_count, fault_count == 1 ? "fault" : "faults");
     } else {
+        note_omitted_topics(&backup);
         status = tool_report(options, row_of_manifest(&backup, place), "back-up %s is whole: %s\n",
                              place->name,
                              units_size(manifest_object_bytes(&backup.manifest.record)).text);

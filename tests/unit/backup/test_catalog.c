@@ -8,22 +8,43 @@
 
 #include <stdlib.h>
 
-/* Sweeps as the keeper does.  With stops_early, the leader is lost after its first deletions. */
-static void sweep(struct world *world, const char *deleted_name, uint32_t keep, bool stops_early)
+static void delete_garbage(struct world *world, struct catalog *catalog)
 {
-    struct catalog *earlier = NULL;
-    for (bool goes_on = true; goes_on;) {
-        struct catalog *catalog = world_scan(world);
-        const struct catalog_rules rules = {deleted_name, keep, world->metadata, earlier};
-        goes_on = catalog_choose_garbage(catalog, &rules) && !stops_early;
-        const char *key;
-        while ((key = catalog_next_garbage(catalog)) != NULL) {
-            world_remove_key(world, key);
-        }
-        catalog_free(earlier);
-        earlier = catalog;
+    const char *key;
+    while ((key = catalog_next_garbage(catalog)) != NULL) {
+        world_remove_key(world, key);
     }
-    catalog_free(earlier);
+    catalog_free(catalog);
+}
+
+/* Sweeps as a job does.  With stops_early, the archive fails after the first deletions. */
+static struct catalog_unknown sweep(struct world *world, const char *deleted_name, uint32_t keep,
+                                    bool stops_early)
+{
+    const struct catalog_rules rules = {deleted_name, keep, ""};
+    struct catalog_unknown unknown = {0};
+    struct catalog *catalog = world_scan(world);
+    (void)catalog_choose_manifests(catalog, &rules, world->leftovers);
+    delete_garbage(world, catalog);
+    if (!stops_early) {
+        catalog = world_scan(world);
+        unknown = catalog_choose_leftovers(catalog, world->leftovers, world->now_ms);
+        delete_garbage(world, catalog);
+    }
+    return unknown;
+}
+
+static void age_keys(struct world *world, int64_t age_ms)
+{
+    for (size_t i = 0; i < world->key_count; i++) {
+        world->keys[i].age_ms += age_ms;
+    }
+}
+
+static void pass_time(struct world *world, int64_t time_ms)
+{
+    world->now_ms += time_ms;
+    age_keys(world, time_ms);
 }
 
 /* Describes the archive, as in "1 2 m1 d2": two uploads, the first back-up, a draft of the second.
@@ -84,7 +105,7 @@ static void only_whole_back_ups_count_as_kept(void **state)
     assert_int_equal(count, 2);
     assert_null(summaries[0].fault);
     assert_non_null(summaries[1].fault);
-    assert_false(catalog_has_objects(catalog, world->keys[3].content));
+    assert_non_null(catalog_summarize(catalog, NAME(3), world->keys[3].content).fault);
     memory_free(summaries);
     catalog_free(catalog);
 }
@@ -111,6 +132,9 @@ static void a_draft_keeps_its_objects_while_the_manifest_may_arrive(void **state
     assert_keys(world, "1 d1 2 m2");
     draft->age_ms++;
     sweep(world, "", 1, false);
+    assert_keys(world, "1 2 m2");
+    pass_time(world, LEFTOVER_AGE_MS + 1);
+    sweep(world, "", 1, false);
     assert_keys(world, "2 m2");
 
     draft = &world->keys[world->key_count++];
@@ -126,6 +150,7 @@ static void the_back_ups_and_uploads_of_another_cluster_stay(void **state)
     struct world *world = *state;
     back_up_thrice(world);
     world_remove_key(world, world->keys[6].key); /* not written yet */
+    world_change_controller(world);
     cluster_reset(world->metadata);
     struct cluster_change change;
     fixture_register_broker(world->metadata, 1, "", &change);
@@ -134,9 +159,7 @@ static void the_back_ups_and_uploads_of_another_cluster_stay(void **state)
     struct catalog *catalog = world_scan(world);
     assert_null(catalog_newest(catalog));
     catalog_free(catalog);
-    for (size_t i = 0; i < world->key_count; i++) {
-        world->keys[i].age_ms = CATALOG_GRACE_MS + 1;
-    }
+    pass_time(world, LEFTOVER_AGE_MS + 1);
     sweep(world, "", 1, false);
     assert_keys(world, "1 2 m1 3 m2");
 }
@@ -153,6 +176,63 @@ static void keys_that_no_back_up_has_written_stay(void **state)
     assert_keys(world, "1 2 3");
 }
 
+static void lose_the_manifest(struct world *world)
+{
+    world_add_topic(world, "t", NULL)->end_offset = 20;
+    world_remove_key(world, world_back_up(world, MANIFEST_FINAL)->key);
+    world_change_controller(world);
+}
+
+static void unknown_objects_are_reported_and_stay_for_days(void **state)
+{
+    struct world *world = *state;
+    lose_the_manifest(world);
+    assert_int_equal(sweep(world, "", 1, false).bytes, 2 * world->keys[0].bytes);
+    pass_time(world, LEFTOVER_AGE_MS);
+    assert_int_equal(sweep(world, "", 1, false).count, 2);
+    assert_keys(world, "1 2");
+    pass_time(world, 1);
+    assert_int_equal(sweep(world, "", 1, false).count, 0);
+    assert_keys(world, "");
+}
+
+static void a_half_copied_archive_with_old_times_stays(void **state)
+{
+    struct world *world = *state;
+    lose_the_manifest(world);
+    age_keys(world, 10 * LEFTOVER_AGE_MS);
+    sweep(world, "", 1, false);
+    pass_time(world, LEFTOVER_WATCH_MS);
+    sweep(world, "", 1, false);
+    assert_keys(world, "1 2");
+}
+
+static void the_objects_of_a_manifest_that_vanishes_are_unknown(void **state)
+{
+    struct world *world = *state;
+    back_up_thrice(world);
+    sweep(world, "", 0, false);
+    world_remove_key(world, world->keys[6].key);
+    assert_int_equal(sweep(world, NAME(1), 0, false).count, 1);
+    assert_keys(world, "2 3 m2 4");
+}
+
+static void the_uploads_of_a_failed_job_stay_as_long_as_its_plan(void **state)
+{
+    struct world *world = *state;
+    world_add_topic(world, "t", NULL)->end_offset = 20;
+    struct backup_plan *plan = world_plan(world);
+    assert_null(world_run_round(world, plan));
+    struct catalog *catalog = world_scan(world);
+    backup_plan_spare(plan, catalog);
+    assert_int_equal(catalog_choose_leftovers(catalog, world->leftovers, 0).count, 0);
+    delete_garbage(world, catalog);
+    assert_keys(world, "1 2");
+    backup_plan_free(plan);
+    sweep(world, "", 0, false);
+    assert_keys(world, "");
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, world_open, world_close)
 
 int main(void)
@@ -164,6 +244,10 @@ int main(void)
         TEST(a_draft_keeps_its_objects_while_the_manifest_may_arrive),
         TEST(the_back_ups_and_uploads_of_another_cluster_stay),
         TEST(keys_that_no_back_up_has_written_stay),
+        TEST(unknown_objects_are_reported_and_stay_for_days),
+        TEST(a_half_copied_archive_with_old_times_stays),
+        TEST(the_objects_of_a_manifest_that_vanishes_are_unknown),
+        TEST(the_uploads_of_a_failed_job_stay_as_long_as_its_plan),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

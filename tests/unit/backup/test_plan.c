@@ -5,6 +5,8 @@
  */
 #include "world.h"
 
+#include "backup/scope.h"
+
 #include <inttypes.h>
 
 #define FIRST CLUSTER_FIRST_PARTITION_GROUP_ID
@@ -165,11 +167,17 @@ static void a_back_up_follows_both_ends_of_the_log(void **state)
     *leader = (struct tell_backup_request){.start_offset = 12, .end_offset = 20, .leader_term = 2};
     assert_back_up(world, "12-20: 10-15#2 15-20#3");
     leader->start_offset = 0; /* the log of another leader */
-    assert_back_up(world, "12-20: 10-15#2 15-20#3");
+    assert_back_up(world, "0-20: 0-10#4 10-15#2 15-20#3");
+    assert_string_equal(world->calls, "p0 n0 c0u0u0"); /* the last call ends the pin */
     *leader = (struct tell_backup_request){.start_offset = 30, .end_offset = 35};
-    assert_back_up(world, "30-35: 30-35#4");
-    leader->start_offset = 35;
-    assert_back_up(world, "35-35:");
+    assert_back_up(world, "30-35: 30-35#5");
+    *leader = (struct tell_backup_request){.start_offset = 13, .end_offset = 36};
+    assert_back_up(world, "13-36: 13-23#6 23-33#7 30-35#5 35-36#8");
+    *leader =
+        (struct tell_backup_request){.start_offset = 12, .end_offset = 36, .clean_offset = 20};
+    assert_back_up(world, "12-36: 12-22#9 22-32#10 32-36#11");
+    leader->start_offset = 36;
+    assert_back_up(world, "36-36:");
 }
 
 static void a_small_last_object_is_replaced_when_the_log_has_grown(void **state)
@@ -232,6 +240,87 @@ static void an_object_that_is_missing_or_short_is_uploaded_again(void **state)
     assert_back_up(world, "0-20: 0-10#4 10-20#5");
 }
 
+static void objects_that_the_leader_cannot_prove_are_uploaded_again(void **state)
+{
+    struct world *world = *state;
+    struct tell_backup_request *leader = world_add_topic(world, "t", NULL);
+    leader->end_offset = 15;
+    assert_back_up(world, "0-15: 0-10#1 10-15#2");
+    world->forgotten_nonce = 2;
+    assert_back_up(world, "0-15: 0-10#3 10-15#4");
+    world->forgotten_nonce = 4;
+    leader->end_offset = 18;
+    assert_back_up(world, "0-18: 0-10#5 10-18#6");
+}
+
+static void only_uploads_towards_the_first_cut_are_gains(void **state)
+{
+    struct world *world = *state;
+    struct tell_backup_request *leader = world_add_topic(world, "t", NULL);
+    leader->end_offset = 15;
+    struct backup_plan *plan = world_plan(world);
+    for (int round = 0; round < 2; round++) {
+        world->meddle = refuse_second_upload;
+        world->forgotten_nonce = world->nonce;
+        assert_non_null(world_run_round(world, plan));
+        assert_int_equal(backup_plan_progress(plan).gain_count, 1);
+    }
+    leader->end_offset = 50;
+    assert_null(world_run_round(world, plan));
+    assert_int_equal(backup_plan_progress(plan).gain_count, 2);
+    backup_plan_free(plan);
+}
+
+/* ---- Topics that are left out ---- */
+
+static void patterns_leave_out_no_internal_topic_and_no_needed_target(void **state)
+{
+    struct world *world = *state;
+    world_add_topic(world, "logs.a.b", NULL);
+    world_add_topic(world, "logs", NULL);
+    world_add_topic(world, "later", "logs");
+    world_add_topic(world, "__consumer_offsets", NULL);
+    static const char *const cases[][2] = {
+        {"log,ogs,logs.a,*.a,,", "u0u1u2u3"},
+        {"logs*", "u1u2u3"},
+        {"*.b", "u1u2u3"},
+        {"later, logs", "u0u3"},
+        {"l*a*r**", "u0u1u3"},
+        {"*", "u3"},
+    };
+    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+        world->excluded_topics = cases[i][0];
+        assert_back_up(world, cases[i][1][1] == '0' ? "0-0:" : "none");
+        assert_string_equal(strchr(world->calls, 'u'), cases[i][1]);
+    }
+}
+
+static struct backup_scope add_mirror(struct world *world, const char *name, const char *source)
+{
+    struct cluster_topic_request request =
+        fixture_request(name, cluster_next_group_id(world->metadata), 1, 1, 1);
+    request.config =
+        &(struct topic_config_entry){"mirror.source", 13, source, (int32_t)strlen(source)};
+    request.config_count = 1;
+    fixture_create(world->metadata, &request);
+    return backup_scope_of(world->metadata);
+}
+
+static void a_restore_stops_back_ups_unless_the_cluster_has_a_life_of_its_own(void **state)
+{
+    struct world *world = *state;
+    add_mirror(world, "a", "backup:20270102-000000-000/id");
+    world_add_topic(world, "_schemas", NULL);
+    struct backup_scope scope = add_mirror(world, "b", "backup:20270101-000000-000/id");
+    assert_string_equal(scope.restored_name, "20270101-000000-000");
+    assert_true(backup_scope_is_unfinished(&scope, true));
+    scope = add_mirror(world, "standby", "cluster/id");
+    assert_true(backup_scope_is_unfinished(&scope, false));
+    assert_false(backup_scope_is_unfinished(&scope, true));
+    assert_back_up(world, "none");
+    assert_string_equal(world->calls, "p1p3 n3 n1 u1u3");
+}
+
 /* ---- The manifest ---- */
 
 static void names_are_times_and_rise_whatever_the_clock_does(void **state)
@@ -285,6 +374,10 @@ int main(void)
         TEST(two_states_of_compaction_are_never_joined),
         TEST(no_object_is_reused_when_offsets_may_hold_other_records),
         TEST(an_object_that_is_missing_or_short_is_uploaded_again),
+        TEST(objects_that_the_leader_cannot_prove_are_uploaded_again),
+        TEST(only_uploads_towards_the_first_cut_are_gains),
+        TEST(patterns_leave_out_no_internal_topic_and_no_needed_target),
+        TEST(a_restore_stops_back_ups_unless_the_cluster_has_a_life_of_its_own),
         TEST(names_are_times_and_rise_whatever_the_clock_does),
         TEST(every_changed_or_missing_byte_of_a_manifest_is_noticed),
     };

@@ -31,6 +31,8 @@ int world_open(void **state)
     struct world *world = *state = memory_allocate_zeroed(sizeof *world);
     world->metadata = cluster_metadata_new();
     world->object_bytes = BACKUP_SMALL_OBJECT_BYTES;
+    world->excluded_topics = "";
+    world->leftovers = leftovers_new();
     world->now_ms = INT64_C(1800000000000);
     register_broker(world->metadata, 1);
     register_broker(world->metadata, 2);
@@ -53,6 +55,7 @@ int world_close(void **state)
         buf_release(world->keys[i].content);
     }
     cluster_metadata_free(world->metadata);
+    leftovers_free(world->leftovers);
     memory_free(world);
     return 0;
 }
@@ -95,6 +98,12 @@ void world_give_up_broker(struct world *world, uint32_t broker_id)
     assert_int_equal(fixture_apply(world->metadata, &writer).error, WIRE_ERROR_NONE);
 }
 
+void world_change_controller(struct world *world)
+{
+    leftovers_free(world->leftovers);
+    world->leftovers = leftovers_new();
+}
+
 /* ---- The archive ---- */
 
 static struct world_key *add_key(struct world *world)
@@ -123,13 +132,13 @@ void world_remove_key(struct world *world, const char *key)
 
 struct catalog *world_scan(struct world *world)
 {
-    struct catalog *catalog = catalog_new(&world->cluster_id);
+    struct catalog *catalog = catalog_new(&world->cluster_id, world->metadata);
     for (size_t i = world->key_count; i-- > 0;) { /* a list has no order */
         catalog_add_key(catalog, world->keys[i].key, world->keys[i].bytes, world->keys[i].age_ms);
     }
     const char *key;
     while ((key = catalog_unread_key(catalog)) != NULL) {
-        catalog_take_manifest(catalog, find_key(world, key)->content, world->metadata);
+        catalog_take_manifest(catalog, find_key(world, key)->content);
     }
     return catalog;
 }
@@ -165,7 +174,8 @@ static bool serve(struct world *world, struct backup_plan *plan, struct backup_e
     const struct tell_backup_request call = backup_plan_call(plan, entry);
     int position = (int)call.raft_group_id - CLUSTER_FIRST_PARTITION_GROUP_ID;
     size_t used = strlen(world->calls);
-    snprintf(world->calls + used, sizeof world->calls - used, "%c%d", "phnru"[call.kind], position);
+    snprintf(world->calls + used, sizeof world->calls - used, "%c%d", "phnru--c"[call.kind],
+             position);
     struct tell_backup_request answer = world->leaders[position];
     if (world->meddle != NULL) {
         world->meddle(world, &call, &answer);
@@ -178,6 +188,10 @@ static bool serve(struct world *world, struct backup_plan *plan, struct backup_e
     }
     answer.object =
         (struct wire_bytes){description.buf->data, (int32_t)wire_writer_length(&description)};
+    const manifest_partition asked = {.objects = call.object};
+    if (call.kind == BACKUP_PROVE && manifest_object_at(&asked, 0).nonce > world->forgotten_nonce) {
+        answer.object = call.object;
+    }
     bool has_ended = backup_plan_take_answer(plan, entry, &answer);
     wire_writer_free(&description);
     return has_ended;
@@ -188,7 +202,10 @@ struct backup_plan *world_plan(struct world *world)
     char name[BACKUP_NAME_SIZE];
     backup_name_after(name, ++world->now_ms, "");
     struct catalog *catalog = world_scan(world);
-    struct backup_plan *plan = backup_plan_new(name, &world->cluster_id, catalog);
+    struct backup_plan *plan =
+        backup_plan_new(&world->cluster_id, world->excluded_topics, world->leftovers);
+    backup_plan_adopt(plan, catalog);
+    backup_plan_begin_job(plan, name, catalog);
     catalog_free(catalog);
     return plan;
 }

@@ -23,6 +23,9 @@ struct world {
     struct cluster_metadata *metadata;
     struct uuid cluster_id;
     struct tell_backup_request leaders[WORLD_PARTITIONS_MAX]; /* their answers to a note */
+    uint64_t forgotten_nonce; /* the logs have other records than the uploads up to this one */
+    const char *excluded_topics;
+    struct leftovers *leftovers;
     uint32_t object_bytes;
     struct world_key keys[WORLD_KEYS_MAX];
     size_t key_count;
@@ -44,6 +47,8 @@ struct tell_backup_request *world_add_topic(struct world *world, const char *nam
                                             const char *target);
 void world_delete_topic(struct world *world, const char *name);
 void world_give_up_broker(struct world *world, uint32_t broker_id);
+/* Forgets what the controller leader has known. */
+void world_change_controller(struct world *world);
 
 /* The caller frees both. */
 struct catalog *world_scan(struct world *world);

@@ -682,6 +682,12 @@ uint64_t log_retention_end(const struct log *log, const struct log_retention *re
     return 0;
 }
 
+uint64_t log_first_index(const struct log *log)
+{
+    (void)log;
+    return 1;
+}
+
 uint64_t log_offset_after(const struct log *log, uint64_t index)
 {
     (void)log;

@@ -738,6 +738,26 @@ static void expect_retention_up_to(struct partition *partition, uint64_t offset,
     assert_int_equal(hold.offset, *holder != '\0' ? offset : PARTITION_NO_HOLD);
 }
 
+static void a_pin_yields_to_a_full_disk(void **state)
+{
+    (void)state;
+    struct world world;
+    world_open(&world);
+    struct partition *partition = start_without_space(&world);
+    partition_pin(partition, 2);
+    while (produce_to_leader(&world, &(struct batch_spec){.record_count = 1}) < 5) {
+    }
+    expect_retention_up_to(partition, 2, "backup");
+    log_set_start_offset(replica_group_log(partition->group), 4);
+    partition_apply_retention(partition, 0);
+    assert_int_equal(partition_first_kept_offset(partition), 2);
+    world.shard.is_short_of_space = true;
+    expect_retention_up_to(partition, 5, "");
+    assert_int_equal(partition_first_kept_offset(partition), 5);
+    assert_int_equal(stop(&world, false), REPLICA_OK);
+    world_close(&world);
+}
+
 static void a_toy_feature_takes_one_row_and_one_file(void **state)
 {
     (void)state;
@@ -776,6 +796,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(no_two_features_share_a_kind_of_note_or_a_mark),
+        cmocka_unit_test(a_pin_yields_to_a_full_disk),
         cmocka_unit_test(a_toy_feature_takes_one_row_and_one_file),
         cmocka_unit_test(what_was_acknowledged_outlives_a_restart),
         cmocka_unit_test(the_age_of_a_producer_outlives_a_restart),
