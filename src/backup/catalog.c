@@ -15,7 +15,6 @@
 
 struct listed {
     uint64_t bytes;
-    int64_t age_ms;
     const struct listed *named_by; /* the newest manifest or draft that names it; NULL: none */
     struct listed *next_chosen;
     bool is_object;
@@ -88,7 +87,6 @@ void catalog_add_key(struct catalog *catalog, const char *key, uint64_t bytes, i
     }
     struct listed *listed = arena_allocate(&catalog->arena, sizeof *listed + length + 1);
     listed->bytes = bytes;
-    listed->age_ms = age_ms;
     listed->is_object = name == NULL;
     listed->is_garbage = draft != NULL && age_ms > CATALOG_GRACE_MS;
     memcpy(listed->key, key, length + 1);
@@ -304,7 +302,7 @@ struct catalog_unknown catalog_choose_leftovers(struct catalog *catalog,
     struct listed *listed;
     while ((listed = map_next(&catalog->keys, &position)) != NULL) {
         bool is_unnamed = listed->is_object && listed->named_by == NULL;
-        bool may_go = is_unnamed && leftovers_judge(leftovers, listed->key, listed->age_ms, now_ms);
+        bool may_go = is_unnamed && leftovers_judge(leftovers, listed->key, now_ms);
         if (listed->is_garbage || (may_go && !listed->is_spared && !catalog->has_unreadable)) {
             choose(catalog, listed);
         } else if (is_unnamed && !may_go) {

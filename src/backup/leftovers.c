@@ -16,13 +16,15 @@ struct leftover {
 };
 
 struct leftovers {
+    int64_t retention_ms;
     struct map waiting; /* by key, as is the next */
     struct map judged;  /* in this sweep */
 };
 
-struct leftovers *leftovers_new(void)
+struct leftovers *leftovers_new(int64_t retention_ms)
 {
     struct leftovers *leftovers = memory_allocate(sizeof *leftovers);
+    leftovers->retention_ms = retention_ms;
     map_init(&leftovers->waiting);
     map_init(&leftovers->judged);
     return leftovers;
@@ -57,11 +59,10 @@ void leftovers_add_known(struct leftovers *leftovers, const char *key)
     enter(leftovers, &leftovers->waiting, key, 0)->is_known = true;
 }
 
-bool leftovers_judge(struct leftovers *leftovers, const char *key, int64_t age_ms, int64_t now_ms)
+bool leftovers_judge(struct leftovers *leftovers, const char *key, int64_t now_ms)
 {
     const struct leftover *leftover = enter(leftovers, &leftovers->judged, key, now_ms);
-    return leftover->is_known ||
-           (age_ms > LEFTOVER_AGE_MS && now_ms - leftover->first_seen_ms > LEFTOVER_WATCH_MS);
+    return leftover->is_known || now_ms - leftover->first_seen_ms > leftovers->retention_ms;
 }
 
 void leftovers_end_sweep(struct leftovers *leftovers)

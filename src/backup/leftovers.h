@@ -4,7 +4,7 @@
  *
  * A controller leader knows its own uploads, and the objects of manifests that it has deleted.  Any
  * other object is unknown: its manifest may be on its way, from another cluster or in a copy of the
- * archive.  A copy can keep the times of its files, so age alone proves nothing.
+ * archive.  A copy can keep the times of its files, so their age proves nothing.
  *
  * Does no I/O.  Locality: its owner.
  */
@@ -14,13 +14,10 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-/* An unknown object goes when it is so old, and this leader has seen it unnamed for so long. */
-#define LEFTOVER_AGE_MS (7 * 24 * 3600 * INT64_C(1000))
-#define LEFTOVER_WATCH_MS (24 * 3600 * INT64_C(1000))
-
 struct leftovers;
 
-struct leftovers *leftovers_new(void);
+/* An unknown object goes when this leader has seen it unnamed for retention_ms. */
+struct leftovers *leftovers_new(int64_t retention_ms);
 void leftovers_free(struct leftovers *leftovers); /* accepts NULL */
 
 /* Notes an object that may go unless a manifest names it. */
@@ -28,7 +25,7 @@ void leftovers_add_known(struct leftovers *leftovers, const char *key);
 
 /* Returns true when the object may be deleted.  A sweep calls this for each unnamed object.
  * now_ms: of a monotonic clock. */
-bool leftovers_judge(struct leftovers *leftovers, const char *key, int64_t age_ms, int64_t now_ms);
+bool leftovers_judge(struct leftovers *leftovers, const char *key, int64_t now_ms);
 /* Forgets the objects that the sweep has not asked about, because they are named or gone. */
 void leftovers_end_sweep(struct leftovers *leftovers);
 

@@ -6,6 +6,7 @@ import pytest
 
 from cluster import wait_for
 from levels import upgrade
+from test_backups import Archive
 from test_tier_uploads import TOPIC, Tiered
 
 KEEPS_SEGMENTS = {"local.retention.ms": -2}
@@ -86,6 +87,20 @@ def test_a_copy_deletes_nothing(make_tiered, tmp_path):
     exchange(tiered, tmp_path / "spare")
     assert "already" in tiered.cluster.tool("archive", "claim").stdout
     tiered.assert_serves(0)
+
+
+def test_a_copy_neither_deletes_back_ups_nor_follows_the_schedule(make_tiered, tmp_path):
+    tiered = make_tiered().create()
+    archive = Archive(tiered.cluster, tiered.archive)
+    names = [archive.create(), archive.create()]
+    go_back_in_time(tiered, tmp_path / "spare")
+    tiered.cluster.brokers[1].extra.update(backup_keep=1, backup_interval_ms=100)
+    tiered.cluster.kill_and_restart()
+    assert "does not own" in archive.refusal("delete", names[0])
+    outlast_grace_periods(tiered)
+    assert archive.names() == names
+    claim(tiered)
+    wait_for(lambda: not archive.files(f"manifests/{names[1]}"), "a new back-up replaces the old ones")
 
 
 def test_a_claim_fences_the_previous_owner_and_spares_its_records(make_tiered, tmp_path):

@@ -3,7 +3,7 @@
  * backup_job.c -- see backup_job.h.  A job is a chain of steps, each of which names the next:
  *
  *     create:  scan, plan, rounds, scan, check, write the draft, confirm, write the manifest
- *     sweep:   scan, confirm, choose, delete; once more when manifests were chosen
+ *     sweep:   scan, confirm, prove ownership, choose, delete; once more when manifests were chosen
  *
  * Steps that look up every object run on another thread.
  */
@@ -13,11 +13,14 @@
 #include "base/trace.h"
 #include "broker/controller/advertised_controller.h"
 #include "broker/controller/controller.h"
+#include "broker/ownership/archive_owner.h"
 
 #include <string.h>
 
 #define FUTILE_ROUNDS_MAX 6
 #define ROUND_PAUSE_MS 250 /* doubles with each futile round */
+#define OWNERSHIP_PAUSE_NS (50 * NS_PER_MS)
+#define OWNERSHIP_WAIT_MS 5000
 
 typedef void (*job_step)(struct backup_job *job);
 
@@ -107,6 +110,12 @@ static void scan_then(struct backup_job *job, enum backup_scan_depth depth, job_
     backup_scan_fill(&job->scan, job->catalog, depth);
 }
 
+static void pause_then(struct backup_job *job, uint64_t pause_ns, job_step next)
+{
+    job->next = next;
+    io_timer_start(job->shard->loop, &job->pause, io_now_ns(job->shard->loop) + pause_ns);
+}
+
 static void confirm_then(struct backup_job *job, job_step next)
 {
     job->next = next;
@@ -121,7 +130,7 @@ static void begin(struct backup_job *job)
     job->round.done = round_ended;
     io_timer_init(&job->pause, paused);
     if (job->memory.leftovers == NULL) {
-        job->memory.leftovers = leftovers_new();
+        job->memory.leftovers = leftovers_new(job->shard->config->archive_orphan_retention_ms);
     }
 }
 
@@ -177,6 +186,23 @@ static void choose_garbage(struct backup_job *job)
     job->has_counted_unknown = true;
 }
 
+/* Health names a lost ownership, so only an operator's deletion fails for it. */
+static void await_ownership(struct backup_job *job)
+{
+    enum archive_ownership ownership = archive_ownership(job->shard);
+    int64_t waited_ms = (int64_t)(io_now_ns(job->shard->loop) / NS_PER_MS) - job->confirmed_ms;
+    if (archive_ownership_allows_deletion(ownership)) {
+        compute_then(job, choose_garbage, delete_garbage);
+    } else if (archive_ownership_is_lost(ownership)) {
+        end(job, job->rules.deleted_name[0] != '\0' ? BACKUP_JOB_FAILED : BACKUP_JOB_DONE,
+            "this cluster does not own the archive: see flotilla cluster health");
+    } else if (waited_ms < OWNERSHIP_WAIT_MS) {
+        pause_then(job, OWNERSHIP_PAUSE_NS, await_ownership);
+    } else {
+        end(job, BACKUP_JOB_FAILED, "the check of the archive's owner fails: see the broker's log");
+    }
+}
+
 /* No later leader had begun when the catalog was complete, so all manifests that any can build on
  * are in the catalog. */
 static void judge_catalog(struct backup_job *job)
@@ -185,7 +211,7 @@ static void judge_catalog(struct backup_job *job)
     memcpy(job->restored_name, scope.restored_name, sizeof job->restored_name);
     job->confirmed_ms = (int64_t)(io_now_ns(job->shard->loop) / NS_PER_MS);
     job->listed(job, job->catalog);
-    compute_then(job, choose_garbage, delete_garbage);
+    await_ownership(job);
 }
 
 static void confirm_catalog(struct backup_job *job)
@@ -273,10 +299,7 @@ static void judge_round(struct backup_job *job)
         return;
     }
     trace_info("back-up %s makes a new cut: %s", job->name, progress.obstacle);
-    struct io_loop *loop = job->shard->loop;
-    job->next = start_round;
-    io_timer_start(loop, &job->pause,
-                   io_now_ns(loop) + (ROUND_PAUSE_MS * NS_PER_MS << (job->futile_rounds - 1)));
+    pause_then(job, ROUND_PAUSE_MS * NS_PER_MS << (job->futile_rounds - 1), start_round);
 }
 
 static void start_round(struct backup_job *job)

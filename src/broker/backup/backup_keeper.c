@@ -9,6 +9,7 @@
 #include "base/trace.h"
 #include "broker/backup/backup_job.h"
 #include "broker/controller/controller.h"
+#include "broker/ownership/archive_owner.h"
 #include "cluster/feature.h"
 
 #include <inttypes.h>
@@ -114,7 +115,7 @@ static void note_unknown(struct backup_keeper *keeper, const struct catalog_unkn
 {
     if (unknown->count > keeper->unknown.count) {
         trace_warn("the archive has objects that no back-up names: %" PRIu64 " with %" PRIu64
-                   " bytes, such as %s; they stay until they are seven days old",
+                   " bytes, such as %s; they stay for archive_orphan_retention_ms",
                    unknown->count, unknown->bytes, unknown->example_key);
     }
     keeper->unknown = *unknown;
@@ -269,6 +270,7 @@ static bool is_overdue(const struct backup_keeper *keeper)
            lateness_ms(keeper) > keeper->shard->config->backup_interval_ms;
 }
 
+/* The back-ups of a fenced copy would pass for the newest of the real cluster. */
 static bool is_due(const struct backup_keeper *keeper)
 {
     const struct broker_shard *shard = keeper->shard;
@@ -277,6 +279,7 @@ static bool is_due(const struct backup_keeper *keeper)
         keeper->restoring_ns != 0 && scope->restoring_count == 0 && scope->settled_count > 0;
     return shard->config->backup_interval_ms != 0 && keeper->summaries != NULL &&
            io_now_ns(shard->loop) >= keeper->creation.due_ns && !awaits_restore(keeper) &&
+           archive_ownership(shard) != ARCHIVE_FENCED &&
            (follows_restore || lateness_ms(keeper) >= 0);
 }
 

@@ -133,7 +133,7 @@ static void a_draft_keeps_its_objects_while_the_manifest_may_arrive(void **state
     draft->age_ms++;
     sweep(world, "", 1, false);
     assert_keys(world, "1 2 m2");
-    pass_time(world, LEFTOVER_AGE_MS + 1);
+    pass_time(world, WORLD_ORPHAN_MS + 1);
     sweep(world, "", 1, false);
     assert_keys(world, "2 m2");
 
@@ -159,7 +159,7 @@ static void the_back_ups_and_uploads_of_another_cluster_stay(void **state)
     struct catalog *catalog = world_scan(world);
     assert_null(catalog_newest(catalog));
     catalog_free(catalog);
-    pass_time(world, LEFTOVER_AGE_MS + 1);
+    pass_time(world, WORLD_ORPHAN_MS + 1);
     sweep(world, "", 1, false);
     assert_keys(world, "1 2 m1 3 m2");
 }
@@ -188,7 +188,7 @@ static void unknown_objects_are_reported_and_stay_for_days(void **state)
     struct world *world = *state;
     lose_the_manifest(world);
     assert_int_equal(sweep(world, "", 1, false).bytes, 2 * world->keys[0].bytes);
-    pass_time(world, LEFTOVER_AGE_MS);
+    pass_time(world, WORLD_ORPHAN_MS);
     assert_int_equal(sweep(world, "", 1, false).count, 2);
     assert_keys(world, "1 2");
     pass_time(world, 1);
@@ -200,9 +200,9 @@ static void a_half_copied_archive_with_old_times_stays(void **state)
 {
     struct world *world = *state;
     lose_the_manifest(world);
-    age_keys(world, 10 * LEFTOVER_AGE_MS);
+    age_keys(world, 10 * WORLD_ORPHAN_MS);
     sweep(world, "", 1, false);
-    pass_time(world, LEFTOVER_WATCH_MS);
+    pass_time(world, WORLD_ORPHAN_MS);
     sweep(world, "", 1, false);
     assert_keys(world, "1 2");
 }

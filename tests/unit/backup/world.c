@@ -32,7 +32,7 @@ int world_open(void **state)
     world->metadata = cluster_metadata_new();
     world->object_bytes = BACKUP_SMALL_OBJECT_BYTES;
     world->excluded_topics = "";
-    world->leftovers = leftovers_new();
+    world->leftovers = leftovers_new(WORLD_ORPHAN_MS);
     world->now_ms = INT64_C(1800000000000);
     register_broker(world->metadata, 1);
     register_broker(world->metadata, 2);
@@ -101,7 +101,7 @@ void world_give_up_broker(struct world *world, uint32_t broker_id)
 void world_change_controller(struct world *world)
 {
     leftovers_free(world->leftovers);
-    world->leftovers = leftovers_new();
+    world->leftovers = leftovers_new(WORLD_ORPHAN_MS);
 }
 
 /* ---- The archive ---- */

@@ -12,6 +12,8 @@
 #define WORLD_PARTITIONS_MAX 8
 #define WORLD_KEYS_MAX 128
 
+#define WORLD_ORPHAN_MS (3 * CATALOG_GRACE_MS)
+
 struct world_key {
     char key[ARCHIVE_KEY_BYTES];
     uint64_t bytes;
