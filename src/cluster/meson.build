@@ -44,6 +44,7 @@ cluster_sources = files(
   'record.c',
   'security_plan.c',
   'snapshot.c',
+  'state_kind.c',
   'tiering.c',
   'topic_config.c',
   'topic_config_table.c',

@@ -32,6 +32,7 @@ cli_client_sources = files(
   'reassignment.c',
   'records.c',
   'registry_http.c',
+  'restore_requests.c',
   'sasl_client.c',
   'schema_codec.c',
   'scram_client.c',

@@ -12,17 +12,7 @@
 
 #include <string.h>
 
-struct wishes {
-    const char *topic;
-    const char *new_name;
-    bool wants_groups;
-    int64_t replication_factor;
-    enum restore_expiry expiry;
-    struct config_change *configs;
-    int32_t config_count;
-};
-
-static bool read_configs(const struct tool_options *options, struct wishes *wishes)
+static bool read_configs(const struct tool_options *options, struct restore_wishes *wishes)
 {
     struct admin_client *admin = options->admin;
     const char *pair;
@@ -41,12 +31,12 @@ static bool read_configs(const struct tool_options *options, struct wishes *wish
     return true;
 }
 
-static bool read_wishes(const struct tool_options *options, struct wishes *wishes)
+static bool read_wishes(const struct tool_options *options, struct restore_wishes *wishes)
 {
     const char *expired = tool_take_option(options, "--expired");
-    *wishes = (struct wishes){.topic = tool_take_option(options, "--topic"),
-                              .new_name = tool_take_option(options, "--as"),
-                              .wants_groups = tool_has_flag(options, "--with-groups")};
+    *wishes = (struct restore_wishes){.topic = tool_take_option(options, "--topic"),
+                                      .new_name = tool_take_option(options, "--as"),
+                                      .wants_groups = tool_has_flag(options, "--with-groups")};
     if (!tool_has_flag(options, "--from")) {
         return tool_usage("backup restore needs the archive: --from URL") == TOOL_DONE;
     }
@@ -66,24 +56,15 @@ static bool read_wishes(const struct tool_options *options, struct wishes *wishe
                             &wishes->replication_factor);
 }
 
-static bool fill(struct restore *restore, const struct wishes *wishes)
+static int run_steps(struct restore *restore, const char *name)
 {
-    return (!restore->is_whole || (restore_rules(restore) && restore_schemas(restore))) &&
-           restore_create_topics(restore, (int16_t)wishes->replication_factor, wishes->configs,
-                                 wishes->config_count) &&
-           restore_records(restore) && restore_check_retention(restore, wishes->expiry) &&
-           (!(restore->is_whole || wishes->wants_groups) || restore_groups(restore)) &&
-           (!restore->is_whole || restore_limits(restore));
-}
-
-static int run_steps(struct restore *restore, const struct wishes *wishes, const char *name)
-{
+    const struct restore_wishes *wishes = restore->wishes;
     if (!admin_connect(restore->admin) ||
         !restore_choose_topics(restore, wishes->topic, wishes->new_name) ||
         (restore->is_whole && !restore_check_user(restore))) {
         return TOOL_FAILED;
     }
-    if (!(restore->is_promoting || fill(restore, wishes)) || !restore_promote(restore)) {
+    if (!(restore->is_promoting || restore_fill(restore)) || !restore_promote(restore)) {
         return tool_fail(
             "the restore of back-up %s is not finished: remove the cause and repeat the command, "
             "or delete the topics that it has made",
@@ -101,12 +82,13 @@ static int run_steps(struct restore *restore, const struct wishes *wishes, const
 }
 
 static int restore_from(struct admin_client *admin, struct io_store *store,
-                        const struct backup_place *place, const struct wishes *wishes)
+                        const struct backup_place *place, const struct restore_wishes *wishes)
 {
     struct backup backup;
     int status;
     if (backup_load(&backup, store, place)) {
-        struct restore restore = {.admin = admin,
+        struct restore restore = {.wishes = wishes,
+                                  .admin = admin,
                                   .store = store,
                                   .backup = &backup,
                                   .manifest = &backup.manifest.record,
@@ -115,7 +97,7 @@ static int restore_from(struct admin_client *admin, struct io_store *store,
         restore.topics =
             admin_allocate(admin, cluster_topic_count(restore.old), sizeof *restore.topics);
         map_init(&restore.topics_by_old_name);
-        status = run_steps(&restore, wishes, place->name);
+        status = run_steps(&restore, place->name);
         map_free(&restore.topics_by_old_name);
     } else {
         status = tool_fail("back-up %s has no usable manifest: %s", place->name, backup.error);
@@ -126,7 +108,7 @@ static int restore_from(struct admin_client *admin, struct io_store *store,
 
 static int run_backup_restore(const struct tool_options *options)
 {
-    struct wishes wishes;
+    struct restore_wishes wishes;
     struct backup_place place;
     if (!read_wishes(options, &wishes)) {
         return TOOL_USAGE;

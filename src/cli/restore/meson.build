@@ -1,4 +1,5 @@
 cli_restore_sources = files(
+  'restore_fill.c',
   'restore_groups.c',
   'restore_metadata.c',
   'restore_records.c',

@@ -25,7 +25,22 @@ struct restored_topic {
     bool exists;
 };
 
+/* The fate of a topic whose retention would delete restored records at once. */
+enum restore_expiry { RESTORE_EXPIRY_STOPS, RESTORE_EXPIRY_KEEPS, RESTORE_EXPIRY_DELETES };
+
+/* The options of the command. */
+struct restore_wishes {
+    const char *topic;
+    const char *new_name;
+    bool wants_groups;
+    int64_t replication_factor;
+    enum restore_expiry expiry;
+    struct config_change *configs;
+    int32_t config_count;
+};
+
 struct restore {
+    const struct restore_wishes *wishes;
     struct admin_client *admin;
     struct io_store *store;
     const struct backup *backup;
@@ -40,10 +55,12 @@ struct restore {
     int64_t share_count;  /* share-partitions */
 };
 
-/* ---- restore_topics.c ---- */
+/* ---- restore_fill.c ---- */
 
-/* The fate of a topic whose retention would delete restored records at once. */
-enum restore_expiry { RESTORE_EXPIRY_STOPS, RESTORE_EXPIRY_KEEPS, RESTORE_EXPIRY_DELETES };
+/* Restores all kinds of state in the order of cluster/state_kind_table.h, and promotes nothing. */
+bool restore_fill(struct restore *restore);
+
+/* ---- restore_topics.c ---- */
 
 /* Lists all topics of the back-up, or with a name only this one.  Checks that the cluster has none
  * of them, and for a whole restore no other, but for those of an earlier run.  Changes nothing. */
@@ -62,12 +79,13 @@ bool restore_is_done(const struct restore *restore, const char *subject, int16_t
 
 /* Checks that the old cluster's ACLs cannot lock the user out.  Changes nothing. */
 bool restore_check_user(struct restore *restore);
-/* Restores ACLs, users, the configs of groups and the defaults of topics, and skips the old
- * producer ids.  Comes before the records, which the ACLs protect and the defaults govern. */
-bool restore_rules(struct restore *restore);
-/* Restores quotas and the limits of connections.  Comes late, because they would hinder the tool.
- */
-bool restore_limits(struct restore *restore);
+bool restore_acls(struct restore *restore);
+bool restore_users(struct restore *restore);
+bool restore_producer_ids(struct restore *restore);
+bool restore_group_configs(struct restore *restore);
+bool restore_topic_defaults(struct restore *restore);
+bool restore_quotas(struct restore *restore);
+bool restore_broker_configs(struct restore *restore);
 
 /* ---- restore_records.c ---- */
 
@@ -101,8 +119,8 @@ bool restore_schemas(struct restore *restore);
 
 /* ---- restore_groups.c ---- */
 
-/* Restores the committed offsets of consumer groups and the states of share groups in the topics.
- */
-bool restore_groups(struct restore *restore);
+/* Both leave out the topics that are not restored. */
+bool restore_commits(struct restore *restore);
+bool restore_queues(struct restore *restore);
 
 #endif

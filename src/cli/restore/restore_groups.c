@@ -61,7 +61,7 @@ static int compare_groups(const void *left, const void *right)
                                ((const struct commit *)right)->group);
 }
 
-static bool restore_commits(struct restore *restore, const struct map *newest)
+static bool send_commits(struct restore *restore, const struct map *newest)
 {
     struct commit *commits = memory_allocate(newest->count * sizeof *commits);
     struct group_offset items[COMMITS_PER_REQUEST];
@@ -86,6 +86,11 @@ static bool restore_commits(struct restore *restore, const struct map *newest)
     restore->commit_count += (int64_t)count;
     memory_free(commits);
     return is_good;
+}
+
+bool restore_commits(struct restore *restore)
+{
+    return restore_replay(restore, INTERNAL_TOPIC_OFFSETS, send_commits);
 }
 
 /* ---- Share groups ---- */
@@ -129,10 +134,7 @@ static bool restore_states(struct restore *restore, const struct map *newest)
     return is_good;
 }
 
-/* ---- Both ---- */
-
-bool restore_groups(struct restore *restore)
+bool restore_queues(struct restore *restore)
 {
-    return restore_replay(restore, INTERNAL_TOPIC_OFFSETS, restore_commits) &&
-           restore_replay(restore, INTERNAL_TOPIC_SHARES, restore_states);
+    return restore_replay(restore, INTERNAL_TOPIC_SHARES, restore_states);
 }

@@ -2,9 +2,9 @@
  *
  * restore_metadata.c -- restores the metadata that belongs to no topic; see restore.h.
  */
-#include "wire/restore_metadata.h"
 #include "cli/client/acl_request.h"
 #include "cli/client/quotas.h"
+#include "cli/client/restore_requests.h"
 #include "cli/restore/restore.h"
 #include "cluster/credential.h"
 #include "cluster/group_config.h"
@@ -20,19 +20,14 @@
  * of an earlier restore.  So the margin is random. */
 #define PRODUCER_ID_MARGIN_MIN 2000000
 #define PRODUCER_ID_MARGIN_SPAN 40000000
-#define SKIPS_WITHOUT_HINT 50
 
 /* ---- Users and ACLs ---- */
 
 static bool call(struct restore *restore, const struct restore_metadata_request *request,
                  struct restore_metadata_response *response)
 {
-    struct admin_client *admin = restore->admin;
-    return restore_is_done(
-        restore, "users and producer ids",
-        ADMIN_CALL(admin, &admin->bootstrap, restore_metadata, request, response)
-            ? admin_take_error(admin, response->error_code, response->error_message)
-            : WIRE_ERROR_NETWORK_EXCEPTION);
+    return restore_is_done(restore, "users and producer ids",
+                           restore_request_metadata(restore->admin, request, response));
 }
 
 bool restore_check_user(struct restore *restore)
@@ -47,35 +42,26 @@ bool restore_check_user(struct restore *restore)
 }
 
 /* Skips also in a target that is ahead of the back-up, because its shards may hold older blocks. */
-static bool skip_producer_ids(struct restore *restore, int64_t next_id)
+bool restore_producer_ids(struct restore *restore)
 {
+    struct restore_metadata_response response;
     uint32_t random = 0;
+    if (!call(restore, &(struct restore_metadata_request){0}, &response)) {
+        return false;
+    }
     if (getentropy(&random, sizeof random) != 0) {
         return tool_fail("the system gives no random numbers") == TOOL_DONE;
     }
     int64_t old_id = cluster_next_producer_id(restore->old);
-    const struct restore_metadata_request request = {
-        .next_producer_id = (old_id > next_id ? old_id : next_id) + PRODUCER_ID_MARGIN_MIN +
-                            random % PRODUCER_ID_MARGIN_SPAN};
-    uint64_t small_skips = 0;
-    while (next_id < request.next_producer_id) {
-        struct restore_metadata_response response;
-        if (!call(restore, &request, &response)) {
-            return false;
-        }
-        if (response.next_producer_id - next_id < UINT32_MAX &&
-            ++small_skips == SKIPS_WITHOUT_HINT) {
-            fputs("Below feature level 7 the cluster skips the back-up's producer ids slowly.  If "
-                  "all brokers support that level, run `flotilla cluster upgrade` now.\n",
-                  stderr);
-        }
-        next_id = response.next_producer_id;
-    }
-    return true;
+    int64_t next_id = response.next_producer_id;
+    int64_t wanted_id = (old_id > next_id ? old_id : next_id) + PRODUCER_ID_MARGIN_MIN +
+                        random % PRODUCER_ID_MARGIN_SPAN;
+    return restore_is_done(restore, "producer ids",
+                           restore_request_skip(restore->admin, wanted_id, &next_id));
 }
 
 /* A request has all credentials of a user, because the second would find the user there. */
-static bool restore_users(struct restore *restore)
+bool restore_users(struct restore *restore)
 {
     struct restore_metadata_request_credential rows[ITEMS_PER_REQUEST + CLUSTER_MECHANISMS];
     struct restore_metadata_request request = {.credentials = rows};
@@ -94,10 +80,10 @@ static bool restore_users(struct restore *restore)
             return false;
         }
     } while (at != NULL);
-    return skip_producer_ids(restore, response.next_producer_id);
+    return true;
 }
 
-static bool restore_acls(struct restore *restore)
+bool restore_acls(struct restore *restore)
 {
     const struct acl_table *acls = cluster_acls(restore->old);
     struct acl_table *created = acl_table_new();
@@ -142,7 +128,7 @@ static bool restore_group_config(struct restore *restore, const struct group_con
 }
 
 /* Restores the dynamic configs of all brokers, and of each whose id the cluster has. */
-static bool restore_broker_configs(struct restore *restore, bool of_topics)
+static bool restore_dynamic_configs(struct restore *restore, bool of_topics)
 {
     struct admin_client *admin = restore->admin;
     for (int32_t i = -1; i < admin->broker_count; i++) {
@@ -170,14 +156,24 @@ static bool restore_broker_configs(struct restore *restore, bool of_topics)
     return true;
 }
 
-bool restore_rules(struct restore *restore)
+bool restore_topic_defaults(struct restore *restore)
 {
-    bool is_good = restore_acls(restore) && restore_users(restore);
+    return restore_dynamic_configs(restore, true);
+}
+
+bool restore_broker_configs(struct restore *restore)
+{
+    return restore_dynamic_configs(restore, false);
+}
+
+bool restore_group_configs(struct restore *restore)
+{
+    bool is_good = true;
     for (const struct group_config *at = NULL;
          is_good && (at = cluster_group_config_next(restore->old, at)) != NULL;) {
         is_good = restore_group_config(restore, at);
     }
-    return is_good && restore_broker_configs(restore, true);
+    return is_good;
 }
 
 /* ---- Quotas ---- */
@@ -203,7 +199,7 @@ static struct alter_client_quotas_request_entry_data entry_of(struct admin_clien
     return entry;
 }
 
-bool restore_limits(struct restore *restore)
+bool restore_quotas(struct restore *restore)
 {
     struct admin_client *admin = restore->admin;
     struct alter_client_quotas_request_entry_data rows[ITEMS_PER_REQUEST];
@@ -216,5 +212,5 @@ bool restore_limits(struct restore *restore)
             return false;
         }
     }
-    return restore_broker_configs(restore, false);
+    return true;
 }

@@ -1,0 +1,20 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * state_kind.h -- the kinds of state that a copy of a cluster has to carry (state_kind_table.h).
+ *
+ * Locality: any.
+ */
+#ifndef CLUSTER_STATE_KIND_H
+#define CLUSTER_STATE_KIND_H
+
+enum state_kind {
+#define STATE_KIND(id, ...) id,
+#include "cluster/state_kind_table.h"
+#undef STATE_KIND
+    STATE_KINDS
+};
+
+const char *state_kind_name(enum state_kind kind);
+const char *state_kind_title(enum state_kind kind);
+
+#endif
