@@ -37,7 +37,7 @@ enum registry_action {
     REGISTRY_DELETE_SUBJECT, /* subject, is_permanent: versions */
     REGISTRY_SET_LEVEL,      /* subject or none, setting or none */
     REGISTRY_SET_MODE,       /* the same, and is_forced */
-    REGISTRY_RESTORE,        /* records of _schemas with a value, in the order of their log */
+    REGISTRY_RESTORE,        /* records of _schemas in their order; an empty value deletes */
     REGISTRY_ACTIONS,
 };
 

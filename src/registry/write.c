@@ -397,7 +397,16 @@ static void change_setting(struct registry_work *work, enum registry_record_kind
 static void restore_record(void *context, const struct registry_record *record)
 {
     struct registry_work *work = context;
-    if (check_fit(work, record) && !work->request->is_dry_run) {
+    if (!(record->is_tombstone || check_fit(work, record)) || work->request->is_dry_run) {
+        return;
+    }
+    const struct registry_entry *removed =
+        record->is_tombstone && record->kind == REGISTRY_RECORD_SCHEMA
+            ? registry_version_find(work->table, INDEX_VERSIONS, record->subject, record->version)
+            : NULL;
+    if (removed != NULL) {
+        write_removal(&work->batch, removed);
+    } else {
         (void)registry_record_write(record, &work->batch);
     }
 }
@@ -411,9 +420,9 @@ static void restore(struct registry_work *work)
     }
     for (int32_t i = 0; i < request->records_count && work->response.code == REGISTRY_OK; i++) {
         const struct call_registry_request_record *given = &request->records[i];
-        if (check_room(work) &&
-            (given->value.length <= 0 ||
-             !registry_record_read(given->key, given->value, restore_record, work))) {
+        const struct wire_bytes value =
+            given->value.length > 0 ? given->value : (struct wire_bytes){NULL, -1};
+        if (check_room(work) && !registry_record_read(given->key, value, restore_record, work)) {
             (void)registry_refuse(work, REGISTRY_INVALID_SCHEMA,
                                   "Record %d is no valid record of the registry.", i);
         }
