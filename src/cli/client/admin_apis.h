@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * admin_apis.h -- the APIs that the admin client calls, each in one version.
+ * admin_apis.h -- the APIs that the admin client calls.
  *
- * The client does not negotiate versions.  A row names a version that Apache Kafka and older
- * Flotilla brokers also serve, and a flexible one if the API has any.
+ * A row names a version that Apache Kafka and older Flotilla brokers also serve, and a flexible one
+ * if the API has any.  After admin_negotiate(), a client goes below it for older brokers.
  */
 #ifndef CLI_CLIENT_ADMIN_APIS_H
 #define CLI_CLIENT_ADMIN_APIS_H
@@ -43,6 +43,7 @@
     X(find_coordinator, FIND_COORDINATOR_TYPE, 3) \
     X(incremental_alter_configs, INCREMENTAL_ALTER_CONFIGS_TYPE, 1) \
     X(init_producer_id, INIT_PRODUCER_ID_TYPE, 4) \
+    X(list_config_resources, LIST_CONFIG_RESOURCES_TYPE, 1) \
     X(list_groups, LIST_GROUPS_TYPE, 4) \
     X(list_offsets, LIST_OFFSETS_TYPE, 6) \
     X(list_partition_reassignments, LIST_PARTITION_REASSIGNMENTS_TYPE, 0) \
@@ -72,5 +73,7 @@
 #define ADMIN_API_CONSTANTS(api, type, version)                                                    \
     admin_type_of_##api = (type), admin_version_of_##api = (version),
 enum { ADMIN_APIS(ADMIN_API_CONSTANTS) };
+#define ADMIN_API_ROW(api, type, version) admin_row_of_##api,
+enum { ADMIN_APIS(ADMIN_API_ROW) ADMIN_API_COUNT };
 
 #endif

@@ -224,6 +224,44 @@ bool admin_request_versions(struct admin_client *admin, struct admin_broker *bro
     return ADMIN_CALL_VERSION(admin, broker, api_versions, version, &request, response);
 }
 
+/* Returns -1 when the broker lacks the API. */
+static int16_t version_max_of(const struct api_versions_response *response, int16_t type)
+{
+    for (int32_t i = 0; i < response->api_keys_count; i++) {
+        if (response->api_keys[i].api_key == type) {
+            return response->api_keys[i].max_version;
+        }
+    }
+    return -1;
+}
+
+static bool negotiate_with(struct admin_client *admin, struct admin_broker *broker)
+{
+#define TYPE_OF(api, type, version) type,
+    static const int16_t types[] = {ADMIN_APIS(TYPE_OF)};
+    struct api_versions_response response;
+    if (!admin_request_versions(admin, broker, admin_version_of_api_versions, &response)) {
+        return false;
+    }
+    for (int row = 0; row < ADMIN_API_COUNT; row++) {
+        int16_t version = version_max_of(&response, types[row]);
+        if (!admin->has_negotiated || version < admin->versions_max[row]) {
+            admin->versions_max[row] = version;
+        }
+    }
+    admin->has_negotiated = true;
+    return true;
+}
+
+bool admin_negotiate(struct admin_client *admin)
+{
+    bool has_response = negotiate_with(admin, &admin->bootstrap);
+    for (int32_t i = 0; has_response && i < admin->broker_count; i++) {
+        (void)negotiate_with(admin, &admin->brokers[i]);
+    }
+    return has_response;
+}
+
 int16_t admin_check_serves(struct admin_client *admin, struct admin_broker *broker, int16_t type,
                            int16_t version)
 {
@@ -231,10 +269,6 @@ int16_t admin_check_serves(struct admin_client *admin, struct admin_broker *brok
     if (!admin_request_versions(admin, broker, admin_version_of_api_versions, &response)) {
         return WIRE_ERROR_NETWORK_EXCEPTION;
     }
-    for (int32_t i = 0; i < response.api_keys_count; i++) {
-        if (response.api_keys[i].api_key == type && response.api_keys[i].max_version >= version) {
-            return WIRE_ERROR_NONE;
-        }
-    }
-    return WIRE_ERROR_UNSUPPORTED_VERSION;
+    return version_max_of(&response, type) >= version ? WIRE_ERROR_NONE
+                                                      : WIRE_ERROR_UNSUPPORTED_VERSION;
 }

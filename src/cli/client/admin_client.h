@@ -46,6 +46,7 @@ struct admin_partition {
 struct admin_topic {
     const char *name;
     struct uuid id; /* zero without loads_topic_ids */
+    int16_t error;  /* of Metadata */
     bool is_internal;
     int32_t partition_count;
     struct admin_partition *partitions; /* a part of the admin client's */
@@ -58,8 +59,11 @@ struct topic_list {
 
 struct admin_client {
     const struct tool_options *options;
-    bool skips_topics;    /* the client loads the brokers alone */
-    bool loads_topic_ids; /* needs Kafka 2.8 */
+    bool skips_topics;      /* the client loads the brokers alone */
+    bool loads_topic_ids;   /* needs Kafka 2.8 */
+    const char *only_topic; /* the client loads no other; NULL: all */
+    bool has_negotiated;
+    int16_t versions_max[ADMIN_API_COUNT]; /* of all brokers, by row; -1: a broker lacks the API */
     const char *cluster_id;
     int32_t controller_id;
     struct admin_broker *brokers; /* the running ones, by id */
@@ -119,29 +123,49 @@ const struct admin_partition *admin_find_partition(const struct admin_client *ad
 /* Returns an empty list in the client's memory, with room for all topics. */
 struct topic_list admin_new_topic_list(struct admin_client *admin);
 
+/* ---- Versions ---- */
+
+/* Learns the versions that all responding brokers serve.  Returns false with the client's error. */
+bool admin_negotiate(struct admin_client *admin);
+
+/* Gives the wanted version, or a lower one after a negotiation. */
+#define ADMIN_VERSION_UP_TO(admin, api, wanted)                                                    \
+    admin_choose_version(admin, admin_row_of_##api, wanted)
+#define ADMIN_VERSION(admin, api) ADMIN_VERSION_UP_TO(admin, api, admin_version_of_##api)
+/* Gives false when the negotiation has found a broker without this version. */
+#define ADMIN_SERVES(admin, api, version)                                                          \
+    (!(admin)->has_negotiated || (admin)->versions_max[admin_row_of_##api] >= (version))
+
+static inline int16_t admin_choose_version(const struct admin_client *admin, int row,
+                                           int16_t wanted)
+{
+    int16_t served = admin->versions_max[row];
+    return (int16_t)(admin->has_negotiated && served >= 0 && served < wanted ? served : wanted);
+}
+
 /* ---- Requests ---- */
 
 /* Sends a request to a broker, and decodes the response, which is valid until the next request.
  * api is a row of admin_apis.h, such as list_offsets.  Gives false with the client's error, also
  * for the broker NULL. */
 #define ADMIN_CALL(admin, broker, api, request, response)                                          \
-    ADMIN_CALL_VERSION(admin, broker, api, admin_version_of_##api, request, response)
+    ADMIN_CALL_VERSION(admin, broker, api, ADMIN_VERSION(admin, api), request, response)
 #define ADMIN_CALL_VERSION(admin, broker, api, version, request, response)                         \
     ADMIN_CODEC(admin, api, version, request, response,                                            \
                 admin_exchange(admin, broker, admin_type_of_##api, version))
 /* Does the same at the first bootstrap broker that lets the tool in, and needs no metadata.  Every
  * call has a connection of its own, so a command that polls outlasts the end of a broker. */
 #define ADMIN_CALL_ANY(admin, api, request, response)                                              \
-    ADMIN_CODEC(admin, api, admin_version_of_##api, request, response,                             \
-                admin_exchange_any(admin, admin_type_of_##api, admin_version_of_##api))
+    ADMIN_CODEC(admin, api, ADMIN_VERSION(admin, api), request, response,                          \
+                admin_exchange_any(admin, admin_type_of_##api, ADMIN_VERSION(admin, api)))
 /* The halves of ADMIN_CALL, for requests that overlap.  A broker responds in the order of the
  * requests.  After a failure no response to an earlier request comes. */
 #define ADMIN_SEND(admin, broker, api, request)                                                    \
-    (api##_request_encode(request, admin_version_of_##api, admin_begin_request(admin)),            \
-     admin_send(admin, broker, admin_type_of_##api, admin_version_of_##api))
+    (api##_request_encode(request, ADMIN_VERSION(admin, api), admin_begin_request(admin)),         \
+     admin_send(admin, broker, admin_type_of_##api, ADMIN_VERSION(admin, api)))
 #define ADMIN_RECEIVE(admin, broker, api, decoded)                                                 \
     (admin_receive(admin, broker, admin_type_of_##api) &&                                          \
-     admin_expect(admin, api##_response_decode(decoded, admin_version_of_##api,                    \
+     admin_expect(admin, api##_response_decode(decoded, ADMIN_VERSION(admin, api),                 \
                                                &(admin)->response.cursor)))
 /* Sends ApiVersions.  Returns false with the client's error. */
 bool admin_request_versions(struct admin_client *admin, struct admin_broker *broker,

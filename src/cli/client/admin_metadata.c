@@ -112,6 +112,7 @@ static void take_topics(struct admin_client *admin, const struct metadata_respon
         const listed_topic *listed = &response->topics[i];
         admin->topics[i] = (struct admin_topic){.name = admin_copy_string(admin, listed->name),
                                                 .id = listed->topic_id,
+                                                .error = listed->error_code,
                                                 .is_internal = listed->is_internal,
                                                 .partition_count = listed->partitions_count};
         admin->partition_count += listed->partitions_count;
@@ -165,7 +166,11 @@ static void take_leaders(struct admin_client *admin, const struct metadata_respo
 static bool request_metadata(struct admin_client *admin, struct admin_broker *broker, int wait_ms,
                              struct metadata_response *response)
 {
-    const struct metadata_request request = {.topics_count = admin->skips_topics ? 0 : -1};
+    struct metadata_request_metadata_request_topic only = {.name =
+                                                               wire_string_from(admin->only_topic)};
+    int32_t count = admin->only_topic != NULL ? 1 : -1;
+    const struct metadata_request request = {.topics = &only,
+                                             .topics_count = admin->skips_topics ? 0 : count};
     const struct tool_options *usual = admin->options;
     struct tool_options impatient = *usual;
     impatient.reach_ms = impatient.timeout_ms = MAX(wait_ms, 1);

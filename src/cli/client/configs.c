@@ -7,6 +7,7 @@
 #include "cli/tool/output.h"
 #include "wire/describe_configs.h"
 #include "wire/incremental_alter_configs.h"
+#include "wire/list_config_resources.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -15,6 +16,7 @@
 #define SOURCE_GROUP 8
 #define OPERATION_SET 0
 #define OPERATION_DELETE 1
+#define NO_LIMIT "9223372036854775807"
 #define TOPICS_PER_REQUEST_MAX 200
 
 static const char *source_text(int8_t source)
@@ -76,6 +78,26 @@ json_t *configs_of_group(struct admin_client *admin, const char *group)
     return describe(admin, &admin->bootstrap, CONFIG_RESOURCE_GROUP, group, NULL);
 }
 
+int16_t configs_list_groups(struct admin_client *admin, json_t *names)
+{
+    int8_t type = CONFIG_RESOURCE_GROUP;
+    const struct list_config_resources_request request = {.resource_types = &type,
+                                                          .resource_types_count = 1};
+    struct list_config_resources_response response;
+    if (!ADMIN_SERVES(admin, list_config_resources, admin_version_of_list_config_resources)) {
+        return admin_take_error(admin, WIRE_ERROR_UNSUPPORTED_VERSION, wire_string_from(NULL));
+    }
+    if (!ADMIN_CALL(admin, &admin->bootstrap, list_config_resources, &request, &response)) {
+        return WIRE_ERROR_NETWORK_EXCEPTION;
+    }
+    for (int32_t i = 0; i < response.config_resources_count; i++) {
+        json_object_set_nocheck(
+            names, admin_copy_string(admin, response.config_resources[i].resource_name),
+            json_true());
+    }
+    return admin_take_error(admin, response.error_code, wire_string_from(NULL));
+}
+
 json_t *configs_of_broker(struct admin_client *admin, struct admin_broker *broker, const char *key)
 {
     char name[16];
@@ -96,17 +118,39 @@ void config_put(struct config_values *configs, struct wire_string name, const ch
     }
 }
 
+/* Before Kafka 4.0, message.timestamp.difference.max.ms holds where its two successors set no
+ * limit. */
+static void take_timestamp_limit(struct config_values *configs, const char *difference_ms)
+{
+    static const char *const names[] = {"message.timestamp.before.max.ms",
+                                        "message.timestamp.after.max.ms"};
+    for (size_t i = 0; i < sizeof names / sizeof *names; i++) {
+        const char *value = config_value(configs, names[i]);
+        if (value == NULL || strcmp(value, NO_LIMIT) == 0) {
+            config_put(configs, wire_string_from(names[i]), difference_ms, false);
+        }
+    }
+}
+
 static void take_values(struct admin_client *admin, struct config_values *configs,
                         const struct describe_configs_response_describe_configs_result *result)
 {
+    const char *difference_ms = NULL;
     configs->error = result->error_code;
     for (int32_t i = 0; i < result->configs_count; i++) {
         const struct describe_configs_response_describe_configs_resource_result *config =
             &result->configs[i];
-        if (config->value.length >= 0) {
-            config_put(configs, config->name, admin_copy_string(admin, config->value),
-                       config->config_source == SOURCE_TOPIC);
+        if (config->value.length < 0) {
+            continue;
         }
+        const char *value = admin_copy_string(admin, config->value);
+        config_put(configs, config->name, value, config->config_source == SOURCE_TOPIC);
+        if (wire_string_equal(config->name, CONFIG_TIMESTAMP_DIFFERENCE)) {
+            difference_ms = value;
+        }
+    }
+    if (difference_ms != NULL) {
+        take_timestamp_limit(configs, difference_ms);
     }
 }
 

@@ -22,6 +22,12 @@ json_t *configs_of_topic(struct admin_client *admin, const char *topic);
 json_t *configs_of_group(struct admin_client *admin, const char *group);
 /* key: the only config to read, or NULL for all. */
 json_t *configs_of_broker(struct admin_client *admin, struct admin_broker *broker, const char *key);
+/* Adds the groups that may have configs to the keys of an object.  Returns the broker's error code;
+ * the client then has the reason. */
+int16_t configs_list_groups(struct admin_client *admin, json_t *names);
+
+/* A config of older Kafka brokers, which configs_of_topics() turns into its successors. */
+#define CONFIG_TIMESTAMP_DIFFERENCE "message.timestamp.difference.max.ms"
 
 /* The configs of a topic that cluster/topic_config.h knows, by their position in its table. */
 struct config_values {

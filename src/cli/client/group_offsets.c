@@ -75,7 +75,7 @@ static void take_group(struct admin_client *admin, const fetched_group *group,
     }
 }
 
-bool group_offsets_fetch(struct admin_client *admin, struct admin_broker *coordinator,
+static bool fetch_groups(struct admin_client *admin, struct admin_broker *coordinator,
                          struct group_offsets *groups, int32_t count, bool needs_stable)
 {
     require(count > 0 && count <= GROUPS_PER_REQUEST_MAX);
@@ -104,6 +104,18 @@ bool group_offsets_fetch(struct admin_client *admin, struct admin_broker *coordi
             if (wire_string_same(response.groups[j].group_id, groups[i].group)) {
                 take_group(admin, &response.groups[j], &groups[i]);
             }
+        }
+    }
+    return true;
+}
+
+bool group_offsets_fetch(struct admin_client *admin, struct admin_broker *coordinator,
+                         struct group_offsets *groups, int32_t count, bool needs_stable)
+{
+    int32_t step = ADMIN_SERVES(admin, offset_fetch, VERSION_WITH_GROUPS) ? count : 1;
+    for (int32_t i = 0; i < count; i += step) {
+        if (!fetch_groups(admin, coordinator, &groups[i], step, needs_stable)) {
+            return false;
         }
     }
     return true;

@@ -28,8 +28,8 @@ struct group_offsets {
     int16_t error; /* of the whole group */
 };
 
-/* Fills up to GROUPS_PER_REQUEST_MAX groups, whose names are set, in the client's memory.  Several
- * groups need Kafka 3.0.  needs_stable: a commit in an open transaction is an error.  Returns false
+/* Fills up to GROUPS_PER_REQUEST_MAX groups, whose names are set, in the client's memory.
+ * needs_stable: a commit in an open transaction is an error.  Returns false
  * with the client's error. */
 bool group_offsets_fetch(struct admin_client *admin, struct admin_broker *coordinator,
                          struct group_offsets *groups, int32_t count, bool needs_stable);

@@ -10,6 +10,7 @@
 
 #define CORRELATION_ID 1
 #define RESPONSE_BYTES_MAX (64U << 20)
+#define FETCH_RESPONSE_BYTES_MAX (1024U << 20) /* a broker sends the first batch at any size */
 #define DECODED_BYTES_MAX (256U << 20)
 
 static bool is_flexible(int16_t type)
@@ -70,7 +71,7 @@ bool kafka_send(struct channel *channel, int16_t type, int16_t version, struct w
 }
 
 /* Returns the next frame, or NULL with the channel's error. */
-static struct buf *receive_frame(struct channel *channel)
+static struct buf *receive_frame(struct channel *channel, uint32_t bytes_max)
 {
     uint8_t size[4];
     if (!channel_await(channel) || !channel_receive(channel, size, sizeof size)) {
@@ -78,9 +79,9 @@ static struct buf *receive_frame(struct channel *channel)
     }
     uint32_t length =
         (uint32_t)size[0] << 24 | (uint32_t)size[1] << 16 | (uint32_t)size[2] << 8 | size[3];
-    if (length > RESPONSE_BYTES_MAX) {
+    if (length > bytes_max) {
         channel_fail(channel, CHANNEL_BROKEN,
-                     "the answer is larger than 64 MiB, or not Kafka's protocol");
+                     "the answer is larger than %u MiB, or not Kafka's protocol", bytes_max >> 20);
         return NULL;
     }
     struct buf *frame = buf_new(length);
@@ -105,7 +106,8 @@ static bool read_head(struct kafka_response *response, int16_t type)
 
 bool kafka_receive(struct channel *channel, int16_t type, struct kafka_response *response)
 {
-    response->frame = receive_frame(channel);
+    response->frame =
+        receive_frame(channel, type == FETCH_TYPE ? FETCH_RESPONSE_BYTES_MAX : RESPONSE_BYTES_MAX);
     if (response->frame == NULL) {
         return false;
     }

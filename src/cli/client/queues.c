@@ -72,17 +72,53 @@ static void add_row(json_t *rows, struct wire_string topic,
     json_decref(key);
 }
 
+static bool call_offsets(struct admin_client *admin, struct admin_broker *coordinator,
+                         struct wire_string name, bool with_progress,
+                         struct describe_share_group_offsets_response *response)
+{
+    struct describe_share_group_offsets_request_group asked = {.group_id = name,
+                                                               .topics_count = -1};
+    const struct describe_share_group_offsets_request request = {
+        .groups = &asked, .groups_count = 1, .with_progress = with_progress};
+    return ADMIN_CALL(admin, coordinator, describe_share_group_offsets, &request, response) &&
+           admin_expect(admin, response->groups_count == 1);
+}
+
+bool queues_fetch_starts(struct admin_client *admin, struct admin_broker *coordinator,
+                         struct group_offsets *queue)
+{
+    struct describe_share_group_offsets_response response;
+    if (!call_offsets(admin, coordinator, queue->group, false, &response)) {
+        return false;
+    }
+    size_t count = 0;
+    for (int32_t i = 0; i < response.groups->topics_count; i++) {
+        count += (size_t)response.groups->topics[i].partitions_count;
+    }
+    *queue = (struct group_offsets){.group = queue->group,
+                                    .items = admin_allocate(admin, count, sizeof *queue->items),
+                                    .error = response.groups->error_code};
+    for (int32_t i = 0; i < response.groups->topics_count; i++) {
+        const struct describe_share_group_offsets_response_topic *topic =
+            &response.groups->topics[i];
+        const char *name = admin_copy_string(admin, topic->topic_name);
+        for (int32_t j = 0; j < topic->partitions_count; j++) {
+            queue->items[queue->count++] =
+                (struct group_offset){.topic = name,
+                                      .partition = topic->partitions[j].partition_index,
+                                      .offset = topic->partitions[j].start_offset,
+                                      .error = topic->partitions[j].error_code};
+        }
+    }
+    return true;
+}
+
 static int16_t request_offsets(struct admin_client *admin, struct admin_broker *coordinator,
                                void *context)
 {
     struct group *queue = context;
-    struct describe_share_group_offsets_request_group asked = {.group_id = queue->name,
-                                                               .topics_count = -1};
-    const struct describe_share_group_offsets_request request = {
-        .groups = &asked, .groups_count = 1, .with_progress = true};
     struct describe_share_group_offsets_response response;
-    if (!ADMIN_CALL(admin, coordinator, describe_share_group_offsets, &request, &response) ||
-        !admin_expect(admin, response.groups_count == 1)) {
+    if (!call_offsets(admin, coordinator, queue->name, true, &response)) {
         return WIRE_ERROR_NETWORK_EXCEPTION;
     }
     json_t *rows = json_object();

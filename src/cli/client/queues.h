@@ -7,6 +7,7 @@
 #ifndef CLI_CLIENT_QUEUES_H
 #define CLI_CLIENT_QUEUES_H
 
+#include "cli/client/group_offsets.h"
 #include "cli/client/groups.h"
 
 /* Replaces the group's document by {queue, state, coordinator, members: [{member, client, host,
@@ -16,5 +17,9 @@
 bool queues_describe(struct admin_client *admin, struct group *queue);
 /* Does the same, and also returns false after a message when the queue does not exist. */
 bool queues_describe_existing(struct admin_client *admin, struct group *queue);
+/* Fills a queue, whose name is set, with its start offsets in the client's memory.  Returns false
+ * with the client's error. */
+bool queues_fetch_starts(struct admin_client *admin, struct admin_broker *coordinator,
+                         struct group_offsets *queue);
 
 #endif

@@ -71,6 +71,20 @@ const struct topic_result *topics_create(struct admin_client *admin, struct admi
     return results;
 }
 
+int16_t topics_default_replication_factor(struct admin_client *admin, const char *new_name)
+{
+    struct create_topics_request_creatable_topic topic = {
+        .name = wire_string_from(new_name), .num_partitions = 1, .replication_factor = -1};
+    const struct create_topics_request request = {.topics = &topic,
+                                                  .topics_count = 1,
+                                                  .timeout_ms = admin->options->timeout_ms,
+                                                  .validate_only = true};
+    struct create_topics_response response;
+    bool is_known = ADMIN_CALL(admin, &admin->bootstrap, create_topics, &request, &response) &&
+                    response.topics_count == 1 && response.topics->error_code == WIRE_ERROR_NONE;
+    return (int16_t)(is_known ? response.topics->replication_factor : -1);
+}
+
 const struct topic_result *topics_delete(struct admin_client *admin, struct admin_broker *broker,
                                          const char *const *names, size_t count)
 {

@@ -30,6 +30,9 @@ const struct topic_result *topics_create(struct admin_client *admin, struct admi
 const struct topic_result *topics_delete(struct admin_client *admin, struct admin_broker *broker,
                                          const char *const *names, size_t count);
 
+/* Returns the factor that a new topic would get, or -1 when the cluster does not tell it. */
+int16_t topics_default_replication_factor(struct admin_client *admin, const char *new_name);
+
 /* Returns the broker's error code; the client then has the reason. */
 int16_t topics_add_partitions(struct admin_client *admin, const char *name, int32_t total_count,
                               bool only_validates);

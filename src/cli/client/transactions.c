@@ -73,6 +73,12 @@ static int compare_ids(const void *left, const void *right)
                   ((const struct transaction *)right)->id.data);
 }
 
+bool transactions_try_list(struct admin_client *admin, struct transactions *transactions)
+{
+    return coordinators_try_list(admin, COORDINATORS_OF_TRANSACTIONS, list_at, clear_list,
+                                 transactions);
+}
+
 bool transactions_list(struct admin_client *admin, struct transactions *transactions)
 {
     bool is_complete =

@@ -41,6 +41,8 @@ struct transactions {
 
 /* Lists the ids that the user may describe, sorted by name.  Keeps what it has after a failure. */
 bool transactions_list(struct admin_client *admin, struct transactions *transactions);
+/* Does the same in any order, and returns false with the admin client's error. */
+bool transactions_try_list(struct admin_client *admin, struct transactions *transactions);
 void transactions_free(struct transactions *transactions);
 /* Fills a transaction of which id and coordinator are set. */
 bool transactions_describe(struct admin_client *admin, struct transaction *transaction);
