@@ -34,6 +34,7 @@ STATE_KIND(STATE_KIND_RECORDS, records, "records", USER_TOPICS)
 /* Progress: each of these says that records above have been written. */
 STATE_KIND(STATE_KIND_DELAYS, delays, "delayed records", USER_TOPICS)
 STATE_KIND(STATE_KIND_TRANSACTIONS, transactions, "open transactions", TOPIC(TRANSACTIONS))
+STATE_KIND(STATE_KIND_LOG_STARTS, log_starts, "starts of logs", USER_TOPICS)
 STATE_KIND(STATE_KIND_COMMITS, commits, "commits of consumer groups", TOPIC(OFFSETS))
 STATE_KIND(STATE_KIND_QUEUES, queues, "state of share groups", TOPIC(SHARES))
 

@@ -240,6 +240,14 @@ void wire_batch_write_crc(uint8_t *data, size_t length)
                    4);
 }
 
+void wire_batch_clear_producer(uint8_t *data, size_t length)
+{
+    big_endian_put(data + PLACE_PRODUCER_ID, UINT64_MAX, 8);
+    big_endian_put(data + PLACE_PRODUCER_EPOCH, UINT16_MAX, 2);
+    big_endian_put(data + PLACE_BASE_SEQUENCE, UINT32_MAX, 4);
+    wire_batch_write_crc(data, length);
+}
+
 void wire_batch_set_base_time(uint8_t *data, int64_t timestamp_ms)
 {
     big_endian_put(data + PLACE_BASE_TIMESTAMP, (uint64_t)timestamp_ms, 8);

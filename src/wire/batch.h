@@ -95,6 +95,8 @@ void wire_batch_set_base_time(uint8_t *data, int64_t timestamp_ms);
 void wire_batch_set_append_time(uint8_t *data, size_t length, int64_t timestamp_ms);
 /* Sets timestamp type CreateTime, and updates the checksum. */
 void wire_batch_set_create_time(uint8_t *data, size_t length);
+/* Removes producer id, epoch and sequence, and updates the checksum. */
+void wire_batch_clear_producer(uint8_t *data, size_t length);
 
 /* Returns a new buf with one reference: a batch with the same records in another compression.
  * Decompresses at most output_bytes_max and checks the records like wire_batch_validate().  Returns

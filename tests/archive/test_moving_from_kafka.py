@@ -10,15 +10,17 @@ import sys
 import time
 
 import maven
+import mirrored
 import pytest
 from cluster import PATIENCE_SECONDS, wait_for
 from confluent_kafka import Consumer, KafkaError, Producer, TopicPartition
 from messages import batch
+from mirror_pair import commit, configs
 from shell import Shell
 from transactional import Brokers, first_error, succeed
 
 sys.path.insert(0, str(maven.ROOT / "tests" / "compare"))
-from kafka import Kafka  # noqa: E402
+from kafka import SMALL_JVM, Kafka  # noqa: E402
 
 PAGE = (maven.ROOT / "docs" / "MOVING_FROM_KAFKA.md").read_text()
 STEPS = ["1. Name both clusters", "2. Copy", "3. Check", "4. Switch"]
@@ -82,6 +84,39 @@ def move(libraries, make_cluster, tmp_path):
     kafka = Kafka(tmp_path, libraries, size=1, configs={"log.cleaner.backoff.ms": "100", "log.retention.hours": "1000"})
     try:
         with Move(kafka.start(), make_cluster(offsets_topic_partitions=3, transaction_topic_partitions=3).start()) as made:
+            yield made
+    finally:
+        kafka.end()
+
+
+class OldKafka(Kafka):
+    """One broker of Apache Kafka 2.8, and its ZooKeeper."""
+
+    def launch(self, address, *arguments):
+        with open(self.directory / "kafka1.log", "ab") as log:
+            self.processes.append(subprocess.Popen([*SMALL_JVM, "-Dzookeeper.admin.enableServer=false", "-cp", self.classes, *arguments],
+                                                   stdin=subprocess.DEVNULL, stdout=log, stderr=log))
+        self.wait_for_port(address)
+
+    def start(self):
+        keeper, broker = self.directory / "zookeeper.properties", self.directory / "1.properties"
+        keeper.write_text(f"dataDir={self.directory}/zookeeper\nclientPortAddress=127.0.0.1\nclientPort={self.controllers[1].split(':')[1]}\n")
+        keys = {"broker.id": 1, "zookeeper.connect": self.controllers[1], "listeners": f"PLAINTEXT://{self.addresses[1]}",
+                "log.dirs": self.directory / "data1", "log.cleaner.backoff.ms": 100, "offsets.topic.num.partitions": 1,
+                "offsets.topic.replication.factor": 1, "transaction.state.log.num.partitions": 1,
+                "transaction.state.log.replication.factor": 1, "transaction.state.log.min.isr": 1,
+                "authorizer.class.name": "kafka.security.authorizer.AclAuthorizer", "super.users": "User:ANONYMOUS"}
+        broker.write_text("".join(f"{key}={value}\n" for key, value in keys.items()))
+        self.launch(self.controllers[1], "org.apache.zookeeper.server.ZooKeeperServerMain", keeper)
+        self.launch(self.addresses[1], "kafka.Kafka", broker)
+        return self
+
+
+@pytest.fixture
+def old_move(make_cluster, tmp_path):
+    kafka = OldKafka(tmp_path, maven.build("archive/old_kafka") / "target" / "libraries", size=1)
+    try:
+        with Move(kafka.start(), make_cluster(size=1, authorization="true", super_users="['User:ANONYMOUS']").start()) as made:
             yield made
     finally:
         kafka.end()
@@ -261,3 +296,51 @@ def test_a_kafka_that_has_lost_its_tail_stops_only_those_topics(move):
     assert sorted(re.findall(r"(\w+) is stopped: the source has truncated", messages)) == sorted(flushed)
     for topic in topics:
         assert move.ours.read(topic) == list("abcd" if topic == "whole" else "abc")
+
+
+def test_kafka_2_8_is_a_source(old_move):
+    move = old_move
+    topics = fill(move)
+    move.create("lax", config="flush.messages=0,cleanup.policy=compact,message.timestamp.difference.max.ms=9000000")
+    for group, offset in (("first", 7), ("second", 9)):
+        commit(move.theirs, group, "gzip", offset)
+    succeed(first_error(move.theirs.ask(("gzip", 0), "create_acls", 2, creations=[
+        {"resource_type": 2, "resource_name": "gzip", "resource_pattern_type": 3, "principal": "User:reader", "host": "*",
+         "operation": 3, "permission_type": 3}])))
+    preview = {row["topic"]: row for row in move.shell.json("flotilla mirror run --from-profile old --dry-run")["topics"]}
+    assert preview["lax"]["configs_left_out"] == ["flush.messages"] and preview["gzip"]["bytes"] > 0
+    move.shell("flotilla mirror run --from-profile old --exit --acls")
+    assert move.step(STEPS[2]).count("equal") == move.step(STEPS[3]).count("promoted") == len(topics) + 1
+    for topic in topics[:-1]:
+        assert read(move.new, topic) == read(move.old, topic) != []
+    assert [move.ours.group_offset(group, "gzip") for group in ("first", "second")] == [7, 9]
+    assert "reader" in move.shell("flotilla acl list")
+    assert configs(move.ours, "lax").items() >= {"cleanup.policy": "compact", "message.timestamp.after.max.ms": "9000000"}.items()
+    assert configs(move.ours, "gzip")["message.timestamp.after.max.ms"] == str(2**63 - 1)
+
+
+def test_a_queue_keeps_its_backlog(move):
+    move.create("jobs")
+    move.shell("flotilla -P old queue configure workers share.auto.offset.reset=earliest")
+    move.write("jobs", "done")
+    move.shell("flotilla -P old consume jobs --share workers --count 1; flotilla -P old queue reset workers --topic jobs --to 1")
+    move.write("jobs", "unfinished")
+    move.step(STEPS[3])
+    assert "share.auto.offset.reset=earliest" in move.shell("flotilla queue describe workers")
+    assert move.shell("flotilla consume jobs --share workers --count 1") == "unfinished\n"
+
+
+def test_odd_batches_of_kafka_are_copied_or_named(move):
+    twins = batch(["a", "b"])
+    second_offset_delta = len(twins) - 5
+    for topic, odd in (("no-epoch", batch(["a"], producer=(0, -1, 0))), ("same-offsets", mirrored.patched(twins, "B", second_offset_delta, 0))):
+        move.create(topic)
+        move.write(topic, "before")
+        succeed(mirrored.try_produce(move.theirs, topic, odd)["error_code"])
+        move.write(topic, "after")
+    result = move.shell.run("flotilla mirror run --from-profile old --exit")
+    assert result.returncode == 1
+    assert "same-offsets-0: the target refuses the batch at offset 1" in result.stderr and "the lag is 3" in result.stdout
+    assert (move.ours.read("no-epoch"), move.ours.read("same-offsets")) == (["before", "a", "after"], ["before"])
+    move.shell("flotilla -P old topic trim same-offsets --before 3; flotilla mirror run --from-profile old --exit")
+    assert move.step(STEPS[2]).count("equal") == 2

@@ -8,73 +8,17 @@ import time
 import mirrored
 import pytest
 from cluster import PATIENCE_SECONDS, Cluster, wait_for
-from compacted_logs import BROKER_CONFIG, CompactedLog
+from compacted_logs import CompactedLog
 from load import Load, read_all
 from messages import batch
+from mirror_pair import CONFIG, FAILED, USAGE, Pair, commit, committed, configs
 from secured import ADMIN, secure
 from shell import Shell
-from transactional import GROUP, Brokers, Producer, first_error, succeed
+from transactional import Producer, succeed
 
-CONFIG = {**BROKER_CONFIG, "offsets_topic_partitions": 1, "group_initial_rebalance_delay_ms": 0, "fault_injection": "true"}
-FAILED, USAGE, UNWELL = 1, 2, 3
 # As docs/MOVING_FROM_KAFKA.md lists them.
 RIGHTS = {"old": ["read,describe-configs --topic '*'", "describe --group '*' --cluster"],
           "new": ["alter --cluster", "create,read,write,alter,alter-configs --topic '*'", "read --group '*'"]}
-
-
-class Pair:
-    """A source, a target, and a shell whose tool knows the target."""
-
-    def __init__(self, source, target):
-        self.source, self.target = source, target
-        self.theirs, self.ours = Brokers.of(source), Brokers.of(target)
-        self.shell = Shell(target)
-        self.shell.place["env"]["FLOTILLA_BROKERS"] = target.bootstrap
-
-    def line(self, command):
-        return f"flotilla mirror {command} --from {self.source.bootstrap}"
-
-    def catch_up(self, topics):
-        return self.shell.json(self.line(f"run --exit {topics}"))
-
-    def refusal(self, command):
-        return self.shell.refusal(self.line(command))
-
-    @contextlib.contextmanager
-    def following(self, topics):
-        """Gives the process, and a function that returns its output and its messages so far."""
-        with self.shell.background(self.line(f"run {topics} --interval 200ms") + " 2>&1") as running:
-            yield running
-
-    def status(self, topic):
-        result = self.shell.run(f"flotilla mirror status {topic} -o json")
-        return json.loads(result.stdout)[0] if result.returncode in {0, UNWELL} else {}
-
-    def write(self, topic, *values, partition=0, **options):
-        """Writes each value to the source as a batch."""
-        for value in values:
-            succeed(first_error(self.theirs.ask((topic, partition), "produce", 9, acks=-1, timeout_ms=60000, topic_data=[
-                {"name": topic, "partition_data": [{"index": partition, "records": batch([value], **options)}]}])))
-
-    def wait_for_values(self, topic, values, partition=0):
-        wait_for(lambda: self.ours.read(topic, partition) == values, f"{values} in the target")
-
-
-def commit(brokers, group, topic, offset, **fields):
-    succeed(first_error(brokers.ask((GROUP, group), "offset_commit", 8, group_id=group, topics=[
-        {"name": topic, "partitions": [{"committed_offset": offset, **fields}]}])))
-
-
-def committed(brokers, group, topic):
-    answer = brokers.ask((GROUP, group), "offset_fetch", 7, group_id=group, topics=[{"name": topic, "partition_indexes": [0]}])
-    row = answer["topics"][0]["partitions"][0]
-    return row["committed_offset"], row["committed_leader_epoch"], row["metadata"]
-
-
-def configs(brokers, topic):
-    answer = brokers.ask((topic, 0), "describe_configs", 4, resources=[
-        {"resource_type": 2, "resource_name": topic, "configuration_keys": None}])
-    return {row["name"]: row["value"] for row in answer["results"][0]["configs"]}
 
 
 def start_of(brokers, topic):
@@ -130,7 +74,7 @@ def test_batches_arrive_unchanged_and_a_second_run_copies_only_the_rest(pair):
     assert pair.catch_up("orders")["offsets"] == 1
     assert pair.ours.read("orders")[-1] == "open"
     assert pair.shell.json(pair.line("verify orders")) == [
-        {"topic": "orders", "partitions": 2, "records": 6, "lag": 0, "result": "equal"}]
+        {"topic": "orders", "partitions": 2, "records": 6, "lag": 0, "result": "equal", "group_offsets": 0}]
 
 
 @pytest.mark.parametrize("shape", ["idempotent", "aborted"])
@@ -357,12 +301,36 @@ def test_verify_names_the_first_difference(pair, topic_name, policy, copies, ver
     assert (verdict or "equal") in result.stderr + result.stdout
 
 
+@pytest.mark.parametrize(("copies", "verdict"), [
+    ((0, 1, 2, 3), None),
+    ((0, 3), None),
+    ((0, 1, 3), "offset 1 lacks the marker of its transaction in the target"),
+    ((1, 2, 3), "offset 0 is missing in the target"),
+])
+def test_verify_knows_that_an_aborted_record_needs_its_marker_and_replaces_nothing(pair, topic_name, copies, verdict):
+    pair.source.create_topic(topic_name, config="cleanup.policy=compact")
+    pair.catch_up(topic_name)
+    pair.write(topic_name, "old", key=b"key")
+    producer = Producer(pair.theirs, topic_name).init()
+    producer.send(topic_name, ["new"], key=b"key")
+    producer.abort()
+    pair.theirs.read_settled(topic_name)
+    pair.write(topic_name, "end", key=b"other")
+    batches = [each[:12] + bytes(4) + each[12:] for each in without_epochs(pair.theirs.fetch(topic_name)["records"])]
+    mirrored.append(pair.ours, topic_name, *(batches[offset] for offset in copies), source=configs(pair.ours, topic_name)["mirror.source"])
+    result = pair.shell.run(pair.line(f"verify {topic_name}"))
+    assert result.returncode == (FAILED if verdict else 0)
+    assert (verdict or "equal") in result.stderr + result.stdout
+
+
 def test_verify_changes_nothing_and_counts_lag(pair):
     pair.source.create_topic("behind")
     assert "0 in the target and 1 in the source" in pair.refusal("verify behind")
     pair.catch_up("behind")
     pair.write("behind", "a", "b")
-    assert pair.shell.json(pair.line("verify behind"))[0].items() >= {"lag": 2, "result": "equal"}.items()
+    result = pair.shell.run(pair.line("verify behind --wait 0s -o json"))
+    assert result.returncode == FAILED
+    assert json.loads(result.stdout)[0].items() >= {"records": 0, "lag": 2, "result": "behind"}.items()
     pair.source.tool("topic", "configure", "behind", "retention.ms=-1")
     assert "retention.ms is not that of the source" in pair.refusal("verify behind")
 
@@ -476,5 +444,7 @@ def test_both_sides_have_their_own_tls_and_login_and_acls_are_copied(make_cluste
     shell(f"flotilla -P old --user {ADMIN} --password-file {password} topic add-partitions secret --total 2")
     shell(f"{mover} run --exit --acls --from-profile old; {mover} status; {mover} verify --from-profile old")
     assert shell.json("flotilla -P new acl list reader") == shell.json("flotilla -P old acl list reader") != []
+    shell(f"flotilla -P old --user {ADMIN} --password-file {password} acl add mover --deny describe --group readers")
+    assert "the group readers is left out" in shell(f"{mover} run --exit --from-profile old 2>&1")
     shell(f"{mover} promote --force")
     assert shell("flotilla -P new consume secret --group readers --count 1") == "3\n"

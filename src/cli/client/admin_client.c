@@ -7,6 +7,7 @@
 #include "base/assert.h"
 #include "cli/client/addresses.h"
 #include "cli/client/broker_connection.h"
+#include "cluster/feature.h"
 
 #include <stdarg.h>
 #include <stdio.h>
@@ -235,6 +236,17 @@ static int16_t version_max_of(const struct api_versions_response *response, int1
     return -1;
 }
 
+static int16_t level_max_of(const struct api_versions_response *response)
+{
+    for (int32_t i = 0; i < response->supported_features_count; i++) {
+        if (wire_string_equal(response->supported_features[i].name,
+                              cluster_feature_table[CLUSTER_FEATURE_FLOTILLA].name)) {
+            return response->supported_features[i].max_version;
+        }
+    }
+    return 0;
+}
+
 static bool negotiate_with(struct admin_client *admin, struct admin_broker *broker)
 {
 #define TYPE_OF(api, type, version) type,
@@ -249,12 +261,16 @@ static bool negotiate_with(struct admin_client *admin, struct admin_broker *brok
             admin->versions_max[row] = version;
         }
     }
+    if (!admin->has_negotiated || level_max_of(&response) < admin->level_max) {
+        admin->level_max = level_max_of(&response);
+    }
     admin->has_negotiated = true;
     return true;
 }
 
 bool admin_negotiate(struct admin_client *admin)
 {
+    admin->has_negotiated = false;
     bool has_response = negotiate_with(admin, &admin->bootstrap);
     for (int32_t i = 0; has_response && i < admin->broker_count; i++) {
         (void)negotiate_with(admin, &admin->brokers[i]);

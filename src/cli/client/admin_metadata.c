@@ -15,7 +15,6 @@
 #include <sys/param.h>
 
 #define PAUSE_MS 100
-#define VERSION_WITH_TOPIC_IDS 10
 #define TRY_MS_MAX 5000 /* longest wait for a broker that hangs, while another may respond */
 
 typedef struct metadata_response_metadata_response_broker listed_broker;
@@ -175,7 +174,8 @@ static bool request_metadata(struct admin_client *admin, struct admin_broker *br
     struct tool_options impatient = *usual;
     impatient.reach_ms = impatient.timeout_ms = MAX(wait_ms, 1);
     admin->options = &impatient;
-    int16_t version = admin->loads_topic_ids ? VERSION_WITH_TOPIC_IDS : admin_version_of_metadata;
+    int16_t version =
+        admin->loads_topic_ids ? ADMIN_VERSION_WITH_TOPIC_IDS : admin_version_of_metadata;
     bool has_response = ADMIN_CALL_VERSION(admin, broker, metadata, version, &request, response);
     admin->options = usual;
     return has_response &&

@@ -163,21 +163,29 @@ bool mirror_append(struct admin_client *admin, const struct mirror_append *appen
     return true;
 }
 
-struct mirror_state *mirror_query(struct admin_client *admin,
-                                  const struct partition_set *partitions,
-                                  const char *const *sources)
+struct mirror_state *mirror_try_appends(struct admin_client *admin,
+                                        const struct partition_set *partitions,
+                                        const struct mirror_append *appends)
 {
     size_t count = (size_t)partitions->count;
-    struct mirror_append *queries = admin_allocate(admin, count, sizeof *queries);
     struct mirror_state *states = admin_allocate(admin, count, sizeof *states);
     struct partition_error *errors = admin_allocate(admin, count, sizeof *errors);
-    for (size_t i = 0; i < count; i++) {
-        queries[i] = mirror_append_nothing(partitions->items[i], sources[i]);
-    }
     leaders_try(admin, partitions, leaders_short_wait(admin), request_appends,
-                &(struct appending){queries, states}, errors);
+                &(struct appending){appends, states}, errors);
     for (size_t i = 0; i < count; i++) {
         states[i].error = errors[i];
     }
     return states;
+}
+
+struct mirror_state *mirror_query(struct admin_client *admin,
+                                  const struct partition_set *partitions,
+                                  const char *const *sources)
+{
+    struct mirror_append *queries =
+        admin_allocate(admin, (size_t)partitions->count, sizeof *queries);
+    for (int32_t i = 0; i < partitions->count; i++) {
+        queries[i] = mirror_append_nothing(partitions->items[i], sources[i]);
+    }
+    return mirror_try_appends(admin, partitions, queries);
 }

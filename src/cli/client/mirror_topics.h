@@ -59,6 +59,10 @@ bool mirror_append(struct admin_client *admin, const struct mirror_append *appen
 struct mirror_state *mirror_query(struct admin_client *admin,
                                   const struct partition_set *partitions,
                                   const char *const *sources);
+/* Does the same with an append for each partition. */
+struct mirror_state *mirror_try_appends(struct admin_client *admin,
+                                        const struct partition_set *partitions,
+                                        const struct mirror_append *appends);
 
 /* The halves of a request to one leader, for appends that overlap.  Both return false with the
  * client's error.  The records are not copied, and not needed after the call. */

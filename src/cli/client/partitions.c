@@ -100,6 +100,14 @@ struct offset_range *partitions_try_ranges(struct admin_client *admin,
     return join(admin, partitions->count, starts.offsets, ends.offsets);
 }
 
+int64_t *partitions_try_ends(struct admin_client *admin, const struct partition_set *partitions,
+                             struct partition_error *errors)
+{
+    struct search ends = new_search(admin, partitions, TIME_OF_END);
+    leaders_try(admin, partitions, leaders_short_wait(admin), request_offsets, &ends, errors);
+    return ends.offsets;
+}
+
 int64_t *partitions_try_local_starts(struct admin_client *admin,
                                      const struct partition_set *partitions)
 {

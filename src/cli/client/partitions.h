@@ -31,6 +31,9 @@ struct partition_size {
 struct offset_range *partitions_try_ranges(struct admin_client *admin,
                                            const struct partition_set *partitions,
                                            struct partition_error *errors);
+/* Returns the high watermarks alone. */
+int64_t *partitions_try_ends(struct admin_client *admin, const struct partition_set *partitions,
+                             struct partition_error *errors);
 /* Returns the first offsets on the leaders' disks. */
 int64_t *partitions_try_local_starts(struct admin_client *admin,
                                      const struct partition_set *partitions);

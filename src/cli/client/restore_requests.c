@@ -12,14 +12,22 @@
 #define RECORDS_PER_REQUEST 1000
 #define REQUEST_BYTES (256 << 10) /* a larger record goes alone */
 
-int16_t restore_request_metadata(struct admin_client *admin,
-                                 const struct restore_metadata_request *request,
-                                 struct restore_metadata_response *response)
+static int16_t call(struct admin_client *admin, const struct restore_metadata_request *request,
+                    struct restore_metadata_response *response)
 {
     if (!ADMIN_CALL(admin, &admin->bootstrap, restore_metadata, request, response)) {
         return WIRE_ERROR_NETWORK_EXCEPTION;
     }
     return admin_take_error(admin, response->error_code, response->error_message);
+}
+
+int16_t restore_request_users(struct admin_client *admin,
+                              struct restore_metadata_request_credential *credentials,
+                              int32_t count, struct restore_metadata_response *response)
+{
+    const struct restore_metadata_request request = {.credentials = credentials,
+                                                     .credentials_count = count};
+    return call(admin, &request, response);
 }
 
 int16_t restore_request_skip(struct admin_client *admin, int64_t wanted_id, int64_t *next_id)
@@ -28,7 +36,7 @@ int16_t restore_request_skip(struct admin_client *admin, int64_t wanted_id, int6
     uint64_t small_skips = 0;
     while (*next_id < wanted_id) {
         struct restore_metadata_response response;
-        int16_t error = restore_request_metadata(admin, &request, &response);
+        int16_t error = call(admin, &request, &response);
         if (error != WIRE_ERROR_NONE) {
             return error;
         }

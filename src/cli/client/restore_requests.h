@@ -14,10 +14,11 @@
 #include "wire/restore_metadata.h"
 #include "wire/restore_schemas.h"
 
-/* An empty request changes nothing.  Like the next function, it uses only the bootstrap broker. */
-int16_t restore_request_metadata(struct admin_client *admin,
-                                 const struct restore_metadata_request *request,
-                                 struct restore_metadata_response *response);
+/* Without credentials, only fills the response.  Like the next function, it uses only the bootstrap
+ * broker. */
+int16_t restore_request_users(struct admin_client *admin,
+                              struct restore_metadata_request_credential *credentials,
+                              int32_t count, struct restore_metadata_response *response);
 /* Raises the cluster's next producer id, which *next_id follows, to at least wanted_id. */
 int16_t restore_request_skip(struct admin_client *admin, int64_t wanted_id, int64_t *next_id);
 /* Gives records of _schemas to the registry, or none if one conflicts with the registry's own. */

@@ -17,12 +17,14 @@
 
 #define INTERVAL_MS 5000
 #define SILENT_MS 60000 /* as in the alert FlotillaMirrorSilent */
-#define REST_MS 2000    /* for so long nothing must come to the source before a promotion */
+#define VERIFY_WAIT_MS 30000
 #define REST_WAIT_MS 120000
 #define BACKUP_PREFIX "backup:" /* of mirror.source while a restore runs */
 
 /* clang-format off */
 #define CHOICE_OPTIONS CHOICE_REGEX_OPTION, {"--exclude", 0, "TOPIC[,TOPIC...]", "leave these topics out"}
+#define FACTOR_OPTION \
+    {"--replication-factor", 0, "N", "of new topics (default: the source's, or the target's if higher)"}
 #define SOURCE_OPTIONS \
     {"--from", 0, "LIST", "Kafka addresses of the source; one is enough"}, \
     {"--from-profile", 0, "NAME", "take addresses, TLS and login of the source from this profile"}
@@ -67,49 +69,49 @@ static void say(const struct mirror *mirror, const char *text)
 
 /* ---- run ---- */
 
-/* Runs rounds until one has caught up.  Returns false after a message. */
-static bool catch_up(struct mirror *mirror)
+static void print_preview(const json_t *preview)
 {
-    int64_t moved_ms = 0;
-    int64_t copied_offsets = -1; /* the first round counts as progress: it may have made topics */
-    mirror->stops_at_ends = true;
-    while (!mirror_round(mirror)) {
-        if (mirror->copied_offsets > copied_offsets) {
-            moved_ms = units_monotonic_ms();
-            copied_offsets = mirror->copied_offsets;
-        } else if (units_monotonic_ms() - moved_ms > mirror->target->options->timeout_ms) {
-            tool_fail("the mirror has not caught up: %s", *mirror->wait_reason != 0
-                                                              ? mirror->wait_reason
-                                                              : "the source sends no records");
-            return false;
-        } else {
-            progress_pause((int)mirror->retry_ms);
-        }
-        if (progress_is_interrupted()) {
-            tool_fail("interrupted before the mirror had caught up");
-            return false;
+    static const struct table_column topic_columns[] = {{"TOPIC", .text = "topic"},
+                                                        {">PARTITIONS", .number = "partitions"},
+                                                        {">REPLICAS", .number = "replicas"},
+                                                        {">SIZE OF A REPLICA", .size = "bytes"},
+                                                        {0}};
+    static const struct table_column state_columns[] = {
+        {"STATE", .text = "title"}, {"IN THE MOVE", .text = "fate"}, {0}};
+    table_print(json_object_get(preview, "topics"), topic_columns);
+    FOR_EACH_ITEM (topic, json_object_get(preview, "topics")) {
+        FOR_EACH_ITEM (name, json_object_get(topic, "configs_left_out")) {
+            printf("%s: the config %s is not copied\n", member_text(topic, "topic"),
+                   tool_shown(json_string_value(name)));
         }
     }
-    if (mirror->topic_count == 0 && !mirror->has_failed) {
-        mirror_fail(mirror, "the source has no topic to mirror, or does not show it");
-    }
-    return !mirror->has_failed;
+    putchar('\n');
+    table_print(json_object_get(preview, "state"), state_columns);
+}
+
+static int preview(struct mirror *mirror)
+{
+    tool_print(mirror->target->options, mirror_preview(mirror), print_preview);
+    return mirror->has_failed ? TOOL_FAILED : TOOL_DONE;
 }
 
 static void follow(struct mirror *mirror)
 {
     bool was_behind = true;
+    mirror->stops_at_ends = true; /* at first, so that commits and the message come at once */
+    /* All topics wait while one broker hangs, and the next round tries it again anyway. */
+    mirror->source_options.timeout_ms = mirror->source_options.reach_ms;
     while (!progress_is_interrupted()) {
-        int64_t begun_ms = units_monotonic_ms();
-        mirror->stops_at_ends = was_behind; /* so that commits and the message come at once */
-        bool has_caught_up = mirror_round(mirror);
-        if (has_caught_up && was_behind && mirror->topic_count > 0) {
+        bool has_ends = mirror_round(mirror) && mirror->topic_count > 0;
+        mirror->stops_at_ends &= !has_ends;
+        if (was_behind && has_ends && mirror->has_written_cut) {
             say(mirror, "caught up; following the source");
+            was_behind = false;
         }
-        was_behind = was_behind && !(has_caught_up && mirror->topic_count > 0);
-        if (*mirror->wait_reason != 0 || mirror->topic_count == 0) { /* may have ended at once */
+        if (*mirror->wait_reason != 0 ||
+            !mirror_is_following(mirror)) { /* may have ended at once */
             int64_t round_ms = *mirror->wait_reason != 0 ? mirror->retry_ms : mirror->interval_ms;
-            progress_pause((int)MAX(begun_ms + round_ms - units_monotonic_ms(), 0));
+            progress_pause((int)MAX(mirror->begun_ms + round_ms - units_monotonic_ms(), 0));
         }
     }
 }
@@ -120,7 +122,7 @@ static int run(struct mirror *mirror)
     bool is_good = true;
     progress_catch_interrupts();
     if (tool_has_flag(options, "--exit")) {
-        is_good = catch_up(mirror);
+        is_good = mirror_catch_up(mirror, true);
     } else {
         follow(mirror);
     }
@@ -141,7 +143,7 @@ static int run(struct mirror *mirror)
 
 static int run_mirror_run(const struct tool_options *options)
 {
-    return with_mirror(options, run);
+    return with_mirror(options, tool_has_flag(options, "--dry-run") ? preview : run);
 }
 
 /* ---- status ---- */
@@ -297,16 +299,23 @@ static int run_mirror_status(const struct tool_options *options)
 
 static void print_verified(const json_t *rows)
 {
-    static const struct table_column columns[] = {
-        {"TOPIC", .text = "topic"},       {">PARTITIONS", .number = "partitions"},
-        {">RECORDS", .count = "records"}, {">LAG", .count = "lag"},
-        {"RESULT", .text = "result"},     {0}};
+    static const struct table_column columns[] = {{"TOPIC", .text = "topic"},
+                                                  {">PARTITIONS", .number = "partitions"},
+                                                  {">RECORDS", .count = "records"},
+                                                  {">LAG", .count = "lag"},
+                                                  {"RESULT", .text = "result"},
+                                                  {">GROUP OFFSETS", .count = "group_offsets"},
+                                                  {0}};
     table_print(rows, columns);
 }
 
 static int verify(struct mirror *mirror)
 {
-    json_t *rows = mirror_verify(mirror);
+    int64_t wait_ms = VERIFY_WAIT_MS;
+    if (!tool_take_duration(mirror->target->options, "--wait", 0, INT32_MAX, &wait_ms)) {
+        return TOOL_USAGE;
+    }
+    json_t *rows = mirror_verify(mirror, wait_ms);
     if (json_array_size(rows) == 0 && !mirror->has_failed) {
         mirror_fail(mirror, "the source has no topic to compare, or does not show it");
     }
@@ -362,64 +371,13 @@ static int promote_by_force(struct admin_client *admin, const struct mirrors *mi
     return promote(admin, &topics);
 }
 
-/* Pauses, catches up, and writes what still goes on in the source, or "".  Returns false after a
- * message. */
-static bool find_activity(struct mirror *mirror, char *text, size_t size)
-{
-    int64_t copied_offsets = mirror->copied_offsets;
-    if (!progress_pause(REST_MS) || !catch_up(mirror)) {
-        return false;
-    }
-    snprintf(text, size, "%s", mirror->copied_offsets > copied_offsets ? "producers write" : "");
-    int64_t *stable_offsets;
-    if (!partitions_list_stable(&mirror->source, &mirror->source_partitions, &stable_offsets)) {
-        return false;
-    }
-    if (mirror->busy_group.length >= 0) {
-        snprintf(text, size, "the group %.*s has members or an open transaction",
-                 (int)mirror->busy_group.length, mirror->busy_group.data);
-    }
-    for (int32_t i = 0; i < mirror->partition_count; i++) {
-        const struct mirror_partition *partition = &mirror->partitions[i];
-        bool has_grown = stable_offsets[i] > partition->next_offset;
-        if (has_grown || stable_offsets[i] < partition->next_offset) {
-            snprintf(text, size, "%s %s", partition->from->topic->name,
-                     has_grown ? "gets records" : "has an open transaction");
-        }
-    }
-    return true;
-}
-
-/* Promotes when a round has found nothing to copy, some time after the round before. */
 static int promote_at_rest(struct mirror *mirror)
 {
-    struct admin_client *target = mirror->target;
-    char activity[400] = "";
     int64_t wait_ms = REST_WAIT_MS;
-    if (!tool_take_duration(target->options, "--wait", 0, INT32_MAX, &wait_ms)) {
+    if (!tool_take_duration(mirror->target->options, "--wait", 0, INT32_MAX, &wait_ms)) {
         return TOOL_USAGE;
     }
-    bool is_good = catch_up(mirror);
-    int64_t deadline_ms = units_monotonic_ms() + wait_ms;
-    mirror->needs_stable_commits = true;
-    do {
-        bool was_said = *activity != 0;
-        is_good = is_good && find_activity(mirror, activity, sizeof activity);
-        if (is_good && *activity != 0 && !was_said) {
-            tool_fail("waiting for the source to come to rest: %s", activity);
-        }
-    } while (is_good && *activity != 0 && units_monotonic_ms() < deadline_ms);
-    if (!is_good || *activity != 0) {
-        return tool_fail("nothing was promoted%s%s; --force promotes without the source",
-                         is_good ? ", because in the source " : "", is_good ? activity : "");
-    }
-    struct topic_list topics = admin_new_topic_list(target);
-    for (int32_t i = 0; i < mirror->source.topic_count; i++) {
-        if (mirror->topics[i].is_copied) {
-            topics.items[topics.count++] = mirror->topics[i].to;
-        }
-    }
-    return promote(target, &topics);
+    return mirror_promote(mirror, wait_ms, promote);
 }
 
 static int run_mirror_promote(const struct tool_options *options)
@@ -438,12 +396,13 @@ const struct tool_command command_mirror_run = {
     .usage = "[TOPIC...] --from LIST",
     .text = "Copies topics from Apache Kafka or Flotilla, at the same offsets.",
     .details = "Without names it copies all topics, also later ones. It also copies their\n"
-               "configs and the commits of consumer groups. The copies refuse producers until\n"
+               "configs, schemas and the offsets of groups. The copies refuse producers until\n"
                "they are promoted. The command keeps no state: stop it and start it anywhere.",
     .options = TOOL_OPTIONS(
         SOURCE_OPTIONS, CHOICE_OPTIONS, {"--exit", 0, NULL, "end when the mirror has caught up"},
         {"--acls", 0, NULL, "also add the source's ACLs"},
-        {"--replication-factor", 0, "N", "of new topics (default: the target's default)"},
+        {"--dry-run", 0, NULL, "show what would be copied and what not; change nothing"},
+        FACTOR_OPTION,
         {"--interval", 0, "DURATION",
          "between two looks at topics, configs and commits (default 5s)"}),
     .examples = TOOL_EXAMPLES("flotilla mirror run --from kafka-1:9092",
@@ -469,10 +428,11 @@ const struct tool_command command_mirror_verify = {
     .group = "mirror",
     .name = "verify",
     .usage = "[TOPIC...] --from LIST",
-    .text = "Compares the partitions, configs and records of source and mirror.",
-    .details = "Reads all records on both sides, and changes nothing. Records that the mirror\n"
-               "has not copied yet count as lag.",
-    .options = TOOL_OPTIONS(SOURCE_OPTIONS, CHOICE_OPTIONS),
+    .text = "Compares the configs, records, schemas and groups of source and mirror.",
+    .details = "Waits until the mirror has copied what the source has now. Then it reads all\n"
+               "records on both sides, and changes nothing. Later records count as lag.",
+    .options = TOOL_OPTIONS(SOURCE_OPTIONS, CHOICE_OPTIONS,
+                            {"--wait", 0, "DURATION", "longest wait for the mirror (default 30s)"}),
     .examples = TOOL_EXAMPLES("flotilla mirror verify orders --from kafka-1:9092"),
     .positionals_max = TOOL_ANY_COUNT,
     .run = run_mirror_verify,
@@ -489,6 +449,7 @@ const struct tool_command command_mirror_promote = {
     .options = TOOL_OPTIONS(
         SOURCE_OPTIONS, CHOICE_OPTIONS,
         {"--wait", 0, "DURATION", "longest wait for the source to come to rest (default 2m)"},
+        FACTOR_OPTION,
         {"--force", 0, NULL, "promote without the source; what was not copied is lost"}),
     .examples = TOOL_EXAMPLES("flotilla mirror promote --from kafka-1:9092",
                               "flotilla mirror promote --force"),

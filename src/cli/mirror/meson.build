@@ -1,8 +1,18 @@
 cli_mirror_sources = files(
   'mirror.c',
   'mirror_check.c',
+  'mirror_compare.c',
+  'mirror_configs.c',
   'mirror_copy.c',
+  'mirror_cut.c',
+  'mirror_delays.c',
+  'mirror_gaps.c',
   'mirror_groups.c',
+  'mirror_metadata.c',
   'mirror_plan.c',
+  'mirror_preview.c',
+  'mirror_promote.c',
+  'mirror_round.c',
+  'mirror_schemas.c',
   'mirror_verify.c',
 )

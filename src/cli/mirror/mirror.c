@@ -1,11 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * mirror.c -- the clients, the rounds and the messages of a mirror; see mirror.h.
+ * mirror.c -- the clients, the choice of topics and the messages of a mirror; see mirror.h.
  */
-#include "cli/mirror/mirror.h"
+#include "cli/mirror/mirror_steps.h"
 
 #include "base/assert.h"
-#include "cli/client/fetch.h"
 #include "cli/tool/output.h"
 #include "cli/tool/shared_options.h"
 #include "cli/tool/units.h"
@@ -14,11 +13,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/param.h>
-
-#define RETRY_MS_MIN 100
-#define QUIET_WAIT_MS 5000 /* a new leader is found sooner, and is not worth a message */
-#define COPY_SHARE 4       /* a round copies at least so many times as long as it has prepared */
 
 #define FORMAT_INTO(text, format)                                                                  \
     do {                                                                                           \
@@ -75,10 +69,15 @@ bool mirror_choice_take(struct mirror_choice *choice, const struct tool_options 
     return true;
 }
 
+bool mirror_choice_excludes(const struct mirror_choice *choice, const char *name)
+{
+    return regexec(&choice->excluded, name, 0, NULL, 0) == 0;
+}
+
 bool mirror_choice_has(const struct mirror_choice *choice, const struct admin_topic *topic)
 {
     return !topic->is_internal && regexec(&choice->included, topic->name, 0, NULL, 0) == 0 &&
-           regexec(&choice->excluded, topic->name, 0, NULL, 0) != 0;
+           !mirror_choice_excludes(choice, topic->name);
 }
 
 struct topic_list mirror_choice_list(const struct mirror_choice *choice, struct admin_client *admin)
@@ -108,6 +107,13 @@ static void print_once(struct mirror *mirror, const char *text)
         tool_fail("%s", text);
     }
     json_object_set_nocheck(mirror->messages, text, json_true());
+}
+
+void mirror_note(struct mirror *mirror, const char *format, ...)
+{
+    char text[2048];
+    FORMAT_INTO(text, format);
+    print_once(mirror, text);
 }
 
 void mirror_fail(struct mirror *mirror, const char *format, ...)
@@ -141,11 +147,21 @@ bool mirror_partition_is_well(struct mirror *mirror, struct mirror_partition *pa
                               const struct admin_client *side, struct partition_error error)
 {
     if (error.code != WIRE_ERROR_NONE) {
-        mirror_take_error(mirror, side, partition->from->topic->name, error.code,
-                          partition_error_text(side, error));
+        char subject[300];
+        snprintf(subject, sizeof subject, "%s-%d", partition->from->topic->name,
+                 partition->from->index);
+        mirror_take_error(mirror, side, subject, error.code, partition_error_text(side, error));
         partition->is_checked = false;
     }
     return error.code == WIRE_ERROR_NONE;
+}
+
+bool mirror_hold_records(struct mirror *mirror)
+{
+    for (int32_t i = 0; i < mirror->partition_count; i++) {
+        mirror->partitions[i].is_checked = false;
+    }
+    return false;
 }
 
 void mirror_report_stop(struct mirror *mirror, const char *topic, const char *reason)
@@ -162,7 +178,7 @@ void mirror_stop(struct mirror *mirror, struct mirror_topic *topic, const char *
     FORMAT_INTO(reason, format);
     topic->is_copied = false;
     mirror_report_stop(mirror, topic->from->name, reason);
-    if (!mirror->only_reads) { /* after an error, the next round finds the same reason */
+    if (mirror_writes(mirror)) { /* after an error, the next round finds the same reason */
         (void)configs_change_topic(mirror->target, topic->from->name,
                                    &(struct config_change){MIRROR_ERROR_CONFIG, reason}, 1);
     }
@@ -184,20 +200,18 @@ void mirror_diverge(struct mirror *mirror, struct mirror_partition *partition, i
     }
 }
 
-/* ---- Rounds ---- */
+/* ---- The clients ---- */
 
 static int connect_source(struct mirror *mirror)
 {
     struct admin_client *source = &mirror->source;
-    if (!admin_load_metadata(source)) {
+    if (!admin_load_metadata(source) || !admin_negotiate(source)) {
         return tool_fail("the source: %s%s", source->error,
                          source->is_refused ? " (for the source, in the profile of --from-profile)"
                                             : "");
     }
-    if (admin_check_serves(source, &source->bootstrap, FETCH_TYPE, FETCH_VERSION_WITH_IDS) ==
-        WIRE_ERROR_UNSUPPORTED_VERSION) {
-        return tool_fail(
-            "the source cannot fetch by topic id; a mirror needs Apache Kafka 3.1 or later");
+    if (!ADMIN_SERVES(source, metadata, ADMIN_VERSION_WITH_TOPIC_IDS)) {
+        return tool_fail("the source has no topic ids; a mirror needs Apache Kafka 2.8 or later");
     }
     if (strcmp(source->cluster_id, mirror->target->cluster_id) == 0) {
         return tool_fail("source and target are the same cluster; --brokers names the target");
@@ -210,10 +224,14 @@ int mirror_open(struct mirror *mirror, const struct tool_options *options)
 {
     mirror->target = options->admin;
     mirror->started_ms = units_monotonic_ms();
-    mirror->retry_ms = RETRY_MS_MIN;
+    mirror->next_producer_id = -1;
     mirror->messages = json_object();
     mirror->source_options = (struct tool_options){.security = &mirror->source_security};
     admin_init(&mirror->source, &mirror->source_options);
+    admin_init(&mirror->schemas.source, &mirror->source_options);
+    mirror->schemas.source.only_topic = MIRROR_SCHEMAS_TOPIC;
+    mirror->schemas.theirs.newest = json_object();
+    mirror->schemas.ours.newest = json_object();
     if (!shared_options_take_other(&mirror->source_options, options, SHARED_BROKERS,
                                    tool_take_option(options, "--from"),
                                    tool_take_option(options, "--from-profile")) ||
@@ -226,68 +244,16 @@ int mirror_open(struct mirror *mirror, const struct tool_options *options)
 void mirror_close(struct mirror *mirror)
 {
     admin_free(&mirror->source);
+    admin_free(&mirror->schemas.source);
     security_wipe(&mirror->source_security);
     json_decref(mirror->source_options.profiles);
     json_decref(mirror->reported);
     json_decref(mirror->messages);
-    map_free_with_values(&mirror->checked);
-    map_free(&mirror->commits);
-}
-
-int64_t mirror_lag(const struct mirror *mirror)
-{
-    int64_t lag = 0;
-    for (int32_t i = 0; i < mirror->partition_count; i++) {
-        const struct mirror_partition *partition = &mirror->partitions[i];
-        if (mirror_partition_is_copied(partition)) {
-            lag += MAX(partition->source_end_offset -
-                           MAX(partition->next_offset, partition->source_start_offset),
-                       0);
-        }
+    json_decref(mirror->schemas.theirs.newest);
+    json_decref(mirror->schemas.ours.newest);
+    mirror_cut_free(mirror->held);
+    map_free_with_values(&mirror->memories);
+    for (int type = 0; type < MIRROR_GROUP_TYPES; type++) {
+        map_free_with_values(&mirror->written[type]);
     }
-    return lag;
-}
-
-static bool has_reached_ends(const struct mirror *mirror)
-{
-    for (int32_t i = 0; i < mirror->partition_count; i++) {
-        const struct mirror_partition *partition = &mirror->partitions[i];
-        if (mirror_partition_is_copied(partition) &&
-            (!partition->was_fetched || partition->copy->range.end < partition->round_end_offset)) {
-            return false;
-        }
-    }
-    return true;
-}
-
-bool mirror_round(struct mirror *mirror)
-{
-    int64_t begun_ms = units_monotonic_ms();
-    json_decref(mirror->reported);
-    mirror->reported = mirror->messages;
-    mirror->messages = json_object();
-    mirror->has_failed = false;
-    *mirror->wait_reason = 0;
-    if (mirror_plan(mirror)) {
-        mirror_read_commits(mirror);
-        mirror_check(mirror);
-        int64_t now_ms = units_monotonic_ms();
-        mirror_copy(mirror, now_ms + MAX(mirror->interval_ms, COPY_SHARE * (now_ms - begun_ms)));
-        mirror_keep_checked(mirror);
-        mirror_write_commits(mirror);
-        mirror_copy_acls(mirror);
-    }
-    if (*mirror->wait_reason == 0) {
-        mirror->waiting_since_ms = 0;
-        mirror->retry_ms = RETRY_MS_MIN;
-        return has_reached_ends(mirror);
-    }
-    mirror->waiting_since_ms = mirror->waiting_since_ms > 0 ? mirror->waiting_since_ms : begun_ms;
-    mirror->retry_ms = MIN(2 * mirror->retry_ms, mirror->interval_ms);
-    if (units_monotonic_ms() - mirror->waiting_since_ms >= QUIET_WAIT_MS) {
-        char text[sizeof mirror->wait_reason + 32];
-        snprintf(text, sizeof text, "%s; trying again", mirror->wait_reason);
-        print_once(mirror, text);
-    }
-    return false;
 }

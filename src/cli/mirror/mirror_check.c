@@ -11,10 +11,9 @@
  *    compacted it away.  This notices a source that was put back from a copy of its disks.
  *  - Each fetch names the leader epoch of the last batch, which the target stores (mirror_copy.c).
  */
-#include "cli/mirror/mirror.h"
+#include "cli/mirror/mirror_steps.h"
 
 #include "base/crc32c.h"
-#include "base/memory.h"
 #include "cli/client/fetch.h"
 #include "wire/batch.h"
 
@@ -37,14 +36,6 @@ struct lookup {
     struct fetch_start *starts;
     struct last_record *records;
     struct partition_error *errors;
-};
-
-struct checked_end {
-    struct checked_key {
-        struct uuid topic_id;
-        int64_t index;
-    } key;
-    int64_t offset;
 };
 
 /* ---- The last record ---- */
@@ -81,9 +72,9 @@ static void take_record(void *context, int32_t position, struct wire_bytes batch
     wire_record_reader_close(reader);
 }
 
-static struct lookup lookup_new(const struct mirror *mirror, struct admin_client *side)
+static struct lookup lookup_new(struct admin_client *side)
 {
-    size_t count = (size_t)mirror->partition_count;
+    size_t count = (size_t)side->partition_count;
     return (struct lookup){.side = side,
                            .starts = admin_allocate(side, count, sizeof(struct fetch_start)),
                            .records = admin_allocate(side, count, sizeof(struct last_record)),
@@ -117,28 +108,21 @@ static const struct last_record *lookup_result(struct mirror *mirror, const stru
     return is_fetched && lookup->records[position].is_found ? &lookup->records[position] : NULL;
 }
 
-static struct checked_key key_of(const struct mirror_partition *partition)
+static bool needs_comparing(const struct mirror_partition *partition)
 {
-    return (struct checked_key){partition->from->topic->id, partition->from->index};
-}
-
-static bool needs_comparing(const struct mirror *mirror, const struct mirror_partition *partition)
-{
-    const struct checked_key key = key_of(partition);
-    const struct checked_end *checked = map_get_bytes(&mirror->checked, &key, sizeof key);
     return mirror_partition_is_copied(partition) &&
            partition->next_offset >
                MAX(partition->copy->range.start, partition->source_start_offset) &&
-           (checked == NULL || checked->offset != partition->next_offset);
+           partition->memory->checked_offset != partition->next_offset;
 }
 
 static void compare_last_records(struct mirror *mirror)
 {
-    struct lookup ours = lookup_new(mirror, mirror->target);
-    struct lookup theirs = lookup_new(mirror, &mirror->source);
+    struct lookup ours = lookup_new(mirror->target);
+    struct lookup theirs = lookup_new(&mirror->source);
     struct mirror_partition *end = mirror->partitions + mirror->partition_count;
     for (struct mirror_partition *at = mirror->partitions; at < end; at++) {
-        if (needs_comparing(mirror, at)) {
+        if (needs_comparing(at)) {
             lookup_add(&ours, at->to, at->next_offset - 1, BATCH_BYTES_USUAL);
         }
     }
@@ -162,15 +146,103 @@ static void compare_last_records(struct mirror *mirror)
 
 void mirror_keep_checked(struct mirror *mirror)
 {
-    map_free_with_values(&mirror->checked);
-    map_init(&mirror->checked);
     for (int32_t i = 0; i < mirror->partition_count; i++) {
         const struct mirror_partition *partition = &mirror->partitions[i];
-        if (mirror_partition_is_copied(partition)) {
-            struct checked_end *checked = memory_allocate(sizeof *checked);
-            *checked = (struct checked_end){key_of(partition), partition->next_offset};
-            memory_free(
-                map_put_bytes(&mirror->checked, &checked->key, sizeof checked->key, checked));
+        partition->memory->checked_offset =
+            mirror_partition_is_copied(partition) ? partition->next_offset : 0;
+    }
+}
+
+/* ---- Promoted topics: a promotion leaves no trace in the configs, so the records have to tell
+ * ---- */
+
+static struct mirror_topic *topic_of(const struct mirror *mirror,
+                                     const struct admin_partition *from)
+{
+    return &mirror->topics[from->topic - mirror->source.topics];
+}
+
+static void doubt_promotion(struct mirror *mirror, struct mirror_topic *topic)
+{
+    topic->is_promoted = false;
+    mirror_fail(mirror,
+                "%s is left out, because the target's topic takes producers and lacks records of "
+                "the source. It was never a mirror, or the source has got records after the "
+                "promotion; --exclude %s accepts that",
+                topic->from->name, topic->from->name);
+}
+
+static void await_leader(struct mirror *mirror, struct mirror_topic *topic)
+{
+    topic->is_promoted = false;
+    mirror_wait(mirror, "%s has a partition whose leader does not answer", topic->from->name);
+}
+
+static void compare_promoted(struct mirror *mirror, struct lookup *theirs, struct lookup *ours)
+{
+    lookup_fetch(theirs);
+    lookup_fetch(ours);
+    for (int32_t i = 0; i < theirs->partitions.count; i++) {
+        const struct admin_partition *from = theirs->partitions.items[i];
+        const struct last_record *their = &theirs->records[i];
+        const struct last_record *our = &ours->records[i];
+        if (theirs->errors[i].code != WIRE_ERROR_NONE || ours->errors[i].code != WIRE_ERROR_NONE) {
+            await_leader(mirror, topic_of(mirror, from));
+        } else if (their->is_found && our->is_found && their->offset == our->offset &&
+                   their->checksum != our->checksum) {
+            doubt_promotion(mirror, topic_of(mirror, from));
+        } else {
+            mirror_memory_of(mirror, from)->checked_offset = theirs->starts[i].offset + 1;
+        }
+    }
+}
+
+static void measure_promoted(struct mirror *mirror, const struct partition_set *froms,
+                             const struct partition_set *tos)
+{
+    const struct offset_range *sources = partitions_try_ranges(&mirror->source, froms, NULL);
+    const struct offset_range *targets = partitions_try_ranges(mirror->target, tos, NULL);
+    struct lookup theirs = lookup_new(&mirror->source);
+    struct lookup ours = lookup_new(mirror->target);
+    for (int32_t i = 0; i < froms->count; i++) {
+        const struct admin_partition *from = froms->items[i];
+        int64_t end_offset = sources[i].end;
+        if (end_offset < 0 || targets[i].end < 0) {
+            await_leader(mirror, topic_of(mirror, from));
+        } else if (targets[i].end < end_offset) {
+            doubt_promotion(mirror, topic_of(mirror, from));
+        } else if (end_offset > MAX(sources[i].start, targets[i].start) &&
+                   end_offset != mirror_memory_of(mirror, from)->checked_offset) {
+            lookup_add(&theirs, from, end_offset - 1, BATCH_BYTES_USUAL);
+            lookup_add(&ours, tos->items[i], end_offset - 1, BATCH_BYTES_USUAL);
+        }
+    }
+    compare_promoted(mirror, &theirs, &ours);
+}
+
+/* Counts the ordinary topics of the target that have the source's last records, and reports the
+ * others. */
+static void check_promoted(struct mirror *mirror)
+{
+    struct partition_set froms = {0};
+    struct partition_set tos = {0};
+    struct mirror_topic *end = mirror->topics + mirror->source.topic_count;
+    for (struct mirror_topic *topic = mirror->topics; topic < end; topic++) {
+        topic->is_promoted = topic->is_ordinary;
+        if (topic->is_ordinary && topic->to->partition_count < topic->from->partition_count) {
+            doubt_promotion(mirror, topic);
+        }
+        for (int32_t i = 0; topic->is_promoted && i < topic->from->partition_count; i++) {
+            partition_set_add(&mirror->source, &froms, &topic->from->partitions[i]);
+            partition_set_add(mirror->target, &tos, &topic->to->partitions[i]);
+        }
+    }
+    measure_promoted(mirror, &froms, &tos);
+    for (const struct mirror_topic *topic = mirror->topics; topic < end; topic++) {
+        if (topic->is_promoted) {
+            mirror->promoted_count++;
+            mirror_note(mirror, "%s takes producers in the target, and needs no mirror",
+                        topic->from->name);
         }
     }
 }
@@ -192,9 +264,12 @@ static void take_ends(struct mirror *mirror, struct mirror_partition *partition,
     }
     partition->next_offset = to.end;
     partition->epoch = partition->copy->source_epoch;
-    partition->source_start_offset = from.start;
+    partition->source_start_offset = partition->round_start_offset = from.start;
     partition->source_end_offset = partition->round_end_offset = from.end;
-    partition->is_checked = true;
+    partition->is_measured = partition->is_checked = true;
+    if (mirror->mode == MIRROR_VERIFIES) {
+        return; /* the comparison tells more */
+    }
     if (from.end < to.end) {
         mirror_diverge(mirror, partition, from.end);
     } else if (partition->from->leader_epoch < partition->epoch && from.start < to.end) {
@@ -202,27 +277,63 @@ static void take_ends(struct mirror *mirror, struct mirror_partition *partition,
     }
 }
 
+static void measure_source(struct mirror *mirror, int32_t delay_depth)
+{
+    struct admin_client *source = &mirror->source;
+    struct partition_set set = {0};
+    for (int32_t i = 0; i < mirror->partition_count; i++) {
+        if (mirror->partitions[i].topic->delay_depth == delay_depth) {
+            partition_set_add(source, &set, mirror->partitions[i].from);
+        }
+    }
+    struct partition_error *errors = admin_allocate(source, (size_t)set.count, sizeof *errors);
+    const struct offset_range *ranges = partitions_try_ranges(source, &set, errors);
+    for (int32_t i = 0; i < set.count; i++) {
+        int32_t position = partition_set_find(&mirror->source_partitions, set.items[i]);
+        mirror->partitions[position].copy = &mirror->copies[position];
+        take_ends(mirror, &mirror->partitions[position], ranges[i], errors[i]);
+    }
+}
+
+/* Finds the target's ranges without the rights of a mirror. */
+static struct mirror_state *list_copies(struct mirror *mirror)
+{
+    struct admin_client *target = mirror->target;
+    size_t count = (size_t)mirror->partition_count;
+    struct mirror_state *copies = admin_allocate(target, count, sizeof *copies);
+    struct partition_error *errors = admin_allocate(target, count, sizeof *errors);
+    const struct offset_range *ranges =
+        partitions_try_ranges(target, &mirror->target_partitions, errors);
+    for (size_t i = 0; i < count; i++) {
+        copies[i] = (struct mirror_state){.error = errors[i], .range = ranges[i]};
+    }
+    return copies;
+}
+
 void mirror_check(struct mirror *mirror)
 {
     struct admin_client *source = &mirror->source;
     size_t count = (size_t)mirror->partition_count;
     const char **origins = admin_allocate(source, count, sizeof *origins);
-    struct partition_error *errors = admin_allocate(source, count, sizeof *errors);
     for (size_t i = 0; i < count; i++) {
         origins[i] = mirror->partitions[i].topic->origin;
     }
     /* The target comes first, because a second mirror may be appending. */
-    mirror->copies = mirror_query(mirror->target, &mirror->target_partitions, origins);
-    const struct offset_range *ranges =
-        partitions_try_ranges(source, &mirror->source_partitions, errors);
-    for (size_t i = 0; i < count; i++) {
-        mirror->partitions[i].copy = &mirror->copies[i];
-        take_ends(mirror, &mirror->partitions[i], ranges[i], errors[i]);
+    mirror->copies = mirror->mode == MIRROR_VERIFIES
+                         ? list_copies(mirror)
+                         : mirror_query(mirror->target, &mirror->target_partitions, origins);
+    /* The progress of a delay topic stands for records in its target, whose end is read later. */
+    for (int32_t depth = 0; depth <= mirror->delay_depth_max; depth++) {
+        measure_source(mirror, depth);
     }
+    check_promoted(mirror);
     if (mirror->checked_lost_connections != mirror->source.lost_connections) {
         mirror->checked_lost_connections = mirror->source.lost_connections;
-        map_free_with_values(&mirror->checked); /* brokers may have come back with other disks */
-        map_init(&mirror->checked);
+        for (size_t i = 0; i < count; i++) { /* brokers may have come back with other disks */
+            mirror->partitions[i].memory->checked_offset = 0;
+        }
     }
-    compare_last_records(mirror);
+    if (mirror->mode != MIRROR_VERIFIES) {
+        compare_last_records(mirror);
+    }
 }

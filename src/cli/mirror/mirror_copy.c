@@ -6,7 +6,7 @@
  * the batches are read, so the source works while the batches go out, straight from the buffer
  * that received them.  Each broker of the target has several appends under way.
  */
-#include "cli/mirror/mirror.h"
+#include "cli/mirror/mirror_steps.h"
 
 #include "cli/client/fetch.h"
 #include "cli/tool/progress.h"
@@ -20,6 +20,9 @@
 /* A mirror that has caught up lets the source gather so much, for at most so long. */
 #define FETCH_BYTES_MIN (256 << 10)
 #define FETCH_WAIT_MS 100
+#define LARGE_APPEND_BYTES                                                                         \
+    (2 * FETCH_BYTES_MAX) /* only a single batch makes a response so large                         \
+                           */
 #define APPENDS_UNDER_WAY_MAX 4
 #define BATCH_MAGIC_POSITION 16 /* in all formats */
 
@@ -34,7 +37,15 @@ struct feed {
 
 struct copy {
     struct mirror *mirror;
+    int32_t delay_depth;
     int64_t deadline_ms;
+    int16_t version; /* of Fetch */
+    bool stops_at_ends;
+    enum {
+        SCHEMAS_UNKNOWN,
+        SCHEMAS_CURRENT,
+        SCHEMAS_CHANGED
+    } schemas;                  /* since the present response has come */
     struct feed *feeds;         /* for each broker of the source, as the next field */
     struct pollfd *sockets;     /* -1 without a fetch under way */
     int32_t *appends_under_way; /* for each broker of the target */
@@ -55,6 +66,13 @@ static bool goes_on(struct mirror *mirror, struct mirror_partition *partition)
         partition->copy->error.code == WIRE_ERROR_OFFSET_OUT_OF_RANGE) {
         /* A batch of the source lies across the target's end. */
         mirror_diverge(mirror, partition, partition->copy->range.end - 1);
+    }
+    if (mirror_partition_is_copied(partition) && !partition->memory->was_refused &&
+        (partition->copy->error.code == WIRE_ERROR_INVALID_RECORD ||
+         partition->copy->error.code == WIRE_ERROR_CORRUPT_MESSAGE)) {
+        mirror_wait(mirror, "the target refuses a batch of %s", partition->from->topic->name);
+        partition->memory->was_refused = true; /* the next round finds it */
+        partition->is_checked = false;
     }
     return mirror_partition_is_copied(partition) &&
            mirror_partition_is_well(mirror, partition, mirror->target, partition->copy->error);
@@ -86,12 +104,36 @@ static bool await_appends(struct copy *copy, int32_t position, int32_t count_max
     return true;
 }
 
+/* A broker closes the connection at a request above its limit, so no other append is under way. */
+static void send_alone(struct copy *copy, int32_t position, const struct mirror_append *append)
+{
+    struct mirror *mirror = copy->mirror;
+    struct admin_broker *broker = &mirror->target->brokers[position];
+    if (await_appends(copy, position, 0) &&
+        !(mirror_append_send(mirror->target, broker, append, 1) &&
+          mirror_append_receive(mirror->target, broker, &mirror->target_partitions,
+                                mirror->copies))) {
+        mirror_fail(mirror,
+                    "%s-%d: the target has not taken the batch of %s at offset %lld; is its "
+                    "request_bytes_max large enough?",
+                    append->partition->topic->name, append->partition->index,
+                    units_size(append->records.length).text, (long long)append->from_offset);
+        mirror->partitions[partition_set_find(&mirror->target_partitions, append->partition)]
+            .is_checked = false;
+    }
+}
+
 static void send_appends(struct copy *copy, int32_t position)
 {
     struct admin_client *target = copy->mirror->target;
     int32_t count = 0;
     for (int32_t i = 0; i < copy->append_count; i++) {
-        if (copy->appends[i].partition->leader == target->brokers[position].id) {
+        if (copy->appends[i].partition->leader != target->brokers[position].id) {
+            continue;
+        }
+        if (copy->appends[i].records.length > LARGE_APPEND_BYTES) {
+            send_alone(copy, position, &copy->appends[i]);
+        } else {
             copy->sent[count++] = copy->appends[i];
         }
     }
@@ -128,14 +170,14 @@ static struct fetch_partition next_fetch_of(const struct mirror_partition *parti
 static void send_fetch(struct copy *copy, struct feed *feed)
 {
     struct mirror *mirror = copy->mirror;
-    struct fetch fetch = {.version = FETCH_VERSION_WITH_IDS,
-                          .partitions = copy->wanted,
-                          .bytes_max = FETCH_BYTES_MAX};
+    struct fetch fetch = {
+        .version = copy->version, .partitions = copy->wanted, .bytes_max = FETCH_BYTES_MAX};
     bool is_first = false;
     bool is_behind = false;
     for (int32_t i = 0; i < feed->count; i++) {
         struct mirror_partition *partition = feed->partitions[(feed->first + i) % feed->count];
-        if (goes_on(mirror, partition)) {
+        if (goes_on(mirror, partition) &&
+            (!partition->was_fetched || partition->next_offset < partition->limit_offset)) {
             copy->wanted[fetch.count++] = next_fetch_of(partition);
             is_first |= !partition->was_fetched;
             is_behind |= partition->next_offset < partition->round_end_offset;
@@ -143,7 +185,7 @@ static void send_fetch(struct copy *copy, struct feed *feed)
     }
     feed->sent_ms = units_monotonic_ms();
     bool has_time = feed->sent_ms < copy->deadline_ms && !progress_is_interrupted();
-    if (fetch.count == 0 || !has_time || (mirror->stops_at_ends && !is_first && !is_behind)) {
+    if (fetch.count == 0 || !has_time || (copy->stops_at_ends && !is_first && !is_behind)) {
         return;
     }
     fetch.bytes_min = is_behind ? 1 : FETCH_BYTES_MIN;
@@ -155,8 +197,72 @@ static void send_fetch(struct copy *copy, struct feed *feed)
     }
 }
 
+/* A batch from after the beginning of the round may have a schema that the target lacks. */
+static bool has_schemas(struct copy *copy)
+{
+    if (copy->schemas == SCHEMAS_UNKNOWN) {
+        copy->schemas =
+            mirror_schemas_are_current(copy->mirror) ? SCHEMAS_CURRENT : SCHEMAS_CHANGED;
+        copy->stops_at_ends |= copy->schemas == SCHEMAS_CHANGED;
+    }
+    return copy->schemas == SCHEMAS_CURRENT;
+}
+
+/* Kafka stores a producer id without an epoch, which Flotilla's log cannot.  No consumer sees it.
+ */
+static void drop_partial_producer(struct buf *frame, const struct wire_batch *batch)
+{
+    if (batch->producer_id >= 0 && (batch->producer_epoch < 0 || batch->base_sequence < 0) &&
+        !wire_batch_is_transactional(batch) && wire_batch_crc_matches(batch)) {
+        wire_batch_clear_producer(frame->data + (batch->data - frame->data), batch->total_bytes);
+    }
+}
+
+static bool is_storable(struct mirror *mirror, struct mirror_partition *partition,
+                        const struct wire_batch *batch)
+{
+    struct wire_batch checked;
+    const char *reason;
+    if (!partition->memory->was_refused ||
+        wire_batch_validate_stored(&checked, batch->data, batch->total_bytes, &reason) ==
+            WIRE_ERROR_NONE) {
+        return true;
+    }
+    mirror_fail(mirror,
+                "%s-%d: the target refuses the batch at offset %lld (%s). The partition goes on "
+                "when the source's log starts behind that batch",
+                partition->from->topic->name, partition->from->index, (long long)batch->base_offset,
+                reason);
+    partition->is_checked = false;
+    return false;
+}
+
+/* Returns whether all that the batch depends on is in the target.  Otherwise the partition has
+ * reached its limit, or has failed. */
+static bool may_take(struct copy *copy, struct mirror_partition *partition,
+                     const struct wire_batch *batch)
+{
+    bool has_gap = batch->base_offset > partition->next_offset ||
+                   batch->record_count <= batch->last_offset_delta;
+    if (has_gap && !mirror_gaps_allow(partition)) {
+        partition->limit_offset = partition->next_offset;
+        copy->stops_at_ends = true;
+        return false;
+    }
+    if (batch->base_offset >= partition->limit_offset ||
+        (batch->base_offset >= partition->round_end_offset && !has_schemas(copy))) {
+        /* The source has no record before the batch. */
+        partition->limit_offset = MIN(partition->limit_offset, partition->round_end_offset);
+        partition->next_offset = MAX(partition->next_offset, partition->limit_offset);
+        return false;
+    }
+    drop_partial_producer(copy->mirror->source.response.frame, batch);
+    return is_storable(copy->mirror, partition, batch) &&
+           mirror_avoid_producer_id(copy->mirror, batch->producer_id);
+}
+
 /* Moves the partition behind the whole batches, and returns them.  The target checks them. */
-static struct wire_bytes take_batches(struct mirror *mirror, struct mirror_partition *partition,
+static struct wire_bytes take_batches(struct copy *copy, struct mirror_partition *partition,
                                       const struct wire_records *records)
 {
     struct wire_batch batch;
@@ -164,7 +270,7 @@ static struct wire_bytes take_batches(struct mirror *mirror, struct mirror_parti
     while (records->length - length > BATCH_MAGIC_POSITION) {
         const uint8_t *data = records->data + length;
         if (data[BATCH_MAGIC_POSITION] != 2) {
-            mirror_stop(mirror, partition->topic,
+            mirror_stop(copy->mirror, partition->topic,
                         "partition %d of the source has records in the format of Kafka 0.10 or "
                         "older, which Flotilla does not store",
                         partition->from->index);
@@ -173,7 +279,8 @@ static struct wire_bytes take_batches(struct mirror *mirror, struct mirror_parti
         int64_t end_offset;
         if (!wire_batch_read(&batch, data, (size_t)(records->length - length)) ||
             batch.data == NULL ||
-            __builtin_add_overflow(batch.base_offset, batch.last_offset_delta + 1LL, &end_offset)) {
+            __builtin_add_overflow(batch.base_offset, batch.last_offset_delta + 1LL, &end_offset) ||
+            !may_take(copy, partition, &batch)) {
             break;
         }
         length += (int32_t)batch.total_bytes;
@@ -209,19 +316,25 @@ static void take_data(struct copy *copy, struct mirror_partition *partition,
         return;
     }
     int64_t fetch_offset = MAX(partition->next_offset, partition->source_start_offset);
-    const struct mirror_append append = {
-        .partition = partition->to,
-        .source = partition->topic->origin,
-        .from_offset = partition->next_offset,
-        .records = take_batches(mirror, partition, &data->records),
-        .to_offset = data->log_start_offset == data->high_watermark ? data->high_watermark : -1,
-        .log_start_offset = data->log_start_offset,
-        .source_end_offset = data->high_watermark};
-    partition->next_offset = MAX(partition->next_offset, append.to_offset);
+    struct mirror_append append = {.partition = partition->to,
+                                   .source = partition->topic->origin,
+                                   .from_offset = partition->next_offset,
+                                   .log_start_offset = -1,
+                                   .source_end_offset = data->high_watermark};
+    append.records = take_batches(copy, partition, &data->records);
+    if (data->log_start_offset == data->high_watermark) {
+        partition->next_offset =
+            MAX(partition->next_offset, MIN(data->high_watermark, partition->limit_offset));
+    }
+    append.to_offset = partition->next_offset;
+    if (copy->delay_depth != MIRROR_NO_DELAY) { /* the source deletes what it has forwarded */
+        append.log_start_offset = partition->limit_start_offset;
+    } else if (data->log_start_offset > append.from_offset) { /* any other start waits for a cut */
+        append.log_start_offset = data->log_start_offset;
+    }
     mirror->copied_offsets += MAX(partition->next_offset - fetch_offset, 0);
     mirror->copied_bytes += append.records.length;
     if (!partition->was_fetched || partition->next_offset > append.from_offset ||
-        data->log_start_offset != partition->source_start_offset ||
         data->high_watermark != partition->source_end_offset) {
         copy->appends[copy->append_count++] = append;
     }
@@ -249,15 +362,18 @@ static void receive_fetch(struct copy *copy, struct feed *feed)
 {
     struct admin_client *source = &copy->mirror->source;
     struct fetch_response response;
-    if (!fetch_receive(source, feed->broker, FETCH_VERSION_WITH_IDS, &response)) {
+    if (!fetch_receive(source, feed->broker, copy->version, &response)) {
         lose_feed(copy, feed);
         return;
     }
     copy->append_count = 0;
+    copy->schemas = copy->schemas == SCHEMAS_CHANGED ? SCHEMAS_CHANGED : SCHEMAS_UNKNOWN;
     for (int32_t i = 0; i < response.responses_count; i++) {
         const struct fetch_response_fetchable_topic_response *row = &response.responses[i];
-        struct mirror_topic *topic =
-            map_get_bytes(&copy->topics_by_id, &row->topic_id, sizeof row->topic_id);
+        const struct admin_topic *named =
+            admin_find_topic(source, row->topic); /* before Kafka 3.1 */
+        struct mirror_topic *topic = map_get_bytes(
+            &copy->topics_by_id, named != NULL ? &named->id : &row->topic_id, sizeof row->topic_id);
         for (int32_t j = 0; topic != NULL && j < row->partitions_count; j++) {
             int32_t index = row->partitions[j].partition_index;
             if (index >= 0 && index < topic->from->partition_count) {
@@ -293,7 +409,10 @@ static void prepare_feed(struct copy *copy, int32_t position, struct mirror_part
     *feed = (struct feed){.broker = &mirror->source.brokers[position], .partitions = room};
     copy->sockets[position] = (struct pollfd){.fd = -1, .events = POLLIN};
     for (int32_t i = 0; i < mirror->partition_count; i++) {
-        if (mirror->partitions[i].from->leader == feed->broker->id) {
+        const struct mirror_topic *topic = mirror->partitions[i].topic;
+        int32_t delay_depth = topic->delay_target != NULL ? topic->delay_depth : MIRROR_NO_DELAY;
+        if (mirror->partitions[i].from->leader == feed->broker->id &&
+            delay_depth == copy->delay_depth) {
             feed->partitions[feed->count++] = &mirror->partitions[i];
         }
     }
@@ -357,9 +476,14 @@ static bool take_responses(struct copy *copy)
     return true;
 }
 
-void mirror_copy(struct mirror *mirror, int64_t deadline_ms)
+void mirror_copy(struct mirror *mirror, int32_t delay_depth, int64_t deadline_ms)
 {
-    struct copy copy = {.mirror = mirror, .deadline_ms = deadline_ms};
+    struct copy copy = {.mirror = mirror,
+                        .delay_depth = delay_depth,
+                        .deadline_ms = deadline_ms,
+                        .version =
+                            ADMIN_VERSION_UP_TO(&mirror->source, fetch, FETCH_VERSION_WITH_IDS),
+                        .stops_at_ends = mirror->stops_at_ends};
     prepare(&copy);
     for (int32_t i = 0; i < mirror->source.broker_count; i++) {
         send_fetch(&copy, &copy.feeds[i]);

@@ -1,274 +1,268 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * mirror_groups.c -- copies the commits of consumer groups, and ACLs.
+ * mirror_groups.c -- writes the offsets of consumer groups and share groups, and reads them back.
  *
  * A commit loses its leader epoch, because the target has epochs of its own.  Consumers may move to
- * the target before their topics are promoted; the mirror never sets such a group back.
+ * the target before their topics are promoted.  So the mirror goes back only over its own offsets.
  */
-#include "cli/mirror/mirror.h"
+#include "cli/mirror/mirror_steps.h"
 
-#include "cli/client/acl_request.h"
-#include "cli/client/group_offsets.h"
-#include "cli/client/groups.h"
-#include "cli/tool/document.h"
+#include "base/hash.h"
+#include "base/memory.h"
 
 #include <stdio.h>
 #include <sys/param.h>
 
-#define ACLS_PER_REQUEST_MAX 1000
-
-struct commit {
-    struct mirror_partition *partition;
-    int64_t offset;
-    struct wire_string metadata;
-    bool has_epoch;
+/* An offset of a group in the source, and the one that the group has in the target. */
+struct pair {
+    const struct mirror_partition *partition;
+    struct group_offset theirs;      /* within the target's log */
+    const struct group_offset *ours; /* NULL: none */
+    int64_t *written; /* the last offset that the target got from the source; -1: unknown */
+    bool is_ahead;    /* the target's offset is above the one that the source has now */
 };
 
-/* The commits of a group on one side, in the partitions of the round. */
-struct commits {
-    struct group group; /* without a document */
-    bool has_members;
-    struct commit *items;
+struct pairs {
+    const struct mirror_group *theirs;
+    const struct mirror_group *ours;
+    struct pair *items; /* the caller frees them */
     int32_t count;
 };
 
-/* ---- Reading ---- */
+/* ---- Pairs ---- */
 
-static void take_error(struct mirror *mirror, struct admin_client *side, struct wire_string group,
-                       int16_t error)
+/* Returns a map from the partitions of the round to the group's offsets. */
+static struct map index_offsets(const struct mirror *mirror, const struct mirror_group *group)
 {
-    char subject[300];
-    snprintf(subject, sizeof subject, "the group %.*s", (int)group.length, group.data);
-    mirror_take_error(mirror, side, subject, error,
-                      error == WIRE_ERROR_NETWORK_EXCEPTION ? side->error
-                                                            : admin_error_text(error));
+    struct map offsets = {0};
+    for (int32_t i = 0; i < group->offsets.count; i++) {
+        const struct mirror_partition *partition =
+            mirror_partition_of(mirror, &group->offsets.items[i]);
+        if (partition != NULL && group->offsets.items[i].offset >= 0) {
+            map_put(&offsets, (uintptr_t)partition, &group->offsets.items[i]);
+        }
+    }
+    return offsets;
 }
 
-/* Returns the first error. */
-static int16_t take_commits(struct mirror *mirror, struct commits *commits,
-                            const struct group_offsets *fetched)
+static struct pairs pair_offsets(const struct mirror *mirror, const struct mirror_group *group,
+                                 const struct mirror_cut *target)
 {
-    struct admin_client *source = &mirror->source;
-    int16_t error = fetched->error;
-    commits->items = admin_allocate(source, (size_t)fetched->count, sizeof *commits->items);
-    commits->count = 0;
-    for (int32_t i = 0; i < fetched->count; i++) {
-        const struct group_offset *item = &fetched->items[i];
-        int32_t position = partition_set_find(
-            &mirror->source_partitions,
-            admin_find_partition(source, wire_string_from(item->topic), item->partition));
-        if (position < 0 || !mirror->partitions[position].topic->is_copied) {
-            continue;
-        }
-        error = (int16_t)(error != WIRE_ERROR_NONE ? error : item->error);
-        if (item->offset >= 0) {
-            commits->items[commits->count++] = (struct commit){
-                &mirror->partitions[position], item->offset, item->metadata, item->has_epoch};
+    static const struct mirror_group none = {.coordinator = -1};
+    const struct group_offsets *offsets = &group->offsets;
+    const struct mirror_group *ours = map_get_bytes(
+        &target->groups[group->type], offsets->group.data, wire_string_bytes(offsets->group));
+    struct pairs pairs = {group, ours != NULL ? ours : &none,
+                          memory_allocate((size_t)offsets->count * sizeof *pairs.items), 0};
+    struct map index = index_offsets(mirror, pairs.ours);
+    for (int32_t i = 0; i < offsets->count; i++) {
+        struct pair pair = {.partition = mirror_partition_of(mirror, &offsets->items[i]),
+                            .theirs = offsets->items[i]};
+        if (pair.partition != NULL && pair.partition->is_measured && pair.theirs.offset >= 0) {
+            const struct offset_range log = pair.partition->copy->range;
+            pair.ours = map_get(&index, (uintptr_t)pair.partition);
+            pair.theirs.offset = MIN(MAX(pair.theirs.offset, log.start), log.end);
+            pair.is_ahead = pair.ours != NULL && pair.ours->offset > pair.theirs.offset;
+            pairs.items[pairs.count++] = pair;
         }
     }
-    return error;
+    map_free(&index);
+    return pairs;
 }
 
-/* Asks a coordinator for some of the groups in the map.  Returns false after a failure. */
-static bool fetch_commits(struct mirror *mirror, struct admin_client *side, int32_t coordinator,
-                          const struct wire_string *names, int32_t count, const struct map *all)
+/* A second mirror may have written a newer offset since the cut was read. */
+static void confirm_ahead(struct mirror *mirror, struct pairs *pairs)
 {
-    struct group_offsets groups[GROUPS_PER_REQUEST_MAX];
-    for (int32_t i = 0; i < count; i++) {
-        groups[i].group = names[i];
+    struct mirror_group present = *pairs->theirs;
+    struct map index = {0};
+    bool is_any = false;
+    for (int32_t i = 0; i < pairs->count; i++) {
+        is_any |= pairs->items[i].is_ahead;
     }
-    if (!group_offsets_fetch(side, admin_find_broker(side, coordinator), groups, count,
-                             mirror->needs_stable_commits && side != mirror->target)) {
-        take_error(mirror, side, *names, WIRE_ERROR_NETWORK_EXCEPTION);
-        return false;
+    if (is_any && mirror_group_read_again(mirror, &present)) {
+        index = index_offsets(mirror, &present);
     }
-    bool is_whole = true;
-    for (int32_t i = 0; i < count; i++) {
-        struct commits *commits = map_get_bytes(all, names[i].data, wire_string_bytes(names[i]));
-        int16_t error = take_commits(mirror, commits, &groups[i]);
-        if (error == WIRE_ERROR_UNSTABLE_OFFSET_COMMIT) {
-            mirror->busy_group = commits->group.name;
-        } else if (error != WIRE_ERROR_NONE) {
-            take_error(mirror, side, names[i], error);
-            is_whole &= error == WIRE_ERROR_GROUP_AUTHORIZATION_FAILED;
-        }
+    for (struct pair *pair = pairs->items; pair < pairs->items + pairs->count; pair++) {
+        const struct group_offset *now = map_get(&index, (uintptr_t)pair->partition);
+        pair->is_ahead = pair->is_ahead && now != NULL && now->offset < pair->ours->offset;
     }
-    return is_whole;
-}
-
-/* Fills the map with the groups of a side.  Returns false when commits may be missing. */
-static bool read_commits(struct mirror *mirror, struct admin_client *side, struct map *all)
-{
-    struct groups groups = {0};
-    bool is_whole = groups_try_list(side, &groups);
-    if (!is_whole) {
-        mirror_wait(mirror, "the groups of the %s: %s",
-                    side == mirror->target ? "target" : "source", side->error);
-    }
-    for (size_t i = 0; i < groups.count; i++) {
-        const struct group *group = &groups.items[i];
-        struct commits *commits = admin_allocate(side, 1, sizeof *commits);
-        commits->group = *group;
-        commits->group.document = NULL;
-        commits->has_members = !member_is(group->document, "state", "Empty") &&
-                               !member_is(group->document, "state", "Dead");
-        map_put_bytes(all, group->name.data, wire_string_bytes(group->name), commits);
-    }
-    for (int32_t i = 0; i < side->broker_count; i++) {
-        struct wire_string names[GROUPS_PER_REQUEST_MAX];
-        int32_t count = 0;
-        for (size_t j = 0; j < groups.count; j++) {
-            names[count] = groups.items[j].name;
-            count += groups.items[j].coordinator == side->brokers[i].id;
-            if (count == GROUPS_PER_REQUEST_MAX || (count > 0 && j + 1 == groups.count)) {
-                is_whole &= fetch_commits(mirror, side, side->brokers[i].id, names, count, all);
-                count = 0;
-            }
-        }
-    }
-    groups_free(&groups);
-    return is_whole;
-}
-
-void mirror_read_commits(struct mirror *mirror)
-{
-    const struct commits *commits;
-    map_free(&mirror->commits);
-    map_init(&mirror->commits);
-    mirror->busy_group = wire_string_from(NULL);
-    read_commits(mirror, &mirror->source, &mirror->commits);
-    for (size_t position = 0; (commits = map_next(&mirror->commits, &position)) != NULL;) {
-        if (commits->count > 0 && commits->has_members) {
-            mirror->busy_group = commits->group.name;
-        }
-    }
+    map_free(&index);
 }
 
 /* ---- Writing ---- */
 
-/* Keeps the commits that change the target, clamped to its records.  held: the target's commit for
- * each partition of the round, or NULL.  Returns whether a commit would set the group back. */
-static bool choose_changes(const struct mirror *mirror, struct commits *commits,
-                           const struct commit **held, bool may_go_back)
+/* Returns the place that remembers the mirror's last offset for a pair, and moves it into kept. */
+static int64_t *written_of(struct mirror *mirror, const struct mirror_group *group,
+                           const struct pair *pair, struct map *kept)
 {
-    bool goes_back = false;
-    int32_t count = 0;
-    for (int32_t i = 0; i < commits->count; i++) {
-        struct commit commit = commits->items[i];
-        const struct commit *old = held[commit.partition - mirror->partitions];
-        const struct offset_range range = commit.partition->copy->range;
-        bool is_reset =
-            old != NULL && commit.offset < old->offset && may_go_back && !old->has_epoch;
-        commit.offset = MIN(MAX(commit.offset, range.start), range.end);
-        bool is_change = old == NULL || commit.offset > old->offset ||
-                         (commit.offset < old->offset
-                              ? is_reset
-                              : may_go_back && !wire_string_same(commit.metadata, old->metadata));
-        if (is_change && mirror_partition_is_copied(commit.partition) &&
-            commit.partition->was_fetched) {
-            commits->items[count++] = commit;
-            goes_back |= is_reset;
-        }
+    uint64_t key = hash_bytes(group->offsets.group.data, wire_string_bytes(group->offsets.group)) +
+                   hash_bytes(&pair->partition->memory->key, sizeof(struct mirror_key));
+    int64_t *written = map_take(&mirror->written[group->type], key);
+    if (written == NULL) {
+        written = memory_allocate(sizeof *written);
+        *written = -1;
     }
-    commits->count = count;
-    return goes_back;
+    memory_free(map_put(kept, key, written));
+    return written;
 }
 
-static int16_t send_commits(struct admin_client *target, const struct commits *commits,
-                            int32_t coordinator)
+/* A new process cannot know who has written an offset without a trace of a consumer.  It goes back,
+ * which repeats work and skips none.  A promotion is final, so it only names the difference. */
+static bool is_mirrored(const struct mirror *mirror, const struct pairs *pairs,
+                        const struct pair *pair)
 {
-    if (commits->count == 0) {
-        return WIRE_ERROR_NONE;
+    if (pair->ours->has_epoch) {
+        return false;
     }
-    struct group_offsets offsets = {
-        .group = commits->group.name,
-        .items = admin_allocate(target, (size_t)commits->count, sizeof *offsets.items),
-        .count = commits->count};
-    for (int32_t i = 0; i < commits->count; i++) {
-        const struct commit *commit = &commits->items[i];
-        offsets.items[i] = (struct group_offset){.topic = commit->partition->to->topic->name,
-                                                 .partition = commit->partition->to->index,
-                                                 .offset = commit->offset,
-                                                 .metadata = commit->metadata};
+    return *pair->written >= 0 ? *pair->written == pair->ours->offset
+                               : !pairs->ours->has_had_members && mirror->mode != MIRROR_PROMOTES;
+}
+
+static bool is_change(const struct mirror *mirror, const struct pairs *pairs,
+                      const struct pair *pair)
+{
+    if (pair->ours == NULL || pair->ours->offset < pair->theirs.offset) {
+        return true;
     }
-    int16_t error = group_offsets_try_change(target, GROUP_OFFSETS_COMMIT, &offsets, &coordinator);
+    bool has_other_metadata = pair->ours->offset == pair->theirs.offset &&
+                              !wire_string_same(pair->ours->metadata, pair->theirs.metadata);
+    return (pair->is_ahead || has_other_metadata) && is_mirrored(mirror, pairs, pair);
+}
+
+static int16_t send_changes(struct mirror *mirror, const struct pairs *pairs,
+                            struct group_offsets *changes)
+{
+    int32_t coordinator = pairs->ours->coordinator;
+    bool is_queue = pairs->theirs->type == MIRROR_SHARE_GROUPS;
+    int16_t error = group_offsets_try_change(
+        mirror->target, is_queue ? GROUP_OFFSETS_ALTER_SHARE : GROUP_OFFSETS_COMMIT, changes,
+        &coordinator);
     bool has_members = error == WIRE_ERROR_NON_EMPTY_GROUP; /* since the groups were listed */
-    return (int16_t)(has_members ? WIRE_ERROR_NONE : error);
+    if (error != WIRE_ERROR_NONE && !has_members) {
+        mirror_group_take_error(mirror, mirror->target, changes->group, error);
+    }
+    return error;
 }
 
 /* Returns false after a failure that the next group would meet too. */
-static bool write_group(struct mirror *mirror, struct commits *commits, const struct commits *old,
-                        const struct commit **held)
+static bool write_group(struct mirror *mirror, struct pairs *pairs)
 {
-    struct group *group = &commits->group;
-    bool may_go_back = !old->group.has_had_members;
-    for (int32_t i = 0; i < old->count; i++) {
-        held[old->items[i].partition - mirror->partitions] = &old->items[i];
+    struct group_offsets changes = {
+        .group = pairs->theirs->offsets.group,
+        .items = admin_allocate(mirror->target, (size_t)pairs->count, sizeof *changes.items)};
+    struct pair *end = pairs->items + pairs->count;
+    for (struct pair *pair = pairs->items; pair < end; pair++) {
+        pair->is_ahead = pair->is_ahead && is_mirrored(mirror, pairs, pair);
     }
-    /* A second mirror may have written a newer commit since this one was read. */
-    if (choose_changes(mirror, commits, held, may_go_back)) {
-        bool is_read = fetch_commits(mirror, &mirror->source, group->coordinator, &group->name, 1,
-                                     &mirror->commits);
-        commits->count = is_read ? commits->count : 0;
-        choose_changes(mirror, commits, held, may_go_back);
-    }
-    for (int32_t i = 0; i < old->count; i++) {
-        held[old->items[i].partition - mirror->partitions] = NULL;
-    }
-    int16_t error = send_commits(mirror->target, commits, old->group.coordinator);
-    if (error != WIRE_ERROR_NONE) {
-        take_error(mirror, mirror->target, group->name, error);
-    }
-    return !wire_error_is_retriable((enum wire_error)error);
-}
-
-void mirror_write_commits(struct mirror *mirror)
-{
-    const struct commits none = {.group.coordinator = -1};
-    const struct commit **held =
-        admin_allocate(&mirror->source, (size_t)mirror->partition_count, sizeof(struct commit *));
-    struct commits *commits;
-    struct map olds = {0};
-    bool goes_on = mirror->commits.count > 0 && read_commits(mirror, mirror->target, &olds);
-    for (size_t position = 0;
-         goes_on && (commits = map_next(&mirror->commits, &position)) != NULL;) {
-        const struct commits *old =
-            map_get_bytes(&olds, commits->group.name.data, wire_string_bytes(commits->group.name));
-        if (old == NULL || !old->has_members) {
-            goes_on = write_group(mirror, commits, old != NULL ? old : &none, held);
+    confirm_ahead(mirror, pairs);
+    for (const struct pair *pair = pairs->items; pair < end; pair++) {
+        if (is_change(mirror, pairs, pair)) {
+            changes.items[changes.count++] = pair->theirs;
         }
     }
-    map_free(&olds);
-}
-
-/* ---- ACLs ---- */
-
-/* Adds, and never removes: the target's own ACLs include those that let the mirror in. */
-void mirror_copy_acls(struct mirror *mirror)
-{
-    if (!mirror->copies_acls) {
-        return;
-    }
-    const struct acl filter = acl_request_filter(NULL);
-    struct acl_table *theirs = acl_table_new();
-    struct acl_table *ours = acl_table_new();
-    struct acl missing[ACLS_PER_REQUEST_MAX];
-    bool has_source = acl_request_describe(&mirror->source, &filter, theirs) == TOOL_DONE;
-    bool is_good = has_source && acl_request_describe(mirror->target, &filter, ours) == TOOL_DONE;
-    int32_t count = 0;
-    for (const struct acl *acl = acl_table_next(theirs, NULL); is_good && acl != NULL;) {
-        missing[count] = *acl;
-        count += !acl_table_contains(ours, acl);
-        acl = acl_table_next(theirs, acl);
-        if (count == ACLS_PER_REQUEST_MAX || (count > 0 && acl == NULL)) {
-            is_good = acl_request_create(mirror->target, missing, count, ours) == TOOL_DONE;
-            count = 0;
+    int16_t error =
+        (int16_t)(changes.count > 0 ? send_changes(mirror, pairs, &changes) : WIRE_ERROR_NONE);
+    for (const struct pair *pair = pairs->items; error == WIRE_ERROR_NONE && pair < end; pair++) {
+        if (pair->is_ahead) {
+            mirror_note(mirror, "the group %s goes back in %s, to its offsets in the source",
+                        changes.group.data, pair->theirs.topic);
+        }
+        if (is_change(mirror, pairs, pair) || pair->ours->offset == pair->theirs.offset) {
+            *pair->written = pair->theirs.offset;
         }
     }
-    if (!is_good) {
-        mirror_fail(mirror, "the ACLs are not copied, because of this error of the %s",
-                    has_source ? "target" : "source");
+    return error == WIRE_ERROR_NONE || !wire_error_is_retriable((enum wire_error)error);
+}
+
+static bool is_behind(const struct pair *pair)
+{
+    return pair->ours == NULL ||
+           MAX(pair->ours->offset, pair->partition->copy->range.start) < pair->theirs.offset;
+}
+
+void mirror_write_groups(struct mirror *mirror, enum mirror_group_type type)
+{
+    const struct map *groups = &mirror->due->groups[type];
+    const struct mirror_group *group;
+    struct mirror_cut *target = mirror_cut_new();
+    struct map kept = {0}; /* leaves out the groups that the source has deleted */
+    if (groups->count > 0) {
+        mirror_cut_read(mirror, mirror->target, type, target);
     }
-    acl_table_free(theirs);
-    acl_table_free(ours);
+    bool goes_on = !target->lacks_groups;
+    for (size_t position = 0; (group = map_next(groups, &position)) != NULL;) {
+        struct pairs pairs = pair_offsets(mirror, group, target);
+        for (struct pair *pair = pairs.items; pair < pairs.items + pairs.count; pair++) {
+            pair->written = written_of(mirror, group, pair,
+                                       mirror->due->lacks_groups ? &mirror->written[type] : &kept);
+            if (pairs.ours->has_members && is_behind(pair)) {
+                mirror_note(mirror,
+                            "the group %s gets no offsets in %s while it has members in the target",
+                            group->offsets.group.data, pair->theirs.topic);
+            }
+        }
+        goes_on = goes_on && (pairs.ours->has_members || write_group(mirror, &pairs));
+        memory_free(pairs.items);
+    }
+    if (!mirror->due->lacks_groups) {
+        map_free_with_values(&mirror->written[type]);
+        mirror->written[type] = kept;
+    }
+    mirror_cut_free(target);
+}
+
+/* ---- Reading back ---- */
+
+static void report_difference(struct mirror *mirror, const struct pairs *pairs,
+                              const struct pair *pair)
+{
+    char ours[24] = "none";
+    const char *advice = pairs->ours->has_members
+                             ? ": stop its members in the target, so that the mirror can write"
+                             : "";
+    if (pair->ours != NULL) {
+        snprintf(ours, sizeof ours, "%lld", (long long)pair->ours->offset);
+    }
+    (pair->is_ahead ? mirror_note : mirror_fail)(
+        mirror, "%s-%d: the group %s has the offset %lld in the source and %s in the target%s",
+        pair->theirs.topic, pair->theirs.partition, pairs->theirs->offsets.group.data,
+        (long long)pair->theirs.offset, ours,
+        pair->is_ahead ? ", which it keeps: reset it unless its consumers have moved" : advice);
+}
+
+static void compare_group(struct mirror *mirror, struct pairs *pairs, bool reports,
+                          struct mirror_group_counts *counts)
+{
+    if (reports) {
+        confirm_ahead(mirror, pairs);
+    }
+    for (const struct pair *pair = pairs->items; pair < pairs->items + pairs->count; pair++) {
+        struct mirror_group_counts *of_topic = &counts[pair->partition->topic - mirror->topics];
+        of_topic->compared++;
+        of_topic->behind += is_behind(pair);
+        if (reports && (is_behind(pair) || pair->is_ahead)) {
+            report_difference(mirror, pairs, pair);
+        }
+    }
+}
+
+struct mirror_group_counts *mirror_compare_groups(struct mirror *mirror,
+                                                  const struct mirror_cut *cut, bool reports)
+{
+    struct mirror_group_counts *counts =
+        admin_allocate(&mirror->source, (size_t)mirror->source.topic_count, sizeof *counts);
+    struct mirror_cut *target = mirror_cut_of(mirror, mirror->target);
+    const struct mirror_group *group;
+    for (int type = 0; type < MIRROR_GROUP_TYPES; type++) {
+        for (size_t position = 0; (group = map_next(&cut->groups[type], &position)) != NULL;) {
+            struct pairs pairs = pair_offsets(mirror, group, target);
+            compare_group(mirror, &pairs, reports && !target->lacks_groups, counts);
+            memory_free(pairs.items);
+        }
+    }
+    if (reports && (cut->lacks_groups || target->lacks_groups)) {
+        mirror_fail(mirror, "the groups could not be compared");
+    }
+    mirror_cut_free(target);
+    return counts;
 }

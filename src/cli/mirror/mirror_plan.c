@@ -3,105 +3,61 @@
  * mirror_plan.c -- gives each chosen topic of the source a mirror topic with the same partitions
  * and configs.
  */
-#include "cli/mirror/mirror.h"
+#include "cli/mirror/mirror_steps.h"
 
-#include "cli/client/partitions.h"
+#include "base/memory.h"
 #include "cli/client/topics.h"
 #include "cli/tool/output.h"
 #include "cli/tool/progress.h"
 
 #include <stdio.h>
 #include <string.h>
+#include <sys/param.h>
 
-/* ---- Configs ---- */
+/* ---- Topics and partitions ---- */
 
 static bool begins_with(const char *text, const char *prefix)
 {
     return strncmp(text, prefix, strlen(prefix)) == 0;
 }
 
-/* A topic also gets the value that it has from the source's brokers, where the target's differs.
- * Otherwise a longer default retention would be lost.  A compaction that has no effect in the
- * source is not copied. */
-static int32_t find_changes(const struct mirror_topic *topic, const struct config_values *from,
-                            const struct config_values *to,
-                            struct config_change changes[TOPIC_CONFIG_ROWS_MAX])
+int16_t mirror_replication_factor(struct mirror *mirror, const struct admin_topic *from)
 {
-    int32_t count = 0;
-    for (size_t i = 0; i < topic_config_row_count(); i++) {
-        const struct topic_config_row *row = topic_config_row(i);
-        const char *value = from->values[i];
-        if (value != NULL && !topic->is_compacted && strcmp(row->name, "cleanup.policy") == 0) {
-            value = topic_policy_text(false, config_rules(from).expires);
-        }
-        bool is_override = (from->overrides >> i & 1) != 0;
-        bool is_set = (to->overrides >> i & 1) != 0;
-        bool differs =
-            value != NULL && (to->values[i] == NULL || strcmp(value, to->values[i]) != 0);
-        const struct topic_config_traits traits = topic_config_traits_of(row);
-        bool is_removed = value == NULL && is_set && traits.is_extension;
-        if (!traits.is_local &&
-            (is_removed ||
-             (is_override ? differs || !is_set : differs && (row->honoured || is_set)))) {
-            changes[count++] = (struct config_change){row->name, value};
-        }
+    if (mirror->replication_factor > 0) {
+        return (int16_t)mirror->replication_factor;
     }
-    return count;
-}
-
-/* Remote segments hold compaction up, whatever the configs say.  Returns false when the source
- * cannot tell now. */
-static bool learn_compaction(struct mirror *mirror, struct mirror_topic *topic,
-                             const struct config_values *from)
-{
-    const struct topic_rules rules = config_rules(from);
-    bool has_remote = false;
-    if (rules.compacts && rules.tier.is_enabled) {
-        struct partition_set partitions = {0};
-        partition_set_add_topic(&mirror->source, &partitions, topic->from);
-        if (!partitions_try_has_remote(&mirror->source, &partitions, &has_remote)) {
-            mirror_wait(mirror, "%s: the source does not list its tiered offsets",
-                        topic->from->name);
-            return false;
-        }
+    int32_t factor = INT16_MAX; /* a partition has more replicas while it moves */
+    for (int32_t i = 0; i < from->partition_count; i++) {
+        factor = MIN(factor, from->partitions[i].replicas.count);
     }
-    topic->is_compacted = rules.compacts && !has_remote;
-    return true;
-}
-
-static void copy_configs(struct mirror *mirror, const struct mirror_topic *topic,
-                         const struct config_values *from, const struct config_values *to)
-{
-    struct config_change changes[TOPIC_CONFIG_ROWS_MAX];
-    const char *name = topic->from->name;
-    int32_t count = find_changes(topic, from, to, changes);
-    if (count > 0 && mirror->only_reads) {
-        mirror_fail(mirror, "%s: the config %s is not that of the source", name, changes->name);
-    } else if (count > 0) {
-        int16_t error = configs_change_topic(mirror->target, name, changes, count);
-        if (error != WIRE_ERROR_NONE) {
-            mirror_take_error(mirror, mirror->target, name, error, mirror->target->error);
-        }
+    int16_t usual = topics_default_replication_factor(mirror->target, from->name);
+    int32_t possible = MIN(factor, mirror->target->broker_count);
+    if (MAX(possible, usual) < factor) {
+        mirror_note(mirror,
+                    "%s has %d replicas in the source and gets %d, because no more brokers run in "
+                    "the target",
+                    from->name, factor, MAX(possible, usual));
     }
+    return (int16_t)(possible > MAX(usual, 1) ? possible : usual);
 }
-
-/* ---- Topics and partitions ---- */
 
 /* Creates the topic, or its missing partitions.  Returns whether the target has changed. */
 static bool grow(struct mirror *mirror, const struct mirror_topic *topic)
 {
     const struct admin_topic *from = topic->from;
-    if (mirror->only_reads) {
+    if (mirror->mode == MIRROR_VERIFIES) {
         mirror_fail(mirror, "%s: the number of partitions is %d in the target and %d in the source",
                     from->name, topic->to != NULL ? topic->to->partition_count : 0,
                     from->partition_count);
+    }
+    if (!mirror_writes(mirror)) {
         return false;
     }
     int16_t error =
         topic->to != NULL
             ? topics_add_partitions(mirror->target, from->name, from->partition_count, false)
             : mirror_topic_create(mirror->target, from->name, topic->origin, from->partition_count,
-                                  (int16_t)mirror->replication_factor, NULL, 0);
+                                  mirror_replication_factor(mirror, from), NULL, 0);
     if (error != WIRE_ERROR_NONE) {
         mirror_take_error(mirror, mirror->target, from->name, error, mirror->target->error);
     } else if (!mirror->target->options->json) {
@@ -127,13 +83,15 @@ static bool is_mirror_of(struct mirror *mirror, struct mirror_topic *topic,
     const char *origin = config_value(to, MIRROR_SOURCE_CONFIG);
     if (to->error != WIRE_ERROR_NONE) {
         mirror_take_error(mirror, mirror->target, name, to->error, admin_error_text(to->error));
+    } else if (origin == NULL) {
+        topic->is_owed = false;
+        topic->is_ordinary = true; /* mirror_check() judges it */
     } else if (!is_of_source(mirror, origin)) {
+        topic->is_owed = false;
         mirror_fail(mirror,
-                    "%s is left out, because the target's topic of that name %s: delete that "
-                    "topic, or add --exclude %s",
-                    name,
-                    origin != NULL ? "mirrors another source" : "is promoted or was never a mirror",
-                    name);
+                    "%s is left out, because the target's topic of that name mirrors another "
+                    "source: add --exclude %s",
+                    name, name);
     } else if (config_value(to, MIRROR_ERROR_CONFIG) != NULL) {
         mirror_report_stop(mirror, name, config_value(to, MIRROR_ERROR_CONFIG));
     } else if (strcmp(origin, topic->origin) != 0) {
@@ -147,9 +105,9 @@ static bool is_mirror_of(struct mirror *mirror, struct mirror_topic *topic,
 
 /* Returns whether the target has changed. */
 static bool pair_topic(struct mirror *mirror, struct mirror_topic *topic,
-                       const struct config_values *from, const struct config_values *targets,
-                       bool may_grow)
+                       const struct config_values *targets, bool may_grow)
 {
+    const struct config_values *from = topic->configs;
     const char *name = topic->from->name;
     topic->to = admin_find_topic(mirror->target, wire_string_from(name));
     const struct config_values *to =
@@ -160,7 +118,10 @@ static bool pair_topic(struct mirror *mirror, struct mirror_topic *topic,
         return false;
     }
     if (uuid_is_zero(&topic->from->id) || topic->from->partition_count == 0) {
-        mirror_wait(mirror, "%s has no id or no partitions in the source", name);
+        mirror_wait(mirror,
+                    "%s has no id or no partitions in the source; Kafka gives ids from "
+                    "inter.broker.protocol.version 2.8 on",
+                    name);
         return false;
     }
     if (to != NULL && !is_mirror_of(mirror, topic, to)) {
@@ -172,26 +133,45 @@ static bool pair_topic(struct mirror *mirror, struct mirror_topic *topic,
         }
         return may_grow && grow(mirror, topic);
     }
-    topic->is_copied = learn_compaction(mirror, topic, from);
-    if (topic->is_copied) {
-        copy_configs(mirror, topic, from, to);
-    }
+    topic->is_copied = mirror_copy_configs(mirror, topic, to);
     return false;
+}
+
+static void wait_for(struct mirror *mirror, const struct admin_client *side)
+{
+    mirror_wait(mirror, "the %s: %s", side == mirror->target ? "target" : "source", side->error);
+}
+
+bool mirror_reload(struct mirror *mirror, struct admin_client *side)
+{
+    mirror->topic_count = mirror->partition_count = mirror->promoted_count = 0;
+    mirror->source_partitions = mirror->target_partitions = (struct partition_set){0};
+    side->is_refused = false; /* certificates and passwords may be renewed while the mirror runs */
+    bool is_loaded = admin_reload(side) || admin_load_metadata(side);
+    if (!is_loaded) {
+        wait_for(mirror, side);
+    }
+    return is_loaded;
 }
 
 /* Loads the metadata of one side, and the configs of its chosen topics.  Returns NULL after a
  * failure. */
 static const struct config_values *load(struct mirror *mirror, struct admin_client *side)
 {
-    side->is_refused = false; /* certificates and passwords may be renewed while the mirror runs */
-    const struct config_values *configs = NULL;
-    if (admin_reload(side) || admin_load_metadata(side)) {
-        const struct topic_list chosen = mirror_choice_list(&mirror->choice, side);
-        configs = configs_of_topics(side, &chosen);
+    if (!mirror_reload(mirror, side)) {
+        return NULL;
     }
+    struct topic_list topics = admin_new_topic_list(side);
+    for (int32_t i = 0; i < side->topic_count; i++) {
+        /* A promotion has to know the delay topics outside its choice. */
+        if (mirror->mode == MIRROR_PROMOTES ||
+            mirror_choice_has(&mirror->choice, &side->topics[i])) {
+            topics.items[topics.count++] = &side->topics[i];
+        }
+    }
+    const struct config_values *configs = configs_of_topics(side, &topics);
     if (configs == NULL) {
-        mirror_wait(mirror, "the %s: %s", side == mirror->target ? "target" : "source",
-                    side->error);
+        wait_for(mirror, side);
     }
     return configs;
 }
@@ -209,32 +189,90 @@ static bool pair_topics(struct mirror *mirror, const struct config_values *sourc
         char *origin = admin_allocate(source, origin_bytes, 1);
         snprintf(origin, origin_bytes, "%s/%s", source->cluster_id,
                  uuid_format(&source->topics[i].id, id));
-        mirror->topics[i] = (struct mirror_topic){.from = &source->topics[i], .origin = origin};
-        if (mirror_choice_has(&mirror->choice, &source->topics[i])) {
-            has_grown |= pair_topic(mirror, &mirror->topics[i], &sources[i], targets, may_grow);
-        }
+        struct mirror_topic *topic = &mirror->topics[i];
+        *topic = (struct mirror_topic){
+            .from = &source->topics[i], .origin = origin, .configs = &sources[i]};
+        topic->is_owed = mirror_choice_has(&mirror->choice, topic->from) &&
+                         !mirror_leaves_out_registry(mirror, topic->from);
+        has_grown |= topic->is_owed && pair_topic(mirror, topic, targets, may_grow);
     }
     return has_grown;
+}
+
+static bool is_missing(const struct mirror *mirror, const char *name)
+{
+    const struct admin_topic *found = admin_find_topic(&mirror->source, wire_string_from(name));
+    return found == NULL || found->is_internal;
 }
 
 /* The target keeps such a topic.  The source may only be hiding it, so the topic is not stopped. */
 static void report_missing(struct mirror *mirror, const struct config_values *targets)
 {
-    const struct admin_client *target = mirror->target;
     const struct names *names = &mirror->choice.names;
-    for (size_t i = 0; i < names->count + (size_t)target->topic_count; i++) {
-        size_t position = i - names->count;
-        const char *name = i < names->count ? names->items[i] : target->topics[position].name;
-        const struct admin_topic *found = admin_find_topic(&mirror->source, wire_string_from(name));
-        if ((i < names->count ||
-             is_of_source(mirror, config_value(&targets[position], MIRROR_SOURCE_CONFIG))) &&
-            (found == NULL || found->is_internal)) {
+    for (size_t i = 0; i < names->count; i++) {
+        if (is_missing(mirror, names->items[i])) {
             mirror_fail(
                 mirror,
                 "%s is left out, because the source has no such topic, or keeps it to itself",
-                name);
+                names->items[i]);
         }
     }
+    for (int32_t i = 0; names->count == 0 && i < mirror->target->topic_count; i++) {
+        const struct admin_topic *topic = &mirror->target->topics[i];
+        if (is_of_source(mirror, config_value(&targets[i], MIRROR_SOURCE_CONFIG)) &&
+            mirror_choice_has(&mirror->choice, topic) && is_missing(mirror, topic->name)) {
+            (mirror->mode == MIRROR_PROMOTES ? mirror_note : mirror_fail)(
+                mirror,
+                "%s is left out, because the source has no such topic, or keeps it to itself; the "
+                "copy stays a mirror topic",
+                topic->name);
+        }
+    }
+}
+
+/* ---- The partitions of a round ---- */
+
+struct mirror_memory *mirror_memory_of(struct mirror *mirror, const struct admin_partition *from)
+{
+    const struct mirror_key key = {from->topic->id, from->index};
+    struct mirror_memory *memory = map_get_bytes(&mirror->memories, &key, sizeof key);
+    if (memory == NULL) {
+        memory = memory_allocate(sizeof *memory);
+        *memory = (struct mirror_memory){.key = key};
+        map_put_bytes(&mirror->memories, &memory->key, sizeof key, memory);
+    }
+    return memory;
+}
+
+/* The held cut may have offsets of a deleted topic, which must not reach a new one of that name. */
+static void forget_deleted(struct mirror *mirror)
+{
+    struct map kept = {0};
+    for (int32_t i = 0; i < mirror->source.partition_count; i++) {
+        const struct admin_partition *from = &mirror->source.partitions[i];
+        const struct mirror_key key = {from->topic->id, from->index};
+        struct mirror_memory *memory = map_take_bytes(&mirror->memories, &key, sizeof key);
+        if (memory != NULL) {
+            map_put_bytes(&kept, &memory->key, sizeof key, memory);
+        }
+    }
+    if (mirror->memories.count > 0) {
+        mirror_cut_free(mirror->held);
+        mirror->held = NULL;
+    }
+    map_free_with_values(&mirror->memories);
+    mirror->memories = kept;
+}
+
+struct mirror_partition *mirror_partition_of(const struct mirror *mirror,
+                                             const struct group_offset *offset)
+{
+    int32_t position = partition_set_find(
+        &mirror->source_partitions,
+        admin_find_partition(&mirror->source, wire_string_from(offset->topic), offset->partition));
+    return position >= 0 && mirror->partitions[position].topic->is_copied
+               ? &mirror->partitions[position]
+               : NULL;
 }
 
 /* Both clients sort their topics by name, so a pair has the same position in both sets. */
@@ -248,10 +286,12 @@ static void pair_partitions(struct mirror *mirror)
         topic->partitions = &mirror->partitions[mirror->partition_count];
         mirror->topic_count += topic->is_copied;
         for (int32_t j = 0; topic->is_copied && j < topic->from->partition_count; j++) {
-            mirror->partitions[mirror->partition_count++] =
-                (struct mirror_partition){.topic = topic,
-                                          .from = &topic->from->partitions[j],
-                                          .to = &topic->to->partitions[j]};
+            mirror->partitions[mirror->partition_count++] = (struct mirror_partition){
+                .topic = topic,
+                .from = &topic->from->partitions[j],
+                .to = &topic->to->partitions[j],
+                .memory = mirror_memory_of(mirror, &topic->from->partitions[j]),
+                .limit_offset = INT64_MAX};
             partition_set_add(source, &mirror->source_partitions, &topic->from->partitions[j]);
             partition_set_add(mirror->target, &mirror->target_partitions,
                               &topic->to->partitions[j]);
@@ -261,8 +301,6 @@ static void pair_partitions(struct mirror *mirror)
 
 bool mirror_plan(struct mirror *mirror)
 {
-    mirror->topic_count = mirror->partition_count = 0;
-    mirror->source_partitions = mirror->target_partitions = (struct partition_set){0};
     const struct config_values *sources = load(mirror, &mirror->source);
     const struct config_values *targets = sources != NULL ? load(mirror, mirror->target) : NULL;
     if (targets != NULL && pair_topics(mirror, sources, targets, true)) {
@@ -276,6 +314,8 @@ bool mirror_plan(struct mirror *mirror)
         return false;
     }
     report_missing(mirror, targets);
+    forget_deleted(mirror);
     pair_partitions(mirror);
+    mirror_link_delays(mirror);
     return true;
 }

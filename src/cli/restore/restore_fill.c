@@ -36,6 +36,7 @@ static const struct step topics_step = {create_topics, SCOPE_TOPIC};
 static const struct step records_step = {fill_topics, SCOPE_TOPIC};
 static const struct step delays_step = {0}; /* come with the records; the cut has ordered them */
 static const struct step transactions_step = {0}; /* the promotion aborts them */
+static const struct step log_starts_step = {0};   /* come with the records */
 static const struct step commits_step = {restore_commits, SCOPE_TOPIC_WITH_GROUPS};
 static const struct step queues_step = {restore_queues, SCOPE_TOPIC_WITH_GROUPS};
 static const struct step quotas_step = {restore_quotas, SCOPE_CLUSTER};

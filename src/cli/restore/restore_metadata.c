@@ -23,17 +23,17 @@
 
 /* ---- Users and ACLs ---- */
 
-static bool call(struct restore *restore, const struct restore_metadata_request *request,
-                 struct restore_metadata_response *response)
+static bool call(struct restore *restore, struct restore_metadata_request_credential *credentials,
+                 int32_t count, struct restore_metadata_response *response)
 {
     return restore_is_done(restore, "users and producer ids",
-                           restore_request_metadata(restore->admin, request, response));
+                           restore_request_users(restore->admin, credentials, count, response));
 }
 
 bool restore_check_user(struct restore *restore)
 {
     struct restore_metadata_response response;
-    if (!call(restore, &(struct restore_metadata_request){0}, &response)) {
+    if (!call(restore, NULL, 0, &response)) {
         return false;
     }
     return response.is_super_user || acl_table_count(cluster_acls(restore->old)) == 0 ||
@@ -46,7 +46,7 @@ bool restore_producer_ids(struct restore *restore)
 {
     struct restore_metadata_response response;
     uint32_t random = 0;
-    if (!call(restore, &(struct restore_metadata_request){0}, &response)) {
+    if (!call(restore, NULL, 0, &response)) {
         return false;
     }
     if (getentropy(&random, sizeof random) != 0) {
@@ -64,7 +64,6 @@ bool restore_producer_ids(struct restore *restore)
 bool restore_users(struct restore *restore)
 {
     struct restore_metadata_request_credential rows[ITEMS_PER_REQUEST + CLUSTER_MECHANISMS];
-    struct restore_metadata_request request = {.credentials = rows};
     struct restore_metadata_response response;
     const struct cluster_credential *at = cluster_credential_next(restore->old, NULL);
     do {
@@ -75,8 +74,7 @@ bool restore_users(struct restore *restore)
             rows[count++] = (struct restore_metadata_request_credential){
                 at->user, at->mechanism, at->iterations, at->salt, at->stored_key, at->server_key};
         }
-        request.credentials_count = count;
-        if (!call(restore, &request, &response)) {
+        if (!call(restore, rows, count, &response)) {
             return false;
         }
     } while (at != NULL);

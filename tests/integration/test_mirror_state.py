@@ -1,0 +1,281 @@
+"""The state around the records of a mirror: none arrives before the data that it stands for, and none is skipped in silence."""
+import contextlib
+import json
+import time
+
+import mirrored
+import pytest
+from cluster import PATIENCE_SECONDS, Cluster, wait_for
+from messages import batch
+from mirror_pair import FAILED, FORGETFUL, SMALL, Pair, commit, committed, configs, fault, said, wait_until_dropped
+from registry_api import Registry, record
+from transactional import Producer
+
+
+@pytest.fixture(scope="module")
+def pair(tmp_path_factory):
+    """Each test uses topics and groups of its own."""
+    with contextlib.ExitStack() as ends:
+        clusters = [Cluster(tmp_path_factory.mktemp(name), **SMALL) for name in ("source", "target")]
+        for cluster in clusters:
+            ends.callback(cluster.end)
+        yield Pair(*(cluster.start() for cluster in clusters))
+
+
+@pytest.fixture
+def registries(make_cluster):
+    pair = Pair(*(make_cluster(registry=True, **SMALL).start() for _ in range(2)))
+    pair.source.create_topic("typed")
+    return pair, Registry(pair.source.brokers[1]), Registry(pair.target.brokers[1])
+
+
+def unreadable(pair, topic):
+    return fault(pair.source, "Fetch", "--topic", topic, "--error", "UNKNOWN_SERVER_ERROR")
+
+
+def queue_starts(cluster, queue):
+    shown = cluster.tool("queue", "describe", queue, "-o", "json", check=False).stdout
+    return [row["start"] for row in json.loads(shown)["partitions"]] if shown else []
+
+
+# ---- Progress ----
+
+def test_commits_and_queues_wait_for_the_records_of_all_topics(pair):
+    for topic in ("input", "output"):
+        pair.source.create_topic(topic)
+        pair.write(topic, "a", "b")
+    commit(pair.theirs, "application", "input", 2)
+    pair.source.tool("queue", "reset", "workers", "--topic", "input", "--to", 1)
+    pair.source.tool("queue", "configure", "workers", "share.delivery.count.limit=7")
+    with unreadable(pair, "output"):
+        result = pair.shell.run(pair.line("run --exit input output"))
+    assert pair.ours.read("input") == ["a", "b"]
+    assert (pair.ours.group_offset("application", "input"), queue_starts(pair.target, "workers")) == (-1, [])
+    assert "wait for the records of output" in result.stderr and "the lag is 2" in result.stdout
+    pair.catch_up("input output")
+    assert (pair.ours.group_offset("application", "input"), queue_starts(pair.target, "workers")) == (2, [1])
+    assert "share.delivery.count.limit=7" in pair.shell("flotilla queue describe workers")
+    assert pair.shell.json(pair.line("verify input"))[0]["group_offsets"] == 2
+    assert pair.shell("flotilla mirror promote --force input >&2; flotilla consume input --share workers --count 1") == "b\n"
+
+
+def test_input_that_an_application_has_deleted_stays_until_its_results_are_copied(pair):
+    for topic in ("repartition", "counts"):
+        pair.source.create_topic(topic)
+    pair.write("repartition", "a", "b")
+    pair.catch_up("repartition counts")
+    pair.write("counts", "result")
+    commit(pair.theirs, "streams", "repartition", 2)
+    pair.source.tool("topic", "trim", "repartition", "--before", 2)
+    with unreadable(pair, "counts"):
+        pair.refusal("run --exit repartition counts")
+    assert pair.ours.read("repartition") == ["a", "b"]
+    pair.catch_up("repartition counts")
+    assert pair.ours.fetch("repartition", offset=2)["log_start_offset"] == 2
+
+
+def test_commits_wait_for_a_transaction_that_may_be_decided_and_never_starve(pair):
+    """No coordinator knows the producers of a source that is a mirror itself. One transaction is always open."""
+    mirrored.create(pair.theirs, "relay")
+    mirrored.append(pair.theirs, "relay", mirrored.transactional(0, 7001, "result"))
+    commit(pair.theirs, "relay", "relay", 1)
+    assert "the end of a transaction in relay" in pair.refusal("run --exit relay --timeout-ms 1500")
+    assert pair.ours.group_offset("relay", "relay") == -1
+
+    def hand_over():
+        end = pair.theirs.end_offset("relay", committed=False)
+        mirrored.append(pair.theirs, "relay", mirrored.transactional(end, 7002 + end, "next"), mirrored.marker(end + 1, 7000 + end, True))
+        return pair.ours.group_offset("relay", "relay") == 1
+    with pair.following("relay"):
+        wait_for(hand_over, "the commit")
+
+
+def test_a_transaction_that_its_coordinator_calls_ongoing_holds_no_commit(pair):
+    pair.source.create_topic("ongoing")
+    Producer(pair.theirs, "ongoing").init().send("ongoing", ["open"])
+    commit(pair.theirs, "ongoing", "ongoing", 0)
+    pair.catch_up("ongoing")
+    assert pair.ours.group_offset("ongoing", "ongoing") == 0
+
+
+def test_a_running_mirror_goes_back_only_over_its_own_commits(pair):
+    pair.source.create_topic("assigned")
+    pair.write("assigned", *"abcdef")
+    for group in ("moved", "rewound"):
+        commit(pair.theirs, group, "assigned", 3)
+    with pair.following("assigned") as (_, output):
+        wait_for(lambda: "caught up" in output(), "the first commits")
+        commit(pair.ours, "moved", "assigned", 5)
+        for offset in (2, 1):
+            commit(pair.theirs, "rewound", "assigned", offset)
+            wait_for(lambda offset=offset: pair.ours.group_offset("rewound", "assigned") == offset, "the reset")
+    assert "the group moved has the offset 3 in the source and 5 in the target" in said(pair, "promote assigned")
+    assert committed(pair.ours, "moved", "assigned")[0] == 5
+
+
+def test_the_progress_of_a_delay_topic_waits_for_the_records_of_its_target(pair):
+    pair.source.create_topic("due")
+    pair.source.create_topic("waiting", config="delay.target=due")
+    pair.write("waiting", "job")
+    wait_for(lambda: pair.theirs.end_offset("waiting") == 3, "the end of the forwarding")
+    with unreadable(pair, "due"):
+        pair.refusal("run --exit waiting due")
+    assert pair.ours.end_offset("waiting") == 0
+    pair.catch_up("waiting due")
+    assert (pair.ours.end_offset("waiting"), pair.ours.read("due")) == (3, ["job"])
+    assert "promote both together" in pair.refusal("promote due")
+
+
+def test_the_target_gives_out_no_producer_id_near_those_of_the_source(pair):
+    def new_id():
+        return pair.ours.ask(("ids", 0), "init_producer_id", 1, transactional_id=None)["producer_id"]
+    mirrored.create(pair.theirs, "ids")
+    pair.catch_up("ids")
+    assert (used := new_id() + 1) > 1000000
+    mirrored.append(pair.theirs, "ids", mirrored.plain(0, "a", producer=(used, 0, 0)), mirrored.plain(1, "b", producer=(2**62, 0, 0)))
+    pair.catch_up("ids")
+    assert used + 1000000 < new_id() < 2**32
+
+
+# ---- Schemas ----
+
+def test_schemas_arrive_before_their_records_and_follow_deletions(registries):
+    pair, theirs, ours = registries
+    with pair.shell.background(pair.line("run --interval 30s") + " 2>&1") as (_, output):
+        wait_for(lambda: "caught up" in output(), "the first round")
+        values = []
+        for name in "ab":
+            for registers in (False, True):  # the first record shows that a round is under way
+                number = registers and theirs.register(name, record(name, field="int"))
+                values.append(name)
+                pair.write("typed", name)
+                pair.wait_for_values("typed", values)
+            assert ours.get(f"/schemas/ids/{number}") == theirs.get(f"/schemas/ids/{number}")
+    theirs.ok("PUT", "/config/a", {"compatibility": "NONE"})
+    assert "does not show all schemas" in pair.refusal("verify --wait 0s")
+    pair.catch_up("")
+    for path in ("a", "a?permanent=true", "b"):
+        theirs.ok("DELETE", f"/subjects/{path}")
+    theirs.register("a", record("a", other="long"))
+    pair.catch_up("")
+    said(pair, "verify")
+    for path in ("/schemas?deleted=true", "/subjects", "/config/a", "/subjects/a/versions/1"):
+        assert ours.ask("GET", path) == theirs.ask("GET", path)
+    assert ours.register("c", record("c")) == 4
+
+
+def test_no_record_comes_to_a_registry_with_other_schemas_under_its_ids(registries):
+    pair, theirs, ours = registries
+    assert theirs.register("typed-value", record(field="int")) == ours.register("typed-value", record(field="long"))
+    pair.write("typed", "a")
+    assert "Id 1 was given to another schema" in pair.refusal("promote")
+    for query in ("", "?permanent=true"):
+        theirs.ok("DELETE", f"/subjects/typed-value{query}")
+    assert "Id 1 was given to another schema" in pair.refusal("run --exit")
+    assert (pair.ours.read("typed"), ours.get("/subjects")) == ([], ["typed-value"])
+    assert pair.catch_up("--exclude _schemas")["offsets"] == 1
+
+
+def test_the_topic_of_another_registry_does_not_block_that_of_the_target(registries):
+    pair, _, ours = registries
+    pair.source.create_topic("_schemas")
+    for subject in ("before", "after"):
+        assert "flotilla schema import" in said(pair, "run --exit")
+        ours.register(subject, record())
+
+
+# ---- Gaps ----
+
+def test_a_gap_stops_a_topic_only_when_it_hides_a_tombstone(pair):
+    for topic in ("deleted", "replaced"):
+        pair.source.create_topic(topic, config=FORGETFUL)
+        pair.write(topic, "old", key=b"key")
+    pair.catch_up("deleted replaced")
+    pair.write("deleted", None, key=b"key")
+    pair.write("replaced", "middle", "new", key=b"key")
+    for topic in ("deleted", "replaced"):
+        wait_until_dropped(pair, topic, 0, 1)
+    assert "deleted is stopped: the source has dropped a tombstone" in pair.refusal("run --exit deleted replaced")
+    assert (pair.status("deleted")["state"], pair.ours.end_offset("deleted")) == ("stopped", 1)
+    assert "new" in pair.ours.read("replaced")
+    said(pair, "verify replaced")
+
+
+@pytest.mark.parametrize("ended", range(3))
+def test_retention_that_takes_one_of_several_markers_blocks_no_reader(pair, topic_name, ended):
+    mirrored.create(pair.theirs, topic_name)
+    mirrored.append(pair.theirs, topic_name, *(mirrored.transactional(number, number, "deleted") for number in range(3)))
+    pair.catch_up(topic_name)
+    markers = (mirrored.marker(3 + number, (ended + number) % 3, True) for number in range(3))
+    mirrored.append(pair.theirs, topic_name, *markers, mirrored.plain(6, "kept"), log_start_offset=4)
+    messages = said(pair, f"run --exit {topic_name}")
+    assert pair.ours.read(topic_name, offset=4) == ["kept"]
+    assert "deleted the offsets 3 to 3 before they were copied" in messages
+
+
+# ---- Promotion ----
+
+def test_promote_notices_a_producer_whose_records_another_mirror_copies(pair):
+    pair.source.create_topic("busy")
+    pair.catch_up("busy")
+    source = configs(pair.ours, "busy")["mirror.source"]
+    with pair.shell.background(pair.line("promote busy --wait 0s") + " 2>&1") as (process, output):
+        while process.poll() is None:
+            offset = mirrored.try_produce(pair.theirs, "busy", batch(["order"]))["base_offset"]
+            mirrored.try_append(pair.ours, "busy", pair.theirs.fetch("busy", offset=offset)["records"], source=source)
+            time.sleep(0.3)  # the pace of the producer
+        assert (process.returncode, "nothing was promoted, because in the source producers write to busy" in output()) == (FAILED, True)
+
+
+def test_promote_fails_when_a_record_comes_during_the_promotion(pair):
+    pair.source.create_topic("late")
+    pair.catch_up("late")
+    with fault(pair.target, "IncrementalAlterConfigs", "--topic", "late", "--delay", "1500ms") as wait_for_hit, \
+            pair.shell.background(pair.line("promote late") + " 2>&1") as (process, output):
+        wait_for_hit()
+        pair.write("late", "stays behind")
+        assert process.wait(PATIENCE_SECONDS) == FAILED
+        assert "the topics are promoted, but in the source producers write to late" in output()
+    assert "lacks records of the source" in pair.refusal("run --exit late")
+    mirrored.try_produce(pair.ours, "late", batch(["another"]))
+    assert "lacks records of the source" in pair.refusal("run --exit late")
+
+
+def test_topics_move_one_by_one_and_no_commit_is_skipped(pair):
+    for topic in ("shop-first", "shop-second", "shop-gone"):
+        pair.source.create_topic(topic)
+        pair.write(topic, "a", "b")
+        commit(pair.theirs, "shop", topic, 1)
+    pair.catch_up("shop-first shop-gone")
+    pair.source.tool("topic", "delete", "shop-gone")
+    pair.shell("flotilla mirror promote --force shop-first; echo c | flotilla produce shop-first")
+    with pair.shell.background("flotilla consume shop-first --group shop") as (member, output):
+        wait_for(lambda: "c" in output(), "a member in the target")
+        for command in ("promote shop-second", "verify shop-second --wait 0s"):
+            assert "the group shop has the offset 1 in the source and none in the target" in pair.refusal(command)
+        member.terminate()
+        member.wait(PATIENCE_SECONDS)
+    messages = said(pair, "promote --regex 'shop-.*'")
+    assert "promoted shop-second" in messages and "shop-gone is left out" in messages and "delete" not in messages
+    assert pair.ours.group_offset("shop", "shop-second") == 1
+
+
+# ---- Topics ----
+
+def test_a_dry_run_names_what_stays_behind_and_changes_nothing(pair):
+    pair.source.create_topic("planned", 2, config="min.insync.replicas=1,retention.ms=-1")
+    pair.write("planned", "x" * 5000)
+    preview = pair.shell.json(pair.line("run planned --dry-run"))
+    (topic,) = preview["topics"]
+    assert topic.pop("bytes") > 5000
+    assert topic == {"topic": "planned", "partitions": 2, "replicas": 1, "configs_left_out": ["min.insync.replicas"]}
+    assert {row["kind"] for row in preview["state"] if row["fate"].startswith("not copied")} == {"brokers", "users", "quotas", "broker_configs"}
+    assert "planned: the config min.insync.replicas is not copied" in said(pair, "run planned --dry-run")
+    assert "planned" not in pair.shell("flotilla topic list")
+
+
+def test_a_refused_config_does_not_keep_the_others_away(pair):
+    pair.source.create_topic("configured", config="cleanup.policy=compact,retention.ms=-1")
+    with fault(pair.target, "IncrementalAlterConfigs", "--topic", "configured", "--count", 2, "--error", "INVALID_CONFIG"):
+        pair.refusal("run --exit configured")
+    assert configs(pair.ours, "configured")["cleanup.policy"] == "compact"
