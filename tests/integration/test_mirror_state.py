@@ -78,6 +78,7 @@ def test_commits_wait_for_a_transaction_that_may_be_decided_and_never_starve(pai
     """No coordinator knows the producers of a source that is a mirror itself. One transaction is always open."""
     mirrored.create(pair.theirs, "relay")
     mirrored.append(pair.theirs, "relay", mirrored.transactional(0, 7001, "result"))
+    pair.catch_up("relay")
     commit(pair.theirs, "relay", "relay", 1)
     assert "the end of a transaction in relay" in pair.refusal("run --exit relay --timeout-ms 1500")
     assert pair.ours.group_offset("relay", "relay") == -1
@@ -230,9 +231,9 @@ def test_promote_notices_a_producer_whose_records_another_mirror_copies(pair):
 def test_promote_fails_when_a_record_comes_during_the_promotion(pair):
     pair.source.create_topic("late")
     pair.catch_up("late")
-    with fault(pair.target, "IncrementalAlterConfigs", "--topic", "late", "--delay", "1500ms") as wait_for_hit, \
+    with fault(pair.target, "IncrementalAlterConfigs", "--topic", "late", "--delay", "2s"), \
             pair.shell.background(pair.line("promote late") + " 2>&1") as (process, output):
-        wait_for_hit()
+        wait_for(lambda: "mirror.source" not in configs(pair.ours, "late"), "the promotion, whose response comes late")
         pair.write("late", "stays behind")
         assert process.wait(PATIENCE_SECONDS) == FAILED
         assert "the topics are promoted, but in the source producers write to late" in output()
