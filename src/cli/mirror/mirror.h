@@ -70,12 +70,11 @@ struct mirror_partition {
     struct mirror_memory *memory;
     struct mirror_state *copy; /* as the target has acknowledged it */
     int64_t round_start_offset;
-    int64_t round_end_offset; /* with the start: the source's log at the beginning of the round */
-    int64_t limit_offset;     /* mirror_copy() takes no batch from here on */
-    int64_t
-        limit_start_offset; /* of a delay topic: the start that goes with this limit; -1: none */
-    int64_t next_offset;    /* behind the batches that were sent */
-    int32_t epoch;          /* the source's leader epoch before that offset; -1: unknown */
+    int64_t round_end_offset;   /* with the start: the source's log at the beginning of the round */
+    int64_t limit_offset;       /* mirror_copy() takes no batch from here on */
+    int64_t limit_start_offset; /* goes with the limit of a delay topic; -1: none */
+    int64_t next_offset;        /* behind the batches that were sent */
+    int32_t epoch;              /* the source's leader epoch before that offset; -1: unknown */
     int64_t source_start_offset; /* in the last response of the source, as the next field */
     int64_t source_end_offset;
     bool is_measured; /* the offsets above are known */
@@ -93,8 +92,7 @@ struct mirror_group {
     bool has_had_members;
 };
 
-/* The progress in a cluster.  The target gets it after the records up to ends that were read later.
- */
+/* The progress in a cluster.  The target gets it after the records that it stands for. */
 struct mirror_cut {
     struct map groups[MIRROR_GROUP_TYPES]; /* by name */
     struct map settled_producers; /* ids whose committed transactions had all their markers */
@@ -132,9 +130,8 @@ struct mirror {
     int64_t checked_lost_connections;
     struct mirror_cut *held; /* of an earlier round, and still ahead of the records; or NULL */
     int64_t held_since_ms;   /* the first of the latest rounds that wrote no cut; 0: none */
-    struct map
-        written[MIRROR_GROUP_TYPES]; /* the offsets that the target's groups have from the source */
-    int64_t next_producer_id;        /* of the target; -1: unknown */
+    struct map written[MIRROR_GROUP_TYPES]; /* the last offsets that the groups got */
+    int64_t next_producer_id;               /* of the target; -1: unknown */
     struct {
         struct admin_client source; /* has connections on which no fetch is under way */
         struct mirror_registry theirs;
