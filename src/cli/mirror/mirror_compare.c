@@ -48,10 +48,9 @@ struct unmatched {
 
 struct transaction {
     int64_t first_offset;
-    int64_t
-        committed_offset; /* of a record that the other side has compacted as committed; -1: none */
-    bool is_compacted;    /* is the target's, and the source has compacted it, so it must end */
-    struct keyed *records; /* only those whose key has an unmatched record */
+    int64_t committed_offset; /* of a record that is committed on the other side; -1: none */
+    bool is_compacted;        /* is the target's, and the source has compacted it, so it must end */
+    struct keyed *records;    /* only those whose key has an unmatched record */
     size_t count;
     size_t capacity;
 };
