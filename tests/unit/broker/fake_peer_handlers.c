@@ -15,6 +15,7 @@
         unreachable_code();                                                                        \
     }
 
+NOT_RUN(archive_ownership)
 NOT_RUN(peer_shard_relay)
 NOT_RUN(connection_attachments)
 NOT_RUN(connection_of)
