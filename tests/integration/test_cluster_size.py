@@ -4,6 +4,8 @@ import os
 import string
 import time
 
+import pytest
+
 from cluster import wait_for
 from levels import upgrade, wait_for_level
 from messages import Client, batch
@@ -16,6 +18,7 @@ BROKERS_MAX = 128
 BROKERS_MAX_AT_LEVEL_7 = 16
 
 
+@pytest.mark.alone  # under TSan its threads starve other tests
 def test_brokers_with_64_shards_replicate_transactions_and_offsets_on_every_shard(make_cluster):
     cluster = make_cluster(tls=False, shards=SHARDS_MAX, offsets_topic_partitions=SHARDS_MAX).start()
     cluster.create_topic("wide", SHARDS_MAX, 3)

@@ -53,7 +53,7 @@ def prepare(client):
     members = wait_for(lambda: not errors_in(found := client.ask("describe_groups", 5, groups=[GROUP])) and found, "the group")
     for member in members["groups"][0]["members"]:
         client.ask("leave_group", 1, group_id=GROUP, member_id=member["member_id"])
-    joined = client.ask("join_group", 3, group_id=GROUP, session_timeout_ms=60000, rebalance_timeout_ms=100,
+    joined = client.ask("join_group", 3, group_id=GROUP, session_timeout_ms=60000, rebalance_timeout_ms=2000,
                         protocol_type="consumer", protocols=[{"name": "large", "metadata": bytes(500000)}])
     member = {"group_id": GROUP, "member_id": joined["member_id"]}
     assert not errors_in(client.ask("sync_group", 1, generation_id=joined["generation_id"], **member))

@@ -3,7 +3,7 @@ import hashlib
 import math
 
 import pytest
-from cluster import Cluster, log_messages, wait_for
+from cluster import SANITIZER, Cluster, log_messages, wait_for
 from messages import Client
 from secured import ADMIN, ADMIN_PASSWORD, PASSWORD_MECHANISMS, RefusedError, SaslClient, secure
 
@@ -19,7 +19,8 @@ NOT_FOUND, DUPLICATE, UNACCEPTABLE = 91, 92, 93
 
 @pytest.fixture(scope="module")
 def cluster(tmp_path_factory):
-    cluster = secure(Cluster(tmp_path_factory.mktemp("security"), authorization="true"))
+    election_ms = 8000 if SANITIZER == "thread" else 1000  # there, the turn with megabytes of ACLs takes seconds
+    cluster = secure(Cluster(tmp_path_factory.mktemp("security"), authorization="true", election_ms=election_ms))
     try:
         yield cluster.start()
     finally:
