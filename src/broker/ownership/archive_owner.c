@@ -20,8 +20,7 @@
 #define TICK_NS (250 * NS_PER_MS)
 #define RETRY_NS (2 * NS_PER_SECOND) /* after a request that has failed */
 #define CHECKS_A_RENEWAL 10
-#define CHECKS_AFTER_REFUSAL 1000 /* until the next deletion: a bucket may protect young objects   \
-                                   */
+#define REFUSALS_MAX 10 /* each doubles the pause: a bucket may protect young objects */
 /* The previous owner may renew its claim until it sees the new marker. */
 #define TAKEOVER_EPOCHS 1000000
 
@@ -34,6 +33,7 @@ struct archive_owner {
     uint64_t check_ns;
     uint64_t renewal_ns;
     uint64_t deletion_ns;
+    uint32_t refusals;                   /* of deletions, in a row */
     struct archive_claimed_record claim; /* when the check began */
     struct io_store_page *page;          /* NULL outside a listing */
     struct archive_markers markers;
@@ -160,16 +160,21 @@ static void propose_claim(struct archive_owner *owner)
     controller_propose(owner->shard, &record, proposed, owner);
 }
 
-static void marker_changed(struct io_store_request *request)
+static void marker_deleted(struct io_store_request *request)
 {
     struct archive_owner *owner = end_request(request);
-    if (request->operation == IO_STORE_DELETE) {
-        if (request->result == IO_STORE_REFUSED) {
-            owner->deletion_ns =
-                io_now_ns(owner->shard->loop) + CHECKS_AFTER_REFUSAL * check_pause_ns(owner->shard);
-        }
-        return; /* an old marker that stays does no harm */
+    const struct broker_shard *shard = owner->shard;
+    if (request->result == IO_STORE_REFUSED) {
+        owner->refusals += owner->refusals < REFUSALS_MAX;
+        owner->deletion_ns = io_now_ns(shard->loop) + (check_pause_ns(shard) << owner->refusals);
+    } else if (request->result == IO_STORE_OK) {
+        owner->refusals = 0;
     }
+}
+
+static void marker_stored(struct io_store_request *request)
+{
+    struct archive_owner *owner = end_request(request);
     if (request->result == IO_STORE_OK) {
         owner->check_ns = 0;
     } else {
@@ -183,7 +188,8 @@ static void change_marker(struct archive_owner *owner, enum io_store_operation o
     owner->request = (struct io_store_request){.operation = operation,
                                                .slices = &owner->content,
                                                .slice_count = operation == IO_STORE_PUT,
-                                               .done = marker_changed};
+                                               .done = operation == IO_STORE_PUT ? marker_stored
+                                                                                 : marker_deleted};
     archive_marker_key(owner->request.key, &owner->shard->cluster_id, &owner->claim.archive_id,
                        marker);
     submit(owner);
