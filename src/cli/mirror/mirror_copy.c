@@ -20,9 +20,7 @@
 /* A mirror that has caught up lets the source gather so much, for at most so long. */
 #define FETCH_BYTES_MIN (256 << 10)
 #define FETCH_WAIT_MS 100
-#define LARGE_APPEND_BYTES                                                                         \
-    (2 * FETCH_BYTES_MAX) /* only a single batch makes a response so large                         \
-                           */
+#define LARGE_APPEND_BYTES (2 * FETCH_BYTES_MAX) /* only a single batch is so large */
 #define APPENDS_UNDER_WAY_MAX 4
 #define BATCH_MAGIC_POSITION 16 /* in all formats */
 

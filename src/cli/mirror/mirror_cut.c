@@ -18,8 +18,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#define STARTS_HOLD_MS_MAX                                                                         \
-    3600000 /* a mirror topic has no other retention, so the disks would fill */
+#define STARTS_HOLD_MS_MAX 3600000 /* a mirror topic has no other retention */
 
 struct mirror_cut *mirror_cut_new(void)
 {
