@@ -45,6 +45,8 @@ def test_a_back_up_waits_for_the_archive_without_a_new_cut(bucket, make_archive)
     requests = collections.Counter()
 
     def fail_each_method(request):
+        if "/owner/" in request.path + request.query.get("prefix", ""):
+            return None
         requests[request.method] += bool(objects(bucket)) and request.method != "DELETE"
         return BUSY if 0 < requests[request.method] <= STORE_ATTEMPTS else None
     bucket.fault = fail_each_method

@@ -414,6 +414,12 @@ static void a_snapshot_beyond_the_log_proves_nothing(void **state)
     raft_peer_connected(raft, 3);
     fixture_drain(raft);
     struct raft_progress_view view;
+    assert_true(raft_progress_get(raft, 3, &view) && !view.is_receiving_snapshot);
+    fixture_receive(
+        raft,
+        (struct raft_message){.kind = RAFT_MESSAGE_HEARTBEAT_REPLY, .from = 3, .to = 1, .term = 1},
+        now);
+    fixture_drain(raft);
     assert_true(raft_progress_get(raft, 3, &view) && view.is_receiving_snapshot);
 
     /* The connection breaks and a reply arrives: the host still transfers the snapshot. */
