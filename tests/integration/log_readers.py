@@ -8,7 +8,7 @@ import time
 import zlib
 
 from cluster import PATIENCE_SECONDS, wait_for
-from log_shapes import EARLIEST, HEADERS, KEPT, STEP_MS, delete_topic, gigabytes_batch, list_offset, time_of
+from log_shapes import EARLIEST, EARLIEST_LOCAL, HEADERS, KEPT, STEP_MS, delete_topic, gigabytes_batch, list_offset, time_of
 from share_consumer import ACCEPT, GAP, REJECT, Queue, create_topic, ranges
 from transactional import Brokers, decode, first_error, succeed, visible
 
@@ -300,6 +300,13 @@ def backup(log, other):
     with deleting(other, log.name):
         back_up_and_restore(log, other)
         expect_copy(log, other, [each for each in log.entries if each.state == "committed"])
+
+
+@reader("archive verify")
+def archive_verify(log, _other):
+    local_start = list_offset(log.brokers, log.name, EARLIEST_LOCAL)
+    counts = json.loads(log.cluster.tool("archive", "verify", log.name, "-o", "json").stdout)
+    assert counts["records"] == sum(each.offset < local_start for each in log.uncommitted())
 
 
 def run_mirror(log, other, command, *options, check=True):

@@ -23,6 +23,7 @@ OTHER_COMMANDS = {
     "mirror": "status",
     "cluster": "status health config configure add decommission upgrade recover bundle balance drain undrain may-stop",
     "backup": "list delete",
+    "archive": "claim",
     "raft": "status",
     "fault": "add list wait clear move-leader expire-member abort-transaction clean advance-clock",
     "user": "create password list delete",

@@ -27,8 +27,10 @@ static bool read_range(struct admin_client *admin, const struct admin_partition 
         log_cursor_open(&cursor, admin, partition, range, FETCH_BYTES);
         while (log_cursor_next_batch(&cursor)) {
             const struct wire_batch *batch = &cursor.records.batch;
-            tally->records += wire_batch_is_control(batch) ? 0 : batch->record_count;
             tally->bytes += (long long)batch->total_bytes;
+            while (log_cursor_next_in_batch(&cursor)) {
+                tally->records += !wire_batch_is_control(batch);
+            }
             progress_show("%s-%d: offset %lld of %lld", partition->topic->name, partition->index,
                           (long long)cursor.next_offset, (long long)range.end);
         }
