@@ -75,7 +75,7 @@ def test_input_that_an_application_has_deleted_stays_until_its_results_are_copie
 
 
 def test_commits_wait_for_a_transaction_that_may_be_decided_and_never_starve(pair):
-    """No coordinator knows the producers of a source that is a mirror itself. One transaction is always open."""
+    """No coordinator knows the producers of a source that is a mirror itself. A transaction is always open."""
     mirrored.create(pair.theirs, "relay")
     mirrored.append(pair.theirs, "relay", mirrored.transactional(0, 7001, "result"))
     pair.catch_up("relay")
