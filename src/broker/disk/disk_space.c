@@ -18,6 +18,8 @@
 #include <string.h>
 
 #define LOOK_NS 1000000000ull
+#define LOOKS_PER_RESERVE 8
+#define LOOK_BYTES_MIN (256u << 10)
 #define FILES_MIN 256u /* enough for some dozens of new partitions */
 #define AGAIN_BYTES                                                                                \
     (1ull << 20) /* bytes free beyond the reserve at which the shard takes data again */
@@ -30,6 +32,7 @@ struct disk_space {
     struct io_free_space measured; /* without the ballast, held or given back */
     struct io_free_space known;    /* the shard's copy, which no running check writes */
     int result;
+    uint64_t next_look_bytes; /* of the bytes that the shard has written */
 };
 
 static void set_short(struct broker_shard *shard, bool is_short,
@@ -139,14 +142,32 @@ static void looked_at(struct io_work *work)
     }
 }
 
+static uint64_t written_bytes(const struct broker_shard *shard)
+{
+    return counter_read(&replica_log_stats(shard->replicas)->bytes_written);
+}
+
 /* A disk that hangs blocks the worker, and nothing else. */
 static void look_due(struct broker_shard *shard)
 {
     struct disk_space *state = shard->disk_space;
     if (!state->is_looking) {
+        uint64_t bytes =
+            shard->config->disk_reserve_bytes / LOOKS_PER_RESERVE / shard->broker->shard_count;
+        state->next_look_bytes =
+            written_bytes(shard) + (bytes > LOOK_BYTES_MIN ? bytes : LOOK_BYTES_MIN);
         state->is_looking = true;
         list_node_init(&state->work.node);
         io_work_submit(shard->loop, &state->work);
+    }
+}
+
+/* A fast writer, such as a restore, would use up the reserve within a second. */
+static void end_turn(struct broker_shard *shard)
+{
+    if (written_bytes(shard) >= shard->disk_space->next_look_bytes &&
+        shard->config->disk_reserve_bytes > 0 && !shard->is_closing) {
+        look_due(shard);
     }
 }
 
@@ -160,6 +181,7 @@ static void make(struct broker_shard *shard)
     shard->disk_space = memory_allocate(sizeof *shard->disk_space);
     *shard->disk_space = (struct disk_space){.shard = shard,
                                              .work = {.run = look, .done = looked_at},
+                                             .next_look_bytes = LOOK_BYTES_MIN,
                                              .adjusts_ballast = broker_shard_id(shard) == 0};
 }
 
@@ -183,6 +205,7 @@ const struct shard_service disk_space_service = {
     .name = "disk_space",
     .make = make,
     .start = start,
+    .end_turn = end_turn,
     .tick = look_due,
     .tick_ns = LOOK_NS,
     .is_idle = is_idle,

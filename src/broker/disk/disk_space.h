@@ -23,7 +23,8 @@
 #include "broker/state/shard_service.h"
 #include "io/file.h"
 
-/* Checks at the start, which may block, and then every second. */
+/* Checks at the start, which may block, then every second, and whenever the shard has written its
+ * share of an eighth of the reserve. */
 extern const struct shard_service disk_space_service;
 
 /* Returns the result of the last check. */
