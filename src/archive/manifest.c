@@ -11,7 +11,7 @@
 #include <string.h>
 
 #define MANIFEST_MAGIC 0x464c424du /* "FLBM" */
-#define MANIFEST_VERSION 0
+#define MANIFEST_VERSION 1
 #define CHECKSUM_POSITION 6
 #define CHECKED_POSITION 10
 #define DAY_MS 86400000u
@@ -110,14 +110,19 @@ char *manifest_object_key(char *key, const struct uuid *cluster_id,
 
 /* ---- The manifest ---- */
 
+static int16_t version_of(const struct backup_manifest_record *record)
+{
+    return record->topic_defaults_count > 0 ? MANIFEST_VERSION : 0;
+}
+
 struct buf *manifest_encode(const struct backup_manifest_record *record)
 {
     struct wire_writer writer;
     wire_writer_init(&writer, 4096);
     wire_write_uint32(&writer, MANIFEST_MAGIC);
-    wire_write_int16(&writer, MANIFEST_VERSION);
+    wire_write_int16(&writer, version_of(record));
     wire_write_uint32(&writer, 0);
-    backup_manifest_record_encode(record, MANIFEST_VERSION, &writer);
+    backup_manifest_record_encode(record, version_of(record), &writer);
     uint32_t checksum = crc32c(0, writer.buf->data + CHECKED_POSITION,
                                wire_writer_length(&writer) - CHECKED_POSITION);
     wire_patch_int32(&writer, CHECKSUM_POSITION, (int32_t)checksum);
@@ -174,14 +179,14 @@ const char *manifest_decode(struct manifest *manifest, const uint8_t *data, size
     if (cursor.error != NULL || magic != MANIFEST_MAGIC || length > MANIFEST_BYTES_MAX) {
         return "the object is no manifest";
     }
-    if (version != MANIFEST_VERSION) {
+    if (version < 0 || version > MANIFEST_VERSION) {
         return "the manifest has a version that this release does not know";
     }
     if (crc32c(0, cursor.position, wire_remaining(&cursor)) != checksum) {
         return "the checksum is wrong";
     }
     if (!backup_manifest_record_decode(&manifest->record, version, &cursor) ||
-        !wire_expect_end(&cursor)) {
+        !wire_expect_end(&cursor) || version != version_of(&manifest->record)) {
         return "the content is malformed";
     }
     return check(&manifest->record);

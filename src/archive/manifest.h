@@ -30,7 +30,7 @@ struct manifest {
     struct arena arena;
 };
 
-/* Returns a new buf. */
+/* Returns a new buf.  A record without defaults of topics gets version 0. */
 struct buf *manifest_encode(const struct backup_manifest_record *record);
 /* Returns NULL, or the fault in words.  The caller calls manifest_free() in both cases. */
 const char *manifest_decode(struct manifest *manifest, const uint8_t *data, size_t length);

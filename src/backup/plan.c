@@ -9,6 +9,7 @@
 #include "base/assert.h"
 #include "base/map.h"
 #include "base/memory.h"
+#include "cluster/feature.h"
 #include "cluster/internal_topic.h"
 
 #include <inttypes.h>
@@ -36,8 +37,10 @@ struct backup_plan {
     const char *excluded_topics;
     struct leftovers *leftovers;
     struct map entries;   /* by Raft group */
-    struct buf *snapshot; /* of the metadata at the beginning of the round, as is the next */
+    struct buf *snapshot; /* of the metadata at the beginning of the round, as the next three */
     uint64_t next_group_id;
+    struct topic_config defaults;
+    struct backup_manifest_record_config listed_defaults[TOPIC_CONFIG_ROWS_MAX];
     int64_t cut_id;
     enum backup_kind step;
     int32_t rank;        /* of the partitions that are being noted */
@@ -133,6 +136,7 @@ void backup_plan_free(struct backup_plan *plan)
         forget_entries(plan);
         memory_free(plan->record.directories);
         buf_release(plan->snapshot);
+        topic_config_clear(&plan->defaults);
         memory_free(plan->group_ids);
         memory_free(plan);
     }
@@ -214,6 +218,28 @@ static void include_topics(struct backup_plan *plan)
     }
 }
 
+/* Lists the built-in defaults too, because a later release may have others. */
+static void note_defaults(struct backup_plan *plan)
+{
+    if (cluster_feature_level(plan->metadata, CLUSTER_FEATURE_FLOTILLA) <
+        CLUSTER_LEVEL_BACKUP_DEFAULTS) {
+        return;
+    }
+    topic_config_clear(&plan->defaults);
+    plan->defaults = cluster_topic_defaults(plan->metadata);
+    plan->record.topic_defaults = plan->listed_defaults;
+    plan->record.topic_defaults_count = 0;
+    for (size_t i = 0; i < topic_config_row_count(); i++) {
+        const struct topic_config_row *row = topic_config_row(i);
+        if (row->honoured && !topic_config_traits_of(row).is_extension) {
+            plan->listed_defaults[plan->record.topic_defaults_count++] =
+                (struct backup_manifest_record_config){
+                    wire_string_from(row->name),
+                    wire_string_from(topic_config_text(&plan->defaults, row->name))};
+        }
+    }
+}
+
 void backup_plan_begin_round(struct backup_plan *plan, const struct cluster_metadata *metadata,
                              int64_t cut_id, int64_t now_ms)
 {
@@ -232,6 +258,7 @@ void backup_plan_begin_round(struct backup_plan *plan, const struct cluster_meta
     plan->called_count = 0;
     plan->partition_count = plan->finished_count = 0;
     plan->obstacle[0] = '\0';
+    note_defaults(plan);
     include_topics(plan);
     sort_group_ids(plan);
 }

@@ -157,6 +157,9 @@ struct cluster_owner {
 };
 
 void cluster_set_owner(struct cluster_metadata *metadata, const struct cluster_owner *owner);
+/* Returns the defaults of topics that the owner's config file and dynamic configs set.  The caller
+ * clears them. */
+struct topic_config cluster_topic_defaults(const struct cluster_metadata *metadata);
 /* Returns the rules that a topic with these overrides has on the owner. */
 struct topic_rules cluster_rules_of(const struct cluster_metadata *metadata,
                                     const struct topic_config *own, bool is_internal);

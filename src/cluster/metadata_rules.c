@@ -8,15 +8,21 @@
 
 #include <string.h>
 
-struct topic_rules cluster_rules_of(const struct cluster_metadata *metadata,
-                                    const struct topic_config *own, bool is_internal)
+struct topic_config cluster_topic_defaults(const struct cluster_metadata *metadata)
 {
     const struct cluster_owner *owner = &metadata->owner;
     struct topic_config defaults;
     topic_config_copy(&defaults, &owner->defaults);
     topic_config_add(&defaults, cluster_broker_config(metadata, 0));
     topic_config_add(&defaults, cluster_broker_config(metadata, owner->broker_id));
-    const struct topic_facts facts = {own, &defaults, is_internal, owner->has_archive};
+    return defaults;
+}
+
+struct topic_rules cluster_rules_of(const struct cluster_metadata *metadata,
+                                    const struct topic_config *own, bool is_internal)
+{
+    struct topic_config defaults = cluster_topic_defaults(metadata);
+    const struct topic_facts facts = {own, &defaults, is_internal, metadata->owner.has_archive};
     struct topic_rules rules = topic_rules_resolve(&facts);
     topic_config_clear(&defaults);
     return rules;

@@ -5,7 +5,7 @@ from cluster import wait_for
 from messages import Client
 
 FEATURE = "flotilla.version"
-NEWEST = 9
+NEWEST = 10
 
 
 def level_of(broker):

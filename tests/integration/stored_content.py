@@ -232,6 +232,8 @@ def make_archive(cluster, path, has_transactions, has_queues, has_archive):
     if cluster.has_registry:
         stored_schemas.fill(cluster, "in-logs", 1 + stored_schemas.IDS_OF_A_LAYER)
         stored_schemas.check_snapshots(cluster)
+    if has_archive:
+        cluster.tool("backup", "create")
     crash(cluster)
     with tarfile.open(path, "w:xz") as archive:
         for broker in cluster.brokers.values():

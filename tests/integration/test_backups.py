@@ -71,8 +71,8 @@ class Archive:
     def parts(self, name):
         """Returns the partitions of a back-up in the order of their creation."""
         path = self.manifest_path(name)
-        manifest = read_struct(Reader(path.read_bytes()[MANIFEST_HEAD_BYTES:]), section(schema("backup_manifest"), "record"),
-                               0, False)
+        content = path.read_bytes()
+        manifest = read_struct(Reader(content[MANIFEST_HEAD_BYTES:]), section(schema("backup_manifest"), "record"), content[5], False)
         return [read_part(path.parent.parent, partition) for partition in manifest["partitions"]]
 
     def named(self, *names):
@@ -455,10 +455,10 @@ def test_large_manifests_are_read_off_the_shards(make_archive):
     archive.cluster.create_topic("t")
     path, count = archive.manifest_path(archive.create()), 150_000
     shape, content = section(schema("backup_manifest"), "record"), path.read_bytes()
-    manifest = read_struct(Reader(content[MANIFEST_HEAD_BYTES:]), shape, 0, False)
+    manifest = read_struct(Reader(content[MANIFEST_HEAD_BYTES:]), shape, content[5], False)
     manifest["partitions"][0].update(end_offset=count, objects=b"".join(
         struct.pack(">qqqQQIII", offset, offset + 1, 0, 1, 1, 100, 100, 0) for offset in range(count)))
-    record = write_struct(shape, manifest, 0, False)
+    record = write_struct(shape, manifest, content[5], False)
     path.write_bytes(content[:MANIFEST_HEAD_BYTES - 4] + struct.pack(">I", crc32c(record)) + record)
     before = processor_times(archive.cluster.brokers[1])
     archive.create()

@@ -36,14 +36,15 @@
  * level that brings it. */
 #define DATA_FORMAT_FIRST 1
 #define DATA_FORMAT_WRITE_AHEAD 2
-#define DATA_FORMAT_LOSS_DETECTION 3 /* `commit-checkpoint` must exist */
-#define DATA_FORMAT_QUEUES 4         /* no new file; logs and snapshots hold new records */
-#define DATA_FORMAT_ARCHIVE 5        /* the same */
-#define DATA_FORMAT_REGISTRY 6       /* the same */
-#define DATA_FORMAT_RECOVERY 7       /* the same */
-#define DATA_FORMAT_BALANCE 8        /* the same */
-#define DATA_FORMAT_OWNERSHIP 9      /* the same */
-#define DATA_FORMAT_NEWEST DATA_FORMAT_OWNERSHIP
+#define DATA_FORMAT_LOSS_DETECTION 3   /* `commit-checkpoint` must exist */
+#define DATA_FORMAT_QUEUES 4           /* no new file; logs and snapshots hold new records */
+#define DATA_FORMAT_ARCHIVE 5          /* the same */
+#define DATA_FORMAT_REGISTRY 6         /* the same */
+#define DATA_FORMAT_RECOVERY 7         /* the same */
+#define DATA_FORMAT_BALANCE 8          /* the same */
+#define DATA_FORMAT_OWNERSHIP 9        /* the same */
+#define DATA_FORMAT_BACKUP_DEFAULTS 10 /* the same */
+#define DATA_FORMAT_NEWEST DATA_FORMAT_BACKUP_DEFAULTS
 
 /* A broker that founded the controller group, with the directory that it had then. */
 struct data_directory_founder {

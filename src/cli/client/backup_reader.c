@@ -121,6 +121,24 @@ bool backup_place_choose(struct io_store *store, const struct uuid *cluster_id, 
 
 /* ---- Manifests ---- */
 
+static const char *decode_defaults(struct backup *backup)
+{
+    const struct backup_manifest_record *record = &backup->manifest.record;
+    topic_config_copy(&backup->defaults, cluster_broker_config(backup->metadata, 0));
+    for (int32_t i = 0; i < record->topic_defaults_count; i++) {
+        const struct wire_string name = record->topic_defaults[i].name;
+        const struct wire_string value = record->topic_defaults[i].value;
+        const struct topic_config_row *row = topic_config_find(name.data, (size_t)name.length);
+        char reason[256];
+        if (row == NULL || topic_config_check(row, value.data, (size_t)value.length, reason,
+                                              sizeof reason) != NULL) {
+            return "a default of topics is invalid, or comes from a later release";
+        }
+        topic_config_set(&backup->defaults, row, value.data, (size_t)value.length);
+    }
+    return NULL;
+}
+
 static const char *decode(struct backup *backup, const struct backup_place *place)
 {
     const struct backup_manifest_record *record = &backup->manifest.record;
@@ -147,7 +165,7 @@ static const char *decode(struct backup *backup, const struct backup_place *plac
             return "a partition has no topic";
         }
     }
-    return NULL;
+    return decode_defaults(backup);
 }
 
 bool backup_load(struct backup *backup, struct io_store *store, const struct backup_place *place)
@@ -166,6 +184,7 @@ void backup_free(struct backup *backup)
 {
     manifest_free(&backup->manifest);
     cluster_metadata_free(backup->metadata);
+    topic_config_clear(&backup->defaults);
     buf_release(backup->content);
 }
 
@@ -208,13 +227,19 @@ void backup_downloads_free(struct backup_downloads *downloads)
     memory_free(downloads);
 }
 
+void backup_downloads_add_object(struct backup_downloads *downloads,
+                                 const manifest_partition *partition, size_t position)
+{
+    array_reserve(downloads->queue, downloads->capacity, downloads->count + 1);
+    downloads->queue[downloads->count++] = (struct queued_object){partition, position};
+}
+
 void backup_downloads_add(struct backup_downloads *downloads, const manifest_partition *partition,
                           int64_t offset)
 {
     for (size_t i = 0; i < manifest_object_count(partition); i++) {
         if (manifest_object_at(partition, i).end_offset > offset) {
-            array_reserve(downloads->queue, downloads->capacity, downloads->count + 1);
-            downloads->queue[downloads->count++] = (struct queued_object){partition, i};
+            backup_downloads_add_object(downloads, partition, i);
         }
     }
 }

@@ -28,6 +28,8 @@ bool backup_place_choose(struct io_store *store, const struct uuid *cluster_id, 
 struct backup {
     struct manifest manifest;
     struct cluster_metadata *metadata; /* has the topic of every partition in the manifest */
+    /* The defaults of topics.  A manifest of version 0 tells only the dynamic ones. */
+    struct topic_config defaults;
     struct buf *content;
     char error[IO_STORE_ERROR_SIZE];
 };
@@ -52,6 +54,8 @@ struct backup_downloads;
 /* Reads a limited number of bytes ahead.  The store and the back-up must outlive the result. */
 struct backup_downloads *backup_downloads_new(struct io_store *store, const struct backup *backup);
 void backup_downloads_free(struct backup_downloads *downloads);
+void backup_downloads_add_object(struct backup_downloads *downloads,
+                                 const manifest_partition *partition, size_t position);
 /* Queues the partition's objects that end after this offset. */
 void backup_downloads_add(struct backup_downloads *downloads, const manifest_partition *partition,
                           int64_t offset);
