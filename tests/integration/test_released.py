@@ -87,6 +87,15 @@ def test_stored_mirror_topics_and_tiered_topics_go_on(make_cluster, name):
     assert "damaged" not in cluster.all_logs()
 
 
+def test_a_stored_backup_comes_back_with_its_defaults(make_cluster):
+    archive = unpack(make_cluster(), RELEASED / "format10-backup.tar.xz").directory / stored_archive.FOLDER
+    cluster = make_cluster(topic_defaults="[message.timestamp.type=LogAppendTime]", archive_url=f"file://{archive}",
+                           **stored_content.CONFIG, **stored_content.USERS).start()
+    cluster.tool("backup", "restore", "--from", f"file://{archive}", "--expired", "keep")
+    assert stored_content.config_value(cluster, 2, "in-logs.tiered", "message.timestamp.type") == "CreateTime"
+    assert cluster.tool("consume", "in-logs.tiered", "--exit").stdout.splitlines() == stored_archive.TIERED_VALUES
+
+
 def test_stored_schemas_keep_their_ids_and_a_topic_still_demands_them(make_cluster):
     cluster = make_cluster(registry=True, **stored_content.CONFIG, **stored_content.USERS)
     unpack(cluster, RELEASED / "format6-registry.tar.xz").start()

@@ -254,8 +254,8 @@ def test_copies_are_compacted_only_where_two_defaults_let_the_source_compact(mak
 
 
 @pytest.mark.parametrize("file_default", ["delete", "compact"])
-def test_a_restored_topic_gets_no_policy_that_its_source_lacked(make_cluster, tmp_path, file_default):
-    old = make_cluster(archive_url=f"file://{tmp_path}/archive", topic_defaults=f"[cleanup.policy={file_default}]", **SMALL).start()
+def test_a_manifest_without_defaults_gives_no_policy_that_the_source_lacked(make_cluster, tmp_path, file_default):
+    old = make_cluster(archive_url=f"file://{tmp_path}/archive", topic_defaults=f"[cleanup.policy={file_default}]", founding_level=9, **SMALL).start()
     old.create_topic("idle")
     succeed(produce(Brokers.of(old), "idle", batch(["value"], key=b"key")))
     targets = [make_cluster(topic_defaults=f"[cleanup.policy={policy}]", **SMALL).start() for policy in ("delete", "compact")]
@@ -296,6 +296,12 @@ def test_only_a_user_whom_no_acl_can_lock_out_restores_acls(make_cluster, tmp_pa
     old.tool("quota", "set", "--for-user", ADMIN, "--produce", "1")
     old.tool("produce", "secrets", "-v", "x" * 10000)
     back_up(old)
+
+    unguarded = make_cluster(**SMALL).start()
+    for options in [], ["--dry-run"]:
+        assert "--without-acls" in refusal(unguarded, tmp_path / "archive", *options)
+    restore(unguarded, tmp_path / "archive", "--without-acls")
+    assert topics_of(unguarded) == {"secrets"}
 
     new, port, _ = start(allow_everyone_if_no_acl_found="true")
     assert "could take away your rights" in refusal(new, tmp_path / "archive")

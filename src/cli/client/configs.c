@@ -190,6 +190,11 @@ const char *config_value(const struct config_values *configs, const char *name)
     return configs->values[topic_config_find(name, strlen(name)) - topic_config_row(0)];
 }
 
+bool config_has_value(const struct config_values *configs, const char *name, const char *value)
+{
+    return config_value(configs, name) != NULL && strcmp(config_value(configs, name), value) == 0;
+}
+
 struct topic_rules config_rules(const struct config_values *configs)
 {
     struct topic_config own = {0};

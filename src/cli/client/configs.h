@@ -42,6 +42,7 @@ struct config_values *configs_of_topics(struct admin_client *admin,
                                         const struct topic_list *topics);
 /* name: one of the table.  Returns NULL for a config that the broker has not listed. */
 const char *config_value(const struct config_values *configs, const char *name);
+bool config_has_value(const struct config_values *configs, const char *name, const char *value);
 /* Borrows the value, and ignores a name that the table lacks. */
 void config_put(struct config_values *configs, struct wire_string name, const char *value,
                 bool is_override);

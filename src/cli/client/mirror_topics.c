@@ -23,12 +23,7 @@ int16_t mirror_topic_create(struct admin_client *admin, const char *name, const 
         settings.configs[i] = configs[i];
     }
     settings.configs[config_count] = (struct config_change){MIRROR_SOURCE_CONFIG, source};
-    const struct topic_result *result =
-        topics_create(admin, &admin->bootstrap, &name, 1, &settings, false);
-    if (result == NULL) {
-        return WIRE_ERROR_NETWORK_EXCEPTION;
-    }
-    return admin_take_error(admin, result->error, result->message);
+    return topics_create_one(admin, name, &settings, false);
 }
 
 int16_t mirror_topic_promote(struct admin_client *admin, const char *name)
@@ -55,7 +50,8 @@ bool mirror_append_send(struct admin_client *admin, struct admin_broker *leader,
 {
     struct mirror_append_request_topic *topics = memory_allocate((size_t)count * sizeof *topics);
     struct mirror_append_request_partition *rows = memory_allocate((size_t)count * sizeof *rows);
-    struct mirror_append_request request = {.timeout_ms = admin->options->timeout_ms,
+    /* The broker gives up before the connection does, so that the tool learns the reason. */
+    struct mirror_append_request request = {.timeout_ms = admin->options->timeout_ms / 4 * 3,
                                             .topics = topics};
     for (int32_t i = 0; i < count; i++) {
         const struct mirror_append *append = &appends[i];

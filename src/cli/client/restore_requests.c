@@ -84,10 +84,16 @@ static int16_t send_all(struct admin_client *admin, struct restore_schemas_reque
     return error;
 }
 
+int16_t restore_request_check_schemas(struct admin_client *admin,
+                                      struct restore_schemas_request_record *records, size_t count)
+{
+    return send_all(admin, records, count, true);
+}
+
 /* A registry never frees an id, so all records are checked before the first is written. */
 int16_t restore_request_schemas(struct admin_client *admin,
                                 struct restore_schemas_request_record *records, size_t count)
 {
-    int16_t error = send_all(admin, records, count, true);
+    int16_t error = restore_request_check_schemas(admin, records, count);
     return (int16_t)(error != WIRE_ERROR_NONE ? error : send_all(admin, records, count, false));
 }

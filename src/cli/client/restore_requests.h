@@ -21,6 +21,9 @@ int16_t restore_request_users(struct admin_client *admin,
                               int32_t count, struct restore_metadata_response *response);
 /* Raises the cluster's next producer id, which *next_id follows, to at least wanted_id. */
 int16_t restore_request_skip(struct admin_client *admin, int64_t wanted_id, int64_t *next_id);
+/* Asks whether the registry would take these records.  Creates _schemas if the cluster lacks it. */
+int16_t restore_request_check_schemas(struct admin_client *admin,
+                                      struct restore_schemas_request_record *records, size_t count);
 /* Gives records of _schemas to the registry, or none if one conflicts with the registry's own. */
 int16_t restore_request_schemas(struct admin_client *admin,
                                 struct restore_schemas_request_record *records, size_t count);

@@ -71,18 +71,56 @@ const struct topic_result *topics_create(struct admin_client *admin, struct admi
     return results;
 }
 
-int16_t topics_default_replication_factor(struct admin_client *admin, const char *new_name)
+int16_t topics_create_one(struct admin_client *admin, const char *name,
+                          const struct topic_settings *settings, bool only_validates)
 {
-    struct create_topics_request_creatable_topic topic = {
-        .name = wire_string_from(new_name), .num_partitions = 1, .replication_factor = -1};
+    const struct topic_result *result =
+        topics_create(admin, &admin->bootstrap, &name, 1, settings, only_validates);
+    if (result == NULL) {
+        return WIRE_ERROR_NETWORK_EXCEPTION;
+    }
+    return admin_take_error(admin, result->error, result->message);
+}
+
+/* Validates a topic without configs.  Returns the broker's error code. */
+static int16_t validate_plain(struct admin_client *admin, const char *name,
+                              int16_t replication_factor, struct create_topics_response *response)
+{
+    struct create_topics_request_creatable_topic topic = {.name = wire_string_from(name),
+                                                          .num_partitions = 1,
+                                                          .replication_factor = replication_factor};
     const struct create_topics_request request = {.topics = &topic,
                                                   .topics_count = 1,
                                                   .timeout_ms = admin->options->timeout_ms,
                                                   .validate_only = true};
+    if (!ADMIN_CALL(admin, &admin->bootstrap, create_topics, &request, response) ||
+        !admin_expect(admin, response->topics_count == 1)) {
+        return WIRE_ERROR_NETWORK_EXCEPTION;
+    }
+    return admin_take_error(admin, response->topics->error_code, response->topics->error_message);
+}
+
+int16_t topics_default_replication_factor(struct admin_client *admin, const char *new_name)
+{
     struct create_topics_response response;
-    bool is_known = ADMIN_CALL(admin, &admin->bootstrap, create_topics, &request, &response) &&
-                    response.topics_count == 1 && response.topics->error_code == WIRE_ERROR_NONE;
+    bool is_known = validate_plain(admin, new_name, -1, &response) == WIRE_ERROR_NONE;
     return (int16_t)(is_known ? response.topics->replication_factor : -1);
+}
+
+int16_t topics_default_configs(struct admin_client *admin, const char *new_name,
+                               struct config_values *configs)
+{
+    struct create_topics_response response;
+    int16_t error = validate_plain(admin, new_name, 1, &response);
+    if (error != WIRE_ERROR_NONE) {
+        return error;
+    }
+    for (int32_t i = 0; i < response.topics->configs_count; i++) {
+        config_put(configs, response.topics->configs[i].name,
+                   admin_copy_string(admin, response.topics->configs[i].value), false);
+    }
+    return admin_take_error(admin, response.topics->topic_config_error_code,
+                            wire_string_from(NULL));
 }
 
 const struct topic_result *topics_delete(struct admin_client *admin, struct admin_broker *broker,

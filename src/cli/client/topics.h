@@ -33,7 +33,11 @@ const struct topic_result *topics_delete(struct admin_client *admin, struct admi
 /* Returns the factor that a new topic would get, or -1 when the cluster does not tell it. */
 int16_t topics_default_replication_factor(struct admin_client *admin, const char *new_name);
 
-/* Returns the broker's error code; the client then has the reason. */
+/* These three return the broker's error code; the client then has the reason. */
+int16_t topics_create_one(struct admin_client *admin, const char *name,
+                          const struct topic_settings *settings, bool only_validates);
+int16_t topics_default_configs(struct admin_client *admin, const char *new_name,
+                               struct config_values *configs);
 int16_t topics_add_partitions(struct admin_client *admin, const char *name, int32_t total_count,
                               bool only_validates);
 

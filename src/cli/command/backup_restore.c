@@ -8,8 +8,10 @@
 #include "cli/restore/restore.h"
 #include "cli/tool/output.h"
 #include "cli/tool/progress.h"
+#include "cli/tool/table.h"
 #include "cli/tool/units.h"
 
+#include <stdio.h>
 #include <string.h>
 
 static bool read_configs(const struct tool_options *options, struct restore_wishes *wishes)
@@ -36,7 +38,9 @@ static bool read_wishes(const struct tool_options *options, struct restore_wishe
     const char *expired = tool_take_option(options, "--expired");
     *wishes = (struct restore_wishes){.topic = tool_take_option(options, "--topic"),
                                       .new_name = tool_take_option(options, "--as"),
-                                      .wants_groups = tool_has_flag(options, "--with-groups")};
+                                      .wants_groups = tool_has_flag(options, "--with-groups"),
+                                      .skips_acls = tool_has_flag(options, "--without-acls"),
+                                      .is_dry_run = tool_has_flag(options, "--dry-run")};
     if (!tool_has_flag(options, "--from")) {
         return tool_usage("backup restore needs the archive: --from URL") == TOOL_DONE;
     }
@@ -56,6 +60,66 @@ static bool read_wishes(const struct tool_options *options, struct restore_wishe
                             &wishes->replication_factor);
 }
 
+static json_t *summary_of(const struct restore *restore, const char *name)
+{
+    return json_pack("{ss sI si sI sI}", "name", name, "time_ms",
+                     (json_int_t)restore->manifest->cut_ms, "topics", restore->topic_count,
+                     "committed_offsets", (json_int_t)restore->commit_count, "share_partitions",
+                     (json_int_t)restore->share_count);
+}
+
+/* ---- The dry run ---- */
+
+static json_t *describe_topic(const struct restore *restore, const struct restored_topic *topic)
+{
+    const struct topic_settings *settings = &topic->settings;
+    json_t *configs = json_object();
+    int64_t bytes = 0;
+    for (int32_t i = 0; i < settings->config_count; i++) {
+        json_object_set_new(configs, settings->configs[i].name,
+                            tool_json_text(settings->configs[i].value));
+    }
+    for (uint32_t i = 0; i < topic->old->partition_count; i++) {
+        bytes += restore_partition_bytes(restore_old_partition(restore, topic->old, i));
+    }
+    return json_pack("{so si si sI so}", "topic", tool_json_text(topic->name), "partitions",
+                     settings->partition_count, "replicas", settings->replication_factor, "bytes",
+                     (json_int_t)bytes, "configs", configs);
+}
+
+static void print_preview(const json_t *preview)
+{
+    static const struct table_column columns[] = {{"NEW TOPIC", .text = "topic"},
+                                                  {">PARTITIONS", .number = "partitions"},
+                                                  {">REPLICAS", .number = "replicas"},
+                                                  {">SIZE OF A REPLICA", .size = "bytes"},
+                                                  {0}};
+    table_print(json_object_get(preview, "new_topics"), columns);
+    printf("The cluster accepts the topics and configs of back-up %s; nothing was changed.\n"
+           "Not examined: free disk space, retention, and the records (flotilla backup verify).\n",
+           member_text(preview, "name"));
+}
+
+static int preview(struct restore *restore, const char *name)
+{
+    if (!restore->is_promoting && !restore_fill(restore)) {
+        return TOOL_FAILED;
+    }
+    progress_end();
+    json_t *document = summary_of(restore, name);
+    json_t *topics = json_array();
+    for (int32_t i = 0; !restore->is_promoting && i < restore->topic_count; i++) {
+        if (!restore->topics[i].exists) {
+            json_array_append_new(topics, describe_topic(restore, &restore->topics[i]));
+        }
+    }
+    json_object_set_new(document, "new_topics", topics);
+    tool_print(restore->admin->options, document, print_preview);
+    return TOOL_DONE;
+}
+
+/* ---- The command ---- */
+
 static int run_steps(struct restore *restore, const char *name)
 {
     const struct restore_wishes *wishes = restore->wishes;
@@ -64,6 +128,9 @@ static int run_steps(struct restore *restore, const char *name)
         (restore->is_whole && !restore_check_user(restore))) {
         return TOOL_FAILED;
     }
+    if (wishes->is_dry_run) {
+        return preview(restore, name);
+    }
     if (!(restore->is_promoting || restore_fill(restore)) || !restore_promote(restore)) {
         return tool_fail(
             "the restore of back-up %s is not finished: remove the cause and repeat the command, "
@@ -71,11 +138,7 @@ static int run_steps(struct restore *restore, const char *name)
             name);
     }
     progress_end();
-    json_t *document = json_pack(
-        "{ss sI si sI sI}", "name", name, "time_ms", (json_int_t)restore->manifest->cut_ms,
-        "topics", restore->topic_count, "committed_offsets", (json_int_t)restore->commit_count,
-        "share_partitions", (json_int_t)restore->share_count);
-    return tool_report(restore->admin->options, document,
+    return tool_report(restore->admin->options, summary_of(restore, name),
                        "restored %d %s from back-up %s, as of %s\n", restore->topic_count,
                        restore->topic_count == 1 ? "topic" : "topics", name,
                        units_time(restore->manifest->cut_ms).text);
@@ -106,6 +169,17 @@ static int restore_from(struct admin_client *admin, struct io_store *store,
     return status;
 }
 
+/* A repetition keeps its back-up, although the archive may have a newer one by now. */
+static bool choose_backup(const struct tool_options *options, struct io_store *store,
+                          const struct restore_wishes *wishes, struct backup_place *place)
+{
+    const char *name = tool_positional(options, 0);
+    const char *topic = wishes->new_name != NULL ? wishes->new_name : wishes->topic;
+    return (name != NULL || (admin_connect(options->admin) &&
+                             restore_find_unfinished(options->admin, topic, &name))) &&
+           backup_place_choose(store, NULL, name, place);
+}
+
 static int run_backup_restore(const struct tool_options *options)
 {
     struct restore_wishes wishes;
@@ -114,10 +188,9 @@ static int run_backup_restore(const struct tool_options *options)
         return TOOL_USAGE;
     }
     struct io_store *store = archive_open(options, tool_take_option(options, "--from"));
-    int status =
-        store != NULL && backup_place_choose(store, NULL, tool_positional(options, 0), &place)
-            ? restore_from(options->admin, store, &place, &wishes)
-            : TOOL_FAILED;
+    int status = store != NULL && choose_backup(options, store, &wishes, &place)
+                     ? restore_from(options->admin, store, &place, &wishes)
+                     : TOOL_FAILED;
     io_store_close(store);
     return status;
 }
@@ -137,6 +210,8 @@ const struct tool_command command_backup_restore = {
         {"--replication-factor", 'r', "N", "replicas of each partition (default: as before)"},
         {"--config", 'c', "KEY=VALUE", "replace a config of every topic; may be repeated"},
         {"--expired", 0, "keep|delete", "for records that retention would delete at once"},
+        {"--without-acls", 0, NULL, "leave the ACLs out, as for a cluster without authorization"},
+        {"--dry-run", 0, NULL, "check and show the topics and configs; change nothing"},
         ARCHIVE_OPTIONS),
     .examples = TOOL_EXAMPLES(
         "flotilla backup restore --from file:///mnt/archive",

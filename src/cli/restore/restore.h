@@ -14,6 +14,7 @@
 
 #include "cli/client/backup_reader.h"
 #include "cli/client/mirror_topics.h"
+#include "cli/client/topics.h"
 #include "cluster/cluster.h"
 #include "cluster/internal_topic.h"
 
@@ -23,6 +24,7 @@ struct restored_topic {
     /* The config mirror.source, by which a second run knows the topics of the first. */
     char source[sizeof "backup:" + BACKUP_NAME_SIZE + UUID_TEXT_LENGTH];
     bool exists;
+    struct topic_settings settings; /* with which this run has created it */
 };
 
 /* The fate of a topic whose retention would delete restored records at once. */
@@ -33,7 +35,9 @@ struct restore_wishes {
     const char *topic;
     const char *new_name;
     bool wants_groups;
-    int64_t replication_factor;
+    bool skips_acls;
+    bool is_dry_run;
+    int64_t replication_factor; /* 0: as it was */
     enum restore_expiry expiry;
     struct config_change *configs;
     int32_t config_count;
@@ -50,34 +54,60 @@ struct restore {
     struct restored_topic *topics;
     int32_t topic_count;
     struct map topics_by_old_name;
-    bool is_promoting;    /* an earlier run has come as far as the promotion */
-    int64_t commit_count; /* committed offsets of consumer groups */
-    int64_t share_count;  /* share-partitions */
+    struct config_values target_defaults;
+    bool target_has_archive;
+    uint64_t announced_configs; /* a bit for each row */
+    bool is_promoting;          /* an earlier run has come as far as the promotion */
+    int64_t commit_count;       /* committed offsets of consumer groups */
+    int64_t share_count;        /* share-partitions */
 };
 
 /* ---- restore_fill.c ---- */
 
-/* Restores all kinds of state in the order of cluster/state_kind_table.h, and promotes nothing. */
+/* Restores all kinds of state in the order of cluster/state_kind_table.h, and promotes nothing.
+ * A dry run only lets the cluster validate them. */
 bool restore_fill(struct restore *restore);
 
 /* ---- restore_topics.c ---- */
 
+/* Sets *name, which is NULL, to the back-up of an unfinished restore if this topic has one.  topic
+ * NULL: any. */
+bool restore_find_unfinished(struct admin_client *admin, const char *topic, const char **name);
 /* Lists all topics of the back-up, or with a name only this one.  Checks that the cluster has none
  * of them, and for a whole restore no other, but for those of an earlier run.  Changes nothing. */
 bool restore_choose_topics(struct restore *restore, const char *name, const char *new_name);
-/* replication_factor 0: as it was.  changes: replace configs of each topic. */
-bool restore_create_topics(struct restore *restore, int16_t replication_factor,
-                           const struct config_change *changes, int32_t change_count);
-/* Names each topic whose retention would delete restored records, and deals with it. */
-bool restore_check_retention(struct restore *restore, enum restore_expiry expiry);
+bool restore_create_topics(struct restore *restore);
 bool restore_promote(struct restore *restore);
 
+/* Loads the metadata until it has all topics, because a broker may hear of a new one late. */
+bool restore_await_topics(struct restore *restore);
+/* Returns NULL, without a message, for a topic that does not exist yet. */
+const struct admin_topic *restore_find(const struct restore *restore,
+                                       const struct restored_topic *topic);
+/* Returns the configs of the restored topics that exist, or NULL after a message. */
+const struct config_values *restore_read_configs(struct restore *restore);
 /* Prints the client's error about the subject, unless the code is NONE. */
 bool restore_is_done(const struct restore *restore, const char *subject, int16_t error);
 
+/* ---- restore_configs.c ---- */
+
+/* Learns the target's defaults by validating a topic that does not exist. */
+bool restore_read_defaults(struct restore *restore, const char *new_name);
+/* Needs these defaults.  The configs have room for one more. */
+struct topic_settings restore_settings(struct restore *restore, const struct restored_topic *topic);
+/* For a manifest without defaults: takes out of each cleanup.policy what its source seems to have
+ * lacked. */
+bool restore_narrow_policies(struct restore *restore);
+
+/* ---- restore_retention.c ---- */
+
+/* Names each topic whose retention would delete restored records, and deals with it. */
+bool restore_check_retention(struct restore *restore, enum restore_expiry expiry);
+
 /* ---- restore_metadata.c ---- */
 
-/* Checks that the old cluster's ACLs cannot lock the user out.  Changes nothing. */
+/* Checks that the cluster takes the ACLs, and that they cannot lock the user out.  Changes nothing.
+ */
 bool restore_check_user(struct restore *restore);
 bool restore_acls(struct restore *restore);
 bool restore_users(struct restore *restore);
@@ -91,6 +121,28 @@ bool restore_broker_configs(struct restore *restore);
 
 /* Appends what the partitions lack. */
 bool restore_records(struct restore *restore);
+
+/* ---- restore_batches.c ---- */
+
+/* Returns NULL when the back-up lacks the partition. */
+const manifest_partition *restore_old_partition(const struct restore *restore,
+                                                const struct cluster_topic *old, uint32_t index);
+int64_t restore_partition_bytes(const manifest_partition *partition);
+
+/* The batches of an object that a partition still needs.  Objects may overlap, and may reach
+ * beyond both ends of the partition. */
+struct restore_batches {
+    const uint8_t *data;
+    const uint8_t *end;
+    int64_t end_offset; /* of the partition */
+};
+
+/* Both skip the batches that end before the offset. */
+bool restore_open_batches(const struct backup_download *download, int64_t offset,
+                          struct restore_batches *batches);
+void restore_skip_batches(struct restore_batches *batches, int64_t offset);
+/* Returns false, without a message, after the last batch. */
+bool restore_take_batch(struct restore_batches *batches, struct wire_batch *batch);
 /* Calls visit for each batch of a partition up to the cut. */
 bool restore_walk(struct restore *restore, const manifest_partition *partition,
                   void (*visit)(const struct wire_batch *batch, void *context), void *context);

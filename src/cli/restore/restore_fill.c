@@ -11,14 +11,8 @@ enum scope { SCOPE_TOPIC, SCOPE_TOPIC_WITH_GROUPS, SCOPE_CLUSTER };
 struct step {
     bool (*run)(struct restore *restore); /* NULL: nothing is to do */
     enum scope scope;                     /* the smallest that has the step */
+    bool has_dry_run;                     /* run() obeys it; a dry run skips the other steps */
 };
-
-static bool create_topics(struct restore *restore)
-{
-    const struct restore_wishes *wishes = restore->wishes;
-    return restore_create_topics(restore, (int16_t)wishes->replication_factor, wishes->configs,
-                                 wishes->config_count);
-}
 
 static bool fill_topics(struct restore *restore)
 {
@@ -26,21 +20,21 @@ static bool fill_topics(struct restore *restore)
 }
 
 static const struct step brokers_step = {0}; /* the cluster has its own */
-static const struct step acls_step = {restore_acls, SCOPE_CLUSTER};
-static const struct step users_step = {restore_users, SCOPE_CLUSTER};
-static const struct step producer_ids_step = {restore_producer_ids, SCOPE_CLUSTER};
-static const struct step group_configs_step = {restore_group_configs, SCOPE_CLUSTER};
-static const struct step topic_defaults_step = {restore_topic_defaults, SCOPE_CLUSTER};
-static const struct step schemas_step = {restore_schemas, SCOPE_CLUSTER};
-static const struct step topics_step = {create_topics, SCOPE_TOPIC};
-static const struct step records_step = {fill_topics, SCOPE_TOPIC};
+static const struct step acls_step = {restore_acls, SCOPE_CLUSTER, false};
+static const struct step users_step = {restore_users, SCOPE_CLUSTER, false};
+static const struct step producer_ids_step = {restore_producer_ids, SCOPE_CLUSTER, false};
+static const struct step group_configs_step = {restore_group_configs, SCOPE_CLUSTER, true};
+static const struct step topic_defaults_step = {restore_topic_defaults, SCOPE_CLUSTER, true};
+static const struct step schemas_step = {restore_schemas, SCOPE_CLUSTER, true};
+static const struct step topics_step = {restore_create_topics, SCOPE_TOPIC, true};
+static const struct step records_step = {fill_topics, SCOPE_TOPIC, false};
 static const struct step delays_step = {0}; /* come with the records; the cut has ordered them */
 static const struct step transactions_step = {0}; /* the promotion aborts them */
 static const struct step log_starts_step = {0};   /* come with the records */
-static const struct step commits_step = {restore_commits, SCOPE_TOPIC_WITH_GROUPS};
-static const struct step queues_step = {restore_queues, SCOPE_TOPIC_WITH_GROUPS};
-static const struct step quotas_step = {restore_quotas, SCOPE_CLUSTER};
-static const struct step broker_configs_step = {restore_broker_configs, SCOPE_CLUSTER};
+static const struct step commits_step = {restore_commits, SCOPE_TOPIC_WITH_GROUPS, true};
+static const struct step queues_step = {restore_queues, SCOPE_TOPIC_WITH_GROUPS, true};
+static const struct step quotas_step = {restore_quotas, SCOPE_CLUSTER, false};
+static const struct step broker_configs_step = {restore_broker_configs, SCOPE_CLUSTER, true};
 
 static const struct step *const steps[] = {
 #define STATE_KIND(id, name, ...) &name##_step,
@@ -54,7 +48,8 @@ bool restore_fill(struct restore *restore)
     enum scope scope = restore->is_whole ? SCOPE_CLUSTER : of_topic;
     for (int kind = 0; kind < STATE_KINDS; kind++) {
         const struct step *step = steps[kind];
-        if (step->run != NULL && step->scope <= scope && !step->run(restore)) {
+        bool is_due = step->scope <= scope && (step->has_dry_run || !restore->wishes->is_dry_run);
+        if (step->run != NULL && is_due && !step->run(restore)) {
             return false;
         }
     }

@@ -81,6 +81,7 @@ static bool send_commits(struct restore *restore, const struct map *newest)
         }
         int32_t coordinator = -1;
         is_good =
+            restore->wishes->is_dry_run ||
             group_offsets_change_all(restore->admin, GROUP_OFFSETS_COMMIT, &offsets, &coordinator);
     }
     restore->commit_count += (int64_t)count;
@@ -119,7 +120,8 @@ static bool restore_state(struct restore *restore, const struct restore_entry *e
     struct group_offsets offsets = {.group = key.group_id, .items = &item, .count = 1};
     int32_t coordinator = -1;
     restore->share_count++;
-    return group_offsets_change_all(restore->admin, GROUP_OFFSETS_ALTER_SHARE, &offsets,
+    return restore->wishes->is_dry_run ||
+           group_offsets_change_all(restore->admin, GROUP_OFFSETS_ALTER_SHARE, &offsets,
                                     &coordinator);
 }
 

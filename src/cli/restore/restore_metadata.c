@@ -30,14 +30,30 @@ static bool call(struct restore *restore, struct restore_metadata_request_creden
                            restore_request_users(restore->admin, credentials, count, response));
 }
 
+static bool check_authorization(struct admin_client *admin)
+{
+    const struct acl filter = acl_request_filter("User:ANONYMOUS");
+    struct acl_table *found = acl_table_new();
+    int status = acl_request_describe(admin, &filter, found);
+    acl_table_free(found);
+    return status == TOOL_DONE ||
+           tool_fail("the back-up has ACLs, which need a cluster with authorization: "
+                     "--without-acls leaves them out; nothing was changed") == TOOL_DONE;
+}
+
 bool restore_check_user(struct restore *restore)
 {
     struct restore_metadata_response response;
     if (!call(restore, NULL, 0, &response)) {
         return false;
     }
-    return response.is_super_user || acl_table_count(cluster_acls(restore->old)) == 0 ||
-           tool_fail("the ACLs of the back-up could take away your rights: restore as first_admin "
+    if (restore->wishes->skips_acls || acl_table_count(cluster_acls(restore->old)) == 0) {
+        return true;
+    }
+    return response.is_super_user
+               ? check_authorization(restore->admin)
+               : tool_fail(
+                     "the ACLs of the back-up could take away your rights: restore as first_admin "
                      "or as one of super_users; nothing was changed") == TOOL_DONE;
 }
 
@@ -83,6 +99,9 @@ bool restore_users(struct restore *restore)
 
 bool restore_acls(struct restore *restore)
 {
+    if (restore->wishes->skips_acls) {
+        return true;
+    }
     const struct acl_table *acls = cluster_acls(restore->old);
     struct acl_table *created = acl_table_new();
     struct acl rows[ITEMS_PER_REQUEST];
@@ -99,6 +118,15 @@ bool restore_acls(struct restore *restore)
 }
 
 /* ---- Configs ---- */
+
+static int16_t change(const struct restore *restore, enum config_resource type,
+                      struct wire_string name, const struct config_change *changes, int32_t count)
+{
+    if (restore->wishes->is_dry_run) {
+        return configs_validate(restore->admin, type, name, changes, count);
+    }
+    return configs_change(restore->admin, type, name, changes, count);
+}
 
 static bool restore_group_config(struct restore *restore, const struct group_config *config)
 {
@@ -122,7 +150,7 @@ static bool restore_group_config(struct restore *restore, const struct group_con
     }
     return restore_is_done(
         restore, admin_copy_string(admin, config->group_id),
-        configs_change(admin, CONFIG_RESOURCE_GROUP, config->group_id, changes, count));
+        change(restore, CONFIG_RESOURCE_GROUP, config->group_id, changes, count));
 }
 
 /* Restores the dynamic configs of all brokers, and of each whose id the cluster has. */
@@ -146,8 +174,8 @@ static bool restore_dynamic_configs(struct restore *restore, bool of_topics)
             snprintf(name, sizeof name, "%u", id);
         }
         if (count > 0 && !restore_is_done(restore, "configs of brokers",
-                                          configs_change(admin, CONFIG_RESOURCE_BROKER,
-                                                         wire_string_from(name), changes, count))) {
+                                          change(restore, CONFIG_RESOURCE_BROKER,
+                                                 wire_string_from(name), changes, count))) {
             return false;
         }
     }

@@ -33,7 +33,12 @@ static bool restore_newest(struct restore *restore, const struct map *newest)
     for (size_t i = 0; i < count; i++) {
         records[i] = (struct restore_schemas_request_record){entries[i]->key, entries[i]->value};
     }
-    int16_t error = restore_request_schemas(restore->admin, records, count);
+    int16_t error = WIRE_ERROR_NONE;
+    if (!restore->wishes->is_dry_run) {
+        error = restore_request_schemas(restore->admin, records, count);
+    } else if (admin_find_topic(restore->admin, wire_string_from("_schemas")) != NULL) {
+        error = restore_request_check_schemas(restore->admin, records, count);
+    }
     memory_free(records);
     memory_free(entries);
     return restore_is_done(restore, "schemas", error);
