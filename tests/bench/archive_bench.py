@@ -5,7 +5,8 @@
 
 rates       uploads and remote reads, beside curl with the same MinIO, bytes and size of objects
 latency     a producer's p99 without and during back-ups, also with archive_upload_bytes_per_second
-memory      the broker's memory when it has archived and read the megabytes, and then ten times as much
+restore     a restore into three brokers, beside a producer of the same records
+memory      the broker's memory while it backs up, tiers and reads ten times the megabytes
 partitions  the same for the megabytes in 1,000 partitions
 
 A real bucket takes neither the broker's disk nor its processors. So for latency MinIO has the lowest priority, and its
@@ -19,6 +20,7 @@ import hashlib
 import os
 import pathlib
 import re
+import statistics
 import subprocess
 import sys
 import tempfile
@@ -46,7 +48,7 @@ class ModestMinio(Minio):
 def setting(server=Minio, server_folder=None, **keys):
     with (tempfile.TemporaryDirectory() as directory, tempfile.TemporaryDirectory(dir=server_folder) as other,
           server(pathlib.Path(other) / "minio") as minio):
-        cluster = Cluster(directory, size=1, tls=False, **{"shards": 0, "retention_check_ms": 100, **minio.settings(), **keys})
+        cluster = Cluster(directory, tls=False, **{"size": 1, "backup_keep": 1, "shards": 0, "retention_check_ms": 100, **minio.settings(), **keys})
         try:
             yield cluster.start(), minio
         finally:
@@ -84,6 +86,16 @@ def tier(cluster, topic):
 
 def back_up(cluster):
     cluster.tool("backup", "create", "--full", timeout=LONG_SECONDS)
+
+
+def rest(_cluster):
+    time.sleep(0.1)
+
+
+def delete(cluster, topic):
+    cluster.tool("topic", "delete", topic, "--yes")
+    wait_for(lambda: not cluster.groups(topic), f"the end of {topic}")
+    os.sync()
 
 
 def curl_rates(minio, megabytes):
@@ -131,7 +143,7 @@ def p99_ms_during(cluster, seconds, work):
                           stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True) as producer:
         end = time.monotonic() + seconds
         while time.monotonic() < end:
-            work()
+            work(cluster)
         return float(re.search(r"p99_ms=(\S+)", producer.communicate()[0])[1])
 
 
@@ -141,10 +153,27 @@ def measure_latency(options):
             cluster.create_topic("data", 6)
             cluster.create_topic("live", 3)
             fill(cluster, "data", 6, options.megabytes)
-            quiet = p99_ms_during(cluster, options.seconds, lambda: time.sleep(0.1))
-            busy = p99_ms_during(cluster, options.seconds, lambda cluster=cluster: back_up(cluster))
+            os.sync()
+            p99_ms_during(cluster, options.seconds, rest)  # the disk is still busy with the load
+            pairs = [[p99_ms_during(cluster, options.seconds, work) for work in (rest, back_up)] for _ in range(options.rounds)]
+            quiet, busy = map(statistics.median, zip(*pairs, strict=True))
             print(f"producer's p99 {f'at a limit of {limit // 10**6} MB/s' if limit else 'without a limit'}: "
-                  f"{quiet:.2f} ms alone, {busy:.2f} ms during back-ups, {busy / quiet:.2f} times")
+                  f"{quiet:.2f} ms alone, {busy:.2f} ms during back-ups, {busy / quiet:.2f} times; pairs: {pairs}")
+
+
+def measure_restore(options):
+    with setting(size=3) as (cluster, minio):
+        ratios = []
+        for _ in range(options.rounds):
+            cluster.create_topic("data", options.partitions)
+            produced = seconds_of(fill, cluster, "data", options.partitions, options.megabytes)
+            back_up(cluster)
+            delete(cluster, "data")
+            restored = seconds_of(lambda: cluster.tool("backup", "restore", "--from", minio.url, *minio.tool_options(), timeout=LONG_SECONDS))
+            delete(cluster, "data")
+            ratios.append(produced / restored)
+            print(f"producer {options.megabytes / produced:.0f} MB/s, restore {options.megabytes / restored:.0f} MB/s")
+        print(f"a restore has {100 * statistics.median(ratios):.0f} % of the producer's rate")
 
 
 def print_memory(cluster, moment):
@@ -153,26 +182,33 @@ def print_memory(cluster, moment):
     print(f"memory {moment}: {now} MiB, at most {peak} MiB")
 
 
-def archive_and_read(partitions, megabytes, rounds):
+def archive_and_read(partitions, megabytes):
+    """Restarts the broker after the load, so that the producer's buffers do not count."""
     with setting() as (cluster, _):
-        cluster.create_topic("data", partitions, config=TIERED)
-        print_memory(cluster, f"with {partitions} empty partitions")
-        for number in range(1, rounds + 1):
-            fill(cluster, "data", partitions, megabytes)
-            await_empty_disk(cluster, "data")
-            if number in (1, rounds):
-                read(cluster, "data", number * megabytes)
-                print_memory(cluster, f"with {number * megabytes} MB of {partitions} partitions archived and read")
+        cluster.create_topic("data", partitions)
+        fill(cluster, "data", partitions, megabytes)
+        cluster.brokers[1].stop()
+        cluster.start()
+        print_memory(cluster, f"with {megabytes} MB in {partitions} partitions")
+        back_up(cluster)
+        print_memory(cluster, "after a back-up")
+        tier(cluster, "data")
+        await_empty_disk(cluster, "data")
+        print_memory(cluster, "after the upload to the tier")
+        read(cluster, "data", megabytes)
+        print_memory(cluster, "after reading from the tier")
 
 
 def main():
-    rows = {"rates": measure_rates, "latency": measure_latency,
-            "memory": lambda options: archive_and_read(6, options.megabytes, 10),
-            "partitions": lambda options: archive_and_read(1000, options.megabytes, 1)}
+    rows = {"rates": measure_rates, "latency": measure_latency, "restore": measure_restore,
+            "memory": lambda options: archive_and_read(6, 10 * options.megabytes),
+            "partitions": lambda options: archive_and_read(1000, options.megabytes)}
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("rows", nargs="*", metavar="ROW", default=list(rows))
     parser.add_argument("--megabytes", type=int, default=1000)
     parser.add_argument("--seconds", type=int, default=10)
+    parser.add_argument("--rounds", type=int, default=5)
+    parser.add_argument("--partitions", type=int, default=12, help="of the row restore")
     options = parser.parse_args()
     if unknown := set(options.rows) - set(rows):
         parser.error(f"there is no row {unknown.pop()}")
