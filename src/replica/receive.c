@@ -30,6 +30,20 @@ static bool refuses(const struct replica_group *group, const struct raft_message
            (message->index < message->commit || !back_pressure_take_reserve(manager, bytes));
 }
 
+/* A large snapshot must fit into the reserve of a full disk, and is written after its last chunk.
+ */
+static bool refuses_chunk(const struct replica_group *group,
+                          const struct replica_snapshot_chunk *chunk)
+{
+    struct replica_manager *manager = group->manager;
+    uint64_t bytes = chunk->place.total_bytes;
+    if (!manager->refuses_data || back_pressure_spares_snapshot(group, &chunk->place)) {
+        return false;
+    }
+    bool is_last = chunk->position + chunk->data.length_bytes == bytes;
+    return is_last ? !back_pressure_take_reserve(manager, bytes) : bytes > manager->reserve_bytes;
+}
+
 static void deliver(struct replica_manager *manager, uint32_t from, struct replica_frame_item *item)
 {
     require(item->kind != REPLICA_FRAME_BAD && item->kind != REPLICA_FRAME_SKIPPED);
@@ -56,8 +70,7 @@ static void deliver(struct replica_manager *manager, uint32_t from, struct repli
             return;
         }
         replica_group_receive(group, &item->message, manager->reader.payloads);
-    } else if (item->kind == REPLICA_FRAME_CHUNK && manager->refuses_data &&
-               !back_pressure_spares_snapshot(group, &item->chunk.place)) {
+    } else if (item->kind == REPLICA_FRAME_CHUNK && refuses_chunk(group, &item->chunk)) {
         counter_add(&manager->stats.messages_dropped, 1);
     } else if (item->kind == REPLICA_FRAME_CHUNK) {
         replica_install_chunk(group, from, &item->chunk);

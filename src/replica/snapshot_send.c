@@ -71,18 +71,22 @@ static void finish(struct replica_group *group, struct replica_transfer *transfe
 
 /* ---- Chunks ---- */
 
+/* Returns false when no further chunk may follow now. */
 static bool send_chunk(struct replica_group *group, struct replica_transfer *transfer)
 {
     require(transfer->sent <= transfer->snapshot.content.length_bytes);
     struct replica_manager *manager = group->manager;
-    if (!replica_peer_has_room(manager, transfer->node_id, NULL) ||
-        (replica_peer_find(manager, transfer->node_id)->window_bytes == 0 &&
-         !back_pressure_spares_snapshot(group, &transfer->snapshot.place))) {
+    if (!replica_peer_has_room(manager, transfer->node_id, NULL)) {
         return false;
     }
+    /* A full follower gets one byte of a large snapshot, and responds if it has space for all. */
+    bool is_offer = transfer->acked == 0 &&
+                    replica_peer_find(manager, transfer->node_id)->window_bytes == 0 &&
+                    !back_pressure_spares_snapshot(group, &transfer->snapshot.place);
+    uint64_t length_max = is_offer ? 1 : REPLICA_SNAPSHOT_CHUNK_BYTES;
     const struct buf_slice *content = &transfer->snapshot.content;
     uint64_t length = content->length_bytes - transfer->sent;
-    length = length < REPLICA_SNAPSHOT_CHUNK_BYTES ? length : REPLICA_SNAPSHOT_CHUNK_BYTES;
+    length = length < length_max ? length : length_max;
     struct replica_snapshot_chunk chunk = {
         .raft_group_id = group->id,
         .term = transfer->term,
@@ -97,7 +101,7 @@ static bool send_chunk(struct replica_group *group, struct replica_transfer *tra
     replica_manager_wake(manager);
     transfer->sent += length;
     transfer->is_asked = true;
-    return true;
+    return !is_offer;
 }
 
 static void send_window(struct replica_group *group, struct replica_transfer *transfer)

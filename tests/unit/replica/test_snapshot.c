@@ -265,6 +265,37 @@ static void pad_snapshots(uint32_t away, size_t bytes)
     nodes_applier(cluster, (away + 2) % 3, GROUP)->snapshot_padding_bytes = bytes;
 }
 
+static uint64_t dropped_before;
+
+static uint64_t dropped_by_full_node(void)
+{
+    return counter_read(&replica_stats(cluster->node[full_node].manager)->messages_dropped);
+}
+
+static bool full_node_has_refused(struct nodes *nodes)
+{
+    assert_false(full_node_has_restored(nodes));
+    return dropped_by_full_node() > dropped_before;
+}
+
+static void full_follower_takes_a_large_snapshot_that_fits_into_its_reserve(void **state)
+{
+    (void)state;
+    full_node = leave_one_behind();
+    pad_snapshots(full_node, 2 << 20);
+    nodes_start_manager(cluster, full_node);
+    struct replica_manager *manager = cluster->node[full_node].manager;
+    replica_manager_refuse_data(manager, true);
+    replica_manager_allow_reserve(manager, 2 << 20);
+    nodes_connect(cluster);
+    assert_false(full_node_has_restored(cluster));
+    assert_int_equal(start(full_node, true), REPLICA_OK);
+    dropped_before = dropped_by_full_node();
+    nodes_run_until(cluster, full_node_has_refused);
+    replica_manager_allow_reserve(manager, 3 << 20);
+    nodes_run_until(cluster, full_node_has_restored);
+}
+
 static void leader_logs_a_snapshot_that_is_too_large(void **state)
 {
     (void)state;
@@ -434,6 +465,9 @@ int main(void)
                                         nodes_teardown),
         cmocka_unit_test_setup_teardown(full_follower_takes_the_snapshot_that_frees_its_log,
                                         nodes_setup_three, nodes_teardown),
+        cmocka_unit_test_setup_teardown(
+            full_follower_takes_a_large_snapshot_that_fits_into_its_reserve, nodes_setup_three,
+            nodes_teardown),
         cmocka_unit_test_setup_teardown(leader_logs_a_snapshot_that_is_too_large, nodes_setup_three,
                                         nodes_teardown),
         cmocka_unit_test_setup_teardown(learner_gets_no_snapshot_of_a_replaying_leader,
