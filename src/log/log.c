@@ -7,6 +7,7 @@
 #include "base/assert.h"
 #include "base/memory.h"
 #include "log/cache.h"
+#include "log/controls.h"
 #include "log/load.h"
 #include "log/state.h"
 #include "log/stream.h"
@@ -192,6 +193,19 @@ void log_set_options(struct log *log, const struct log_options *options)
     require(options->segment_bytes <= UINT32_MAX);
     require(options->segment_bytes > 0);
     log->options = *options;
+}
+
+bool log_control_after(const struct log *log, uint64_t index, struct log_entry *entry)
+{
+    const struct log_control *control = log_history_at_or_after(&log->history, index + 1);
+    if (control != NULL) {
+        *entry = (struct log_entry){.first_index = control->index,
+                                    .last_index = control->index,
+                                    .term = control->term,
+                                    .kind = control->kind,
+                                    .payload = {NULL, control->payload, control->payload_length}};
+    }
+    return control != NULL;
 }
 
 void log_segments_push(struct log *log, struct log_segment *segment)

@@ -95,3 +95,12 @@ uint32_t replica_in_sync(const struct replica_group *group, const uint32_t *befo
     }
     return count;
 }
+
+uint64_t replica_follower_index(const struct replica_group *group, uint32_t node_id)
+{
+    struct raft_progress_view progress;
+    if (!raft_progress_get(group->raft, node_id, &progress)) {
+        return 0;
+    }
+    return progress.match_index > 0 ? progress.match_index : progress.next_index - 1;
+}

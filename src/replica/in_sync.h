@@ -31,4 +31,8 @@ struct replica_group *replica_take_changed(struct replica_manager *manager);
 uint32_t replica_in_sync(const struct replica_group *group, const uint32_t *before,
                          uint32_t before_count, uint32_t *in_sync);
 
+/* Returns the last index that the leader takes a follower to have, or 0 on any other replica.  The
+ * result is an estimate until the follower has acknowledged an entry in this term. */
+uint64_t replica_follower_index(const struct replica_group *group, uint32_t node_id);
+
 #endif

@@ -1,10 +1,11 @@
-"""Both followers of a partition have full disks. The entries that free them stand behind batches that they have refused."""
+"""Followers of a tiered partition have full disks. The entries that free them stand behind batches that they have refused."""
 import shutil
 
 import pytest
 
 from cluster import Loopback, wait_for
 from messages import batch
+from test_archive_ownership import outlast_grace_periods
 from test_full_disk import SmallDisk
 from test_tier_uploads import TOPIC, Tiered
 from transactional import first_error
@@ -12,6 +13,7 @@ from transactional import first_error
 MIB = 1 << 20
 RESERVE_BYTES = 32 * MIB
 REQUEST_TIMED_OUT = 7
+KEEPS_4_MIB = {"segment.bytes": 2 * MIB, "local.retention.ms": -2, "local.retention.bytes": 4 * MIB}
 
 
 @pytest.fixture
@@ -28,7 +30,8 @@ def send(tiered, timeout_ms, size=500000):
         topic_data=[{"name": TOPIC, "partition_data": [{"records": batch(["x" * size])}]}]))
 
 
-def test_full_disks_recover_when_the_archive_is_back(disks, make_cluster, tmp_path):
+@pytest.fixture
+def tiered(disks, make_cluster, tmp_path):
     if not all(disk.is_there for disk in disks.values()):
         pytest.skip("no mount namespaces here")
 
@@ -39,18 +42,83 @@ def test_full_disks_recover_when_the_archive_is_back(disks, make_cluster, tmp_pa
         for number, broker in cluster.brokers.items():
             broker.directory = disks[number].directory / "broker"
         return cluster
-    tiered = Tiered(make_on_disks, tmp_path / "archive", size=3, disk_reserve_bytes=RESERVE_BYTES, archive_memory_bytes=32 * MIB)
+    return Tiered(make_on_disks, tmp_path / "archive", size=3, disk_reserve_bytes=RESERVE_BYTES, archive_memory_bytes=32 * MIB)
+
+
+def followers(tiered):
+    return [broker for broker in tiered.cluster.brokers.values() if broker is not tiered.cluster.leader_of(TOPIC)]
+
+
+def fill(disks, broker):
+    seen = disks[broker.number].seen
+    (seen / "other").write_bytes(bytes(shutil.disk_usage(seen).free - RESERVE_BYTES + 2 * MIB))
+    wait_for(lambda: broker.metric("flotilla_shards_short_of_disk"), "the disk is full")
+
+
+def send_many(tiered, count, size=500000):
+    for _ in range(count):
+        assert send(tiered, 30000, size) == 0
+        tiered.end += 1
+
+
+def leave_behind(tiered, disks):
+    """Returns a full follower that lacks committed batches."""
+    wait_for(lambda: tiered.cluster.replicas_agree(TOPIC), "all replicas have the batches")
+    full = followers(tiered)[0]
+    fill(disks, full)
+
+    def lags():
+        send_many(tiered, 1, 10)
+        return tiered.cluster.groups(TOPIC)[0][full.number]["end_offset"] < tiered.end - 10
+    wait_for(lags, "the follower refuses batches")
+    return full
+
+
+def test_full_disks_recover_when_the_archive_is_back(tiered, disks, tmp_path):
     tiered.create({"segment.bytes": MIB})
     away = tiered.archive.rename(tmp_path / "away")
-    for _ in range(30):
-        assert send(tiered, 30000) == 0
-    followers = [broker for broker in tiered.cluster.brokers.values() if broker is not tiered.cluster.leader_of(TOPIC)]
-    for broker in followers:
-        seen = disks[broker.number].seen
-        (seen / "other").write_bytes(bytes(shutil.disk_usage(seen).free - RESERVE_BYTES + 2 * MIB))
-    wait_for(lambda: all(broker.metric("flotilla_shards_short_of_disk") for broker in followers), "both disks are full")
+    send_many(tiered, 30)
+    for broker in followers(tiered):
+        fill(disks, broker)
     wait_for(lambda: send(tiered, 1000, 10) == REQUEST_TIMED_OUT, "the followers refuse a batch")
 
     away.rename(tiered.archive)
     wait_for(lambda: tiered.total("flotilla_shards_short_of_disk") == 0, "the disks have space again")
     wait_for(lambda: send(tiered, 1000) == 0, "producers go on")
+
+
+@pytest.mark.parametrize("then", ["silence", "trickle", "later segments", "election"])
+def test_a_follower_that_the_majority_does_not_need_recovers(tiered, disks, tmp_path, then):
+    tiered.create(KEEPS_4_MIB)
+    away = tiered.archive.rename(tmp_path / "away")
+    send_many(tiered, 41)
+    leave_behind(tiered, disks)
+    if then == "later segments":
+        send_many(tiered, 6)
+    elif then == "election":
+        leader = tiered.cluster.leader_of(TOPIC)
+        leader.stop()
+        leader.start()
+        wait_for(leader.is_ready, "the former leader is back")
+    away.rename(tiered.archive)
+
+    def has_space():
+        send_many(tiered, 10 if then == "trickle" else 0, 10)
+        return tiered.total("flotilla_shards_short_of_disk") == 0
+    wait_for(has_space, "the disk has space again")
+    wait_for(lambda: tiered.cluster.replicas_agree(TOPIC), "the follower catches up")
+    assert len(tiered.read(0)) == tiered.end
+    if then == "later segments":
+        assert max(tiered.local_starts().values()) == tiered.end - 3
+
+
+def test_a_full_follower_that_has_its_notes_costs_the_leader_no_segment(tiered, disks):
+    tiered.create(KEEPS_4_MIB)
+    send_many(tiered, 21)
+    wait_for(lambda: set(tiered.local_starts().values()) == {12} and tiered.covers(0, 20), "all replicas drop segments")
+    leave_behind(tiered, disks)
+    send_many(tiered, 4)
+    leader = tiered.cluster.leader_of(TOPIC)
+    wait_for(lambda: tiered.covers(0, tiered.end - 1), "the next upload")
+    outlast_grace_periods(tiered)
+    assert tiered.local_starts()[leader.number] == 16

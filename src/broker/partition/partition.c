@@ -12,6 +12,7 @@
 #include "base/assert.h"
 #include "base/memory.h"
 #include "broker/partition/attachment.h"
+#include "broker/partition/partition_tier.h"
 #include "broker/partition/produce_stages.h"
 #include "broker/route/leader_table.h"
 #include "broker/state/broker_shard.h"
@@ -170,8 +171,21 @@ static struct log_options log_options_of(const struct partition *partition)
 
 static void configure_log(const struct partition *partition)
 {
-    const struct log_options options = log_options_of(partition);
-    log_set_options(replica_group_log(partition->group), &options);
+    struct log *log = replica_group_log(partition->group);
+    struct log_options options = log_options_of(partition);
+    uint64_t check_ms = partition->shard->config->retention_check_ms;
+    /* The active segment is never archived whole while it grows. */
+    if (partition->evicted_offset > 0 && options.segment_ms > check_ms &&
+        log_size_around(log, 0, partition->evicted_offset) == log_size_bytes(log)) {
+        options.segment_ms = check_ms;
+    }
+    log_set_options(log, &options);
+}
+
+void partition_evict_below(struct partition *partition, uint64_t offset)
+{
+    partition->evicted_offset = offset;
+    configure_log(partition);
 }
 
 /* Stops a replica whose group id the metadata gives to another partition.  A recovery of the

@@ -38,12 +38,25 @@ uint64_t partition_first_kept_offset(const struct partition *partition)
     return wanted_offset > stored_offset ? wanted_offset : stored_offset;
 }
 
+static struct log_retention local_limits(const struct partition *partition)
+{
+    const struct log *log = replica_group_log(partition->group);
+    struct topic_limits limits = partition->rules.tier.local;
+    if (partition->evicted_offset > log_start_offset(log)) {
+        int64_t later_bytes =
+            (int64_t)(log_size_bytes(log) - log_size_around(log, 0, partition->evicted_offset));
+        limits.bytes = limits.bytes >= 0 && limits.bytes < later_bytes ? limits.bytes : later_bytes;
+        limits.ms = later_bytes > 0 ? limits.ms : 0; /* the active segment goes only for its age */
+    }
+    return tier_retention_of(limits);
+}
+
 static struct log_retention limits_of(const struct partition *partition,
                                       enum partition_removal removal)
 {
     const struct topic_rules *rules = &partition->rules;
     return removal == PARTITION_LOCAL_RETENTION
-               ? tier_retention_of(rules->tier.local)
+               ? local_limits(partition)
                : (struct log_retention){.retention_ms = rules->retention.ms,
                                         .retention_bytes = rules->retention.bytes};
 }

@@ -84,6 +84,7 @@ struct partition {
     size_t producer_bytes;              /* as counted in the shard's account */
     struct archive_list *tier;          /* the remote tier (partition_tier.h); NULL: never tiered */
     const struct remote_reader *remote; /* is set before there is a remote tier */
+    uint64_t evicted_offset;            /* see partition_evict_below() */
     struct empty_run empty_run;         /* see partition_fetch() */
 };
 

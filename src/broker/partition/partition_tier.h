@@ -23,6 +23,9 @@ bool partition_is_tiered(const struct partition *partition);
 /* Returns the offset below which the limits for both tiers let the records expire. */
 uint64_t partition_expired_end(const struct partition *partition, const struct log_retention *total,
                                int64_t now_ms);
+/* Makes local retention release every segment that has a record below the offset, whatever the
+ * topic's limits.  All holds still apply.  0 ends this.  Call again at each check of retention. */
+void partition_evict_below(struct partition *partition, uint64_t offset);
 
 /* A timestamp in the future must keep no record on the disk. */
 static inline struct log_retention tier_retention_of(struct topic_limits limits)

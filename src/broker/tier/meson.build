@@ -4,6 +4,7 @@ broker_sources += files(
   'remote_cache.c',
   'remote_read.c',
   'tier_feature.c',
+  'tier_followers.c',
   'tier_leader.c',
   'tier_probe.c',
   'tier_sweep.c',

@@ -69,6 +69,7 @@ static void leadership_changed(struct partition *partition, bool has_lost)
 
 static void retained(struct partition *partition, const struct log_retention *total, int64_t now_ms)
 {
+    tier_free_followers(partition);
     tier_leader_look(partition, total, now_ms);
     tier_probe(partition, now_ms);
 }

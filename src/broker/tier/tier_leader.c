@@ -9,6 +9,7 @@
 
 #include "base/memory.h"
 #include "base/trace.h"
+#include "broker/partition/partition_hold.h"
 #include "broker/tier/tier_state.h"
 #include "cluster/tiering.h"
 
@@ -138,7 +139,8 @@ static int64_t expired_end(const struct partition *partition, const struct log_r
 static int64_t due_end(const struct partition *partition, int64_t now_ms)
 {
     const struct log_retention lag = tier_retention_of(partition->rules.tier.lag);
-    const struct log_retention local = tier_retention_of(partition->rules.tier.local);
+    struct log_retention local = partition_retention(partition, PARTITION_LOCAL_RETENTION);
+    local.kept_offsets = 0; /* the hold waits for these uploads */
     const struct log *log = replica_group_log(partition->group);
     if (!partition->rules.tiers || !partition->rules.tier.copies) {
         return 0;

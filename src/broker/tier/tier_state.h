@@ -46,6 +46,7 @@ struct tier_leader {
     struct tier_shard *tiers;
     struct list_node node; /* in tiers->leaders */
     bool is_resetting;     /* a RESET note is proposed, and not applied yet */
+    bool has_overtaken;    /* its local start has passed a follower that is still full */
 
     struct list_node upload_node; /* in tiers->upload_queue, or in no list */
     struct list uploads;          /* by offset, until their notes are applied */
@@ -84,6 +85,8 @@ struct tier_shard {
     bool are_deleted_topics_queued;
 };
 
+/* Makes a leader release the segments behind which a full follower waits for notes. */
+void tier_free_followers(struct partition *partition);
 /* Begins to drop the segments that are due, as far as the archive has their objects. */
 void tier_probe(struct partition *partition, int64_t now_ms);
 

@@ -16,6 +16,7 @@
     }
 
 NOT_RUN(archive_ownership)
+NOT_RUN(tier_free_followers)
 NOT_RUN(peer_shard_relay)
 NOT_RUN(connection_attachments)
 NOT_RUN(connection_of)

@@ -120,6 +120,10 @@ void partition_drop_segments(struct partition *partition, int64_t now_ms)
     world.dropped_end = tier_feature.hold(partition, PARTITION_LOCAL_RETENTION);
 }
 
+void tier_free_followers(struct partition *partition)
+{
+}
+
 bool controller_is_leader(const struct broker_shard *shard)
 {
     return true;
