@@ -1,11 +1,13 @@
 """Nothing is deleted on a guess: copies of a cluster, a cluster that returns to an older state, and archives that lose objects."""
 import json
 import shutil
+import threading
 
 import pytest
 
 from cluster import wait_for
 from levels import upgrade
+from mock_bucket import MockBucket, hang_up
 from test_backups import Archive
 from test_tier_uploads import TOPIC, Tiered
 
@@ -143,6 +145,31 @@ def test_a_copy_from_before_the_first_claim_is_fenced(make_tiered, tmp_path):
     upgrade(tiered.cluster)
     outlast_grace_periods(tiered)
     claim(tiered)
+
+
+@pytest.mark.slow
+def test_a_verdict_expires_while_the_next_listing_hangs(make_tiered, tmp_path):
+    released = threading.Event()
+
+    def hang(handler):
+        released.wait()
+        hang_up(handler)
+    with MockBucket(tmp_path) as bucket:
+        def objects():
+            return {key for key in list(bucket.objects) if "/tiered/" in key}
+        tiered = make_tiered(**bucket.settings(), archive_timeout_ms=600000).create()
+        tiered.produce(5)
+        tiered.wait_for_empty_disks()
+        stored = objects()
+        bucket.fault = lambda request: not released.is_set() and "/owner/" in request.query.get("prefix", "") and hang
+        try:
+            tiered.cluster.brokers[1].wait_for_log("the check of the archive's owner has failed")
+            tiered.delete_before(-1)
+            outlast_grace_periods(tiered)
+            assert objects() == stored
+        finally:
+            released.set()
+        wait_for(lambda: not objects(), "the objects go after a new verdict")
 
 
 def test_replicas_fill_a_new_archive_before_they_drop_segments(make_tiered):

@@ -19,6 +19,8 @@
 
 #define TICK_NS (250 * NS_PER_MS)
 #define RETRY_NS (2 * NS_PER_SECOND) /* after a request that has failed */
+/* A verdict allows deletions for two pauses and this time, from the start of its listing. */
+#define VERDICT_MARGIN_NS (10 * NS_PER_SECOND)
 #define CHECKS_A_RENEWAL 10
 #define REFUSALS_MAX 10 /* each doubles the pause: a bucket may protect young objects */
 /* The previous owner may renew its claim until it sees the new marker. */
@@ -30,6 +32,8 @@ struct archive_owner {
     struct buf_slice content; /* of every marker */
     bool is_busy;             /* with a request or a proposal */
     bool is_leader;           /* of the controller, when the check began */
+    uint64_t listing_ns;      /* when the check began */
+    uint64_t verdict_ns;      /* the same for the published verdict */
     uint64_t check_ns;
     uint64_t renewal_ns;
     uint64_t deletion_ns;
@@ -68,9 +72,23 @@ static struct archive_claimed_record present_claim(const struct broker_shard *sh
     return claim;
 }
 
+static uint64_t check_pause_ns(const struct broker_shard *shard)
+{
+    return shard->config->retention_check_ms * NS_PER_MS;
+}
+
+static bool has_expired(const struct archive_owner *owner, enum archive_ownership verdict)
+{
+    uint64_t age_ns = io_now_ns(owner->shard->loop) - owner->verdict_ns;
+    return archive_ownership_allows_deletion(verdict) &&
+           age_ns > 2 * check_pause_ns(owner->shard) + VERDICT_MARGIN_NS;
+}
+
 static void publish(struct archive_owner *owner, enum archive_ownership verdict)
 {
     struct broker_shard *shard = owner->shard;
+    owner->verdict_ns = owner->listing_ns;
+    verdict = has_expired(owner, verdict) ? ARCHIVE_UNPROVEN : verdict;
     atomic_store(&shard->broker->archive_ownership, verdict);
     verdict = verdict == ARCHIVE_FENCED && !owner->is_leader ? ARCHIVE_UNPROVEN : verdict;
     if (verdict != owner->reported && archive_ownership_is_lost(verdict)) {
@@ -87,11 +105,6 @@ static void publish(struct archive_owner *owner, enum archive_ownership verdict)
 }
 
 /* ---- Requests ---- */
-
-static uint64_t check_pause_ns(const struct broker_shard *shard)
-{
-    return shard->config->retention_check_ms * NS_PER_MS;
-}
 
 static void submit(struct archive_owner *owner)
 {
@@ -283,7 +296,8 @@ static void begin_check(struct archive_owner *owner)
     owner->is_leader = controller_takes_requests(shard);
     owner->renewal_ns = owner->is_leader ? owner->renewal_ns : 0; /* a new leader renews at once */
     owner->markers = (struct archive_markers){0};
-    owner->check_ns = io_now_ns(shard->loop) + check_pause_ns(shard);
+    owner->listing_ns = io_now_ns(shard->loop);
+    owner->check_ns = owner->listing_ns + check_pause_ns(shard);
     list_page(owner);
 }
 
@@ -292,6 +306,11 @@ static void begin_check(struct archive_owner *owner)
 static void tick(struct broker_shard *shard)
 {
     struct archive_owner *owner = shard->archive_owner;
+    if (has_expired(owner, archive_ownership(shard))) {
+        publish(owner, ARCHIVE_UNPROVEN);
+        trace_warn("the check of the archive's owner has failed: it takes too long; the broker "
+                   "deletes nothing meanwhile");
+    }
     if (owner->is_busy || !shard->metadata_is_loaded) {
         return;
     }
