@@ -87,11 +87,17 @@ def test_a_broker_reports_a_refusal_without_secrets_and_stops_while_the_bucket_h
     cluster = make_cluster(size=1, tls=False, retention_check_ms=100, log_level="debug",
                            archive_timeout_ms=2**31 - 1, **mock.source("web_identity"))
     broker = start_strictly(cluster).brokers[1]
+
+    def uploaded_topics():
+        return {key.split("/")[-3] for key in list(mock.objects) if "/tiered/" in key}
+    upload(cluster, "accepted")
+    wait_for(uploaded_topics, "the first upload, which waits for the verdict on ownership")
     mock.script = [error(403, "SignatureDoesNotMatch")] * 10_000
     upload(cluster, "refused")
     wait_for(lambda: broker.metric("flotilla_archive_failures_total", 'operation="put"'), "a failure")
     broker.wait_for_log("the secret key is wrong")
     mock.script = []
+    wait_for(lambda: len(uploaded_topics()) == 2, "the refused upload")
     wait_for(lambda: broker.metric("flotilla_archive_bytes_total", 'direction="upload"'), "an upload")
     mock.script = [stall] * 10_000
     upload(cluster, "stalled")

@@ -178,11 +178,11 @@ def test_replicas_fill_a_new_archive_before_they_drop_segments(make_tiered):
     wait_for(lambda: tiered.covers(0, 300) and len(markers(tiered)) > 1, "the uploads and the claim")
     lose_archive(tiered)
     wait_for_problems(tiered, "archive_replaced")
-    wait_for(lambda: tiered.total("flotilla_archive_not_owned") == 3, "each broker's verdict, before which it may upload")
     tiered.alter({"local.retention.ms": 1})
     outlast_grace_periods(tiered)
     assert set(tiered.local_starts().values()) == {0}
     assert not tiered.objects()
+    wait_for(lambda: tiered.total("flotilla_archive_not_owned") == 3, "each broker's alarm")
 
     claim(tiered)
     tiered.wait_for_empty_disks()

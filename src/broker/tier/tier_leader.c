@@ -211,6 +211,7 @@ static void tick(struct broker_shard *shard)
     counter_set(&shard->stats.tier.unknown_objects, sum.unknown);
     counter_set(&shard->stats.tier.objects_ahead, sum.ahead);
     counter_set(&shard->stats.tier.lost_objects, sum.lost);
+    (void)tier_uploads_follow_verdict(tiers);
     tier_sweep_deleted_topics(tiers);
 }
 

@@ -75,6 +75,7 @@ struct tier_shard {
     struct list upload_queue; /* leaders that may have something to upload or to propose */
     struct io_timer upload_timer;
     uint64_t paused_until_ns;
+    bool was_owner; /* by the last verdict other than ARCHIVE_UNPROVEN */
     uint32_t running_uploads;
     uint32_t running_repairs;
 
@@ -96,6 +97,8 @@ bool tier_has_old_configs(const struct partition *partition);
 
 /* tier_upload.c */
 void tier_uploads_init(struct tier_shard *tiers);
+/* Notes the present verdict on ownership.  Returns false while no upload may begin. */
+bool tier_uploads_follow_verdict(struct tier_shard *tiers);
 /* Lets the leader upload up to its due_offset. */
 void tier_uploads_wake(struct tier_leader *leader);
 /* Ends the upload of this object, whose note is applied. */

@@ -209,6 +209,15 @@ static void uploaded(struct range_upload *range, enum range_upload_result result
 
 /* ---- The beginning ---- */
 
+bool tier_uploads_follow_verdict(struct tier_shard *tiers)
+{
+    enum archive_ownership verdict = archive_ownership(tiers->shard);
+    if (verdict != ARCHIVE_UNPROVEN) {
+        tiers->was_owner = !archive_ownership_is_lost(verdict);
+    }
+    return tiers->was_owner;
+}
+
 static void sending(struct range_upload *range)
 {
     struct tier_upload *upload = container_of(range, struct tier_upload, range);
@@ -241,8 +250,7 @@ static int64_t next_offset(const struct tier_leader *leader)
 static void begin_next(struct tier_leader *leader)
 {
     int64_t first_offset = next_offset(leader);
-    if (first_offset >= leader->due_offset ||
-        archive_ownership_is_lost(archive_ownership(leader->tiers->shard))) {
+    if (first_offset >= leader->due_offset || !tier_uploads_follow_verdict(leader->tiers)) {
         return;
     }
     const struct archive_folder folder = partition_tier_folder(leader->partition);

@@ -439,6 +439,21 @@ static void a_failed_upload_is_repeated_with_all_later_ones(void **state)
     assert_true(is_swept_after_days(&world.objects[2]));
 }
 
+static void uploads_wait_for_the_first_verdict(void **state)
+{
+    (void)state;
+    world.ownership = ARCHIVE_UNPROVEN;
+    world.closed_end = 20;
+    look();
+    commit_notes();
+    assert_int_equal(world.upload_count, 0);
+    world.ownership = ARCHIVE_OWNED;
+    look();
+    world.ownership = ARCHIVE_UNPROVEN;
+    end_reading(0);
+    assert_int_equal(world.upload_count, 2);
+}
+
 static void uploads_end_at_the_last_stable_offset(void **state)
 {
     (void)state;
@@ -671,6 +686,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(notes_follow_their_objects_in_order),
         TEST(a_failed_upload_is_repeated_with_all_later_ones),
+        TEST(uploads_wait_for_the_first_verdict),
         TEST(uploads_end_at_the_last_stable_offset),
         TEST(the_list_begins_behind_a_deletion_that_is_not_committed_yet),
         TEST(replicas_keep_all_that_is_not_archived),
