@@ -99,6 +99,7 @@ const struct partition_feature tier_feature = {
     .snapshot_write = snapshot_write,
     .snapshot_restore = snapshot_restore,
     .reset = reset,
+    .configured = tier_note_configs,
     .leadership_changed = leadership_changed,
     .retained = retained,
     .hold = hold,

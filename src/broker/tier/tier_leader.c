@@ -92,6 +92,18 @@ bool tier_has_old_configs(const struct partition *partition)
            cluster_tier_config_version(partition->shard->metadata);
 }
 
+void tier_note_configs(struct partition *partition)
+{
+    const struct cluster_topic *topic =
+        cluster_topic_find_id(partition->shard->metadata, &partition->spec.topic_id);
+    if (partition->rules.tier.is_enabled) {
+        tier_of(partition)->may_empty_list = false;
+    } else if (topic != NULL &&
+               topic_config_boolean(&topic->config, "remote.log.delete.on.disable")) {
+        tier_of(partition)->may_empty_list = true;
+    }
+}
+
 static void log_obstacle(struct tier_leader *leader, const char *activity, const char *reason)
 {
     char prefix[ARCHIVE_KEY_BYTES];
@@ -103,6 +115,14 @@ static void log_obstacle(struct tier_leader *leader, const char *activity, const
 static void reset_list(struct tier_leader *leader)
 {
     const struct partition *partition = leader->partition;
+    tier_note_configs(leader->partition);
+    if (partition->tier != NULL && !tier_of(partition)->may_empty_list) {
+        log_obstacle(
+            leader, "retention",
+            "the topic has archived records, but is not tiered: set remote.storage.enable=true to "
+            "keep them, or remote.log.delete.on.disable=true");
+        return;
+    }
     tier_uploads_abandon(leader, false);
     if (leader->is_resetting || !list_is_empty(&leader->uploads)) {
         return;

@@ -18,6 +18,7 @@ struct tier_replica {
     struct tier_leader *leader; /* NULL unless this broker leads */
     int64_t seen_offset;        /* the segments below may go; 0 outside the calls of tier_probe.c */
     bool is_probing;
+    bool may_empty_list; /* has seen remote.log.delete.on.disable since tiering is off */
 };
 
 /* Returns NULL when the replica has never been tiered. */
@@ -94,6 +95,9 @@ void tier_probe(struct partition *partition, int64_t now_ms);
 /* Returns true while this broker's metadata is older than that of an earlier leader.  Old configs
  * could switch tiering off, or shorten the retention. */
 bool tier_has_old_configs(const struct partition *partition);
+/* Updates may_empty_list.  Tiering is also off when a recovery has lost the change that enabled it.
+ */
+void tier_note_configs(struct partition *partition);
 
 /* tier_upload.c */
 void tier_uploads_init(struct tier_shard *tiers);

@@ -291,6 +291,7 @@ static void configure(const char *name, const char *value)
                                     &alteration, 1, false, &record, &problem);
     world.partition.rules = fixture_apply(world.shard.metadata, &record).topic->rules;
     attachments_add_wanted(&world.partition);
+    tier_feature.configured(&world.partition);
 }
 
 static void switch_off(void)
@@ -546,6 +547,17 @@ static void old_configs_delete_nothing(void **state)
     assert_int_equal(archive_list_count(world.partition.tier), 0);
 }
 
+static void switching_off_outlasts_the_removal_of_its_permission(void **state)
+{
+    (void)state;
+    archive_up_to(10);
+    switch_off();
+    configure("remote.log.delete.on.disable", "false");
+    look();
+    commit_notes();
+    assert_int_equal(archive_list_count(world.partition.tier), 0);
+}
+
 static void switching_on_again_waits_for_the_empty_list(void **state)
 {
     (void)state;
@@ -694,6 +706,7 @@ int main(void)
         TEST(retention_moves_the_start_and_spares_kept_offsets),
         TEST(a_gap_behind_the_list_ends_it),
         TEST(old_configs_delete_nothing),
+        TEST(switching_off_outlasts_the_removal_of_its_permission),
         TEST(switching_on_again_waits_for_the_empty_list),
         TEST(a_sweep_spares_all_that_counts_or_still_may),
         TEST(each_unknown_object_gets_the_whole_retention),
