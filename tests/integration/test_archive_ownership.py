@@ -124,6 +124,30 @@ def test_a_claim_fences_the_previous_owner_and_spares_its_records(make_tiered, t
     wait_for_problems(tiered)
 
 
+def test_health_names_an_abandoned_history_that_the_log_has_outgrown(make_tiered, tmp_path):
+    tiered = make_tiered(archive_orphan_retention_ms=3600000).create()
+    kept, *others = go_back_in_time(tiered, tmp_path / "spare")
+    abandoned = [each.path for each in others if each.first >= 50]
+    tiered.end = 50
+    tiered.produce(25)
+    claim(tiered)
+    tiered.wait_for_empty_disks()
+    tiered.cluster.kill_and_restart()
+    wait_for_problems(tiered, "archive_ahead")
+    assert tiered.total("flotilla_tier_objects_ahead") == len(abandoned)
+
+    shutil.copy(kept.path, kept.path.with_name(f"{kept.first:020}-{kept.end:020}-{kept.term}-{1:016x}"))
+    for path in abandoned:
+        path.unlink()
+    wait_for(lambda: tiered.total("flotilla_tier_unknown_objects") == 1, "only the orphan of a failed upload is left")
+    wait_for_problems(tiered)
+
+    # The abandoned history went on in a term that has ended earlier in the log.
+    shutil.copy(kept.path, kept.path.with_name(f"{kept.first:020}-{60:020}-{kept.term}-{2:016x}"))
+    tiered.cluster.kill_and_restart()
+    wait_for_problems(tiered, "archive_ahead")
+
+
 def test_a_copy_below_level_9_spares_later_records(make_tiered, tmp_path):
     tiered = make_tiered(founding_level=8).create()
     objects = go_back_in_time(tiered, tmp_path / "spare")

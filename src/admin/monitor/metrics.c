@@ -419,9 +419,8 @@ static const struct metric_row rows[] = {
     BROKER("flotilla_tier_unknown_objects", "", "gauge", tier.unknown_objects,
            "Objects that wait for archive_orphan_retention_ms, in the partitions that this broker "
            "leads."),
-    BROKER(
-        "flotilla_tier_objects_ahead", "", "gauge", tier.objects_ahead,
-        "Objects with records beyond the ends of these partitions, which have lost these records."),
+    BROKER("flotilla_tier_objects_ahead", "", "gauge", tier.objects_ahead,
+           "Objects with records that these partitions have lost: beyond their ends, or replaced."),
     BROKER("flotilla_tier_lost_objects", "", "gauge", tier.lost_objects,
            "Objects of these partitions that the archive lacks, and whose records the leader has "
            "dropped."),

@@ -106,9 +106,10 @@ static const struct problem_row {
     [OTHER_ARCHIVE] = {"archive_replaced", false,
                        "Correct archive_url, or finish copying the archive. To go on with this "
                        "one, run `flotilla archive claim`."},
-    [OBJECTS_AHEAD] = {"archive_ahead", false,
-                       "The broker's log names the folder. Move the objects to a safe place: they "
-                       "may be the only copy of their records."},
+    [OBJECTS_AHEAD] =
+        {"archive_ahead", false,
+         "The broker's log names the folder. Copy it within archive_orphan_retention_ms: "
+         "the objects may be the only copy of their records."},
     [OBJECTS_LOST] = {"remote_records_lost", true,
                       "`flotilla archive verify` names the offsets. Put the objects back, or "
                       "delete the records so that consumers go on."},
@@ -222,7 +223,7 @@ static void check_archive(struct findings *findings, const struct view_broker *b
     if (broker->objects_ahead > 0) {
         add_problem(findings, OBJECTS_AHEAD,
                     "The archive has %" PRId64
-                    " object%s beyond the ends of the partitions that broker %u leads.",
+                    " object%s from another history of the partitions that broker %u leads.",
                     broker->objects_ahead, plural(broker->objects_ahead), broker->id);
     }
     if (broker->lost_objects > 0) {

@@ -1,5 +1,6 @@
 # Tiered storage, as a feature of partitions.
 broker_sources += files(
+  'orphan_check.c',
   'range_upload.c',
   'remote_cache.c',
   'remote_read.c',

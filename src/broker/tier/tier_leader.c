@@ -224,7 +224,7 @@ static void tick(struct broker_shard *shard)
         uint64_t waited_ns = measure_lag_ns(leader, io_now_ns(shard->loop));
         lag_ns = waited_ns > lag_ns ? waited_ns : lag_ns;
         sum.unknown += leader->findings.unknown;
-        sum.ahead += leader->findings.ahead;
+        sum.ahead += leader->findings.ahead + leader->findings.abandoned;
         sum.lost += leader->findings.lost;
     }
     counter_set(&shard->stats.tier.upload_lag_ms, lag_ns / NS_PER_MS);

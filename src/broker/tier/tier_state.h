@@ -36,9 +36,10 @@ struct sweep_schedule {
 
 /* The differences between a partition's folder and its list, in objects. */
 struct sweep_findings {
-    uint64_t unknown; /* in no note: orphans of failed uploads, or of another history */
-    uint64_t ahead;   /* beyond the end of the log, so of another history */
-    uint64_t lost;    /* missing in the archive, and no longer whole in the local log */
+    uint64_t unknown;   /* in no note: orphans of failed uploads, or of another history */
+    uint64_t abandoned; /* all unknown ones, if any of them differs from the log */
+    uint64_t ahead;     /* beyond the end of the log, so of another history */
+    uint64_t lost;      /* missing in the archive, and no longer whole in the local log */
 };
 
 /* Lives within one term in which this broker leads the partition. */
@@ -65,6 +66,7 @@ struct tier_leader {
      * orphans_until_ms by the archive's clock. */
     uint64_t orphans_due_ns;
     int64_t orphans_until_ms;
+    int64_t harmless_until_ms; /* the unknown objects up to this time repeat the log */
 };
 
 struct tier_shard {

@@ -12,6 +12,7 @@
 #include "base/trace.h"
 #include "broker/controller/controller.h"
 #include "broker/ownership/archive_owner.h"
+#include "broker/tier/orphan_check.h"
 #include "broker/tier/tier_state.h"
 #include "cluster/tiering.h"
 
@@ -38,6 +39,9 @@ struct tier_sweep {
     struct sweep_findings findings;
     uint64_t remote_count;    /* the list's objects that were found, and begin below remote_end */
     int64_t unknown_until_ms; /* when the newest unknown object was stored */
+    struct orphan_check check;
+    bool needs_check;           /* of the object that was just judged */
+    enum orphan_result checked; /* the first result that is not harmless ends the checks */
 };
 
 static void begin_next(struct tier_shard *tiers);
@@ -114,6 +118,10 @@ static bool judge(struct tier_sweep *sweep, const struct io_store_entry *entry)
     sweep->findings.unknown++;
     sweep->unknown_until_ms =
         entry->modified_ms > sweep->unknown_until_ms ? entry->modified_ms : sweep->unknown_until_ms;
+    sweep->needs_check =
+        sweep->checked == ORPHAN_HARMLESS && entry->modified_ms > leader->harmless_until_ms;
+    sweep->check.folder = folder;
+    sweep->check.object = object;
     return false;
 }
 
@@ -145,17 +153,31 @@ static void plan_orphans(struct tier_leader *leader, const struct tier_sweep *sw
     }
 }
 
+static void take_checks(struct tier_leader *leader, struct tier_sweep *sweep)
+{
+    bool is_harmless = sweep->checked == ORPHAN_HARMLESS;
+    bool differs =
+        sweep->checked == ORPHAN_DIFFERS || (!is_harmless && leader->findings.abandoned > 0);
+    sweep->findings.abandoned = differs ? sweep->findings.unknown : 0;
+    /* An object beyond the end of the log needs its check when the log has grown. */
+    leader->harmless_until_ms =
+        is_harmless && sweep->findings.ahead == 0 ? sweep->unknown_until_ms : 0;
+    leader->sweep.is_untidy |= !is_harmless;
+}
+
 static void take_findings(struct tier_leader *leader, struct tier_sweep *sweep)
 {
     struct sweep_findings *found = &sweep->findings;
     const struct partition *partition = leader->partition;
     found->lost = count_lost(sweep, partition->tier);
-    if (found->ahead > leader->findings.ahead || found->lost > leader->findings.lost) {
+    take_checks(leader, sweep);
+    if (found->abandoned > leader->findings.abandoned || found->ahead > leader->findings.ahead ||
+        found->lost > leader->findings.lost) {
         trace_warn("tiered storage: %s differs from partition %s-%" PRIu32 ": %" PRIu64
                    " objects are lost, and %" PRIu64
-                   " lie beyond the end of the log; see flotilla cluster health",
+                   " may hold records that the log lacks; see flotilla cluster health",
                    sweep->folder, partition->spec.topic, partition->spec.partition, found->lost,
-                   found->ahead);
+                   found->ahead + found->abandoned);
     }
     leader->findings = *found;
     leader->sweep.is_untidy |= found->ahead > 0 || found->lost > 0; /* so that the alarm can end */
@@ -192,6 +214,11 @@ static void go_on(struct tier_sweep *sweep)
             submit(sweep, IO_STORE_DELETE, entry->key);
             return;
         }
+        if (sweep->needs_check) {
+            sweep->needs_check = false;
+            orphan_check_start(&sweep->check);
+            return;
+        }
     }
     if (page->cursor[0] != '\0') {
         submit(sweep, IO_STORE_LIST, sweep->folder);
@@ -215,6 +242,27 @@ static void give_up(struct tier_sweep *sweep)
     end_sweep(sweep);
 }
 
+static void resume(struct tier_sweep *sweep)
+{
+    if (archive_ownership_allows_deletion(archive_ownership(sweep->tiers->shard)) &&
+        (sweep->raft_group_id == 0 || find_leader(sweep) != NULL)) {
+        go_on(sweep);
+    } else {
+        give_up(sweep);
+    }
+}
+
+static void checked(struct orphan_check *check, enum orphan_result result)
+{
+    struct tier_sweep *sweep = container_of(check, struct tier_sweep, check);
+    sweep->checked = result;
+    if (sweep->tiers->is_stopped) {
+        give_up(sweep);
+    } else {
+        resume(sweep);
+    }
+}
+
 static void answered(struct io_store_request *request)
 {
     struct tier_sweep *sweep = container_of(request, struct tier_sweep, request);
@@ -232,12 +280,7 @@ static void answered(struct io_store_request *request)
     } else {
         counter_add(&sweep->tiers->shard->stats.tier.deleted_objects, 1);
     }
-    if (archive_ownership_allows_deletion(archive_ownership(sweep->tiers->shard)) &&
-        (sweep->raft_group_id == 0 || find_leader(sweep) != NULL)) {
-        go_on(sweep);
-    } else {
-        give_up(sweep);
-    }
+    resume(sweep);
 }
 
 static bool are_orphans_due(const struct tier_leader *leader)
@@ -254,6 +297,7 @@ static void begin_next(struct tier_shard *tiers)
     }
     struct tier_sweep *sweep = memory_allocate_zeroed(sizeof *sweep);
     sweep->tiers = tiers;
+    sweep->check = (struct orphan_check){.shard = tiers->shard, .done = checked};
     if (tiers->are_deleted_topics_queued) {
         tiers->are_deleted_topics_queued = false;
         archive_area_prefix(sweep->folder, &tiers->shard->cluster_id, ARCHIVE_AREA_TIERED);

@@ -12,6 +12,7 @@
 #include "broker/partition/partition_hold.h"
 #include "broker/partition/partition_retention.h"
 #include "broker/state/data_age.h"
+#include "broker/tier/orphan_check.h"
 #include "broker/tier/range_upload.h"
 #include "broker/tier/tier_leader.h"
 #include "broker/tier/tier_state.h"
@@ -200,6 +201,11 @@ void range_upload_start(struct partition *partition, struct range_upload *upload
 {
     upload->job = (struct upload_job *)&world;
     world.uploads[world.upload_count++] = upload;
+}
+
+void orphan_check_start(struct orphan_check *check)
+{
+    check->done(check, ORPHAN_HARMLESS);
 }
 
 void range_upload_cancel(struct range_upload *upload)
