@@ -4,6 +4,7 @@
  */
 #include "cluster/topic_rules.h"
 
+#include "base/text.h"
 #include "wire/batch.h"
 
 #include <stdlib.h>
@@ -11,6 +12,7 @@
 
 #define BIT(number) (1u << (number))
 #define AS_TOTAL_RETENTION (-2)
+#define RESTORED_SEGMENT_BYTES_MAX (32 << 20)
 
 /* ---- The tables ---- */
 
@@ -149,6 +151,9 @@ static void set_features(struct topic_rules *rules, const struct topic_facts *fa
                       (asks[TOPIC_FEATURE_COMPACTION] || !asks[TOPIC_FEATURE_TIER]);
     rules->tiers = has[TOPIC_FEATURE_TIER];
     rules->is_mirror = has[TOPIC_FEATURE_MIRROR];
+    rules->is_restoring =
+        rules->is_mirror &&
+        text_begins_with(topic_config_text(own, "mirror.source"), TOPIC_RESTORE_PREFIX);
     rules->validates_keys = has[TOPIC_FEATURE_VALIDATION] && of_keys;
     rules->validates_values = has[TOPIC_FEATURE_VALIDATION] && of_values;
 }
@@ -218,6 +223,19 @@ static void note_contradictions(struct topic_rules *rules, const struct topic_co
     }
 }
 
+/* A restore writes years of records in hours, so no segment closes for its age.  It also has to
+ * fill the archive of a topic whose uploads have ended. */
+static void tier_while_restoring(struct topic_rules *rules)
+{
+    if (rules->segment.bytes > RESTORED_SEGMENT_BYTES_MAX) {
+        rules->segment.bytes = RESTORED_SEGMENT_BYTES_MAX;
+    }
+    if (!rules->tier.copies) {
+        rules->tier.copies = true;
+        rules->tier.local.bytes = 0;
+    }
+}
+
 /* ---- All rules ---- */
 
 static void set_compression(struct topic_rules *rules, const struct topic_config *config)
@@ -279,6 +297,9 @@ struct topic_rules topic_rules_resolve(const struct topic_facts *facts)
         rules.delays ||
         strcmp(topic_config_text(&config, "message.timestamp.type"), "LogAppendTime") == 0;
     note_contradictions(&rules, facts->own, &config);
+    if (rules.is_restoring && rules.tiers) {
+        tier_while_restoring(&rules);
+    }
     topic_config_clear(&config);
     return rules;
 }

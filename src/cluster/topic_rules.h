@@ -14,6 +14,9 @@
 
 #include "cluster/topic_config.h"
 
+/* Begins the mirror.source of a topic that is being restored; the name of the back-up follows. */
+#define TOPIC_RESTORE_PREFIX "backup:"
+
 /* A feature yields only to earlier ones. */
 enum topic_feature {
     TOPIC_FEATURE_INTERNAL,
@@ -39,6 +42,7 @@ struct topic_rules {
     bool compacts;
     bool tiers;
     bool is_mirror;
+    bool is_restoring; /* a mirror of a back-up */
     bool validates_keys;
     bool validates_values;
 

@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * tier_followers.c -- frees a full follower that the majority does not need.
+ * tier_followers.c -- frees a full follower that the majority does not need, and any full replica
+ * during a restore.
  *
- * The notes that would free the follower stand behind batches that it refuses.  So the leader
+ * The notes that would free a follower stand behind batches that it refuses.  So the leader
  * uploads and drops its own segments early, up to the first of these batches.  Raft then sends a
  * snapshot, whose install empties the follower's log.
  *
@@ -76,8 +77,28 @@ static uint64_t highest_needed_start(struct tier_leader *leader)
     return highest;
 }
 
+/* A restore may be larger than the disks, whatever the topic's local limits are. */
+static bool restore_needs_space(const struct partition *partition)
+{
+    if (!partition->rules.is_restoring || partition->tier == NULL) {
+        return false;
+    }
+    struct replica_group_view view;
+    replica_group_view(partition->group, &view);
+    bool is_any_full = partition->shard->is_short_of_space;
+    for (uint32_t i = 0; partition->leadership.is_leader && i < view.member_count; i++) {
+        is_any_full |=
+            broker_reported_fitness(partition->shard, view.members[i].node_id) == FITNESS_DISK_FULL;
+    }
+    return is_any_full;
+}
+
 void tier_free_followers(struct partition *partition)
 {
+    if (restore_needs_space(partition)) {
+        partition_evict_below(partition, replica_high_watermark(partition->group));
+        return;
+    }
     struct tier_leader *leader = tier_of(partition)->leader;
     bool uploads = leader != NULL && partition->tier != NULL && partition->rules.tiers &&
                    partition->rules.tier.copies;
