@@ -200,7 +200,7 @@ static void include_topic(struct backup_plan *plan, const struct cluster_topic *
     }
 }
 
-/* A delay topic cannot be restored without its target, which is therefore never left out. */
+/* A delay topic has deleted what it has forwarded, so no pattern leaves its target out. */
 static void include_topics(struct backup_plan *plan)
 {
     struct backup_entry *entry;
@@ -212,7 +212,8 @@ static void include_topics(struct backup_plan *plan)
         if (backup_scope_omits(topic, plan->excluded_topics)) {
             continue;
         }
-        for (; topic != NULL; topic = cluster_delay_target(plan->metadata, &topic->id)) {
+        for (; topic != NULL && !topic->rules.is_restoring;
+             topic = cluster_delay_target(plan->metadata, &topic->id)) {
             include_topic(plan, topic);
         }
     }

@@ -4,20 +4,16 @@
  */
 #include "backup/scope.h"
 
-#include "base/text.h"
-
 #include <stdio.h>
+#include <string.h>
 
-#define RESTORE_PREFIX "backup:" /* of mirror.source; the name of the back-up follows */
 #define SEPARATORS ", "
 
 /* Returns NULL unless the topic is being restored. */
 static const char *restore_source(const struct cluster_topic *topic)
 {
-    const char *source = cluster_mirror_source(topic);
-    return source != NULL && text_begins_with(source, RESTORE_PREFIX)
-               ? source + strlen(RESTORE_PREFIX)
-               : NULL;
+    return topic->rules.is_restoring ? cluster_mirror_source(topic) + strlen(TOPIC_RESTORE_PREFIX)
+                                     : NULL;
 }
 
 static bool matches(const char *name, const char *pattern, const char *pattern_end)

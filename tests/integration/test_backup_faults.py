@@ -7,6 +7,7 @@ import pytest
 from cluster import wait_for
 from mock_bucket import MockBucket, error
 from test_backups import SMALL_OBJECTS, Archive, name_from
+from test_full_disk import SmallDisk
 
 STORE_ATTEMPTS = 4
 BUSY, DENIED = error(503, "SlowDown"), error(403, "AccessDenied")
@@ -66,6 +67,44 @@ def test_the_next_back_up_goes_on_with_the_uploads_of_a_failed_one(bucket, make_
     assert archive.create() == verify(archive, bucket)
     assert set(kept[:-1]) < objects(bucket)  # a small last object is replaced
     assert len(objects(bucket)) == 5
+
+
+def test_a_full_back_up_shares_nothing_with_a_failed_one(bucket, make_archive):
+    archive = make_archive(backup_retry_ms=0)
+    archive.produce("t", 500)
+    bucket.fault = lambda request: BUSY if is_upload(request) and len(objects(bucket)) == 4 else None
+    archive.refusal("create", "--full")
+    failed = objects(bucket)
+    bucket.fault = lambda request: None
+    archive.create("--full")
+    wait_for(lambda: not failed & objects(bucket), "the deletion of the earlier uploads")
+
+
+@pytest.fixture
+def disk(tmp_path):
+    made = SmallDisk(tmp_path / "disk")
+    yield made
+    made.end()
+
+
+def test_compaction_passes_a_back_up_on_a_full_disk(disk, bucket, make_cluster):
+    if not disk.is_there:
+        pytest.skip("no mount namespaces here")
+    cluster = make_cluster(size=1, tls=False, place=disk, disk_reserve_bytes=32 << 20, compaction_check_ms=100, **bucket.settings())
+    cluster.brokers[1].directory = disk.directory / "broker"
+    cluster.start().create_topic("t", config="cleanup.policy=compact,segment.bytes=1000000")
+    cluster.tool("produce", "t", "-k", "key", "-v", "first")
+    bucket.fault = lambda request: BUSY if is_upload(request) else None
+    with cluster.start_tool("backup", "create", "-o", "json", stdout=subprocess.PIPE) as tool:
+        try:
+            wait_for(lambda: any(map(is_upload, bucket.requests)), "the first upload")
+            for _ in range(10):
+                cluster.tool("produce", "t", "-k", "key", stdin=("x" * 500_000 + "\n") * 8)
+            bucket.fault = lambda request: None
+            assert name_from(tool) == verify(Archive(cluster, None), bucket)
+        finally:
+            tool.kill()
+    assert "a full disk has let compaction run" in cluster.brokers[1].log()
 
 
 def test_refusals_do_not_fail_a_back_up_that_advances(bucket, make_archive):

@@ -434,8 +434,9 @@ def test_no_back_up_has_an_unfinished_restore_and_one_follows_it(make_archive, t
     assert new.values(first) == lines
 
     finish = begin_restore(new, new, first, "--topic", "t", "--as", "again")
+    new.cluster.create_topic("later", config="delay.target=again")
     second = new.create()
-    assert (len(new.parts(second)), new.names()) == (1, [first, second])
+    assert (len(new.parts(second)), new.names()) == (2, [first, second])
     finish()
     third = wait_for(lambda: set(new.names()) - {first, second}, "a back-up after the restore of one topic").pop()
     assert new.values(third, 1) == lines

@@ -342,9 +342,8 @@ void backup_job_create(struct backup_job *job, bool is_full)
 {
     struct backup_memory *memory = &job->memory;
     begin(job);
-    if (memory->plan == NULL || (is_full && !memory->is_full)) {
-        forget_plan(memory);
-        memory->is_full = is_full;
+    if (is_full) {
+        forget_plan(memory); /* its objects may have records that were erased since */
     }
     scan_then(job, memory->plan == NULL && !is_full ? BACKUP_SCAN_NEWEST : BACKUP_SCAN_KEYS,
               begin_rounds);

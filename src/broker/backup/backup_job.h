@@ -17,7 +17,6 @@
 struct backup_memory {
     struct leftovers *leftovers;
     struct backup_plan *plan; /* of a back-up that is not complete; NULL: none */
-    bool is_full;             /* the plan uses no object of an earlier back-up */
 };
 
 enum backup_job_result {

@@ -239,6 +239,8 @@ static void end_upload(struct upload *upload, enum io_store_result result, const
     struct pin *pin = upload->pin;
     if (pin == NULL) {
         /* the round is over */
+    } else if (result == IO_STORE_OK && partition_pin_has_yielded(partition_of(caller))) {
+        refuse(caller, "a full disk has let compaction run between the cut and the upload");
     } else if (result == IO_STORE_OK) {
         take_object(caller, pin, &upload->range.object);
     } else if (result == IO_STORE_REFUSED || result == IO_STORE_MISSING) {

@@ -5,6 +5,7 @@
 #include "broker/backup/backup_scan.h"
 
 #include "base/memory.h"
+#include "broker/ownership/archive_owner.h"
 #include "broker/state/broker_shard.h"
 
 #include <stdio.h>
@@ -192,6 +193,9 @@ static void deleted(struct io_store_request *request);
 
 static void delete_next(struct backup_scan *scan, struct scan_request *slot)
 {
+    if (archive_ownership_is_lost(archive_ownership(scan->shard))) {
+        snprintf(scan->error, sizeof scan->error, "this cluster no longer owns the archive");
+    }
     bool goes_on = scan->error[0] == '\0' && scan->failures_in_a_row < REFUSED_DELETIONS_MAX;
     const char *key = goes_on ? catalog_next_garbage(scan->catalog) : NULL;
     if (key != NULL) {

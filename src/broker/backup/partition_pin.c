@@ -18,7 +18,9 @@ struct proven_object {
 
 struct backup_replica {
     bool is_pinned;
+    bool has_yielded; /* to compaction */
     uint64_t pinned_offset;
+    uint64_t end_offset;            /* of the log when it was pinned */
     struct proven_object proven[2]; /* the newest first */
 };
 
@@ -58,9 +60,20 @@ void partition_pin(struct partition *partition, int64_t offset)
 {
     if (partition != NULL) {
         struct backup_replica *replica = partition_attach(partition, &backup_feature);
+        if (!replica->is_pinned && offset >= 0 && partition_shows_log(partition)) {
+            replica->has_yielded = false;
+            replica->end_offset = log_next_offset(replica_group_log(partition->group));
+        }
         replica->is_pinned = offset >= 0;
         replica->pinned_offset = (uint64_t)offset;
     }
+}
+
+bool partition_pin_has_yielded(const struct partition *partition)
+{
+    const struct backup_replica *replica =
+        partition != NULL ? partition_attached(partition, &backup_feature) : NULL;
+    return replica != NULL && replica->has_yielded;
 }
 
 static bool is_proof_of(const struct proven_object *proven, const struct partition *partition,
@@ -93,11 +106,22 @@ static uint64_t pinned_offset(const struct partition *partition)
     return replica->is_pinned ? replica->pinned_offset : PARTITION_NO_HOLD;
 }
 
+/* A log that has not grown under the pin has not filled the disk. */
+static bool yields_to_compaction(const struct partition *partition)
+{
+    struct backup_replica *replica = partition_attached(partition, &backup_feature);
+    replica->has_yielded |=
+        partition->shard->is_short_of_space && partition->rules.compacts &&
+        log_next_offset(replica_group_log(partition->group)) > replica->end_offset;
+    return replica->has_yielded;
+}
+
 static uint64_t hold(const struct partition *partition, enum partition_removal removal)
 {
     uint64_t offset = pinned_offset(partition);
     if (removal == PARTITION_COMPACTION) {
-        return offset != PARTITION_NO_HOLD ? 0 : PARTITION_NO_HOLD;
+        return offset != PARTITION_NO_HOLD && !yields_to_compaction(partition) ? 0
+                                                                               : PARTITION_NO_HOLD;
     }
     bool yields = removal == PARTITION_LOCAL_RETENTION || partition->shard->is_short_of_space;
     return yields ? PARTITION_NO_HOLD : offset;

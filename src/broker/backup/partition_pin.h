@@ -35,6 +35,9 @@ bool partition_remote_object(const struct partition *partition, int64_t offset,
                              struct archive_object *object, char key[ARCHIVE_KEY_BYTES]);
 /* Offset -1 removes the pin.  Accepts NULL. */
 void partition_pin(struct partition *partition, int64_t offset);
+/* Returns true when a full disk has let compaction pass the pin.  Records behind the cut may then
+ * have replaced those before it.  Accepts NULL. */
+bool partition_pin_has_yielded(const struct partition *partition);
 
 /* The leader remembers the last two objects that it has uploaded or compared in its term, because
  * the next back-up continues one of them. */
