@@ -18,7 +18,7 @@ from transactional import Brokers, succeed
 MIB = 1 << 20
 # Each list differs from the built-in defaults and from the other list.
 SOURCE_DEFAULTS = "[cleanup.policy=compact, retention.ms=-1, message.timestamp.type=LogAppendTime, delete.retention.ms=5]"
-TARGET_DEFAULTS = "[retention.ms=60000, retention.bytes=1, min.insync.replicas=2, max.message.bytes=9, compression.type=gzip]"
+TARGET_DEFAULTS = "[retention.ms=60000, retention.bytes=1, min.insync.replicas=2, max.message.bytes=9, compression.type=gzip, remote.storage.enable=true]"
 
 
 @pytest.fixture
@@ -53,14 +53,14 @@ def read(cluster, topic):
 
 
 @pytest.mark.parametrize("ours, theirs", [(SOURCE_DEFAULTS, TARGET_DEFAULTS), ("[]", SOURCE_DEFAULTS)], ids=["files", "built-in"])
-def test_every_config_keeps_the_value_that_was_in_force(start_source, make_cluster, archive, ours, theirs):
+def test_every_config_keeps_the_value_that_was_in_force(start_source, archive, ours, theirs):
     old = start_source(topic_defaults=ours)
     old.tool("cluster", "configure", "log.roll.ms=123456")
     create_topic(Brokers.of(old), "orders", configs={"segment.bytes": "5000"})
     succeed(produce(Brokers.of(old), "orders", batch(["kept"], key=b"key")))
     back_up(old)
     for options in [], ["--topic", "orders"]:
-        new = make_cluster(topic_defaults=theirs, **SMALL).start()
+        new = start_source(topic_defaults=theirs)
         (planned,) = json.loads(restore(new, archive, *options, "--dry-run", "-o", "json").stdout)["new_topics"]
         assert "the override cleanup.policy=" in restore(new, archive, *options).stderr
         assert configs_of(new, "orders") == configs_of(old, "orders")
@@ -73,14 +73,27 @@ def test_every_config_keeps_the_value_that_was_in_force(start_source, make_clust
 def test_a_small_cluster_inherits_neither_the_tier_nor_min_insync_replicas(start_source, make_cluster, archive):
     old = start_source(size=3, topic_defaults="[min.insync.replicas=2, remote.storage.enable=true, local.retention.ms=5]")
     old.create_topic("orders")
+    old.create_topic("strict", config="min.insync.replicas=3")
     back_up(old)
     small, archived = make_cluster(**SMALL).start(), start_source()
     assert "--replication-factor" in refusal(small, archive, "--dry-run")
     for new in small, archived:
         restore(new, archive, "--replication-factor", 1)
-        assert produce(Brokers.of(new), "orders", batch(["writable"])) == 0
+        assert [produce(Brokers.of(new), topic, batch(["writable"])) for topic in ("orders", "strict")] == [0, 0]
     assert configs_of(small, "orders", "topic") == {}
     assert configs_of(archived, "orders", "topic") == {"remote.storage.enable": "true", "local.retention.ms": "5"}
+    restore(archived, archive, "-r", 1, "--topic", "orders", "--as", "brief", "--config", "retention.ms=4")
+
+
+def test_only_topics_that_allow_it_get_a_tier(start_source, archive):
+    old, new = start_source(), start_source()
+    topics = {"plain": "retention.ms=-1", "keyed": "cleanup.policy=compact", "small": "retention.bytes=5", "later": "delay.target=plain"}
+    for topic, config in topics.items():
+        old.create_topic(topic, config=config)
+    back_up(old)
+    restore(new, archive, "--tier", "1MiB")
+    assert [topic for topic in topics if configs_of(new, topic) != configs_of(old, topic)] == ["plain"]
+    assert configs_of(new, "plain", "topic") == {"retention.ms": "-1", "remote.storage.enable": "true", "local.retention.bytes": str(MIB)}
 
 
 def test_the_limits_of_its_own_config_do_not_refuse_a_backup(start_source, archive):
@@ -112,7 +125,7 @@ def test_a_dry_run_changes_nothing(start_source, make_cluster, archive):
     assert planned == done
 
 
-def test_a_repetition_keeps_its_backup(start_source, make_cluster, archive):
+def test_a_repetition_keeps_its_backup_and_obeys_its_options(start_source, make_cluster, archive):
     old = start_source()
     old.create_topic("orders")
     lines = fill(old, "orders", 2)
@@ -122,7 +135,9 @@ def test_a_repetition_keeps_its_backup(start_source, make_cluster, archive):
     fill(old, "orders", 1)
     back_up(old)
     back_up(start_source())
-    assert name in restore(new, archive, "--expired", "keep").stdout
+    assert "replication factor 1" in refusal(new, archive, "--replication-factor", 3)
+    assert "no.such" in refusal(new, archive, "--config", "no.such=1", "--dry-run")
+    assert name in restore(new, archive, "--config", "retention.bytes=1MiB").stdout
     assert read(new, "orders") == lines
 
 
@@ -153,11 +168,12 @@ def disk(tmp_path):
 
 
 @pytest.mark.slow
-def test_a_tiered_topic_that_is_larger_than_the_disk_comes_back(disk, start_source, make_cluster, archive):
+@pytest.mark.parametrize("config", [f"local.retention.bytes={MIB}", "remote.log.copy.disable=true"])
+def test_a_tiered_topic_that_is_larger_than_the_disk_comes_back(disk, start_source, make_cluster, archive, config):
     if not disk.is_there:
         pytest.skip("no mount namespaces here")
     old = start_source()
-    old.create_topic("years", 2, config=f"remote.storage.enable=true,segment.bytes={4 * MIB},local.retention.bytes={MIB}")
+    old.create_topic("years", 2, config=f"remote.storage.enable=true,{config}")
     lines = fill(old, "years", 300, 500_000)
     back_up(old)
     destroy(old)

@@ -56,6 +56,7 @@ static bool read_wishes(const struct tool_options *options, struct restore_wishe
     }
     return tool_check_once(options, "--from --topic --as --expired") &&
            read_configs(options, wishes) &&
+           tool_take_size(options, "--tier", 1, INT64_MAX, &wishes->tier_bytes) &&
            tool_take_number(options, "--replication-factor", 1, CLUSTER_REPLICAS_MAX,
                             &wishes->replication_factor);
 }
@@ -209,6 +210,7 @@ const struct tool_command command_backup_restore = {
         {"--with-groups", 0, NULL, "also what groups and queues had read of this topic"},
         {"--replication-factor", 'r', "N", "replicas of each partition (default: as before)"},
         {"--config", 'c', "KEY=VALUE", "replace a config of every topic; may be repeated"},
+        {"--tier", 0, "SIZE", "tier the topics that allow it; keep SIZE of a partition local"},
         {"--expired", 0, "keep|delete", "for records that retention would delete at once"},
         {"--without-acls", 0, NULL, "leave the ACLs out, as for a cluster without authorization"},
         {"--dry-run", 0, NULL, "check and show the topics and configs; change nothing"},

@@ -22,7 +22,7 @@ struct restored_topic {
     const struct cluster_topic *old;
     const char *name;
     /* The config mirror.source, by which a second run knows the topics of the first. */
-    char source[sizeof "backup:" + BACKUP_NAME_SIZE + UUID_TEXT_LENGTH];
+    char source[sizeof TOPIC_RESTORE_PREFIX + BACKUP_NAME_SIZE + UUID_TEXT_LENGTH];
     bool exists;
     struct topic_settings settings; /* with which this run has created it */
 };
@@ -38,6 +38,7 @@ struct restore_wishes {
     bool skips_acls;
     bool is_dry_run;
     int64_t replication_factor; /* 0: as it was */
+    int64_t tier_bytes;         /* 0: no further topic is tiered */
     enum restore_expiry expiry;
     struct config_change *configs;
     int32_t config_count;
@@ -91,6 +92,9 @@ bool restore_is_done(const struct restore *restore, const char *subject, int16_t
 
 /* ---- restore_configs.c ---- */
 
+/* Returns the configs that --config and --tier give to the topic. */
+struct topic_settings restore_wished_configs(const struct restore *restore,
+                                             const struct restored_topic *topic);
 /* Learns the target's defaults by validating a topic that does not exist. */
 bool restore_read_defaults(struct restore *restore, const char *new_name);
 /* Needs these defaults.  The configs have room for one more. */
@@ -116,6 +120,10 @@ bool restore_group_configs(struct restore *restore);
 bool restore_topic_defaults(struct restore *restore);
 bool restore_quotas(struct restore *restore);
 bool restore_broker_configs(struct restore *restore);
+/* Only validates in a dry run.  Returns the broker's error code. */
+int16_t restore_change_configs(const struct restore *restore, enum config_resource type,
+                               struct wire_string name, const struct config_change *changes,
+                               int32_t count);
 
 /* ---- restore_records.c ---- */
 

@@ -21,16 +21,30 @@ static bool knows_defaults(const struct restore *restore)
     return restore->manifest->topic_defaults_count > 0;
 }
 
-static bool is_carried(const struct restore *restore, const struct restored_topic *topic,
-                       const struct topic_config_row *row)
+static bool has_config(const struct config_change *configs, int32_t count, const char *name)
 {
-    const struct topic_config_traits traits = topic_config_traits_of(row);
-    bool is_carried =
-        !traits.marks_copy && (!traits.needs_name || strcmp(topic->name, topic->old->name) == 0);
-    for (int32_t i = 0; i < restore->wishes->config_count; i++) {
-        is_carried = is_carried && strcmp(restore->wishes->configs[i].name, row->name) != 0;
+    bool has = false;
+    for (int32_t i = 0; i < count; i++) {
+        has |= strcmp(configs[i].name, name) == 0;
     }
-    return is_carried;
+    return has;
+}
+
+/* Returns false when the settings have the config already. */
+static bool add_config(struct topic_settings *settings, const char *name, const char *value)
+{
+    bool is_new = !has_config(settings->configs, settings->config_count, name);
+    if (is_new) {
+        settings->configs[settings->config_count++] = (struct config_change){name, value};
+    }
+    return is_new;
+}
+
+static const char *number_text(const struct restore *restore, int64_t number)
+{
+    char text[24];
+    snprintf(text, sizeof text, "%lld", (long long)number);
+    return admin_copy_string(restore->admin, wire_string_from(text));
 }
 
 /* The leaders' word reflects remote segments and their own defaults too.  In the back-up of an
@@ -100,15 +114,12 @@ static const char *policy_override(const struct restore *restore, const struct t
     return is_equal ? own : topic_policy_text(source->compacts, source->expires);
 }
 
-/* --replication-factor must not leave a topic that refuses every write with acks=all. */
-static const char *fitting_insync_replicas(const struct restore *restore, const char *value)
+static bool is_idle_tier_config(const struct restore *restore, const struct topic_rules *source,
+                                const struct topic_config_row *row)
 {
-    int factor = (int)restore->wishes->replication_factor;
-    char text[16];
-    snprintf(text, sizeof text, "%d", factor);
-    return factor > 0 && factor < strtol(value, NULL, 10)
-               ? admin_copy_string(restore->admin, wire_string_from(text))
-               : value;
+    bool is_of_tier = topic_config_traits_of(row).is_local && strcmp(row->name, INSYNC_CONFIG) != 0;
+    bool keeps_tier_off = strcmp(row->name, TIER_CONFIG) == 0 && !source->tier.is_enabled;
+    return is_of_tier && !(restore->target_has_archive && (source->tiers || keeps_tier_off));
 }
 
 /* Returns NULL where the topic follows the target's default. */
@@ -120,61 +131,78 @@ static const char *override_of(const struct restore *restore, const struct clust
     if (strcmp(row->name, POLICY_CONFIG) == 0) {
         return knows_defaults(restore) ? policy_override(restore, source, own) : own;
     }
+    int64_t factor = restore->wishes->replication_factor;
+    const char **value = own != NULL ? &own : &inherited;
+    if (strcmp(row->name, INSYNC_CONFIG) == 0 && *value != NULL && factor > 0 &&
+        factor < strtol(*value, NULL, 10)) {
+        *value = number_text(restore, factor); /* or the topic would refuse acks=all */
+    }
     if (own != NULL || inherited == NULL) {
         return own;
     }
-    if (strcmp(row->name, INSYNC_CONFIG) == 0) {
-        inherited = fitting_insync_replicas(restore, inherited);
-    } else if (topic_config_traits_of(row).is_local &&
-               !(source->tiers && restore->target_has_archive)) {
-        return NULL; /* the configs of a remote tier */
-    }
-    return config_has_value(&restore->target_defaults, row->name, inherited) ? NULL : inherited;
+    return is_idle_tier_config(restore, source, row) ||
+                   config_has_value(&restore->target_defaults, row->name, inherited)
+               ? NULL
+               : inherited;
 }
 
 /* Tells of each config once, because all topics have the same defaults. */
-static void announce(struct restore *restore, const char *topic, size_t position, const char *value)
+static void announce(struct restore *restore, const char *topic, size_t position, const char *value,
+                     const char *own)
 {
     if ((restore->announced_configs >> position & 1) == 0) {
         restore->announced_configs |= UINT64_C(1) << position;
-        (void)tool_fail("%s: the override %s=\"%s\" keeps what was in force, because this "
-                        "cluster's default is \"%s\"; further topics are not named",
+        (void)tool_fail("%s gets the override %s=\"%s\", because %s \"%s\" would change how it "
+                        "works; further topics are not named",
                         topic, topic_config_row(position)->name, value,
-                        tool_shown(restore->target_defaults.values[position]));
+                        own != NULL ? "here its own" : "this cluster's default",
+                        tool_shown(own != NULL ? own : restore->target_defaults.values[position]));
     }
+}
+
+struct topic_settings restore_wished_configs(const struct restore *restore,
+                                             const struct restored_topic *topic)
+{
+    const struct restore_wishes *wishes = restore->wishes;
+    const struct topic_rules source = rules_in_force(restore, topic->old);
+    struct topic_settings settings = {
+        .configs = admin_allocate(restore->admin,
+                                  topic_config_row_count() + (size_t)wishes->config_count + 1,
+                                  sizeof *settings.configs)};
+    for (; settings.config_count < wishes->config_count; settings.config_count++) {
+        settings.configs[settings.config_count] = wishes->configs[settings.config_count];
+    }
+    bool is_small = source.retention.bytes >= 0 && source.retention.bytes <= wishes->tier_bytes;
+    if (wishes->tier_bytes > 0 && !is_small && !source.compacts && !source.delays &&
+        source.tier.copies && count_compacted(restore, topic->old) == 0) {
+        add_config(&settings, TIER_CONFIG, "true");
+        add_config(&settings, "local.retention.bytes", number_text(restore, wishes->tier_bytes));
+    }
+    return settings;
 }
 
 struct topic_settings restore_settings(struct restore *restore, const struct restored_topic *topic)
 {
-    const struct restore_wishes *wishes = restore->wishes;
     const struct cluster_topic *old = topic->old;
     const struct topic_rules source = rules_in_force(restore, old);
-    struct config_change *configs =
-        admin_allocate(restore->admin, topic_config_row_count() + (size_t)wishes->config_count + 1,
-                       sizeof *configs);
-    int32_t count = 0;
+    struct topic_settings settings = restore_wished_configs(restore, topic);
     for (size_t i = 0; i < topic_config_row_count(); i++) {
         const struct topic_config_row *row = topic_config_row(i);
+        const struct topic_config_traits traits = topic_config_traits_of(row);
+        const char *own = topic_config_override_of(&old->config, row);
         const char *value = override_of(restore, old, &source, row);
-        if (value == NULL || !is_carried(restore, topic, row)) {
-            continue;
-        }
-        configs[count++] = (struct config_change){row->name, value};
-        if (value != topic_config_override_of(&old->config, row)) {
-            announce(restore, topic->name, i, value);
+        bool is_carried =
+            !traits.marks_copy && (!traits.needs_name || strcmp(topic->name, old->name) == 0);
+        if (value != NULL && is_carried && add_config(&settings, row->name, value) &&
+            value != own) {
+            announce(restore, topic->name, i, value, own);
         }
     }
-    for (int32_t i = 0; i < wishes->config_count; i++) {
-        configs[count++] = wishes->configs[i];
-    }
-    return (struct topic_settings){
-        .partition_count = (int32_t)old->partition_count,
-        .replication_factor =
-            (int16_t)(wishes->replication_factor > 0
-                          ? wishes->replication_factor
-                          : cluster_partition_replication_factor(old->partitions)),
-        .configs = configs,
-        .config_count = count};
+    int64_t factor = restore->wishes->replication_factor;
+    settings.partition_count = (int32_t)old->partition_count;
+    settings.replication_factor =
+        (int16_t)(factor > 0 ? factor : cluster_partition_replication_factor(old->partitions));
+    return settings;
 }
 
 /* ---- A manifest without defaults ---- */
@@ -226,7 +254,8 @@ bool restore_narrow_policies(struct restore *restore)
                                 : (copy->overrides >> (row - topic_config_row(0)) & 1) == 0;
         const struct config_change policy = {POLICY_CONFIG,
                                              narrowed_policy(restore, topic->old, &rules)};
-        if (policy.value == NULL || !is_unchanged || !is_carried(restore, topic, row)) {
+        if (policy.value == NULL || !is_unchanged ||
+            has_config(restore->wishes->configs, restore->wishes->config_count, POLICY_CONFIG)) {
             continue;
         }
         if (!restore_is_done(restore, topic->name,

@@ -119,8 +119,9 @@ bool restore_acls(struct restore *restore)
 
 /* ---- Configs ---- */
 
-static int16_t change(const struct restore *restore, enum config_resource type,
-                      struct wire_string name, const struct config_change *changes, int32_t count)
+int16_t restore_change_configs(const struct restore *restore, enum config_resource type,
+                               struct wire_string name, const struct config_change *changes,
+                               int32_t count)
 {
     if (restore->wishes->is_dry_run) {
         return configs_validate(restore->admin, type, name, changes, count);
@@ -150,7 +151,7 @@ static bool restore_group_config(struct restore *restore, const struct group_con
     }
     return restore_is_done(
         restore, admin_copy_string(admin, config->group_id),
-        change(restore, CONFIG_RESOURCE_GROUP, config->group_id, changes, count));
+        restore_change_configs(restore, CONFIG_RESOURCE_GROUP, config->group_id, changes, count));
 }
 
 /* Restores the dynamic configs of all brokers, and of each whose id the cluster has. */
@@ -173,9 +174,10 @@ static bool restore_dynamic_configs(struct restore *restore, bool of_topics)
         if (id != 0) {
             snprintf(name, sizeof name, "%u", id);
         }
-        if (count > 0 && !restore_is_done(restore, "configs of brokers",
-                                          change(restore, CONFIG_RESOURCE_BROKER,
-                                                 wire_string_from(name), changes, count))) {
+        if (count > 0 &&
+            !restore_is_done(restore, "configs of brokers",
+                             restore_change_configs(restore, CONFIG_RESOURCE_BROKER,
+                                                    wire_string_from(name), changes, count))) {
             return false;
         }
     }

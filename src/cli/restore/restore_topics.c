@@ -10,7 +10,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define SOURCE_PREFIX "backup:"
 /* A promoted topic looks like any other.  So the topic that is promoted last gets this note before
  * the first, and tells a second run that nothing else is left to do. */
 #define PROMOTING_NOTE "the restore has only the promotion left; run it again"
@@ -64,10 +63,11 @@ const struct config_values *restore_read_configs(struct restore *restore)
 /* Returns NULL unless the mirror.source is that of a restore. */
 static const char *backup_name_of(struct admin_client *admin, const char *source)
 {
-    if (source == NULL || strncmp(source, SOURCE_PREFIX, strlen(SOURCE_PREFIX)) != 0) {
+    if (source == NULL ||
+        strncmp(source, TOPIC_RESTORE_PREFIX, strlen(TOPIC_RESTORE_PREFIX)) != 0) {
         return NULL;
     }
-    source += strlen(SOURCE_PREFIX);
+    source += strlen(TOPIC_RESTORE_PREFIX);
     return admin_copy_string(admin, (struct wire_string){source, (int32_t)strcspn(source, "/")});
 }
 
@@ -99,7 +99,7 @@ static bool add_topic(struct restore *restore, const struct cluster_topic *old, 
     }
     struct restored_topic *topic = &restore->topics[restore->topic_count++];
     *topic = (struct restored_topic){.old = old, .name = name};
-    snprintf(topic->source, sizeof topic->source, SOURCE_PREFIX "%.*s/%s",
+    snprintf(topic->source, sizeof topic->source, TOPIC_RESTORE_PREFIX "%.*s/%s",
              restore->manifest->name.length, restore->manifest->name.data,
              uuid_format(&old->id, id));
     map_put_bytes(&restore->topics_by_old_name, old->name, old->name_length, topic);
@@ -172,19 +172,39 @@ static uint32_t exclusions_of(struct topic_settings settings)
     return topic_conflict_exclusions(config_rules(&own).conflicts);
 }
 
-/* Brokers excuse the conflicts of a mirror topic, so an ordinary topic tests --config. */
-static int16_t check_changes(const struct restore *restore, const struct restored_topic *topic,
-                             const struct topic_settings *changed)
+/* Brokers excuse the conflicts of a mirror topic, so an ordinary topic tests --config.  It lacks
+ * the inherited configs of a tier, which yield to --config as they did as defaults. */
+static int16_t check_changes(const struct restore *restore, const struct restored_topic *topic)
 {
-    struct restore plain = *restore;
-    plain.wishes = &(struct restore_wishes){.replication_factor = changed->replication_factor};
-    plain.announced_configs = UINT64_MAX;
-    const struct topic_settings original = restore_settings(&plain, topic);
-    bool is_excused = (exclusions_of(*changed) & ~exclusions_of(original)) == 0 &&
+    struct restore trial = *restore;
+    trial.target_has_archive = false;
+    trial.announced_configs = UINT64_MAX;
+    const struct topic_settings changed = restore_settings(&trial, topic);
+    trial.wishes = &(struct restore_wishes){.replication_factor = changed.replication_factor};
+    const struct topic_settings original = restore_settings(&trial, topic);
+    bool is_excused = (exclusions_of(changed) & ~exclusions_of(original)) == 0 &&
                       topics_create_one(restore->admin, topic->name, &original, true) ==
                           WIRE_ERROR_INVALID_CONFIG;
     return (int16_t)(is_excused ? WIRE_ERROR_NONE
-                                : topics_create_one(restore->admin, topic->name, changed, true));
+                                : topics_create_one(restore->admin, topic->name, &changed, true));
+}
+
+/* Applies the options of this run to the topic of an earlier one. */
+static bool adjust(struct restore *restore, const struct restored_topic *topic)
+{
+    int64_t wanted = restore->wishes->replication_factor;
+    int32_t replicas = restore_find(restore, topic)->partitions->replicas.count;
+    if (wanted > 0 && wanted != replicas) {
+        return tool_fail("%s: an earlier run has given it the replication factor %d: delete the "
+                         "topic, or leave --replication-factor out",
+                         topic->name, replicas) == TOOL_DONE;
+    }
+    const struct topic_settings wished = restore_wished_configs(restore, topic);
+    return wished.config_count == 0 ||
+           restore_is_done(restore, topic->name,
+                           restore_change_configs(restore, CONFIG_RESOURCE_TOPIC,
+                                                  wire_string_from(topic->name), wished.configs,
+                                                  wished.config_count));
 }
 
 static bool create(struct restore *restore, struct restored_topic *topic)
@@ -192,7 +212,7 @@ static bool create(struct restore *restore, struct restored_topic *topic)
     struct topic_settings settings = topic->settings = restore_settings(restore, topic);
     int16_t error = WIRE_ERROR_NONE;
     if (restore->wishes->config_count > 0) {
-        error = check_changes(restore, topic, &settings);
+        error = check_changes(restore, topic);
     }
     if (error == WIRE_ERROR_NONE) {
         settings.configs[settings.config_count++] =
@@ -234,11 +254,11 @@ bool restore_create_topics(struct restore *restore)
     for (int32_t i = 0; i < restore->topic_count; i++) {
         struct restored_topic *topic = &restore->topics[i];
         progress_show("creating topic %d of %d", i + 1, restore->topic_count);
-        if (topic->exists) {
-            continue;
+        if (!topic->exists && !has_defaults && !restore_read_defaults(restore, topic->name)) {
+            return false;
         }
-        has_defaults = has_defaults || restore_read_defaults(restore, topic->name);
-        if (!has_defaults || !create(restore, topic)) {
+        has_defaults |= !topic->exists;
+        if (!(topic->exists ? adjust(restore, topic) : create(restore, topic))) {
             return false;
         }
     }
